@@ -5,7 +5,6 @@
 
 #include <jansson.h>
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 That file is the Markdown of docs/reference/limits.md, with `{UNIT EXPRESSION}` in place of each
 value. UNIT is one of UNITS. An expression is integer arithmetic over these terms:
 
-    BLOCK_BYTES_MAX             a `#define` that has one value in the whole product
-    within("net/a.c", NAME)     a `#define` of the file whose path ends like this
+    BLOCK_BYTES_MAX             a `#define` or `constexpr` that has one value in the whole product
+    within("net/a.c", NAME)     the same, of the file whose path ends like this
     literal("a.c", "n > #")     the number at `#` in this text of the file; `...` skips a few words
     default.NAME, highest.NAME  of a setting or a genesis parameter
 
@@ -78,7 +78,8 @@ class Source:
         }
         self.definitions: dict[str, dict[str, str]] = {}
         for path, text in self.texts.items():
-            for name, body in re.findall(r"#define (\w+) +(.*)", text):
+            macros = re.findall(r"#define (\w+) +(.*)", text)
+            for name, body in macros + re.findall(r"constexpr \w+ (\w+) =\s+([^;]*);", text):
                 self.definitions.setdefault(name, {})[path] = body
 
     def path(self, ending: str) -> str:

@@ -59,5 +59,5 @@ def rows(source: str, table: str) -> list[Row]:
 
 
 def string(expression: str) -> str:
-    """Joins adjacent string literals. NULL gives the empty string."""
+    """Joins adjacent string literals. nullptr gives the empty string."""
     return "".join(ast.literal_eval(part) for part in re.findall(STRING, expression))

@@ -125,7 +125,7 @@ function check_static(text) {
     # Sessions that know nothing of one another find their common engine there.
     if (FILENAME ~ /^services\/libapm2\/(engine\/engine_pool|base\/process_id)\.c$/)
         return
-    if (text ~ /^((__extension__ )?typedef|extern|enum |_Static_assert|static_assert)/)
+    if (text ~ /^(typedef|extern|enum |constexpr |static_assert)/)
         return
     if (text ~ /^(struct|union) [a-z_0-9]+ *(\{|$)/ || text ~ /^[A-Z_0-9]+\(/)
         return

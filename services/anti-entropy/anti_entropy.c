@@ -94,9 +94,9 @@ static void anti_entropy_stop(void *state)
 {
     struct anti_entropy *entropy = state;
 
-    if (entropy->store != NULL && has_written_all(entropy))
+    if (entropy->store != nullptr && has_written_all(entropy))
         relayed_refuse_all(&entropy->relayed);
-    if (entropy->store != NULL)
+    if (entropy->store != nullptr)
         loop_remove_socket(entropy->env->loop, bus_socket(entropy->peers.bus));
     block_fetcher_stop(&entropy->fetcher);
     registry_relay_stop(&entropy->relay);

@@ -1,7 +1,7 @@
 /* Frames from the other nodes: decoded, then refused or passed to their handlers. */
 #include "services/anti-entropy/anti_entropy.h"
 
-#define BUS_BUDGET 64u
+constexpr unsigned BUS_BUDGET = 64;
 
 /* Each message of DATA_MESSAGES needs a handler here, or the dispatch does not compile. */
 #define HANDLER(name)                                                                              \
@@ -80,12 +80,11 @@ static void take(struct anti_entropy *entropy, const struct bus_message *frame)
         data_peers_strike(&entropy->peers, frame->from, STRIKE_MALFORMED, wire_name(message.id));
 }
 
-bool peer_on_bus(void *arg, short revents)
+bool peer_on_bus(void *arg, short)
 {
     struct anti_entropy *entropy = arg;
     struct bus_message frame;
 
-    (void)revents;
     for (uint32_t i = 0; i < BUS_BUDGET; i++) {
         switch (bus_receive(entropy->peers.bus, &frame)) {
         case BUS_NOTHING:

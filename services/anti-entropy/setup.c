@@ -24,10 +24,10 @@ static void on_feed(void *context, const struct stored_feed *row)
 {
     struct anti_entropy *entropy = context;
     struct span self = log_text(feed_roster_name_of(&entropy->roster, entropy->roster.self));
-    /* NULL: it stays in the database, unused. */
+    /* nullptr: it stays in the database, unused. */
     const struct feed *feed = feeds_load(&entropy->replicator.exchange.feeds, row, self);
 
-    if (feed == NULL || !feed->is_own)
+    if (feed == nullptr || !feed->is_own)
         return;
     const struct hlc last = {feed_hlc_ms(row->edge.hlc_max), row->edge.hlc_max & HLC_COUNTER_MAX};
     if (hlc_cmp(last, entropy->replicator.clock) > 0)
@@ -182,7 +182,7 @@ static void name_ledgers(struct anti_entropy *entropy)
     for (uint32_t i = 0; i < entropy->roster.members.members.n_spaces; i++) {
         const struct made_space *made = &entropy->roster.members.members.spaces[i];
         struct ledger_head *head = ledger_head_of(entropy->roster.ledgers, log_text(made->name));
-        if (head != NULL)
+        if (head != nullptr)
             head->made_at = made->height;
     }
 }
@@ -207,10 +207,10 @@ static enum apm_err start_parts(struct anti_entropy *entropy)
     const struct service_env *env = entropy->env;
 
     entropy->channel = channel_new();
-    if (entropy->channel != NULL)
+    if (entropy->channel != nullptr)
         entropy->worker =
             worker_thread_start(entropy->channel, conf_str(env->conf, SETTING_database), env->node);
-    if (entropy->worker == NULL)
+    if (entropy->worker == nullptr)
         return APM_ERR_NO_DESCRIPTORS;
     entropy->peers.frame = mem_new(1, FRAME_BYTES_MAX);
     init_exchange(entropy);

@@ -6,7 +6,7 @@
 #include "common/pure/base/hash.h"
 
 /* An author who lies can fork all its feeds. The others are only counted. */
-#define FORKS_NAMED_MAX 16u
+constexpr unsigned FORKS_NAMED_MAX = 16;
 
 static void put_peer(const struct anti_entropy *entropy, uint32_t i, uint64_t now_ms,
                      struct buf *body)
@@ -112,7 +112,7 @@ static void put_forked(const struct feeds *feeds, struct buf *body)
     buf_printf(body, "],\"forks\":%u", n);
 }
 
-static enum apm_err query_status(void *state, struct span args, struct buf *ret_body)
+static enum apm_err query_status(void *state, struct span, struct buf *ret_body)
 {
     struct anti_entropy *entropy = state;
     const struct traffic *counts = &entropy->peers.counts;
@@ -124,7 +124,6 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     struct hash digest = feed_digest(positions, n_feeds);
     struct hash_text digest_text = hash_to_text(&digest);
 
-    (void)args;
     for (uint32_t i = 0; i < n_feeds; i++)
         n_records += positions[i].size;
     buf_text(ret_body, "{\"node\":");
@@ -145,7 +144,7 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     buf_printf(ret_body, "],\"stamped_ahead_ms\":%llu,\"damaged\":%llu,\"healing\":%s",
                (unsigned long long)stamped_ahead_ms(entropy),
                (unsigned long long)entropy->audit.n_damaged,
-               entropy->audit.damaged != NULL ? "true" : "false");
+               entropy->audit.damaged != nullptr ? "true" : "false");
     put_forked(&entropy->replicator.exchange.feeds, ret_body);
     buf_text(ret_body, ",\"share_full\":");
     buf_json_string(ret_body, log_text(author_beyond_share(&entropy->replicator.exchange.feeds)));
@@ -155,7 +154,7 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     buf_printf(ret_body, ",\"merge_lag_ms\":%llu,\"anchor_overdue_ms\":%llu",
                (unsigned long long)delays.merge_lag_ms,
                (unsigned long long)delays.anchor_overdue_ms);
-    if (entropy->link.status_json != NULL)
+    if (entropy->link.status_json != nullptr)
         buf_printf(ret_body, ",\"anchor\":%s", entropy->link.status_json);
     buf_text(ret_body, ",\"catch_up\":");
     put_catch_up(&entropy->fetcher.run, ret_body);
@@ -163,11 +162,10 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     return APM_OK;
 }
 
-static enum apm_err query_namespaces(void *state, struct span args, struct buf *ret_body)
+static enum apm_err query_namespaces(void *state, struct span, struct buf *ret_body)
 {
     const struct ledger *ledgers = ((const struct anti_entropy *)state)->roster.ledgers;
 
-    (void)args;
     buf_text(ret_body, "{\"namespaces\":[");
     for (uint32_t i = 0; i < ledgers->n; i++) {
         buf_text(ret_body, i > 0 ? "," : "");
@@ -198,11 +196,12 @@ static void query_registry(void *state, uint64_t ticket, struct span args)
 }
 
 const struct admin_query anti_entropy_queries[] = {
-    {"status", "feeds, records and peers", query_status, NULL},
-    {"observations", "values, conflicts and proofs of the merged state", NULL, query_observations},
-    {"diff", "compares the ledger with a peer's", NULL, query_diff},
-    {"copy", "whether a peer has a range of blocks intact", NULL, query_copy},
-    {"namespaces", "the names of the ledgers that `diff` compares", query_namespaces, NULL},
-    {"registry", "asks the schema registry of a peer", NULL, query_registry},
-    {NULL, NULL, NULL, NULL},
+    {"status", "feeds, records and peers", query_status, nullptr},
+    {"observations", "values, conflicts and proofs of the merged state", nullptr,
+     query_observations},
+    {"diff", "compares the ledger with a peer's", nullptr, query_diff},
+    {"copy", "whether a peer has a range of blocks intact", nullptr, query_copy},
+    {"namespaces", "the names of the ledgers that `diff` compares", query_namespaces, nullptr},
+    {"registry", "asks the schema registry of a peer", nullptr, query_registry},
+    {nullptr, nullptr, nullptr, nullptr},
 };

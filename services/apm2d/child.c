@@ -14,7 +14,7 @@
 
 bool child_exists(const struct child *child)
 {
-    return child->argv[0] != NULL;
+    return child->argv[0] != nullptr;
 }
 
 static uint32_t any_number(void)

@@ -24,10 +24,10 @@
 struct child {
     const char *node;
     const char *service;              /* "consensus" */
-    const char *argv[CHILD_ARGS_MAX]; /* argv[0] == NULL: there is no such child */
-    const char *log_path;             /* NULL: the journal, or where our own output goes */
-    const char *notify_path;          /* NULL: it reports nothing */
-    const char *user;                 /* run as this user; NULL = as we are */
+    const char *argv[CHILD_ARGS_MAX]; /* argv[0] == nullptr: there is no such child */
+    const char *log_path;             /* nullptr: the journal, or where our own output goes */
+    const char *notify_path;          /* nullptr: it reports nothing */
+    const char *user;                 /* run as this user; nullptr = as we are */
     int stop_signal;
     int kill_signal;   /* after the grace */
     int orphan_signal; /* when we die */

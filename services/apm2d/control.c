@@ -76,11 +76,11 @@ struct aim {
 static bool is_named(const json_t *names, const char *name)
 {
     size_t i = 0;
-    const json_t *entry = NULL;
+    const json_t *entry = nullptr;
     json_array_foreach((json_t *)(uintptr_t)names, i, entry)
     {
         const char *text = json_string_value(entry);
-        if (text != NULL && strcmp(text, name) == 0)
+        if (text != nullptr && strcmp(text, name) == 0)
             return true;
     }
     return json_array_size(names) == 0;
@@ -91,12 +91,12 @@ static bool are_known(struct process_table *table, const struct aim *aim)
 {
     for (size_t i = 0; i < json_array_size(aim->nodes); i++) {
         const char *name = json_string_value(json_array_get(aim->nodes, i));
-        if (name == NULL || process_table_find(table, name) == NULL)
+        if (name == nullptr || process_table_find(table, name) == nullptr)
             return false;
     }
     for (size_t i = 0; i < json_array_size(aim->services); i++) {
         const char *name = json_string_value(json_array_get(aim->services, i));
-        if (name == NULL || node_service_find(name) == NODE_SERVICE_END)
+        if (name == nullptr || node_service_find(name) == NODE_SERVICE_END)
             return false;
     }
     return true;
@@ -148,7 +148,7 @@ static enum apm_err act(struct control *control, const struct wire_query *query,
         return APM_OK;
     if (verb_is(query, "down")) {
         control->is_ending = true;
-        return want(control->table, &(struct aim){NULL, NULL, WANT_DOWN});
+        return want(control->table, &(struct aim){nullptr, nullptr, WANT_DOWN});
     }
     if (control->is_ending)
         return APM_ERR_REJECTED;
@@ -187,7 +187,7 @@ static void answer(struct control *control, int fd, struct span bytes)
         LOG_WARN("control_malformed");
         return;
     }
-    json_t *args = json_loadb((const char *)query.args.data, query.args.size, 0, NULL);
+    json_t *args = json_loadb((const char *)query.args.data, query.args.size, 0, nullptr);
     enum apm_err err = act(control, &query, args);
     json_decref(args);
     if (!verb_is(&query, "status"))
@@ -196,7 +196,7 @@ static void answer(struct control *control, int fd, struct span bytes)
     json_t *state = describe(control->table);
     char *body = json_dumps(state, JSON_COMPACT);
     json_decref(state);
-    if (body != NULL)
+    if (body != nullptr)
         send_answer(fd, query.request, err, body);
     free(body);
 }
@@ -208,10 +208,9 @@ static void drop(struct control *control, uint32_t i)
     control->clients[i] = -1;
 }
 
-static bool read_clients(void *arg, short revents)
+static bool read_clients(void *arg, short)
 {
     struct control *control = arg;
-    (void)revents;
     uint8_t *bytes = mem_new(1, QUERY_BYTES_MAX);
     for (uint32_t i = 0; i < CONTROL_CLIENTS_MAX; i++) {
         if (control->clients[i] < 0)
@@ -226,11 +225,10 @@ static bool read_clients(void *arg, short revents)
     return false;
 }
 
-static bool accept_client(void *arg, short revents)
+static bool accept_client(void *arg, short)
 {
     struct control *control = arg;
-    (void)revents;
-    int fd = accept4(control->listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    int fd = accept4(control->listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (fd < 0)
         return false;
     for (uint32_t i = 0; i < CONTROL_CLIENTS_MAX; i++) {

@@ -32,9 +32,9 @@ struct control {
     bool is_ending;                   /* `down` was asked for */
 };
 
-WARN_UNUSED enum apm_err control_start(struct control *control, struct loop *loop,
-                                       struct process_table *table, const char *dir,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err control_start(struct control *control, struct loop *loop,
+                                         struct process_table *table, const char *dir,
+                                         struct error_detail *ret_detail);
 void control_stop(struct control *control);
 
 /* Once a second or so: listens anew if the socket was removed, as by a cleaner of temporary

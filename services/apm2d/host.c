@@ -28,12 +28,12 @@ static enum apm_err read_settings(const char *config, struct conf **ret_conf)
 
 int host_run(const char *config, const char *service)
 {
-    if (service != NULL && node_service_find(service) == NODE_SERVICE_END) {
+    if (service != nullptr && node_service_find(service) == NODE_SERVICE_END) {
         LOG_ERROR("no_such_service", F_STR("name", service),
                   F_STR("hint", "see: apm2 service list"));
         return apm_err_exit(APM_ERR_USAGE);
     }
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     enum apm_err err = read_settings(config, &conf);
     if (err != APM_OK)
         return apm_err_exit(err);
@@ -45,8 +45,8 @@ int host_run(const char *config, const char *service)
         .data_dir = conf_str(conf, SETTING_data_dir),
     };
     const char *shared = conf_str(conf, SETTING_run_dir);
-    char *run_dir =
-        service != NULL ? mem_printf(SUPERVISOR_SERVICE_DIR, shared, service) : mem_strdup(shared);
+    char *run_dir = service != nullptr ? mem_printf(SUPERVISOR_SERVICE_DIR, shared, service)
+                                       : mem_strdup(shared);
     log_init("apm2d", source.node);
     log_set_level((enum log_level)conf_word(conf, SETTING_log_level));
     log_set_format((enum log_format)conf_word(conf, SETTING_log_format));

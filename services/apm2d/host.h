@@ -5,7 +5,7 @@
 #define APM2_HOST_H
 
 /* Watches the services of the node that this file configures, or only `service` unless that is
- * NULL. Returns the exit code. */
+ * nullptr. Returns the exit code. */
 int host_run(const char *config, const char *service);
 
 /* Lets services in other containers listen at this address. Returns only after a failure. */

@@ -9,17 +9,17 @@
 #include <unistd.h>
 
 /* Older kernel headers lack them. */
-#define RIGHT_REFER (UINT64_C(1) << 13)
-#define RIGHT_TRUNCATE (UINT64_C(1) << 14)
+constexpr uint64_t RIGHT_REFER = UINT64_C(1) << 13;
+constexpr uint64_t RIGHT_TRUNCATE = UINT64_C(1) << 14;
 
-#define FIRST_RIGHTS (RIGHT_REFER - 1)
+constexpr uint64_t FIRST_RIGHTS = RIGHT_REFER - 1;
 #define HARMLESS_RIGHTS (LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_READ_DIR)
 #define FILE_RIGHTS (LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_WRITE_FILE | RIGHT_TRUNCATE)
 
 bool landlock_begin(struct landlock *ret_rules)
 {
     long version =
-        syscall(SYS_landlock_create_ruleset, NULL, (size_t)0, LANDLOCK_CREATE_RULESET_VERSION);
+        syscall(SYS_landlock_create_ruleset, nullptr, (size_t)0, LANDLOCK_CREATE_RULESET_VERSION);
     const struct landlock_ruleset_attr wish = {
         .handled_access_fs = (FIRST_RIGHTS & ~HARMLESS_RIGHTS) | (version >= 2 ? RIGHT_REFER : 0) |
                              (version >= 3 ? RIGHT_TRUNCATE : 0),

@@ -6,7 +6,6 @@
 #ifndef APM2_LANDLOCK_H
 #define APM2_LANDLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct landlock {

@@ -20,7 +20,7 @@ static const char usage[] =
 
 int main(int argc, char **argv)
 {
-    struct apm2d_options options = {.config = NULL};
+    struct apm2d_options options = {.config = nullptr};
 
     if (argc == 2 && strcmp(argv[1], "--version") == 0) {
         (void)puts("apm2d " APM2_VERSION);
@@ -31,9 +31,9 @@ int main(int argc, char **argv)
     const bool is_good = apm2d_options_read(argc, argv, &options);
     const char *config = options.config, *service = options.service;
     struct process_table_source source = options.source;
-    bool is_host = config != NULL && source.dir == NULL && source.postgres == NULL;
-    bool is_dev = config == NULL && source.dir != NULL && source.postgres != NULL;
-    if (!is_good || (!is_host && (!is_dev || service != NULL))) {
+    bool is_host = config != nullptr && source.dir == nullptr && source.postgres == nullptr;
+    bool is_dev = config == nullptr && source.dir != nullptr && source.postgres != nullptr;
+    if (!is_good || (!is_host && (!is_dev || service != nullptr))) {
         (void)fputs(usage, stderr);
         return apm_err_exit(APM_ERR_USAGE);
     }

@@ -9,12 +9,13 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define WORDS_BYTES_MAX 2048u
-#define BUDGET 64u
+constexpr unsigned WORDS_BYTES_MAX = 2048;
+constexpr unsigned BUDGET = 64;
 
 static pid_t sender_of(struct msghdr *message)
 {
-    for (struct cmsghdr *at = CMSG_FIRSTHDR(message); at != NULL; at = CMSG_NXTHDR(message, at)) {
+    for (struct cmsghdr *at = CMSG_FIRSTHDR(message); at != nullptr;
+         at = CMSG_NXTHDR(message, at)) {
         struct ucred sender;
         if (at->cmsg_level != SOL_SOCKET || at->cmsg_type != SCM_CREDENTIALS)
             continue;
@@ -29,7 +30,7 @@ static bool receive_one(struct notify *notify)
 {
     char words[WORDS_BYTES_MAX];
     /* Room for the credentials only: descriptors sent along are closed by the kernel. */
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct ucred))];
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct ucred))];
     struct iovec part = {.iov_base = words, .iov_len = sizeof(words) - 1};
     struct msghdr message = {
         .msg_iov = &part,
@@ -47,9 +48,8 @@ static bool receive_one(struct notify *notify)
     return true;
 }
 
-static bool receive(void *arg, short revents)
+static bool receive(void *arg, short)
 {
-    (void)revents;
     uint32_t n = 0;
     while (n < BUDGET && receive_one(arg))
         n++;

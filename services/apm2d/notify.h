@@ -23,8 +23,8 @@ struct notify {
 };
 
 /* `notify` is filled in but for loop, fd and path. */
-WARN_UNUSED enum apm_err notify_start(struct notify *notify, struct loop *loop, const char *path,
-                                      struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err notify_start(struct notify *notify, struct loop *loop, const char *path,
+                                        struct error_detail *ret_detail);
 void notify_stop(struct notify *notify);
 
 /* Reads what has come, so that a child's last words are heard before its end is collected. */

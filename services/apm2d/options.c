@@ -18,16 +18,16 @@ static const char **find(struct apm2d_options *options, const char *name)
     for (size_t i = 0; i < N_ELEMENTS(all); i++)
         if (strcmp(name, all[i].name) == 0)
             return all[i].value;
-    return NULL;
+    return nullptr;
 }
 
 bool apm2d_options_read(int argc, char **argv, struct apm2d_options *options)
 {
     for (int i = 1; i < argc; i += 2) {
         const char **value = find(options, argv[i]);
-        if (value == NULL || i + 1 == argc)
+        if (value == nullptr || i + 1 == argc)
             return false;
-        if (*value != NULL && strcmp(*value, argv[i + 1]) != 0)
+        if (*value != nullptr && strcmp(*value, argv[i + 1]) != 0)
             (void)fprintf(
                 stderr,
                 "apm2d: warning: %s is given more than once, and only the last value is used\n",

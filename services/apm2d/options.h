@@ -6,7 +6,7 @@
 
 #include "services/apm2d/watcher.h"
 
-/* All are NULL unless they are given. */
+/* All are nullptr unless they are given. */
 struct apm2d_options {
     const char *config, *service;
     struct process_table_source source;

@@ -10,7 +10,7 @@
 #include "common/pure/base/must.h"
 
 #define STRINGS_MAX (VALIDATORS_MAX * 32u)
-#define MIGRATE_HEAD_START_MS 3000u
+constexpr unsigned MIGRATE_HEAD_START_MS = 3000;
 
 struct process_table {
     uint32_t n;
@@ -26,7 +26,7 @@ struct process_table *process_table_new(void)
 
 void process_table_destroy(struct process_table **table)
 {
-    if (*table == NULL)
+    if (*table == nullptr)
         return;
     for (uint32_t i = 0; i < (*table)->n_strings; i++)
         free((*table)->strings[i]);
@@ -34,7 +34,7 @@ void process_table_destroy(struct process_table **table)
         for (uint32_t j = 0; j < CHILDREN_N; j++)
             sandbox_release(&(*table)->nodes[i].children[j].sandbox);
     free(*table);
-    *table = NULL;
+    *table = nullptr;
 }
 
 const char *process_table_keep(struct process_table *table, const char *a, const char *b)
@@ -70,7 +70,7 @@ struct table_node *process_table_find(struct process_table *table, const char *n
         if (strcmp(table->nodes[i].name, name) == 0)
             return &table->nodes[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Nobody need wait for it: it is tried again, but may fail for long. */

@@ -43,12 +43,12 @@ struct table_node {
 
 struct process_table;
 
-WARN_UNUSED struct process_table *process_table_new(void);
+[[nodiscard]] struct process_table *process_table_new(void);
 void process_table_destroy(struct process_table **table);
 
 uint32_t process_table_n(const struct process_table *table);
 struct table_node *process_table_node(struct process_table *table, uint32_t i);
-/* NULL if there is none of this name. */
+/* nullptr if there is none of this name. */
 struct table_node *process_table_find(struct process_table *table, const char *name);
 
 /* For process_table_read.h: another node, named; a text that lives as long as the table. */
@@ -59,9 +59,9 @@ const char *process_table_keep(struct process_table *table, const char *a, const
 void process_table_want(struct table_node *node, enum node_want want);
 
 /* Of one service. REJECTED while its node is down or going down. */
-WARN_UNUSED enum apm_err process_table_want_service(struct table_node *node,
-                                                    enum node_service service, enum node_want want,
-                                                    uint64_t now_ms);
+[[nodiscard]] enum apm_err process_table_want_service(struct table_node *node,
+                                                      enum node_service service,
+                                                      enum node_want want, uint64_t now_ms);
 
 /* Starts and stops what is due. */
 /* `absent_ms` says how much later than planned this turn comes (restart_policy_excuse). */

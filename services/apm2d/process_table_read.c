@@ -9,19 +9,19 @@
 #include "common/platform/json/json_input.h"
 #include "common/platform/os/mem.h"
 
-#define SERVICE_GRACE_MS 15000u
-#define POSTGRES_GRACE_MS 20000u
-#define MIGRATE_GRACE_MS 5000u
+constexpr unsigned SERVICE_GRACE_MS = 15000;
+constexpr unsigned POSTGRES_GRACE_MS = 20000;
+constexpr unsigned MIGRATE_GRACE_MS = 5000;
 
 /* Once a second a service reports that its event loop runs. */
-#define SILENCE_MS 15000u
-#define START_MS 60000u
+constexpr unsigned SILENCE_MS = 15000;
+constexpr unsigned START_MS = 60000;
 
 struct layout {
     struct process_table *table;
     const struct process_table_source *source;
     const char *config;
-    const char *log_dir; /* NULL: no files */
+    const char *log_dir; /* nullptr: no files */
 };
 
 static void lay_out_postgres(struct process_table *table, struct child *child, const char *dir,
@@ -40,8 +40,8 @@ static void lay_out_postgres(struct process_table *table, struct child *child, c
 
 static const char *log_path(const struct layout *layout, const char *service)
 {
-    if (layout->log_dir == NULL)
-        return NULL;
+    if (layout->log_dir == nullptr)
+        return nullptr;
     return process_table_keep(layout->table,
                               process_table_keep(layout->table, layout->log_dir, service), ".log");
 }
@@ -124,10 +124,10 @@ static enum apm_err read_dev_node(struct layout *layout, const json_t *entry, co
 {
     const char *name = json_string_value(json_object_get(entry, "name"));
     const char *dir = json_string_value(json_object_get(entry, "dir"));
-    if (name == NULL || dir == NULL)
+    if (name == nullptr || dir == nullptr)
         return explain(ret_detail, APM_ERR_CONFIG, "cluster.json: a node lacks name or dir");
     struct table_node *node = process_table_find(layout->table, name);
-    if (node != NULL)
+    if (node != nullptr)
         return lay_out_gateway(layout, node, dir, ret_detail);
     node = process_table_add(layout->table, name);
     layout->config = process_table_keep(layout->table, dir, "/apm2.yaml");
@@ -135,7 +135,7 @@ static enum apm_err read_dev_node(struct layout *layout, const json_t *entry, co
     node->backup = process_table_keep(layout->table, dir, "/data/ledger.db");
     struct child *postgres = &node->children[CHILD_POSTGRES];
     lay_out_postgres(layout->table, postgres, dir, layout->source->postgres);
-    postgres->user = user != NULL ? process_table_keep(layout->table, user, "") : NULL;
+    postgres->user = user != nullptr ? process_table_keep(layout->table, user, "") : nullptr;
     enum apm_err err = lay_out_migrate(layout, &node->children[CHILD_MIGRATE], ret_detail);
     if (err == APM_OK)
         err = lay_out_services(layout, node, ret_detail);
@@ -144,7 +144,7 @@ static enum apm_err read_dev_node(struct layout *layout, const json_t *entry, co
 
 static enum apm_err read_dev(struct layout *layout, struct error_detail *ret_detail)
 {
-    json_t *file = NULL;
+    json_t *file = nullptr;
     char *path = mem_printf("%s/cluster.json", layout->source->dir);
     enum apm_err err = json_input_file(path, JSON_BYTES_MAX, JSON_INPUT_DENSE, &file, ret_detail);
     free(path);
@@ -167,7 +167,7 @@ static void keep_only(struct table_node *node, enum node_service service)
 {
     for (uint32_t i = CHILD_MIGRATE; i < CHILDREN_N; i++)
         if ((i == CHILD_MIGRATE ? CHILD_CONSENSUS : i) != CHILD_SERVICES + service)
-            node->children[i].argv[0] = NULL;
+            node->children[i].argv[0] = nullptr;
 }
 
 static void plan_sandboxes(struct table_node *node, const char *config)
@@ -187,7 +187,7 @@ static enum apm_err read_host(struct layout *layout, struct error_detail *ret_de
     if (err == APM_OK)
         err = lay_out_services(layout, node, ret_detail);
     /* A container of one service has only the keys that are mounted into it. */
-    if (layout->source->only != NULL)
+    if (layout->source->only != nullptr)
         keep_only(node, node_service_find(layout->source->only));
     else
         plan_sandboxes(node, layout->config);
@@ -199,7 +199,7 @@ enum apm_err process_table_read(const struct process_table_source *source,
 {
     struct layout layout = {.table = process_table_new(), .source = source};
     enum apm_err err =
-        source->dir != NULL ? read_dev(&layout, ret_detail) : read_host(&layout, ret_detail);
+        source->dir != nullptr ? read_dev(&layout, ret_detail) : read_host(&layout, ret_detail);
     if (err != APM_OK)
         process_table_destroy(&layout.table);
     else
@@ -212,5 +212,5 @@ enum apm_err process_table_read_new(const struct process_table_source *source,
 {
     struct layout layout = {.table = table, .source = source};
 
-    return source->dir != NULL ? read_dev(&layout, ret_detail) : APM_OK;
+    return source->dir != nullptr ? read_dev(&layout, ret_detail) : APM_OK;
 }

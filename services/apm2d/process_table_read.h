@@ -14,16 +14,16 @@ struct process_table_source {
     const char *config;   /* a node's configuration, and */
     const char *node;     /* its name, and */
     const char *data_dir; /* where a backup of its ledger may lie */
-    const char *only;     /* the one service to supervise; NULL: all */
+    const char *only;     /* the one service to supervise; nullptr: all */
 };
 
-WARN_UNUSED enum apm_err process_table_read(const struct process_table_source *source,
-                                            struct process_table **ret_roster,
-                                            struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err process_table_read(const struct process_table_source *source,
+                                              struct process_table **ret_roster,
+                                              struct error_detail *ret_detail);
 
 /* Nodes that cluster.json names and the table lacks: added, and wanted up. */
-WARN_UNUSED enum apm_err process_table_read_new(const struct process_table_source *source,
-                                                struct process_table *table,
-                                                struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err process_table_read_new(const struct process_table_source *source,
+                                                  struct process_table *table,
+                                                  struct error_detail *ret_detail);
 
 #endif

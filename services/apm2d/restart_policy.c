@@ -4,7 +4,7 @@
 #include "common/pure/base/must.h"
 
 /* SIGKILL works at once, unless the process hangs inside the kernel. */
-#define OVERDUE_MS 5000u
+constexpr unsigned OVERDUE_MS = 5000;
 
 const char *process_state_text(enum process_state state)
 {
@@ -39,9 +39,8 @@ static void forgive(struct restart_policy *policy)
     policy->backoff_ms = 0;
 }
 
-enum process_order restart_policy_start(struct restart_policy *policy, uint64_t now_ms)
+enum process_order restart_policy_start(struct restart_policy *policy, uint64_t)
 {
-    (void)now_ms;
     if (policy->state == PROCESS_STOPPING)
         policy->is_again = true;
     if (restart_policy_has_process(policy))

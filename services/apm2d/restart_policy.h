@@ -21,7 +21,6 @@
 #ifndef APM2_RESTART_POLICY_H
 #define APM2_RESTART_POLICY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PROCESS_BACKOFF_MIN_MS 500u

@@ -15,7 +15,7 @@
 #include "common/pure/base/must.h"
 #include "services/apm2d/landlock.h"
 
-#define LOOK_MS 1000u
+constexpr unsigned LOOK_MS = 1000;
 
 /* ---- paths ---- */
 
@@ -30,7 +30,7 @@ static bool find_branch(const char *key, const char *path, char ret_branch[PATH_
 {
     size_t size = 0;
 
-    if (realpath(path, ret_branch) == NULL || ret_branch[1] == 0)
+    if (realpath(path, ret_branch) == nullptr || ret_branch[1] == 0)
         return false;
     while (leads_to(ret_branch, size, key)) {
         if (ret_branch[size] == 0)
@@ -53,15 +53,15 @@ static char *path_beside(const char *path, const char *name)
 {
     const char *slash = strrchr(path, '/');
 
-    return mem_printf("%.*s%s", slash != NULL ? (int)(slash + 1 - path) : 0, path, name);
+    return mem_printf("%.*s%s", slash != nullptr ? (int)(slash + 1 - path) : 0, path, name);
 }
 
-/* A node that has yet to join has only the folder. NULL: not even that. */
+/* A node that has yet to join has only the folder. nullptr: not even that. */
 static char *resolve_key(const char *key_file)
 {
-    char *key = realpath(key_file, NULL), *folder = path_beside(key_file, ""), real[PATH_MAX];
+    char *key = realpath(key_file, nullptr), *folder = path_beside(key_file, ""), real[PATH_MAX];
 
-    if (key == NULL && realpath(folder, real) != NULL)
+    if (key == nullptr && realpath(folder, real) != nullptr)
         key = mem_printf("%s/%s", real, key_file + strlen(folder));
     free(folder);
     return key;
@@ -69,17 +69,17 @@ static char *resolve_key(const char *key_file)
 
 /* ---- the plan ---- */
 
-/* NULL: the settings have a mistake. */
+/* nullptr: the settings have a mistake. */
 static struct conf *read_settings(const struct sandbox *sandbox)
 {
     const struct conf_sources sources = {.file = sandbox->config, .environment = environ};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct buf message;
 
     buf_init(&message, 4096);
     enum apm_err err = conf_read(&sources, &conf, &message);
     buf_release(&message);
-    return err == APM_OK ? conf : NULL;
+    return err == APM_OK ? conf : nullptr;
 }
 
 static void need(struct sandbox *sandbox, const char *path, bool is_watched)
@@ -94,7 +94,7 @@ static bool reads_passwd(const char *database)
 {
     char user[8];
 
-    return getenv("HOME") == NULL || !conninfo_get(database, "user", user, sizeof(user));
+    return getenv("HOME") == nullptr || !conninfo_get(database, "user", user, sizeof(user));
 }
 
 static void list_needs(struct sandbox *sandbox, const struct conf *conf)
@@ -125,8 +125,8 @@ static void list_needs(struct sandbox *sandbox, const struct conf *conf)
             need(sandbox, path, true);
     for (size_t i = 0; i < N_ELEMENTS(feed) && sandbox->has_feed_keys; i++)
         if (keygen_sibling(conf_str(conf, SETTING_key_file), feed[i], path, sizeof(path)))
-            need(sandbox, realpath(path, real) != NULL ? real : path, false);
-    if (passphrase != NULL && sandbox->has_feed_keys)
+            need(sandbox, realpath(path, real) != nullptr ? real : path, false);
+    if (passphrase != nullptr && sandbox->has_feed_keys)
         need(sandbox, passphrase, false);
 }
 
@@ -134,14 +134,14 @@ static bool contains(const char *folder, const char *key)
 {
     char real[PATH_MAX];
 
-    return realpath(folder, real) != NULL && leads_to(real, strlen(real), key);
+    return realpath(folder, real) != nullptr && leads_to(real, strlen(real), key);
 }
 
 static const char *find_obstacle(const struct conf *conf, const char *key)
 {
     struct landlock rules;
 
-    if (key == NULL)
+    if (key == nullptr)
         return "the settings name no folder of keys";
     if (contains(conf_str(conf, SETTING_data_dir), key) ||
         contains(conf_str(conf, SETTING_run_dir), key))
@@ -149,18 +149,18 @@ static const char *find_obstacle(const struct conf *conf, const char *key)
     if (!landlock_begin(&rules))
         return "Landlock is not available";
     (void)close(rules.fd);
-    return NULL;
+    return nullptr;
 }
 
 void sandbox_plan(struct sandbox *sandbox)
 {
-    if (sandbox->config == NULL)
+    if (sandbox->config == nullptr)
         return;
     sandbox_release(sandbox);
     struct conf *conf = read_settings(sandbox);
-    char *key = conf != NULL ? resolve_key(conf_str(conf, SETTING_key_file)) : NULL;
+    char *key = conf != nullptr ? resolve_key(conf_str(conf, SETTING_key_file)) : nullptr;
     sandbox->obstacle = find_obstacle(conf, key);
-    if (sandbox->obstacle == NULL) {
+    if (sandbox->obstacle == nullptr) {
         sandbox->key = key;
         list_needs(sandbox, conf);
     } else {
@@ -184,16 +184,16 @@ static void allow_branches(const struct landlock *rules, const char *key, size_t
 {
     char *folder = mem_printf("%.*s", (int)size, key);
     DIR *entries = opendir(folder);
-    const struct dirent *entry = NULL;
+    const struct dirent *entry = nullptr;
 
-    while (entries != NULL && (entry = readdir(entries)) != NULL) {
+    while (entries != nullptr && (entry = readdir(entries)) != nullptr) {
         char *path = mem_printf("%s%s", folder, entry->d_name);
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
             !leads_to(path, strlen(path), key))
             landlock_allow(rules, path);
         free(path);
     }
-    if (entries != NULL)
+    if (entries != nullptr)
         (void)closedir(entries);
     free(folder);
 }
@@ -225,9 +225,9 @@ static bool restrict_self(const struct sandbox *sandbox)
 
 void sandbox_enter(const struct sandbox *sandbox)
 {
-    if (sandbox->obstacle != NULL)
+    if (sandbox->obstacle != nullptr)
         (void)dprintf(STDERR_FILENO, "no sandbox: %s\n", sandbox->obstacle);
-    else if (sandbox->key != NULL && !restrict_self(sandbox))
+    else if (sandbox->key != nullptr && !restrict_self(sandbox))
         (void)dprintf(STDERR_FILENO, "no sandbox: Landlock failed: %m\n");
 }
 
@@ -248,7 +248,7 @@ static bool has_new_branch(const struct sandbox *sandbox, bool is_watched)
 static bool would_start(const struct sandbox *sandbox)
 {
     struct conf *conf = read_settings(sandbox);
-    bool is_sound = conf != NULL;
+    bool is_sound = conf != nullptr;
 
     conf_destroy(&conf);
     return is_sound;

@@ -9,7 +9,6 @@
 #ifndef APM2_SANDBOX_H
 #define APM2_SANDBOX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SANDBOX_NEEDS_MAX 20u
@@ -19,7 +18,7 @@ struct sandbox {
     const char *config;
     bool has_feed_keys;
 
-    char *key;            /* without symbolic links; NULL: this run has no sandbox */
+    char *key;            /* without symbolic links; nullptr: this run has no sandbox */
     const char *obstacle; /* why not */
     uint32_t n_needs;
     struct sandbox_need {

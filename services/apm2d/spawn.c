@@ -12,10 +12,10 @@
 #include <systemd/sd-journal.h>
 #include <unistd.h>
 
-#define LOG_BYTES_MAX (64 * 1024 * 1024)
+constexpr int LOG_BYTES_MAX = 64 * 1024 * 1024;
 
-#define EXIT_NOT_PREPARED 126
-#define EXIT_NOT_RUN 127
+constexpr int EXIT_NOT_PREPARED = 126;
+constexpr int EXIT_NOT_RUN = 127;
 
 /* One older log file is kept: enough to see what led to the present state. */
 static void rotate_log(const char *path)
@@ -30,10 +30,10 @@ static void rotate_log(const char *path)
 
 static int become(const char *user)
 {
-    if (user == NULL)
+    if (user == nullptr)
         return 0;
     struct passwd *entry = getpwnam(user);
-    if (entry == NULL || initgroups(user, entry->pw_gid) != 0)
+    if (entry == nullptr || initgroups(user, entry->pw_gid) != 0)
         return -1;
     return setgid(entry->pw_gid) != 0 ? -1 : setuid(entry->pw_uid);
 }
@@ -43,9 +43,9 @@ static int become(const char *user)
 static int open_output(const struct child *child)
 {
     char identifier[64];
-    if (child->log_path != NULL)
+    if (child->log_path != nullptr)
         return open(child->log_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
-    if (getenv("JOURNAL_STREAM") == NULL)
+    if (getenv("JOURNAL_STREAM") == nullptr)
         return dup(STDERR_FILENO);
     (void)snprintf(identifier, sizeof(identifier), "apm2-%s", child->service);
     int fd = sd_journal_stream_fd(identifier, LOG_INFO, 0);
@@ -65,7 +65,7 @@ static bool set_environment(const struct child *child)
 {
     (void)unsetenv("WATCHDOG_PID");
     (void)unsetenv("WATCHDOG_USEC");
-    if (child->notify_path == NULL)
+    if (child->notify_path == nullptr)
         return unsetenv("NOTIFY_SOCKET") == 0;
     return setenv("NOTIFY_SOCKET", child->notify_path, 1) == 0;
 }
@@ -77,10 +77,10 @@ static void reset_signals(void)
     for (size_t i = 0; i < N_ELEMENTS(signals); i++)
         (void)signal(signals[i], SIG_DFL);
     (void)sigemptyset(&none);
-    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    (void)sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
-_Noreturn static void run(const struct child *child, pid_t parent)
+[[noreturn]] static void run(const struct child *child, pid_t parent)
 {
     reset_signals();
     if (!redirect(child) || !set_environment(child))
@@ -101,7 +101,7 @@ _Noreturn static void run(const struct child *child, pid_t parent)
 
 pid_t spawn(const struct child *child)
 {
-    if (child->log_path != NULL)
+    if (child->log_path != nullptr)
         rotate_log(child->log_path);
     /* A signal between fork and exec must not meet this process's handlers. */
     sigset_t all, before;
@@ -111,6 +111,6 @@ pid_t spawn(const struct child *child)
     pid_t pid = fork();
     if (pid == 0)
         run(child, parent);
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    (void)sigprocmask(SIG_SETMASK, &before, nullptr);
     return pid;
 }

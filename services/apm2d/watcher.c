@@ -11,8 +11,8 @@
 #include "services/apm2d/control.h"
 #include "services/apm2d/notify.h"
 
-#define TICK_MS 1000u
-#define LIST_BYTES_MAX 1024u
+constexpr unsigned TICK_MS = 1000;
+constexpr unsigned LIST_BYTES_MAX = 1024;
 
 struct watcher {
     struct lock lock;

@@ -8,10 +8,10 @@
 #include "common/platform/os/mem.h"
 
 /* How often the evidence of other nodes is fetched, and how often a connection is tried again. */
-#define POLL_MS 1000u
+constexpr unsigned POLL_MS = 1000;
 /* Between pages with messages that cost others' signature checks. */
-#define HEARD_PAGE_MS 250u
-#define RETRY_MS 2000u
+constexpr unsigned HEARD_PAGE_MS = 250;
+constexpr unsigned RETRY_MS = 2000;
 
 /* One page of others' evidence, copied. */
 struct exchange_page {
@@ -54,14 +54,11 @@ void exchange_lost(struct monitor *monitor, struct span message)
     exchange->lost[exchange->n_lost++].size = message.size;
 }
 
-static void on_put(void *context, uint64_t request, enum apm_err err, const struct hash *feed,
-                   uint64_t seq)
+static void on_put(void *context, uint64_t request, enum apm_err err, const struct hash *, uint64_t)
 {
     struct monitor *monitor = context;
     struct exchange *exchange = &monitor->exchange;
 
-    (void)feed;
-    (void)seq;
     if (request != exchange->put)
         return;
     exchange->put = 0;

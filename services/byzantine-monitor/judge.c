@@ -4,7 +4,7 @@
 #include "common/platform/os/log.h"
 
 /* Evidence that accuses nobody takes one row for each member, kind, type and minute. */
-#define SIGHTING_MINUTE_MS 60000u
+constexpr unsigned SIGHTING_MINUTE_MS = 60000;
 
 static struct hash sighting_id(const struct wire_evidence *evidence, uint64_t at_ms)
 {
@@ -13,13 +13,13 @@ static struct hash sighting_id(const struct wire_evidence *evidence, uint64_t at
 
     about.term = 0;
     about.seq = at_ms / SIGHTING_MINUTE_MS;
-    about.first = about.second = span_of(NULL, 0);
+    about.first = about.second = span_of(nullptr, 0);
     const struct span part =
         span_of(bytes, wire_encode(WIRE_evidence, &about, bytes, sizeof(bytes)));
     return hash_tagged("apm2/sighting/1", &part, 1);
 }
 
-/* Proofs of epochs hold only the digests of ids. NULL: not known here. */
+/* Proofs of epochs hold only the digests of ids. nullptr: not known here. */
 static const char *find_name(const struct monitor *monitor, const struct lineage_epoch *epoch,
                              uint64_t validator)
 {
@@ -28,7 +28,7 @@ static const char *find_name(const struct monitor *monitor, const struct lineage
     for (uint32_t i = 0; i < ever->n; i++)
         if (lineage_is_named(epoch, validator, ever->list[i].author))
             return ever->list[i].author;
-    return NULL;
+    return nullptr;
 }
 
 enum judgement monitor_judge(const struct monitor *monitor, const struct claim *claim,
@@ -41,13 +41,13 @@ enum judgement monitor_judge(const struct monitor *monitor, const struct claim *
     if (evidence.epoch > lineage_newest(&monitor->lineage))
         return JUDGEMENT_TOO_EARLY;
     const struct lineage_epoch *epoch = lineage_find(&monitor->lineage, evidence.epoch);
-    if (epoch == NULL || evidence.validator >= epoch->set.n)
+    if (epoch == nullptr || evidence.validator >= epoch->set.n)
         return JUDGEMENT_REFUSED;
     enum evidence_verdict verdict = evidence_verify(&epoch->set, claim->record, &evidence);
     if (verdict != EVIDENCE_PROVEN && verdict != EVIDENCE_NOT_ATTRIBUTABLE)
         return JUDGEMENT_REFUSED;
     const char *name = find_name(monitor, epoch, evidence.validator);
-    if (name == NULL)
+    if (name == nullptr)
         return JUDGEMENT_TOO_EARLY;
     *ret_row = (struct store_row){
         .id = verdict == EVIDENCE_PROVEN ? evidence_id(&evidence)

@@ -7,7 +7,7 @@
 #include "common/platform/os/log.h"
 
 /* Consensus stores an epoch's proof a moment after it has named the validators. */
-#define LINEAGE_RETRY_MS 500u
+constexpr unsigned LINEAGE_RETRY_MS = 500;
 
 static void on_epoch(void *context, struct span proof)
 {

@@ -12,9 +12,9 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/service/admin_json.h"
 
-#define PAGE_ROWS_MAX 500u
-#define REASON_BYTES_MAX 1024u
-#define PREFIX_BYTES_MIN 4u
+constexpr unsigned PAGE_ROWS_MAX = 500;
+constexpr unsigned REASON_BYTES_MAX = 1024;
+constexpr unsigned PREFIX_BYTES_MIN = 4;
 
 /* A question whose rows are on their way. */
 struct question {
@@ -42,10 +42,10 @@ static struct question *question_new(void *state, uint64_t ticket)
 
 static void question_end(struct question *question, enum apm_err err, json_t *body)
 {
-    char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
+    char *text = body != nullptr ? json_dumps(body, JSON_COMPACT) : nullptr;
 
     admin_answer(question->monitor->env->admin, question->ticket, err,
-                 text != NULL ? log_text(text) : span_of(NULL, 0));
+                 text != nullptr ? log_text(text) : span_of(nullptr, 0));
     free(text);
     json_decref(body);
     json_decref(question->rows);
@@ -65,7 +65,7 @@ static void set_time(json_t *json, const char *name, uint64_t at_ms)
     time_t seconds = (time_t)(at_ms / 1000);
     struct tm parts;
 
-    if (gmtime_r(&seconds, &parts) != NULL)
+    if (gmtime_r(&seconds, &parts) != nullptr)
         (void)strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &parts);
     json_object_set_new(json, name, json_string(text));
 }
@@ -117,7 +117,7 @@ static json_t *row_json(const struct store_row *row)
     const char *kind = evidence_kind_text(row->kind);
 
     json_object_set_new(json, "id", json_string(id.text));
-    json_object_set_new(json, "fault_type", json_string(kind != NULL ? kind : "unknown"));
+    json_object_set_new(json, "fault_type", json_string(kind != nullptr ? kind : "unknown"));
     json_object_set_new(json, "validator_id",
                         json_stringn((const char *)row->validator_id.data, row->validator_id.size));
     set_details(json, row);
@@ -161,7 +161,7 @@ static void on_listed(void *context, enum apm_err err)
     uint64_t n = json_array_size(question->rows);
 
     if (err != APM_OK) {
-        question_end(question, err, NULL);
+        question_end(question, err, nullptr);
         return;
     }
     const struct store_counts *counts = &question->monitor->counts;
@@ -182,8 +182,8 @@ static void evidence_list(void *state, uint64_t ticket, struct span args)
 
     (void)json_field_u64(json, "before", INT64_MAX, &list.before);
     (void)json_field_u64(json, "limit", PAGE_ROWS_MAX, &list.limit);
-    list.kind = kind != NULL ? evidence_kind_of(kind) : 0;
-    bool is_kind_known = kind == NULL || list.kind != 0;
+    list.kind = kind != nullptr ? evidence_kind_of(kind) : 0;
+    bool is_kind_known = kind == nullptr || list.kind != 0;
     json_decref(json);
     if (!is_kind_known) {
         question_refuse(question, APM_ERR_BAD_INPUT,
@@ -196,7 +196,7 @@ static void evidence_list(void *state, uint64_t ticket, struct span args)
     const struct store_reader reader = {question, on_row, on_listed};
     enum apm_err err = store_list(question->monitor->store, &list, &reader);
     if (err != APM_OK)
-        question_end(question, err, NULL);
+        question_end(question, err, nullptr);
 }
 
 /* ---- evidence_get {id}, evidence_ack {id, reason} ---- */
@@ -207,7 +207,7 @@ static void on_acknowledged(void *context, enum apm_err err)
     struct hash_text id = hash_to_text(&question->id);
 
     if (err != APM_OK) {
-        question_end(question, err, NULL);
+        question_end(question, err, nullptr);
         return;
     }
     LOG_INFO("evidence_acknowledged", F_STR("id", id.text), F_STR("reason", question->reason));
@@ -220,7 +220,7 @@ static void acknowledge(struct question *question)
     enum apm_err err = store_acknowledge(question->monitor->store, &ack, on_acknowledged, question);
 
     if (err != APM_OK)
-        question_end(question, err, NULL);
+        question_end(question, err, nullptr);
 }
 
 static void on_found(void *context, enum apm_err err)
@@ -229,7 +229,7 @@ static void on_found(void *context, enum apm_err err)
     size_t n = json_array_size(question->rows);
 
     if (err != APM_OK)
-        question_end(question, err, NULL);
+        question_end(question, err, nullptr);
     else if (n == 0)
         question_refuse(question, APM_ERR_NOT_FOUND, "no evidence with this id");
     else if (n > 1)
@@ -244,7 +244,7 @@ static void on_found(void *context, enum apm_err err)
 static bool prefix_of(const json_t *args, uint8_t out[32], size_t *ret_size)
 {
     const char *text = json_string_value(json_object_get(args, "id"));
-    size_t length = text != NULL ? strlen(text) & ~(size_t)1 : 0;
+    size_t length = text != nullptr ? strlen(text) & ~(size_t)1 : 0;
 
     if (length < 2u * PREFIX_BYTES_MIN || length > 64)
         return false;
@@ -267,7 +267,7 @@ static void find(struct question *question, const json_t *args)
     const struct store_reader reader = {question, on_row, on_found};
     enum apm_err err = store_find(question->monitor->store, span_of(prefix, size), &reader);
     if (err != APM_OK)
-        question_end(question, err, NULL);
+        question_end(question, err, nullptr);
 }
 
 static void evidence_get(void *state, uint64_t ticket, struct span args)
@@ -316,10 +316,11 @@ static enum apm_err evidence_epochs(void *state, struct span args, struct buf *r
 }
 
 const struct admin_query monitor_queries[] = {
-    {"evidence_list", "evidence, newest first: {limit, before, fault_type}", NULL, evidence_list},
-    {"evidence_get", "one, with its record: {id}", NULL, evidence_get},
-    {"evidence_ack", "acknowledge one: {id, reason}", NULL, evidence_ack},
+    {"evidence_list", "evidence, newest first: {limit, before, fault_type}", nullptr,
+     evidence_list},
+    {"evidence_get", "one, with its record: {id}", nullptr, evidence_get},
+    {"evidence_ack", "acknowledge one: {id, reason}", nullptr, evidence_ack},
     {"evidence_epochs", "a page of the proofs that lead to an epoch: {epoch, skip}",
-     evidence_epochs, NULL},
-    {NULL, NULL, NULL, NULL},
+     evidence_epochs, nullptr},
+    {nullptr, nullptr, nullptr, nullptr},
 };

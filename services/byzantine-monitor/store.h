@@ -90,8 +90,8 @@ struct store_batch {
 
 typedef void store_done(void *context, enum apm_err err);
 
-WARN_UNUSED enum apm_err store_keep(struct store *store, const struct store_batch *batch,
-                                    store_done *done, void *context);
+[[nodiscard]] enum apm_err store_keep(struct store *store, const struct store_batch *batch,
+                                      store_done *done, void *context);
 
 /* Newest first. */
 struct store_list {
@@ -106,16 +106,16 @@ struct store_reader {
     store_done *done; /* NOT_FOUND: no row of this id */
 };
 
-WARN_UNUSED enum apm_err store_list(struct store *store, const struct store_list *list,
-                                    const struct store_reader *reader);
+[[nodiscard]] enum apm_err store_list(struct store *store, const struct store_list *list,
+                                      const struct store_reader *reader);
 
 /* Those whose id begins with `prefix`: one row, or two when it is ambiguous. */
-WARN_UNUSED enum apm_err store_find(struct store *store, struct span prefix,
-                                    const struct store_reader *reader);
+[[nodiscard]] enum apm_err store_find(struct store *store, struct span prefix,
+                                      const struct store_reader *reader);
 
 /* The first row behind `number` that accuses, if there is one. */
-WARN_UNUSED enum apm_err store_next_proof(struct store *store, uint64_t number,
-                                          const struct store_reader *reader);
+[[nodiscard]] enum apm_err store_next_proof(struct store *store, uint64_t number,
+                                            const struct store_reader *reader);
 
 /* The first acknowledgement stands. */
 struct store_ack {
@@ -123,7 +123,7 @@ struct store_ack {
     uint64_t at_ms;
     struct span reason;
 };
-WARN_UNUSED enum apm_err store_acknowledge(struct store *store, const struct store_ack *ack,
-                                           store_done *done, void *context);
+[[nodiscard]] enum apm_err store_acknowledge(struct store *store, const struct store_ack *ack,
+                                             store_done *done, void *context);
 
 #endif

@@ -9,7 +9,7 @@
 #include "common/platform/os/mem.h"
 
 #define FENCE "apm2-byzantine-monitor"
-#define SCHEMA_MIN 6u
+constexpr unsigned SCHEMA_MIN = 6;
 
 #define IF_FENCED DB_IF_FENCED(FENCE)
 
@@ -121,7 +121,7 @@ static void on_count(void *context, enum apm_err err, const struct db_rows *rows
 /* Asks for the counts anew; `counted` gets them. */
 static void store_count(struct store *store)
 {
-    db_run(store->db, &(struct db_call){STORE_COUNT, 0, NULL, on_count, store});
+    db_run(store->db, &(struct db_call){STORE_COUNT, 0, nullptr, on_count, store});
 }
 
 static void on_up(void *context)
@@ -129,7 +129,7 @@ static void on_up(void *context)
     struct store *store = context;
 
     store_count(store);
-    db_run(store->db, &(struct db_call){STORE_GET_PAST, 0, NULL, on_past, store});
+    db_run(store->db, &(struct db_call){STORE_GET_PAST, 0, nullptr, on_past, store});
     db_flush(store->db);
 }
 
@@ -159,11 +159,11 @@ struct store *store_new(const struct store_config *config, const struct store_ev
 
 void store_destroy(struct store **store)
 {
-    if (*store == NULL)
+    if (*store == nullptr)
         return;
     db_group_release(&(*store)->group);
     free(*store);
-    *store = NULL;
+    *store = nullptr;
 }
 
 bool store_is_up(const struct store *store)
@@ -197,12 +197,11 @@ static enum apm_err take_op(struct store *store, struct op **ret_op)
     return APM_ERR_BUSY;
 }
 
-static void on_written(void *context, enum apm_err err, const struct db_rows *rows)
+static void on_written(void *context, enum apm_err err, const struct db_rows *)
 {
     struct op *op = context;
     struct store_reader reader = op->reader;
 
-    (void)rows;
     op->is_active = false;
     if (err == APM_OK && op->is_fenced)
         err = APM_ERR_FENCED;
@@ -236,7 +235,7 @@ static void put(struct store *store, const struct store_row *row)
         db_bytes(row->record),
         db_u64(STORE_ROWS_PER_MEMBER),
     };
-    db_run(store->db, &(struct db_call){STORE_PUT, N_ELEMENTS(params), params, NULL, NULL});
+    db_run(store->db, &(struct db_call){STORE_PUT, N_ELEMENTS(params), params, nullptr, nullptr});
 }
 
 static void put_origin(struct op *op, const struct store_batch *batch)
@@ -257,7 +256,7 @@ static void put_origin(struct op *op, const struct store_batch *batch)
 enum apm_err store_keep(struct store *store, const struct store_batch *batch, store_done *done,
                         void *context)
 {
-    struct op *op = NULL;
+    struct op *op = nullptr;
     enum apm_err err = take_op(store, &op);
 
     if (err != APM_OK)
@@ -309,7 +308,7 @@ static void on_rows(void *context, enum apm_err err, const struct db_rows *rows)
 static enum apm_err read_rows(struct store *store, struct db_call *call,
                               const struct store_reader *reader)
 {
-    struct op *op = NULL;
+    struct op *op = nullptr;
     enum apm_err err = take_op(store, &op);
 
     if (err != APM_OK)
@@ -327,7 +326,7 @@ enum apm_err store_list(struct store *store, const struct store_list *list,
 {
     const struct db_param params[] = {db_u64(list->before), db_u64(list->kind),
                                       db_u64(list->limit)};
-    struct db_call call = {STORE_LIST, N_ELEMENTS(params), params, NULL, NULL};
+    struct db_call call = {STORE_LIST, N_ELEMENTS(params), params, nullptr, nullptr};
 
     return read_rows(store, &call, reader);
 }
@@ -335,7 +334,7 @@ enum apm_err store_list(struct store *store, const struct store_list *list,
 enum apm_err store_find(struct store *store, struct span prefix, const struct store_reader *reader)
 {
     const struct db_param params[] = {db_bytes(prefix), db_u64(prefix.size)};
-    struct db_call call = {STORE_FIND, N_ELEMENTS(params), params, NULL, NULL};
+    struct db_call call = {STORE_FIND, N_ELEMENTS(params), params, nullptr, nullptr};
 
     return read_rows(store, &call, reader);
 }
@@ -344,7 +343,7 @@ enum apm_err store_next_proof(struct store *store, uint64_t number,
                               const struct store_reader *reader)
 {
     const struct db_param params[] = {db_u64(number)};
-    struct db_call call = {STORE_NEXT_PROOF, N_ELEMENTS(params), params, NULL, NULL};
+    struct db_call call = {STORE_NEXT_PROOF, N_ELEMENTS(params), params, nullptr, nullptr};
 
     return read_rows(store, &call, reader);
 }
@@ -363,7 +362,7 @@ static void on_acknowledged(void *context, enum apm_err err, const struct db_row
 enum apm_err store_acknowledge(struct store *store, const struct store_ack *ack, store_done *done,
                                void *context)
 {
-    struct op *op = NULL;
+    struct op *op = nullptr;
     enum apm_err err = take_op(store, &op);
 
     if (err != APM_OK)

@@ -54,16 +54,16 @@ static void send_rank_answer(struct node *node, const struct action *action)
     struct wire_rank_answer message = {.nonce = action->send.rank_answer.nonce,
                                        .epoch = action->send.rank_answer.epoch};
 
-    if (action->send.rank_answer.vote != NULL)
+    if (action->send.rank_answer.vote != nullptr)
         message.vote = span_of(
             vote, wire_encode(WIRE_vote, action->send.rank_answer.vote, vote, sizeof(vote)));
-    if (action->send.rank_answer.commit_vote != NULL)
+    if (action->send.rank_answer.commit_vote != nullptr)
         message.commit_vote =
             span_of(commit_vote, wire_encode(WIRE_commit_vote, action->send.rank_answer.commit_vote,
                                              commit_vote, sizeof(commit_vote)));
-    if (action->send.rank_answer.timeout != NULL) {
+    if (action->send.rank_answer.timeout != nullptr) {
         struct wire_timeout bare = *action->send.rank_answer.timeout;
-        bare.high_qc = span_of(NULL, 0); /* the signature does not cover it */
+        bare.high_qc = span_of(nullptr, 0); /* the signature does not cover it */
         message.timeout =
             span_of(timeout, wire_encode(WIRE_timeout, &bare, timeout, sizeof(timeout)));
     }
@@ -74,10 +74,10 @@ static void send_proposal(struct node *node, const struct action *action)
 {
     struct pooled_block *block = block_pool_find(&node->pool, &action->send.proposal);
 
-    if (block != NULL && !block->is_sent)
+    if (block != nullptr && !block->is_sent)
         peers_send_frame(&node->peers, place_of(action->send.to),
                          span_of(block->proposal, block->proposal_size));
-    if (block != NULL)
+    if (block != nullptr)
         block->is_sent = false;
 }
 

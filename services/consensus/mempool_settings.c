@@ -3,7 +3,7 @@
 
 /* The setting may be lower, but a mempool has to hold the largest bundle beside small ones. */
 #define BYTES_MIN (UINT64_C(2) * MIB)
-_Static_assert(BYTES_MIN > LARGE_BUNDLE_BYTES_MAX, "the largest bundle fits");
+static_assert(BYTES_MIN > LARGE_BUNDLE_BYTES_MAX, "the largest bundle fits");
 
 /* Of the mempool's bytes; always room for one bundle. */
 static uint64_t part_of(uint64_t bytes, uint32_t n)
@@ -12,7 +12,7 @@ static uint64_t part_of(uint64_t bytes, uint32_t n)
 }
 
 /* In larger sets the validators' parts overlap, or they would not hold a block. */
-#define PARTS_MAX 16u
+constexpr unsigned PARTS_MAX = 16;
 
 /* An eighth of the mempool belongs to no validator: it is left for small bundles. */
 static void set_parts(const struct node *node, struct mempool_limits *limits)

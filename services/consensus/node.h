@@ -42,8 +42,8 @@
 
 /* What start.c has read from the store so far. */
 struct loaded {
-    struct safety_record *record; /* NULL: none */
-    struct state_loader *states;  /* NULL once the state is chosen */
+    struct safety_record *record; /* nullptr: none */
+    struct state_loader *states;  /* nullptr once the state is chosen */
     uint64_t unsure_height;       /* of the loaded state, if no quorum has certified it; else 0 */
     uint64_t shown_ms;            /* when the progress was last logged */
     struct tip tip;
@@ -58,7 +58,7 @@ struct node {
     struct service_env *env;
     struct genesis *genesis;
     struct zap *zap;
-    struct greeter *greeter; /* NULL: none */
+    struct greeter *greeter; /* nullptr: none */
     struct endpoint greeting_at;
     uint64_t greet_again_ms; /* while another program has the port */
     struct signer_hello *hello;

@@ -198,7 +198,7 @@ static void start_parts(struct node *node)
     pruner_reload(&node->pruner);
 }
 
-#define GREET_AGAIN_MS 2000u
+constexpr unsigned GREET_AGAIN_MS = 2000;
 
 /* 0 or errno. */
 static int open_greeter(struct node *node)
@@ -334,7 +334,7 @@ enum apm_err node_start(void *state, struct service_env *env)
         err = open_network(node, &detail);
     if (err == APM_OK)
         err = verify_start(&node->verifier);
-    struct journal *journal = NULL;
+    struct journal *journal = nullptr;
     if (err == APM_OK)
         err = misbehaviour_start(&node->misbehaviour, env);
     if (err == APM_OK)

@@ -16,8 +16,8 @@
 #include "common/pure/governance/rules.h"
 
 /* How long the signer may take to repair its file at a start. */
-#define REPAIR_TIMEOUT_MS 10000
-#define PROGRESS_MS 2000u
+constexpr int REPAIR_TIMEOUT_MS = 10000;
+constexpr unsigned PROGRESS_MS = 2000;
 
 static void fail_load(struct node *node, uint64_t height, const char *why)
 {
@@ -233,7 +233,7 @@ static void on_committed(void *context, const struct store_committed *row)
         return;
     const struct applied *applied = replica_host_replay(&node->replica_host, &proposal.header,
                                                         &row->block.bundles, &row->state_root);
-    if (applied == NULL) {
+    if (applied == nullptr) {
         fail_replay(node, height);
         return;
     }
@@ -243,7 +243,7 @@ static void on_committed(void *context, const struct store_committed *row)
     set_tip(node, &proposal.header, &proposal.id);
     show_progress(node, height);
     bool is_config = !hash_is_zero(&proposal.header.next_set);
-    keep(is_config ? row->block.proposal : span_of(NULL, 0), &node->loaded.config,
+    keep(is_config ? row->block.proposal : span_of(nullptr, 0), &node->loaded.config,
          &node->loaded.config_size);
     if (row->proof.size > 0)
         keep(row->proof, &node->loaded.proof, &node->loaded.proof_size);
@@ -287,11 +287,11 @@ static void on_uncommitted(void *context, const struct store_block *stored)
         return;
     struct pooled_block *block = block_pool_add(&node->pool, &proposal.id, &proposal.header,
                                                 stored->proposal, VALIDATOR_NONE);
-    if (block == NULL)
+    if (block == nullptr)
         return; /* more than the window holds: peers have what matters */
     block->is_stored = true;
     /* Expiry heights are judged from here on, not from the height of an empty chain. */
-    (void)mempool_expire(node->mempool, node->loaded.tip.height, NULL, 0);
+    (void)mempool_expire(node->mempool, node->loaded.tip.height, nullptr, 0);
     if (mempool_mark(node->mempool, &block->id, (const struct hash *)block->ids.data,
                      block->n_bundles))
         keep_bodies(node, stored);
@@ -324,12 +324,12 @@ static bool choose_record(struct node *node, struct safety_record *ret_record)
     const struct hash instance = seating_instance(&node->epochs);
     /* A record of the key before is none of the new one. */
     bool is_same =
-        node->loaded.record != NULL && hash_eq(&node->loaded.record->instance, &instance);
+        node->loaded.record != nullptr && hash_eq(&node->loaded.record->instance, &instance);
     struct safety_found found = {
         .file_state = node->hello->file_state,
         .is_newest_torn = node->hello->is_newest_torn,
-        .file = node->hello->file_state == SAFETY_FILE_GOOD ? &node->hello->record : NULL,
-        .store = is_same ? node->loaded.record : NULL,
+        .file = node->hello->file_state == SAFETY_FILE_GOOD ? &node->hello->record : nullptr,
+        .store = is_same ? node->loaded.record : nullptr,
         .instance = instance,
     };
 
@@ -337,10 +337,10 @@ static bool choose_record(struct node *node, struct safety_record *ret_record)
     enum safety_start start = safety_reconcile(&found, ret_record, &reason);
 
     status_note_start(&node->status, reason);
-    if (found.file != NULL)
+    if (found.file != nullptr)
         node->epochs.record_instance = found.file->instance;
-    node->epochs.awaits_pin =
-        found.file != NULL && !found.file->observing && !hash_eq(&found.file->instance, &instance);
+    node->epochs.awaits_pin = found.file != nullptr && !found.file->observing &&
+                              !hash_eq(&found.file->instance, &instance);
     switch (start) {
     case SAFETY_START_FILE:
         return true;
@@ -474,7 +474,7 @@ static bool is_of_other_branch(const struct epoch_proof *proof, const struct tip
 
 /* The newest epoch whose root the database has, by rules that this program knows. Later ones follow
  * when the core has come so far.
- * The record has the newest proof, even if the database does not. NULL: epoch 1. */
+ * The record has the newest proof, even if the database does not. nullptr: epoch 1. */
 static struct epoch_proof *find_epoch(struct node *node, const struct safety_record *record)
 {
     if (record->proof.kind != EPOCH_PROOF_NONE &&
@@ -482,10 +482,10 @@ static struct epoch_proof *find_epoch(struct node *node, const struct safety_rec
         epochs_keep(&node->epochs, &record->proof, false);
     recovery_take_up(&node->epochs);
     const struct kept_proof *kept = epochs_at(&node->epochs, node->loaded.tip.height);
-    while (kept != NULL && (kept->rules > rules_known || !is_on_chain(kept, &node->loaded.tip)))
-        kept = kept == node->epochs.proofs ? NULL : kept - 1;
-    if (kept == NULL)
-        return NULL;
+    while (kept != nullptr && (kept->rules > rules_known || !is_on_chain(kept, &node->loaded.tip)))
+        kept = kept == node->epochs.proofs ? nullptr : kept - 1;
+    if (kept == nullptr)
+        return nullptr;
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
     MUST(epoch_proof_decode(span_of(kept->bytes, kept->size), proof) == CERT_OK);
     return proof;
@@ -529,7 +529,7 @@ static void on_loaded(void *context)
     core_init(node->driver.core, &config, record, &node->loaded.tip, &executed);
     if (authority_rewinds(replica_authority(node->replica)))
         core_restore_rewind(node->driver.core);
-    config.epoch_proof = NULL;
+    config.epoch_proof = nullptr;
     driver_configure(&node->driver, &config);
     seating_enter(&node->epochs, epoch);
     node_begin_epoch(node);

@@ -4,8 +4,8 @@
 #include "services/gateway/native/native.h"
 #include "services/gateway/server/server.h"
 
-static const struct api *const apis[] = {&etcd_api, &native_api, &console_api, NULL};
-_Static_assert(N_ELEMENTS(apis) <= APIS_MAX + 1, "a caller has room for the state of each API");
+static const struct api *const apis[] = {&etcd_api, &native_api, &console_api, nullptr};
+static_assert(N_ELEMENTS(apis) <= APIS_MAX + 1, "a caller has room for the state of each API");
 
 static enum apm_err start(void *state, struct service_env *env)
 {

@@ -31,17 +31,17 @@ enum apm2_approval_verb {
  * grow. */
 struct apm2_approval_task {
     enum apm2_approval_verb verb;
-    const char *space;   /* NULL: the session's */
-    const char *policy;  /* REQUEST; for LIST and POLICIES, NULL means all policies */
+    const char *space;   /* nullptr: the session's */
+    const char *policy;  /* REQUEST; for LIST and POLICIES, nullptr means all policies */
     const char *id;      /* all other verbs */
     const char *payload; /* REQUEST: a JSON object, as in {"action": {...}, "reason": "..."} */
     uint64_t ttl_ms;     /* REQUEST: it expires sooner than the policy says; 0: it does not */
     bool needs_use;      /* REQUEST: NOT_FOUND unless the policy has a step that uses an approval */
     /* REQUEST: the same key, payload and request id give the same request, as long as that exists.
-     * For the other writes it is as in struct apm2_event_options. NULL: every call is new. */
+     * For the other writes it is as in struct apm2_event_options. nullptr: every call is new. */
     const char *request_id;
-    const char *reason; /* of a vote; may be NULL */
-    /* Of a vote or a use: the `digest` of the request that is meant. With NULL, the id has to be
+    const char *reason; /* of a vote; may be nullptr */
+    /* Of a vote or a use: the `digest` of the request that is meant. With nullptr, the id has to be
      * one that is `bound` to its content. */
     const char *digest;
     bool includes_ended; /* LIST: also those that are neither pending nor approved */

@@ -47,15 +47,15 @@ bool apm2_key_of_signer(const struct apm2_cluster *cluster, const uint8_t *publi
 
 struct apm2_setup {
     struct apm2_cluster *cluster; /* borrowed: nobody else may use it until the session is closed */
-    const struct apm2_key *key;   /* copied; NULL: it only asks what anybody may */
-    const char *key_path;         /* where a rotated key appears; NULL: nowhere */
+    const struct apm2_key *key;   /* copied; nullptr: it only asks what anybody may */
+    const char *key_path;         /* where a rotated key appears; nullptr: nowhere */
     uint32_t first_node;
     bool seeks_near;     /* leave the first node for a much nearer one */
     bool is_only_node;   /* never turn to another */
     bool is_for_renewal; /* a node at its limit of connections tells it the height all the same */
     bool trusts_node;    /* its word will do */
     /* For reading from a trusted node on this host: its admin socket, which needs no `key`. It is
-     * borrowed. NULL: the node's client port is used. */
+     * borrowed. nullptr: the node's client port is used. */
     const char *local_socket;
     /* By so much the calls' timeouts may grow with the round trip. 0 if the user has chosen them.
      */
@@ -70,7 +70,7 @@ bool apm2_session_adopt(const struct apm2_setup *setup, struct apm2_session **re
 bool apm2_session_check_account(struct apm2_session *session, uint64_t timeout_ms,
                                 uint64_t loading_ms, struct apm2_error_detail *ret_detail);
 /* Waits for the first reply of the setup's first node. *ret_json, which the caller frees, is the
- * answer or the refusal. Without a reply it is NULL, and UNREACHABLE says what was observed. */
+ * answer or the refusal. Without a reply it is nullptr, and UNREACHABLE says what was observed. */
 bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *question, char **ret_json,
                      struct apm2_error_detail *ret_detail);
 /* For apm2_query_node, to a node whose genesis is not known. */
@@ -168,7 +168,7 @@ bool apm2_call_confirm(struct apm2_session *session, const struct apm2_question 
 struct apm2_read_state {
     enum apm2_read_end end;
     uint64_t n_rows;     /* of a list, so far */
-    const char *refusal; /* {"message", "hint"}, for as long as the call lives; NULL: none */
+    const char *refusal; /* {"message", "hint"}, for as long as the call lives; nullptr: none */
 };
 void apm2_call_read_state(const struct apm2_call *call, struct apm2_read_state *ret_state);
 /* The answer of such a call that has succeeded; a list comes in parts. Free each with free(). */
@@ -180,9 +180,9 @@ bool apm2_call_proof_is_outdated(const struct apm2_call *call);
 /* One page of a confirmed list, in the order of the names. Each call reads the whole list. */
 struct apm2_window {
     const char *verb;   /* "leases" or "capabilities", of the session's namespace */
-    const char *prefix; /* of the names; NULL: all */
-    const char *after;  /* the page begins behind this name; NULL: at the first */
-    const char *scope;  /* only capabilities whose resource prefix begins so; NULL: all */
+    const char *prefix; /* of the names; nullptr: all */
+    const char *after;  /* the page begins behind this name; nullptr: at the first */
+    const char *scope;  /* only capabilities whose resource prefix begins so; nullptr: all */
     uint32_t limit;     /* at least 1 */
     uint64_t timeout_ms;
 };
@@ -207,10 +207,10 @@ bool apm2_report_for_node(const struct apm2_report *report, struct buf *ret_byte
 struct apm2_acquisition {
     const char *resource, *holder;
     uint64_t ttl_ms;
-    const uint8_t *session; /* the id of a lease with which this one ends; NULL: none */
+    const uint8_t *session; /* the id of a lease with which this one ends; nullptr: none */
     uint64_t wait_ms;       /* in the queue, which needs rules 3; 0: LEASE_CONFLICT at once */
     uint64_t timeout_ms;    /* for the cluster's answers, beyond `wait_ms` */
-    /* A repeat, from any host, gets the same grant or waits in the same place. NULL: none will
+    /* A repeat, from any host, gets the same grant or waits in the same place. nullptr: none will
      * come, so the request is taken back if the call is closed or ends undecided. */
     const char *request_id;
 };
@@ -287,7 +287,8 @@ bool apm2_call_edits(struct apm2_session *session, const struct apm2_transaction
                      const struct object_edits *edits, struct apm2_call **ret_call,
                      struct apm2_error_detail *ret_detail);
 
-/* The transaction as an event for apm2_call_submit, in the session's namespace. NULL: refused. */
+/* The transaction as an event for apm2_call_submit, in the session's namespace. nullptr: refused.
+ */
 struct apm2_event *apm2_transaction_event(struct apm2_session *session,
                                           const struct apm2_transaction *transaction,
                                           struct apm2_error_detail *ret_detail);

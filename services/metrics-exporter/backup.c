@@ -8,12 +8,12 @@
 
 /* The scrape that notices a new file waits this long for the result. The rest of a large file is
  * read between other work. */
-#define FIRST_SLICE_MS 500u
-#define SLICE_MS 20u
+constexpr unsigned FIRST_SLICE_MS = 500;
+constexpr unsigned SLICE_MS = 20;
 
 static bool find_chain(struct exporter *exporter)
 {
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     struct error_detail detail = {""};
 
     if (!hash_is_zero(&exporter->chain))

@@ -9,7 +9,7 @@
 #include "common/platform/os/supervisor.h"
 
 /* Votes have priority over metrics, however often these are requested. */
-#define NICENESS 10
+constexpr int NICENESS = 10;
 
 static void name_services(struct exporter *exporter)
 {
@@ -69,7 +69,7 @@ void exporter_stop(void *state)
 {
     struct exporter *exporter = state;
 
-    if (exporter->env != NULL)
+    if (exporter->env != nullptr)
         polls_stop(exporter);
     disks_stop(exporter);
     ledger_watch_release(&exporter->backup);

@@ -41,7 +41,7 @@ struct exporter {
     uint64_t round_ms;    /* when the last round began */
     uint64_t looked_ms;   /* when somebody last looked at the snapshot; 0: never */
     uint64_t asked_ms;    /* when consensus was last asked for what only the snapshot shows */
-    char *report;         /* on the other services, as last sent to consensus; NULL: none was */
+    char *report;         /* on the other services, as last sent to consensus; nullptr: none was */
     uint64_t reported_ms; /* the round in which consensus took it; 0: it has not */
     struct snapshot snapshot;
     struct history history;
@@ -61,7 +61,7 @@ void disks_report(const struct exporter *exporter, struct health_reports *report
 bool disks_is_backup_safe(const struct exporter *exporter);
 
 /* poll.c: the questions. */
-WARN_UNUSED enum apm_err polls_start(struct exporter *exporter);
+[[nodiscard]] enum apm_err polls_start(struct exporter *exporter);
 void polls_stop(struct exporter *exporter);
 void polls_turn(struct exporter *exporter, uint64_t now_ms);
 uint64_t polls_deadline_ms(const struct exporter *exporter);

@@ -14,7 +14,7 @@ static const char *entity(char c)
     case '\'':
         return "&#39;";
     default:
-        return (unsigned char)c < 0x20 || c == 0x7f ? " " : NULL;
+        return (unsigned char)c < 0x20 || c == 0x7f ? " " : nullptr;
     }
 }
 
@@ -22,7 +22,7 @@ void html_text(struct buf *html, const char *text)
 {
     for (const char *at = text; *at != 0; at++) {
         const char *escaped = entity(*at);
-        if (escaped != NULL)
+        if (escaped != nullptr)
             buf_text(html, escaped);
         else
             buf_char(html, *at);

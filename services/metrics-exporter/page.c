@@ -6,8 +6,8 @@
 
 #include "services/metrics-exporter/page_parts.h"
 
-#define REFRESH_S 5u
-#define MOVING_MS 1000u
+constexpr unsigned REFRESH_S = 5;
+constexpr unsigned MOVING_MS = 1000;
 
 void page_age(uint64_t ms, char ret_text[AGE_BYTES])
 {
@@ -58,7 +58,7 @@ static void print_header(const struct snapshot *snapshot, struct buf *html)
     struct tm tm;
     char clock[32] = "";
 
-    if (gmtime_r(&seconds, &tm) != NULL)
+    if (gmtime_r(&seconds, &tm) != nullptr)
         (void)strftime(clock, sizeof(clock), "%Y-%m-%d %H:%M:%S UTC", &tm);
     buf_text(html, "<header><span>APM2 node <b>");
     html_text(html, snapshot->node);

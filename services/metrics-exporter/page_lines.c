@@ -5,7 +5,7 @@
 #include <math.h>
 
 #define WIDTH (2u * HISTORY_BINS)
-#define HEIGHT 48u
+constexpr unsigned HEIGHT = 48;
 
 struct scale {
     double max;       /* shown at the top */

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define PITCH 8u
-#define CELL 6u
+constexpr unsigned PITCH = 8;
+constexpr unsigned CELL = 6;
 
 /* Runs of one kind of cell as one stroke each; the stylesheet's dashes cut them up. */
 static void print_runs(struct buf *html, const char *cells, char kind, const char *class)

@@ -116,7 +116,7 @@ static char *siblings_json(const struct exporter *exporter)
 }
 
 /* An unchanged report is repeated this often, to show that the exporter is still there. */
-#define REPORT_AGAIN_MS 3000u
+constexpr unsigned REPORT_AGAIN_MS = 3000;
 
 static bool is_report_due(const struct poll *poll)
 {
@@ -129,7 +129,7 @@ static bool is_report_due(const struct poll *poll)
         return true;
     char *report = siblings_json(exporter);
     bool has_changed =
-        report == NULL || exporter->report == NULL || strcmp(report, exporter->report) != 0;
+        report == nullptr || exporter->report == nullptr || strcmp(report, exporter->report) != 0;
     free(report);
     return has_changed;
 }
@@ -141,21 +141,21 @@ static char *report_args(struct poll *poll)
     free(exporter->report);
     exporter->report = siblings_json(exporter);
     exporter->reported_ms = 0;
-    return exporter->report != NULL ? mem_strdup(exporter->report) : NULL;
+    return exporter->report != nullptr ? mem_strdup(exporter->report) : nullptr;
 }
 
 static void take_receipt(struct poll *poll, const json_t *body)
 {
-    if (json_object_get(body, "health") != NULL) /* release 0.4.0 answers with nothing */
+    if (json_object_get(body, "health") != nullptr) /* release 0.4.0 answers with nothing */
         verdict_from_json(body, &poll->exporter->snapshot.consensus.verdict);
     poll->exporter->reported_ms = poll->exporter->round_ms;
 }
 
 /* What only the snapshot shows: in each round while somebody looks at it. */
-#define LOOKING_MS 10000u
-#define UNSEEN_MS 30000u
+constexpr unsigned LOOKING_MS = 10000;
+constexpr unsigned UNSEEN_MS = 30000;
 /* The first look after a pause waits this long for fresh answers. */
-#define FIRST_LOOK_MS 500u
+constexpr unsigned FIRST_LOOK_MS = 500;
 
 static bool is_looked_at(const struct exporter *exporter)
 {
@@ -178,7 +178,7 @@ static const struct question {
     const char *args_json;
     char *(*make_args)(struct poll *poll); /* instead; to be freed */
     void (*take)(struct poll *poll, const json_t *body);
-    bool (*is_due)(const struct poll *poll); /* NULL: in each round */
+    bool (*is_due)(const struct poll *poll); /* nullptr: in each round */
 } questions[] = {
     {.which = SIBLINGS_N, .verb = "service", .make_args = service_args, .take = take_service},
     {.which = SIBLING_CONSENSUS,
@@ -208,7 +208,7 @@ static bool is_asked(const struct poll *poll, uint32_t i)
     const struct question *question = &questions[i];
     bool is_its_own = question->which == SIBLINGS_N || question->which == poll->which;
 
-    return is_its_own && (question->is_due == NULL || question->is_due(poll));
+    return is_its_own && (question->is_due == nullptr || question->is_due(poll));
 }
 
 static void ask_from(struct poll *poll, uint32_t question)
@@ -219,8 +219,9 @@ static void ask_from(struct poll *poll, uint32_t question)
     if (question == N_ELEMENTS(questions))
         return;
     const struct question *next = &questions[question];
-    char *made = next->make_args != NULL ? next->make_args(poll) : NULL;
-    probe_query(&poll->probe, next->verb, made != NULL ? made : next->args_json, clock_mono_ms());
+    char *made = next->make_args != nullptr ? next->make_args(poll) : nullptr;
+    probe_query(&poll->probe, next->verb, made != nullptr ? made : next->args_json,
+                clock_mono_ms());
     free(made);
 }
 
@@ -268,9 +269,9 @@ static void ask_and_wait(struct poll *poll, const struct question *question, uin
 
     buf_init(&text, JSON_BYTES_MAX);
     json_t *body = admin_ask(&asked, &text) == APM_OK
-                       ? json_loadb((const char *)text.data, text.size, 0, NULL)
-                       : NULL;
-    if (body != NULL)
+                       ? json_loadb((const char *)text.data, text.size, 0, nullptr)
+                       : nullptr;
+    if (body != nullptr)
         question->take(poll, body);
     json_decref(body);
     buf_release(&text);
@@ -397,5 +398,5 @@ void polls_stop(struct exporter *exporter)
         metrics_destroy(&exporter->polls[i].mirror);
     }
     free(exporter->report);
-    exporter->report = NULL;
+    exporter->report = nullptr;
 }

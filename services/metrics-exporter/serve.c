@@ -78,24 +78,22 @@ static void answer_metrics(void *arg, const struct http_request *request,
     metrics_print_all(parts, SIBLINGS_N, format, &answer->body);
 }
 
-static void answer_status(void *arg, const struct http_request *request, struct http_answer *answer)
+static void answer_status(void *arg, const struct http_request *, struct http_answer *answer)
 {
     struct exporter *exporter = arg;
     struct verdict verdict;
 
-    (void)request;
     exporter_look(exporter, &verdict);
     answer->content_type = "application/json";
     status_json(&exporter->snapshot, &verdict, &exporter->history, &answer->body);
     buf_char(&answer->body, '\n');
 }
 
-static void answer_page(void *arg, const struct http_request *request, struct http_answer *answer)
+static void answer_page(void *arg, const struct http_request *, struct http_answer *answer)
 {
     struct exporter *exporter = arg;
     struct verdict verdict;
 
-    (void)request;
     exporter_look(exporter, &verdict);
     answer->content_type = "text/html; charset=utf-8";
     answer->policy = PAGE_POLICY;
@@ -105,20 +103,19 @@ static void answer_page(void *arg, const struct http_request *request, struct ht
 const struct http_route exporter_routes[] = {{"/", answer_page},
                                              {"/status.json", answer_status},
                                              {"/metrics", answer_metrics},
-                                             {NULL, NULL}};
+                                             {nullptr, nullptr}};
 
-static enum apm_err query_overview(void *state, struct span args_json, struct buf *ret_body)
+static enum apm_err query_overview(void *state, struct span, struct buf *ret_body)
 {
     struct exporter *exporter = state;
     struct verdict verdict;
 
-    (void)args_json;
     exporter_look(exporter, &verdict);
     status_json(&exporter->snapshot, &verdict, &exporter->history, ret_body);
     return APM_OK;
 }
 
 const struct admin_query exporter_queries[] = {
-    {"overview", "the whole node: verdict, services, validators, votes", query_overview, NULL},
-    {NULL, NULL, NULL, NULL},
+    {"overview", "the whole node: verdict, services, validators, votes", query_overview, nullptr},
+    {nullptr, nullptr, nullptr, nullptr},
 };

@@ -5,7 +5,7 @@
 #define SIBLING_ROW(NAME, name, purpose) {(name), "apm2-" name, CONF_SET_##NAME},
 const struct sibling_row sibling_table[SIBLINGS_N] = {NODE_SERVICES(SIBLING_ROW)};
 
-_Static_assert(SIBLINGS_ASKED == SIBLINGS_N - 1, "the exporter comes last in services.def");
+static_assert(SIBLINGS_ASKED == SIBLINGS_N - 1, "the exporter comes last in services.def");
 
 uint32_t sibling_lasting_set(enum sibling sibling)
 {

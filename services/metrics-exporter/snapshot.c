@@ -35,10 +35,10 @@ void snapshot_read_service(struct service_view *view, const json_t *body)
 
 static struct validator_view *find(struct consensus_view *view, const char *id)
 {
-    for (uint32_t i = 0; id != NULL && i < view->n_validators; i++)
+    for (uint32_t i = 0; id != nullptr && i < view->n_validators; i++)
         if (strcmp(view->validators[i].id, id) == 0)
             return &view->validators[i];
-    return NULL;
+    return nullptr;
 }
 
 static void read_peer(struct validator_view *validator, const json_t *peer)
@@ -71,7 +71,7 @@ void snapshot_read_status(struct consensus_view *view, const json_t *body)
         const json_t *peer = json_array_get(peers, i);
         struct validator_view *validator =
             find(view, json_string_value(json_object_get(peer, "id")));
-        if (validator != NULL)
+        if (validator != nullptr)
             read_peer(validator, peer);
     }
 }
@@ -86,7 +86,7 @@ static void read_validator(struct validator_view *validator, const json_t *body)
     if (strcmp(fresh.id, validator->id) == 0)
         fresh = *validator;
     fresh.is_self = json_flag(body, "self");
-    fresh.is_leader = role != NULL && strcmp(role, "leader") == 0;
+    fresh.is_leader = role != nullptr && strcmp(role, "leader") == 0;
     fresh.is_active = json_flag(body, "active");
     fresh.last_seen_ms = json_u64(body, "last_seen_ms");
     fresh.height = json_u64(body, "height");
@@ -107,7 +107,7 @@ void snapshot_read_validators(struct consensus_view *view, const json_t *body)
 /* Letters of the strip; anything else is as good as unknown. */
 static void read_row(struct validator_view *validator, const char *votes, uint32_t n)
 {
-    size_t size = votes == NULL ? 0 : strlen(votes);
+    size_t size = votes == nullptr ? 0 : strlen(votes);
 
     for (uint32_t i = 0; i < n; i++) {
         char cell = i < size ? votes[i] : ' ';
@@ -132,12 +132,12 @@ void snapshot_read_votes(struct consensus_view *view, const json_t *body)
         view->terms[i] = term > 0 ? (uint64_t)term : 0;
     }
     for (uint32_t i = 0; i < view->n_validators; i++)
-        read_row(&view->validators[i], NULL, view->n_heights);
+        read_row(&view->validators[i], nullptr, view->n_heights);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         struct validator_view *validator =
             find(view, json_string_value(json_object_get(row, "id")));
-        if (validator != NULL)
+        if (validator != nullptr)
             read_row(validator, json_string_value(json_object_get(row, "votes")), view->n_heights);
     }
 }

@@ -24,7 +24,7 @@ static void put_series(struct buf *lines, const struct reason *reason, struct sp
     if (reason->service[0] != 0)
         put_label(&labels, ",service", log_text(reason->service));
     buf_char(&labels, '}');
-    if (strstr(buf_str(lines), buf_str(&labels)) == NULL)
+    if (strstr(buf_str(lines), buf_str(&labels)) == nullptr)
         buf_printf(lines, "%s %d\n", buf_str(&labels), (int)reason->level);
     buf_release(&labels);
 }

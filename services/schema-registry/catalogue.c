@@ -65,8 +65,8 @@ struct catalogue_entry *catalogue_find(const struct catalogue *catalogue,
     size_t i = place_of(catalogue, row);
 
     if (i == catalogue->n || schema_row_order(&catalogue->entries[i]->row, row) != 0)
-        return NULL;
-    return hash_eq(&catalogue->entries[i]->row.id, &row->id) ? catalogue->entries[i] : NULL;
+        return nullptr;
+    return hash_eq(&catalogue->entries[i]->row.id, &row->id) ? catalogue->entries[i] : nullptr;
 }
 
 struct catalogue_range catalogue_range_of(const struct catalogue *catalogue, const char *space)
@@ -95,7 +95,7 @@ const struct catalogue_entry *catalogue_in_place_of(const struct catalogue *cata
 {
     size_t i = index_in_place_of(catalogue, row);
 
-    return i < catalogue->n ? catalogue->entries[i] : NULL;
+    return i < catalogue->n ? catalogue->entries[i] : nullptr;
 }
 
 /* ---- built-in schemas ---- */
@@ -112,7 +112,7 @@ void catalogue_set_rules(struct catalogue *catalogue, uint64_t rules)
         const struct built_in *built_in = &catalogue->built_in[i];
         const struct schema_row row = row_of(built_in);
         bool is_in_force = kernel_schema_rules(built_in->schema) <= rules;
-        bool is_there = catalogue_find(catalogue, &row) != NULL;
+        bool is_there = catalogue_find(catalogue, &row) != nullptr;
 
         if (is_in_force && !is_there)
             insert(catalogue, &row)->text = built_in->schema->text;
@@ -152,13 +152,13 @@ static bool add_definition(struct catalogue *catalogue, const struct schema_row 
                            struct span bytes)
 {
     const struct hash digest = definition_digest(bytes);
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
 
     if (bytes.size != row->size || !hash_eq(&digest, &row->digest) ||
-        definition_of_bytes(bytes, &definition, NULL) != APM_OK)
+        definition_of_bytes(bytes, &definition, nullptr) != APM_OK)
         return false;
     bool is_sound = span_eq(definition_name(definition), log_text(row->type));
-    if (is_sound && catalogue_find(catalogue, row) == NULL) {
+    if (is_sound && catalogue_find(catalogue, row) == nullptr) {
         for (size_t i; (i = index_in_place_of(catalogue, row)) < catalogue->n;)
             catalogue_remove(catalogue, i);
         struct catalogue_entry *entry = insert(catalogue, row);
@@ -196,18 +196,19 @@ json_t *catalogue_row_json(const struct catalogue *catalogue, size_t i)
     const struct catalogue_entry *entry = catalogue->entries[i];
     json_t *json = schema_row_json(&entry->row, is_newest(catalogue, i));
 
-    if (entry->events != NULL)
+    if (entry->events != nullptr)
         (void)json_object_set(json, "events", entry->events);
     return json;
 }
 
 json_t *catalogue_schema_json(const struct catalogue_entry *entry)
 {
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
 
-    if (entry->text != NULL)
-        return json_loads(entry->text, JSON_REJECT_DUPLICATES, NULL);
-    MUST(definition_of_bytes(span_of(entry->bytes, entry->row.size), &definition, NULL) == APM_OK);
+    if (entry->text != nullptr)
+        return json_loads(entry->text, JSON_REJECT_DUPLICATES, nullptr);
+    MUST(definition_of_bytes(span_of(entry->bytes, entry->row.size), &definition, nullptr) ==
+         APM_OK);
     json_t *json = definition_json(definition);
     definition_free(definition);
     return json;
@@ -215,13 +216,13 @@ json_t *catalogue_schema_json(const struct catalogue_entry *entry)
 
 char *catalogue_text(const struct catalogue_entry *entry)
 {
-    if (entry->text != NULL)
+    if (entry->text != nullptr)
         return mem_strdup(entry->text);
     json_t *json = catalogue_schema_json(entry);
     /* ASCII suits a database of any encoding. */
     char *text = json_show(json, JSON_COMPACT | JSON_ENSURE_ASCII);
 
-    MUST(text != NULL);
+    MUST(text != nullptr);
     json_decref(json);
     return text;
 }

@@ -8,12 +8,12 @@
 #include "common/pure/governance/rules.h"
 
 /* Between passes that nobody waits for. A query starts a pass of its own. */
-#define PERIOD_MS 2000u
-#define RETRY_MS 1000u
+constexpr unsigned PERIOD_MS = 2000;
+constexpr unsigned RETRY_MS = 1000;
 /* A current answer costs a round among the validators. */
-#define CURRENT_PERIOD_MS 10000u
+constexpr unsigned CURRENT_PERIOD_MS = 10000;
 /* Longer than a node needs to find that it reaches no quorum. */
-#define ANSWER_MS 3000u
+constexpr unsigned ANSWER_MS = 3000;
 
 static void ask(struct follower *follower, json_t *args, bool is_current)
 {
@@ -29,7 +29,7 @@ static void end_pass(struct follower *follower, bool is_complete)
 {
     json_decref(follower->spaces);
     json_decref(follower->versions);
-    follower->spaces = follower->versions = NULL;
+    follower->spaces = follower->versions = nullptr;
     follower->stage = FOLLOW_IDLE;
     /* A consensus that was away may come back with another history. */
     follower->n_changes = is_complete ? follower->catalogue->n_changes : 0;
@@ -47,7 +47,7 @@ static void ask_next(struct follower *follower)
 {
     const json_t *version = json_array_get(follower->versions, 0);
 
-    if (version != NULL) {
+    if (version != nullptr) {
         follower->stage = FOLLOW_DEFINITION;
         ask(follower,
             json_pack("{s:s, s:O}", "namespace", space_now(follower), "digest",
@@ -57,7 +57,7 @@ static void ask_next(struct follower *follower)
     }
     if (follower->stage != FOLLOW_SUMMARY)
         (void)json_array_remove(follower->spaces, 0);
-    if (space_now(follower) == NULL) {
+    if (space_now(follower) == nullptr) {
         end_pass(follower, true);
         return;
     }
@@ -131,7 +131,7 @@ static bool take_summary(struct follower *follower, const json_t *body)
     for (size_t i = 0; i < json_array_size(summaries); i++) {
         const json_t *summary = json_array_get(summaries, i);
         const char *space = json_string_value(json_object_get(summary, "name"));
-        if (space != NULL && (compares_all || !seems_equal(catalogue, space, summary)))
+        if (space != nullptr && (compares_all || !seems_equal(catalogue, space, summary)))
             (void)json_array_append_new(follower->spaces, json_string(space));
     }
     return true;
@@ -159,7 +159,7 @@ static bool take_list(struct follower *follower, const json_t *body)
     for (size_t i = 0; i < json_array_size(versions); i++) {
         if (!schema_row_of_version(space, json_array_get(versions, i), &row))
             return false;
-        if (catalogue_find(follower->catalogue, &row) == NULL)
+        if (catalogue_find(follower->catalogue, &row) == nullptr)
             (void)json_array_append(follower->versions, json_array_get(versions, i));
     }
     /* An entry that differs from the listed one is replaced when that has been fetched. */
@@ -181,7 +181,7 @@ static bool take_definition(struct follower *follower, const json_t *body)
         return json_array_remove(follower->versions, 0) == 0;
     uint8_t *bytes = schema_row_take_definition(&row, json_array_get(found, 0));
     bool is_added =
-        bytes != NULL && catalogue_add(follower->catalogue, &row, span_of(bytes, row.size));
+        bytes != nullptr && catalogue_add(follower->catalogue, &row, span_of(bytes, row.size));
 
     free(bytes);
     (void)json_array_remove(follower->versions, 0);

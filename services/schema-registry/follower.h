@@ -35,8 +35,8 @@ struct follower {
 };
 
 /* Borrows both. */
-WARN_UNUSED enum apm_err follower_start(struct follower *follower, struct catalogue *catalogue,
-                                        const struct service_env *env);
+[[nodiscard]] enum apm_err follower_start(struct follower *follower, struct catalogue *catalogue,
+                                          const struct service_env *env);
 void follower_stop(struct follower *follower);
 
 /* Asks for a pass that sees all that is committed by now. It is over once `n_ended` has reached the

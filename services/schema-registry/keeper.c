@@ -8,7 +8,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 
-#define COUNT_PERIOD_MS 2000u
+constexpr unsigned COUNT_PERIOD_MS = 2000;
 
 static void end_round(struct keeper *keeper)
 {
@@ -69,7 +69,7 @@ static bool is_equal(const struct catalogue_entry *entry, const struct store_row
     bool is_so = span_eq(log_text(text), stored->text) &&
                  stored->row.version == entry->row.version &&
                  strcmp(stored->row.space, entry->row.space) == 0 &&
-                 (entry->bytes == NULL ||
+                 (entry->bytes == nullptr ||
                   span_eq(span_of(entry->bytes, entry->row.size), stored->definition));
 
     free(text);
@@ -81,7 +81,7 @@ static bool is_foreign(const struct catalogue *catalogue, const struct store_row
 {
     struct hash digest;
 
-    if (stored->row.is_registered || catalogue_in_place_of(catalogue, &stored->row) != NULL)
+    if (stored->row.is_registered || catalogue_in_place_of(catalogue, &stored->row) != nullptr)
         return false;
     for (uint32_t i = 0; i < catalogue->n_built_in; i++)
         if (hash_eq(&catalogue->built_in[i].digest, &stored->row.digest))
@@ -100,11 +100,11 @@ static bool keeps(void *context, const struct store_row *stored)
     struct catalogue *catalogue = keeper->catalogue;
 
     if (stored->is_well_formed && !keeper->has_loaded &&
-        catalogue_in_place_of(catalogue, &stored->row) == NULL)
+        catalogue_in_place_of(catalogue, &stored->row) == nullptr)
         (void)catalogue_add(catalogue, &stored->row, stored->definition);
     struct catalogue_entry *entry =
-        stored->is_well_formed ? catalogue_find(catalogue, &stored->row) : NULL;
-    if (entry != NULL && is_equal(entry, stored)) {
+        stored->is_well_formed ? catalogue_find(catalogue, &stored->row) : nullptr;
+    if (entry != nullptr && is_equal(entry, stored)) {
         entry->is_stored = true;
         keeper->n_found++;
         return true;
@@ -118,7 +118,7 @@ static bool keeps(void *context, const struct store_row *stored)
     const bool may_be_dropped =
         keeper->expects_strays || keeper->n_removals != catalogue->n_removals;
     keeper->n_wrong += !may_be_dropped || !stored->is_well_formed || !stored->row.is_registered ||
-                       catalogue_in_place_of(catalogue, &stored->row) != NULL;
+                       catalogue_in_place_of(catalogue, &stored->row) != nullptr;
     return false;
 }
 

@@ -10,11 +10,11 @@
 #include "common/platform/service/admin_json.h"
 #include "common/pure/base/hash.h"
 
-#define FOLLOWER_PATIENCE_MS 1000u
-#define KEEPER_PATIENCE_MS 500u
-#define CHECK_PATIENCE_MS 30000u
+constexpr unsigned FOLLOWER_PATIENCE_MS = 1000;
+constexpr unsigned KEEPER_PATIENCE_MS = 500;
+constexpr unsigned CHECK_PATIENCE_MS = 30000;
 /* A row has at most 3 KiB, and an answer may have a MiB. */
-#define PAGE_ROWS 256u
+constexpr unsigned PAGE_ROWS = 256;
 
 static enum apm_err refuse(enum apm_err err, const char *message, const char *hint,
                            struct buf *ret_body)
@@ -83,9 +83,9 @@ static enum apm_err answer_schema(struct registry *registry, const json_t *args,
     const struct catalogue *catalogue = &registry->catalogue;
     const char *name = json_string_value(json_object_get(args, "schema"));
 
-    if (name == NULL)
+    if (name == nullptr)
         return refuse(APM_ERR_BAD_INPUT, "schema: a type or a digest of 64 hex digits is needed",
-                      NULL, ret_body);
+                      nullptr, ret_body);
     size_t i = find(catalogue, name);
     if (i == catalogue->n)
         return refuse(APM_ERR_NOT_FOUND, "no schema with this type or digest is in force",
@@ -93,17 +93,15 @@ static enum apm_err answer_schema(struct registry *registry, const json_t *args,
     const struct catalogue_entry *entry = catalogue->entries[i];
     json_t *body = catalogue_row_json(catalogue, i);
     (void)json_object_set_new(body, "schema", catalogue_schema_json(entry));
-    if (entry->bytes != NULL)
+    if (entry->bytes != nullptr)
         schema_row_put_definition(body, span_of(entry->bytes, entry->row.size));
     return admin_body(body, ret_body);
 }
 
-static enum apm_err answer_renewed(struct registry *registry, const json_t *args,
-                                   struct buf *ret_body)
+static enum apm_err answer_renewed(struct registry *registry, const json_t *, struct buf *ret_body)
 {
     const struct keeper *keeper = &registry->keeper;
 
-    (void)args;
     if (!store_is_up(keeper->store) || keeper->is_checking || keeper->wants_check)
         return refuse(APM_ERR_BUSY, "the registry's database is away, or being checked",
                       "apm2 doctor", ret_body);
@@ -122,16 +120,16 @@ static enum apm_err query_adopt(void *state, struct span args, struct buf *ret_b
     bool is_added = schema_row_read(json, &row);
 
     if (is_added) {
-        uint8_t *bytes = row.is_registered ? schema_row_take_definition(&row, json) : NULL;
-        is_added = (bytes != NULL || !row.is_registered) &&
+        uint8_t *bytes = row.is_registered ? schema_row_take_definition(&row, json) : nullptr;
+        is_added = (bytes != nullptr || !row.is_registered) &&
                    catalogue_add(&registry->catalogue, &row, span_of(bytes, row.size));
         free(bytes);
     }
     json_decref(json);
     if (!is_added)
         return refuse(APM_ERR_REJECTED,
-                      "the schema does not match its digest, or this program cannot read it", NULL,
-                      ret_body);
+                      "the schema does not match its digest, or this program cannot read it",
+                      nullptr, ret_body);
     LOG_INFO("schema_copied", F_STR("namespace", row.space), F_STR("type", row.type),
              F_U64("version", row.version));
     return admin_body(json_object(), ret_body);
@@ -148,23 +146,24 @@ static void finish(struct registry *registry, struct waiting_query *query)
     admin_answer(registry->env->admin, query->ticket, err, buf_span(&body));
     buf_release(&body);
     json_decref(query->args);
-    *query = (struct waiting_query){.answer = NULL};
+    *query = (struct waiting_query){.answer = nullptr};
 }
 
 /* Further pages, and what a list has just named, need no news. */
 static bool is_follow_up(const json_t *args)
 {
-    return json_object_get(args, "cursor") != NULL || json_is_true(json_object_get(args, "listed"));
+    return json_object_get(args, "cursor") != nullptr ||
+           json_is_true(json_object_get(args, "listed"));
 }
 
 static void begin(struct registry *registry, struct waiting_query query)
 {
-    struct waiting_query *place = NULL;
+    struct waiting_query *place = nullptr;
 
     for (size_t i = 0; i < N_ELEMENTS(registry->waiting); i++)
-        if (registry->waiting[i].answer == NULL)
+        if (registry->waiting[i].answer == nullptr)
             place = &registry->waiting[i];
-    if (place == NULL || is_follow_up(query.args)) {
+    if (place == nullptr || is_follow_up(query.args)) {
         finish(registry, &query);
         return;
     }
@@ -189,7 +188,7 @@ static void advance(struct registry *registry, struct waiting_query *query, uint
 void queries_turn(struct registry *registry, uint64_t now_ms)
 {
     for (size_t i = 0; i < N_ELEMENTS(registry->waiting); i++)
-        if (registry->waiting[i].answer != NULL)
+        if (registry->waiting[i].answer != nullptr)
             advance(registry, &registry->waiting[i], now_ms);
 }
 
@@ -201,7 +200,7 @@ uint64_t queries_deadline_ms(const struct registry *registry)
         const struct waiting_query *query = &registry->waiting[i];
         bool is_ready = query->round != 0 && registry->keeper.n_ended >= query->round;
         uint64_t due_ms = is_ready ? 0 : query->until_ms;
-        if (query->answer != NULL && due_ms < first_ms)
+        if (query->answer != nullptr && due_ms < first_ms)
             first_ms = due_ms;
     }
     return first_ms;
@@ -230,25 +229,24 @@ static void query_schema(void *state, uint64_t ticket, struct span args)
 static void query_offer(void *state, uint64_t ticket, struct span args)
 {
     json_t *json = admin_args(args);
-    bool is_one = json_object_get(json, "schema") != NULL;
+    bool is_one = json_object_get(json, "schema") != nullptr;
 
     begin(state, (struct waiting_query){.answer = is_one ? answer_schema : answer_schemas,
                                         .ticket = ticket,
                                         .args = json});
 }
 
-static void query_renew(void *state, uint64_t ticket, struct span args)
+static void query_renew(void *state, uint64_t ticket, struct span)
 {
-    (void)args;
     begin(state,
           (struct waiting_query){.answer = answer_renewed, .ticket = ticket, .wants_check = true});
 }
 
 const struct admin_query registry_queries[] = {
-    {"schemas", "all versions of all schemas, in pages", NULL, query_schemas},
-    {"schema", "one schema, in full", NULL, query_schema},
-    {"offer", "either of the two, for another node", NULL, query_offer},
-    {"renew", "checks the table of schemas, and writes again what it lacks", NULL, query_renew},
-    {"adopt", "takes a schema that was copied from a peer", query_adopt, NULL},
-    {NULL, NULL, NULL, NULL},
+    {"schemas", "all versions of all schemas, in pages", nullptr, query_schemas},
+    {"schema", "one schema, in full", nullptr, query_schema},
+    {"offer", "either of the two, for another node", nullptr, query_offer},
+    {"renew", "checks the table of schemas, and writes again what it lacks", nullptr, query_renew},
+    {"adopt", "takes a schema that was copied from a peer", query_adopt, nullptr},
+    {nullptr, nullptr, nullptr, nullptr},
 };

@@ -5,7 +5,7 @@
 
 static enum apm_err read_genesis(struct registry *registry, struct error_detail *detail)
 {
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     enum apm_err err =
         genesis_read(conf_str(registry->env->conf, SETTING_genesis), &genesis, detail);
 

@@ -17,7 +17,7 @@ typedef enum apm_err registry_answer(struct registry *registry, const json_t *ar
 
 /* A query that waits for a pass of the follower, and then for a round of the keeper. */
 struct waiting_query {
-    registry_answer *answer; /* NULL: the place is free */
+    registry_answer *answer; /* nullptr: the place is free */
     uint64_t ticket;
     json_t *args;
     bool wants_check;

@@ -10,7 +10,7 @@
 #include "common/platform/os/mem.h"
 
 #define FENCE "apm2-schema-registry"
-#define SCHEMA_MIN 13u
+constexpr unsigned SCHEMA_MIN = 13;
 /* More than PostgreSQL's index allows. */
 #define KEY_BYTES_MAX MIB
 
@@ -91,12 +91,12 @@ struct store *store_new(const struct store_config *config, const struct store_ev
 
 void store_destroy(struct store **store)
 {
-    if (*store == NULL)
+    if (*store == nullptr)
         return;
     db_group_release(&(*store)->group);
     buf_release(&(*store)->from);
     free(*store);
-    *store = NULL;
+    *store = nullptr;
 }
 
 bool store_is_up(const struct store *store)
@@ -131,7 +131,7 @@ static bool goes_on(struct store *store, enum apm_err err)
 
 static void run_alone(struct store *store, enum statement statement, db_done *done)
 {
-    db_run(store->db, &(struct db_call){statement, 0, NULL, done, store});
+    db_run(store->db, &(struct db_call){statement, 0, nullptr, done, store});
     db_flush(store->db);
 }
 
@@ -266,12 +266,11 @@ void store_put(struct store *store, const struct store_row *stored)
 }
 
 /* A write that fails, as on a full disk, only costs the connection, and is tried again. */
-static void on_written(void *context, enum apm_err err, const struct db_rows *rows)
+static void on_written(void *context, enum apm_err err, const struct db_rows *)
 {
     struct store *store = context;
     const uint64_t n_new = store->n_new;
 
-    (void)rows;
     store->n_new = 0;
     if (err == APM_OK && store_is_up(store))
         store->events.written(store->events.context, n_new);

@@ -14,9 +14,9 @@
 #include "services/libapm2/apm2_objects.h"
 #include "tests/bench/pace.h"
 
-#define THREADS_MAX 1024u
-#define OBJECTS_PER_THREAD 16u
-#define VALUE_BYTES 344u /* as in the single puts of etcd.c */
+constexpr unsigned THREADS_MAX = 1024;
+constexpr unsigned OBJECTS_PER_THREAD = 16;
+constexpr unsigned VALUE_BYTES = 344; /* as in the single puts of etcd.c */
 
 struct options {
     const char *genesis, *key;
@@ -51,7 +51,7 @@ static void *call_until_end(void *argument)
 
     for (uint32_t i = 0; began_us < caller->pace->end_us; i++) {
         (void)snprintf(name, sizeof(name), "calls/%u/%u", caller->index, i % OBJECTS_PER_THREAD);
-        check(apm2_object_put(caller->session, &put, APM2_ANY_REVISION, NULL, &why), &why);
+        check(apm2_object_put(caller->session, &put, APM2_ANY_REVISION, nullptr, &why), &why);
         MUST(pthread_mutex_lock(caller->pace_mutex) == 0);
         uint64_t now_us = bench_now_us();
         caller->pace->n_sent++;
@@ -59,10 +59,10 @@ static void *call_until_end(void *argument)
         MUST(pthread_mutex_unlock(caller->pace_mutex) == 0);
         began_us = now_us;
     }
-    return NULL;
+    return nullptr;
 }
 
-static _Noreturn void usage(void)
+[[noreturn]] static void usage(void)
 {
     (void)fprintf(stderr, "usage: calls --genesis FILE --key FILE [--threads N] [--seconds S] "
                           "[--node I]\n");
@@ -72,15 +72,15 @@ static _Noreturn void usage(void)
 static struct options read_options(int argc, char **argv)
 {
     static const struct option names[] = {
-        {"genesis", required_argument, NULL, 'g'}, {"key", required_argument, NULL, 'k'},
-        {"threads", required_argument, NULL, 't'}, {"seconds", required_argument, NULL, 's'},
-        {"node", required_argument, NULL, 'n'},    {NULL, 0, NULL, 0},
+        {"genesis", required_argument, nullptr, 'g'}, {"key", required_argument, nullptr, 'k'},
+        {"threads", required_argument, nullptr, 't'}, {"seconds", required_argument, nullptr, 's'},
+        {"node", required_argument, nullptr, 'n'},    {nullptr, 0, nullptr, 0},
     };
     struct options options = {.n_threads = 64, .seconds = 10};
     int option;
 
-    while ((option = getopt_long(argc, argv, "", names, NULL)) != -1) {
-        uint32_t value = optarg != NULL ? (uint32_t)strtoul(optarg, NULL, 10) : 0;
+    while ((option = getopt_long(argc, argv, "", names, nullptr)) != -1) {
+        uint32_t value = optarg != nullptr ? (uint32_t)strtoul(optarg, nullptr, 10) : 0;
         if (option == 'g')
             options.genesis = optarg;
         else if (option == 'k')
@@ -94,8 +94,8 @@ static struct options read_options(int argc, char **argv)
         else
             usage();
     }
-    if (optind != argc || options.genesis == NULL || options.key == NULL || options.seconds < 2 ||
-        options.n_threads == 0 || options.n_threads > THREADS_MAX)
+    if (optind != argc || options.genesis == nullptr || options.key == nullptr ||
+        options.seconds < 2 || options.n_threads == 0 || options.n_threads > THREADS_MAX)
         usage();
     return options;
 }
@@ -116,9 +116,9 @@ int main(int argc, char **argv)
         apm2_session_prefer(callers[0].session, options.node - 1);
     pace_begin(&pace);
     for (uint32_t i = 0; i < options.n_threads; i++)
-        MUST(pthread_create(&callers[i].thread, NULL, call_until_end, &callers[i]) == 0);
+        MUST(pthread_create(&callers[i].thread, nullptr, call_until_end, &callers[i]) == 0);
     for (uint32_t i = 0; i < options.n_threads; i++) {
-        MUST(pthread_join(callers[i].thread, NULL) == 0);
+        MUST(pthread_join(callers[i].thread, nullptr) == 0);
         apm2_session_close(&callers[i].session);
     }
     pace_report(&pace, 0);

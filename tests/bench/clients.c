@@ -21,8 +21,8 @@
 #include "services/libapm2/apm2_objects.h"
 #include "tests/bench/pace.h"
 
-#define VALUE_BYTES 344u /* as in the single puts of etcd.c */
-#define EVENTS_MAX 128
+constexpr unsigned VALUE_BYTES = 344; /* as in the single puts of etcd.c */
+constexpr int EVENTS_MAX = 128;
 
 /* A client goes on until it has reached both. */
 struct length {
@@ -64,7 +64,7 @@ static void begin(struct load *load, struct client *client)
     /* This is the request of apm2_object_get. Without skips_revision it would be a list. */
     const struct apm2_selection get = {
         .size = sizeof(get), .name = client->name, .skips_revision = true};
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     client->began_us = bench_now_us();
     need(load->is_get ? apm2_call_list(client->session, &get, &call, &why)
@@ -87,7 +87,7 @@ static void collect(struct load *load, struct client *client)
 {
     struct apm2_call *call = apm2_session_next(client->session);
 
-    if (call == NULL)
+    if (call == nullptr)
         return;
     need(apm2_call_result(call, &why));
     if (load->is_get)
@@ -135,7 +135,7 @@ static void connect_client(struct load *load, const char *genesis, const char *k
     free(key);
 }
 
-static _Noreturn void usage(void)
+[[noreturn]] static void usage(void)
 {
     (void)fprintf(stderr,
                   "usage: clients GENESIS KEYS put|get CLIENTS WARM-UP LENGTH [PERIOD-MS]\n");
@@ -144,7 +144,7 @@ static _Noreturn void usage(void)
 
 static struct length read_length(const char *text)
 {
-    char *unit = NULL;
+    char *unit = nullptr;
     const double number = strtod(text, &unit);
 
     if (number > 0 && strcmp(unit, "s") == 0)
@@ -160,8 +160,8 @@ int main(int argc, char **argv)
         usage();
     const bool is_get = strcmp(argv[3], "get") == 0;
     const struct length warm_up = read_length(argv[5]), length = read_length(argv[6]);
-    struct load load = {.n_clients = (uint32_t)strtoul(argv[4], NULL, 10),
-                        .period_us = argc == 8 ? strtoull(argv[7], NULL, 10) * 1000 : 0,
+    struct load load = {.n_clients = (uint32_t)strtoul(argv[4], nullptr, 10),
+                        .period_us = argc == 8 ? strtoull(argv[7], nullptr, 10) * 1000 : 0,
                         .poll_fd = epoll_create1(EPOLL_CLOEXEC)};
 
     if (load.n_clients == 0 || (!is_get && strcmp(argv[3], "put") != 0))

@@ -18,9 +18,9 @@
 
 /* Declares `next`, the function of that name which this library hides. */
 #define FIND_NEXT(name)                                                                            \
-    static __typeof__(name) *_Atomic next;                                                         \
-    if (next == NULL)                                                                              \
-    next = (__typeof__(name) *)dlsym(RTLD_NEXT, #name)
+    static typeof(name) *_Atomic next;                                                             \
+    if (next == nullptr)                                                                           \
+    next = (typeof(name) *)dlsym(RTLD_NEXT, #name)
 
 struct counters {
     _Atomic uint64_t messages, bytes, statements; /* in the order of COUNTERS in meter.py */
@@ -32,11 +32,11 @@ static struct counters *counters = &unshared;
 __attribute__((constructor)) static void map_counters(void)
 {
     const char *path = getenv("BENCH_COUNTERS");
-    const int fd = path != NULL ? open(path, O_RDWR | O_CLOEXEC) : -1;
+    const int fd = path != nullptr ? open(path, O_RDWR | O_CLOEXEC) : -1;
 
     if (fd < 0)
         return;
-    void *mapped = mmap(NULL, sizeof(*counters), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    void *mapped = mmap(nullptr, sizeof(*counters), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (mapped != MAP_FAILED)
         counters = mapped;
     (void)close(fd);

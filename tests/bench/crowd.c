@@ -17,13 +17,13 @@
 #include "services/libapm2/apm2_objects.h"
 #include "tests/bench/sample.h"
 
-#define SECOND_US UINT64_C(1000000)
-#define WARM_UP_US (2 * SECOND_US)
-#define RECOVERY_US (5 * SECOND_US)
-#define OVERLOAD_TIMEOUT_MS 4000u
-#define PROBES 50u
-#define EVENTS_MAX 512
-#define BURST_MAX 2000u
+constexpr uint64_t SECOND_US = 1000000;
+constexpr uint64_t WARM_UP_US = 2 * SECOND_US;
+constexpr uint64_t RECOVERY_US = 5 * SECOND_US;
+constexpr unsigned OVERLOAD_TIMEOUT_MS = 4000;
+constexpr unsigned PROBES = 50;
+constexpr int EVENTS_MAX = 512;
+constexpr unsigned BURST_MAX = 2000;
 
 struct client {
     struct apm2_session *session;
@@ -99,12 +99,12 @@ static void begin(struct crowd *crowd, const struct client *client)
                                    .n_changes = 1,
                                    .timeout_ms = crowd->rate > 0 ? OVERLOAD_TIMEOUT_MS : 0};
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     char id[48];
 
     (void)snprintf(id, sizeof(id), "%llu/%llu", (unsigned long long)crowd->from_us,
                    (unsigned long long)crowd->n_begun++);
-    put.request_id = strcmp(crowd->kind, "named") == 0 ? id : NULL;
+    put.request_id = strcmp(crowd->kind, "named") == 0 ? id : nullptr;
     need(strcmp(crowd->kind, "get") == 0 ? apm2_call_list(client->session, &get, &call, &why)
                                          : apm2_call_change(client->session, &put, &call, &why),
          &why);
@@ -116,7 +116,7 @@ static void collect(struct crowd *crowd, const struct client *client)
     uint64_t now_us = bench_now_us();
     struct apm2_error_detail why;
 
-    for (struct apm2_call *call; (call = apm2_session_next(client->session)) != NULL;) {
+    for (struct apm2_call *call; (call = apm2_session_next(client->session)) != nullptr;) {
         if (apm2_call_result(call, &why))
             crowd->n_done += now_us >= crowd->from_us && now_us < crowd->until_us;
         else if (strcmp(why.error, "BUSY") == 0)
@@ -156,11 +156,11 @@ static void run(struct crowd *crowd, uint64_t seconds)
 int main(int argc, char **argv)
 {
     MUST(argc >= 6);
-    const uint64_t seconds = strtoull(argv[4], NULL, 10);
-    struct crowd crowd = {.n_clients = strtoull(argv[3], NULL, 10),
+    const uint64_t seconds = strtoull(argv[4], nullptr, 10);
+    struct crowd crowd = {.n_clients = strtoull(argv[3], nullptr, 10),
                           .kind = argv[5],
-                          .depth = argc > 6 ? strtoull(argv[6], NULL, 10) : 1,
-                          .rate = argc > 7 ? strtoull(argv[7], NULL, 10) : 0,
+                          .depth = argc > 6 ? strtoull(argv[6], nullptr, 10) : 1,
+                          .rate = argc > 7 ? strtoull(argv[7], nullptr, 10) : 0,
                           .poll_fd = epoll_create1(0)};
     unsigned n_lost = 0;
 
@@ -175,7 +175,7 @@ int main(int argc, char **argv)
     double quiet_s = (double)(bench_now_us() - crowd.until_us) / SECOND_US,
            after_ms = lone_put_ms(&crowd);
     for (uint32_t i = 0; i < crowd.n_clients; i++) {
-        n_lost += crowd.clients[i].held != NULL && apm2_held_left_ms(crowd.clients[i].held) == 0;
+        n_lost += crowd.clients[i].held != nullptr && apm2_held_left_ms(crowd.clients[i].held) == 0;
         apm2_session_close(&crowd.clients[i].session);
     }
     (void)printf(

@@ -13,11 +13,11 @@
 #include "tests/bench/grpc.h"
 #include "tests/bench/pace.h"
 
-#define LINES 16u
-#define SINGLE_BYTES 344u /* of one of our bundles with one event */
-#define EVENT_BYTES 130u  /* of a further event in it */
-#define KEYS 100000u
-#define KEY_BYTES 8u
+constexpr unsigned LINES = 16;
+constexpr unsigned SINGLE_BYTES = 344; /* of one of our bundles with one event */
+constexpr unsigned EVENT_BYTES = 130;  /* of a further event in it */
+constexpr unsigned KEYS = 100000;
+constexpr unsigned KEY_BYTES = 8;
 
 struct load {
     struct pace pace;
@@ -121,7 +121,7 @@ static void run(struct load *load)
 
 /* ---- before and after ---- */
 
-static _Noreturn void usage(void)
+[[noreturn]] static void usage(void)
 {
     (void)fprintf(stderr, "usage: etcd (--rate N | --window N) [--seconds S] [--events N] "
                           "[--keys N] [--value-bytes N] ADDRESS...\n");
@@ -131,18 +131,18 @@ static _Noreturn void usage(void)
 static void read_options(struct load *load, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"rate", required_argument, NULL, 'r'},
-        {"window", required_argument, NULL, 'w'},
-        {"seconds", required_argument, NULL, 's'},
-        {"events", required_argument, NULL, 'e'},
-        {"keys", required_argument, NULL, 'k'},
-        {"value-bytes", required_argument, NULL, 'v'},
-        {NULL, 0, NULL, 0},
+        {"rate", required_argument, nullptr, 'r'},
+        {"window", required_argument, nullptr, 'w'},
+        {"seconds", required_argument, nullptr, 's'},
+        {"events", required_argument, nullptr, 'e'},
+        {"keys", required_argument, nullptr, 'k'},
+        {"value-bytes", required_argument, nullptr, 'v'},
+        {nullptr, 0, nullptr, 0},
     };
     int option;
 
-    while ((option = getopt_long(argc, argv, "", names, NULL)) != -1) {
-        uint32_t value = optarg != NULL ? (uint32_t)strtoul(optarg, NULL, 10) : 0;
+    while ((option = getopt_long(argc, argv, "", names, nullptr)) != -1) {
+        uint32_t value = optarg != nullptr ? (uint32_t)strtoul(optarg, nullptr, 10) : 0;
         if (option == 'r')
             load->pace.rate = value;
         else if (option == 'w')

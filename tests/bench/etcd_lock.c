@@ -12,8 +12,9 @@
 #include "tests/bench/grpc.h"
 #include "tests/bench/handover.h"
 
-#define TTL_S 600u
-#define OTHER_CALL 0u /* the tag of every call but Lock, which has the waiter's lease id */
+constexpr unsigned TTL_S = 600;
+constexpr unsigned OTHER_CALL =
+    0; /* the tag of every call but Lock, which has the waiter's lease id */
 
 struct lock {
     struct grpc_line line;
@@ -121,7 +122,7 @@ int main(int argc, char **argv)
 {
     static struct lock lock;
     struct sample handovers = {0}, writes = {0};
-    unsigned long n_waiters = argc == 3 ? strtoul(argv[2], NULL, 10) : 0;
+    unsigned long n_waiters = argc == 3 ? strtoul(argv[2], nullptr, 10) : 0;
 
     if (n_waiters == 0 || n_waiters > HANDOVER_WAITERS_MAX) {
         (void)fprintf(stderr, "usage: etcd_lock ADDRESS WAITERS (1 to 250)\n");

@@ -10,8 +10,8 @@
 #include "tests/bench/grpc.h"
 #include "tests/bench/sample.h"
 
-#define READS 1000u
-#define READ_PAUSE_US 2000u
+constexpr unsigned READS = 1000;
+constexpr unsigned READ_PAUSE_US = 2000;
 
 static void on_end(void *is_done, const struct grpc_stream *stream)
 {

@@ -14,9 +14,10 @@
 #include <stdio.h>
 #include <time.h>
 
-#define BLOCKS_LIVE 10u /* how long a lease lasts; afterwards as many run out as are issued */
-#define BLOCKS_MEASURED 16u
-#define BLOCK_MS 100u
+constexpr unsigned BLOCKS_LIVE =
+    10; /* how long a lease lasts; afterwards as many run out as are issued */
+constexpr unsigned BLOCKS_MEASURED = 16;
+constexpr unsigned BLOCK_MS = 100;
 
 static const struct shape {
     const char *phase;
@@ -29,7 +30,7 @@ static const struct shape {
 
 static const struct shape *shape_of(const char *phase)
 {
-    for (size_t i = 0; phase != NULL && i < N_ELEMENTS(shapes); i++)
+    for (size_t i = 0; phase != nullptr && i < N_ELEMENTS(shapes); i++)
         if (strcmp(phase, shapes[i].phase) == 0)
             return &shapes[i];
     (void)fprintf(stderr, "execute: set BENCH_PHASE to a phase that writes, such as lone_put\n");
@@ -111,4 +112,4 @@ START_TEST(blocks)
 }
 END_TEST
 
-UNIT_MAIN("execute", NULL, worlds_end, { tcase_add_test(tc, blocks); })
+UNIT_MAIN("execute", nullptr, worlds_end, { tcase_add_test(tc, blocks); })

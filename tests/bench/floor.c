@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <getopt.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,9 +24,9 @@
 #include "tests/bench/sample.h"
 
 #define REPLICAS (NODES - 1u)
-#define BUNDLE_OVERHEAD_BYTES 214u /* signature, body and headers around the events */
-#define EVENT_BYTES 130u
-#define WAIT_MS 10000
+constexpr unsigned BUNDLE_OVERHEAD_BYTES = 214; /* signature, body and headers around the events */
+constexpr unsigned EVENT_BYTES = 130;
+constexpr int WAIT_MS = 10000;
 
 /* Before the bundles of a block. */
 struct block_head {
@@ -91,7 +90,7 @@ struct meeting {
     char curve[41];
 };
 
-static _Noreturn void replica(struct node *node, int pipe_end)
+[[noreturn]] static void replica(struct node *node, int pipe_end)
 {
     struct meeting meeting;
     char secret[41];
@@ -102,7 +101,7 @@ static _Noreturn void replica(struct node *node, int pipe_end)
     floor_open_journal(node);
     void *context = zmq_ctx_new();
     void *socket = zmq_socket(context, ZMQ_DEALER);
-    MUST(socket != NULL && zmq_curve_keypair(meeting.curve, secret) == 0);
+    MUST(socket != nullptr && zmq_curve_keypair(meeting.curve, secret) == 0);
     set_timeouts(socket);
     MUST(zmq_setsockopt(socket, ZMQ_CURVE_SERVER, &is_server, sizeof(is_server)) == 0);
     MUST(zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, secret, sizeof(secret)) == 0);
@@ -133,7 +132,7 @@ static void *call(void *context, const struct meeting *meeting)
     char public[41], secret[41];
     void *socket = zmq_socket(context, ZMQ_DEALER);
 
-    MUST(socket != NULL && zmq_curve_keypair(public, secret) == 0);
+    MUST(socket != nullptr && zmq_curve_keypair(public, secret) == 0);
     set_timeouts(socket);
     MUST(zmq_setsockopt(socket, ZMQ_CURVE_SERVERKEY, meeting->curve, 41) == 0);
     MUST(zmq_setsockopt(socket, ZMQ_CURVE_PUBLICKEY, public, 41) == 0);
@@ -257,7 +256,7 @@ static void report(const struct options *options, struct leader *leader, double 
 
 /* ---- options ---- */
 
-static _Noreturn void usage(void)
+[[noreturn]] static void usage(void)
 {
     (void)fprintf(stderr, "usage: floor --dir DIR [--seconds S] [--bundles N] [--events N]\n");
     exit(2);
@@ -266,16 +265,16 @@ static _Noreturn void usage(void)
 static void read_options(struct options *options, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"dir", required_argument, NULL, 'd'},
-        {"seconds", required_argument, NULL, 's'},
-        {"bundles", required_argument, NULL, 'b'},
-        {"events", required_argument, NULL, 'e'},
-        {NULL, 0, NULL, 0},
+        {"dir", required_argument, nullptr, 'd'},
+        {"seconds", required_argument, nullptr, 's'},
+        {"bundles", required_argument, nullptr, 'b'},
+        {"events", required_argument, nullptr, 'e'},
+        {nullptr, 0, nullptr, 0},
     };
     int option;
 
-    while ((option = getopt_long(argc, argv, "", names, NULL)) != -1) {
-        uint32_t value = optarg != NULL ? (uint32_t)strtoul(optarg, NULL, 10) : 0;
+    while ((option = getopt_long(argc, argv, "", names, nullptr)) != -1) {
+        uint32_t value = optarg != nullptr ? (uint32_t)strtoul(optarg, nullptr, 10) : 0;
         if (option == 'd')
             options->dir = optarg;
         else if (option == 's')
@@ -287,7 +286,7 @@ static void read_options(struct options *options, int argc, char **argv)
         else
             usage();
     }
-    if (options->dir == NULL || options->seconds == 0 || options->bundles == 0 ||
+    if (options->dir == nullptr || options->seconds == 0 || options->bundles == 0 ||
         options->events == 0)
         usage();
 }

@@ -12,10 +12,10 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define RECORD_BYTES 1500u /* our safety record with one certificate */
-#define JOURNAL_BYTES (16u << 20)
+constexpr unsigned RECORD_BYTES = 1500; /* our safety record with one certificate */
+constexpr unsigned JOURNAL_BYTES = 16u << 20;
 
-_Noreturn void floor_die(const char *what, const char *why)
+[[noreturn]] void floor_die(const char *what, const char *why)
 {
     (void)fprintf(stderr, "floor: %s: %s\n", what, why);
     exit(1);
@@ -66,7 +66,7 @@ void floor_sign_seq(const struct node *node, uint64_t seq, char what, uint8_t ou
     uint8_t statement[64] = {(uint8_t)what};
 
     memcpy(statement + 8, &seq, sizeof(seq));
-    MUST(crypto_sign_detached(out, NULL, statement, sizeof(statement),
+    MUST(crypto_sign_detached(out, nullptr, statement, sizeof(statement),
                               node->keys[node->self].secret) == 0);
 }
 
@@ -100,7 +100,8 @@ uint8_t *floor_make_pool(const struct node *node, uint32_t bytes)
         uint8_t *bundle = pool + (size_t)i * bytes;
         memcpy(bundle + 64, &i, sizeof(i));
         struct hash id = hash_bytes(span_of(bundle + 64, bytes - 64));
-        MUST(crypto_sign_detached(bundle, NULL, id.b, sizeof(id.b), node->keys[NODES].secret) == 0);
+        MUST(crypto_sign_detached(bundle, nullptr, id.b, sizeof(id.b), node->keys[NODES].secret) ==
+             0);
     }
     return pool;
 }

@@ -34,7 +34,7 @@ struct node {
     off_t at; /* where its next entry goes */
 };
 
-_Noreturn void floor_die(const char *what, const char *why);
+[[noreturn]] void floor_die(const char *what, const char *why);
 
 /* The same keys in every process. */
 void floor_make_keys(struct node *node);

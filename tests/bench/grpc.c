@@ -9,18 +9,18 @@
 
 #include "common/pure/base/must.h"
 
-#define PORT 2379u
-#define PREFIX_BYTES 5u /* of a message: a flag and its size */
-#define CREDIT 65535    /* bytes that a side takes before it says more */
+constexpr unsigned PORT = 2379;
+constexpr unsigned PREFIX_BYTES = 5; /* of a message: a flag and its size */
+constexpr int CREDIT = 65535;        /* bytes that a side takes before it says more */
 
 enum frame { DATA, HEADERS, RST_STREAM = 3, SETTINGS, PING = 6, GOAWAY, WINDOW_UPDATE };
-#define END_STREAM 1u
-#define ACK 1u
-#define END_HEADERS 4u
-#define SETTING_BYTES 6u
-#define INITIAL_WINDOW_SIZE 4u
+constexpr unsigned END_STREAM = 1;
+constexpr unsigned ACK = 1;
+constexpr unsigned END_HEADERS = 4;
+constexpr unsigned SETTING_BYTES = 6;
+constexpr unsigned INITIAL_WINDOW_SIZE = 4;
 
-static _Noreturn void die(const char *why)
+[[noreturn]] static void die(const char *why)
 {
     (void)fprintf(stderr, "etcd: %s\n", why);
     exit(1);
@@ -46,8 +46,8 @@ static uint8_t *put_frame(uint8_t *at, size_t size, enum frame type, uint8_t fla
 static void send_all(const struct grpc_line *line, const uint8_t *data, size_t size)
 {
     while (size > 0) {
-        ssize_t n = line->tls != NULL ? gnutls_record_send(line->tls, data, size)
-                                      : send(line->fd, data, size, MSG_NOSIGNAL);
+        ssize_t n = line->tls != nullptr ? gnutls_record_send(line->tls, data, size)
+                                         : send(line->fd, data, size, MSG_NOSIGNAL);
         if (n <= 0)
             die("a member closed the connection");
         data += n;
@@ -132,15 +132,15 @@ static const struct grpc_stream *take_frame(struct grpc_line *line, uint8_t *fra
         stream->has_body = true;
         line->n_data_frames++;
     }
-    return type == RST_STREAM || (type <= HEADERS && (frame[4] & END_STREAM)) ? stream : NULL;
+    return type == RST_STREAM || (type <= HEADERS && (frame[4] & END_STREAM)) ? stream : nullptr;
 }
 
 void grpc_receive(struct grpc_line *line, grpc_on_end *on_end, void *context)
 {
     /* There is room for a whole TLS record, so GnuTLS keeps nothing back that poll would miss. */
     const size_t room = sizeof(line->in) - line->n_in;
-    ssize_t n = line->tls != NULL ? gnutls_record_recv(line->tls, line->in + line->n_in, room)
-                                  : recv(line->fd, line->in + line->n_in, room, 0);
+    ssize_t n = line->tls != nullptr ? gnutls_record_recv(line->tls, line->in + line->n_in, room)
+                                     : recv(line->fd, line->in + line->n_in, room, 0);
     size_t at = 0;
 
     if (n == GNUTLS_E_AGAIN) /* a session ticket */
@@ -155,7 +155,7 @@ void grpc_receive(struct grpc_line *line, grpc_on_end *on_end, void *context)
         if (line->n_in - at < GRPC_FRAME_HEAD + size)
             break;
         const struct grpc_stream *ended = take_frame(line, line->in + at, size);
-        if (ended != NULL)
+        if (ended != nullptr)
             on_end(context, ended);
         at += GRPC_FRAME_HEAD + size;
     }
@@ -168,11 +168,11 @@ static gnutls_session_t start_tls(int fd, const char *address, const char *autho
     static unsigned char protocol[] = "h2";
     const char *certificate = getenv("ETCDCTL_CERT"), *key = getenv("ETCDCTL_KEY");
     const gnutls_x509_crt_fmt_t pem = GNUTLS_X509_FMT_PEM;
-    gnutls_certificate_credentials_t credentials = NULL;
-    gnutls_session_t tls = NULL;
+    gnutls_certificate_credentials_t credentials = nullptr;
+    gnutls_session_t tls = nullptr;
 
     MUST(gnutls_certificate_allocate_credentials(&credentials) == 0);
-    if (certificate == NULL || key == NULL ||
+    if (certificate == nullptr || key == nullptr ||
         gnutls_certificate_set_x509_trust_file(credentials, authority, pem) <= 0 ||
         gnutls_certificate_set_x509_key_file(credentials, certificate, key, pem) < 0)
         die("ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY must name PEM files");
@@ -202,7 +202,7 @@ void grpc_connect(struct grpc_line *line, const char *address)
     if (line->fd < 0 || connect(line->fd, (struct sockaddr *)&member, sizeof(member)) != 0 ||
         setsockopt(line->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) != 0)
         die("no connection");
-    line->tls = authority != NULL ? start_tls(line->fd, address, authority) : NULL;
+    line->tls = authority != nullptr ? start_tls(line->fd, address, authority) : nullptr;
     line->next = 1;
     line->credit = CREDIT;
     send_all(line, (const uint8_t *)preface, sizeof(preface) - 1);

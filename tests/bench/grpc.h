@@ -24,7 +24,7 @@ struct grpc_stream {
 
 struct grpc_line {
     int fd;
-    gnutls_session_t tls; /* NULL: the line is not encrypted */
+    gnutls_session_t tls; /* nullptr: the line is not encrypted */
     uint32_t next;        /* stream */
     int64_t credit;       /* bytes it still takes */
     struct grpc_stream streams[GRPC_STREAMS];

@@ -13,8 +13,8 @@
 
 #include "services/libapm2/apm2.h"
 
-#define TTL_MS 600000u /* no renewal and no expiry falls into the run */
-#define TIMEOUT_MS 30000
+constexpr unsigned TTL_MS = 600000; /* no renewal and no expiry falls into the run */
+constexpr int TIMEOUT_MS = 30000;
 
 static void need(bool is_good, const struct apm2_error_detail *why)
 {
@@ -33,7 +33,7 @@ static void join_queue(struct apm2_session *session, const char *resource)
                                                .wait_ms = APM2_FOREVER,
                                                .is_standalone = true};
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     need(apm2_call_take(session, &options, &call, &why), &why);
 }
@@ -42,15 +42,15 @@ static struct apm2_held *await_grant(struct apm2_session *session)
 {
     struct apm2_error_detail why = {"TIMED_OUT", "no waiter got the lease"};
     struct pollfd item = {.fd = apm2_session_fd(session), .events = POLLIN};
-    struct apm2_held *held = NULL;
+    struct apm2_held *held = nullptr;
 
-    while (held == NULL) {
+    while (held == nullptr) {
         need(poll(&item, 1, TIMEOUT_MS) > 0, &why);
         struct apm2_call *call = apm2_session_next(session);
-        if (call == NULL)
+        if (call == nullptr)
             continue;
         need(apm2_call_result(call, &why), &why);
-        held = apm2_call_held(call); /* NULL: the call was a release */
+        held = apm2_call_held(call); /* nullptr: the call was a release */
         apm2_call_close(&call);
     }
     return held;
@@ -73,7 +73,7 @@ static uint64_t write_us(struct apm2_session *session, uint32_t round)
 static uint64_t handover_us(struct apm2_session *session, struct apm2_held **held)
 {
     struct apm2_error_detail why;
-    struct apm2_call *release = NULL;
+    struct apm2_call *release = nullptr;
     uint64_t began_us = bench_now_us();
 
     need(apm2_call_release(held, TIMEOUT_MS, &release, &why), &why);
@@ -106,8 +106,8 @@ static void measure(struct apm2_session *session, const char *resource, uint32_t
 int main(int argc, char **argv)
 {
     struct apm2_error_detail why;
-    struct apm2_session *session = NULL;
-    unsigned long n_waiters = argc == 4 ? strtoul(argv[3], NULL, 10) : 0;
+    struct apm2_session *session = nullptr;
+    unsigned long n_waiters = argc == 4 ? strtoul(argv[3], nullptr, 10) : 0;
     char resource[64];
 
     if (n_waiters == 0 || n_waiters > HANDOVER_WAITERS_MAX) {

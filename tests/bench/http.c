@@ -20,12 +20,12 @@
 #include "tests/bench/http_client.h"
 #include "tests/bench/sample.h"
 
-#define UNDER_WAY 256u
-#define WATCHES 1000u
-#define WATCHES_AT_ONCE 25u
-#define LONE_US 3000000u
-#define VALUE_BYTES 96u
-#define WARM_UP_US 1000000u
+constexpr unsigned UNDER_WAY = 256;
+constexpr unsigned WATCHES = 1000;
+constexpr unsigned WATCHES_AT_ONCE = 25;
+constexpr unsigned LONE_US = 3000000;
+constexpr unsigned VALUE_BYTES = 96;
+constexpr unsigned WARM_UP_US = 1000000;
 
 static const uint8_t value[VALUE_BYTES] = {1};
 
@@ -77,9 +77,9 @@ static void call_library(struct apm2_session *session, enum request request)
     const struct apm2_change put = {.name = "direct", .value = value, .value_size = sizeof(value)};
     struct apm2_error_detail why;
     const struct apm2_selection get = {.size = sizeof(get), .name = put.name};
-    struct apm2_objects *objects = NULL;
+    struct apm2_objects *objects = nullptr;
 
-    check(request == REQUEST_PUT ? apm2_object_put(session, &put, APM2_ANY_REVISION, NULL, &why)
+    check(request == REQUEST_PUT ? apm2_object_put(session, &put, APM2_ANY_REVISION, nullptr, &why)
                                  : apm2_objects_list(session, &get, &objects, &why),
           &why);
     apm2_objects_free(&objects);
@@ -99,12 +99,12 @@ static void lone(const char *host, struct apm2_session *session, enum request re
         await_answer(&client);
         uint64_t between_us = bench_now_us();
         sample_add(&over_http, between_us - began_us);
-        if (session != NULL)
+        if (session != nullptr)
             call_library(session, request);
         sample_add(&direct, bench_now_us() - between_us);
     }
     (void)printf("\"%s_ms\": %.3f", name, median_ms(&over_http));
-    if (session != NULL)
+    if (session != nullptr)
         (void)printf(", \"%s_direct_ms\": %.3f, \"%s_added_ms\": %.3f", name, median_ms(&direct),
                      name, median_ms(&over_http) - median_ms(&direct));
     sample_release(&over_http);
@@ -113,11 +113,11 @@ static void lone(const char *host, struct apm2_session *session, enum request re
 
 static struct apm2_session *open_session(char **words)
 {
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
     struct apm2_error_detail why;
 
     check(apm2_session_open(words[0], words[1], &session, &why), &why);
-    apm2_session_prefer(session, (uint32_t)strtoul(words[2], NULL, 10));
+    apm2_session_prefer(session, (uint32_t)strtoul(words[2], nullptr, 10));
     apm2_session_set_reads(session, APM2_READS_CONFIRMED);
     return session;
 }
@@ -163,8 +163,8 @@ static double peak_mb(const char *pid)
 
     MUST(file_read(path, 1u << 16, &status) == APM_OK);
     const char *line = strstr(buf_str(&status), "VmHWM:");
-    MUST(line != NULL);
-    double mb = strtod(line + strlen("VmHWM:"), NULL) * 1024 / 1e6;
+    MUST(line != nullptr);
+    double mb = strtod(line + strlen("VmHWM:"), nullptr) * 1024 / 1e6;
     buf_release(&status);
     free(path);
     return mb;
@@ -219,10 +219,10 @@ int main(int argc, char **argv)
     if (strcmp(argv[1], "watches") == 0 && argc == 4) {
         watches(argv[2], argv[3]);
     } else if (strcmp(argv[1], "busy") == 0 && argc == 4) {
-        busy(argv[2], strtoull(argv[3], NULL, 10) * 1000000);
+        busy(argv[2], strtoull(argv[3], nullptr, 10) * 1000000);
     } else {
         MUST(strcmp(argv[1], "lone") == 0);
-        struct apm2_session *session = argc == 6 ? open_session(argv + 3) : NULL;
+        struct apm2_session *session = argc == 6 ? open_session(argv + 3) : nullptr;
         (void)printf("{");
         lone(argv[2], session, REQUEST_PUT);
         (void)printf(", ");

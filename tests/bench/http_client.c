@@ -65,16 +65,16 @@ bool http_client_read(struct http_client *client)
 
     read_more(client);
     const char *end = strstr(client->text, "\r\n\r\n"), *length = strstr(client->text, name);
-    if (end == NULL)
+    if (end == nullptr)
         return false;
-    if (length == NULL)
-        return strstr(end, "\r\n0\r\n") != NULL &&
+    if (length == nullptr)
+        return strstr(end, "\r\n0\r\n") != nullptr &&
                strcmp(client->text + client->size - 4, "\r\n\r\n") == 0;
-    return strlen(end + 4) >= strtoull(length + strlen(name), NULL, 10);
+    return strlen(end + 4) >= strtoull(length + strlen(name), nullptr, 10);
 }
 
 void http_client_await(struct http_client *client, const char *text)
 {
-    while (strstr(client->text, text) == NULL)
+    while (strstr(client->text, text) == nullptr)
         read_more(client);
 }

@@ -5,7 +5,6 @@
 #ifndef APM2_BENCH_HTTP_CLIENT_H
 #define APM2_BENCH_HTTP_CLIENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct http_client {

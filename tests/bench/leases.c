@@ -20,15 +20,16 @@
 #include "tests/bench/quorum_round.h"
 #include "tests/bench/sample.h"
 
-#define ROUNDS 300u
-#define READS 1000u
-#define READ_PAUSE_US 2000u /* a node begins at most one round of reads in a millisecond */
-#define THREADS 64u
-#define SESSIONS 100u
-#define SHARED_LEASES 1000u
-#define TIMEOUT_MS 30000u
-#define TTL_MS 10000u
-#define NAME_BYTES 64u
+constexpr unsigned ROUNDS = 300;
+constexpr unsigned READS = 1000;
+constexpr unsigned READ_PAUSE_US =
+    2000; /* a node begins at most one round of reads in a millisecond */
+constexpr unsigned THREADS = 64;
+constexpr unsigned SESSIONS = 100;
+constexpr unsigned SHARED_LEASES = 1000;
+constexpr unsigned TIMEOUT_MS = 30000;
+constexpr unsigned TTL_MS = 10000;
+constexpr unsigned NAME_BYTES = 64;
 
 struct taker {
     pthread_t thread;
@@ -55,7 +56,7 @@ static uint64_t took_us(uint64_t since_us)
 static uint64_t read_us(struct apm2_session *session, const char *args)
 {
     struct apm2_error_detail why;
-    char *answer = NULL;
+    char *answer = nullptr;
     const struct apm2_question question = {"leases", args, TIMEOUT_MS};
     uint64_t began_us = bench_now_us();
 
@@ -108,7 +109,7 @@ static void measure_reads(struct apm2_session *session, const char *genesis, con
 static struct apm2_held *take(struct apm2_session *session, const char *resource)
 {
     struct apm2_error_detail why;
-    struct apm2_held *held = NULL;
+    struct apm2_held *held = nullptr;
     const struct apm2_wish wish = {.resource = resource, .holder = "bench"};
 
     need(apm2_lease_take(session, &wish, &held, &why), &why);
@@ -143,13 +144,13 @@ static void measure_taking(struct apm2_session *session)
         uint64_t began_us = bench_now_us();
         struct apm2_held *held = take(session, name);
         sample_add(&leases, took_us(began_us));
-        (void)apm2_lease_release(&held, NULL);
+        (void)apm2_lease_release(&held, nullptr);
     }
     double lease_ms = (double)sample_percentile_us(&leases, 50) / 1e3;
     double event_ms = (double)sample_percentile_us(&events, 50) / 1e3;
     (void)printf("taking a free lease %.2f ms, a plain event %.2f ms: ratio %.2f\n", lease_ms,
                  event_ms, lease_ms / event_ms);
-    (void)apm2_lease_release(&first, NULL);
+    (void)apm2_lease_release(&first, nullptr);
     sample_release(&leases);
     sample_release(&events);
 }
@@ -161,9 +162,9 @@ static uint32_t count_entries(const char *path)
     DIR *dir = opendir(path);
     uint32_t n = 0;
 
-    if (dir == NULL)
+    if (dir == nullptr)
         exit(1);
-    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir))
+    for (const struct dirent *entry = readdir(dir); entry != nullptr; entry = readdir(dir))
         n += entry->d_name[0] != '.';
     (void)closedir(dir);
     return n;
@@ -200,7 +201,7 @@ static void *take_some(void *arg)
         (void)snprintf(name, sizeof(name), "bench/kept/%d/%u", (int)getpid(), i);
         taker->held[i] = take(taker->session, name);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void take_all(struct apm2_session *session, struct apm2_held **held, uint32_t n)
@@ -212,11 +213,11 @@ static void take_all(struct apm2_session *session, struct apm2_held **held, uint
                                    .held = held,
                                    .first = (uint32_t)((uint64_t)n * i / THREADS),
                                    .end = (uint32_t)((uint64_t)n * (i + 1) / THREADS)};
-        if (pthread_create(&takers[i].thread, NULL, take_some, &takers[i]) != 0)
+        if (pthread_create(&takers[i].thread, nullptr, take_some, &takers[i]) != 0)
             exit(1);
     }
     for (uint32_t i = 0; i < THREADS; i++)
-        (void)pthread_join(takers[i].thread, NULL);
+        (void)pthread_join(takers[i].thread, nullptr);
 }
 
 static uint64_t cpu_us(void)
@@ -233,7 +234,7 @@ static bool measure_keeping(struct apm2_session *session, uint32_t n, uint32_t s
     struct apm2_held **held = calloc(n, sizeof(struct apm2_held *));
     uint32_t n_kept = 0;
 
-    if (held == NULL)
+    if (held == nullptr)
         return false;
     take_all(session, held, n);
     uint64_t began_us = bench_now_us(), before_us = cpu_us();
@@ -250,22 +251,22 @@ static bool measure_keeping(struct apm2_session *session, uint32_t n, uint32_t s
 int main(int argc, char **argv)
 {
     struct apm2_error_detail why;
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
 
     if (argc < 3) {
         (void)fprintf(stderr, "usage: leases GENESIS KEY [LEASES] [SECONDS]\n");
         return 64;
     }
-    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    (void)setvbuf(stdout, nullptr, _IOLBF, 0);
     need(apm2_session_open(argv[1], argv[2], &session, &why), &why);
     apm2_session_set_ttl(session, TTL_MS);
     struct apm2_held *read = take(session, "bench/read");
     measure_reads(session, argv[1], argv[2]);
-    (void)apm2_lease_release(&read, NULL);
+    (void)apm2_lease_release(&read, nullptr);
     measure_taking(session);
     measure_sharing(argv[1], argv[2]);
-    uint32_t n = argc > 3 ? (uint32_t)strtoul(argv[3], NULL, 10) : 10000;
-    uint32_t seconds = argc > 4 ? (uint32_t)strtoul(argv[4], NULL, 10) : 30;
+    uint32_t n = argc > 3 ? (uint32_t)strtoul(argv[3], nullptr, 10) : 10000;
+    uint32_t seconds = argc > 4 ? (uint32_t)strtoul(argv[4], nullptr, 10) : 30;
     bool is_kept = measure_keeping(session, n, seconds);
     apm2_session_close(&session);
     return is_kept ? 0 : 1;

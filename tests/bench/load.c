@@ -71,7 +71,7 @@ static void submit_due(struct load *load, uint64_t now_us)
         uint32_t first = load->pace.n_sent, n = part < n_due ? part : n_due;
         uint32_t n_sent = (uint32_t)apm2_client_submit_many(
             load->clients[load->n_parts % load->n_clients], first,
-            (const struct apm2_bundle *const *)&load->stock[first], n, NULL);
+            (const struct apm2_bundle *const *)&load->stock[first], n, nullptr);
         load->pace.n_sent += n_sent;
         load->n_parts += n_sent > 0;
         n_due = n_sent < n ? 0 : n_due - n;
@@ -128,7 +128,7 @@ static void report(struct load *load)
 
 /* ---- options ---- */
 
-static _Noreturn void usage(void)
+[[noreturn]] static void usage(void)
 {
     (void)fprintf(stderr,
                   "usage: load --genesis FILE --key PEM... (--rate N | --window N) [--seconds S]\n"
@@ -213,20 +213,20 @@ static void set_option(struct load *load, int option, const char *value)
 int main(int argc, char **argv)
 {
     static const struct option names[] = {
-        {"genesis", required_argument, NULL, 'g'},
-        {"key", required_argument, NULL, 'k'},
-        {"rate", required_argument, NULL, 'r'},
-        {"window", required_argument, NULL, 'w'},
-        {"seconds", required_argument, NULL, 's'},
-        {"events", required_argument, NULL, 'e'},
-        {"node", required_argument, NULL, 'n'},
-        {"ttl-ms", required_argument, NULL, 't'},
-        {"warmup-ms", required_argument, NULL, 'u'},
-        {"kind", required_argument, NULL, 'K'},
-        {"puts", required_argument, NULL, 'p'},
-        {"one-by-one", no_argument, NULL, 'o'},
-        {"json", no_argument, NULL, 'j'},
-        {NULL, 0, NULL, 0},
+        {"genesis", required_argument, nullptr, 'g'},
+        {"key", required_argument, nullptr, 'k'},
+        {"rate", required_argument, nullptr, 'r'},
+        {"window", required_argument, nullptr, 'w'},
+        {"seconds", required_argument, nullptr, 's'},
+        {"events", required_argument, nullptr, 'e'},
+        {"node", required_argument, nullptr, 'n'},
+        {"ttl-ms", required_argument, nullptr, 't'},
+        {"warmup-ms", required_argument, nullptr, 'u'},
+        {"kind", required_argument, nullptr, 'K'},
+        {"puts", required_argument, nullptr, 'p'},
+        {"one-by-one", no_argument, nullptr, 'o'},
+        {"json", no_argument, nullptr, 'j'},
+        {nullptr, 0, nullptr, 0},
     };
     static struct load load;
     int option;
@@ -234,10 +234,10 @@ int main(int argc, char **argv)
     load.pace = (struct pace){.seconds = 10, .warmup_ms = 1000};
     /* Short leases: with longer ones the cluster's table is full before its cores are. */
     load.options = (struct options){.events = 1, .puts = 1, .ttl_ms = 100, .node = -1};
-    while ((option = getopt_long(argc, argv, "", names, NULL)) != -1)
+    while ((option = getopt_long(argc, argv, "", names, nullptr)) != -1)
         set_option(&load, option, optarg);
     const struct options *options = &load.options;
-    if (options->genesis == NULL || options->n_keys == 0 || options->events == 0 ||
+    if (options->genesis == nullptr || options->n_keys == 0 || options->events == 0 ||
         options->puts == 0 || options->puts > APM2_CHANGES_MAX || load.pace.seconds == 0 ||
         (load.pace.rate == 0) == (load.pace.window == 0))
         usage();

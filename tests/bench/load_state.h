@@ -7,7 +7,6 @@
 #ifndef APM2_BENCH_LOAD_STATE_H
 #define APM2_BENCH_LOAD_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "services/libapm2/apm2_command.h"

@@ -11,17 +11,17 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define CLOSED_BUNDLES_PER_S 24000u /* stock for a closed loop of single events */
-#define CLOSED_EVENTS_PER_S 160000u /* and of larger bundles */
-#define CLOSED_PUTS_PER_S 400000u
-#define CLOSED_ROUNDS_PER_S 1000u /* of a small window */
+constexpr unsigned CLOSED_BUNDLES_PER_S = 24000; /* stock for a closed loop of single events */
+constexpr unsigned CLOSED_EVENTS_PER_S = 160000; /* and of larger bundles */
+constexpr unsigned CLOSED_PUTS_PER_S = 400000;
+constexpr unsigned CLOSED_ROUNDS_PER_S = 1000; /* of a small window */
 /* Objects are written again and again, as etcd's keys are. Puts and steps fit beside each other. */
-#define OBJECTS 30000u
-#define VALUE_BYTES 100
-#define EXPIRY_HEIGHTS 9000u
-#define CONNECT_MS 5000
+constexpr unsigned OBJECTS = 30000;
+constexpr int VALUE_BYTES = 100;
+constexpr unsigned EXPIRY_HEIGHTS = 9000;
+constexpr int CONNECT_MS = 5000;
 
-static _Noreturn void die(const char *what, const struct apm2_error_detail *why)
+[[noreturn]] static void die(const char *what, const struct apm2_error_detail *why)
 {
     (void)fprintf(stderr, "load: %s: %s %s\n", what, why->error, why->text);
     exit(1);
@@ -35,8 +35,8 @@ static bool await_answer(struct load *load, json_t **ret_body)
     while (bench_now_us() < until_us) {
         while (apm2_client_next(load->clients[0], &reply))
             if (reply.kind == APM2_ANSWER && strcmp(reply.error, "OK") == 0) {
-                *ret_body = json_loads(reply.detail, 0, NULL);
-                return *ret_body != NULL;
+                *ret_body = json_loads(reply.detail, 0, nullptr);
+                return *ret_body != nullptr;
             }
         apm2_client_wait(load->clients, 1, 50);
     }
@@ -48,7 +48,7 @@ static void look_up(struct load *load, uint32_t key)
 {
     struct apm2_error_detail why = {"TIMED_OUT", "no answer"};
     char hex[2 * 32 + 1], args[128];
-    json_t *body = NULL;
+    json_t *body = nullptr;
     uint64_t until_us = bench_now_us() + (uint64_t)CONNECT_MS * 1000;
 
     hex_encode(apm2_key_public(load->keys[key]), 32, hex);
@@ -68,7 +68,7 @@ static void look_up(struct load *load, uint32_t key)
 static void look_up_type(struct load *load)
 {
     struct apm2_error_detail why = {"TIMED_OUT", "no answer"};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     apm2_client_sign_in(load->clients[0], load->keys[0]);
     if (!apm2_client_query(load->clients[0], 2, "definitions", "{\"resource\":\"typed/\"}", &why) ||
@@ -107,7 +107,7 @@ static void write_puts(struct buf *json, uint64_t first, uint32_t n)
 static struct apm2_event *make_event(const struct load *load, uint64_t run, uint64_t serial)
 {
     const struct options *options = &load->options;
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
     struct apm2_error_detail why;
     struct buf json;
 
@@ -141,10 +141,10 @@ static struct apm2_bundle *make_bundle(struct load *load, uint64_t run, uint32_t
     uint32_t key = serial % load->options.n_keys;
     uint32_t n = load->options.events;
     struct apm2_event **events = calloc(n, sizeof(struct apm2_event *));
-    struct apm2_bundle *bundle = NULL;
+    struct apm2_bundle *bundle = nullptr;
     struct apm2_error_detail why;
 
-    MUST(events != NULL);
+    MUST(events != nullptr);
     for (uint32_t i = 0; i < n; i++)
         events[i] = make_event(load, run, (uint64_t)serial * n + i);
     struct apm2_draft draft = {load->nonces[key]++, load->height + EXPIRY_HEIGHTS,
@@ -188,7 +188,7 @@ void load_prepare(struct load *load)
     load->n_stock = stock_size(&load->pace, &load->options);
     load->stock = calloc(load->n_stock, sizeof(struct apm2_bundle *));
     load->started_us = calloc(load->n_stock, sizeof(uint64_t));
-    MUST(load->stock != NULL && load->started_us != NULL);
+    MUST(load->stock != nullptr && load->started_us != nullptr);
     for (uint32_t i = 0; i < load->n_stock; i++)
         load->stock[i] = make_bundle(load, run, i);
 }

@@ -16,7 +16,7 @@
 #include "common/platform/service/observation_client.h"
 #include "common/pure/base/must.h"
 
-#define OBJECTS 5000u
+constexpr unsigned OBJECTS = 5000;
 
 struct putting {
     struct observation_client *client;
@@ -24,14 +24,10 @@ struct putting {
     uint64_t n, n_sent, n_done, n_refused;
 };
 
-static void on_put(void *context, uint64_t request, enum apm_err err, const struct hash *feed,
-                   uint64_t seq)
+static void on_put(void *context, uint64_t, enum apm_err err, const struct hash *, uint64_t)
 {
     struct putting *putting = context;
 
-    (void)request;
-    (void)feed;
-    (void)seq;
     putting->n_done++;
     putting->n_refused += err != APM_OK;
 }
@@ -70,7 +66,7 @@ int main(int argc, char **argv)
     void *zmq = zmq_ctx_new();
     loop_block_signals();
     struct loop *loop = loop_new();
-    putting.n = strtoull(argv[2], NULL, 10);
+    putting.n = strtoull(argv[2], nullptr, 10);
     putting.client = observation_client_new(zmq, loop, argv[1], &events);
     uint64_t began_ms = clock_mono_ms();
     while (putting.n_done < putting.n) {

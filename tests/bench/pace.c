@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define DRAIN_MS 10000u
-#define LOST_MS 5000u /* silence that ends a wait for outcomes */
-#define IDLE_MS 10
+constexpr unsigned DRAIN_MS = 10000;
+constexpr unsigned LOST_MS = 5000; /* silence that ends a wait for outcomes */
+constexpr int IDLE_MS = 10;
 
 void pace_begin(struct pace *pace)
 {
@@ -62,7 +62,7 @@ void pace_take(struct pace *pace, uint64_t started_us, uint64_t now_us)
 
 void pace_mark(void)
 {
-    if (getenv("BENCH_METER") == NULL)
+    if (getenv("BENCH_METER") == nullptr)
         return;
     (void)puts("mark");
     (void)fflush(stdout);

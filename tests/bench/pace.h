@@ -8,7 +8,6 @@
 #ifndef APM2_BENCH_PACE_H
 #define APM2_BENCH_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

@@ -221,7 +221,7 @@ static void price_steps(struct world *world)
 {
     measure_steps(world, "a step that stores little", "t.Put", "{}");
     measure_steps(world, "a step with 4,096 values", "t.Put", listing("{'a':[", bare, 4090, "]}"));
-    measure_steps(world, "a step that keeps them", "t.Beat", NULL);
+    measure_steps(world, "a step that keeps them", "t.Beat", nullptr);
 }
 
 /* The comparison with the version before runs until its limit of work. */
@@ -309,7 +309,7 @@ static void price_costly_step(struct world *world, uint32_t i)
     const char *definition = listing(head, row->around, row->n, tail);
     ck_assert_int_eq(DEFINE(world, crowded_name("u", i), definition), OUTCOME_APPLIED);
     const uint32_t passes =
-        definition_passes(definition_read(canonical(definition), &room, NULL), 1);
+        definition_passes(definition_read(canonical(definition), &room, nullptr), 1);
     size_t at = (size_t)snprintf(zeros, sizeof(zeros), "{'a':[0");
     while (at + 8 < sizeof(zeros))
         at += (size_t)snprintf(zeros + at, sizeof(zeros) - at, ",0");
@@ -541,11 +541,11 @@ START_TEST(each_row_has_its_outcome)
     price_rotation_of_seats();
     double unit_us = slowest_us(&price_lines[0]) / PLAIN_UNITS;
     (void)printf("%-36s %9s %9s  %s\n", "event", "CPU (us)", "price", "CPU in units / price");
-    for (const struct price_line *line = price_lines; line->name != NULL; line++)
+    for (const struct price_line *line = price_lines; line->name != nullptr; line++)
         (void)printf("%-36s %9.1f %9.0f %7.2f\n", line->name, slowest_us(line), line->price,
                      slowest_us(line) / unit_us / line->price);
     (void)printf("One unit is %.2f us here: a fifth of the first row.\n", unit_us);
 }
 END_TEST
 
-UNIT_MAIN("prices", NULL, worlds_end, { tcase_add_test(tc, each_row_has_its_outcome); })
+UNIT_MAIN("prices", nullptr, worlds_end, { tcase_add_test(tc, each_row_has_its_outcome); })

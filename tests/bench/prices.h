@@ -72,7 +72,7 @@ static inline void measure(struct world *world, const char *name, enum outcome o
 
     expect_all(world, name, outcome);
     double us = (cpu_us() - began_us) / n;
-    while (line->name != NULL && strcmp(line->name, name) != 0)
+    while (line->name != nullptr && strcmp(line->name, name) != 0)
         ck_assert(++line < price_lines + PRICE_LINES_MAX - 1);
     line->name = name;
     line->price = price / n;

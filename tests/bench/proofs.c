@@ -14,8 +14,8 @@
 #include "services/libapm2/apm2.h"
 #include "tests/bench/sample.h"
 
-#define ROUNDS 200u
-#define TIMEOUT_MS 30000u
+constexpr unsigned ROUNDS = 200;
+constexpr unsigned TIMEOUT_MS = 30000;
 
 struct bench {
     struct apm2_cluster *cluster;
@@ -35,7 +35,7 @@ static void measure(struct bench *bench, const char *name, struct apm2_proof_opt
 {
     struct sample getting = {0}, verifying = {0};
     struct apm2_proof_check check = {.size = sizeof(check)};
-    char *text = NULL, *report = NULL;
+    char *text = nullptr, *report = nullptr;
 
     options.size = sizeof(options);
     for (uint32_t i = 0; i < ROUNDS; i++) {
@@ -54,7 +54,7 @@ static void measure(struct bench *bench, const char *name, struct apm2_proof_opt
     }
     (void)printf(
         "proof of %s, by %s: %zu bytes, got in %" PRIu64 " us, verified in %" PRIu64 " us\n", name,
-        strstr(text, "\"certificate\"") != NULL ? "certificate" : "signatures", check.text_size,
+        strstr(text, "\"certificate\"") != nullptr ? "certificate" : "signatures", check.text_size,
         sample_percentile_us(&getting, 50), sample_percentile_us(&verifying, 50));
     free(text);
     sample_release(&getting);
@@ -64,7 +64,7 @@ static void measure(struct bench *bench, const char *name, struct apm2_proof_opt
 /* Returns the number of its record. */
 static uint64_t take(struct bench *bench, const char *resource)
 {
-    struct apm2_held *held = NULL;
+    struct apm2_held *held = nullptr;
 
     need(bench, apm2_lease_take(bench->session, &(struct apm2_wish){resource, "bench", TIMEOUT_MS},
                                 &held, &bench->why));
@@ -73,7 +73,7 @@ static uint64_t take(struct bench *bench, const char *resource)
 
 int main(int argc, char **argv)
 {
-    struct bench bench = {.cluster = NULL};
+    struct bench bench = {.cluster = nullptr};
 
     if (argc != 3) {
         (void)fprintf(stderr, "usage: proofs GENESIS KEY\n");

@@ -7,8 +7,8 @@
 #include "services/libapm2/apm2.h"
 #include "tests/bench/sample.h"
 
-#define OTHERS_MAX 64u
-#define PATIENCE_MS 10000
+constexpr unsigned OTHERS_MAX = 64;
+constexpr int PATIENCE_MS = 10000;
 
 struct quorum_round {
     struct apm2_cluster *cluster;
@@ -71,7 +71,7 @@ struct quorum_round *quorum_round_new(const char *genesis_path, const char *key_
     struct apm2_error_detail why = {0};
     struct quorum_round *round = calloc(1, sizeof(*round));
 
-    if (round == NULL)
+    if (round == nullptr)
         exit(1);
     need(apm2_cluster_open(genesis_path, &round->cluster, &why), &why);
     need(apm2_key_read(key_path, &round->key, &why), &why);
@@ -93,5 +93,5 @@ void quorum_round_destroy(struct quorum_round **round)
     apm2_key_close(&(*round)->key);
     apm2_cluster_close(&(*round)->cluster);
     free(*round);
-    *round = NULL;
+    *round = nullptr;
 }

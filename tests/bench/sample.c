@@ -11,7 +11,7 @@ void sample_add(struct sample *sample, uint64_t value_us)
         sample->capacity = sample->capacity == 0 ? 4096 : 2 * sample->capacity;
         sample->values_us =
             realloc(sample->values_us, sample->capacity * sizeof(*sample->values_us));
-        MUST(sample->values_us != NULL);
+        MUST(sample->values_us != nullptr);
     }
     sample->values_us[sample->n++] = value_us;
 }
@@ -35,7 +35,7 @@ uint64_t sample_percentile_us(struct sample *sample, double percent)
 void sample_release(struct sample *sample)
 {
     free(sample->values_us);
-    *sample = (struct sample){NULL, 0, 0};
+    *sample = (struct sample){nullptr, 0, 0};
 }
 
 uint64_t bench_now_us(void)

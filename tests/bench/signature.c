@@ -7,10 +7,10 @@
 #include "common/pure/base/must.h"
 #include "common/pure/ed25519/ed25519.h"
 
-#define KEYS 64u
-#define CHECKS 2048u
-#define ROUNDS 5u
-#define MESSAGE_BYTES 78u /* as for a bundle */
+constexpr unsigned KEYS = 64;
+constexpr unsigned CHECKS = 2048;
+constexpr unsigned ROUNDS = 5;
+constexpr unsigned MESSAGE_BYTES = 78; /* as for a bundle */
 
 struct work {
     enum field_path path;
@@ -74,8 +74,8 @@ static void measure_tables(struct work *work, enum ed25519_size size, const char
 {
     work->size = size;
     for (unsigned i = 0; i < KEYS; i++) {
-        work->tables[i] = aligned_alloc(_Alignof(struct ed25519_table), ed25519_table_bytes(size));
-        MUST(work->tables[i] != NULL);
+        work->tables[i] = aligned_alloc(alignof(struct ed25519_table), ed25519_table_bytes(size));
+        MUST(work->tables[i] != nullptr);
     }
     printf("  a %s table\n", name);
     measure(work, "    building it", build_table, KEYS);
@@ -97,7 +97,7 @@ int main(void)
     for (unsigned i = 0; i < KEYS; i++)
         MUST(crypto_sign_keypair(work.keys[i].b, secrets[i]) == 0);
     for (unsigned i = 0; i < CHECKS; i++)
-        MUST(crypto_sign_detached(work.sigs[i].b, NULL, work.messages[i], MESSAGE_BYTES,
+        MUST(crypto_sign_detached(work.sigs[i].b, nullptr, work.messages[i], MESSAGE_BYTES,
                                   secrets[i % KEYS]) == 0);
     measure(&work, "libsodium", by_libsodium, CHECKS);
     for (work.path = FIELD_PORTABLE; work.path <= best; work.path++) {

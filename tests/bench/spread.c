@@ -21,7 +21,7 @@
 #include "tests/bench/sample.h"
 
 #define KIND "Spread"
-#define PATIENCE_US 10000000u
+constexpr unsigned PATIENCE_US = 10000000;
 
 /* One node; the first is written to, and never reads. */
 struct watcher {
@@ -31,29 +31,20 @@ struct watcher {
     uint64_t n_seen;
 };
 
-static void on_put(void *context, uint64_t request, enum apm_err err, const struct hash *feed,
-                   uint64_t seq)
+static void on_put(void *, uint64_t, enum apm_err err, const struct hash *, uint64_t)
 {
-    (void)context;
-    (void)request;
-    (void)feed;
-    (void)seq;
     MUST(err == APM_OK);
 }
 
-static void on_record(void *context, uint64_t request, const struct observation_record *observed)
+static void on_record(void *context, uint64_t, const struct observation_record *)
 {
-    (void)request;
-    (void)observed;
     ((struct watcher *)context)->n_seen++;
 }
 
-static void on_page(void *context, uint64_t request, enum apm_err err, uint64_t next, bool is_end)
+static void on_page(void *context, uint64_t, enum apm_err err, uint64_t next, bool)
 {
     struct watcher *watcher = context;
 
-    (void)request;
-    (void)is_end;
     watcher->is_asking = false;
     if (err == APM_OK)
         watcher->cursor = next;
@@ -91,7 +82,7 @@ static bool have_all(struct watcher *watchers, uint32_t n, uint64_t number)
 
 int main(int argc, char **argv)
 {
-    struct watcher watchers[VALIDATORS_MAX] = {{.client = NULL}};
+    struct watcher watchers[VALIDATORS_MAX] = {{.client = nullptr}};
     uint32_t n = argc > 2 ? (uint32_t)argc - 2 : 0;
     struct sample sample = {.n = 0};
 
@@ -106,7 +97,7 @@ int main(int argc, char **argv)
         const struct observation_client_events events = {&watchers[i], on_put, on_record, on_page};
         watchers[i].client = observation_client_new(zmq, loop, argv[i + 2], &events);
     }
-    uint64_t n_puts = strtoull(argv[1], NULL, 10);
+    uint64_t n_puts = strtoull(argv[1], nullptr, 10);
     for (uint64_t number = 1; number <= n_puts; number++) {
         uint64_t began_us = bench_now_us();
         for (; !put(watchers[0].client, number); began_us = bench_now_us())

@@ -11,7 +11,6 @@
 
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,10 +22,10 @@
 #include "common/pure/base/must.h"
 #include "tests/bench/sample.h"
 
-#define ROUNDS 200u
-#define PAUSE_US 20000u
-#define FLOODS 3u
-#define PATIENCE_US 60000000u
+constexpr unsigned ROUNDS = 200;
+constexpr unsigned PAUSE_US = 20000;
+constexpr unsigned FLOODS = 3;
+constexpr unsigned PATIENCE_US = 60000000;
 
 /* Shared with the watching processes. */
 static struct {
@@ -72,7 +71,7 @@ static void stop_watchers(const struct bench *bench)
 {
     for (uint32_t i = 0; i < WATCH_PROCESSES; i++) {
         (void)kill(bench->watchers[i], SIGKILL);
-        (void)waitpid(bench->watchers[i], NULL, 0);
+        (void)waitpid(bench->watchers[i], nullptr, 0);
     }
 }
 
@@ -127,7 +126,7 @@ int main(int argc, char **argv)
 {
     bool is_ours = argc == 5 && strcmp(argv[2], "ours") == 0;
     bool is_etcd = argc == 4 && strcmp(argv[2], "etcd") == 0;
-    uint64_t seconds = is_ours || is_etcd ? strtoull(argv[1], NULL, 10) : 0;
+    uint64_t seconds = is_ours || is_etcd ? strtoull(argv[1], nullptr, 10) : 0;
 
     if (seconds == 0) {
         (void)fprintf(stderr,
@@ -136,9 +135,9 @@ int main(int argc, char **argv)
     }
     struct bench bench = {.system = is_ours ? &watch_ours : &watch_etcd, .where = argv + 3};
     counted =
-        mmap(NULL, sizeof(*counted), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof(*counted), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     MUST(counted != MAP_FAILED);
-    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    (void)setvbuf(stdout, nullptr, _IOLBF, 0);
     bench.connection = bench.system->connect(bench.where);
     time_changes(&bench, argv[2]);
     time_floods(&bench, argv[2], seconds * 1000000);

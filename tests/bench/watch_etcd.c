@@ -8,7 +8,7 @@
 #include "tests/bench/sample.h"
 #include "tests/bench/watch.h"
 
-#define WINDOW 500u
+constexpr unsigned WINDOW = 500;
 
 struct producer {
     struct grpc_line line;
@@ -24,10 +24,8 @@ static uint8_t *put_key(uint8_t *at, uint32_t resource)
     return mempcpy(grpc_put_field(at, 1, size), name, size);
 }
 
-static void on_watch_end(void *context, const struct grpc_stream *stream)
+static void on_watch_end(void *, const struct grpc_stream *)
 {
-    (void)context;
-    (void)stream;
     MUST(false); /* etcd has ended a watch */
 }
 
@@ -46,7 +44,7 @@ static void watch_all(char **where, uint32_t first, uint32_t step)
     }
     for (;;) {
         line->n_data_frames = 0;
-        grpc_receive(line, on_watch_end, NULL);
+        grpc_receive(line, on_watch_end, nullptr);
         if (line->n_data_frames > 0)
             watch_count(line->n_data_frames);
     }

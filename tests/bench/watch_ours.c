@@ -9,7 +9,7 @@
 #include "tests/bench/sample.h"
 #include "tests/bench/watch.h"
 
-#define WINDOW 500u
+constexpr unsigned WINDOW = 500;
 
 struct producer {
     struct apm2_session *session;
@@ -31,7 +31,7 @@ static struct apm2_call *await_call(struct apm2_session *session)
     struct pollfd item = {.fd = apm2_session_fd(session), .events = POLLIN};
     struct apm2_call *call;
 
-    while ((call = apm2_session_next(session)) == NULL)
+    while ((call = apm2_session_next(session)) == nullptr)
         (void)poll(&item, 1, -1);
     need(apm2_call_result(call, &why));
     return call;
@@ -39,27 +39,27 @@ static struct apm2_call *await_call(struct apm2_session *session)
 
 static void read_and_wait(struct apm2_watch *watch)
 {
-    const struct apm2_item *item = NULL;
-    struct apm2_call *call = NULL;
+    const struct apm2_item *item = nullptr;
+    struct apm2_call *call = nullptr;
 
     do {
         need(apm2_watch_next(watch, 0, &item, &why));
-        if (item != NULL && item->kind != APM2_ITEM_RELEASED)
+        if (item != nullptr && item->kind != APM2_ITEM_RELEASED)
             watch_count(1);
-    } while (item != NULL);
+    } while (item != nullptr);
     need(apm2_call_watch(watch, &call, &why));
     apm2_call_set_context(call, watch);
 }
 
 static void watch_all(char **where, uint32_t first, uint32_t step)
 {
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
     char name[32];
 
     need(apm2_session_open(where[0], where[1], &session, &why));
     for (uint32_t i = 0; i < WATCHES_EACH; i++) {
         const struct apm2_watch_options options = {.size = sizeof(options), .resource = name};
-        struct apm2_watch *watch = NULL;
+        struct apm2_watch *watch = nullptr;
         (void)snprintf(name, sizeof(name), WATCH_NAME, first + i * step);
         need(apm2_watch_leases(session, &options, &watch, &why));
         read_and_wait(watch);
@@ -76,7 +76,7 @@ static void *connect_producer(char **where)
     static const char *const kinds[][2] = {
         {"LeaseIssued", ",\"holder\":\"bench\",\"ttl_ms\":60000"}, {"LeaseReleased", ""}};
     struct producer *producer = mem_new(1, sizeof(*producer));
-    struct apm2_cluster *cluster = NULL;
+    struct apm2_cluster *cluster = nullptr;
     char json[200];
 
     need(apm2_cluster_open(where[0], &cluster, &why));
@@ -95,7 +95,7 @@ static void begin_write(struct producer *producer, uint32_t resource)
 {
     const struct apm2_event *const events[] = {producer->events[resource][0],
                                                producer->events[resource][1]};
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     need(apm2_call_submit(producer->session,
                           &(struct apm2_submission){events, 2, apm2_nonce(), false}, &call, &why));

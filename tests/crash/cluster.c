@@ -16,8 +16,8 @@
 
 #include "common/pure/base/must.h"
 
-#define PAUSE_MS 200u /* before who ended by itself is started again */
-#define STOP_MS 15000u
+constexpr unsigned PAUSE_MS = 200; /* before who ended by itself is started again */
+constexpr unsigned STOP_MS = 15000;
 
 uint64_t now_ms(void)
 {
@@ -31,7 +31,7 @@ void cluster_prepare(struct world *world)
     char path[300];
     (void)snprintf(path, sizeof(path), "%s/crash.control", world->options.dir);
     world->control = crash_control_map(path, true);
-    if (world->control == NULL) {
+    if (world->control == nullptr) {
         (void)fprintf(stderr, "crashpoints: %s: %s\n", path, strerror(errno));
         exit(1);
     }
@@ -47,8 +47,8 @@ static void become_postgres(void)
     if (geteuid() != 0)
         return;
     const struct passwd *user = getpwnam("postgres");
-    if (user == NULL || initgroups(user->pw_name, user->pw_gid) != 0 || setgid(user->pw_gid) != 0 ||
-        setuid(user->pw_uid) != 0)
+    if (user == nullptr || initgroups(user->pw_name, user->pw_gid) != 0 ||
+        setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0)
         _exit(126);
 }
 
@@ -82,7 +82,7 @@ static void set_environment(const struct world *world, uint32_t node, bool is_po
     }
     (void)setenv(CRASH_ENV_CONTROL, path, 1);
     (void)setenv(CRASH_ENV_NODE, number, 1);
-    (void)setenv(CRASH_ENV_PLANT, world->options.plant != NULL ? world->options.plant : "", 1);
+    (void)setenv(CRASH_ENV_PLANT, world->options.plant != nullptr ? world->options.plant : "", 1);
     (void)setenv("APM2_LOG_LEVEL", "debug", 1);     /* the signers' lines */
     (void)setenv("APM2_STATE_INTERVAL", "1000", 1); /* a state every second or so */
 }
@@ -106,11 +106,12 @@ static pid_t spawn(const struct world *world, uint32_t i, bool is_postgres)
          * commits that wait for the WAL writer. And one sync of the file system at a recovery,
          * instead of one of each file: hundreds of starts. */
         (void)execl(world->options.postgres, world->options.postgres, "-D", data, "-c",
-                    "wal_writer_delay=10s", "-c", "recovery_init_sync_method=syncfs", (char *)NULL);
+                    "wal_writer_delay=10s", "-c", "recovery_init_sync_method=syncfs",
+                    (char *)nullptr);
     } else {
         (void)snprintf(data, sizeof(data), "%s/apm2.yaml", node->dir);
         tie_to(parent);
-        (void)execl(world->options.consensus, "apm2-consensus", "--config", data, (char *)NULL);
+        (void)execl(world->options.consensus, "apm2-consensus", "--config", data, (char *)nullptr);
     }
     perror(is_postgres ? world->options.postgres : world->options.consensus); /* to its log */
     _exit(127);
@@ -141,7 +142,7 @@ static void kill_child(struct child *child)
     if (child->pid == 0)
         return;
     (void)kill(child->pid, SIGKILL);
-    while (waitpid(child->pid, NULL, 0) < 0 && errno == EINTR)
+    while (waitpid(child->pid, nullptr, 0) < 0 && errno == EINTR)
         continue;
     child->pid = 0;
 }
@@ -218,11 +219,11 @@ static void stop_child(struct child *child, int signal)
     if (signal != 0)
         (void)kill(child->pid, signal);
     while (now_ms() < end_ms) {
-        if (waitpid(child->pid, NULL, WNOHANG) != 0) {
+        if (waitpid(child->pid, nullptr, WNOHANG) != 0) {
             child->pid = 0;
             return;
         }
-        (void)nanosleep(&pause, NULL);
+        (void)nanosleep(&pause, nullptr);
     }
     kill_child(child);
 }
@@ -243,7 +244,7 @@ bool cluster_apm2(const struct world *world, const char *const *args)
     const char *argv[16] = {"apm2", "--cluster", world->options.dir, "--no-color"};
     size_t n = 4;
     int status = -1;
-    while (*args != NULL && n + 1 < N_ELEMENTS(argv))
+    while (*args != nullptr && n + 1 < N_ELEMENTS(argv))
         argv[n++] = *args++;
     pid_t pid = fork();
     if (pid == 0) {

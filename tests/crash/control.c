@@ -10,12 +10,12 @@ struct crash_control *crash_control_map(const char *path, bool is_driver)
     int flags = is_driver ? O_RDWR | O_CREAT | O_TRUNC : O_RDWR;
     int fd = open(path, flags | O_CLOEXEC, 0600);
     if (fd < 0)
-        return NULL;
+        return nullptr;
     struct crash_control *control = MAP_FAILED;
     if (!is_driver || ftruncate(fd, sizeof(*control)) == 0)
-        control = mmap(NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+        control = mmap(nullptr, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     close(fd);
-    return control == MAP_FAILED ? NULL : control;
+    return control == MAP_FAILED ? nullptr : control;
 }
 
 uint32_t crash_site_find(struct crash_control *control, const char *name)

@@ -87,7 +87,7 @@ struct crash_control {
     struct crash_node nodes[CRASH_NODES];
 };
 
-/* Maps the file, which the driver (is_driver) makes anew. NULL: errno says why. */
+/* Maps the file, which the driver (is_driver) makes anew. nullptr: errno says why. */
 struct crash_control *crash_control_map(const char *path, bool is_driver);
 
 /* The site's number; one not seen before is added. CRASH_SITES_MAX when full. */

@@ -16,9 +16,9 @@
 #include "tests/crash/signatures.h"
 #include "tests/crash/world.h"
 
-#define BOOT_MS 30000u
-#define ROOM_EVERY 8u /* every so many points the power goes in the whole room */
-#define WARM_UP_MS 1500u
+constexpr unsigned BOOT_MS = 30000;
+constexpr unsigned ROOM_EVERY = 8; /* every so many points the power goes in the whole room */
+constexpr unsigned WARM_UP_MS = 1500;
 
 void world_turn(struct world *world, uint64_t ms)
 {
@@ -64,9 +64,9 @@ static uint32_t read_sites(struct world *world)
 {
     char line[128];
     FILE *file = fopen(world->options.sites, "r");
-    if (file == NULL)
+    if (file == nullptr)
         return 0;
-    while (fgets(line, sizeof(line), file) != NULL) {
+    while (fgets(line, sizeof(line), file) != nullptr) {
         line[strcspn(line, "\n")] = 0;
         if (line[0] != 0 && line[0] != '#')
             (void)crash_site_find(world->control, line);
@@ -89,7 +89,7 @@ static uint64_t next_random(uint64_t *state)
 static uint32_t *shuffled(uint32_t n, uint64_t seed)
 {
     uint32_t *order = calloc(n, sizeof(*order));
-    MUST(order != NULL);
+    MUST(order != nullptr);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t j = (uint32_t)(next_random(&seed) % (i + 1));
         order[i] = order[j];
@@ -151,7 +151,7 @@ static void finish(struct world *world, struct report *report)
 
 /* ---- options ---- */
 
-static _Noreturn void usage(void)
+[[noreturn]] static void usage(void)
 {
     (void)fprintf(
         stderr,
@@ -173,20 +173,20 @@ static uint64_t number(const char *text)
 static void parse(int argc, char **argv, struct options *options)
 {
     static const struct option names[] = {
-        {"dir", required_argument, NULL, 'd'},
-        {"apm2", required_argument, NULL, 'a'},
-        {"consensus", required_argument, NULL, 'c'},
-        {"postgres", required_argument, NULL, 'p'},
-        {"library", required_argument, NULL, 'l'},
-        {"sites", required_argument, NULL, 's'},
-        {"table", required_argument, NULL, 't'},
-        {"seconds", required_argument, NULL, 'n'},
-        {"seed", required_argument, NULL, 'r'},
-        {"plant", required_argument, NULL, 'x'},
-        {"record", no_argument, NULL, 'o'},
-        {"expect-failure", no_argument, NULL, 'f'},
-        {"json", no_argument, NULL, 'j'},
-        {NULL, 0, NULL, 0},
+        {"dir", required_argument, nullptr, 'd'},
+        {"apm2", required_argument, nullptr, 'a'},
+        {"consensus", required_argument, nullptr, 'c'},
+        {"postgres", required_argument, nullptr, 'p'},
+        {"library", required_argument, nullptr, 'l'},
+        {"sites", required_argument, nullptr, 's'},
+        {"table", required_argument, nullptr, 't'},
+        {"seconds", required_argument, nullptr, 'n'},
+        {"seed", required_argument, nullptr, 'r'},
+        {"plant", required_argument, nullptr, 'x'},
+        {"record", no_argument, nullptr, 'o'},
+        {"expect-failure", no_argument, nullptr, 'f'},
+        {"json", no_argument, nullptr, 'j'},
+        {nullptr, 0, nullptr, 0},
     };
     const char **const texts[] = {
         ['d'] = &options->dir,      ['a'] = &options->apm2,    ['c'] = &options->consensus,
@@ -194,7 +194,7 @@ static void parse(int argc, char **argv, struct options *options)
         ['t'] = &options->table,    ['x'] = &options->plant,
     };
     int option;
-    while ((option = getopt_long(argc, argv, "", names, NULL)) != -1) {
+    while ((option = getopt_long(argc, argv, "", names, nullptr)) != -1) {
         if (option == 'n')
             options->seconds = (uint32_t)number(optarg);
         else if (option == 'r')
@@ -205,14 +205,14 @@ static void parse(int argc, char **argv, struct options *options)
             options->is_recording = true;
         else if (option == 'j')
             options->is_json = true;
-        else if (option < (int)N_ELEMENTS(texts) && texts[option] != NULL)
+        else if (option < (int)N_ELEMENTS(texts) && texts[option] != nullptr)
             *texts[option] = optarg;
         else
             usage();
     }
-    if (options->dir == NULL || options->apm2 == NULL || options->consensus == NULL ||
-        options->postgres == NULL || options->library == NULL || options->sites == NULL ||
-        options->table == NULL || optind != argc)
+    if (options->dir == nullptr || options->apm2 == nullptr || options->consensus == nullptr ||
+        options->postgres == nullptr || options->library == nullptr || options->sites == nullptr ||
+        options->table == nullptr || optind != argc)
         usage();
 }
 

@@ -17,7 +17,7 @@
 #include "services/consensus/core/safety.h"
 #include "services/consensus/store/lot.h"
 
-#define RECOVERY_MS 30000u
+constexpr unsigned RECOVERY_MS = 30000;
 
 static void file_path(const struct world *world, uint32_t node, char *out, size_t capacity)
 {
@@ -70,7 +70,7 @@ PGconn *disk_connect(struct world *world, uint32_t node)
         world_turn(world, 20);
     }
     world_find(world, &world->n_lost, "n%u: PostgreSQL does not come back", node + 1);
-    return NULL;
+    return nullptr;
 }
 
 /* ---- promises beside a record ---- */
@@ -79,7 +79,7 @@ static void compare(struct world *world, uint32_t node, const char *where,
                     const struct safety_record *record)
 {
     const struct crash_promises *promises = &world->control->nodes[node].promises;
-    const char *what = NULL;
+    const char *what = nullptr;
     if (rank_cmp(record->last_vote, promises->vote) < 0)
         what = "vote";
     else if (rank_cmp(record->last_proposal, promises->proposal) < 0)
@@ -88,7 +88,7 @@ static void compare(struct world *world, uint32_t node, const char *where,
         what = "commit vote";
     else if (term_cmp(record->timed_out, promises->timeout) < 0)
         what = "timeout";
-    if (what != NULL)
+    if (what != nullptr)
         world_find(world, &world->n_forgotten,
                    "n%u: the %s (record %" PRIu64 ") knows nothing of a %s that was sent", node + 1,
                    where, record->counter, what);
@@ -97,13 +97,13 @@ static void compare(struct world *world, uint32_t node, const char *where,
 static void check_file(struct world *world, uint32_t node)
 {
     char path[300];
-    struct slot_file *file = NULL;
+    struct slot_file *file = nullptr;
     struct safety_record *record = mem_new(1, sizeof(*record));
     file_path(world, node, path, sizeof(path));
     enum apm_err err = slot_file_open(path, &file);
     /* The signer is no child of ours, and holds its lock until the kernel has ended it. */
     for (uint64_t end_ms = now_ms() + 10000; err == APM_ERR_FENCED && now_ms() < end_ms;) {
-        (void)nanosleep(&(struct timespec){.tv_nsec = 1000000L}, NULL);
+        (void)nanosleep(&(struct timespec){.tv_nsec = 1000000L}, nullptr);
         err = slot_file_open(path, &file);
     }
     if (err == APM_OK) {
@@ -126,7 +126,8 @@ static void check_file(struct world *world, uint32_t node)
 
 static struct hash chain_of(PGconn *conn)
 {
-    PGresult *result = PQexecParams(conn, "SELECT chain FROM chain", 0, NULL, NULL, NULL, NULL, 1);
+    PGresult *result =
+        PQexecParams(conn, "SELECT chain FROM chain", 0, nullptr, nullptr, nullptr, nullptr, 1);
     struct hash chain = {{0}};
     if (PQntuples(result) == 1 && PQgetlength(result, 0, 0) == (int)sizeof(chain))
         memcpy(&chain, PQgetvalue(result, 0, 0), sizeof(chain));
@@ -139,7 +140,7 @@ static struct lot *read_journal(struct world *world, uint32_t node, PGconn *conn
 {
     struct lot *lot = mem_new(1, sizeof(*lot));
     struct hash chain = chain_of(conn);
-    struct journal *journal = NULL;
+    struct journal *journal = nullptr;
     struct error_detail detail;
     struct span entry;
     uint64_t number;
@@ -152,7 +153,7 @@ static struct lot *read_journal(struct world *world, uint32_t node, PGconn *conn
     const struct journal_owner owner = journal_owner(&chain, name);
     if (journal_open(path, &owner, &journal, &detail) != APM_OK)
         world_find(world, &world->n_lost, "n%u: %s", node + 1, detail.text);
-    while (journal != NULL && !lot_is_full(lot) && journal_next(journal, &number, &entry))
+    while (journal != nullptr && !lot_is_full(lot) && journal_next(journal, &number, &entry))
         if (!lot_add_entry(lot, number, entry))
             world_find(world, &world->n_lost, "n%u: entry %" PRIu64 " of its journal is malformed",
                        node + 1, number);
@@ -163,7 +164,7 @@ static struct lot *read_journal(struct world *world, uint32_t node, PGconn *conn
 static void check_row(struct world *world, uint32_t node, PGconn *conn, const struct lot *lot)
 {
     PGresult *result =
-        PQexecParams(conn, "SELECT record FROM safety", 0, NULL, NULL, NULL, NULL, 1);
+        PQexecParams(conn, "SELECT record FROM safety", 0, nullptr, nullptr, nullptr, nullptr, 1);
     struct safety_record *record = mem_new(1, sizeof(*record));
     bool is_row = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1;
     size_t size = is_row ? (size_t)PQgetlength(result, 0, 0) : 0;
@@ -188,7 +189,7 @@ static void check_row(struct world *world, uint32_t node, PGconn *conn, const st
 static bool holds(PGconn *conn, const struct lot *lot, const struct load_ack *ack)
 {
     if (lot->bytes.size > 0 &&
-        memmem(lot->bytes.data, lot->bytes.size, &ack->bundle, sizeof(ack->bundle)) != NULL)
+        memmem(lot->bytes.data, lot->bytes.size, &ack->bundle, sizeof(ack->bundle)) != nullptr)
         return true;
     uint64_t height = htobe64(ack->height);
     const char *const values[] = {(const char *)&height, (const char *)ack->bundle.b};
@@ -197,7 +198,7 @@ static bool holds(PGconn *conn, const struct lot *lot, const struct load_ack *ac
     PGresult *result = PQexecParams(conn,
                                     "SELECT 1 FROM block WHERE height = $1::bigint"
                                     " AND position($2::bytea IN proposal) > 0",
-                                    2, NULL, values, lengths, formats, 0);
+                                    2, nullptr, values, lengths, formats, 0);
     bool is_there = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) > 0;
     PQclear(result);
     return is_there;
@@ -224,7 +225,7 @@ void disk_check(struct world *world, uint32_t node)
 {
     check_file(world, node);
     PGconn *conn = disk_connect(world, node);
-    if (conn == NULL)
+    if (conn == nullptr)
         return;
     struct lot *lot = read_journal(world, node, conn);
     check_row(world, node, conn, lot);

@@ -7,15 +7,15 @@
 #include "common/pure/base/hash.h"
 #include "tests/crash/world.h"
 
-#define SETTLE_MS 40000u
-#define HEX_BYTES (2u * 32u)
-#define CHUNK 1000u
+constexpr unsigned SETTLE_MS = 40000;
+constexpr unsigned HEX_BYTES = 2u * 32u;
+constexpr unsigned CHUNK = 1000;
 
 /* One value of the first row; "" when there is none. */
 static void ask(PGconn *conn, const char *sql, const char *const params[2], char out[200])
 {
-    int n_params = params != NULL ? 2 : 0;
-    PGresult *result = PQexecParams(conn, sql, n_params, NULL, params, NULL, NULL, 0);
+    int n_params = params != nullptr ? 2 : 0;
+    PGresult *result = PQexecParams(conn, sql, n_params, nullptr, params, nullptr, nullptr, 0);
     bool is_row = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1;
     (void)snprintf(out, 200, "%s", is_row ? PQgetvalue(result, 0, 0) : "");
     PQclear(result);
@@ -28,7 +28,7 @@ static bool is_one_tip(PGconn *const conns[CRASH_NODES], char tips[CRASH_NODES][
         ask(conns[i],
             "SELECT height || ' ' || encode(block, 'hex') || ' ' || encode(state_root, 'hex')"
             " FROM status_v1",
-            NULL, tips[i]);
+            nullptr, tips[i]);
         is_one &= tips[i][0] != 0 && strcmp(tips[i], tips[0]) == 0;
     }
     return is_one;
@@ -38,7 +38,7 @@ static bool is_one_tip(PGconn *const conns[CRASH_NODES], char tips[CRASH_NODES][
 static bool is_settled(const struct load *load, PGconn *const conns[CRASH_NODES],
                        char tips[CRASH_NODES][200])
 {
-    return is_one_tip(conns, tips) && strtoull(tips[0], NULL, 10) >= load->height &&
+    return is_one_tip(conns, tips) && strtoull(tips[0], nullptr, 10) >= load->height &&
            load_n_open(load) == 0;
 }
 
@@ -86,7 +86,7 @@ static uint64_t n_missing(const struct load *load, PGconn *conn)
             " JOIN bundle_v1 v ON v.bundle = decode(w.bundle, 'hex')"
             " AND (v.height = w.height OR w.height = 0)",
             params, found);
-        n += n_here - strtoull(found, NULL, 10);
+        n += n_here - strtoull(found, nullptr, 10);
     }
     free(bundles);
     free(heights);
@@ -97,18 +97,18 @@ static uint64_t n_missing(const struct load *load, PGconn *conn)
 static void check_states(struct world *world, uint32_t node, PGconn *conn)
 {
     char path[300], line[4200], found[200];
-    ask(conn, "SELECT max(height) FROM state_v1", NULL, found);
+    ask(conn, "SELECT max(height) FROM state_v1", nullptr, found);
     if (found[0] == 0)
         world_find(world, &world->n_lost, "n%u has no certified state", node + 1);
     (void)snprintf(path, sizeof(path), "%s/log/consensus.log", world->nodes[node].dir);
     FILE *log = fopen(path, "r");
-    while (log != NULL && fgets(line, sizeof(line), log) != NULL) {
-        bool is_refused = strstr(line, "event=state_refused") != NULL &&
-                          strstr(line, "ahead of the database") == NULL;
-        if (is_refused || strstr(line, "event=states_differ") != NULL)
+    while (log != nullptr && fgets(line, sizeof(line), log) != nullptr) {
+        bool is_refused = strstr(line, "event=state_refused") != nullptr &&
+                          strstr(line, "ahead of the database") == nullptr;
+        if (is_refused || strstr(line, "event=states_differ") != nullptr)
             world_find(world, &world->n_lost, "n%u: %.180s", node + 1, strstr(line, "event="));
     }
-    if (log != NULL)
+    if (log != nullptr)
         fclose(log);
 }
 
@@ -121,7 +121,7 @@ static void check_one(struct world *world, uint32_t node, PGconn *conn)
                    node + 1, missing);
     check_states(world, node, conn);
     (void)snprintf(name, sizeof(name), "n%u", node + 1);
-    const char *const args[] = {"--node", name, "ledger", "verify-chain", NULL};
+    const char *const args[] = {"--node", name, "ledger", "verify-chain", nullptr};
     if (!cluster_apm2(world, args))
         world_find(world, &world->n_lost, "n%u: apm2 ledger verify-chain fails (apm2.log)",
                    node + 1);
@@ -156,7 +156,7 @@ void ledger_check(struct world *world)
     bool are_up = true;
     for (uint32_t i = 0; i < CRASH_NODES; i++) {
         conns[i] = disk_connect(world, i);
-        are_up &= conns[i] != NULL;
+        are_up &= conns[i] != nullptr;
     }
     if (are_up)
         await_one_tip(world, conns);

@@ -9,16 +9,16 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define SPELL_MS 1000u
-#define BUSY_MS 650u /* of each spell */
-#define EVERY_MS 12u
-#define AGAIN_MS 2500u
-#define SENT_MAX 12u
-#define ASK_EVERY 16u
+constexpr unsigned SPELL_MS = 1000;
+constexpr unsigned BUSY_MS = 650; /* of each spell */
+constexpr unsigned EVERY_MS = 12;
+constexpr unsigned AGAIN_MS = 2500;
+constexpr unsigned SENT_MAX = 12;
+constexpr unsigned ASK_EVERY = 16;
 #define LOAD_QUESTION (UINT64_MAX - 1)
-#define EXPIRY_HEIGHTS 5000u
+constexpr unsigned EXPIRY_HEIGHTS = 5000;
 
-static _Noreturn void die(const char *what, const struct apm2_error_detail *why)
+[[noreturn]] static void die(const char *what, const struct apm2_error_detail *why)
 {
     (void)fprintf(stderr, "crashpoints: %s: %s %s\n", what, why->error, why->text);
     exit(1);
@@ -53,7 +53,7 @@ void load_begin(struct load *load, const char *dir)
         apm2_client_sign_in(*client, load->key);
     }
     load->acks = calloc(LOAD_ACKS_MAX, sizeof(*load->acks));
-    MUST(load->acks != NULL);
+    MUST(load->acks != nullptr);
 }
 
 static uint64_t clock_ms(void)
@@ -71,12 +71,12 @@ static uint32_t take_nonces(struct load *load)
     for (uint32_t i = 0; i < LOAD_NODES; i++) {
         while (apm2_client_next(load->clients[i], &reply)) {
             json_t *body = reply.kind == APM2_ANSWER && strcmp(reply.error, "OK") == 0
-                               ? json_loads(reply.detail, 0, NULL)
-                               : NULL;
+                               ? json_loads(reply.detail, 0, nullptr)
+                               : nullptr;
             json_int_t nonce = json_integer_value(json_object_get(body, "next_nonce"));
             if ((uint64_t)nonce > load->next_nonce)
                 load->next_nonce = (uint64_t)nonce;
-            n += body != NULL;
+            n += body != nullptr;
             json_decref(body);
         }
     }
@@ -92,7 +92,7 @@ bool load_learn_nonce(struct load *load, uint64_t time_ms)
     (void)snprintf(args, sizeof(args), "{\"actor\":\"%s\"}", hex);
     while (clock_ms() < end_ms) {
         for (uint32_t i = 0; i < LOAD_NODES; i++)
-            (void)apm2_client_query(load->clients[i], LOAD_QUESTION, "account", args, NULL);
+            (void)apm2_client_query(load->clients[i], LOAD_QUESTION, "account", args, nullptr);
         for (uint64_t next_ms = clock_ms() + 200; clock_ms() < next_ms;) {
             apm2_client_wait(load->clients, LOAD_NODES, 50);
             n_answers += take_nonces(load);
@@ -104,8 +104,8 @@ bool load_learn_nonce(struct load *load, uint64_t time_ms)
 static struct apm2_bundle *make(struct load *load)
 {
     char json[256];
-    struct apm2_event *event = NULL;
-    struct apm2_bundle *bundle = NULL;
+    struct apm2_event *event = nullptr;
+    struct apm2_bundle *bundle = nullptr;
     struct apm2_error_detail why;
     int n = snprintf(json, sizeof(json),
                      "{\"type\":\"LeaseIssued\",\"namespace\":\"kernel\",\"payload\":{\"resource\":"
@@ -127,13 +127,13 @@ static struct apm2_bundle *make(struct load *load)
 static struct load_open *find(struct load *load, uint64_t request)
 {
     struct load_open *open = &load->open[request % LOAD_OPEN_MAX];
-    return open->bundle != NULL && open->request == request ? open : NULL;
+    return open->bundle != nullptr && open->request == request ? open : nullptr;
 }
 
 static void drop(struct load_open *open)
 {
     free(open->bundle);
-    open->bundle = NULL;
+    open->bundle = nullptr;
 }
 
 static void take(struct load *load, uint32_t node, const struct apm2_reply *reply)
@@ -149,7 +149,7 @@ static void take(struct load *load, uint32_t node, const struct apm2_reply *repl
         memcpy(ack->bundle.b, reply->bundle, sizeof(ack->bundle.b));
         load->height = reply->height > load->height ? reply->height : load->height;
     }
-    if (open == NULL || reply->kind == APM2_ACCEPTED || reply->kind == APM2_ANSWER)
+    if (open == nullptr || reply->kind == APM2_ACCEPTED || reply->kind == APM2_ANSWER)
         return;
     if (reply->kind == APM2_REFUSED && strcmp(reply->error, "BUSY") == 0)
         return; /* or starting: sent again later */
@@ -170,7 +170,7 @@ static void send_open(struct load *load, struct load_open *open, uint64_t now_ms
         open->node = (open->node + 1) % LOAD_NODES;
     open->n_sent++;
     open->sent_ms = now_ms;
-    (void)apm2_client_submit(load->clients[open->node], open->request, open->bundle, NULL);
+    (void)apm2_client_submit(load->clients[open->node], open->request, open->bundle, nullptr);
 }
 
 static void send_new(struct load *load, uint64_t now_ms)
@@ -178,14 +178,14 @@ static void send_new(struct load *load, uint64_t now_ms)
     uint64_t request = load->n_made;
     struct load_open *open = &load->open[request % LOAD_OPEN_MAX];
     if (load->is_quiet || now_ms < load->next_ms || now_ms % SPELL_MS >= BUSY_MS ||
-        open->bundle != NULL)
+        open->bundle != nullptr)
         return;
     load->next_ms = now_ms + EVERY_MS;
     *open = (struct load_open){.request = request, .node = (uint32_t)(request % LOAD_NODES)};
     open->bundle = make(load);
     if (request % ASK_EVERY == 0) /* a read, for which its node asks the others */
         (void)apm2_client_query(load->clients[request / ASK_EVERY % LOAD_NODES], LOAD_QUESTION,
-                                "leases", "{\"resource\":\"crash\"}", NULL);
+                                "leases", "{\"resource\":\"crash\"}", nullptr);
     send_open(load, open, now_ms);
 }
 
@@ -194,7 +194,7 @@ void load_turn(struct load *load, uint64_t now_ms, int wait_ms)
     struct apm2_reply reply;
     send_new(load, now_ms);
     for (uint32_t i = 0; i < LOAD_OPEN_MAX; i++)
-        if (load->open[i].bundle != NULL && now_ms - load->open[i].sent_ms >= AGAIN_MS)
+        if (load->open[i].bundle != nullptr && now_ms - load->open[i].sent_ms >= AGAIN_MS)
             send_open(load, &load->open[i], now_ms);
     apm2_client_wait(load->clients, LOAD_NODES, wait_ms);
     for (uint32_t i = 0; i < LOAD_NODES; i++)
@@ -206,7 +206,7 @@ uint32_t load_n_open(const struct load *load)
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < LOAD_OPEN_MAX; i++)
-        n += load->open[i].bundle != NULL;
+        n += load->open[i].bundle != nullptr;
     return n;
 }
 

@@ -24,7 +24,7 @@ struct load_ack {
 };
 
 struct load_open {
-    struct apm2_bundle *bundle; /* NULL: free */
+    struct apm2_bundle *bundle; /* nullptr: free */
     uint64_t request;
     uint32_t node;
     uint64_t sent_ms; /* 0: to be sent */

@@ -5,10 +5,10 @@
 #include "common/pure/base/must.h"
 #include "tests/crash/world.h"
 
-#define REACH_MS 16000u
-#define SIGN_MS 25000u
-#define TEARS_MAX 6
-#define ARRIVE_MS 40u /* what was on its way to the clients */
+constexpr unsigned REACH_MS = 16000;
+constexpr unsigned SIGN_MS = 25000;
+constexpr int TEARS_MAX = 6;
+constexpr unsigned ARRIVE_MS = 40; /* what was on its way to the clients */
 
 static void arm(struct world *world, const struct point *point, int only_node)
 {
@@ -86,7 +86,7 @@ bool point_await_signing(struct world *world, uint32_t node, uint32_t n_signed)
 static bool is_repair(const char *site)
 {
     const char *kind = strrchr(site, '.');
-    return kind != NULL && strcmp(kind, ".repair") == 0;
+    return kind != nullptr && strcmp(kind, ".repair") == 0;
 }
 
 /* A repair needs a torn file first. Leaves that node's consensus down, its database up. */

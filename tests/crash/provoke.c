@@ -4,9 +4,9 @@
 
 #include "tests/crash/world.h"
 
-#define STEP_MS 1500u
-#define AWAY_MS 2500u
-#define SILENT_MS 5000u /* long enough to be visited */
+constexpr unsigned STEP_MS = 1500;
+constexpr unsigned AWAY_MS = 2500;
+constexpr unsigned SILENT_MS = 5000; /* long enough to be visited */
 
 enum deed {
     WAIT,
@@ -56,7 +56,7 @@ static enum deed first_deed(const char *site)
     for (size_t i = 0; i < N_ELEMENTS(deeds); i++)
         if (begins(site, deeds[i].prefix))
             return deeds[i].deed;
-    return kind != NULL && strcmp(kind, ".timeout") == 0 ? KILL_LEADER : WAIT;
+    return kind != nullptr && strcmp(kind, ".timeout") == 0 ? KILL_LEADER : WAIT;
 }
 
 void provoke_begin(struct provoker *provoker, const char *site)
@@ -96,7 +96,7 @@ static void transfer(const struct world *world)
     (void)snprintf(from, sizeof(from), "n%u", (leader + 1) % CRASH_NODES + 1);
     (void)snprintf(to, sizeof(to), "n%u", (leader + 2) % CRASH_NODES + 1);
     const char *const args[] = {
-        "--node", from, "--timeout", "3s", "consensus", "transfer-leadership", "--to", to, NULL};
+        "--node", from, "--timeout", "3s", "consensus", "transfer-leadership", "--to", to, nullptr};
     (void)cluster_apm2(world, args);
 }
 
@@ -104,7 +104,7 @@ static void transfer(const struct world *world)
 static void look_up(const struct world *world)
 {
     const char *const id = "1111111111111111111111111111111111111111111111111111111111111111";
-    const char *const args[] = {"--timeout", "1s", "event", "get", id, "--stale", NULL};
+    const char *const args[] = {"--timeout", "1s", "event", "get", id, "--stale", nullptr};
     (void)cluster_apm2(world, args);
 }
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 /* A boundary passed as often as this in one run is not a rare mixture of known ones. */
-#define SEEN_OFTEN 50u
+constexpr unsigned SEEN_OFTEN = 50;
 
 static const char *result_text(enum point_result result)
 {
@@ -26,7 +26,7 @@ void report_begin(struct report *report, const struct world *world, uint32_t n_s
 {
     *report = (struct report){.n_sites = n_sites, .start_ms = now_ms()};
     report->table = fopen(world->options.table, "w");
-    if (report->table == NULL) {
+    if (report->table == nullptr) {
         (void)fprintf(stderr, "crashpoints: %s: %s\n", world->options.table, strerror(errno));
         exit(2);
     }

@@ -15,14 +15,14 @@ struct shim shim = {.signer_fds = {-1, -1}, .kind = "none", .cut_fd = -1};
 void *shim_next(const char *name)
 {
     void *function = dlsym(RTLD_NEXT, name);
-    if (function == NULL)
+    if (function == nullptr)
         abort();
     return function;
 }
 
 static enum crash_plant plant_of(const char *name)
 {
-    if (name == NULL || *name == 0)
+    if (name == nullptr || *name == 0)
         return CRASH_PLANT_NONE;
     if (strcmp(name, "journal-no-sync") == 0)
         return CRASH_PLANT_JOURNAL;
@@ -35,11 +35,11 @@ __attribute__((constructor)) static void begin(void)
 {
     const char *path = getenv(CRASH_ENV_CONTROL);
     const char *node = getenv(CRASH_ENV_NODE);
-    if (path == NULL || node == NULL)
+    if (path == nullptr || node == nullptr)
         return;
     shim.control = crash_control_map(path, false);
-    shim.node = (int)strtoul(node, NULL, 10);
-    if (shim.control == NULL || shim.node >= (int)CRASH_NODES)
+    shim.node = (int)strtoul(node, nullptr, 10);
+    if (shim.control == nullptr || shim.node >= (int)CRASH_NODES)
         abort();
     shim.self = &shim.control->nodes[shim.node];
     shim.plant = plant_of(getenv(CRASH_ENV_PLANT));
@@ -50,19 +50,19 @@ __attribute__((constructor)) static void begin(void)
 
 bool shim_is_signer(void)
 {
-    return shim.control != NULL && getpid() != shim.consensus && !shim.is_saver;
+    return shim.control != nullptr && getpid() != shim.consensus && !shim.is_saver;
 }
 
 bool shim_is_node(void)
 {
-    return shim.control != NULL && gettid() == shim.consensus;
+    return shim.control != nullptr && gettid() == shim.consensus;
 }
 
 enum crash_mode shim_at(const char *site, const char *kind)
 {
     struct crash_control *control = shim.control;
     char name[CRASH_NAME_MAX];
-    if (kind != NULL)
+    if (kind != nullptr)
         (void)snprintf(name, sizeof(name), "%s.%s", site, kind);
     else
         (void)snprintf(name, sizeof(name), "%s", site);
@@ -107,7 +107,7 @@ void shim_stop_disks(void)
     kill_one(&shim.self->signer);
 }
 
-_Noreturn void shim_die(void)
+[[noreturn]] void shim_die(void)
 {
     kill_node(shim.self);
     for (uint32_t i = 0; shim.control->is_room && i < CRASH_NODES; i++)
@@ -117,10 +117,10 @@ _Noreturn void shim_die(void)
         (void)pause();
 }
 
-_Noreturn void shim_die_later(void)
+[[noreturn]] void shim_die_later(void)
 {
     struct timespec grace = {.tv_nsec = SHIM_GRACE_MS * 1000000L};
-    (void)nanosleep(&grace, NULL);
+    (void)nanosleep(&grace, nullptr);
     shim_die();
 }
 
@@ -152,14 +152,14 @@ SHIM_API pid_t fork(void)
     if (pid != 0)
         return pid;
     const char *role = getenv(CRASH_ENV_ROLE);
-    if (role != NULL && strcmp(role, "postgres") == 0) {
+    if (role != nullptr && strcmp(role, "postgres") == 0) {
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
         if (getppid() != parent)
             (void)kill(getpid(), SIGKILL);
-    } else if (shim.control != NULL && is_signer) {
+    } else if (shim.control != nullptr && is_signer) {
         atomic_store(&shim.self->signer, getpid());
     } else {
-        shim.is_saver = shim.control != NULL;
+        shim.is_saver = shim.control != nullptr;
     }
     return pid;
 }

@@ -29,7 +29,7 @@
 #define SHIM_GRACE_MS 30u
 
 struct shim {
-    struct crash_control *control; /* NULL: this process is not under test */
+    struct crash_control *control; /* nullptr: this process is not under test */
     struct crash_node *self;
     int node;
     enum crash_plant plant;
@@ -48,18 +48,18 @@ extern struct shim shim;
 
 /* The next definition of a function: the one we stand in front of. */
 void *shim_next(const char *name);
-#define SHIM_NEXT(function) ((__typeof__(&(function)))shim_next(#function))
+#define SHIM_NEXT(function) ((typeof(&(function)))shim_next(#function))
 
 bool shim_is_signer(void);
 /* In the node's own thread: not one of ZeroMQ's, not a verifier. */
 bool shim_is_node(void);
 
-/* Passing a site, "<site>.<kind>" or just "<site>" for NULL: what to do there. */
+/* Passing a site, "<site>.<kind>" or just "<site>" for nullptr: what to do there. */
 enum crash_mode shim_at(const char *site, const char *kind);
 
-_Noreturn void shim_die(void);
+[[noreturn]] void shim_die(void);
 /* After what was handed over has had its time. */
-_Noreturn void shim_die_later(void);
+[[noreturn]] void shim_die_later(void);
 /* Goes on for so long, to the end of that turn. */
 void shim_die_after(uint64_t ms);
 void shim_end_turn(void);

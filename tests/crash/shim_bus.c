@@ -125,8 +125,7 @@ SHIM_API int poll(struct pollfd *items, nfds_t n_items, int timeout_ms)
 /* What the compiler calls where it knows how many there are. */
 SHIM_API int poll_checked(struct pollfd *items, nfds_t n_items, int timeout_ms,
                           size_t size) __asm__("__poll_chk");
-int poll_checked(struct pollfd *items, nfds_t n_items, int timeout_ms, size_t size)
+int poll_checked(struct pollfd *items, nfds_t n_items, int timeout_ms, size_t)
 {
-    (void)size;
     return poll(items, n_items, timeout_ms);
 }

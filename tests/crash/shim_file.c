@@ -8,7 +8,7 @@
 /* How much of a write is its half: counter, checksum and the record's first fields. What
  * follows is mostly certificates, often the same as in the record before last: a cut there
  * would leave the slot whole. */
-#define TORN_BYTES 96u
+constexpr unsigned TORN_BYTES = 96;
 
 /* Of the signer alone, which has one file and one thread. */
 static struct {
@@ -35,14 +35,14 @@ static void await_database(void)
     struct timespec pause = {.tv_nsec = 1000000L};
     uint32_t n_before = atomic_load(&shim.self->n_stored);
     for (int i = 0; i < 300 && atomic_load(&shim.self->n_stored) == n_before; i++)
-        (void)nanosleep(&pause, NULL);
+        (void)nanosleep(&pause, nullptr);
 }
 
 SHIM_API ssize_t pwrite64(int fd, const void *bytes, size_t size, off_t at)
 {
     if (shim.is_saver)
         return shim_state_write(fd, bytes, size, at);
-    if (shim.control != NULL && !shim_is_signer())
+    if (shim.control != nullptr && !shim_is_signer())
         return shim_journal_write(fd, bytes, size, at);
     if (!shim_is_signer())
         return SHIM_NEXT(pwrite64)(fd, bytes, size, at);
@@ -82,7 +82,7 @@ SHIM_API int fdatasync(int fd)
 {
     if (shim.is_saver)
         return shim_state_sync(fd);
-    if (shim.control != NULL && !shim_is_signer())
+    if (shim.control != nullptr && !shim_is_signer())
         return shim_journal_sync(fd);
     if (!shim_is_signer())
         return SHIM_NEXT(fdatasync)(fd);

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 /* Of a torn write, this much reached the disk. */
-#define TORN_BYTES 96u
-#define STALL_MS 200u
+constexpr unsigned TORN_BYTES = 96;
+constexpr unsigned STALL_MS = 200;
 
 /* Without a room for it, an entry counts as synced at once. */
 static void keep(int fd, size_t size, off_t at)
@@ -25,7 +25,7 @@ static void keep(int fd, size_t size, off_t at)
 static void stall(void)
 {
     struct timespec pause = {.tv_nsec = STALL_MS * 1000000L};
-    (void)nanosleep(&pause, NULL);
+    (void)nanosleep(&pause, nullptr);
 }
 
 static void tear(void)

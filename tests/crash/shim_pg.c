@@ -25,7 +25,7 @@ static enum crash_mode at_statement(const PGconn *conn, const char *statement)
     const char *room = is_read ? "read" : is_writer ? "store" : "rows";
     /* Variants of a statement, named after a slash, share its site. */
     (void)snprintf(site, sizeof(site), "%s.%.*s", room, (int)strcspn(statement, "/"), statement);
-    return shim_at(site, NULL);
+    return shim_at(site, nullptr);
 }
 
 static const char *session_step(const char *sql)
@@ -39,7 +39,7 @@ static const char *session_step(const char *sql)
         {"FROM fence", "see_fence"},
     };
     for (size_t i = 0; i < N_ELEMENTS(steps); i++)
-        if (strstr(sql, steps[i].part) != NULL)
+        if (strstr(sql, steps[i].part) != nullptr)
             return steps[i].name;
     return "other";
 }
@@ -110,7 +110,7 @@ SHIM_API int PQsendPrepare(PGconn *conn, const char *name, const char *sql, int 
 SHIM_API PGresult *PQgetResult(PGconn *conn)
 {
     PGresult *result = SHIM_NEXT(PQgetResult)(conn);
-    if (result != NULL && conn == db.writer && shim_is_node() &&
+    if (result != nullptr && conn == db.writer && shim_is_node() &&
         is_name(SHIM_NEXT(PQcmdStatus)(result), "COMMIT"))
         atomic_fetch_add(&shim.self->n_stored, 1);
     return result;

@@ -89,7 +89,7 @@ static ssize_t answer_node(int fd, const void *bytes, size_t size, int flags)
     struct wire_sign_hello hello;
     bool is_hello = wire_decode_as(WIRE_sign_hello, span_of(bytes, size), &hello) == WIRE_OK;
     enum crash_mode mode =
-        is_hello ? shim_at("signer.hello", NULL) : shim_at("signer.reply", latest_kind());
+        is_hello ? shim_at("signer.hello", nullptr) : shim_at("signer.reply", latest_kind());
     if (mode == CRASH_BEFORE)
         shim_die();
     if (mode == CRASH_HALFWAY)
@@ -104,7 +104,7 @@ static ssize_t answer_node(int fd, const void *bytes, size_t size, int flags)
 
 SHIM_API ssize_t send(int fd, const void *bytes, size_t size, int flags)
 {
-    if (shim.control == NULL)
+    if (shim.control == nullptr)
         return SHIM_NEXT(send)(fd, bytes, size, flags);
     if (shim_is_signer())
         return fd == shim.signer_fds[1] ? answer_node(fd, bytes, size, flags)

@@ -7,7 +7,7 @@
 
 #include "common/pure/base/limits.h"
 
-#define HEAD_BYTES 4096
+constexpr int HEAD_BYTES = 4096;
 
 static bool is_state_file(const char *path)
 {
@@ -19,7 +19,7 @@ static bool is_state_file(const char *path)
 /* For a call that has no half. */
 static bool is_last_call(const char *site)
 {
-    enum crash_mode mode = shim_at(site, NULL);
+    enum crash_mode mode = shim_at(site, nullptr);
 
     if (mode == CRASH_BEFORE || mode == CRASH_HALFWAY)
         shim_die();

@@ -20,7 +20,7 @@ struct lines {
 static bool value_of(const char *text, const char *name, char *out, size_t capacity)
 {
     const char *at = strstr(text, name);
-    if (at == NULL)
+    if (at == nullptr)
         return false;
     at += strlen(name);
     size_t n = strcspn(at, " \n");
@@ -35,7 +35,8 @@ static void add(struct lines *lines, const char *text)
 {
     char kind[24], rank[40];
     struct line line;
-    if (strstr(text, " event=signed ") == NULL || !value_of(text, " kind=", kind, sizeof(kind)) ||
+    if (strstr(text, " event=signed ") == nullptr ||
+        !value_of(text, " kind=", kind, sizeof(kind)) ||
         !value_of(text, " rank=", rank, sizeof(rank)) ||
         !value_of(text, " digest=", line.digest, sizeof(line.digest)))
         return;
@@ -43,7 +44,7 @@ static void add(struct lines *lines, const char *text)
     if (lines->n == lines->capacity) {
         lines->capacity = 2 * lines->capacity + 1024;
         lines->list = realloc(lines->list, lines->capacity * sizeof(*lines->list));
-        MUST(lines->list != NULL);
+        MUST(lines->list != nullptr);
     }
     lines->list[lines->n++] = line;
 }
@@ -72,12 +73,12 @@ bool signatures_count(const char *dir, struct signatures *ret_signatures)
 {
     *ret_signatures = (struct signatures){0};
     for (uint32_t i = 0; i < CRASH_NODES; i++) {
-        char path[300], *text = NULL;
+        char path[300], *text = nullptr;
         size_t capacity = 0;
         struct lines lines = {0};
         (void)snprintf(path, sizeof(path), "%s/n%u/log/consensus.log", dir, i + 1);
         FILE *file = fopen(path, "r");
-        if (file == NULL)
+        if (file == nullptr)
             return false;
         while (getline(&text, &capacity, file) > 0)
             add(&lines, text);

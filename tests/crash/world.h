@@ -27,7 +27,7 @@ struct options {
     const char *library; /* to be loaded into them */
     const char *sites;   /* file: one name a line */
     const char *table;   /* file: every point and what became of it */
-    const char *plant;   /* a red control, or NULL */
+    const char *plant;   /* a red control, or nullptr */
     uint32_t seconds;    /* 0: all points */
     uint64_t seed;       /* of the order */
     bool is_expecting;   /* a failure: stop at the first, and look no further */
@@ -83,7 +83,7 @@ bool cluster_apm2(const struct world *world, const char *const *args);
 
 /* ---- disk.c ---- */
 
-/* To a node's database, once it has recovered. NULL: not within 30 s. */
+/* To a node's database, once it has recovered. nullptr: not within 30 s. */
 PGconn *disk_connect(struct world *world, uint32_t node);
 /* Puts back what safety file and journal hold for certain. */
 void disk_restore_files(struct world *world, uint32_t node);

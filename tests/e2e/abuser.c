@@ -13,7 +13,6 @@
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -21,13 +20,13 @@
 #include "common/pure/base/must.h"
 #include "tests/e2e/abuser_words.h"
 
-#define CONNECTIONS_MAX 200u
-#define CONNECTIONS_PER_S 150u
-#define BYTES_PER_S (4u * 1024u * 1024u)
-#define SECONDS_MAX 600u
-#define PORTS_MAX 16u
-#define HELD_MS 8000u /* longer than any patience of the services */
-#define TICK_MS 10
+constexpr unsigned CONNECTIONS_MAX = 200;
+constexpr unsigned CONNECTIONS_PER_S = 150;
+constexpr unsigned BYTES_PER_S = 4u * 1024u * 1024u;
+constexpr unsigned SECONDS_MAX = 600;
+constexpr unsigned PORTS_MAX = 16;
+constexpr unsigned HELD_MS = 8000; /* longer than any patience of the services */
+constexpr int TICK_MS = 10;
 
 static const char *const way_names[WAYS] = {
     "close",    "silent", "half", "noise",   "reset", "greeting", "truncated",
@@ -204,7 +203,7 @@ static void turn(struct abuser *abuser)
         if (polled[i].fd >= 0)
             treat(abuser, &abuser->connections[i], polled[i].revents, at_ms);
     }
-    (void)nanosleep(&tick, NULL); /* the pace: never more than a budget a tick */
+    (void)nanosleep(&tick, nullptr); /* the pace: never more than a budget a tick */
 }
 
 static void abuse(struct abuser *abuser, uint64_t seconds)
@@ -239,7 +238,7 @@ static void print(const struct tally tallies[WAYS])
 
 static uint64_t number(const char *text, uint64_t max)
 {
-    char *end = NULL;
+    char *end = nullptr;
     unsigned long long value = strtoull(text, &end, 10);
     bool is_number = *text != 0 && *end == 0 && value > 0 && value <= max;
     if (!is_number) {

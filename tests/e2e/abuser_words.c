@@ -2,7 +2,7 @@
 
 #include "common/pure/base/must.h"
 
-#define GREETING_BYTES 64u
+constexpr unsigned GREETING_BYTES = 64;
 
 /* splitmix64: a seed repeats a run's bytes, though not its times. */
 uint64_t words_draw(uint64_t *random)

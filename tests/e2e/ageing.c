@@ -19,19 +19,19 @@
 #include "common/pure/base/must.h"
 #include "services/libapm2/apm2.h"
 
-#define DOORS 3u
-#define EVENTS_MAX 100u
-#define WINDOW_MAX 128u
+constexpr unsigned DOORS = 3;
+constexpr unsigned EVENTS_MAX = 100;
+constexpr unsigned WINDOW_MAX = 128;
 /* Renewals are made once and sent in many bundles, for at most so many leases. */
-#define RENEWALS_MAX 100000u
-#define EXPIRY_HEIGHTS 1000u
-#define SILENCE_MS 120000u
+constexpr unsigned RENEWALS_MAX = 100000;
+constexpr unsigned EXPIRY_HEIGHTS = 1000;
+constexpr unsigned SILENCE_MS = 120000;
 #define TTL "86400000"
 
 enum job { GRANT, ISSUE, RENEW };
 
 struct flight {
-    struct apm2_bundle *bundle; /* NULL: the place is free */
+    struct apm2_bundle *bundle; /* nullptr: the place is free */
     bool is_sent;
 };
 
@@ -47,7 +47,7 @@ struct run {
     struct flight flights[WINDOW_MAX];
 };
 
-static _Noreturn void die(const char *what, const char *why)
+[[noreturn]] static void die(const char *what, const char *why)
 {
     (void)fprintf(stderr, "ageing: %s: %s\n", what, why);
     exit(1);
@@ -58,7 +58,7 @@ static struct apm2_event *make_event(const struct run *run, uint64_t number, con
 {
     unsigned long long n = number;
     struct apm2_error_detail why;
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
     char json[512];
     int size = 0;
 
@@ -122,7 +122,7 @@ static struct apm2_bundle *next_bundle(struct run *run)
     struct apm2_draft draft = {apm2_nonce(), run->height + EXPIRY_HEIGHTS,
                                (const struct apm2_event *const *)events, 0};
     struct apm2_error_detail why;
-    struct apm2_bundle *bundle = NULL;
+    struct apm2_bundle *bundle = nullptr;
     uint8_t id[APM2_HASH_BYTES];
 
     while (draft.n_events < run->per_bundle && run->n_made < run->n)
@@ -141,10 +141,11 @@ static void fill_window(struct run *run)
 {
     for (uint32_t i = 0; i < run->window; i++) {
         struct flight *flight = &run->flights[i];
-        if (flight->bundle == NULL && run->n_made < run->n)
+        if (flight->bundle == nullptr && run->n_made < run->n)
             *flight = (struct flight){next_bundle(run), false};
-        if (flight->bundle != NULL && !flight->is_sent)
-            flight->is_sent = apm2_client_submit(run->clients[i % DOORS], i, flight->bundle, NULL);
+        if (flight->bundle != nullptr && !flight->is_sent)
+            flight->is_sent =
+                apm2_client_submit(run->clients[i % DOORS], i, flight->bundle, nullptr);
     }
 }
 
@@ -166,7 +167,7 @@ static void take(struct run *run, const struct apm2_reply *reply)
     run->n_applied += reply->n_codes;
     run->height = reply->height > run->height ? reply->height : run->height;
     free(flight->bundle);
-    flight->bundle = NULL;
+    flight->bundle = nullptr;
 }
 
 static void send_all(struct run *run)
@@ -202,8 +203,8 @@ static void ask_height(struct run *run)
         apm2_client_wait(run->clients, 1, is_asked ? 1000 : 10);
         while (apm2_client_next(run->clients[0], &reply)) {
             const char *height = strstr(reply.detail, "\"height\":");
-            if (reply.kind == APM2_ANSWER && height != NULL) {
-                run->height = strtoull(height + strlen("\"height\":"), NULL, 10);
+            if (reply.kind == APM2_ANSWER && height != nullptr) {
+                run->height = strtoull(height + strlen("\"height\":"), nullptr, 10);
                 return;
             }
         }
@@ -234,18 +235,18 @@ int main(int argc, char **argv)
     else if (argc != 5 || strcmp(argv[3], "grant") != 0)
         die("usage", "see the head of ageing.c");
     MUST(sodium_init() >= 0);
-    run.n = strtoull(argv[4], NULL, 10);
-    if (run.job != GRANT && (run.ids = fopen(argv[5], run.job == ISSUE ? "wb" : "rb")) == NULL)
+    run.n = strtoull(argv[4], nullptr, 10);
+    if (run.job != GRANT && (run.ids = fopen(argv[5], run.job == ISSUE ? "wb" : "rb")) == nullptr)
         die(argv[5], "cannot open it");
     connect_all(&run, argv[1], argv[2]);
     if (run.job == RENEW) {
-        run.per_bundle = (uint32_t)strtoul(argv[6], NULL, 10);
-        run.window = (uint32_t)strtoul(argv[7], NULL, 10);
+        run.per_bundle = (uint32_t)strtoul(argv[6], nullptr, 10);
+        run.window = (uint32_t)strtoul(argv[7], nullptr, 10);
         MUST(run.per_bundle - 1 < EVENTS_MAX && run.window - 1 < WINDOW_MAX);
         prepare_renewals(&run);
     }
     uint64_t began_us = clock_mono_us();
     send_all(&run);
     (void)printf("%.0f\n", (double)run.n * 1e6 / (double)(clock_mono_us() - began_us));
-    return run.ids == NULL || fclose(run.ids) == 0 ? 0 : 1;
+    return run.ids == nullptr || fclose(run.ids) == 0 ? 0 : 1;
 }

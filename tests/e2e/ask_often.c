@@ -10,9 +10,9 @@
 
 #include "services/libapm2/apm2.h"
 
-#define CLIENTS_MAX 256u
-#define WAIT_MS 20
-#define WAITS_MAX 3000
+constexpr unsigned CLIENTS_MAX = 256;
+constexpr int WAIT_MS = 20;
+constexpr int WAITS_MAX = 3000;
 
 /* The node takes a connection's questions in order, so the echo proves that it has the first. */
 enum request { QUESTION, ECHO, REQUESTS };
@@ -30,9 +30,9 @@ static void serve(struct asker *asker, const char *verb, const char *args, struc
 {
     struct apm2_reply reply;
 
-    if (asker->next == QUESTION && apm2_client_query(asker->client, QUESTION, verb, args, NULL))
+    if (asker->next == QUESTION && apm2_client_query(asker->client, QUESTION, verb, args, nullptr))
         asker->next = ECHO;
-    if (asker->next == ECHO && apm2_client_query(asker->client, ECHO, "account", "{}", NULL))
+    if (asker->next == ECHO && apm2_client_query(asker->client, ECHO, "account", "{}", nullptr))
         asker->next = REQUESTS;
     while (apm2_client_next(asker->client, &reply)) {
         if (reply.kind != APM2_ANSWER || reply.request >= REQUESTS)
@@ -47,16 +47,17 @@ static void serve(struct asker *asker, const char *verb, const char *args, struc
 
 int main(int argc, char **argv)
 {
-    struct asker askers[CLIENTS_MAX] = {{NULL, QUESTION}};
-    struct tally tally = {.n_askers = argc == 6 ? strtoul(argv[3], NULL, 10) : 0};
-    struct apm2_cluster *cluster = NULL;
-    struct apm2_key *key = NULL;
+    struct asker askers[CLIENTS_MAX] = {{nullptr, QUESTION}};
+    struct tally tally = {.n_askers = argc == 6 ? strtoul(argv[3], nullptr, 10) : 0};
+    struct apm2_cluster *cluster = nullptr;
+    struct apm2_key *key = nullptr;
     bool is_good = tally.n_askers > 0 && tally.n_askers <= CLIENTS_MAX &&
-                   apm2_cluster_open(argv[1], &cluster, NULL) && apm2_key_read(argv[2], &key, NULL);
+                   apm2_cluster_open(argv[1], &cluster, nullptr) &&
+                   apm2_key_read(argv[2], &key, nullptr);
 
-    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    (void)setvbuf(stdout, nullptr, _IOLBF, 0);
     for (unsigned long i = 0; is_good && i < tally.n_askers; i++) {
-        is_good = apm2_client_new(cluster, 0, &askers[i].client, NULL);
+        is_good = apm2_client_new(cluster, 0, &askers[i].client, nullptr);
         if (is_good)
             apm2_client_sign_in(askers[i].client, key);
     }

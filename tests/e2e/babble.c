@@ -18,11 +18,11 @@
 #include "common/pure/wire/wire.h"
 #include "tests/e2e/hostile_links.h"
 
-#define ROUTE_BYTES 5
-#define LARGE_BUNDLE_BYTES 500u
-#define CALLERS_MAX 8u         /* the latest ones */
-#define OWN_REQUEST UINT64_MAX /* libapm2 asks with this number */
-#define TOLD_REQUEST 2u        /* a visitor expects many answers with this one */
+constexpr int ROUTE_BYTES = 5;
+constexpr unsigned LARGE_BUNDLE_BYTES = 500;
+constexpr unsigned CALLERS_MAX = 8;  /* the latest ones */
+#define OWN_REQUEST UINT64_MAX       /* libapm2 asks with this number */
+constexpr unsigned TOLD_REQUEST = 2; /* a visitor expects many answers with this one */
 
 struct caller {
     uint8_t route[ROUTE_BYTES];
@@ -42,7 +42,7 @@ static void *listen_for_clients(const struct hostile *hostile)
     void *router = bus_socket_new(hostile->zmq, ZMQ_ROUTER, &bounds);
     int on = 1;
 
-    if (router == NULL || zmq_setsockopt(router, ZMQ_CURVE_SERVER, &on, sizeof(on)) != 0 ||
+    if (router == nullptr || zmq_setsockopt(router, ZMQ_CURVE_SERVER, &on, sizeof(on)) != 0 ||
         zmq_setsockopt(router, ZMQ_ROUTER_MANDATORY, &on, sizeof(on)) != 0 ||
         zmq_setsockopt(router, ZMQ_CURVE_SECRETKEY, hostile->curve.secret, 32) != 0 ||
         bus_socket_bind(router, card->address, card->client_port, &detail) != APM_OK)
@@ -128,7 +128,7 @@ int main(int argc, char **argv)
     else
         write_body();
     void *router = listen_for_clients(&hostile);
-    uint64_t end_ms = clock_mono_ms() + 1000 * strtoull(argv[3], NULL, 10);
+    uint64_t end_ms = clock_mono_ms() + 1000 * strtoull(argv[3], nullptr, 10);
     while (clock_mono_ms() < end_ms) {
         hear(router, is_eager);
         for (uint32_t i = 0; i < n_callers && i < CALLERS_MAX; i++)

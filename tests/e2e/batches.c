@@ -14,12 +14,12 @@
 #include "services/libapm2/cluster/cluster.h"
 #include "common/platform/net/client_connection.h"
 
-#define BUNDLES 300u
-#define FORGED 17u
-#define LARGE 140u /* too large for a batch */
-#define LARGE_EVENTS 500u
-#define FIRST_REQUEST 1000u
-#define PATIENCE_MS 120000u
+constexpr unsigned BUNDLES = 300;
+constexpr unsigned FORGED = 17;
+constexpr unsigned LARGE = 140; /* too large for a batch */
+constexpr unsigned LARGE_EVENTS = 500;
+constexpr unsigned FIRST_REQUEST = 1000;
+constexpr unsigned PATIENCE_MS = 120000;
 
 struct run {
     struct apm2_cluster *cluster;
@@ -42,7 +42,7 @@ static struct apm2_bundle *sign(const struct run *run, uint32_t number)
     struct apm2_event *events[LARGE_EVENTS];
     const struct apm2_draft draft = {number, 5000, (const struct apm2_event *const *)events,
                                      number == LARGE ? LARGE_EVENTS : 1};
-    struct apm2_bundle *bundle = NULL;
+    struct apm2_bundle *bundle = nullptr;
     char json[200];
 
     for (uint32_t i = 0; i < draft.n_events; i++) {
@@ -50,9 +50,9 @@ static struct apm2_bundle *sign(const struct run *run, uint32_t number)
                             "{\"type\":\"LeaseIssued\",\"payload\":{\"resource\":\"batch/%u/%u\","
                             "\"holder\":\"h%u\",\"ttl_ms\":600000}}",
                             number, i, number);
-        MUST(apm2_event_new(run->cluster, json, (size_t)size, &events[i], NULL));
+        MUST(apm2_event_new(run->cluster, json, (size_t)size, &events[i], nullptr));
     }
-    MUST(apm2_bundle_new(run->cluster, run->key, &draft, &bundle, NULL));
+    MUST(apm2_bundle_new(run->cluster, run->key, &draft, &bundle, nullptr));
     for (uint32_t i = 0; i < draft.n_events; i++)
         apm2_event_free(&events[i]);
     return bundle;
@@ -86,17 +86,17 @@ static bool check(struct run *run, const struct apm2_reply *reply)
 static void submit_all(struct run *run)
 {
     const struct apm2_bundle *const *bundles = (const struct apm2_bundle *const *)run->bundles;
-    struct apm2_client *client = NULL;
+    struct apm2_client *client = nullptr;
     struct apm2_reply reply;
     size_t n_sent = 0, n_done = 0;
 
-    MUST(apm2_client_new(run->cluster, 0, &client, NULL));
-    expect(apm2_client_submit_many(client, UINT64_MAX - 1, bundles, 2, NULL) == 0,
+    MUST(apm2_client_new(run->cluster, 0, &client, nullptr));
+    expect(apm2_client_submit_many(client, UINT64_MAX - 1, bundles, 2, nullptr) == 0,
            "a refusal of the library's own number");
     while (n_done < BUNDLES) {
         expect(clock_mono_ms() < run->until_ms, "all outcomes in time");
         n_sent += apm2_client_submit_many(client, FIRST_REQUEST + n_sent, bundles + n_sent,
-                                          BUNDLES - n_sent, NULL);
+                                          BUNDLES - n_sent, nullptr);
         apm2_client_wait(&client, 1, 1000);
         if (apm2_client_next(client, &reply))
             n_done += check(run, &reply);
@@ -115,7 +115,7 @@ static void send_message(const struct run *run, struct client_connection *door, 
     MUST(size > 0);
     while (client_connection_send(door, span_of(frame, size)) != APM_OK) {
         expect(clock_mono_ms() < run->until_ms, "a connection in time");
-        (void)zmq_poll(NULL, 0, 10);
+        (void)zmq_poll(nullptr, 0, 10);
     }
 }
 
@@ -140,8 +140,8 @@ static void send_bad_batches(const struct run *run)
                                          &card->services[CARD_CONSENSUS].curve,
                                          run->cluster->queue,
                                          false,
-                                         NULL};
-    struct client_connection *door = NULL;
+                                         nullptr};
+    struct client_connection *door = nullptr;
     struct wire_answer answer;
     zmq_msg_t frame;
 
@@ -156,7 +156,7 @@ static void send_bad_batches(const struct run *run)
     send_message(run, door, WIRE_query, &(struct wire_query){.verb = span_of("epochs", 6)});
     while (!client_connection_receive(door, &frame)) {
         expect(clock_mono_ms() < run->until_ms, "an answer in time");
-        (void)zmq_poll(NULL, 0, 10);
+        (void)zmq_poll(nullptr, 0, 10);
     }
     expect(wire_decode_as(WIRE_answer, span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)),
                           &answer) == WIRE_OK,
@@ -169,8 +169,8 @@ int main(int argc, char **argv)
 {
     static struct run run;
 
-    expect(argc == 3 && apm2_cluster_open(argv[1], &run.cluster, NULL) &&
-               apm2_key_read(argv[2], &run.key, NULL),
+    expect(argc == 3 && apm2_cluster_open(argv[1], &run.cluster, nullptr) &&
+               apm2_key_read(argv[2], &run.key, nullptr),
            "GENESIS KEY.pem");
     run.until_ms = clock_mono_ms() + PATIENCE_MS;
     for (uint32_t i = 0; i <= BUNDLES; i++)

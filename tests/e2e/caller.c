@@ -20,13 +20,13 @@
 #include "services/libapm2/apm2_objects.h"
 #include "services/libapm2/apm2_observe.h"
 
-#define PATIENCE_MS 60000u
+constexpr unsigned PATIENCE_MS = 60000;
 /* Short, but it outlasts a stall of 5 s. */
-#define BRIEF_TTL_MS 8000u
-#define N_WAITERS 8u
-#define N_MERGED 200u
-#define N_THREADS 32u
-#define N_PUTS 10u
+constexpr unsigned BRIEF_TTL_MS = 8000;
+constexpr unsigned N_WAITERS = 8;
+constexpr unsigned N_MERGED = 200;
+constexpr unsigned N_THREADS = 32;
+constexpr unsigned N_PUTS = 10;
 #define EXPECT(condition) expect(condition, #condition, __LINE__)
 
 static const char *genesis, *key, *argument;
@@ -47,7 +47,7 @@ static bool is(const char *error)
 
 static struct apm2_session *open_session(uint64_t ttl_ms)
 {
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
 
     EXPECT(apm2_session_open(genesis, key, &session, &why));
     apm2_session_set_ttl(session, ttl_ms);
@@ -56,7 +56,7 @@ static struct apm2_session *open_session(uint64_t ttl_ms)
 
 static struct apm2_call *start(struct apm2_session *session, struct apm2_lease_options options)
 {
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     options.size = sizeof(options);
     EXPECT(apm2_call_take(session, &options, &call, &why));
@@ -69,12 +69,12 @@ static bool succeeds(struct apm2_call *call)
     return apm2_call_result(call, &why);
 }
 
-/* NULL: see `why`. */
+/* nullptr: see `why`. */
 static struct apm2_held *collect(struct apm2_call *call)
 {
-    struct apm2_held *held = succeeds(call) ? apm2_call_held(call) : NULL;
+    struct apm2_held *held = succeeds(call) ? apm2_call_held(call) : nullptr;
 
-    EXPECT(apm2_call_held(call) == NULL);
+    EXPECT(apm2_call_held(call) == nullptr);
     apm2_call_close(&call);
     return held;
 }
@@ -88,10 +88,10 @@ static struct apm2_held *take(struct apm2_session *session, const char *resource
 static bool leases_have(struct apm2_session *session, const char *args, const char *text)
 {
     const struct apm2_question question = {"leases", args, PATIENCE_MS};
-    char *answer = NULL;
+    char *answer = nullptr;
 
     EXPECT(apm2_session_ask(session, &question, &answer, &why));
-    bool has_text = strstr(answer, text) != NULL;
+    bool has_text = strstr(answer, text) != nullptr;
     free(answer);
     return has_text;
 }
@@ -132,14 +132,14 @@ static void queue(void)
                                                               .is_standalone = i % 2});
         await_leases(session, args, name, true);
     }
-    EXPECT(take(session, "queue", 100) == NULL && is("LEASE_CONFLICT"));
+    EXPECT(take(session, "queue", 100) == nullptr && is("LEASE_CONFLICT"));
     apm2_call_close(&calls[3]);
     await_leases(session, args, "waiter-3", false);
     for (uint32_t i = 0; i < N_WAITERS; i += i == 2 ? 2 : 1) {
         uint64_t token = apm2_held_token(held);
         EXPECT(!is_readable(session, 0) && apm2_lease_release(&held, &why));
         EXPECT(is_readable(session, PATIENCE_MS) && apm2_session_next(session) == calls[i]);
-        EXPECT((held = collect(calls[i])) != NULL && apm2_held_token(held) > token);
+        EXPECT((held = collect(calls[i])) != nullptr && apm2_held_token(held) > token);
     }
     while (apm2_held_left_ms(held) < 60000) /* the last one has asked for an hour */
         EXPECT(apm2_held_left_ms(held) > 0 && usleep(10000) == 0);
@@ -155,10 +155,10 @@ static void waiting(void)
     struct apm2_call *call =
         start(session, (struct apm2_lease_options){.resource = "waited", .wait_ms = PATIENCE_MS});
 
-    EXPECT(held != NULL && leases_have(session, NULL, "waited"));
-    EXPECT(take(session, "waited", 300) == NULL && is("LEASE_CONFLICT"));
+    EXPECT(held != nullptr && leases_have(session, nullptr, "waited"));
+    EXPECT(take(session, "waited", 300) == nullptr && is("LEASE_CONFLICT"));
     EXPECT(!apm2_call_is_done(call) && apm2_lease_release(&held, &why));
-    EXPECT((held = collect(call)) != NULL && apm2_lease_check(held, &why));
+    EXPECT((held = collect(call)) != nullptr && apm2_lease_check(held, &why));
     apm2_session_close(&session);
 }
 
@@ -176,9 +176,9 @@ static void cancel(void)
         (void)apm2_call_wait(call, i < 18 ? i : PATIENCE_MS);
         apm2_call_close(&call);
     }
-    await_leases(session, NULL, "cancelled", false);
-    await_leases(session, NULL, "\"session\"", false);
-    EXPECT(take(session, "cancelled", PATIENCE_MS) != NULL);
+    await_leases(session, nullptr, "cancelled", false);
+    await_leases(session, nullptr, "\"session\"", false);
+    EXPECT(take(session, "cancelled", PATIENCE_MS) != nullptr);
     apm2_session_close(&session);
 }
 
@@ -190,7 +190,7 @@ static void lasting(void)
                                   take(session, "lasting/1", PATIENCE_MS)};
     uint64_t until_ms = clock_mono_ms() + BRIEF_TTL_MS + 500;
 
-    EXPECT(leases[0] != NULL && leases[1] != NULL);
+    EXPECT(leases[0] != nullptr && leases[1] != nullptr);
     while (clock_mono_ms() + apm2_held_left_ms(leases[0]) < until_ms ||
            clock_mono_ms() + apm2_held_left_ms(leases[1]) < until_ms)
         EXPECT(apm2_held_left_ms(leases[0]) > 0 && apm2_held_left_ms(leases[1]) > 0 &&
@@ -203,9 +203,9 @@ static void loss(void)
     struct apm2_session *session = open_session(BRIEF_TTL_MS), *other = open_session(0);
     struct apm2_held *lost = take(session, "lost", 0), *kept = take(session, "kept", 0);
     struct apm2_held *others = take(other, "others", 0);
-    struct apm2_call *on_lost = NULL, *on_kept = NULL, *on_others = NULL;
+    struct apm2_call *on_lost = nullptr, *on_kept = nullptr, *on_others = nullptr;
     const struct apm2_question question = {"leases", "{\"resource\":\"lost\"}", PATIENCE_MS};
-    char *answer = NULL, event[256];
+    char *answer = nullptr, event[256];
 
     EXPECT(apm2_call_loss(lost, &on_lost, &why) && apm2_call_loss(kept, &on_kept, &why));
     EXPECT(apm2_session_ask(other, &question, &answer, &why));
@@ -219,11 +219,12 @@ static void loss(void)
     EXPECT(!apm2_call_is_done(on_kept) && apm2_lease_release(&kept, &why) && succeeds(on_kept));
 
     /* Closing a session ends only what is its own. */
-    EXPECT((kept = take(session, "kept", 0)) != NULL && apm2_call_loss(others, &on_others, &why));
+    EXPECT((kept = take(session, "kept", 0)) != nullptr &&
+           apm2_call_loss(others, &on_others, &why));
     apm2_session_close(&other);
     EXPECT(!succeeds(on_others) && is("CLOSED") && apm2_held_left_ms(others) == 0);
     EXPECT(!apm2_lease_release(&others, &why) && is("CLOSED"));
-    EXPECT(apm2_lease_check(kept, &why) && take(session, "others", 0) != NULL);
+    EXPECT(apm2_lease_check(kept, &why) && take(session, "others", 0) != nullptr);
     apm2_session_close(&session);
     apm2_call_close(&on_lost);
     apm2_call_close(&on_kept);
@@ -235,8 +236,8 @@ static uint32_t count_entries(const char *path)
     DIR *directory = opendir(path);
     uint32_t n = 0;
 
-    EXPECT(directory != NULL);
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+    EXPECT(directory != nullptr);
+    for (const struct dirent *entry; (entry = readdir(directory)) != nullptr;)
         n += entry->d_name[0] != '.';
     (void)closedir(directory);
     return n;
@@ -245,7 +246,7 @@ static uint32_t count_entries(const char *path)
 /* Each lease has a session of its own. */
 static void many(void)
 {
-    size_t n = strtoul(argument, NULL, 10);
+    size_t n = strtoul(argument, nullptr, 10);
     struct apm2_call **calls = calloc(n, sizeof(struct apm2_call *));
     char name[32];
 
@@ -273,9 +274,9 @@ static void forked(void)
 {
     struct apm2_session *session = open_session(0);
     struct apm2_held *held = take(session, "parent", 0);
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
-    EXPECT(held != NULL && apm2_call_loss(held, &call, &why));
+    EXPECT(held != nullptr && apm2_call_loss(held, &call, &why));
     pid_t child = fork();
     if (child == 0) {
         EXPECT(!succeeds(call) && is("FORKED") && apm2_held_left_ms(held) == 0);
@@ -284,7 +285,7 @@ static void forked(void)
         apm2_call_close(&call);
         apm2_session_close(&session);
         session = open_session(0);
-        EXPECT(take(session, "child", 0) != NULL);
+        EXPECT(take(session, "child", 0) != nullptr);
         apm2_session_close(&session);
         _exit(0);
     }
@@ -297,9 +298,9 @@ static void forked(void)
 static void try_limits(void)
 {
     for (rlim_t limit = 3; limit <= 24; limit++) {
-        const struct apm2_question question = {"leases", NULL, limit < 24 ? 100 : PATIENCE_MS};
-        struct apm2_session *session = NULL;
-        char *answer = NULL;
+        const struct apm2_question question = {"leases", nullptr, limit < 24 ? 100 : PATIENCE_MS};
+        struct apm2_session *session = nullptr;
+        char *answer = nullptr;
         pid_t child = fork();
         if (child != 0) {
             await_child(child);
@@ -328,11 +329,11 @@ static void descriptors(void)
 static void merged(void)
 {
     struct apm2_session *session = open_session(0);
-    struct apm2_held *held[N_MERGED] = {NULL};
+    struct apm2_held *held[N_MERGED] = {nullptr};
     struct apm2_call *calls[N_MERGED];
     char name[32], args[64], token[64];
 
-    EXPECT(take(session, "merged-busy", 0) != NULL);
+    EXPECT(take(session, "merged-busy", 0) != nullptr);
     for (uint32_t i = 0; i < N_MERGED; i++) {
         (void)snprintf(name, sizeof(name), "merged/%u", i);
         calls[i] =
@@ -343,13 +344,13 @@ static void merged(void)
     for (uint32_t i = 5; i < N_MERGED; i += 10)
         apm2_call_close(&calls[i]);
     for (uint32_t i = 0; i < N_MERGED; i++) {
-        if (calls[i] == NULL)
+        if (calls[i] == nullptr)
             continue;
         held[i] = collect(calls[i]);
-        EXPECT(i % 10 ? held[i] != NULL : held[i] == NULL && is("LEASE_CONFLICT"));
+        EXPECT(i % 10 ? held[i] != nullptr : held[i] == nullptr && is("LEASE_CONFLICT"));
     }
     for (uint32_t i = 0; i < N_MERGED; i++) {
-        if (held[i] == NULL)
+        if (held[i] == nullptr)
             continue;
         (void)snprintf(args, sizeof(args), "{\"resource\":\"merged/%u\"}", i);
         (void)snprintf(token, sizeof(token), "\"token\":%llu,",
@@ -365,19 +366,19 @@ static void merged(void)
 /* Each put expects the revision that the one before has returned. */
 static void *put_in_turn(void *name)
 {
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
     const struct apm2_change put = {.name = name, .value = "x", .value_size = 1};
     struct apm2_error_detail detail;
     uint64_t revision = 0;
 
-    EXPECT(apm2_session_open(genesis, key, &session, NULL));
+    EXPECT(apm2_session_open(genesis, key, &session, nullptr));
     for (uint32_t i = 0; i < N_PUTS; i++) {
-        EXPECT(!apm2_object_put(session, &put, revision + 1000000, NULL, &detail) &&
+        EXPECT(!apm2_object_put(session, &put, revision + 1000000, nullptr, &detail) &&
                strcmp(detail.error, "REVISION_MISMATCH") == 0);
-        EXPECT(apm2_object_put(session, &put, revision, &revision, NULL));
+        EXPECT(apm2_object_put(session, &put, revision, &revision, nullptr));
     }
     apm2_session_close(&session);
-    return NULL;
+    return nullptr;
 }
 
 /* Blocking calls of many threads share bundles, and each gets its own outcome. */
@@ -388,10 +389,10 @@ static void crowd(void)
 
     for (uint32_t i = 0; i < N_THREADS; i++) {
         (void)snprintf(names[i], sizeof(names[i]), "crowd/%u", i);
-        EXPECT(pthread_create(&threads[i], NULL, put_in_turn, names[i]) == 0);
+        EXPECT(pthread_create(&threads[i], nullptr, put_in_turn, names[i]) == 0);
     }
     for (uint32_t i = 0; i < N_THREADS; i++)
-        EXPECT(pthread_join(threads[i], NULL) == 0);
+        EXPECT(pthread_join(threads[i], nullptr) == 0);
 }
 
 /* Without a quorum. It ends with a request for an hour still undecided. */
@@ -400,11 +401,11 @@ static void outage(void)
     struct apm2_session *session = open_session(0);
     uint64_t began_ms = clock_mono_ms();
 
-    EXPECT(take(session, "bounded", 200) == NULL && clock_mono_ms() < began_ms + 15000);
+    EXPECT(take(session, "bounded", 200) == nullptr && clock_mono_ms() < began_ms + 15000);
     EXPECT(collect(start(session, (struct apm2_lease_options){.resource = "ghost",
                                                               .ttl_ms = 3600000,
                                                               .timeout_ms = 2000,
-                                                              .is_standalone = true})) == NULL);
+                                                              .is_standalone = true})) == nullptr);
     EXPECT(is("UNDECIDED"));
 }
 
@@ -429,9 +430,9 @@ static void standby(void)
     struct apm2_held *held = collect(call);
     for (uint64_t end_ms = clock_mono_ms() + PATIENCE_MS; key_inode() == old_key;) {
         EXPECT(clock_mono_ms() < end_ms);
-        (void)poll(NULL, 0, 20);
+        (void)poll(nullptr, 0, 20);
     }
-    EXPECT(held != NULL && apm2_lease_release(&held, &why));
+    EXPECT(held != nullptr && apm2_lease_release(&held, &why));
     apm2_session_close(&session);
 }
 
@@ -439,10 +440,10 @@ static void await_observed(struct apm2_session *session, const char *kind, const
 {
     const uint64_t end_ms = clock_mono_ms() + PATIENCE_MS;
 
-    for (bool is_there = false; !is_there; (void)poll(NULL, 0, 20)) {
-        char *json = NULL;
+    for (bool is_there = false; !is_there; (void)poll(nullptr, 0, 20)) {
+        char *json = nullptr;
         EXPECT(clock_mono_ms() < end_ms && apm2_observe_get(session, "c", kind, &json, &why));
-        is_there = strstr(json, text) != NULL;
+        is_there = strstr(json, text) != nullptr;
         free(json);
     }
 }
@@ -458,13 +459,13 @@ static void observed(void)
     EXPECT(apm2_observe_subtract(session, "c", "counter:n", 3, &why) > 0);
     await_observed(session, "Load", "\"value\":0.5");
     await_observed(session, "counter:n", "\"value\":42");
-    EXPECT(apm2_observe_remove(session, "c", NULL, &why) >= 2);
-    await_observed(session, NULL, "\"values\":[]");
+    EXPECT(apm2_observe_remove(session, "c", nullptr, &why) >= 2);
+    await_observed(session, nullptr, "\"values\":[]");
     const struct apm2_cleanup cleanup = {.size = sizeof(cleanup), .prefix = "c"};
     EXPECT(apm2_observe_put(session, "c", "Load", "1", &why) > 0);
     await_observed(session, "Load", "\"value\":1");
-    EXPECT(apm2_observe_cleanup(session, &cleanup, NULL, &why));
-    await_observed(session, NULL, "\"values\":[]");
+    EXPECT(apm2_observe_cleanup(session, &cleanup, nullptr, &why));
+    await_observed(session, nullptr, "\"values\":[]");
     apm2_session_close(&session);
 }
 

@@ -37,16 +37,16 @@
 #include "common/pure/wire/wire.h"
 #include "tests/e2e/crooked_proposal.h"
 
-#define LATE_NS 100000000
-#define STORM_TIMES 20u
-#define ECHO_TIMES 3u
-#define TOIL_TIMES 1000u
-#define TRICK_CALLS 64u /* between two looks at the file */
+constexpr int LATE_NS = 100000000;
+constexpr unsigned STORM_TIMES = 20;
+constexpr unsigned ECHO_TIMES = 3;
+constexpr unsigned TOIL_TIMES = 1000;
+constexpr unsigned TRICK_CALLS = 64; /* between two looks at the file */
 
-#define FALSE_TOKENS 1000000u /* above the true one */
-#define FALSE_TIME_MS 60000u
-#define OUTCOME_BYTES_MAX 4096u
-#define CROWD_EVENTS 8u
+constexpr unsigned FALSE_TOKENS = 1000000; /* above the true one */
+constexpr unsigned FALSE_TIME_MS = 60000;
+constexpr unsigned OUTCOME_BYTES_MAX = 4096;
+constexpr unsigned CROWD_EVENTS = 8;
 
 typedef int zmq_sender(zmq_msg_t *frame, void *socket, int flags);
 
@@ -67,24 +67,24 @@ __attribute__((constructor)) static void start(void)
     char line[1024] = "";
     FILE *file = fopen("/proc/self/cmdline", "re");
 
-    if (node == NULL || file == NULL)
+    if (node == nullptr || file == nullptr)
         return;
     size_t size = fread(line, 1, sizeof(line) - 1, file);
     (void)fclose(file);
     (void)snprintf(crooked.file, sizeof(crooked.file), "%s/trick", node);
     void *found = dlsym(RTLD_NEXT, "zmq_msg_send");
     memcpy(&crooked.send, &found, sizeof(found));
-    crooked.is_here = found != NULL && strstr(line, "apm2-consensus") != NULL &&
-                      memmem(line, size, node, strlen(node)) != NULL;
+    crooked.is_here = found != nullptr && strstr(line, "apm2-consensus") != nullptr &&
+                      memmem(line, size, node, strlen(node)) != nullptr;
 }
 
 static void read_trick(void)
 {
     FILE *file = fopen(crooked.file, "re");
 
-    if (file == NULL)
+    if (file == nullptr)
         return;
-    if (fgets(crooked.trick, sizeof(crooked.trick), file) == NULL)
+    if (fgets(crooked.trick, sizeof(crooked.trick), file) == nullptr)
         crooked.trick[0] = '\0';
     crooked.trick[strcspn(crooked.trick, "\n")] = '\0';
     (void)fclose(file);
@@ -131,7 +131,7 @@ static bool is_question(enum wire_id id)
 
 static bool is_swallowed(enum wire_id id, void *socket)
 {
-    if (crooked.victim == NULL)
+    if (crooked.victim == nullptr)
         crooked.victim = socket;
     return (plays("mute") && id == WIRE_proposal) ||
            (plays("deaf") && (id == WIRE_bundles || id == WIRE_range)) ||
@@ -151,7 +151,7 @@ static int send_changed(zmq_msg_t *frame, void *socket, int flags)
     size_t size = zmq_msg_size(frame);
     uint8_t *bytes = malloc(size);
 
-    if (bytes == NULL)
+    if (bytes == nullptr)
         return crooked.send(frame, socket, flags);
     memcpy(bytes, zmq_msg_data(frame), size);
     bytes[size - 1] ^= 1;
@@ -262,7 +262,7 @@ static bool send_false_codes(const struct wire_outcome *outcome, void *socket, i
 
 static bool says(const struct wire_answer *answer, const char *text)
 {
-    return memmem(answer->body.data, answer->body.size, text, strlen(text)) != NULL;
+    return memmem(answer->body.data, answer->body.size, text, strlen(text)) != nullptr;
 }
 
 /* The answer to `lease_await` is turned into its opposite. */
@@ -285,7 +285,7 @@ static bool send_false_state(const struct wire_answer *answer, void *socket, int
 __attribute__((visibility("default"))) int zmq_msg_send(zmq_msg_t *frame, void *socket, int flags)
 {
     struct wire_message message;
-    if (crooked.send == NULL) {
+    if (crooked.send == nullptr) {
         void *found = dlsym(RTLD_NEXT, "zmq_msg_send");
         memcpy(&crooked.send, &found, sizeof(found));
     }
@@ -301,7 +301,7 @@ __attribute__((visibility("default"))) int zmq_msg_send(zmq_msg_t *frame, void *
         (message.id == WIRE_answer && send_false_state(&message.answer, socket, flags)))
         return swallow(frame);
     if (plays("late") && message.id == WIRE_proposal)
-        (void)nanosleep(&(struct timespec){.tv_nsec = LATE_NS}, NULL);
+        (void)nanosleep(&(struct timespec){.tv_nsec = LATE_NS}, nullptr);
     for (uint32_t i = extra_copies(message.id); i > 0; i--)
         send_copy(zmq_msg_data(frame), zmq_msg_size(frame), socket, flags);
     if (plays("toil"))

@@ -8,8 +8,8 @@
 #include "common/pure/cert/cert.h"
 #include "common/pure/merkle/merkle.h"
 
-#define HOUR_MS 3600000u
-#define BACKDATED_MS 5000u
+constexpr unsigned HOUR_MS = 3600000;
+constexpr unsigned BACKDATED_MS = 5000;
 
 /* The seed stands at the end of the key file's one record. */
 static bool read_seed(const char *node, uint8_t ret_seed[crypto_sign_SEEDBYTES])
@@ -19,15 +19,15 @@ static bool read_seed(const char *node, uint8_t ret_seed[crypto_sign_SEEDBYTES])
     uint8_t record[128];
     size_t size = 0;
 
-    (void)snprintf(path, sizeof(path), "%s/keys%s.pem", node, name != NULL ? name : "/");
+    (void)snprintf(path, sizeof(path), "%s/keys%s.pem", node, name != nullptr ? name : "/");
     const char *given = getenv("CROOKED_KEY");
-    FILE *file = fopen(given != NULL ? given : path, "re");
-    if (file == NULL)
+    FILE *file = fopen(given != nullptr ? given : path, "re");
+    if (file == nullptr)
         return false;
-    while (size == 0 && fgets(line, sizeof(line), file) != NULL) {
+    while (size == 0 && fgets(line, sizeof(line), file) != nullptr) {
         if (line[0] != '-')
-            (void)sodium_base642bin(record, sizeof(record), line, strlen(line), "\n", &size, NULL,
-                                    sodium_base64_VARIANT_ORIGINAL);
+            (void)sodium_base642bin(record, sizeof(record), line, strlen(line), "\n", &size,
+                                    nullptr, sodium_base64_VARIANT_ORIGINAL);
     }
     (void)fclose(file);
     if (size < crypto_sign_SEEDBYTES)
@@ -79,7 +79,7 @@ static size_t sign(const char *node, struct wire_proposal lie, const struct wire
     if (!read_seed(node, seed))
         return 0;
     (void)crypto_sign_seed_keypair(public_key, secret_key, seed);
-    (void)crypto_sign_detached(lie.signature.b, NULL, statement, size, secret_key);
+    (void)crypto_sign_detached(lie.signature.b, nullptr, statement, size, secret_key);
     lie.header = span_of(header_bytes, header_encode(header, header_bytes));
     lie.bundles = ids;
     return wire_encode(WIRE_proposal, &lie, out, CROOKED_BYTES_MAX);
@@ -111,9 +111,9 @@ size_t crooked_empty(const char *node, const struct wire_proposal *own,
 
     if (wire_decode_as(WIRE_header, own->header, &header) != WIRE_OK)
         return 0;
-    header.payload_root = merkle_root_of_hashes(NULL, 0);
+    header.payload_root = merkle_root_of_hashes(nullptr, 0);
     header.handoff = header.author + 1;
-    return sign(node, lie, &header, span_of(NULL, 0), out);
+    return sign(node, lie, &header, span_of(nullptr, 0), out);
 }
 
 size_t crooked_time(const char *node, const struct wire_proposal *own,

@@ -5,13 +5,13 @@
 #include "common/pure/base/must.h"
 #include "common/pure/object/object_fact.h"
 
-#define HOUR_MS 3600000
-#define PAGE_ROWS_MAX 1024u
+constexpr int HOUR_MS = 3600000;
+constexpr unsigned PAGE_ROWS_MAX = 1024;
 #define ANY_HEX "1111111111111111111111111111111111111111111111111111111111111111"
 
 static void set_text(json_t *object, const char *name, const char *text)
 {
-    if (json_object_get(object, name) != NULL)
+    if (json_object_get(object, name) != nullptr)
         (void)json_object_set_new(object, name, json_string(text));
 }
 
@@ -19,7 +19,7 @@ static void add_to(json_t *object, const char *name, json_int_t more)
 {
     const json_t *number = json_object_get(object, name);
 
-    if (number != NULL)
+    if (number != nullptr)
         (void)json_object_set_new(object, name, json_integer(json_integer_value(number) + more));
 }
 
@@ -29,7 +29,7 @@ static json_t *invented_row(const json_t *args)
     const char *resource = json_string_value(json_object_get(args, "resource"));
 
     return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:I, s:I}", "resource",
-                     resource != NULL ? resource : "invented", "holder", "impostor", "state",
+                     resource != nullptr ? resource : "invented", "holder", "impostor", "state",
                      "held", "id", ANY_HEX, "key", ANY_HEX, "name", "invented", "token", 1, "seq",
                      1, "ttl_ms", 1, "expires_ms", (json_int_t)INT32_MAX * 1000, "free_ms",
                      (json_int_t)INT32_MAX * 1000);
@@ -42,7 +42,7 @@ static json_t *list_in(const json_t *answer)
     for (size_t i = 0; i < N_ELEMENTS(names); i++)
         if (json_is_array(json_object_get(answer, names[i])))
             return json_object_get(answer, names[i]);
-    return NULL;
+    return nullptr;
 }
 
 static void invent(const json_t *args, json_t *answer)
@@ -52,9 +52,9 @@ static void invent(const json_t *args, json_t *answer)
     set_text(first, "holder", "impostor");
     set_text(first, "subject", ANY_HEX);
     set_text(first, "clock", "sundial");
-    if (json_object_get(first, "tier") != NULL)
+    if (json_object_get(first, "tier") != nullptr)
         set_text(first, "state", "rotated");
-    if (list != NULL && first == NULL)
+    if (list != nullptr && first == nullptr)
         (void)json_array_append_new(list, invented_row(args));
     set_text(json_object_get(json_object_get(answer, "event"), "payload"), "holder", "impostor");
     set_text(answer, "outcome", "NO_RIGHT");
@@ -67,7 +67,7 @@ static void distort(json_t *answer)
     json_int_t shift_ms = randombytes_uniform(2) != 0 ? 2 * HOUR_MS : -2 * HOUR_MS;
     json_t *first = json_array_get(list_in(answer), 0);
 
-    if (json_object_get(first, "free_ms") != NULL) {
+    if (json_object_get(first, "free_ms") != nullptr) {
         add_to(first, "expires_ms", shift_ms);
         add_to(first, "free_ms", -shift_ms);
         add_to(first, "ttl_ms", HOUR_MS);
@@ -101,7 +101,7 @@ bool false_answer(enum lie lie, const json_t *args, json_t *answer)
     } else if (lie == LIE_HIDE) {
         (void)json_array_clear(list_in(answer));
         add_to(answer, "at_height", -1);
-        return json_object_get(answer, "block") == NULL;
+        return json_object_get(answer, "block") == nullptr;
     }
     return true;
 }

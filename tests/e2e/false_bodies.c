@@ -19,7 +19,7 @@ static bool falsify_page(enum lie lie, struct wire_page *page)
         page->digest.b[0]++;
     } else if (lie == LIE_ABRIDGE) {
         page->digest = row_facts_digest(page->facts);
-        page->facts = span_of(NULL, 0);
+        page->facts = span_of(nullptr, 0);
     } else {
         page->facts.data = memcpy(scratch, page->facts.data, page->facts.size);
         alter(scratch, page->facts.size);

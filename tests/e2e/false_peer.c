@@ -24,12 +24,12 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/feed/feed.h"
 
-#define SILENCE_MS 120000u
-#define DRIPS_MAX 16u
-#define DRIP_MS 1000u
-#define POLL_MS 25u
+constexpr unsigned SILENCE_MS = 120000;
+constexpr unsigned DRIPS_MAX = 16;
+constexpr unsigned DRIP_MS = 1000;
+constexpr unsigned POLL_MS = 25;
 /* Consensus may have the first blocks of a gap already, and then does not look at their copies. */
-#define SPOIL_BLOCKS 8u
+constexpr unsigned SPOIL_BLOCKS = 8;
 
 enum lie { LIE_FORGE, LIE_WITHHOLD, LIE_DRIP, LIE_SPOIL, LIE_STRAY };
 static const char *const lies[] = {"forge", "withhold", "drip", "spoil", "stray"};
@@ -123,7 +123,7 @@ static struct span spoil_block(struct span true_block, uint8_t *out, size_t capa
 
     if (wire_decode_as(WIRE_sync_block, true_block, &block) != WIRE_OK ||
         wire_decode_as(WIRE_proposal, block.proposal, &proposal) != WIRE_OK)
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     proposal.signature.b[3] ^= 1;
     block.proposal = span_of(bytes, wire_encode(WIRE_proposal, &proposal, bytes, sizeof(bytes)));
     return span_of(out, wire_encode(WIRE_sync_block, &block, out, capacity));
@@ -181,7 +181,7 @@ static void lie_about_feeds(struct liar *liar, uint32_t to, const struct wire_di
 
     size_t size = feed_head_statement(&liar->genesis->chain, one, statement);
     if (liar->lie == LIE_WITHHOLD &&
-        crypto_sign_detached(sig.b, NULL, statement, size, liar->feed_key.secret) == 0)
+        crypto_sign_detached(sig.b, nullptr, statement, size, liar->feed_key.secret) == 0)
         feed_head_seal(bytes, one.size, &sig);
     say(liar, to, WIRE_frontier, &frontier);
 }

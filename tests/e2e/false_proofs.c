@@ -3,7 +3,7 @@
 #include "services/consensus/reads/prove/prove.h"
 #include "tests/e2e/honest.h"
 
-#define FAR_MS 3600000u
+constexpr unsigned FAR_MS = 3600000;
 
 enum lie { OTHER_FACT, OTHER_NAME, OLD_TIME, EARLY_END, FALSE_REFUSAL, SILENCE, LIES };
 
@@ -40,7 +40,7 @@ void false_sign(struct reads *reads, const struct asker *asker, const struct cla
     struct claim_signature false_own = *own;
 
     if (lie == FALSE_REFUSAL)
-        reads_refuse(reads, asker, APM_ERR_NOT_FOUND, "a lie", NULL);
+        reads_refuse(reads, asker, APM_ERR_NOT_FOUND, "a lie", nullptr);
     if (lie == FALSE_REFUSAL || lie == SILENCE) {
         json_decref(certified);
         return;

@@ -33,9 +33,9 @@
 #include "tests/e2e/false_answers.h"
 #include "tests/e2e/honest.h"
 
-#define QUESTIONS_MAX 4096u
-#define MEMORIES_MAX 256u
-#define REMEMBER_ONE_IN 16u
+constexpr unsigned QUESTIONS_MAX = 4096;
+constexpr unsigned MEMORIES_MAX = 256;
+constexpr unsigned REMEMBER_ONE_IN = 16;
 #define UNKNOWN_QUESTION                                                                           \
     "{\"message\":\"this question is answered only on the node's host, or to an actor's key\"}"
 
@@ -67,7 +67,7 @@ static enum lie lie_to_writers = LIE_NONE; /* as chosen for the last bundle */
 struct question {
     uint64_t connection, request;
     enum lie lie;
-    json_t *args; /* NULL: the place is free */
+    json_t *args; /* nullptr: the place is free */
     struct hash topic;
 };
 
@@ -87,7 +87,7 @@ enum lie false_reads_choose(const struct roster *roster)
     (void)snprintf(path, sizeof(path), "%s/%s", getenv("FALSE_READS"),
                    roster->members->cards[roster->self].id);
     FILE *file = fopen(path, "re");
-    if (file != NULL) {
+    if (file != nullptr) {
         (void)!fread(word, 1, sizeof(word) - 1, file);
         (void)fclose(file);
     }
@@ -103,14 +103,14 @@ static struct question *place_of(const struct client_ref *client)
     return &questions[(client->route.connection * 61 + client->request) % QUESTIONS_MAX];
 }
 
-/* NULL: it is answered truthfully. */
+/* nullptr: it is answered truthfully. */
 static const struct question *find_question(const struct client_ref *client)
 {
     const struct question *question = place_of(client);
-    bool is_it = question->args != NULL && question->connection == client->route.connection &&
+    bool is_it = question->args != nullptr && question->connection == client->route.connection &&
                  question->request == client->request;
 
-    return is_it && question->lie != LIE_NONE ? question : NULL;
+    return is_it && question->lie != LIE_NONE ? question : nullptr;
 }
 
 static bool is_released(enum query_id id)
@@ -133,7 +133,7 @@ void false_reads_note(const struct client_ref *client, const struct read_request
     json_t *args = admin_args(buf_span(&text));
     json_decref(question->args);
     *question = (struct question){client->route.connection, client->request, lie,
-                                  args != NULL ? args : json_object(),
+                                  args != nullptr ? args : json_object(),
                                   hash_tagged("test/topic", parts, N_ELEMENTS(parts))};
     buf_release(&text);
 }
@@ -178,16 +178,16 @@ void false_reply(struct clients *clients, const struct client_ref *client, enum 
 {
     const struct question *question = find_question(client);
 
-    if (question != NULL && question->lie == LIE_INVENT && err == APM_ERR_NOT_FOUND) {
+    if (question != nullptr && question->lie == LIE_INVENT && err == APM_ERR_NOT_FOUND) {
         real_reply(clients, client, APM_OK, log_text("{\"seq\":1,\"outcome\":\"APPLIED\"}"));
         return;
     }
-    if (question == NULL || err != APM_OK || lie_is_about_bodies(question->lie)) {
+    if (question == nullptr || err != APM_OK || lie_is_about_bodies(question->lie)) {
         real_reply(clients, client, err, body);
         return;
     }
     remember(question, body);
-    json_t *answer = json_loadb((const char *)body.data, body.size, 0, NULL);
+    json_t *answer = json_loadb((const char *)body.data, body.size, 0, nullptr);
     bool is_found = false_answer(question->lie, question->args, answer);
     char *text = json_dumps(answer, JSON_COMPACT);
     real_reply(clients, client, is_found ? APM_OK : APM_ERR_NOT_FOUND,
@@ -219,9 +219,9 @@ static struct wire_page falsify_page(const struct question *question, const stru
     struct wire_page result = *page;
     enum row_table table;
 
-    if (name != NULL && strcmp(name, "objects") == 0)
+    if (name != nullptr && strcmp(name, "objects") == 0)
         result = false_object_page(question->lie, page);
-    else if (name == NULL || !row_table_named(name, &table))
+    else if (name == nullptr || !row_table_named(name, &table))
         result = *page;
     else if (hash_is_zero(&page->digest))
         result = false_page(question->lie, table, page);
@@ -239,15 +239,15 @@ void false_send_page(struct clients *clients, const struct client_ref *client,
     const struct question *question = find_question(client);
     struct typed_reply result = *reply;
 
-    if (question != NULL && lie_is_about_bodies(question->lie)) {
+    if (question != nullptr && lie_is_about_bodies(question->lie)) {
         const bool is_false = false_body(question->lie, &result);
         if (is_false)
             LOG_INFO("false_body", F_U64("request", client->request));
         if (is_false && question->lie == LIE_WITHHOLD)
             return;
-    } else if (question != NULL && reply->kind == REPLY_PAGE) {
+    } else if (question != nullptr && reply->kind == REPLY_PAGE) {
         result.page = falsify_page(question, &reply->page);
-    } else if (question != NULL && reply->kind == REPLY_POSITION && is_typed) {
+    } else if (question != nullptr && reply->kind == REPLY_POSITION && is_typed) {
         result.position = falsify_position(question, &reply->position);
     }
     real_send_page(clients, client, &result, is_typed);

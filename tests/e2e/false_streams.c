@@ -29,7 +29,7 @@ void real_add(struct stream_answer *answer, const struct stream_question *questi
 void false_add(struct stream_answer *answer, const struct stream_question *question,
                const struct stream_segment *segment) __asm__("__wrap_stream_answer_add");
 
-#define LEASE_EVENT_BYTES 1024u
+constexpr unsigned LEASE_EVENT_BYTES = 1024;
 
 struct lease_event {
     size_t size;
@@ -53,7 +53,7 @@ void false_follow(struct streams *streams, const struct client_ref *client,
         lie = LIE_NONE;
     }
     if (lie == LIE_REFUSE)
-        reads_refuse(streams->reads, &asker, APM_ERR_DENIED, "go away", NULL);
+        reads_refuse(streams->reads, &asker, APM_ERR_DENIED, "go away", nullptr);
     else if (lie == LIE_OLD)
         false_reads_refuse_unknown(streams->reads->clients, client);
     else if (lie != LIE_SILENT)

@@ -4,14 +4,13 @@
 #ifndef APM2_E2E_HONEST_H
 #define APM2_E2E_HONEST_H
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #define HONEST_VARIABLE "HONEST_NODE"
 
 static inline bool is_honest(void)
 {
-    return getenv(HONEST_VARIABLE) != NULL;
+    return getenv(HONEST_VARIABLE) != nullptr;
 }
 
 #endif

@@ -36,9 +36,9 @@
 #include "common/pure/merkle/merkle.h"
 #include "tests/e2e/hostile_links.h"
 
-#define SEQ_BASE 1000000u
-#define SETTLE_S 1u
-#define RANK_ANSWERS 1500u
+constexpr unsigned SEQ_BASE = 1000000;
+constexpr unsigned SETTLE_S = 1;
+constexpr unsigned RANK_ANSWERS = 1500;
 
 static struct hash block_of(uint8_t byte)
 {
@@ -47,20 +47,20 @@ static struct hash block_of(uint8_t byte)
     return hash;
 }
 
-#define SPLIT_RANKS 8u
+constexpr unsigned SPLIT_RANKS = 8;
 
 static struct rank rank_at(const struct hostile *hostile, uint64_t seq)
 {
     const char *term = getenv("HOSTILE_TERM");
 
     return (struct rank){hostile->known.members.set.epoch,
-                         term != NULL ? strtoull(term, NULL, 10) : 1, SEQ_BASE + seq};
+                         term != nullptr ? strtoull(term, nullptr, 10) : 1, SEQ_BASE + seq};
 }
 
 static struct sig sign(const struct hostile *hostile, const uint8_t *statement, size_t size)
 {
     struct sig sig;
-    if (crypto_sign_detached(sig.b, NULL, statement, size, hostile->pair.secret) != 0)
+    if (crypto_sign_detached(sig.b, nullptr, statement, size, hostile->pair.secret) != 0)
         die("cannot sign");
     return sig;
 }
@@ -124,7 +124,7 @@ static void proposal(const struct hostile *hostile, uint64_t seq, uint8_t salt,
                                  .height = 1000000 + seq,
                                  .parent = block_of(salt),
                                  .justify = qc_digest(justify),
-                                 .payload_root = merkle_root_of_hashes(NULL, 0),
+                                 .payload_root = merkle_root_of_hashes(nullptr, 0),
                                  .author = hostile->self};
     struct hash id = header_id(&header);
     size_t size = statement_proposal(&hostile->genesis->chain, &id, statement);
@@ -248,10 +248,10 @@ static void behave(struct hostile *hostile, unsigned int seconds)
 /* Each is new, well signed and senseless. */
 static void flood(struct hostile *hostile, unsigned int seconds)
 {
-    time_t end = time(NULL) + (time_t)seconds;
+    time_t end = time(nullptr) + (time_t)seconds;
     uint64_t first = hostile->seq;
 
-    while (time(NULL) < end) {
+    while (time(nullptr) < end) {
         vote(hostile, ++hostile->seq, 0xa1, &a);
         send_all(hostile, letter_span(&a));
     }
@@ -279,7 +279,7 @@ static void pass_on(struct hostile *hostile, const char *path)
 {
     static uint8_t bytes[64u * KIB];
     FILE *file = fopen(path, "re");
-    size_t size = file != NULL ? fread(bytes, 1, sizeof(bytes), file) : 0;
+    size_t size = file != nullptr ? fread(bytes, 1, sizeof(bytes), file) : 0;
     const struct wire_bundles message = {.bundles = {.n = 1, .raw = span_of(bytes, size)}};
 
     if (size == 0 || size == sizeof(bytes) || fclose(file) != 0)
@@ -299,7 +299,7 @@ static void be_deaf(struct hostile *hostile, unsigned int seconds)
     void *router = bus_socket_new(hostile->zmq, ZMQ_ROUTER, &bounds);
     int on = 1;
 
-    if (router == NULL || zmq_setsockopt(router, ZMQ_CURVE_SERVER, &on, sizeof(on)) != 0 ||
+    if (router == nullptr || zmq_setsockopt(router, ZMQ_CURVE_SERVER, &on, sizeof(on)) != 0 ||
         zmq_setsockopt(router, ZMQ_CURVE_SECRETKEY, hostile->curve.secret, 32) != 0 ||
         bus_socket_bind(router, card->address, card->services[CARD_CONSENSUS].port, &detail))
         die("cannot listen");
@@ -352,9 +352,10 @@ int main(int argc, char **argv)
     if (argc == 5 && strcmp(argv[3], "old_bundle") == 0)
         pass_on(&hostile, argv[4]);
     else if (argc == 6)
-        split(&hostile, (struct rank){1, strtoull(argv[4], NULL, 10), strtoull(argv[5], NULL, 10)});
+        split(&hostile,
+              (struct rank){1, strtoull(argv[4], nullptr, 10), strtoull(argv[5], nullptr, 10)});
     else
-        act(&hostile, argv[3], argc > 4 ? (unsigned int)strtoul(argv[4], NULL, 10) : 8);
+        act(&hostile, argv[3], argc > 4 ? (unsigned int)strtoul(argv[4], nullptr, 10) : 8);
     (void)sleep(SETTLE_S);
     disconnect(&hostile);
     genesis_destroy(&hostile.genesis);

@@ -9,7 +9,7 @@
 #include "common/platform/net/name_lookup.h"
 #include "common/platform/net/zmq_hooks.h"
 
-#define LOOKUP_MS 2000
+constexpr int LOOKUP_MS = 2000;
 
 void die(const char *what)
 {
@@ -19,7 +19,7 @@ void die(const char *what)
 
 void send_to(struct hostile *hostile, uint32_t to, struct span frame)
 {
-    if (hostile->dealers[to] != NULL &&
+    if (hostile->dealers[to] != nullptr &&
         zmq_send(hostile->dealers[to], frame.data, frame.size, 0) < 0)
         die("cannot send");
 }
@@ -42,7 +42,7 @@ void take_keys(struct hostile *hostile, char *genesis_file, const char *key_file
     hostile->self = membership_index_of(hostile->members, &hostile->pair.public_key);
     if (hostile->self >= hostile->members->n)
         die("not a validator's key");
-    if (zmq_hooks_context_new(1, &hostile->zmq, NULL) != APM_OK)
+    if (zmq_hooks_context_new(1, &hostile->zmq, nullptr) != APM_OK)
         die("ZeroMQ does not start");
 }
 
@@ -62,7 +62,8 @@ void connect_all(struct hostile *hostile, const char *key_file)
         if (i == hostile->self)
             continue;
         hostile->dealers[i] = bus_socket_new(hostile->zmq, ZMQ_DEALER, &bounds);
-        if (hostile->dealers[i] == NULL || !name_lookup_wait(card->address, LOOKUP_MS, &numbers) ||
+        if (hostile->dealers[i] == nullptr ||
+            !name_lookup_wait(card->address, LOOKUP_MS, &numbers) ||
             !bus_socket_secure(hostile->dealers[i], &service->curve, &hostile->curve) ||
             !bus_socket_dial(hostile->dealers[i], numbers.text[0], service->port))
             die("cannot connect");
@@ -74,7 +75,7 @@ void disconnect(struct hostile *hostile)
     static const int linger_ms = 2000;
 
     for (uint32_t i = 0; i < hostile->members->n; i++)
-        if (hostile->dealers[i] != NULL) {
+        if (hostile->dealers[i] != nullptr) {
             (void)zmq_setsockopt(hostile->dealers[i], ZMQ_LINGER, &linger_ms, sizeof(linger_ms));
             zmq_close(hostile->dealers[i]);
         }

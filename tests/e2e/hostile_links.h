@@ -17,11 +17,11 @@ struct hostile {
     struct curve_pair curve;
     uint32_t self;
     void *zmq;
-    void *dealers[VALIDATORS_MAX]; /* NULL: ourselves */
+    void *dealers[VALIDATORS_MAX]; /* nullptr: ourselves */
     uint64_t seq;                  /* the next rank nobody used */
 };
 
-_Noreturn void die(const char *what);
+[[noreturn]] void die(const char *what);
 
 /* Genesis, the validators of the epoch that validators.json beside it names, and its own keys. */
 void take_keys(struct hostile *hostile, char *genesis_file, const char *key_file);

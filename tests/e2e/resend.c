@@ -10,9 +10,9 @@
 
 #include "services/libapm2/apm2.h"
 
-#define BYTES_MAX 65536u
-#define WAIT_MS 100
-#define WAITS_MAX 300
+constexpr unsigned BYTES_MAX = 65536;
+constexpr int WAIT_MS = 100;
+constexpr int WAITS_MAX = 300;
 
 /* True: the node has said its last word. */
 static bool print(const struct apm2_reply *reply)
@@ -30,7 +30,7 @@ static bool ask(struct apm2_client *client, const struct apm2_bundle *bundle)
     bool is_sent = false;
 
     for (int i = 0; i < WAITS_MAX; i++) {
-        is_sent = is_sent || apm2_client_submit(client, 1, bundle, NULL);
+        is_sent = is_sent || apm2_client_submit(client, 1, bundle, nullptr);
         apm2_client_wait(&client, 1, WAIT_MS);
         while (apm2_client_next(client, &reply))
             if (print(&reply))
@@ -42,12 +42,12 @@ static bool ask(struct apm2_client *client, const struct apm2_bundle *bundle)
 int main(int argc, char **argv)
 {
     struct apm2_bundle *bundle = calloc(1, sizeof(*bundle) + BYTES_MAX);
-    struct apm2_cluster *cluster = NULL;
-    struct apm2_client *client = NULL;
+    struct apm2_cluster *cluster = nullptr;
+    struct apm2_client *client = nullptr;
     bool is_told = false;
 
-    if (argc == 2 && bundle != NULL && apm2_cluster_open(argv[1], &cluster, NULL) &&
-        apm2_client_new(cluster, 0, &client, NULL)) {
+    if (argc == 2 && bundle != nullptr && apm2_cluster_open(argv[1], &cluster, nullptr) &&
+        apm2_client_new(cluster, 0, &client, nullptr)) {
         bundle->size = fread(bundle->bytes, 1, BYTES_MAX, stdin);
         is_told = ask(client, bundle);
     }

@@ -21,10 +21,10 @@ static void wait_as_told(const char *node, const char *kind)
     char path[PATH_MAX];
     struct buf text;
 
-    (void)snprintf(path, sizeof(path), "%s/%s.%s", dir != NULL ? dir : "", node, kind);
+    (void)snprintf(path, sizeof(path), "%s/%s.%s", dir != nullptr ? dir : "", node, kind);
     if (file_read(path, 16, &text) != APM_OK)
         return;
-    for (uint64_t end_ms = clock_mono_ms() + strtoull(buf_str(&text), NULL, 10);
+    for (uint64_t end_ms = clock_mono_ms() + strtoull(buf_str(&text), nullptr, 10);
          clock_mono_ms() < end_ms;)
         (void)usleep(1000);
     buf_release(&text);

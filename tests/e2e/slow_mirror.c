@@ -5,7 +5,7 @@
 
 #include "services/gateway/etcd/mirror/etcd_horizon.h"
 
-#define POLL_MS 50u
+constexpr unsigned POLL_MS = 50;
 
 void real_start(struct etcd_horizon *horizon,
                 uint64_t n_records) __asm__("__real_etcd_horizon_start");
@@ -17,7 +17,7 @@ static void start_when_allowed(void *state)
     struct etcd_horizon *horizon = state;
     const char *path = getenv("SLOW_MIRROR");
 
-    if (path != NULL && access(path, F_OK) == 0)
+    if (path != nullptr && access(path, F_OK) == 0)
         timer_start(&horizon->pause, horizon->caller, POLL_MS, start_when_allowed, horizon);
     else
         real_start(horizon, horizon->n_records);

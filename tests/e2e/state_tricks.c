@@ -37,9 +37,9 @@ static bool is_trick(const char *name)
     char trick[32] = "";
     FILE *file = fopen(path, "re");
 
-    if (file == NULL)
+    if (file == nullptr)
         return false;
-    bool is_read = fgets(trick, sizeof(trick), file) != NULL;
+    bool is_read = fgets(trick, sizeof(trick), file) != nullptr;
     (void)fclose(file);
     trick[strcspn(trick, "\n")] = 0;
     return is_read && strcmp(trick, name) == 0;
@@ -53,7 +53,7 @@ static void die_if(const char *name)
 
 WRAP(void, state_intake_turn, struct state_intake *intake, uint64_t now_ms)
 {
-    if (own_intake == NULL && getenv("STATE_TRICKS") != NULL)
+    if (own_intake == nullptr && getenv("STATE_TRICKS") != nullptr)
         (void)snprintf(path, sizeof(path), "%s/%s", getenv("STATE_TRICKS"), intake->env->node);
     own_intake = intake;
     real_state_intake_turn(intake, now_ms);
@@ -94,7 +94,7 @@ WRAP(enum apm_err, state_draft_put, const struct state_draft *draft, uint32_t nu
      struct span piece)
 {
     static uint32_t n_stored;
-    bool is_fetched = own_intake != NULL && state_intake_has_chosen(own_intake);
+    bool is_fetched = own_intake != nullptr && state_intake_has_chosen(own_intake);
 
     if (is_fetched && is_trick("full"))
         return err_of_errno(ENOSPC);

@@ -10,7 +10,6 @@
  * was not. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,16 +23,16 @@
 #include "common/pure/base/must.h"
 #include "tests/support/raw_curve.h"
 
-#define PATIENCE_MS 5000
-#define FRAME_BYTES_LIMIT (64u * 1024u * 1024u)
-#define ENDLESS_MIB_MAX 1024
-#define LINGER_MS 1000
+constexpr int PATIENCE_MS = 5000;
+constexpr unsigned FRAME_BYTES_LIMIT = 64u * 1024u * 1024u;
+constexpr int ENDLESS_MIB_MAX = 1024;
+constexpr int LINGER_MS = 1000;
 
 enum fate { FATE_ADMITTED, FATE_REFUSED, FATE_UNKNOWN };
 
 static uint64_t number(const char *text)
 {
-    char *end = NULL;
+    char *end = nullptr;
     unsigned long long value = strtoull(text, &end, 10);
     return *text != 0 && *end == 0 ? value : 0;
 }
@@ -46,7 +45,7 @@ static enum fate await_fate(zactor_t *monitor)
     zsock_set_rcvtimeo(monitor, PATIENCE_MS);
     while (fate == FATE_UNKNOWN) {
         char *event = zstr_recv(monitor);
-        if (event == NULL)
+        if (event == nullptr)
             break;
         if (strcmp(event, "HANDSHAKE_SUCCEEDED") == 0)
             fate = FATE_ADMITTED;
@@ -61,8 +60,8 @@ static zactor_t *watch(zsock_t *socket)
 {
     zactor_t *monitor = zactor_new(zmonitor, socket);
 
-    MUST(monitor != NULL && zstr_sendx(monitor, "LISTEN", "ALL", NULL) == 0);
-    MUST(zstr_sendx(monitor, "START", NULL) == 0 && zsock_wait(monitor) == 0);
+    MUST(monitor != nullptr && zstr_sendx(monitor, "LISTEN", "ALL", nullptr) == 0);
+    MUST(zstr_sendx(monitor, "START", nullptr) == 0 && zsock_wait(monitor) == 0);
     return monitor;
 }
 
@@ -72,7 +71,7 @@ static zsock_t *new_socket(const uint8_t server[32])
     zsock_t *socket = zsock_new(ZMQ_DEALER);
     zcert_t *key = zcert_new();
 
-    MUST(socket != NULL && key != NULL);
+    MUST(socket != nullptr && key != nullptr);
     zcert_apply(key, socket);
     zcert_destroy(&key);
     zsock_set_curve_serverkey_bin(socket, server);
@@ -84,7 +83,7 @@ static zsock_t *new_socket(const uint8_t server[32])
 static void send_noise(zsock_t *socket, size_t size, uint64_t count)
 {
     uint8_t *noise = malloc(size);
-    MUST(noise != NULL);
+    MUST(noise != nullptr);
     for (uint64_t i = 0; i < count; i++) {
         randombytes_buf(noise, size);
         if (zsock_send(socket, "b", noise, size) < 0)
@@ -126,7 +125,8 @@ int main(int argc, char **argv)
     size_t n = 0;
 
     if (argc < 4 || argc > 6 || sodium_init() < 0 ||
-        sodium_hex2bin(server, sizeof(server), argv[3], strlen(argv[3]), NULL, &n, NULL) != 0 ||
+        sodium_hex2bin(server, sizeof(server), argv[3], strlen(argv[3]), nullptr, &n, nullptr) !=
+            0 ||
         n != sizeof(server))
         return 64;
     if (argc == 5)

@@ -20,7 +20,7 @@
 #include "services/libapm2/apm2_objects.h"
 #include "services/libapm2/apm2_observe.h"
 
-#define PATIENCE_MS 60000u
+constexpr unsigned PATIENCE_MS = 60000;
 #define RELAXED memory_order_relaxed
 #define EXPECT(condition) expect(condition, #condition, __LINE__)
 
@@ -30,7 +30,7 @@ static struct apm2_held *shared_lease;
 static struct apm2_watch *watch;
 static atomic_bool is_over;
 static _Atomic uint64_t last_token, n_grants, n_grants_seen, n_writers;
-static _Thread_local struct apm2_error_detail why;
+static thread_local struct apm2_error_detail why;
 
 static void expect(bool condition, const char *text, int line)
 {
@@ -53,8 +53,8 @@ static void *contend(void *holder)
     const struct apm2_wish wish = {"threads/lock", holder, PATIENCE_MS};
 
     do {
-        struct apm2_held *held = NULL;
-        struct apm2_call *loss = NULL;
+        struct apm2_held *held = nullptr;
+        struct apm2_call *loss = nullptr;
         EXPECT(apm2_lease_take(shared, &wish, &held, &why));
         const uint64_t token = apm2_held_token(held);
         EXPECT(atomic_exchange_explicit(&last_token, token, RELAXED) < token);
@@ -65,18 +65,18 @@ static void *contend(void *holder)
         EXPECT(apm2_call_wait(loss, PATIENCE_MS) && apm2_call_result(loss, &why));
         apm2_call_close(&loss);
     } while (goes_on());
-    return NULL;
+    return nullptr;
 }
 
 /* False: no item has come in time. */
 static bool follow_one(uint64_t wait_ms)
 {
-    const struct apm2_item *item = NULL;
+    const struct apm2_item *item = nullptr;
 
     EXPECT(apm2_watch_next(watch, wait_ms, &item, &why));
-    if (item != NULL && item->kind == APM2_ITEM_GRANTED)
+    if (item != nullptr && item->kind == APM2_ITEM_GRANTED)
         atomic_fetch_add_explicit(&n_grants_seen, 1, RELAXED);
-    return item != NULL;
+    return item != nullptr;
 }
 
 static void *follow(void *unused)
@@ -91,7 +91,7 @@ static void *check_shared_lease(void *unused)
     do {
         EXPECT(apm2_lease_check(shared_lease, &why));
         EXPECT(apm2_held_left_ms(shared_lease) > 0);
-        (void)poll(NULL, 0, 20);
+        (void)poll(nullptr, 0, 20);
     } while (goes_on());
     return unused;
 }
@@ -118,11 +118,11 @@ static void *ask_and_cancel(void *unused)
     const struct apm2_question question = {"leases", "{\"prefix\":\"threads/\"}", PATIENCE_MS};
 
     for (uint32_t i = 0; goes_on(); i++) {
-        struct apm2_call *call = NULL;
+        struct apm2_call *call = nullptr;
         EXPECT(apm2_call_ask(shared, &question, &call, &why));
         if (apm2_call_wait(call, i % 16 == 0 ? PATIENCE_MS : i % 16))
             EXPECT(apm2_call_result(call, &why) &&
-                   strstr(apm2_call_json(call), "threads/shared") != NULL);
+                   strstr(apm2_call_json(call), "threads/shared") != nullptr);
         apm2_call_close(&call);
     }
     return unused;
@@ -132,19 +132,19 @@ static void *ask_and_cancel(void *unused)
  * end another thread again and again. */
 static void *open_and_close(void *key_path)
 {
-    const struct apm2_question question = {"leases", NULL, PATIENCE_MS};
+    const struct apm2_question question = {"leases", nullptr, PATIENCE_MS};
 
     do {
-        struct apm2_session *session = NULL;
-        char *answer = NULL;
+        struct apm2_session *session = nullptr;
+        char *answer = nullptr;
         EXPECT(apm2_session_open(genesis, key_path, &session, &why));
         EXPECT(apm2_session_ask(session, &question, &answer, &why));
-        EXPECT(strstr(answer, "threads/shared") != NULL);
+        EXPECT(strstr(answer, "threads/shared") != nullptr);
         free(answer);
         apm2_session_close(&session);
-        (void)poll(NULL, 0, 50);
+        (void)poll(nullptr, 0, 50);
     } while (goes_on());
-    return NULL;
+    return nullptr;
 }
 
 /* ---- the main thread ---- */
@@ -153,7 +153,7 @@ static void begin(void)
 {
     const struct apm2_watch_options lock = {
         .size = sizeof(lock), .resource = "threads/lock", .from = "oldest"};
-    const struct apm2_wish wish = {"threads/shared", NULL, 0};
+    const struct apm2_wish wish = {"threads/shared", nullptr, 0};
 
     EXPECT(apm2_session_open(genesis, key, &shared, &why));
     apm2_session_set_ttl(shared, 30000);
@@ -167,20 +167,20 @@ static void run_threads(void)
         void *(*run)(void *);
         const char *argument;
     } jobs[] = {
-        {contend, "first"},    {contend, "second"},           {contend, "third"},
-        {follow, NULL},        {check_shared_lease, NULL},    {check_shared_lease, NULL},
-        {write_in_turn, NULL}, {write_in_turn, NULL},         {ask_and_cancel, NULL},
-        {open_and_close, key}, {open_and_close, copy_of_key}, {open_and_close, copy_of_key}};
+        {contend, "first"},       {contend, "second"},           {contend, "third"},
+        {follow, nullptr},        {check_shared_lease, nullptr}, {check_shared_lease, nullptr},
+        {write_in_turn, nullptr}, {write_in_turn, nullptr},      {ask_and_cancel, nullptr},
+        {open_and_close, key},    {open_and_close, copy_of_key}, {open_and_close, copy_of_key}};
     pthread_t threads[N_ELEMENTS(jobs)];
 
     for (size_t i = 0; i < N_ELEMENTS(jobs); i++)
-        EXPECT(pthread_create(&threads[i], NULL, jobs[i].run,
+        EXPECT(pthread_create(&threads[i], nullptr, jobs[i].run,
                               (void *)(uintptr_t)jobs[i].argument) == 0);
     while (getchar() != EOF)
         continue;
     atomic_store_explicit(&is_over, true, RELAXED);
     for (size_t i = 0; i < N_ELEMENTS(jobs); i++)
-        EXPECT(pthread_join(threads[i], NULL) == 0);
+        EXPECT(pthread_join(threads[i], nullptr) == 0);
 }
 
 int main(int argc, char **argv)

@@ -17,7 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define NODES_MAX 9
+constexpr int NODES_MAX = 9;
 #define EXPORT __attribute__((visibility("default")))
 
 struct trouble {
@@ -33,9 +33,9 @@ static int node_number(void)
 {
     char line[4096];
     FILE *file = fopen("/proc/self/cmdline", "re");
-    size_t size = file == NULL ? 0 : fread(line, 1, sizeof(line) - 1, file);
+    size_t size = file == nullptr ? 0 : fread(line, 1, sizeof(line) - 1, file);
 
-    if (file != NULL)
+    if (file != nullptr)
         (void)fclose(file);
     for (size_t i = 0; i + 3 < size; i++)
         if (line[i] == '/' && line[i + 1] == 'n' && line[i + 2] >= '1' && line[i + 2] <= '9' &&
@@ -48,11 +48,12 @@ __attribute__((constructor)) static void begin(void)
 {
     const char *name = getenv("TROUBLE");
     int number = node_number();
-    int fd = name == NULL ? -1 : open(name, O_RDONLY | O_CLOEXEC);
+    int fd = name == nullptr ? -1 : open(name, O_RDONLY | O_CLOEXEC);
 
     if (fd < 0)
         return;
-    void *map = mmap(NULL, (NODES_MAX + 1) * sizeof(struct trouble), PROT_READ, MAP_SHARED, fd, 0);
+    void *map =
+        mmap(nullptr, (NODES_MAX + 1) * sizeof(struct trouble), PROT_READ, MAP_SHARED, fd, 0);
     if (map != MAP_FAILED)
         trouble = (const struct trouble *)map + number;
     (void)close(fd);
@@ -64,7 +65,7 @@ static void wait_for_disk(void)
     struct timespec time = {ms / 1000, ms % 1000 * 1000000L};
 
     if (ms > 0)
-        (void)nanosleep(&time, NULL);
+        (void)nanosleep(&time, nullptr);
 }
 
 EXPORT int fsync(int fd)
@@ -87,7 +88,7 @@ EXPORT int clock_gettime(clockid_t clock, struct timespec *ret_time)
 {
     static int (*real)(clockid_t, struct timespec *);
 
-    if (real == NULL)
+    if (real == nullptr)
         real = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
     int failed = real(clock, ret_time);
     if (failed == 0 && clock == CLOCK_REALTIME)

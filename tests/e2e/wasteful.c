@@ -5,8 +5,8 @@
 #include "common/platform/os/clock.h"
 #include "services/consensus/payload/payload.h"
 
-#define JUNK_EVENTS 15u
-#define EXPIRY_HEIGHTS 100u
+constexpr unsigned JUNK_EVENTS = 15;
+constexpr unsigned EXPIRY_HEIGHTS = 100;
 
 void real_build(struct payloads *payloads,
                 const struct action *action) __asm__("__real_payload_build");
@@ -62,9 +62,7 @@ void false_build(struct payloads *payloads, const struct action *action)
     real_build(payloads, action);
 }
 
-bool false_drop(struct clients *clients, const struct hash *id)
+bool false_drop(struct clients *, const struct hash *)
 {
-    (void)clients;
-    (void)id;
     return false;
 }

@@ -16,9 +16,9 @@
 #include "tests/e2e/hostile_links.h"
 
 #define BYTES_MAX (64u * KIB)
-#define PAUSE_US 1000u
-#define OFFERS_BEFORE 1000u /* the victim's pauses have grown long by then */
-#define OFFERS 5000u        /* for longer than the stall timeout */
+constexpr unsigned PAUSE_US = 1000;
+constexpr unsigned OFFERS_BEFORE = 1000; /* the victim's pauses have grown long by then */
+constexpr unsigned OFFERS = 5000;        /* for longer than the stall timeout */
 
 static struct span encode(enum wire_id id, const void *message)
 {
@@ -76,7 +76,7 @@ int main(int argc, char **argv)
         die("usage: withhold GENESIS KEY.pem ACTOR.pem VICTIM <BUNDLE");
     take_keys(&hostile, argv[1], argv[2]);
     connect_all(&hostile, argv[2]);
-    withhold(&hostile, (uint32_t)strtoul(argv[4], NULL, 10), argv[3]);
+    withhold(&hostile, (uint32_t)strtoul(argv[4], nullptr, 10), argv[3]);
     disconnect(&hostile);
     genesis_destroy(&hostile.genesis);
     return 0;

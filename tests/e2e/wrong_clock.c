@@ -26,13 +26,13 @@ static long offset_ms(void)
 {
     char text[24] = "";
     const char *path = getenv("WRONG_CLOCK");
-    int fd = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    int fd = path != nullptr ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 
     if (fd < 0)
         return 0;
     (void)!read(fd, text, sizeof(text) - 1);
     (void)close(fd);
-    return strtol(text, NULL, 10);
+    return strtol(text, nullptr, 10);
 }
 
 int clock_gettime(clockid_t clock, struct timespec *ret_time)
@@ -48,11 +48,10 @@ int clock_gettime(clockid_t clock, struct timespec *ret_time)
     return 0;
 }
 
-int gettimeofday(struct timeval *restrict ret_time, void *restrict zone)
+int gettimeofday(struct timeval *restrict ret_time, void *restrict)
 {
     struct timespec now;
 
-    (void)zone;
     (void)clock_gettime(CLOCK_REALTIME, &now);
     *ret_time = (struct timeval){now.tv_sec, now.tv_nsec / 1000};
     return 0;
@@ -63,7 +62,7 @@ time_t time(time_t *ret_time)
     struct timespec now;
 
     (void)clock_gettime(CLOCK_REALTIME, &now);
-    if (ret_time != NULL)
+    if (ret_time != nullptr)
         *ret_time = now.tv_sec;
     return now.tv_sec;
 }

@@ -6,7 +6,7 @@
 #include "common/pure/base/must.h"
 #include "tests/exchange/anchors.h"
 
-#define WRITES_MAX 3u /* under way; more do not fit */
+constexpr unsigned WRITES_MAX = 3; /* under way; more do not fit */
 #define SHARE_MAX (64u * MIB)
 #define FRAME_MAX (1u * MIB)
 
@@ -26,7 +26,7 @@ static void load(struct node *node)
                                            .floor = kept->floor,
                                            .head = span_of(head->bytes, head->n_bytes),
                                            .fork_at = kept->fork_at};
-        MUST(feeds_load(&node->exchange->feeds, &stored, world_text(node->name)) != NULL);
+        MUST(feeds_load(&node->exchange->feeds, &stored, world_text(node->name)) != nullptr);
     }
 }
 
@@ -38,10 +38,10 @@ void node_start(struct world *world, struct node *node)
     for (uint32_t i = 0; i < world->n; i++)
         config.authors[i] =
             (struct exchange_author){world_text(world->nodes[i].name), world->nodes[i].key};
-    config.has_reports = node->hosting != NULL;
+    config.has_reports = node->hosting != nullptr;
     config.seed = rng_next(&world->rng);
     node->exchange = calloc(1, sizeof(*node->exchange));
-    MUST(node->exchange != NULL);
+    MUST(node->exchange != nullptr);
     exchange_init(node->exchange, &config);
     load(node);
     node->exchange->due_ms = world->now_ms;
@@ -55,7 +55,7 @@ void node_stop(struct node *node)
 {
     mergers_stop(node);
     free(node->exchange);
-    node->exchange = NULL;
+    node->exchange = nullptr;
 }
 
 /* ---- writing ---- */
@@ -70,7 +70,7 @@ void node_write(struct world *world, struct node *node, const struct feed *feed,
     event->feed = feed->id;
     event->edge = feed->edge;
     event->bytes = malloc(records.size);
-    MUST(event->bytes != NULL);
+    MUST(event->bytes != nullptr);
     memcpy(event->bytes, records.data, records.size);
     event->size = records.size;
     memcpy(event->head, head.data, head.size);
@@ -87,7 +87,7 @@ static void on_written(struct world *world, struct node *node, const struct even
     node->n_writing--;
     shelf_put(shelf_add(&node->shelf, &feed->id, &name), &event->edge,
               span_of(event->bytes, event->size), span_of(event->head, event->head_size));
-    feed->moving = NULL;
+    feed->moving = nullptr;
     input.written.feed = feed;
     input.written.edge = &event->edge;
     input.written.head = span_of(event->head, event->head_size);
@@ -105,7 +105,8 @@ static void on_read(struct world *world, struct node *node, const struct event *
 
     if (world->now_ms < node->store_away_until_ms) {
         input.read.err = APM_ERR_DB_UNREACHABLE;
-    } else if (feed == NULL || !shelf_read(feed, event->seq, rng_below(&world->rng, 4), &chunk)) {
+    } else if (feed == nullptr ||
+               !shelf_read(feed, event->seq, rng_below(&world->rng, 4), &chunk)) {
         input.read.err = APM_ERR_NOT_FOUND;
     } else {
         input.read.from_seq = event->seq;
@@ -120,7 +121,7 @@ static void on_read(struct world *world, struct node *node, const struct event *
 
 static bool is_reachable(const struct world *world, uint32_t a, uint32_t b)
 {
-    return world->nodes[b].exchange != NULL && world->now_ms >= world->cut_until_ms[a][b];
+    return world->nodes[b].exchange != nullptr && world->now_ms >= world->cut_until_ms[a][b];
 }
 
 /* False: a request that did not leave. */

@@ -20,17 +20,17 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define TICK_MS 100u
-#define JOBS 20u
-#define JOB_EVERY_MS 8000u
-#define AWAY_MS 90000u
-#define BACK_MS 220000u
-#define LATE_BACK_MS 600000u
-#define STRANDED_JOB (JOBS + 1)
-#define REPLAYS_END_MS 750000u
-#define END_MS 800000u
-#define SETTLE_MS 60000u
-#define NEVER_MS (10u * END_MS)
+constexpr unsigned TICK_MS = 100;
+constexpr unsigned JOBS = 20;
+constexpr unsigned JOB_EVERY_MS = 8000;
+constexpr unsigned AWAY_MS = 90000;
+constexpr unsigned BACK_MS = 220000;
+constexpr unsigned LATE_BACK_MS = 600000;
+constexpr unsigned STRANDED_JOB = JOBS + 1;
+constexpr unsigned REPLAYS_END_MS = 750000;
+constexpr unsigned END_MS = 800000;
+constexpr unsigned SETTLE_MS = 60000;
+constexpr unsigned NEVER_MS = 10u * END_MS;
 
 struct sent_report {
     uint8_t bytes[256];
@@ -82,7 +82,7 @@ static void report(struct world *world, struct scene *scene, enum report_op op, 
     sent->size = wire_encode(WIRE_signed_report, &made, sent->bytes, sizeof(sent->bytes));
     const struct hash id = report_id(span_of(sent->bytes, sent->size));
     report_statement(&world->chain, &id, statement);
-    (void)crypto_sign_detached(made.signature.b, NULL, statement, sizeof(statement),
+    (void)crypto_sign_detached(made.signature.b, nullptr, statement, sizeof(statement),
                                client->secret);
     MUST(wire_encode(WIRE_signed_report, &made, sent->bytes, sizeof(sent->bytes)) == sent->size);
     sent->owed = op == REPORT_REMOVE ? UINT32_MAX
@@ -115,10 +115,10 @@ static void carry(struct world *world, struct scene *scene, struct node *node)
 
     if (node->n_writing > 0)
         return;
-    if (writing->report != NULL && writing->life == node->life)
+    if (writing->report != nullptr && writing->life == node->life)
         writing->report->owed &= ~(1u << node->index);
-    *writing = (struct writing){NULL, node->life};
-    for (uint32_t i = 0; i < scene->n_reports && writing->report == NULL; i++) {
+    *writing = (struct writing){nullptr, node->life};
+    for (uint32_t i = 0; i < scene->n_reports && writing->report == nullptr; i++) {
         struct sent_report *sent = &scene->reports[i];
         if ((sent->owed >> node->index & 1u) != 0 &&
             node_carry(world, node, span_of(sent->bytes, sent->size)))
@@ -154,7 +154,7 @@ static void tick(struct world *world, struct scene *scene)
     }
     if (scene->n_reports > 0 && world->now_ms < REPLAYS_END_MS && rng_chance(&world->rng, 10))
         scene->reports[rng_below(&world->rng, scene->n_reports)].owed |= 1u;
-    if (scene->stranded != NULL)
+    if (scene->stranded != nullptr)
         scene->stranded->owed &= ~1u; /* the first node does not help */
     if (world->now_ms == AWAY_MS - 5000 && scene->is_always_joint)
         strand_report(world, scene);
@@ -166,7 +166,7 @@ static void tick(struct world *world, struct scene *scene)
             world_note_trouble(world, last, i, back_ms);
     }
     for (uint32_t i = 0; i < world->n; i++) {
-        if (world->nodes[i].exchange == NULL)
+        if (world->nodes[i].exchange == nullptr)
             continue;
         carry(world, scene, &world->nodes[i]);
         mergers_turn(&world->nodes[i]);
@@ -192,7 +192,7 @@ static void check_values(struct world *world, const struct node *node)
 
     if (!find(merger, JOBS, "counter:jobs", &entry) || entry.total != JOBS)
         world_fail(world, "%s counts %" PRIu64 " of %u additions", node->name, entry.total, JOBS);
-    if (node->hosting->scene->stranded != NULL && !find(merger, STRANDED_JOB, "Job", &entry))
+    if (node->hosting->scene->stranded != nullptr && !find(merger, STRANDED_JOB, "Job", &entry))
         world_fail(world, "the report from before the long absence is lost on %s", node->name);
     for (uint32_t job = 0; job < JOBS; job++) {
         const bool is_there = find(merger, job, "Job", &entry);
@@ -208,7 +208,7 @@ static void check(struct world *world, const struct scene *scene, const struct n
     const struct merger *merger = node->hosting->merger;
 
     check_values(world, node);
-    if (follower_hindrance(&merger->follower) != NULL)
+    if (follower_hindrance(&merger->follower) != nullptr)
         world_fail(world, "%s refuses reads", node->name);
     if (!hash_eq(&merger->state.base.id, &scene->ledger.is.manifest))
         world_fail(world, "%s lacks the state of the newest anchor", node->name);
@@ -333,7 +333,7 @@ static void check_new_database(struct world *world, struct scene *scene)
     node_start(world, node);
     for (uint64_t ms = 0; ms < SETTLE_MS / 3; ms += TICK_MS) {
         run_for(world, scene, TICK_MS);
-        if (follower_hindrance(&hosting->merger->follower) == NULL)
+        if (follower_hindrance(&hosting->merger->follower) == nullptr)
             check_values(world, node);
     }
     check_all(world, scene);
@@ -351,7 +351,7 @@ void anchors_run(struct world *world)
     for (uint32_t i = 0; i < world->n; i++) {
         mergers_stop(&world->nodes[i]);
         tables_release(&scene->hostings[i].tables);
-        world->nodes[i].hosting = NULL;
+        world->nodes[i].hosting = nullptr;
     }
     buf_release(&scene->ledger.bytes);
     free(scene);

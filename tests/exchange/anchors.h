@@ -32,7 +32,7 @@ void tables_release(struct tables *tables);
 struct hosting {
     struct world *world;
     struct tables tables;
-    struct merger *merger; /* NULL: down */
+    struct merger *merger; /* nullptr: down */
     struct anchor_copy *ledger;
     uint64_t due_ms;
     uint64_t upgrade_ms; /* when the node learns of the rules 5 */

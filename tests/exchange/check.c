@@ -9,7 +9,7 @@
 #include "common/pure/base/must.h"
 
 /* An answer that was lost is missed when its request expires. */
-#define MISSED_AFTER_MS 6000u
+constexpr unsigned MISSED_AFTER_MS = 6000;
 
 bool check_is_fork(const struct world *world, const struct feed *feed)
 {

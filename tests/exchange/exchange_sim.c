@@ -18,14 +18,14 @@
 #include "common/platform/os/log.h"
 #include "tests/exchange/anchors.h"
 
-#define STEP_MS 2000u
+constexpr unsigned STEP_MS = 2000;
 /* After the last fault: a peer that was silent for long is left alone for a while. */
-#define EQUAL_WITHIN_MS 300000u
+constexpr unsigned EQUAL_WITHIN_MS = 300000;
 /* Once all are equal, for as long as this: */
-#define QUIET_MS 120000u
-#define QUIET_MESSAGES_MAX 12u /* of an honest node, for each other one */
-#define QUIET_MESSAGES_PER_LIE_MAX 10u
-#define QUIET_BYTES_MAX 4096u /* of such a message */
+constexpr unsigned QUIET_MS = 120000;
+constexpr unsigned QUIET_MESSAGES_MAX = 12; /* of an honest node, for each other one */
+constexpr unsigned QUIET_MESSAGES_PER_LIE_MAX = 10;
+constexpr unsigned QUIET_BYTES_MAX = 4096; /* of such a message */
 
 struct sent {
     uint64_t n, bytes;
@@ -118,8 +118,8 @@ int main(int argc, char **argv)
     }
     if (!is_tracing)
         log_set_level(LOG_LEVEL_ERROR);
-    uint64_t first = strtoull(argv[at], NULL, 10);
-    uint64_t n = argc > at + 1 ? strtoull(argv[at + 1], NULL, 10) : 1;
+    uint64_t first = strtoull(argv[at], nullptr, 10);
+    uint64_t n = argc > at + 1 ? strtoull(argv[at + 1], nullptr, 10) : 1;
     for (uint64_t seed = first; seed < first + n; seed++)
         if (!try_seed(seed, is_tracing, has_anchors ? anchors_run : run))
             return 1;

@@ -3,7 +3,7 @@
 
 #include "common/pure/base/must.h"
 
-#define DRIP_MS 2000u
+constexpr unsigned DRIP_MS = 2000;
 
 static bool lies(const struct node *node, enum lie lie)
 {

@@ -19,9 +19,8 @@ static uint64_t wall_ms(void *hosting)
     return ((struct hosting *)hosting)->world->epoch_ms + now_ms(hosting);
 }
 
-static void go_on(void *hosting)
+static void go_on(void *)
 {
-    (void)hosting;
 }
 
 static void changed(void *hosting, struct span key)
@@ -41,7 +40,7 @@ static void emit(void *context, const struct to_loop *message)
 
 void mergers_tell(struct node *node, const struct to_worker *message)
 {
-    if (node->hosting == NULL)
+    if (node->hosting == nullptr)
         return;
     merger_take(node->hosting->merger, message);
     node->hosting->due_ms = 0;
@@ -77,7 +76,7 @@ void mergers_start(struct node *node)
     static struct worker_config config;
     struct hosting *hosting = node->hosting;
 
-    if (hosting == NULL)
+    if (hosting == nullptr)
         return;
     const struct world *world = hosting->world;
     config = (struct worker_config){.chain = world->chain,
@@ -108,11 +107,11 @@ void mergers_start(struct node *node)
 
 void mergers_stop(struct node *node)
 {
-    if (node->hosting == NULL || node->hosting->merger == NULL)
+    if (node->hosting == nullptr || node->hosting->merger == nullptr)
         return;
     merger_release(node->hosting->merger);
     free(node->hosting->merger);
-    node->hosting->merger = NULL;
+    node->hosting->merger = nullptr;
 }
 
 void mergers_turn(struct node *node)
@@ -143,7 +142,7 @@ static void sign(struct node *node, const struct hash *content)
     struct sig sig;
 
     approval_statement(&node->hosting->world->chain, content, statement);
-    (void)crypto_sign_detached(sig.b, NULL, statement, sizeof(statement), node->secret);
+    (void)crypto_sign_detached(sig.b, nullptr, statement, sizeof(statement), node->secret);
     const struct approval approval = {node->key, sig};
     answer(node, WIRE_anchor_vote,
            &(struct wire_anchor_vote){*content, span_of(&approval, sizeof(approval)), 0});
@@ -191,7 +190,7 @@ static void ask_consensus(struct node *node, struct span frame)
     } else if (message.id == WIRE_anchor_sign) {
         MUST(anchor_copy_set(&asked, message.anchor_sign.anchor));
         if (world->now_ms > node->hosting->upgrade_ms + 1000 &&
-            memmem(asked.bytes.data, asked.bytes.size, "kernel", 6) != NULL)
+            memmem(asked.bytes.data, asked.bytes.size, "kernel", 6) != nullptr)
             world_fail(world, "%s signs an anchor that names a namespace", node->name);
         if (world->now_ms + UPGRADE_SPREAD_MS < node->hosting->upgrade_ms && asked.is_sealed)
             world_fail(world, "%s seals a cut under the rules 4", node->name);
@@ -219,7 +218,7 @@ static void align(struct node *node, const struct alignment *alignment)
 {
     struct feed *feed = exchange_align(node->exchange, alignment);
 
-    if (feed == NULL)
+    if (feed == nullptr)
         return;
     const struct feed_name name = feed_name_of(feed);
     struct shelf_feed *kept = shelf_add(&node->shelf, &feed->id, &name);

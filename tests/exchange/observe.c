@@ -66,9 +66,9 @@ static bool write_own(struct world *world, struct node *node, const char *space,
 
     if (!exchange_may_write(node->exchange))
         return false;
-    if (feed == NULL)
+    if (feed == nullptr)
         feed = feeds_add(&node->exchange->feeds, &name);
-    if (feed->moving != NULL)
+    if (feed->moving != nullptr)
         return false;
     feed->is_own = true;
     feed->moving = (void *)feed;
@@ -83,7 +83,7 @@ void node_observe(struct world *world, struct node *node)
 {
     const char *space = rng_chance(&world->rng, 700) ? "kernel" : "billing";
 
-    (void)write_own(world, node, space, span_of(NULL, 0));
+    (void)write_own(world, node, space, span_of(nullptr, 0));
 }
 
 bool node_carry(struct world *world, struct node *node, struct span report)
@@ -109,12 +109,12 @@ void node_fork(struct world *world, const struct node *liar)
     memcpy(common.author, liar->name, sizeof(liar->name));
     feed_edge_init(&common.edge);
     for (uint32_t n = rng_below(&world->rng, 4); n > 0; n--)
-        start += put_record(world, &common, span_of(NULL, 0), records + start, 256);
+        start += put_record(world, &common, span_of(nullptr, 0), records + start, 256);
     for (uint32_t i = 0; i < world->n; i++) {
         struct feed history = common;
         size_t size = start;
         for (uint32_t n = 1 + rng_below(&world->rng, 6); n > 0; n--)
-            size += put_record(world, &history, span_of(NULL, 0), records + size, 256);
+            size += put_record(world, &history, span_of(nullptr, 0), records + size, 256);
         size_t head_size = sign_head(world, liar, &history, head);
         if (world->nodes[i].lies == 0 && rng_chance(&world->rng, 700))
             shelf_put(shelf_add(&world->nodes[i].shelf, &history.id, &name), &history.edge,

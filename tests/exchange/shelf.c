@@ -18,7 +18,7 @@ struct shelf_feed *shelf_find(struct shelf *shelf, const struct hash *feed)
     for (uint32_t i = 0; i < shelf->n; i++)
         if (hash_eq(&shelf->feeds[i].id, feed))
             return &shelf->feeds[i];
-    return NULL;
+    return nullptr;
 }
 
 struct shelf_feed *shelf_add(struct shelf *shelf, const struct hash *feed,
@@ -26,7 +26,7 @@ struct shelf_feed *shelf_add(struct shelf *shelf, const struct hash *feed,
 {
     struct shelf_feed *found = shelf_find(shelf, feed);
 
-    if (found != NULL)
+    if (found != nullptr)
         return found;
     MUST(shelf->n < SHELF_FEEDS_MAX);
     found = &shelf->feeds[shelf->n++];
@@ -41,7 +41,7 @@ static void *grown(void *old, size_t size)
 {
     void *grown = realloc(old, size + 1);
 
-    MUST(grown != NULL);
+    MUST(grown != nullptr);
     return grown;
 }
 

@@ -5,7 +5,7 @@
 #include "common/pure/base/must.h"
 #include "tests/exchange/anchors.h"
 
-#define PAGE_ROWS 20u
+constexpr unsigned PAGE_ROWS = 20;
 
 /* The row gets a copy of its bytes. */
 static void add(struct table_rows *rows, struct table_row row)
@@ -13,7 +13,7 @@ static void add(struct table_rows *rows, struct table_row row)
     uint8_t *copy = mem_new(row.bytes.size + 1, 1);
     struct table_row *grown = realloc(rows->at, (rows->n + 1) * sizeof(row));
 
-    MUST(grown != NULL);
+    MUST(grown != nullptr);
     if (row.bytes.size > 0)
         memcpy(copy, row.bytes.data, row.bytes.size);
     row.bytes.data = copy;
@@ -44,12 +44,11 @@ void tables_release(struct tables *tables)
 
 bool tables_are_good(const struct tables *tables)
 {
-    return tables != NULL;
+    return tables != nullptr;
 }
 
-void tables_commit(struct tables *tables)
+void tables_commit(struct tables *)
 {
-    (void)tables;
 }
 
 /* ---- entries ---- */
@@ -211,9 +210,8 @@ void tables_hide_live(struct tables *tables)
 }
 
 /* tables_hide_live has left no hidden row. */
-bool tables_clear_page(struct tables *tables, enum layer layer, struct entry_key *after)
+bool tables_clear_page(struct tables *tables, enum layer layer, struct entry_key *)
 {
-    (void)after;
     if (layer == LAYER_DRAFT)
         clear(tables, layer);
     return false;
@@ -226,11 +224,10 @@ void tables_blank(struct tables *tables, uint32_t bucket)
             write_row(tables->entries[i], LAYER_DRAFT, &(struct table_row){.bucket = bucket});
 }
 
-void tables_adopt(struct tables *tables, uint64_t number, struct span manifest)
+void tables_adopt(struct tables *tables, uint64_t, struct span manifest)
 {
     struct table_row row;
 
-    (void)number;
     buf_clear(&tables->manifest);
     buf_append(&tables->manifest, manifest.data, manifest.size);
     for (uint32_t i = 0; i < tables->n; i++)
@@ -263,10 +260,10 @@ struct table_rows tables_records(struct tables *tables, const struct hash *feed,
 {
     const struct shelf_feed *kept = shelf_find(&tables->node->shelf, feed);
     struct table_rows rows = {.n = 0};
-    struct table_row row = {.number = kept != NULL ? kept->floor.tree.n : last};
+    struct table_row row = {.number = kept != nullptr ? kept->floor.tree.n : last};
     size_t cursor = 0;
 
-    while (kept != NULL && row.number++ < last && rows.n < PAGE_ROWS &&
+    while (kept != nullptr && row.number++ < last && rows.n < PAGE_ROWS &&
            feed_records_next(span_of(kept->records, kept->n_bytes), &cursor, &row.bytes)) {
         if (row.number <= after)
             continue;
@@ -281,7 +278,7 @@ struct table_rows tables_head(struct tables *tables, const struct hash *feed, ui
     const struct shelf_feed *kept = shelf_find(&tables->node->shelf, feed);
     struct table_rows rows = {.n = 0};
 
-    for (uint32_t i = kept != NULL ? kept->n_heads : 0; i > 0 && rows.n == 0; i--) {
+    for (uint32_t i = kept != nullptr ? kept->n_heads : 0; i > 0 && rows.n == 0; i--) {
         const struct shelf_head *head = &kept->heads[i - 1];
         if (head->size <= size)
             add(&rows, (struct table_row){.bytes = span_of(head->bytes, head->n_bytes)});
@@ -289,12 +286,11 @@ struct table_rows tables_head(struct tables *tables, const struct hash *feed, ui
     return rows;
 }
 
-void tables_mark(struct tables *tables, const struct anchored *feed, uint64_t now_ms)
+void tables_mark(struct tables *tables, const struct anchored *feed, uint64_t)
 {
     struct feed *served = feeds_find(&tables->node->exchange->feeds, &feed->id);
 
-    (void)now_ms;
-    if (tables->prunes && served != NULL && served->anchored.tree.n > served->floor.tree.n &&
+    if (tables->prunes && served != nullptr && served->anchored.tree.n > served->floor.tree.n &&
         served->anchored.tree.n <= served->durable.size)
         served->floor = served->anchored;
 }

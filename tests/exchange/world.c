@@ -10,11 +10,11 @@
 #include "common/pure/base/must.h"
 
 /* Until then, what a node had sent has arrived or is lost. */
-#define RESTART_MS 200u
+constexpr unsigned RESTART_MS = 200;
 /* For so long, others may ask a restored node for records that it once had. */
-#define FORGOTTEN_MS 30000u
+constexpr unsigned FORGOTTEN_MS = 30000;
 /* As many steps within one millisecond are an endless loop. */
-#define STEPS_PER_MS_MAX 20000u
+constexpr unsigned STEPS_PER_MS_MAX = 20000;
 
 void world_fail(struct world *world, const char *format, ...)
 {
@@ -61,7 +61,7 @@ struct event *world_add(struct world *world, enum happening kind, uint64_t at_ms
         world->n_events_max = world->n_events_max * 2 + 256;
         world->events = realloc(world->events, world->n_events_max * sizeof(struct event *));
     }
-    MUST(event != NULL && world->events != NULL);
+    MUST(event != nullptr && world->events != nullptr);
     event->kind = kind;
     event->at_ms = at_ms;
     event->order = world->n_order++;
@@ -110,7 +110,7 @@ void world_send(struct world *world, struct node *from, uint32_t to, struct span
     struct event *event = world_add(world, EVENT_MESSAGE, *arrives_ms, to);
     event->from = from->index;
     event->bytes = malloc(frame.size);
-    MUST(event->bytes != NULL);
+    MUST(event->bytes != nullptr);
     memcpy(event->bytes, frame.data, frame.size);
     event->size = frame.size;
     from->n_sent++;
@@ -144,7 +144,7 @@ static void fault(struct world *world)
 
     switch (rng_below(&world->rng, 3)) {
     case 0:
-        if (node->exchange == NULL)
+        if (node->exchange == nullptr)
             return;
         node_stop(node);
         restore_a_backup(world, node);
@@ -184,14 +184,14 @@ static void happen(struct world *world, const struct event *event)
         if (world->now_ms < TROUBLE_MS + 10000)
             (void)world_add(world, EVENT_OBSERVE, world->now_ms + rng_between(&world->rng, 1, 8000),
                             event->node);
-        if (node->exchange != NULL)
+        if (node->exchange != nullptr)
             node_observe(world, node);
         return;
     case EVENT_MESSAGE:
     case EVENT_WRITTEN:
     case EVENT_READ:
     case EVENT_TO_LOOP:
-        if (node->exchange != NULL && event->life == node->life)
+        if (node->exchange != nullptr && event->life == node->life)
             node_on_event(world, node, event);
     }
 }
@@ -204,7 +204,7 @@ static uint32_t next_tick(const struct world *world, uint64_t *ret_at_ms)
     *ret_at_ms = UINT64_MAX;
     for (uint32_t i = 0; i < world->n; i++) {
         const struct node *node = &world->nodes[i];
-        if (node->exchange == NULL)
+        if (node->exchange == nullptr)
             continue;
         bool is_up = world->now_ms >= node->store_away_until_ms;
         uint64_t at_ms = exchange_deadline_ms(node->exchange, is_up);

@@ -42,10 +42,10 @@ struct node {
     uint64_t store_away_until_ms;
     uint64_t written_ms; /* when the last write under way ends */
     uint32_t n_writing;
-    struct exchange *exchange; /* NULL: down */
+    struct exchange *exchange; /* nullptr: down */
     struct shelf shelf;        /* its database */
     bool was_restored;         /* from a backup, at least once */
-    struct hosting *hosting;   /* NULL: a world without anchors */
+    struct hosting *hosting;   /* nullptr: a world without anchors */
     uint64_t n_sent, bytes_sent;
 };
 

@@ -9,7 +9,7 @@
 #include "common/pure/base/must.h"
 
 /* libFuzzer's own limit is in wall time, which runs out when other work has the processor. */
-#define INPUT_CPU_SECONDS_MAX 5
+constexpr int INPUT_CPU_SECONDS_MAX = 5;
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -17,11 +17,10 @@ size_t LLVMFuzzerCustomMutator(uint8_t *bytes, size_t size, size_t capacity, uns
 size_t LLVMFuzzerMutate(uint8_t *bytes, size_t size, size_t capacity);
 
 /* libFuzzer catches the abort, and saves the input. */
-static void end_slow_input(int number)
+static void end_slow_input(int)
 {
     static const char text[] = "ERROR: one input takes too much CPU time\n";
 
-    (void)number;
     (void)!write(STDERR_FILENO, text, sizeof(text) - 1);
     abort();
 }
@@ -30,7 +29,7 @@ __attribute__((visibility("default"))) int LLVMFuzzerInitialize(int *argc, char 
 {
     (void)argc;
     (void)argv;
-    MUST(sigaction(SIGPROF, &(struct sigaction){.sa_handler = end_slow_input}, NULL) == 0);
+    MUST(sigaction(SIGPROF, &(struct sigaction){.sa_handler = end_slow_input}, nullptr) == 0);
     return 0;
 }
 
@@ -38,7 +37,7 @@ __attribute__((visibility("default"))) int LLVMFuzzerTestOneInput(const uint8_t 
 {
     const struct itimerval limit = {.it_value.tv_sec = INPUT_CPU_SECONDS_MAX};
 
-    MUST(setitimer(ITIMER_PROF, &limit, NULL) == 0);
+    MUST(setitimer(ITIMER_PROF, &limit, nullptr) == 0);
     fuzz_run(span_of(bytes, size));
     return 0;
 }
@@ -48,7 +47,7 @@ __attribute__((visibility("default"))) size_t LLVMFuzzerCustomMutator(uint8_t *b
                                                                       size_t capacity,
                                                                       unsigned seed)
 {
-    if (fuzz_target.mutate == NULL || seed % 4 == 0 || size > FUZZ_BYTES_MAX)
+    if (fuzz_target.mutate == nullptr || seed % 4 == 0 || size > FUZZ_BYTES_MAX)
         return LLVMFuzzerMutate(bytes, size, capacity);
 
     uint8_t out[FUZZ_BYTES_MAX];

@@ -2,9 +2,9 @@
 
 #include "tests/support/wire_print.h"
 
-#define PRINT_BYTES 2048u
+constexpr unsigned PRINT_BYTES = 2048;
 #define SCRATCH_BYTES (16u * KIB)
-#define DEPTH_MAX 4u
+constexpr unsigned DEPTH_MAX = 4;
 
 static void check_print(const struct wire_message *message, size_t capacity)
 {
@@ -67,11 +67,10 @@ static struct span change_span(struct change *change, struct span bytes, size_t 
     return span_of(change->scratch, size);
 }
 
-static void change_u64(struct change *change, uint64_t *value, size_t limit)
+static void change_u64(struct change *change, uint64_t *value, size_t)
 {
     static const uint64_t edges[] = {0,   1,     127,   128,        255,
                                      256, 65535, 65536, UINT32_MAX, UINT64_MAX};
-    (void)limit;
     if (draw(change->mutation, 2) == 0)
         *value = edges[draw(change->mutation, N_ELEMENTS(edges))];
     else
@@ -89,21 +88,18 @@ static void change_raw(struct change *change, uint8_t *bytes, size_t size)
     bytes[draw(change->mutation, size)] ^= (uint8_t)(1u << draw(change->mutation, 8));
 }
 
-static void change_hash(struct change *change, struct hash *hash, size_t limit)
+static void change_hash(struct change *change, struct hash *hash, size_t)
 {
-    (void)limit;
     change_raw(change, hash->b, sizeof(hash->b));
 }
 
-static void change_key(struct change *change, struct key *key, size_t limit)
+static void change_key(struct change *change, struct key *key, size_t)
 {
-    (void)limit;
     change_raw(change, key->b, sizeof(key->b));
 }
 
-static void change_sig(struct change *change, struct sig *sig, size_t limit)
+static void change_sig(struct change *change, struct sig *sig, size_t)
 {
-    (void)limit;
     change_raw(change, sig->b, sizeof(sig->b));
 }
 
@@ -124,10 +120,9 @@ static void change_hashes(struct change *change, struct span *hashes, size_t lim
 }
 
 /* The list becomes its first item, changed: what it holds matters more than how many. */
-static void change_blobs(struct change *change, struct blobs *blobs, size_t limit)
+static void change_blobs(struct change *change, struct blobs *blobs, size_t)
 {
     size_t cursor = 0;
-    (void)limit;
     if (!blobs_next(blobs, &cursor, &change->item))
         change->item = (struct span){0};
     change->item = change_span(change, change->item, SCRATCH_BYTES);

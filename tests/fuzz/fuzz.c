@@ -5,7 +5,7 @@
 #include "tests/fuzz/heap.h"
 
 /* What malloc may add to one large allocation. */
-#define ROUNDING_BYTES 8192u
+constexpr unsigned ROUNDING_BYTES = 8192;
 
 /* The tables of keys belong to the process and have a bound of their own. A run is the one that
  * allocates a table only because earlier runs have checked the same key. */

@@ -26,7 +26,7 @@ struct fuzz_target {
     size_t heap_base;
     size_t heap_per_byte;
     /* Changes what the bytes mean, not the bytes. Returns the new size, 0: cannot be
-     * done with these. NULL: raw bytes only. */
+     * done with these. nullptr: raw bytes only. */
     size_t (*mutate)(struct fuzz_mutation *mutation, struct span input, uint8_t *out,
                      size_t capacity);
 };

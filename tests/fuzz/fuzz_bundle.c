@@ -9,7 +9,7 @@ static void run(struct span input)
     struct bundle_view bundle;
 
     enum bundle_verdict verdict = bundle_parse(input, &chain, &bundle);
-    MUST(bundle_verdict_text(verdict) != NULL);
+    MUST(bundle_verdict_text(verdict) != nullptr);
     if (verdict != BUNDLE_OK)
         return;
     MUST(bundle.events.n == bundle.body.n_events && bundle.events.n > 0);

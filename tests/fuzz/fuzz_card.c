@@ -9,7 +9,7 @@ static void check_again(const struct card *card)
     struct error_detail detail;
     json_t *json = card_to_json(card);
 
-    MUST(json != NULL && card_from_json(json, &again, &detail) == APM_OK);
+    MUST(json != nullptr && card_from_json(json, &again, &detail) == APM_OK);
     json_decref(json);
     MUST(strcmp(again.id, card->id) == 0 && strcmp(again.address, card->address) == 0);
     MUST(card_verify(&again) == card_verify(card));
@@ -19,7 +19,7 @@ static void run(struct span input)
 {
     struct card card = {0};
     struct error_detail detail = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
     if (json_input_parse(input, 0, &json, &detail) != APM_OK)
         return;
 

@@ -36,17 +36,17 @@ static const struct definition *read_checked(struct span bytes, struct definitio
     struct schema_fault fault = {0};
     const struct definition *definition = definition_read(bytes, room, &fault);
 
-    if (definition == NULL) {
+    if (definition == nullptr) {
         check_told(&fault);
-        MUST(definition_read(bytes, room, NULL) == NULL);
-        return NULL;
+        MUST(definition_read(bytes, room, nullptr) == nullptr);
+        return nullptr;
     }
     const size_t size = definition_size(definition);
     MUST(size % 8 == 0 && size <= DEFINITION_SIZE_OF(definition_weight(definition)) &&
          size + 8 <= sizeof(*room));
     definition = memmove(room->bytes + 8, definition, size);
     MUST(span_eq(definition_bytes(definition), bytes));
-    MUST(definition_is_compatible(definition, definition, NULL));
+    MUST(definition_is_compatible(definition, definition, nullptr));
     return definition;
 }
 
@@ -55,9 +55,9 @@ static bool accepts(const struct definition *definition, uint32_t step, struct s
     struct schema_fault fault = {0};
     const bool is_accepted = definition_check_payload(definition, step, payload, &fault);
 
-    MUST(is_accepted == definition_check_payload(definition, step, payload, NULL));
+    MUST(is_accepted == definition_check_payload(definition, step, payload, nullptr));
     if (is_accepted)
-        MUST(value_check(payload, NULL) && value_kind(payload) == READER_MAP);
+        MUST(value_check(payload, nullptr) && value_kind(payload) == READER_MAP);
     else
         check_told(&fault);
     return is_accepted;
@@ -70,10 +70,10 @@ static void run(struct span input)
     const struct definition *newer = read_checked(input, &rooms[1]);
     struct schema_fault fault = {0};
 
-    if (older == NULL)
+    if (older == nullptr)
         return;
-    const bool is_compatible = newer != NULL && definition_is_compatible(older, newer, &fault);
-    if (newer != NULL && !is_compatible)
+    const bool is_compatible = newer != nullptr && definition_is_compatible(older, newer, &fault);
+    if (newer != nullptr && !is_compatible)
         check_told(&fault);
     for (uint32_t i = 0; i < definition_n_steps(older); i++) {
         const struct span name = definition_step(older, i).name;

@@ -10,21 +10,21 @@ static void compile(struct etcd_arena *arena, const ProtobufCMessage *message)
     static const struct etcd_store empty;
     static uint8_t bytes[LARGE_EVENT_BYTES_MAX];
     struct etcd_parser parser = {.arena = arena, .prefix = "p/"};
-    const struct etcd_op *op = message != NULL ? etcd_parse(&parser, message) : NULL;
+    const struct etcd_op *op = message != nullptr ? etcd_parse(&parser, message) : nullptr;
     struct writer writer = writer_of(bytes, sizeof(bytes));
     UNCLEARED struct object_edits edits;
 
-    if (op != NULL &&
+    if (op != nullptr &&
         etcd_edits_of_request(&parser, op, &(struct etcd_guess){.store = &empty}, &edits)) {
         object_edits_write(&edits, &writer);
-        MUST(object_edits_decode(span_of(bytes, writer.size), OBJECT_EDITS_MAX, &edits) == NULL);
+        MUST(object_edits_decode(span_of(bytes, writer.size), OBJECT_EDITS_MAX, &edits) == nullptr);
     }
     etcd_arena_release(arena);
 }
 
 static void run(struct span input)
 {
-    struct etcd_arena arena = {.blocks = NULL};
+    struct etcd_arena arena = {.blocks = nullptr};
     json_t *list = etcd_json_split(&arena, input, 1);
 
     compile(&arena,

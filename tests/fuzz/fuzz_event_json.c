@@ -5,9 +5,8 @@
 #include "common/platform/json/json_read.h"
 #include "tests/fuzz/fuzz.h"
 
-static bool schema_of(const void *context, enum event_type type, struct hash *ret_digest)
+static bool schema_of(const void *, enum event_type type, struct hash *ret_digest)
 {
-    (void)context;
     *ret_digest = (struct hash){{(uint8_t)type}};
     return true;
 }
@@ -19,15 +18,15 @@ static void check_again(const struct event_draft *draft)
     struct event_draft again;
     struct error_detail detail;
     json_t *json = event_json_of(span_of(draft->bytes, draft->size));
-    MUST(json != NULL);
+    MUST(json != nullptr);
 
     json_t *line = json_pack("{s:O, s:O, s:s}", "type", json_object_get(json, "type"), "payload",
                              json_object_get(json, "payload"), "namespace", draft->space);
     json_decref(json);
-    MUST(line != NULL);
+    MUST(line != nullptr);
     char *text = json_dumps(line, JSON_COMPACT);
     json_decref(line);
-    MUST(text != NULL);
+    MUST(text != nullptr);
     MUST(event_json_parse(span_of(text, strlen(text)), &context, &again, &detail) == APM_OK);
     free(text);
     MUST(again.size == draft->size && memcmp(again.bytes, draft->bytes, draft->size) == 0);

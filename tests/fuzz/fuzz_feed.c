@@ -9,7 +9,7 @@ static void follow(struct span input, const struct wire_feed_head *head)
 
     feed_edge_init(&edge);
     enum feed_verdict verdict = feed_edge_take_chunk(&edge, head, input, &n);
-    MUST(feed_verdict_text(verdict) != NULL);
+    MUST(feed_verdict_text(verdict) != nullptr);
     MUST(verdict == FEED_OK ? edge.tree.n == head->size : edge.tree.n == 0);
 }
 

@@ -5,10 +5,10 @@
 
 static void run(struct span input)
 {
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     struct error_detail detail = {""};
     struct hash chain;
-    json_t *json = NULL;
+    json_t *json = nullptr;
     if (json_input_parse(input, 0, &json, &detail) != APM_OK)
         return;
 

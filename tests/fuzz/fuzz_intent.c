@@ -17,7 +17,7 @@ static void run(struct span input)
     MUST(size > 0 && size <= sizeof(statement));
 
     struct safety_record record = {.epoch = 1};
-    MUST(safety_verdict_text(safety_approve(&record, &intent)) != NULL);
+    MUST(safety_verdict_text(safety_approve(&record, &intent)) != nullptr);
 }
 
 const struct fuzz_target fuzz_target = {.run = run};

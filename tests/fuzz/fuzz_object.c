@@ -15,12 +15,12 @@ static void read_edits(struct span input)
 
     MUST(object_edits_count(input) <= SMALL_EDITS_MAX);
     (void)event_edits_flaw(EVENT_ObjectsChanged, input);
-    if (object_edits_decode(input, OBJECT_EDITS_MAX, &edits) != NULL)
+    if (object_edits_decode(input, OBJECT_EDITS_MAX, &edits) != nullptr)
         return;
     object_edits_write(&edits, &first);
     MUST((first.size == input.size ||
-          (first.size < input.size && object_edits_flaw(&edits, SMALL_EDITS_MAX) != NULL)) &&
-         object_edits_decode(span_of(once, first.size), OBJECT_EDITS_MAX, &edits) == NULL);
+          (first.size < input.size && object_edits_flaw(&edits, SMALL_EDITS_MAX) != nullptr)) &&
+         object_edits_decode(span_of(once, first.size), OBJECT_EDITS_MAX, &edits) == nullptr);
     object_edits_write(&edits, &second);
     MUST(span_eq(span_of(once, first.size), span_of(twice, second.size)));
 }

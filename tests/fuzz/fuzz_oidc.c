@@ -15,7 +15,7 @@ static void add_part(struct buf *token, const json_t *json)
     static char encoded[2 * JWT_BYTES_MAX];
     char *text = json_dumps(json, JSON_COMPACT);
 
-    if (text != NULL && strlen(text) <= JWT_BYTES_MAX)
+    if (text != nullptr && strlen(text) <= JWT_BYTES_MAX)
         buf_text(token, sodium_bin2base64(encoded, sizeof(encoded), (const uint8_t *)text,
                                           strlen(text), sodium_base64_VARIANT_URLSAFE_NO_PADDING));
     buf_char(token, '.');
@@ -26,14 +26,14 @@ static void try_rule(const json_t *json, const json_t *claims)
 {
     static struct oidc_rule rule, again;
 
-    if (oidc_rule_read(json, &rule) != NULL)
+    if (oidc_rule_read(json, &rule) != nullptr)
         return;
     (void)oidc_rule_has_audience(&rule, claims);
     (void)oidc_rule_find_unmet(&rule, claims);
     (void)http_url_is_safe(rule.keys.location);
-    MUST(oidc_rule_find_unmet(&rule, NULL).size > 0);
+    MUST(oidc_rule_find_unmet(&rule, nullptr).size > 0);
     json_t *stored = oidc_rule_json(&rule);
-    MUST(oidc_rule_read(stored, &again) == NULL && memcmp(&rule, &again, sizeof(rule)) == 0);
+    MUST(oidc_rule_read(stored, &again) == nullptr && memcmp(&rule, &again, sizeof(rule)) == 0);
     json_decref(stored);
 }
 
@@ -43,14 +43,15 @@ static void try_json(struct span input)
     if (input.size > JWT_BYTES_MAX)
         return;
     json_t *ours = token_json_read(input);
-    json_t *theirs = json_loadb((const char *)input.data, input.size, JSON_REJECT_DUPLICATES, NULL);
+    json_t *theirs =
+        json_loadb((const char *)input.data, input.size, JSON_REJECT_DUPLICATES, nullptr);
     size_t n_opened = 0;
 
     for (size_t i = 0; i < input.size; i++)
         n_opened += input.data[i] == '[' || input.data[i] == '{';
     /* jansson overlooks a zero byte behind a number or a word. */
-    if (json_is_object(theirs) && memchr(input.data, 0, input.size) == NULL)
-        MUST(ours != NULL && (n_opened > TOKEN_JSON_DEPTH_MAX || json_equal(ours, theirs)));
+    if (json_is_object(theirs) && memchr(input.data, 0, input.size) == nullptr)
+        MUST(ours != nullptr && (n_opened > TOKEN_JSON_DEPTH_MAX || json_equal(ours, theirs)));
     json_decref(ours);
     json_decref(theirs);
 }
@@ -58,7 +59,7 @@ static void try_json(struct span input)
 static void run(struct span input)
 {
     struct error_detail ignored;
-    json_t *list = NULL;
+    json_t *list = nullptr;
     struct buf token;
     struct jwt jwt;
 

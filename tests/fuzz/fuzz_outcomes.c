@@ -35,7 +35,7 @@ static void check_replay(const struct ledger_block *block, struct span outcomes)
     MUST(ledger_start(&ledger, spaces, N_ELEMENTS(spaces)));
     struct hash before = ledger_root(&ledger);
     enum records_verdict verdict = ledger_replay(&ledger, block, outcomes, &segments);
-    MUST(records_verdict_text(verdict) != NULL);
+    MUST(records_verdict_text(verdict) != nullptr);
     struct hash after = ledger_root(&ledger);
     if (verdict == RECORDS_OK)
         MUST(n_appended(&segments) == n_walked(&ledger, block, outcomes));

@@ -25,13 +25,13 @@ static void run(struct span input)
         return;
     enum event_type type = (enum event_type)input.data[0];
     const struct event_info *info = event_info(type);
-    if (info == NULL || info->fields == NULL)
+    if (info == nullptr || info->fields == nullptr)
         return;
 
     union event_payload payload;
     struct span bytes = span_of(input.data + 1, input.size - 1);
     struct payload_fault fault = event_payload_decode(type, bytes, &payload);
-    MUST(payload_verdict_text(fault.verdict) != NULL);
+    MUST(payload_verdict_text(fault.verdict) != nullptr);
     if (fault.verdict == PAYLOAD_OK)
         check_again(type, &payload);
 }

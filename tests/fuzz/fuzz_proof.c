@@ -4,11 +4,8 @@
 #include "common/platform/proof/proof.h"
 #include "tests/fuzz/fuzz.h"
 
-static bool accept_all(const struct key *key, struct span message, const struct sig *sig)
+static bool accept_all(const struct key *, struct span, const struct sig *)
 {
-    (void)key;
-    (void)message;
-    (void)sig;
     return true;
 }
 
@@ -20,7 +17,7 @@ static void check(const struct proof *proof)
 
     for (uint32_t i = 0; i < epoch.set.n; i++)
         epoch.ids[i] = card_digest(span_of((const char[]){'n', (char)('1' + i)}, 2));
-    json_t *content = proof->content.size > 0 ? proof_content_json(proof) : NULL;
+    json_t *content = proof->content.size > 0 ? proof_content_json(proof) : nullptr;
     if (proof_check_evidence(proof, &epoch) == PROOF_VALID)
         json_decref(proof_report_valid(proof, &lineage, content));
     json_decref(content);
@@ -29,12 +26,12 @@ static void check(const struct proof *proof)
 static void run(struct span input)
 {
     struct error_detail detail = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
     if (json_input_parse(input, 0, &json, &detail) != APM_OK)
         return;
 
     struct proof *proof = proof_from_json(json, &detail);
-    if (proof != NULL) {
+    if (proof != nullptr) {
         json_t *again = proof_to_json(proof);
         MUST(json_equal(json, again));
         json_decref(again);

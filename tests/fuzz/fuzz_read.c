@@ -20,7 +20,7 @@ static bool is_accepted(const struct wire_message *message)
     const char *flaw = request.id == QUERY_stream ? stream_question_read(&request, &stream)
                                                   : page_question_read(&request, &page);
     query_args_release(&request.args);
-    return flaw == NULL;
+    return flaw == nullptr;
 }
 
 static bool is_accepted_as_json(const char *verb, struct span args)
@@ -43,7 +43,8 @@ static void translate(const struct typed_read *read)
 
 static void keep(const struct typed_reply *reply)
 {
-    struct typed_reply *copy = typed_reply_copy(reply, mem_resize(NULL, typed_reply_size(reply)));
+    struct typed_reply *copy =
+        typed_reply_copy(reply, mem_resize(nullptr, typed_reply_size(reply)));
 
     if (reply->kind == REPLY_PAGE)
         MUST(span_eq(copy->page.facts, reply->page.facts) &&

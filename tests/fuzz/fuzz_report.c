@@ -10,7 +10,7 @@ static void read_items(const struct wire_signed_report *report)
     for (size_t cursor = 0; report_next(report, &cursor, &item);) {
         struct wire_state_entry entry = merge_entry_of(report, &item), names;
         struct entry_key key;
-        MUST(report_item_flaw(&item) == NULL);
+        MUST(report_item_flaw(&item) == nullptr);
         if (item.op == REPORT_REMOVE)
             continue;
         entry_key_value(&key, &entry);
@@ -48,7 +48,7 @@ static void run(struct span input)
     struct carried carried;
     struct anchored feed;
 
-    if (report_decode(input, &carried.report) == NULL || carried_decode(&record, &carried))
+    if (report_decode(input, &carried.report) == nullptr || carried_decode(&record, &carried))
         read_items(&carried.report);
     if (cut_decode(input, &cut))
         read_feeds(&cut.feeds);

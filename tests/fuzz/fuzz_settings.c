@@ -9,7 +9,7 @@
 static void check_file(const char *path)
 {
     const struct conf_sources sources = {.file = path};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct buf text;
 
     buf_init(&text, 4 * MIB);

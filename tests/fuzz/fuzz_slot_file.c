@@ -13,10 +13,10 @@
 
 /* The file's form, written down apart from slot_file.c. */
 #define SLOT_BYTES (64u * KIB + 4096u)
-#define SUMMED_AT 8u /* counter and length, after the magic */
-#define LENGTH_AT 16u
-#define SUM_AT 24u
-#define RECORD_AT 56u
+constexpr unsigned SUMMED_AT = 8; /* counter and length, after the magic */
+constexpr unsigned LENGTH_AT = 16;
+constexpr unsigned SUM_AT = 24;
+constexpr unsigned RECORD_AT = 56;
 
 static void seal(uint8_t *slot)
 {
@@ -69,7 +69,7 @@ static void check_write(const char *path, struct slot_file *file)
 
 static void check_file(const char *path, struct span image)
 {
-    struct slot_file *file = NULL;
+    struct slot_file *file = nullptr;
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
     MUST(fd >= 0 && write(fd, image.data, image.size) == (ssize_t)image.size && close(fd) == 0);
@@ -89,7 +89,7 @@ static void run(struct span input)
     if (input.size < 3)
         return;
     size_t size = make_image(input, image);
-    MUST(mkdtemp(directory) != NULL);
+    MUST(mkdtemp(directory) != nullptr);
     (void)snprintf(path, sizeof(path), "%s/safety", directory);
     check_file(path, span_of(image, size));
     MUST(rmdir(directory) == 0);

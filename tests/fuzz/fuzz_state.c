@@ -27,7 +27,7 @@ static void ask_everything(const struct authority *authority, struct span space)
     list_objects(authority, space);
     for (uint32_t cursor = 0; authority_next_lease(authority, space, &cursor, &lease);) {
         MUST(authority_find_lease(authority, space, lease.resource, &same));
-        (void)authority_list_places(authority, &(struct queue_name){space, lease.resource}, NULL,
+        (void)authority_list_places(authority, &(struct queue_name){space, lease.resource}, nullptr,
                                     0);
     }
     for (uint32_t cursor = 0; authority_next_capability(authority, space, &cursor, &capability);)
@@ -41,14 +41,14 @@ static void run(struct span input)
     const struct authority_genesis genesis = {.limits = STATE_SAMPLE_LIMITS};
     const struct replica_config config = {.genesis = &genesis, .ledger_per_actor = 1};
     size_t size = replica_size(&genesis.limits);
-    void *arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
+    void *arena = mmap(nullptr, size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     struct span left = input;
     struct replica *replica;
 
     MUST(arena != MAP_FAILED);
     if (replica_restore(arena, &config, &(struct codec_source){state_bytes_next, &left},
-                        &replica) == NULL) {
+                        &replica) == nullptr) {
         uint8_t memory[FUZZ_BYTES_MAX];
         struct state_bytes again = {.data = memory, .capacity = sizeof(memory)};
         const struct ledger *ledger = replica_ledger(replica);

@@ -20,14 +20,14 @@ static void check_parts(struct span text)
         end = part.text.data + part.text.size;
         MUST(end <= text.data + text.size);
     }
-    MUST(split.flaw != NULL || split.rest.size == 0);
+    MUST(split.flaw != nullptr || split.rest.size == 0);
 }
 
 static void check_quantity(const char *text, const struct unit *units)
 {
     uint64_t value;
 
-    MUST(!quantity_read(text, units, &value) || quantity_flaw(text, units) == NULL);
+    MUST(!quantity_read(text, units, &value) || quantity_flaw(text, units) == nullptr);
 }
 
 static void run(struct span input)

@@ -1,7 +1,6 @@
 #include "tests/fuzz/heap.h"
 
 #include <malloc.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 
@@ -9,7 +8,7 @@
 static size_t held;
 static size_t peak;
 /* libFuzzer's own thread allocates now and then: only the watched one counts. */
-static _Thread_local bool is_watched;
+static thread_local bool is_watched;
 
 static void took(size_t size)
 {
@@ -45,15 +44,14 @@ int __sanitizer_install_malloc_and_free_hooks(void (*took)(const volatile void *
                                               void (*gave)(const volatile void *));
 size_t __sanitizer_get_allocated_size(const volatile void *at);
 
-static void on_malloc(const volatile void *at, size_t size)
+static void on_malloc(const volatile void *, size_t size)
 {
-    (void)at;
     took(size);
 }
 
 static void on_free(const volatile void *at)
 {
-    gave(at == NULL ? 0 : __sanitizer_get_allocated_size(at));
+    gave(at == nullptr ? 0 : __sanitizer_get_allocated_size(at));
 }
 
 /* Hooks cannot be taken off again: they are put on once. */

@@ -10,7 +10,7 @@ static bool replay_file(const char *directory, const char *name)
     char path[512];
     (void)snprintf(path, sizeof(path), "%s/%s", directory, name);
     FILE *in = fopen(path, "rb");
-    if (in == NULL)
+    if (in == nullptr)
         return false;
     /* The last name printed is the one that broke it. */
     (void)printf("%s\n", path);
@@ -21,7 +21,7 @@ static bool replay_file(const char *directory, const char *name)
     size_t size = fread(bytes, 1, sizeof(bytes), in);
     (void)fclose(in);
     uint8_t *exact = malloc(size + 1);
-    MUST(exact != NULL && size <= FUZZ_BYTES_MAX);
+    MUST(exact != nullptr && size <= FUZZ_BYTES_MAX);
     memcpy(exact + 1, bytes, size);
     fuzz_run(span_of(exact + 1, size));
     free(exact);
@@ -32,9 +32,9 @@ static unsigned replay_directory(const char *directory)
 {
     DIR *entries = opendir(directory);
     unsigned n = 0;
-    if (entries == NULL)
+    if (entries == nullptr)
         return 0;
-    for (struct dirent *entry = readdir(entries); entry != NULL; entry = readdir(entries))
+    for (struct dirent *entry = readdir(entries); entry != nullptr; entry = readdir(entries))
         n += entry->d_name[0] != '.' && replay_file(directory, entry->d_name);
     (void)closedir(entries);
     return n;

@@ -34,7 +34,7 @@ static void put(const struct out *out, const char *name, struct span bytes)
     (void)mkdir(path, 0755);
     (void)snprintf(path, sizeof(path), "%s/%s/%s", out->directory, out->target, name);
     FILE *file = fopen(path, "wb");
-    MUST(file != NULL && bytes.size > 0);
+    MUST(file != nullptr && bytes.size > 0);
     MUST(fwrite(bytes.data, 1, bytes.size, file) == bytes.size && fclose(file) == 0);
 }
 
@@ -122,7 +122,7 @@ static struct span make_bundle(uint32_t n_events, uint8_t out[SAMPLE_BUNDLE_BYTE
     draft.expiry_height = 100;
     draft.events = spans;
     draft.n_events = n_events;
-    size_t size = bundle_sign(&draft, secret, out, SAMPLE_BUNDLE_BYTES, NULL);
+    size_t size = bundle_sign(&draft, secret, out, SAMPLE_BUNDLE_BYTES, nullptr);
     MUST(size > 0);
     return span_of(out, size);
 }
@@ -293,12 +293,12 @@ static void message_seeds(const char *directory)
     timeout.high_qc = proposal.justify;
     const struct wire_certificate certificate = {CERTIFICATE_ENTRY, proposal.entry};
     const struct span bundles[] = {make_bundle(1, bundle)};
-    const struct wire_bundles list = {{1, bundles, {NULL, 0}}};
+    const struct wire_bundles list = {{1, bundles, {nullptr, 0}}};
     const struct wire_sync_block sync = {
         span_of(inner, wire_encode(WIRE_proposal, &proposal, inner, sizeof(inner))), list.bundles};
     const struct span blocks[] = {
         span_of(block, wire_encode(WIRE_sync_block, &sync, block, sizeof(block)))};
-    const struct wire_range range = {.from_height = 1, .blocks = {1, blocks, {NULL, 0}}};
+    const struct wire_range range = {.from_height = 1, .blocks = {1, blocks, {nullptr, 0}}};
 
     put_message(&out, WIRE_proposal, &proposal);
     put_message(&out, WIRE_timeout, &timeout);
@@ -437,10 +437,10 @@ static void fill_card(uint8_t i, struct card *card)
 
 static void put_json(const struct out *out, const char *name, json_t *json)
 {
-    MUST(json != NULL);
+    MUST(json != nullptr);
     char *text = json_dumps(json, JSON_COMPACT);
     json_decref(json);
-    MUST(text != NULL);
+    MUST(text != nullptr);
     put_text(out, name, text);
     free(text);
 }
@@ -450,7 +450,7 @@ static void genesis_seeds(const char *directory)
     const struct sign_pair t0 = pair_of(200);
     struct genesis *plan = genesis_new();
     struct error_detail detail;
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     (void)snprintf(plan->name, sizeof(plan->name), "fuzz");
     plan->created_ms = 1700000000000;
@@ -482,13 +482,13 @@ static void definition_seeds(const char *directory)
 
     for (uint32_t i = 0; i < n_shipped_definitions; i++) {
         const char *name = shipped_definitions[i].name;
-        struct definition *definition = NULL;
+        struct definition *definition = nullptr;
         struct buf bytes;
-        MUST(definition_load(name, NULL, &definition, NULL) == APM_OK ||
-             definition_load(name, &approved, &definition, NULL) == APM_OK);
+        MUST(definition_load(name, nullptr, &definition, nullptr) == APM_OK ||
+             definition_load(name, &approved, &definition, nullptr) == APM_OK);
         buf_init(&bytes, FUZZ_BYTES_MAX);
         MUST(buf_append_span(&bytes, definition_bytes(definition)));
-        MUST(value_of_json(payload, &bytes, NULL) == APM_OK);
+        MUST(value_of_json(payload, &bytes, nullptr) == APM_OK);
         put(&(struct out){directory, "definition"}, name, buf_span(&bytes));
         buf_release(&bytes);
         definition_free(definition);
@@ -513,8 +513,8 @@ static void keyword_seed(const char *directory)
 
     buf_init(&bytes, FUZZ_BYTES_MAX);
     for (size_t i = 0; i < N_ELEMENTS(parts); i++) {
-        json_t *json = json_loads(parts[i], 0, NULL);
-        MUST(json != NULL && value_of_json(json, &bytes, NULL) == APM_OK);
+        json_t *json = json_loads(parts[i], 0, nullptr);
+        MUST(json != nullptr && value_of_json(json, &bytes, nullptr) == APM_OK);
         json_decref(json);
     }
     put(&(struct out){directory, "definition"}, "keywords", buf_span(&bytes));

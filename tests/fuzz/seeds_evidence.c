@@ -15,7 +15,7 @@ static void put(const char *directory, const char *name, struct span bytes)
     (void)mkdir(path, 0755);
     (void)snprintf(path, sizeof(path), "%s/evidence/%s", directory, name);
     FILE *file = fopen(path, "wb");
-    MUST(file != NULL && bytes.size > 0);
+    MUST(file != nullptr && bytes.size > 0);
     MUST(fwrite(bytes.data, 1, bytes.size, file) == bytes.size && fclose(file) == 0);
 }
 

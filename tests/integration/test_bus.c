@@ -130,7 +130,7 @@ START_TEST(a_plain_connection_is_refused)
 {
     open_both();
     void *context = zmq_ctx_new();
-    void *dealer = dealer_to(context, PORT, NULL);
+    void *dealer = dealer_to(context, PORT, nullptr);
     zmq_send(dealer, "plain", 5, ZMQ_DONTWAIT);
     expect_silence(buses[0]);
     expect_alive();
@@ -166,7 +166,7 @@ START_TEST(a_removed_peers_live_connection_is_ignored)
 {
     open_both();
     expect_alive();
-    ck_assert_int_eq(bus_set_peers(buses[0], NULL, 0, &detail), APM_OK);
+    ck_assert_int_eq(bus_set_peers(buses[0], nullptr, 0, &detail), APM_OK);
     send_soon(1, 0, text("I still work here"));
     struct bus_message message;
     ck_assert_int_eq(next(buses[0], &message, PATIENCE_MS), BUS_REFUSED);
@@ -186,7 +186,7 @@ END_TEST
 START_TEST(who_was_refused_gets_in_once_it_is_known)
 {
     ck_assert_int_eq(open_bus(0, (struct bus_rate){0}), APM_OK);
-    ck_assert_int_eq(bus_set_peers(buses[0], NULL, 0, &detail), APM_OK);
+    ck_assert_int_eq(bus_set_peers(buses[0], nullptr, 0, &detail), APM_OK);
     uint64_t refused = zap_refused(sites[0].zap);
     ck_assert_int_eq(open_bus(1, (struct bus_rate){0}), APM_OK);
     for (int i = 0; i < PATIENCE_MS / 10 && zap_refused(sites[0].zap) == refused; i++)
@@ -265,7 +265,7 @@ START_TEST(what_cannot_be_bound_is_said)
                                 .curve = sites[1].pair,
                                 .address = address_of(0),
                                 .port = PORT};
-    struct bus *bus = NULL;
+    struct bus *bus = nullptr;
     ck_assert_int_eq(bus_new(&config, &bus, &detail), APM_ERR_PORT_IN_USE);
     ck_assert_ptr_nonnull(strstr(detail.text, "127.0.11.1:29190"));
     config.address = "192.0.2.1";
@@ -314,7 +314,7 @@ END_TEST
 
 START_TEST(one_handler_per_context)
 {
-    struct zap *second = NULL;
+    struct zap *second = nullptr;
     ck_assert_int_eq(zap_new(sites[0].context, &second), APM_ERR_BUSY);
 }
 END_TEST

@@ -174,12 +174,11 @@ START_TEST(a_bus_wants_turns_while_a_peer_is_away)
 }
 END_TEST
 
-static bool count_frames(void *arg, short revents)
+static bool count_frames(void *arg, short)
 {
     unsigned *n_frames = arg;
     struct bus_message message;
 
-    (void)revents;
     for (; bus_receive(buses[0], &message) == BUS_MESSAGE; ++*n_frames)
         bus_message_release(&message);
     return false;
@@ -285,7 +284,7 @@ static bool play_server(bool (*serve)(int fd))
     ck_assert_int_eq(inet_pton(AF_INET, address_of(0), &address.sin_addr), 1);
     ck_assert_int_eq(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
     ck_assert_int_eq(listen(listener, 1), 0);
-    int fd = accept(listener, NULL, NULL);
+    int fd = accept(listener, nullptr, nullptr);
     bool result = serve(fd);
     close(fd);
     close(listener);

@@ -8,9 +8,9 @@
 #include "common/platform/net/client_listener.h"
 #include "common/platform/os/clock.h"
 
-#define PORT 29195
-#define DEAF 14u
-#define RECEIVE_BUFFER_BYTES 4096
+constexpr int PORT = 29195;
+constexpr unsigned DEAF = 14;
+constexpr int RECEIVE_BUFFER_BYTES = 4096;
 /* What the checks come late by, and what the receivers' kernels take. */
 #define SLACK_BYTES (4u * MIB)
 
@@ -77,7 +77,7 @@ static void give(struct asker *asker, size_t size, uint64_t bytes)
 
 static bool was_reset(const struct asker *asker)
 {
-    zmq_pollitem_t item = {NULL, asker->fd, ZMQ_POLLERR, 0};
+    zmq_pollitem_t item = {nullptr, asker->fd, ZMQ_POLLERR, 0};
 
     return zmq_poll(&item, 1, 0) > 0;
 }
@@ -92,7 +92,7 @@ START_TEST(one_deaf_client_gets_no_more_than_its_part)
     ck_assert(!was_reset(&deaf));
 
     struct asker other = connect_deaf();
-    zmq_pollitem_t answered = {NULL, other.fd, ZMQ_POLLIN, 0};
+    zmq_pollitem_t answered = {nullptr, other.fd, ZMQ_POLLIN, 0};
     give(&other, 200, 200);
     ck_assert_uint_eq(other.given_bytes, 200);
     ck_assert_int_eq(zmq_poll(&answered, 1, PATIENCE_MS), 1);

@@ -11,7 +11,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/net/client_connection.h"
 
-#define PORT 29196
+constexpr int PORT = 29196;
 
 static struct client_listener *open_listener_at(const char *address)
 {
@@ -21,7 +21,7 @@ static struct client_listener *open_listener_at(const char *address)
                                             .curve = sites[0].pair,
                                             .address = address,
                                             .port = PORT};
-    struct client_listener *listener = NULL;
+    struct client_listener *listener = nullptr;
     ck_assert_msg(client_listener_new(&config, &listener, &detail) == APM_OK, "%s", detail.text);
     return listener;
 }
@@ -33,9 +33,9 @@ static struct client_listener *open_door(void)
 
 static struct client_connection *open_client_to(const char *address)
 {
-    struct client_connection *client = NULL;
+    struct client_connection *client = nullptr;
     const struct client_target target = {address,           PORT,  &sites[0].pair.public_key,
-                                         CLIENT_QUEUE_MANY, false, NULL};
+                                         CLIENT_QUEUE_MANY, false, nullptr};
     ck_assert_int_eq(client_connection_new(sites[1].context, &target, &client), APM_OK);
     return client;
 }
@@ -163,7 +163,7 @@ START_TEST(the_doors_garbage_costs_its_sender_only)
     void *context = zmq_ctx_new();
     struct curve_pair pair;
     curve_pair_new(&pair);
-    void *plain = dealer_to(context, PORT, NULL);
+    void *plain = dealer_to(context, PORT, nullptr);
     void *crooked = dealer_to(context, PORT, &pair);
     void *fat = dealer_to(context, PORT, &pair);
     uint8_t *large = calloc(1, CLIENT_LISTENER_FRAME_BYTES_MAX + 1);
@@ -373,8 +373,8 @@ START_TEST(a_rejected_client_comes_back_less_often)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(PORT)};
     const struct client_target target = {address_of(0),     PORT, &sites[0].pair.public_key,
-                                         CLIENT_QUEUE_MANY, true, NULL};
-    struct client_connection *client = NULL;
+                                         CLIENT_QUEUE_MANY, true, nullptr};
+    struct client_connection *client = nullptr;
     const int server = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), yes = 1;
     unsigned n_attempts = 0;
 
@@ -384,7 +384,7 @@ START_TEST(a_rejected_client_comes_back_less_often)
     ck_assert_int_eq(listen(server, 8), 0);
     ck_assert_int_eq(client_connection_new(sites[1].context, &target, &client), APM_OK);
     for (uint64_t end_ms = clock_mono_ms() + 3000; clock_mono_ms() < end_ms || n_attempts < 3;) {
-        int fd = accept(server, NULL, NULL);
+        int fd = accept(server, nullptr, nullptr);
         n_attempts += fd >= 0 && close(fd) == 0;
         usleep(10000);
         (void)client_connection_status(client);

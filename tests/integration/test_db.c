@@ -11,7 +11,7 @@
 #include "tests/support/pg.h"
 
 #define DATABASE "db_test"
-#define PATIENCE_MS 20000u
+constexpr unsigned PATIENCE_MS = 20000;
 
 static struct pg pg;
 static char conninfo[160];
@@ -40,7 +40,7 @@ static void migrated(void)
 {
     fresh();
     struct migrate_report report;
-    ck_assert_msg(db_migrate(conninfo, NULL, NULL, &report) == APM_OK, "%s", report.detail);
+    ck_assert_msg(db_migrate(conninfo, nullptr, nullptr, &report) == APM_OK, "%s", report.detail);
 }
 
 static struct db_setup setup_of(void)
@@ -113,8 +113,8 @@ static void on_answer(void *context, enum apm_err err, const struct db_rows *row
 {
     struct answer *answer = context;
     ck_assert(!answer->is_there);
-    ck_assert((rows != NULL) == (err == APM_OK));
-    *answer = (struct answer){true, err, rows == NULL ? 0 : db_rows_n(rows), false};
+    ck_assert((rows != nullptr) == (err == APM_OK));
+    *answer = (struct answer){true, err, rows == nullptr ? 0 : db_rows_n(rows), false};
 }
 
 static void await(struct db *db, const struct answer *answer)
@@ -127,7 +127,8 @@ static void await(struct db *db, const struct answer *answer)
 
 static void run(struct db *db, uint32_t statement, struct answer *answer)
 {
-    db_run(db, &(struct db_call){statement, 0, NULL, answer == NULL ? NULL : on_answer, answer});
+    db_run(db, &(struct db_call){statement, 0, nullptr, answer == nullptr ? nullptr : on_answer,
+                                 answer});
 }
 
 /* ---- migrations ---- */
@@ -156,9 +157,9 @@ START_TEST(a_dropped_table_of_schemas_is_made_anew)
 {
     struct migrate_report report;
     char n[256];
-    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_OK);
-    pg_exec(&pg, DATABASE, "DROP TABLE schema_text CASCADE", NULL);
-    ck_assert_msg(db_migrate(conninfo, NULL, NULL, &report) == APM_OK, "%s", report.detail);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_OK);
+    pg_exec(&pg, DATABASE, "DROP TABLE schema_text CASCADE", nullptr);
+    ck_assert_msg(db_migrate(conninfo, nullptr, nullptr, &report) == APM_OK, "%s", report.detail);
     ck_assert_uint_eq(report.n_applied, 2);
     pg_exec(&pg, DATABASE, "SELECT count(prefix) FROM schema_v1", n);
     ck_assert_str_eq(n, "0");
@@ -168,9 +169,9 @@ END_TEST
 START_TEST(a_changed_migration_is_refused)
 {
     struct migrate_report report;
-    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_OK);
-    pg_exec(&pg, DATABASE, "UPDATE schema_migration SET digest = 'x'::bytea", NULL);
-    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_ERR_SCHEMA_VERSION);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_OK);
+    pg_exec(&pg, DATABASE, "UPDATE schema_migration SET digest = 'x'::bytea", nullptr);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_ERR_SCHEMA_VERSION);
     ck_assert_ptr_nonnull(strstr(report.detail, migrations[0].name));
 }
 END_TEST
@@ -179,16 +180,17 @@ START_TEST(an_earlier_program_bears_newer_tables)
 {
     struct migrate_report report;
     migrated();
-    pg_exec(&pg, DATABASE, "INSERT INTO schema_migration VALUES (99, 'later', 'x', now())", NULL);
-    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_OK);
+    pg_exec(&pg, DATABASE, "INSERT INTO schema_migration VALUES (99, 'later', 'x', now())",
+            nullptr);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_OK);
 }
 END_TEST
 
 START_TEST(a_failed_migration_leaves_nothing)
 {
     struct migrate_report report;
-    pg_exec(&pg, DATABASE, "CREATE TABLE bundle_index (n int)", NULL);
-    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_ERR_DB_FAILED);
+    pg_exec(&pg, DATABASE, "CREATE TABLE bundle_index (n int)", nullptr);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_ERR_DB_FAILED);
     ck_assert_ptr_nonnull(strstr(report.detail, "bundle_index"));
     char n[256];
     pg_exec(&pg, DATABASE, "SELECT count(*) FROM pg_tables WHERE tablename = 'fence'", n);
@@ -199,7 +201,7 @@ END_TEST
 START_TEST(readers_see_views_alone)
 {
     struct migrate_report report;
-    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_OK);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_OK);
     char may[256];
     pg_exec(&pg, DATABASE, "SELECT has_table_privilege('apm2_read', 'block_v1', 'SELECT')", may);
     ck_assert_str_eq(may, "t");
@@ -217,7 +219,8 @@ END_TEST
 START_TEST(an_absent_server_is_named)
 {
     struct migrate_report report;
-    ck_assert_int_eq(db_migrate("host=/nonexistent", NULL, NULL, &report), APM_ERR_DB_UNREACHABLE);
+    ck_assert_int_eq(db_migrate("host=/nonexistent", nullptr, nullptr, &report),
+                     APM_ERR_DB_UNREACHABLE);
     ck_assert_ptr_nonnull(strstr(report.detail, "/nonexistent"));
 }
 END_TEST
@@ -236,7 +239,7 @@ END_TEST
 START_TEST(a_newer_database_is_refused)
 {
     migrated();
-    pg_exec(&pg, DATABASE, "UPDATE schema_migration SET version = 99 WHERE version = 1", NULL);
+    pg_exec(&pg, DATABASE, "UPDATE schema_migration SET version = 99 WHERE version = 1", nullptr);
     char detail[DB_DETAIL_MAX];
     struct db_setup setup = setup_of();
     ck_assert_int_eq(refused(&setup, detail), APM_ERR_SCHEMA_VERSION);
@@ -251,12 +254,12 @@ START_TEST(a_server_that_forgets_is_refused)
     char detail[DB_DETAIL_MAX];
     migrated();
     (void)snprintf(sql, sizeof(sql), "ALTER SYSTEM SET %s = off", settings[_i]);
-    pg_exec(&pg, "postgres", sql, NULL);
-    pg_exec(&pg, "postgres", "SELECT pg_reload_conf(), pg_sleep(0.3)", NULL);
+    pg_exec(&pg, "postgres", sql, nullptr);
+    pg_exec(&pg, "postgres", "SELECT pg_reload_conf(), pg_sleep(0.3)", nullptr);
     struct db_setup setup = setup_of();
     enum apm_err err = refused(&setup, detail);
-    pg_exec(&pg, "postgres", "ALTER SYSTEM RESET ALL", NULL);
-    pg_exec(&pg, "postgres", "SELECT pg_reload_conf(), pg_sleep(0.3)", NULL);
+    pg_exec(&pg, "postgres", "ALTER SYSTEM RESET ALL", nullptr);
+    pg_exec(&pg, "postgres", "SELECT pg_reload_conf(), pg_sleep(0.3)", nullptr);
     ck_assert_int_eq(err, APM_ERR_CONFIG);
     ck_assert_ptr_nonnull(strstr(detail, settings[_i]));
 }
@@ -265,7 +268,7 @@ END_TEST
 START_TEST(a_role_cannot_weaken_the_session)
 {
     migrated();
-    pg_exec(&pg, DATABASE, "ALTER DATABASE " DATABASE " SET synchronous_commit = off", NULL);
+    pg_exec(&pg, DATABASE, "ALTER DATABASE " DATABASE " SET synchronous_commit = off", nullptr);
     struct db *db = connected();
     db_destroy(&db);
 }
@@ -298,11 +301,11 @@ START_TEST(values_come_back_as_sent)
     db_array_add_u64(&numbers, 7);
     db_array_add_u64(&numbers, 8);
     db_array_add(&strings, span_of("x", 1));
-    db_array_add(&strings, span_of(NULL, 0));
+    db_array_add(&strings, span_of(nullptr, 0));
     db_array_add(&strings, span_of("z", 1));
     const struct db_param params[] = {
         db_u64(UINT64_MAX - 1),      db_bytes(span_of("a\0b", 3)),
-        db_text(span_of("text", 4)), db_bytes_or_null(span_of(NULL, 0)),
+        db_text(span_of("text", 4)), db_bytes_or_null(span_of(nullptr, 0)),
         db_array_param(&numbers),    db_array_param(&strings),
     };
     struct answer answer = {.is_there = false};
@@ -357,8 +360,8 @@ START_TEST(a_commit_is_what_the_server_says)
     struct db *db = connected();
     struct answer answer = {.is_there = false};
     db_begin(db);
-    run(db, PUT, NULL);
-    run(db, rows[_i].statement, NULL);
+    run(db, PUT, nullptr);
+    run(db, rows[_i].statement, nullptr);
     db_commit(db, on_answer, &answer);
     await(db, &answer);
     ck_assert_int_eq(answer.err, rows[_i].want);
@@ -396,7 +399,7 @@ START_TEST(idle_time_is_not_silence)
     migrated();
     struct db *db = connected_with(1000);
     turn(db);
-    poll(NULL, 0, 1200);
+    poll(nullptr, 0, 1200);
     struct answer answer = {.is_there = false};
     run(db, ONE, &answer);
     db_flush(db);
@@ -409,12 +412,11 @@ END_TEST
 static bool has_answered_slowly;
 
 /* Takes a while, as loading a large state does, and then asks again. */
-static void on_answer_slowly(void *db, enum apm_err err, const struct db_rows *rows)
+static void on_answer_slowly(void *db, enum apm_err err, const struct db_rows *)
 {
-    (void)rows;
     ck_assert_int_eq(err, APM_OK);
-    (void)poll(NULL, 0, 300);
-    run(db, SLEEP, NULL);
+    (void)poll(nullptr, 0, 300);
+    run(db, SLEEP, nullptr);
     db_flush(db);
     has_answered_slowly = true;
 }
@@ -425,7 +427,7 @@ START_TEST(a_slow_callback_is_not_the_servers_silence)
     struct db *db = connected();
     const uint64_t due_ms = clock_mono_ms() + 300 + setup_of().timeout_ms;
 
-    db_run(db, &(struct db_call){ONE, 0, NULL, on_answer_slowly, db});
+    db_run(db, &(struct db_call){ONE, 0, nullptr, on_answer_slowly, db});
     db_flush(db);
     while (!has_answered_slowly)
         turn(db);
@@ -439,7 +441,7 @@ static Suite *suite(void)
     Suite *db = suite_create("db");
     TCase *tc = tcase_create("db");
     tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, fresh, NULL);
+    tcase_add_checked_fixture(tc, fresh, nullptr);
     tcase_add_test(tc, migrating_twice_is_migrating_once);
     tcase_add_test(tc, a_dropped_table_of_schemas_is_made_anew);
     tcase_add_test(tc, a_changed_migration_is_refused);

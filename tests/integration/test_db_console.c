@@ -24,10 +24,10 @@ static void fresh(void)
 START_TEST(who_holds_the_lock_is_named)
 {
     struct migrate_report report;
-    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_OK);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_OK);
     struct db_console_setup setup = {
         .conninfo = conninfo, .program = "vacuum-by-hand", .timeout_ms = 200};
-    struct db_console *holder = NULL, *waiter = NULL;
+    struct db_console *holder = nullptr, *waiter = nullptr;
     struct error_detail why;
     ck_assert_int_eq(db_console_open(&setup, &holder, &why), APM_OK);
     PQclear(db_console_run(holder, "BEGIN; LOCK TABLE fence IN ACCESS EXCLUSIVE MODE"));
@@ -36,8 +36,8 @@ START_TEST(who_holds_the_lock_is_named)
     setup.is_patient = _i == 1; /* with the server's work, but not with others' locks */
     ck_assert_int_eq(db_console_open(&setup, &waiter, &why), APM_OK);
     ck_assert_ptr_null(db_console_run(waiter, "SELECT * FROM fence"));
-    ck_assert_int_eq(db_console_error(waiter, NULL, &why), APM_ERR_TIMED_OUT);
-    ck_assert_msg(strstr(why.text, "vacuum-by-hand") != NULL, "%s", why.text);
+    ck_assert_int_eq(db_console_error(waiter, nullptr, &why), APM_ERR_TIMED_OUT);
+    ck_assert_msg(strstr(why.text, "vacuum-by-hand") != nullptr, "%s", why.text);
     db_console_close(&waiter);
     db_console_close(&holder);
 }
@@ -47,7 +47,7 @@ START_TEST(only_the_patient_wait_for_long_work)
 {
     const struct db_console_setup setup = {
         .conninfo = conninfo, .program = "reader", .timeout_ms = 200, .is_patient = _i == 1};
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     struct error_detail why;
     ck_assert_int_eq(db_console_open(&setup, &console, &why), APM_OK);
     PGresult *result = db_console_run(console, "SELECT pg_sleep(1)");
@@ -78,7 +78,7 @@ START_TEST(the_patient_give_up_a_silent_connection_and_its_locks)
 {
     const struct db_console_setup setup = {
         .conninfo = conninfo, .program = "merger", .timeout_ms = 200, .is_patient = true};
-    struct db_console *console = NULL, *next = NULL;
+    struct db_console *console = nullptr, *next = nullptr;
     struct error_detail why;
     ck_assert_int_eq(db_console_open(&setup, &console, &why), APM_OK);
     ck_assert_int_eq(db_console_do(console, "SELECT pg_advisory_lock(1)", &why), APM_OK);
@@ -87,7 +87,7 @@ START_TEST(the_patient_give_up_a_silent_connection_and_its_locks)
         ck_assert_int_eq(close(connection), 0);
 
     ck_assert_int_eq(db_console_do(console, "SELECT 1", &why), APM_ERR_TIMED_OUT);
-    ck_assert_msg(strstr(why.text, "has gone silent") != NULL, "%s", why.text);
+    ck_assert_msg(strstr(why.text, "has gone silent") != nullptr, "%s", why.text);
     ck_assert_int_eq(db_console_open(&(struct db_console_setup){.conninfo = conninfo,
                                                                 .program = "next",
                                                                 .timeout_ms = 10000},
@@ -104,8 +104,8 @@ END_TEST
 START_TEST(a_reset_session_holds_no_lock_and_commits_durably)
 {
     const struct db_console_setup setup = {.conninfo = conninfo, .program = "pruner"};
-    struct db_console *console = NULL;
-    ck_assert_int_eq(db_console_open(&setup, &console, NULL), APM_OK);
+    struct db_console *console = nullptr;
+    ck_assert_int_eq(db_console_open(&setup, &console, nullptr), APM_OK);
     PQclear(db_console_run(console, "SET synchronous_commit = off; SELECT pg_advisory_lock(1)"));
     PQclear(db_console_run(console, _i == 0 ? "BEGIN; SELECT pg_advisory_xact_lock(2)"
                                             : "BEGIN; SELECT 1 / 0"));
@@ -129,7 +129,7 @@ int main(void)
     Suite *suite = suite_create("db_console");
     TCase *tc = tcase_create("db_console");
     tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, fresh, NULL);
+    tcase_add_checked_fixture(tc, fresh, nullptr);
     tcase_add_loop_test(tc, who_holds_the_lock_is_named, 0, 2);
     tcase_add_loop_test(tc, only_the_patient_wait_for_long_work, 0, 2);
     tcase_add_loop_test(tc, the_patient_give_up_a_silent_connection_and_its_locks, 0, 2);

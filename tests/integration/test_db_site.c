@@ -17,13 +17,13 @@
 #include "tests/support/pg.h"
 
 #define DATABASE "site"
-#define PATIENCE_MS 30000u
+constexpr unsigned PATIENCE_MS = 30000;
 
 static struct pg pg;
 
 static void sql(const char *text)
 {
-    pg_exec(&pg, DATABASE, text, NULL);
+    pg_exec(&pg, DATABASE, text, nullptr);
 }
 
 static void fresh(void)
@@ -50,13 +50,14 @@ static void log_in(const char *first_host, const char *user, struct login *ret_l
 static uint32_t migrate(const struct login *login)
 {
     struct migrate_report report;
-    ck_assert_msg(db_migrate(login->conninfo, NULL, NULL, &report) == APM_OK, "%s", report.detail);
+    ck_assert_msg(db_migrate(login->conninfo, nullptr, nullptr, &report) == APM_OK, "%s",
+                  report.detail);
     return report.n_applied;
 }
 
 static void run_as(const struct login *login, const char *text)
 {
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     struct error_detail why;
     ck_assert_msg(db_console_open(&login->setup, &console, &why) == APM_OK, "%s", why.text);
     ck_assert_msg(db_console_do(console, text, &why) == APM_OK, "%s", why.text);
@@ -95,8 +96,8 @@ START_TEST(a_user_without_a_schema_is_told_what_to_do)
     struct login bob;
     struct migrate_report report;
     log_in("", "bob", &bob);
-    ck_assert_int_eq(db_migrate(bob.conninfo, NULL, NULL, &report), APM_ERR_DENIED);
-    ck_assert_msg(strstr(report.detail, "CREATE SCHEMA AUTHORIZATION") != NULL, "%s",
+    ck_assert_int_eq(db_migrate(bob.conninfo, nullptr, nullptr, &report), APM_ERR_DENIED);
+    ck_assert_msg(strstr(report.detail, "CREATE SCHEMA AUTHORIZATION") != nullptr, "%s",
                   report.detail);
 }
 END_TEST
@@ -105,7 +106,7 @@ END_TEST
 START_TEST(a_backup_is_tried_beside_the_tables_of_an_own_schema)
 {
     struct login ann;
-    struct ledger_restore *trial = NULL;
+    struct ledger_restore *trial = nullptr;
     struct ledger_error error = {0};
     sql("CREATE SCHEMA AUTHORIZATION \"Ann\"");
     if (_i == 1)
@@ -141,11 +142,11 @@ START_TEST(a_missing_role_is_named)
     log_in("", "bob", &bob);
     migrate(&ann);
     sql("ALTER ROLE apm2_read RENAME TO apm2_away");
-    const enum apm_err err = db_migrate(bob.conninfo, NULL, NULL, &report);
+    const enum apm_err err = db_migrate(bob.conninfo, nullptr, nullptr, &report);
     sql("ALTER ROLE apm2_away RENAME TO apm2_read");
     ck_assert_int_eq(err, APM_OK);
     ck_assert_str_eq(report.missing_roles, "apm2_read");
-    ck_assert_int_eq(db_migrate(bob.conninfo, NULL, NULL, &report), APM_OK);
+    ck_assert_int_eq(db_migrate(bob.conninfo, nullptr, nullptr, &report), APM_OK);
     ck_assert_str_eq(report.missing_roles, "");
 }
 END_TEST
@@ -167,7 +168,7 @@ START_TEST(nodes_share_a_database)
     struct login logins[N_ELEMENTS(users)];
     struct db *services[N_ELEMENTS(users)];
     struct db_console *repairs[N_ELEMENTS(users)];
-    struct ledger_restore *restore = NULL;
+    struct ledger_restore *restore = nullptr;
     struct ledger_error error = {0};
     const struct hash chain = {{0}};
 
@@ -204,13 +205,14 @@ START_TEST(a_list_leads_past_a_read_only_server)
 
     ck_assert(pg_create(&standby)); /* under the name of this test's process */
     pg_fresh_database(&standby, DATABASE);
-    pg_exec(&standby, "postgres", "ALTER ROLE apm2 SET default_transaction_read_only = on", NULL);
+    pg_exec(&standby, "postgres", "ALTER ROLE apm2 SET default_transaction_read_only = on",
+            nullptr);
     (void)snprintf(first, sizeof(first), "%s,", standby.dir);
     log_in(first, "apm2", &login);
-    enum apm_err migrated = db_migrate(login.conninfo, NULL, NULL, &report);
-    struct db_console *console = NULL;
-    enum apm_err read = db_console_open(&login.setup, &console, NULL);
-    read = read == APM_OK ? db_console_do(console, "SELECT FROM block", NULL) : read;
+    enum apm_err migrated = db_migrate(login.conninfo, nullptr, nullptr, &report);
+    struct db_console *console = nullptr;
+    enum apm_err read = db_console_open(&login.setup, &console, nullptr);
+    read = read == APM_OK ? db_console_do(console, "SELECT FROM block", nullptr) : read;
     db_console_close(&console);
     pg_destroy(&standby);
     ck_assert_msg(migrated == APM_OK, "%s", report.detail);
@@ -226,8 +228,8 @@ START_TEST(a_read_only_server_can_still_be_read)
     migrate(&login);
     sql("ALTER DATABASE " DATABASE " SET default_transaction_read_only = on");
     run_as(&login, "SELECT FROM block");
-    ck_assert_int_eq(db_migrate(login.conninfo, NULL, NULL, &report), APM_ERR_DB_UNREACHABLE);
-    ck_assert_msg(strstr(report.detail, "read-only") != NULL, "%s", report.detail);
+    ck_assert_int_eq(db_migrate(login.conninfo, nullptr, nullptr, &report), APM_ERR_DB_UNREACHABLE);
+    ck_assert_msg(strstr(report.detail, "read-only") != nullptr, "%s", report.detail);
 }
 END_TEST
 
@@ -254,9 +256,8 @@ END_TEST
 
 /* ---- time-outs ---- */
 
-static void on_answer(void *context, enum apm_err err, const struct db_rows *rows)
+static void on_answer(void *context, enum apm_err err, const struct db_rows *)
 {
-    (void)rows;
     ck_assert_int_eq(err, APM_OK);
     *(bool *)context = true;
 }
@@ -318,7 +319,7 @@ int main(void)
     Suite *suite = suite_create("db_site");
     TCase *tc = tcase_create("db_site");
     tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fresh, NULL);
+    tcase_add_checked_fixture(tc, fresh, nullptr);
     tcase_add_test(tc, a_user_without_a_schema_is_told_what_to_do);
     tcase_add_loop_test(tc, a_backup_is_tried_beside_the_tables_of_an_own_schema, 0, 2);
     tcase_add_test(tc, granted_roles_reach_an_own_schema);

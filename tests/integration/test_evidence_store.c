@@ -14,7 +14,7 @@
 #include "tests/support/pg.h"
 
 #define DATABASE "evidence_test"
-#define PATIENCE_MS 20000u
+constexpr unsigned PATIENCE_MS = 20000;
 
 static struct pg pg;
 static char conninfo[512];
@@ -49,10 +49,9 @@ static void on_counted(void *context, const struct store_counts *counts)
     rig->counts = *counts;
 }
 
-static void on_failed(void *context, enum apm_err err, const char *detail)
+static void on_failed(void *context, enum apm_err err, const char *)
 {
     struct rig *rig = context;
-    (void)detail;
     rig->failure = err;
 }
 
@@ -86,7 +85,7 @@ static void turn_until(struct rig *rig, const bool *is_done)
 static void open_store(struct rig *rig)
 {
     const struct store_config config = {conninfo, "n1", 7};
-    const struct store_events events = {rig, on_up, on_counted, on_failed, NULL};
+    const struct store_events events = {rig, on_up, on_counted, on_failed, nullptr};
 
     *rig = (struct rig){.loop = loop_new()};
     rig->store = store_new(&config, &events, rig->loop);
@@ -143,7 +142,7 @@ static void migrated(void)
 
     pg_fresh_database(&pg, DATABASE);
     pg_conninfo(&pg, DATABASE, conninfo, sizeof(conninfo));
-    enum apm_err err = db_migrate(conninfo, NULL, NULL, &report);
+    enum apm_err err = db_migrate(conninfo, nullptr, nullptr, &report);
     ck_assert_msg(err == APM_OK, "%s", report.detail);
     loop_block_signals();
 }
@@ -288,7 +287,7 @@ START_TEST(who_was_overtaken_writes_nothing_and_says_so)
     pg_exec(&pg, DATABASE,
             "UPDATE fence SET epoch = epoch + 1"
             " WHERE service = 'apm2-byzantine-monitor'",
-            NULL);
+            nullptr);
     ck_assert_int_eq(keep(&old, 1, &proof), APM_ERR_FENCED);
     ck_assert_int_eq(pg_number(&pg, DATABASE, "SELECT count(*) FROM evidence"), 0);
     ck_assert_int_eq(pg_number(&pg, DATABASE, "SELECT number FROM evidence_source"), 0);
@@ -301,7 +300,7 @@ int main(void)
     Suite *suite = suite_create("evidence_store");
     TCase *tc = tcase_create("evidence_store");
     tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, migrated, NULL);
+    tcase_add_checked_fixture(tc, migrated, nullptr);
     tcase_add_test(tc, what_is_kept_is_counted_and_found_after_a_restart);
     tcase_add_test(tc, an_offence_counts_once_and_the_smallest_record_stands);
     tcase_add_test(tc, what_a_session_brings_adds_up);

@@ -11,7 +11,7 @@ START_TEST(many_twins_do_not_hold_up_a_write)
             "INSERT INTO feed_record SELECT 'other', i, namespace, kind, key, hlc + 1000000, hash,"
             " record, held, -i, object, place, CASE WHEN i % 2 = 0 THEN replaces ELSE i - 1 END,"
             " content, i FROM feed_record, generate_series(2, 40001) AS i",
-            NULL);
+            nullptr);
     put_start(2);
     wait_done(2);
 }
@@ -22,18 +22,14 @@ END_TEST
 static bool is_audited;
 static enum apm_err audit_err;
 
-static void on_audited(void *context, enum apm_err err, const struct store_chunk *chunk)
+static void on_audited(void *, enum apm_err err, const struct store_chunk *)
 {
-    (void)context;
-    (void)chunk;
     audit_err = err;
     is_audited = true;
 }
 
-static enum feed_held never_held(void *context, const struct wire_feed_record *record)
+static enum feed_held never_held(void *, const struct wire_feed_record *)
 {
-    (void)context;
-    (void)record;
     return FEED_NOT_HELD;
 }
 
@@ -41,7 +37,7 @@ static enum feed_held never_held(void *context, const struct wire_feed_record *r
 static enum apm_err audit(uint64_t seq)
 {
     const struct hash id = sample_id();
-    const struct store_chunk_reader reader = {NULL, on_audited, never_held};
+    const struct store_chunk_reader reader = {nullptr, on_audited, never_held};
 
     is_audited = false;
     ck_assert_int_eq(feed_store_read_chunk(store, &id, seq, &reader), APM_OK);
@@ -64,7 +60,7 @@ START_TEST(an_audit_finds_each_changed_column)
     for (uint32_t i = 0; i < N_ELEMENTS(changes); i++) {
         (void)snprintf(sql, sizeof(sql), "UPDATE feed_record SET %s WHERE seq = %u", changes[i],
                        i + 1);
-        pg_exec(&pg, "feeds", sql, NULL);
+        pg_exec(&pg, "feeds", sql, nullptr);
         ck_assert_msg(audit(i + 1) == APM_ERR_CORRUPT, "%s", changes[i]);
     }
 }

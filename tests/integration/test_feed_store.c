@@ -4,7 +4,7 @@
 #include <poll.h>
 
 /* Sessions of the server add up what they did once a second. */
-#define SERVER_COUNTS_MS 1100
+constexpr int SERVER_COUNTS_MS = 1100;
 
 static uint32_t n_records;
 static uint64_t last_arrival;
@@ -15,25 +15,21 @@ static uint32_t chunk_records;
 
 /* ---- what the store tells ---- */
 
-static void on_record(void *context, const struct store_record *record)
+static void on_record(void *, const struct store_record *record)
 {
-    (void)context;
     ck_assert_uint_gt(record->arrival, last_arrival);
     last_arrival = record->arrival;
     n_records++;
 }
 
-static void on_list(void *context, enum apm_err err, uint32_t n)
+static void on_list(void *, enum apm_err err, uint32_t)
 {
-    (void)context;
-    (void)n;
     read_err = err;
     is_read = true;
 }
 
-static void on_chunk(void *context, enum apm_err err, const struct store_chunk *chunk)
+static void on_chunk(void *, enum apm_err err, const struct store_chunk *chunk)
 {
-    (void)context;
     struct wire_feed_head head;
     struct feed_edge edge = sample.edges[0];
     read_err = err;
@@ -50,7 +46,7 @@ static void list(uint64_t after, uint64_t limit)
 {
     const struct store_filter filter = {
         .after = after, .limit = limit, .max_bytes = MIB, .space = sample_text("kernel")};
-    const struct store_reader reader = {NULL, on_record, on_list};
+    const struct store_reader reader = {nullptr, on_record, on_list};
 
     is_read = false;
     n_records = 0;
@@ -62,7 +58,7 @@ static void list(uint64_t after, uint64_t limit)
 static void chunk(uint64_t from)
 {
     struct hash id = sample_id();
-    const struct store_chunk_reader reader = {NULL, on_chunk, NULL};
+    const struct store_chunk_reader reader = {nullptr, on_chunk, nullptr};
 
     is_read = false;
     ck_assert_int_eq(feed_store_read_chunk(store, &id, from, &reader), APM_OK);
@@ -103,7 +99,7 @@ START_TEST(another_process_finds_it_and_this_one_is_fenced)
     ck_assert_uint_eq(loaded_size, 10);
     ck_assert_uint_eq(feed_store_arrived(store), 10);
     pg_exec(&pg, "feeds", "UPDATE fence SET epoch = epoch + 1 WHERE service = 'apm2-anti-entropy'",
-            NULL);
+            nullptr);
     put_start(20);
     uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
     while (failure == APM_OK && clock_mono_ms() < until_ms)
@@ -131,9 +127,8 @@ START_TEST(a_lost_connection_loses_and_doubles_nothing)
 }
 END_TEST
 
-static void on_reset(void *context, struct batch *batch)
+static void on_reset(void *, struct batch *batch)
 {
-    (void)context;
     batch_destroy(&batch);
 }
 
@@ -155,7 +150,7 @@ END_TEST
 
 static void rest(int ms)
 {
-    (void)poll(NULL, 0, ms);
+    (void)poll(nullptr, 0, ms);
 }
 
 /* Rows that the server has read of indexes with such a name, for anybody. */
@@ -176,7 +171,7 @@ static void make_long_feed(void)
     pg_exec(&pg, "feeds",
             "INSERT INTO feed_record SELECT feed, 40 + g, namespace, kind, key, hlc, hash, record,"
             " 0, 40 + g FROM feed_record, generate_series(1, 5000) AS g WHERE seq = 40",
-            NULL);
+            nullptr);
 }
 
 /* Whatever the server thinks of a table that it has not analysed yet. */
@@ -198,8 +193,8 @@ START_TEST(a_chunk_of_a_long_feed_reads_only_its_own_heads)
     pg_exec(&pg, "feeds",
             "INSERT INTO feed_head SELECT feed, 2000 + g, root, head"
             " FROM feed_head, generate_series(1, 3000) AS g",
-            NULL);
-    pg_exec(&pg, "feeds", "ANALYZE", NULL);
+            nullptr);
+    pg_exec(&pg, "feeds", "ANALYZE", nullptr);
     chunk(1);
     ck_assert_uint_eq(chunk_to, 40);
     rest(SERVER_COUNTS_MS);

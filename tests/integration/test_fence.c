@@ -18,7 +18,7 @@ static PGconn *open_session(const char *token)
     pg_conninfo(&pg, DATABASE, conninfo, sizeof(conninfo));
     PGconn *session = PQconnectdb(conninfo);
     ck_assert_int_eq(PQstatus(session), CONNECTION_OK);
-    if (token != NULL) {
+    if (token != nullptr) {
         (void)snprintf(set, sizeof(set), "SET apm2.token = '%s'", token);
         PQclear(PQexec(session, set));
     }
@@ -31,7 +31,7 @@ static const char *run(PGconn *session, const char *sql)
     static char state[6];
     PGresult *result = PQexec(session, sql);
     const char *field = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-    (void)snprintf(state, sizeof(state), "%s", field != NULL ? field : "");
+    (void)snprintf(state, sizeof(state), "%s", field != nullptr ? field : "");
     PQclear(result);
     return state;
 }
@@ -41,14 +41,15 @@ static void setup(void)
     struct buf sql;
     pg_fresh_database(&pg, DATABASE);
     ck_assert_int_eq(file_read(FENCE_SQL, 65536, &sql), APM_OK);
-    pg_exec(&pg, DATABASE, buf_str(&sql), NULL);
-    pg_exec(&pg, DATABASE, buf_str(&sql), NULL); /* again, as after an upgrade */
+    pg_exec(&pg, DATABASE, buf_str(&sql), nullptr);
+    pg_exec(&pg, DATABASE, buf_str(&sql), nullptr); /* again, as after an upgrade */
     buf_release(&sql);
-    pg_exec(&pg, DATABASE, "CREATE TABLE parent (id int PRIMARY KEY)", NULL);
+    pg_exec(&pg, DATABASE, "CREATE TABLE parent (id int PRIMARY KEY)", nullptr);
     pg_exec(&pg, DATABASE,
-            "CREATE TABLE t (v int, id int REFERENCES parent) PARTITION BY RANGE (v)", NULL);
-    pg_exec(&pg, DATABASE, "CREATE TABLE t_low PARTITION OF t FOR VALUES FROM (0) TO (100)", NULL);
-    pg_exec(&pg, DATABASE, "SELECT apm2_fence.guard_table('t', 'r')", NULL);
+            "CREATE TABLE t (v int, id int REFERENCES parent) PARTITION BY RANGE (v)", nullptr);
+    pg_exec(&pg, DATABASE, "CREATE TABLE t_low PARTITION OF t FOR VALUES FROM (0) TO (100)",
+            nullptr);
+    pg_exec(&pg, DATABASE, "SELECT apm2_fence.guard_table('t', 'r')", nullptr);
 }
 
 static const char *const writes[] = {
@@ -65,7 +66,7 @@ static const char *const writes[] = {
 
 START_TEST(an_old_token_is_refused_once_a_newer_one_has_entered)
 {
-    PGconn *old = open_session("7"), *new = open_session("12"), *none = open_session(NULL);
+    PGconn *old = open_session("7"), *new = open_session("12"), *none = open_session(nullptr);
 
     ck_assert_str_eq(run(old, writes[_i]), "APM75"); /* it has not entered */
     ck_assert_str_eq(run(old, "SELECT apm2_fence.enter('r', 7)"), "");
@@ -103,10 +104,10 @@ END_TEST
 /* A role that may use the schema enters and writes, and cannot change what the fence remembers. */
 START_TEST(a_writer_cannot_change_what_the_fence_remembers)
 {
-    pg_exec(&pg, DATABASE, "DROP ROLE IF EXISTS writer", NULL);
-    pg_exec(&pg, DATABASE, "CREATE ROLE writer", NULL);
-    pg_exec(&pg, DATABASE, "GRANT USAGE ON SCHEMA public, apm2_fence TO writer", NULL);
-    pg_exec(&pg, DATABASE, "GRANT INSERT ON t TO writer", NULL);
+    pg_exec(&pg, DATABASE, "DROP ROLE IF EXISTS writer", nullptr);
+    pg_exec(&pg, DATABASE, "CREATE ROLE writer", nullptr);
+    pg_exec(&pg, DATABASE, "GRANT USAGE ON SCHEMA public, apm2_fence TO writer", nullptr);
+    pg_exec(&pg, DATABASE, "GRANT INSERT ON t TO writer", nullptr);
     PGconn *session = open_session("7");
 
     ck_assert_str_eq(run(session, "SET ROLE writer"), "");
@@ -114,15 +115,15 @@ START_TEST(a_writer_cannot_change_what_the_fence_remembers)
     ck_assert_str_eq(run(session, "INSERT INTO t VALUES (1)"), "");
     ck_assert_str_eq(run(session, "UPDATE apm2_fence.newest_token SET token = 0"), "42501");
     PQfinish(session);
-    pg_exec(&pg, DATABASE, "DROP OWNED BY writer", NULL);
-    pg_exec(&pg, DATABASE, "DROP ROLE writer", NULL);
+    pg_exec(&pg, DATABASE, "DROP OWNED BY writer", nullptr);
+    pg_exec(&pg, DATABASE, "DROP ROLE writer", nullptr);
 }
 END_TEST
 
 /* A statement on the whole table fires no trigger of its parts. */
 START_TEST(a_part_is_not_guarded_alone)
 {
-    PGconn *session = open_session(NULL);
+    PGconn *session = open_session(nullptr);
 
     ck_assert_str_eq(run(session, "CREATE TABLE u (v int) PARTITION BY LIST (v)"), "");
     ck_assert_str_eq(run(session, "CREATE TABLE u_1 PARTITION OF u FOR VALUES IN (1)"), "");
@@ -140,7 +141,7 @@ static Suite *suite(void)
     Suite *fence = suite_create("fence");
     TCase *tc = tcase_create("fence");
     tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, setup, NULL);
+    tcase_add_checked_fixture(tc, setup, nullptr);
     tcase_add_loop_test(tc, an_old_token_is_refused_once_a_newer_one_has_entered, 0,
                         sizeof(writes) / sizeof(writes[0]));
     tcase_add_test(tc, a_newer_token_waits_for_the_transactions_of_older_ones);

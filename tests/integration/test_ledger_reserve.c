@@ -16,14 +16,14 @@ START_TEST(its_file_does_not_compress)
     char conninfo[160];
     const struct db_console_setup setup = {
         .conninfo = conninfo, .program = "test", .timeout_ms = 30000};
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     struct migrate_report report;
     struct ledger_error error;
     struct error_detail why;
 
     pg_fresh_database(&pg, DATABASE);
     pg_conninfo(&pg, DATABASE, conninfo, sizeof(conninfo));
-    ck_assert_int_eq(db_migrate(conninfo, NULL, NULL, &report), APM_OK);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_OK);
     ck_assert_int_eq(db_console_open(&setup, &console, &why), APM_OK);
     ck_assert_int_eq(ledger_reserve_fill(console, 2u * MIB, UINT64_MAX, &error), APM_OK);
     db_console_close(&console);
@@ -33,11 +33,11 @@ START_TEST(its_file_does_not_compress)
                                "pg_class WHERE relname = 'disk_reserve'"),
                      6u * MIB);
     /* Unlike a checkpoint, this also writes the pages of unlogged tables. */
-    pg_exec(&pg, DATABASE, "CREATE DATABASE flushed STRATEGY file_copy", NULL);
+    pg_exec(&pg, DATABASE, "CREATE DATABASE flushed STRATEGY file_copy", nullptr);
     pg_exec(&pg, DATABASE,
             "CREATE TABLE copy (file bytea COMPRESSION lz4);"
             "INSERT INTO copy VALUES (pg_read_binary_file(pg_relation_filepath('disk_reserve')))",
-            NULL);
+            nullptr);
     ck_assert_int_gt(pg_number(&pg, DATABASE, "SELECT pg_column_size(file) FROM copy"),
                      6u * MIB * 9 / 10);
 }

@@ -5,8 +5,8 @@
 
 #include "services/anti-entropy/store/tables.h"
 
-#define N_KEYS 1500u
-#define PAGE_ROWS_MAX 512u
+constexpr unsigned N_KEYS = 1500;
+constexpr unsigned PAGE_ROWS_MAX = 512;
 
 static struct tables *tables;
 static uint64_t fence;

@@ -34,11 +34,11 @@ START_TEST(a_bus_shows_its_key_and_admits_only_its_peers)
     struct curve_pair other;
 
     curve_pair_new(&other);
-    ck_assert_int_eq(probe(target, NULL), PORT_CLOSED);
+    ck_assert_int_eq(probe(target, nullptr), PORT_CLOSED);
     ck_assert_int_eq(open_bus(0, (struct bus_rate){0}), APM_OK);
     const uint64_t n_refused = zap_refused(sites[0].zap);
     ck_assert_int_eq(probe(target, &sites[1].pair), PORT_WORKS);
-    ck_assert_int_eq(probe(target, NULL), PORT_WORKS);
+    ck_assert_int_eq(probe(target, nullptr), PORT_WORKS);
     ck_assert_uint_eq(zap_refused(sites[0].zap), n_refused);
     ck_assert_int_eq(next(buses[0], &message, 50), BUS_NOTHING);
 
@@ -56,10 +56,10 @@ START_TEST(the_port_for_clients_admits_a_probe_and_gives_it_no_place)
                                                   .curve = sites[0].pair,
                                                   .address = address_of(0),
                                                   .port = PORT + 1};
-    struct client_listener *listener = NULL;
+    struct client_listener *listener = nullptr;
 
     ck_assert_int_eq(client_listener_new(&config, &listener, &detail), APM_OK);
-    ck_assert_int_eq(probe(target_at(PORT + 1, PORT_CLIENTS), NULL), PORT_WORKS);
+    ck_assert_int_eq(probe(target_at(PORT + 1, PORT_CLIENTS), nullptr), PORT_WORKS);
     ck_assert_uint_eq(client_listener_turn(listener, 1), 0);
     ck_assert_uint_eq(client_listener_count_admitted(listener), 0);
     client_listener_destroy(&listener);
@@ -97,16 +97,16 @@ static void *serve_one(void *argument)
     uint8_t bytes[128];
 
     (void)poll(&(struct pollfd){.fd = server->listener, .events = POLLIN}, 1, PATIENCE_MS);
-    const int fd = accept(server->listener, NULL, NULL);
+    const int fd = accept(server->listener, nullptr, nullptr);
     (void)send(fd, bytes, first_words(server->manner, bytes), MSG_NOSIGNAL);
     for (ssize_t n; server->manner != HANGS_UP && (n = read(fd, bytes, sizeof(bytes))) > 0;) {
         if (server->manner == ECHO)
             (void)send(fd, bytes, (size_t)n, MSG_NOSIGNAL);
-        if (server->manner == WEB && memchr(bytes, '\n', (size_t)n) != NULL)
+        if (server->manner == WEB && memchr(bytes, '\n', (size_t)n) != nullptr)
             (void)send(fd, refusal, sizeof(refusal) - 1, MSG_NOSIGNAL);
     }
     (void)close(fd);
-    return NULL;
+    return nullptr;
 }
 
 static const struct {
@@ -136,11 +136,11 @@ START_TEST(other_programs_are_told_apart_in_one_round)
         probes[i] = (struct port_probe){.target = target_at(port, programs[i].kind)};
         ck_assert(endpoint_find(address_of(0), port, &at));
         ck_assert_int_eq(endpoint_listen(&at, &servers[i].listener), 0);
-        ck_assert_int_eq(pthread_create(&threads[i], NULL, serve_one, &servers[i]), 0);
+        ck_assert_int_eq(pthread_create(&threads[i], nullptr, serve_one, &servers[i]), 0);
     }
     port_probe_all(probes, N_ELEMENTS(programs));
     for (size_t i = 0; i < N_ELEMENTS(programs); i++) {
-        ck_assert_int_eq(pthread_join(threads[i], NULL), 0);
+        ck_assert_int_eq(pthread_join(threads[i], nullptr), 0);
         (void)close(servers[i].listener);
         ck_assert_msg(probes[i].cause == programs[i].want, "row %zu: %s", i,
                       port_cause_word(probes[i].cause));
@@ -173,7 +173,7 @@ START_TEST(a_watch_follows_a_port_and_forgets_one_that_has_moved)
     turn_until(watch, &target, PORT_CLOSED);
     ck_assert_int_eq(open_bus(0, (struct bus_rate){0}), APM_OK);
     turn_until(watch, &target, PORT_WORKS);
-    ck_assert_int_eq(bus_set_peers(buses[0], NULL, 0, &detail), APM_OK);
+    ck_assert_int_eq(bus_set_peers(buses[0], nullptr, 0, &detail), APM_OK);
     turn_until(watch, &target, PORT_REFUSES_KEY);
 
     target.port++;

@@ -9,8 +9,8 @@
 #include "tests/support/store_rig.h"
 
 #define DATABASE "state_base_test"
-#define TIP 5u
-#define N_PIECES 3
+constexpr unsigned TIP = 5;
+constexpr int N_PIECES = 3;
 #define BASE_PIECES_SQL "SELECT count(*) FROM state_piece_v1 JOIN state_base_v1 USING (state)"
 
 static struct pg pg;
@@ -25,7 +25,7 @@ static struct states states;
 static void fixture(void)
 {
     char setting[64];
-    char *environment[] = {setting, NULL};
+    char *environment[] = {setting, nullptr};
     struct buf message;
 
     data_dir_make();
@@ -73,7 +73,7 @@ static struct saved_state *add_certified(uint64_t height)
                                             .block = rig_id(height),
                                             .size = (N_PIECES - 1) * STATE_PIECE_BYTES + 1}};
 
-    made_up_file(&made, span_of(NULL, 0));
+    made_up_file(&made, span_of(nullptr, 0));
     struct saved_state *state = state_book_add(&states.book, &made.manifest);
     state->has_file = true;
     state->certificate = made_up_certificate(&set, &made.manifest.id, 7);
@@ -81,9 +81,8 @@ static struct saved_state *add_certified(uint64_t height)
     return state;
 }
 
-static bool is_written(const struct rig *unused)
+static bool is_written(const struct rig *)
 {
-    (void)unused;
     return !states.is_writing;
 }
 
@@ -112,7 +111,7 @@ START_TEST(the_rows_follow_the_files_and_the_ledger)
     ck_assert_int_eq(number("SELECT sum(height) FROM state_v1"), 3 + 4);
     ck_assert_int_eq(base_copy_begin(&states, 4), APM_OK);
     finish();
-    pg_exec(&pg, DATABASE, "DELETE FROM committed WHERE height > 3", NULL);
+    pg_exec(&pg, DATABASE, "DELETE FROM committed WHERE height > 3", nullptr);
     ck_assert_int_eq(number("SELECT sum(height) FROM state_v1"), 3);
     ck_assert_int_eq(base_height(), 0);
 }

@@ -13,7 +13,7 @@
 #include "tests/support/store_rig.h"
 
 #define DATABASE "store_test"
-#define BLOCK_BYTES 5000u
+constexpr unsigned BLOCK_BYTES = 5000;
 
 static struct pg pg;
 static struct rig rig;
@@ -93,7 +93,7 @@ END_TEST
 START_TEST(an_overtaken_writer_writes_nothing)
 {
     rig_persist(&rig, 1, BLOCK_BYTES);
-    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", NULL);
+    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", nullptr);
     rig_persist_start(&rig, 2, BLOCK_BYTES);
     ck_assert(!rig_wait_persisted(&rig, 2));
     ck_assert_int_eq(rig.failure, APM_ERR_FENCED);
@@ -107,7 +107,7 @@ START_TEST(an_overtaken_observer_writes_nothing)
     rig_persist_block(&rig, 1);
     ck_assert(rig_wait_persisted(&rig, 1));
     ck_assert_int_eq(value("SELECT counter FROM safety"), 0);
-    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", NULL);
+    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", nullptr);
     rig_persist_block(&rig, 2);
     ck_assert(!rig_wait_persisted(&rig, 2));
     ck_assert_int_eq(rig.failure, APM_ERR_FENCED);
@@ -118,7 +118,7 @@ END_TEST
 START_TEST(an_overtaken_projector_writes_nothing)
 {
     rig_persist(&rig, 1, BLOCK_BYTES);
-    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", NULL);
+    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", nullptr);
     rig_commit(&rig, 1, 1);
     ck_assert_int_eq(rig.failure, APM_ERR_FENCED);
     ck_assert_int_eq(
@@ -131,7 +131,7 @@ END_TEST
 
 START_TEST(a_reconnecting_writer_learns_it_was_overtaken)
 {
-    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", NULL);
+    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", nullptr);
     pg_end_sessions(&pg, "apm2-consensus/n1");
     ck_assert(rig_turn_until(&rig, rig_has_failed));
     ck_assert_int_eq(rig.failure, APM_ERR_FENCED);
@@ -197,7 +197,7 @@ START_TEST(a_write_that_went_through_unseen_is_completed)
     pg_exec(&pg, DATABASE,
             "UPDATE safety SET counter = 1, record = 'record 1'::bytea,"
             " instance = decode(repeat('00', 32), 'hex')",
-            NULL);
+            nullptr);
     ck_assert_msg(rig_wait_persisted(&rig, 1), "%s", rig.detail);
 }
 END_TEST
@@ -208,7 +208,7 @@ START_TEST(a_refused_record_that_is_ours_is_completed)
     pg_exec(&pg, DATABASE,
             "UPDATE safety SET counter = 1, record = 'record 1'::bytea,"
             " instance = decode(repeat('00', 32), 'hex')",
-            NULL);
+            nullptr);
     rig_persist_start(&rig, 1, 0);
     ck_assert_msg(rig_wait_persisted(&rig, 1), "%s", rig.detail);
 }
@@ -222,7 +222,7 @@ START_TEST(another_row_than_ours_is_not_taken_for_it)
     pg_exec(&pg, DATABASE,
             "UPDATE safety SET counter = 1, record = 'another'::bytea,"
             " instance = decode(repeat('00', 32), 'hex')",
-            NULL);
+            nullptr);
     ck_assert(rig_turn_until(&rig, rig_has_failed));
     ck_assert_int_eq(rig.failure, APM_ERR_FENCED);
 }
@@ -232,7 +232,7 @@ START_TEST(losers_go_and_repeats_are_harmless)
 {
     rig_persist(&rig, 1, BLOCK_BYTES);
     rig_persist(&rig, 2, BLOCK_BYTES);
-    pg_exec(&pg, DATABASE, "UPDATE block SET height = 1", NULL); /* 2 rivals 1 */
+    pg_exec(&pg, DATABASE, "UPDATE block SET height = 1", nullptr); /* 2 rivals 1 */
     rig_commit(&rig, 1, 1);
     ck_assert_int_eq(value("SELECT count(*) FROM block"), 1);
     rig_commit(&rig, 1, 1);
@@ -251,7 +251,7 @@ START_TEST(a_stray_row_in_the_index_stops_no_commit)
     char sql[200];
     (void)snprintf(sql, sizeof(sql), "INSERT INTO bundle_index VALUES (decode('%s', 'hex'), 1, 7)",
                    hash_to_text(&stray).text);
-    pg_exec(&pg, DATABASE, sql, NULL);
+    pg_exec(&pg, DATABASE, sql, nullptr);
     rig_commit(&rig, 3, 3);
     rig_commit(&rig, 4, 4);
     ck_assert_uint_eq(rig.committed, 4);
@@ -264,7 +264,7 @@ START_TEST(a_committed_block_is_never_replaced)
 {
     rig_persist(&rig, 1, BLOCK_BYTES);
     rig_commit(&rig, 1, 1);
-    pg_exec(&pg, DATABASE, "UPDATE committed SET block = 'x'::bytea", NULL);
+    pg_exec(&pg, DATABASE, "UPDATE committed SET block = 'x'::bytea", nullptr);
     rig_commit(&rig, 1, 1);
     ck_assert_int_eq(rig.failure, APM_ERR_CORRUPT);
 }
@@ -274,7 +274,7 @@ END_TEST
 START_TEST(a_service_user_can_do_its_work)
 {
     rig_close(&rig);
-    pg_exec(&pg, "postgres", "CREATE ROLE service LOGIN IN ROLE apm2_consensus", NULL);
+    pg_exec(&pg, "postgres", "CREATE ROLE service LOGIN IN ROLE apm2_consensus", nullptr);
     rig_open(&rig, &pg, DATABASE, 'A');
     size_t size = strlen(rig.conninfo);
     (void)snprintf(rig.conninfo + size, sizeof(rig.conninfo) - size, " user=service");
@@ -321,7 +321,7 @@ static Suite *suite(void)
     Suite *store = suite_create("store");
     TCase *tc = tcase_create("store");
     tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, loaded, NULL);
+    tcase_add_checked_fixture(tc, loaded, nullptr);
     tcase_add_test(tc, an_empty_store_says_so);
     tcase_add_test(tc, what_was_persisted_is_there_after_a_start);
     tcase_add_test(tc, proofs_of_epochs_come_back_in_order);

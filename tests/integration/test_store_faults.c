@@ -13,7 +13,7 @@
 #include "tests/support/store_rig.h"
 
 #define DATABASE "faults"
-#define BLOCK_BYTES 100u
+constexpr unsigned BLOCK_BYTES = 100;
 
 static struct pg pg;
 static struct rig rig;
@@ -21,7 +21,7 @@ static enum db_cause awaited;
 
 static void on_server(const char *sql)
 {
-    pg_exec(&pg, "postgres", sql, NULL);
+    pg_exec(&pg, "postgres", sql, nullptr);
 }
 
 static void reload(const char *sql)
@@ -54,7 +54,7 @@ static void expect(enum db_cause cause, const char *part)
 
     awaited = cause;
     ck_assert_msg(rig_turn_until(&rig, is_found), "%d, %s", finding->cause, finding->detail);
-    ck_assert_msg(strstr(finding->detail, part) != NULL, "%s", finding->detail);
+    ck_assert_msg(strstr(finding->detail, part) != nullptr, "%s", finding->detail);
 }
 
 static void expect_cure(uint64_t counter)
@@ -73,7 +73,7 @@ static enum db_cause inspected(void)
     struct db_sight sight;
     struct db_console *console = db_inspect(&setup, "nobody", &sight);
 
-    if (console != NULL)
+    if (console != nullptr)
         symptoms = db_inspect_write(console, "apm2-schema-registry", &sight);
     db_diagnose(&symptoms, &sight, &finding);
     db_console_close(&console);
@@ -203,7 +203,7 @@ START_TEST(another_nodes_database_gets_no_write)
     ck_assert_uint_ne(store_fence(neighbour.store), store_fence(rig.store));
     rig_close(&neighbour);
     (void)snprintf(sql, sizeof(sql), "UPDATE fence SET epoch = %" PRIu64, store_fence(rig.store));
-    pg_exec(&pg, "other", sql, NULL);
+    pg_exec(&pg, "other", sql, nullptr);
     swap_with_other();
     rig_persist_start(&rig, 2, BLOCK_BYTES);
     expect(DB_CAUSE_FOREIGN, "another node");
@@ -236,7 +236,7 @@ static Suite *suite(void)
     TCase *tc = tcase_create("store_faults");
 
     tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, loaded, NULL);
+    tcase_add_checked_fixture(tc, loaded, nullptr);
     tcase_add_loop_test(tc, a_refusal_is_named_and_outlasted, 0, N_ELEMENTS(refusals));
     tcase_add_test(tc, the_holder_of_a_lock_is_named);
     tcase_add_loop_test(tc, an_older_copy_gets_no_write, 0, 2);

@@ -11,7 +11,7 @@
 #include "tests/support/store_rig.h"
 
 #define DATABASE "store_journal_test"
-#define BLOCK_BYTES 5000u
+constexpr unsigned BLOCK_BYTES = 5000;
 
 static struct pg pg;
 static struct rig rig;
@@ -131,7 +131,7 @@ START_TEST(an_overtaken_writer_stops_when_it_hears_of_it)
 {
     rig_turn_ms(&rig, 500); /* until the fence is known to be ours */
     rig_persist(&rig, 1, 0);
-    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", NULL);
+    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", nullptr);
     rig_persist(&rig, 2, BLOCK_BYTES);
     rig_commit(&rig, 2, 2);
     ck_assert_int_eq(rig.failure, APM_ERR_FENCED);
@@ -150,7 +150,7 @@ static uint64_t open_ms(const char *journal)
 static void copy_file(const char *from, const char *to)
 {
     int in = open(from, O_RDONLY), out = open(to, O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    while (copy_file_range(in, NULL, out, NULL, MIB, 0) > 0)
+    while (copy_file_range(in, nullptr, out, nullptr, MIB, 0) > 0)
         continue;
     close(in);
     close(out);
@@ -161,7 +161,7 @@ START_TEST(who_comes_from_elsewhere_waits)
 {
     rig_persist(&rig, 1, 0);
     ck_assert_uint_lt(open_ms(path), 3000);
-    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", NULL); /* as a restore does */
+    pg_exec(&pg, DATABASE, "UPDATE fence SET epoch = epoch + 1", nullptr); /* as a restore does */
     ck_assert_uint_lt(open_ms(path), 3000);
     copy_file(path, other_path);
     ck_assert_uint_ge(open_ms(other_path), 3000);
@@ -175,7 +175,7 @@ static Suite *suite(void)
     Suite *store = suite_create("store_journal");
     TCase *tc = tcase_create("store_journal");
     tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, loaded, NULL);
+    tcase_add_checked_fixture(tc, loaded, nullptr);
     tcase_add_test(tc, a_write_does_not_wait_for_the_database);
     tcase_add_test(tc, what_is_committed_is_in_the_database);
     tcase_add_test(tc, much_goes_through);
@@ -190,7 +190,7 @@ static Suite *suite(void)
 
 int main(void)
 {
-    if (mkdtemp(directory) == NULL)
+    if (mkdtemp(directory) == nullptr)
         return EXIT_FAILURE;
     snprintf(path, sizeof(path), "%s/a", directory);
     snprintf(other_path, sizeof(other_path), "%s/b", directory);

@@ -7,7 +7,7 @@
 #include "tests/support/store_rig.h"
 
 #define DATABASE "store_read_test"
-#define BLOCK_BYTES 5000u
+constexpr unsigned BLOCK_BYTES = 5000;
 
 static struct pg pg;
 static struct rig rig;
@@ -109,11 +109,11 @@ START_TEST(loading_survives_lost_connections)
         &pg, DATABASE,
         "INSERT INTO block SELECT int8send(n), 1, 1, n, n, ''::bytea, ''::bytea, 0, ''::bytea, 0"
         " FROM generate_series(4, 2000) n",
-        NULL);
+        nullptr);
     pg_exec(&pg, DATABASE,
             "INSERT INTO committed SELECT b.height, b.id, NULL, ''::bytea, ''::bytea, ''::bytea,"
             " ''::bytea, 0 FROM block b",
-            NULL);
+            nullptr);
     rig_close(&rig);
     rig_open(&rig, &pg, DATABASE, 'A');
     rig_load(&rig);
@@ -132,7 +132,7 @@ START_TEST(a_gap_in_the_chain_is_corruption)
     const char *const damage[] = {"DELETE FROM committed WHERE height = 2",
                                   "DELETE FROM block WHERE height = 3",
                                   "UPDATE committed SET height = 1000 WHERE height = 3"};
-    pg_exec(&pg, DATABASE, damage[_i], NULL);
+    pg_exec(&pg, DATABASE, damage[_i], nullptr);
     rig_close(&rig);
     rig_open(&rig, &pg, DATABASE, 'A');
     rig_load(&rig);
@@ -156,7 +156,7 @@ static Suite *suite(void)
     Suite *store = suite_create("store_read");
     TCase *tc = tcase_create("store_read");
     tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, loaded, NULL);
+    tcase_add_checked_fixture(tc, loaded, nullptr);
     tcase_add_test(tc, ranges_end_at_their_limits);
     tcase_add_test(tc, blocks_and_bundles_are_found);
     tcase_add_test(tc, records_are_found_by_number);

@@ -10,7 +10,7 @@
 
 const char *compare_numbers(struct span name, const char *what, uint64_t product, uint64_t model)
 {
-    return product == model ? NULL
+    return product == model ? nullptr
                             : mem_printf("%s: %s is %" PRIu64 ", and in the model %" PRIu64,
                                          model_shorten(name), what, product, model);
 }
@@ -33,7 +33,7 @@ static const char *compare_row(const struct row *shown, const struct row *due, b
                               model_shorten(due->values[i].bytes));
     }
     EXPECT_EQUAL(name, shown->over_at_ms, only_facts ? shown->over_at_ms : due->over_at_ms);
-    return NULL;
+    return nullptr;
 }
 
 /* Such a lease may gain or lose an heir later, and a list of this block is then refused. */
@@ -66,7 +66,7 @@ const char *compare_rows(const struct model *model, const struct authority *auth
     while (row_walk_next(&walk, &shown)) {
         struct row judged = shown, *same = due;
         if (walk.has_failed)
-            return has_unsettled_lease(model) ? NULL : "the list is refused";
+            return has_unsettled_lease(model) ? nullptr : "the list is refused";
         row_judge_time(&judged, model->time_ms);
         if (row_is_over(&judged))
             continue;
@@ -79,7 +79,7 @@ const char *compare_rows(const struct model *model, const struct authority *auth
         *same = due[--n];
     }
     EXPECT_EQUAL(search.space, row_walk_cursor(&walk), 0);
-    return n == 0 ? NULL
+    return n == 0 ? nullptr
                   : mem_printf("only the model's %s have %s", table,
                                model_shorten(due->values[0].bytes));
 }
@@ -103,7 +103,7 @@ static const char *compare_object(const struct object_fact *shown, const struct 
     EXPECT_EQUAL(due->name, shown->typed.yes, due->typed.yes);
     EXPECT_EQUAL(due->name, shown->typed.no, due->typed.no);
     EXPECT_EQUAL(due->name, shown->typed.votes_version, due->typed.votes_version);
-    return NULL;
+    return nullptr;
 }
 
 const char *compare_objects(const struct model *model, const struct authority *authority,
@@ -131,7 +131,7 @@ const char *compare_objects(const struct model *model, const struct authority *a
     EXPECT_EQUAL(search.space, object_walk_next(&walk, &shown), false);
     EXPECT_EQUAL(search.space, walk.count, n);
     EXPECT_EQUAL(search.space, walk.revision <= model->token_offset + search.n_records, true);
-    return NULL;
+    return nullptr;
 }
 
 /* ---- the rest ---- */
@@ -161,7 +161,7 @@ static const char *compare_queue(const struct model *model, const struct authori
                 true);
     }
     EXPECT_EQUAL(name.resource, n_places, n);
-    return NULL;
+    return nullptr;
 }
 
 static const char *compare_origins(const struct model *model, const struct authority *authority)
@@ -171,7 +171,7 @@ static const char *compare_origins(const struct model *model, const struct autho
         EXPECT_EQUAL(span_of(&actor->key, sizeof(actor->key)), key_eq(origin, &actor->origin),
                      true);
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool is_named(struct joint_name shown, struct span due)
@@ -187,7 +187,7 @@ static const char *compare_members(const struct model *model, const struct autho
 
     EXPECT_EQUAL(name, authority_is_joint(authority, name), model_is_joint(model, space));
     if (!model_is_joint(model, space))
-        return NULL;
+        return nullptr;
     EACH (held, model->capabilities) {
         if (held->space != space || held->state != ROW_LIVE ||
             !authority_find_capability(authority, name, held->id, &view))
@@ -206,7 +206,7 @@ static const char *compare_members(const struct model *model, const struct autho
                          is_named(authority_member_of_lease(authority, &lease->id),
                                   model_member_of_lease(model, lease)),
                          true);
-    return NULL;
+    return nullptr;
 }
 
 static const char *compare_counts(const struct model *model, const struct authority *authority)
@@ -226,7 +226,7 @@ static const char *compare_counts(const struct model *model, const struct author
                  model->parameters.rules_version);
     for (enum limit limit = 0; limit < LIMITS; limit++)
         EXPECT_EQUAL(name, authority_limit(authority, limit), model->parameters.limits[limit]);
-    return NULL;
+    return nullptr;
 }
 
 /* What anchors of observations say about a namespace. */
@@ -239,7 +239,7 @@ static const char *compare_joint(const struct model *model, const struct authori
     EXPECT_EQUAL(space->name, space_set_has(&joint.all, space->name), model_is_joint(model, i));
     EXPECT_EQUAL(space->name, space_set_has(&joint.founded, space->name),
                  model_is_joint(model, i) && !space->has_replaced_root);
-    return NULL;
+    return nullptr;
 }
 
 bool compare_stores(const struct model *model, const struct model_capability *capability,

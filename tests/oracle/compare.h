@@ -1,7 +1,7 @@
 /*
  * compare - asks authority/ about its state, and compares the answers with the model.
  *
- * Each comparison returns a description of the first difference, or NULL.
+ * Each comparison returns a description of the first difference, or nullptr.
  */
 #ifndef APM2_ORACLE_COMPARE_H
 #define APM2_ORACLE_COMPARE_H
@@ -14,7 +14,7 @@
 #define EXPECT_SAME(comparison)                                                                    \
     do {                                                                                           \
         const char *found_difference = (comparison);                                               \
-        if (found_difference != NULL)                                                              \
+        if (found_difference != nullptr)                                                           \
             return found_difference;                                                               \
     } while (0)
 /* The same for two numbers about the thing with this name. */

@@ -4,7 +4,7 @@
 #include "tests/oracle/compare.h"
 
 /* Keeps the comparison of a block short. */
-#define SIGNINGS_MAX 200u
+constexpr unsigned SIGNINGS_MAX = 200;
 
 static bool is_same(const struct party *told, const struct model_party *party)
 {
@@ -26,11 +26,11 @@ static const char *compare_object(const struct model *model, const struct author
     EXPECT_EQUAL(name, is_same(&told.author, &author), true);
     for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++) {
         const struct model_party nobody = {.key = {{0}}};
-        const bool has_voted = object->voters != NULL && (votes >> i & 1) != 0;
+        const bool has_voted = object->voters != nullptr && (votes >> i & 1) != 0;
         EXPECT_EQUAL(name, is_same(&told.voters[i], has_voted ? &object->voters[i] : &nobody),
                      true);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A key from before the hand-over may work for two members, and then the model names neither. */
@@ -45,7 +45,7 @@ static const char *compare_signing(const struct model *model, const struct autho
         EXPECT_EQUAL(space, is_same(&told, &signing->party), true);
     if (told.login.size > 0 && signing->party.login.size > 0)
         EXPECT_EQUAL(space, span_eq(told.login, signing->party.login), true);
-    return NULL;
+    return nullptr;
 }
 
 const char *compare_parties(const struct model *model, const struct authority *authority)
@@ -54,7 +54,7 @@ const char *compare_parties(const struct model *model, const struct authority *a
 
     EACH (object, model->objects)
         EXPECT_SAME(compare_object(model, authority, object));
-    for (uint32_t n = 0; signing != NULL && n < SIGNINGS_MAX; signing = signing->earlier, n++)
+    for (uint32_t n = 0; signing != nullptr && n < SIGNINGS_MAX; signing = signing->earlier, n++)
         EXPECT_SAME(compare_signing(model, authority, signing));
-    return NULL;
+    return nullptr;
 }

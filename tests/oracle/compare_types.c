@@ -32,7 +32,7 @@ static const char *compare_approvers(const struct model *model, const struct mod
         EXPECT_EQUAL(name, span_eq(approver->capability, capability), true);
         EXPECT_EQUAL(name, hash_eq(&approver->consent, &consent), true);
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *compare_version(const struct model *model, const struct authority *authority,
@@ -54,7 +54,7 @@ static const char *compare_version(const struct model *model, const struct autho
     EXPECT_EQUAL(name, has_standing,
                  model->parameters.rules_version >= 4 &&
                      definition_approvers(version->definition).need > 0);
-    return has_standing ? compare_approvers(model, version, &standing, shown.is_newest) : NULL;
+    return has_standing ? compare_approvers(model, version, &standing, shown.is_newest) : nullptr;
 }
 
 static bool lists(const struct claim_keys *shown, struct definition_approvers approvers,
@@ -86,14 +86,14 @@ static const char *compare_votes(const struct model *model, const struct authori
     EXPECT_EQUAL(name, claim.need, request.approvers.need);
     EXPECT_EQUAL(name, lists(&claim.yes, request.approvers, request.yes), true);
     EXPECT_EQUAL(name, lists(&claim.no, request.approvers, request.no), true);
-    return NULL;
+    return nullptr;
 }
 
 const char *compare_requests(const struct model *model, const struct authority *authority)
 {
     EACH (object, model->objects)
         EXPECT_SAME(compare_votes(model, authority, object));
-    return NULL;
+    return nullptr;
 }
 
 static const char *compare_logins(const struct model *model, const struct authority *authority,
@@ -105,14 +105,14 @@ static const char *compare_logins(const struct model *model, const struct author
         const struct model_capability *login = model_login(model, space, &held->subject);
         const bool is_found =
             authority_login_name(authority, model->spaces.at[space].name, &held->subject, &shown);
-        EXPECT_EQUAL(held->id, is_found, login != NULL);
-        if (is_found && login != NULL)
+        EXPECT_EQUAL(held->id, is_found, login != nullptr);
+        if (is_found && login != nullptr)
             EXPECT_EQUAL(held->id,
                          span_eq(shown.name, login->login_name) &&
                              key_eq(&shown.named_by, &login->granter),
                          true);
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *compare_types(const struct model *model, const struct authority *authority,

@@ -11,7 +11,7 @@
 #include "tests/oracle/script.h"
 
 /* A script that needs so much processor time has a loop without an end. */
-#define SCRIPT_SECONDS_MAX 30u
+constexpr unsigned SCRIPT_SECONDS_MAX = 30;
 
 static const char usage[] = "usage: differential [OPTION ...]\n"
                             "  --seed N       the first seed (1)\n"
@@ -35,27 +35,27 @@ static struct result {
 
 static bool read_number(const char *text, uint64_t *ret_number)
 {
-    if (text == NULL || text[0] == 0 || text[strspn(text, "0123456789")] != 0)
+    if (text == nullptr || text[0] == 0 || text[strspn(text, "0123456789")] != 0)
         return false;
-    *ret_number = strtoull(text, NULL, 10);
+    *ret_number = strtoull(text, nullptr, 10);
     return true;
 }
 
 static bool read_options(char **word, struct options *options)
 {
-    for (; *word != NULL; word++) {
+    for (; *word != nullptr; word++) {
         uint64_t *number = strcmp(*word, "--seed") == 0    ? &options->seed
                            : strcmp(*word, "--seeds") == 0 ? &options->n_seeds
-                                                           : NULL;
+                                                           : nullptr;
         bool *flag = strcmp(*word, "--keep-going") == 0  ? &options->keeps_going
                      : strcmp(*word, "--rivals") == 0    ? &options->needs_rivals
                      : strcmp(*word, "--no-shrink") == 0 ? &options->skips_shrinking
                      : strcmp(*word, "--trace") == 0     ? &options->traces
                      : strcmp(*word, "--counts") == 0    ? &options->shows_counts
-                                                         : NULL;
-        if (flag != NULL)
+                                                         : nullptr;
+        if (flag != nullptr)
             *flag = true;
-        else if (number == NULL || !read_number(*++word, number))
+        else if (number == nullptr || !read_number(*++word, number))
             return false;
     }
     return options->n_seeds > 0;
@@ -73,8 +73,8 @@ static bool fails(const struct script *script, bool traces)
             (void)close(STDERR_FILENO);
         const char *difference = script_play(script, traces, &result->reach);
         (void)snprintf(result->difference, sizeof(result->difference), "%s",
-                       difference != NULL ? difference : "");
-        exit(difference != NULL);
+                       difference != nullptr ? difference : "");
+        exit(difference != nullptr);
     }
     MUST(child > 0 && waitpid(child, &status, 0) == child);
     if (WIFSIGNALED(status))
@@ -136,8 +136,9 @@ int main(int argc, char **argv)
         (void)fputs(usage, stderr);
         return 64;
     }
-    result = mmap(NULL, sizeof(*result), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    MUST(result != MAP_FAILED && setvbuf(stdout, NULL, _IOLBF, 0) == 0);
+    result =
+        mmap(nullptr, sizeof(*result), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    MUST(result != MAP_FAILED && setvbuf(stdout, nullptr, _IOLBF, 0) == 0);
     for (uint64_t i = 0; i < options.n_seeds && (n_failed == 0 || options.keeps_going); i++) {
         script_draw(options.seed + i, &script);
         if (options.needs_rivals && script.flavour.joint != JOINT_RIVALS)

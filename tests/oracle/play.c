@@ -8,7 +8,7 @@
 #include "tests/oracle/trial.h"
 #include "common/platform/os/mem.h"
 
-#define EVENTS_MAX 4096u
+constexpr unsigned EVENTS_MAX = 4096;
 
 struct player {
     struct trial trial;
@@ -74,7 +74,7 @@ static const char *end_block(struct player *player, bool is_config)
     player->n_bundles = player->n_events = 0;
     if (authority_rewinds(execution_authority(player->trial.execution)))
         player->rewound_ms += TICK_MS * draw_below(&player->draw, 160);
-    return NULL;
+    return nullptr;
 }
 
 static void begin_bundle(struct player *player)
@@ -139,8 +139,8 @@ static void add_event(struct player *player, const struct move *move)
     const struct span event = encode(draw, draw_adapt_to_members(draw, move->draw(draw)));
 
     struct bundle_view *bundle =
-        player->n_bundles > 0 ? &player->bundles[player->n_bundles - 1] : NULL;
-    if (bundle == NULL || !may_join || bundle->events.n + 1 == BUNDLE_EVENTS_MAX ||
+        player->n_bundles > 0 ? &player->bundles[player->n_bundles - 1] : nullptr;
+    if (bundle == nullptr || !may_join || bundle->events.n + 1 == BUNDLE_EVENTS_MAX ||
         !span_eq(bundle->body.space, draw->space_name) ||
         !(follows || key_eq(&bundle->body.actor, &draw->signer)))
         begin_bundle(player);
@@ -170,8 +170,8 @@ const char *script_play(const struct script *script, bool traces, struct reach *
     for (const struct move *move = script->moves; move < end; move++) {
         draw->time_ms = move->time_ms - player.rewound_ms;
         draw->seed = move->seed;
-        for (draw->round = move->n_rounds > 0; move->draw != NULL && draw->round <= move->n_rounds;
-             draw->round++)
+        for (draw->round = move->n_rounds > 0;
+             move->draw != nullptr && draw->round <= move->n_rounds; draw->round++)
             add_event(&player, move);
         draw->rng.state = ~move->seed;
         if (move + 1 == end || move[1].block != move->block || wants_own_block(move) ||

@@ -26,8 +26,8 @@ static const char *ask_about_rights(const struct authority *authority, struct dr
     EXPECT_EQUAL(name, authority_find_scope(authority, &question, &n_bytes), may_issue);
     EXPECT_EQUAL(name, authority_branch_of(authority, &key) != UINT32_MAX, holds_any);
     EXPECT_EQUAL(name, authority_find_actor(authority, &key, &actor),
-                 model_actor(model, &key) != NULL);
-    return NULL;
+                 model_actor(model, &key) != nullptr);
+    return nullptr;
 }
 
 static const char *ask_by_name(const struct authority *authority, struct draw *draw)
@@ -43,17 +43,19 @@ static const char *ask_by_name(const struct authority *authority, struct draw *d
     struct version_view version;
     uint64_t seq = 0;
 
-    EXPECT_EQUAL(name, authority_find_lease(authority, space, name, &held), lease != NULL);
-    EXPECT_EQUAL(name, authority_find_object(authority, space, name, value, &fact), object != NULL);
-    EXPECT_EQUAL(name, object == NULL || span_eq(fact.value, object->fact.value), true);
-    EXPECT_EQUAL(choice.name, authority_find_version(authority, &choice, &version), type != NULL);
-    EXPECT_EQUAL(choice.name, type == NULL || version.seq == type->seq, true);
-    if (lease == NULL)
-        return NULL;
+    EXPECT_EQUAL(name, authority_find_lease(authority, space, name, &held), lease != nullptr);
+    EXPECT_EQUAL(name, authority_find_object(authority, space, name, value, &fact),
+                 object != nullptr);
+    EXPECT_EQUAL(name, object == nullptr || span_eq(fact.value, object->fact.value), true);
+    EXPECT_EQUAL(choice.name, authority_find_version(authority, &choice, &version),
+                 type != nullptr);
+    EXPECT_EQUAL(choice.name, type == nullptr || version.seq == type->seq, true);
+    if (lease == nullptr)
+        return nullptr;
     EXPECT_EQUAL(name, authority_find_token(authority, space, held.token, &seq), TOKEN_OF_RECORD);
     EXPECT_EQUAL(name, seq, lease->seq);
     EXPECT_EQUAL(name, authority_is_lease_recovered(authority, &held), false);
-    return NULL;
+    return nullptr;
 }
 
 static const char *ask_for_lists(const struct model *then, const struct authority *authority,
@@ -73,7 +75,7 @@ static const char *ask_for_lists(const struct model *then, const struct authorit
 
     if (!authority_remembers_rows(authority, &search, then->height, present) ||
         !authority_remembers_objects(authority, &objects, present))
-        return may_restart ? NULL : "the block is forgotten";
+        return may_restart ? nullptr : "the block is forgotten";
     (void)authority_past_records(authority, objects.space, then->height, &n_records);
     EXPECT_EQUAL(objects.space, n_records, then->spaces.at[draw->space].n_records);
     EXPECT_SAME(compare_rows(then, authority, rows));
@@ -144,10 +146,11 @@ const char *trial_ask(const struct trial *trial, struct execution *execution, st
     EXPECT_SAME(trial_try_reads(authority, &draw));
     EXPECT_SAME(ask_by_name(authority, &draw));
     if (draw.space == MODEL_NONE)
-        return NULL;
+        return nullptr;
     const struct model *then =
         draw_recent(trial, execution == trial->restored ? trial->restored_height : 0, &draw);
     const char *difference = ask_for_lists(then, authority, may_restart(trial, then), &draw);
-    return difference != NULL ? mem_printf("as of block %" PRIu64 ": %s", then->height, difference)
-                              : NULL;
+    return difference != nullptr
+               ? mem_printf("as of block %" PRIu64 ": %s", then->height, difference)
+               : nullptr;
 }

@@ -6,8 +6,8 @@
 #include "tests/oracle/model/reads.h"
 #include "tests/oracle/trial.h"
 
-#define PARTS_MAX 3u
-#define N_READERS 2u
+constexpr unsigned PARTS_MAX = 3;
+constexpr unsigned N_READERS = 2;
 
 static const struct {
     enum read_subject subject;
@@ -101,8 +101,8 @@ static struct span draw_event(struct draw *draw, struct model_read *read, struct
 static const char *try_read(const struct read_scope *scope, struct model_read read,
                             struct draw *draw)
 {
-    const struct model_capability *capability = NULL;
-    const struct model_lease *lease = NULL;
+    const struct model_capability *capability = nullptr;
+    const struct model_lease *lease = nullptr;
     struct model_read parts[PARTS_MAX];
     struct span event = NO_NAME;
 
@@ -114,8 +114,8 @@ static const char *try_read(const struct read_scope *scope, struct model_read re
         PICK(lease, draw, leases, it->resource, true);
     if (read.kind == READS_CAPABILITY)
         PICK(capability, draw, capabilities, it->id, true);
-    if (lease != NULL || capability != NULL)
-        read.name = lease != NULL ? lease->resource : capability->id;
+    if (lease != nullptr || capability != nullptr)
+        read.name = lease != nullptr ? lease->resource : capability->id;
     if (read.kind == READS_REFUSAL || read.kind == READS_RECORD)
         event = draw_event(draw, &read, parts);
     const struct read_item item = {kinds[read.kind].subject,
@@ -125,7 +125,7 @@ static const char *try_read(const struct read_scope *scope, struct model_read re
                                    read.kind == READS_CAPABILITY ? (struct key){{0}} : read.other,
                                    read.is_of_t0};
     if (read_right_allows(scope, &item) == model_may_read(draw->model, read))
-        return NULL;
+        return nullptr;
     return mem_printf("key %u %s read %s %.*s", read.reader.b[1],
                       model_may_read(draw->model, read) ? "cannot" : "can", kinds[read.kind].text,
                       SPAN_ARGS(read.name));
@@ -158,7 +158,7 @@ static const char *pry(const struct read_scope *scope, const struct key *reader,
         if (read_right_allows(scope, &items[i]))
             return mem_printf("broken promise `private_read`: key %u of %s reads %.*s in way %zu",
                               reader->b[1], company_of_key(reader).data, SPAN_ARGS(name), i + 1);
-    return NULL;
+    return nullptr;
 }
 
 static const char *pry_as(const struct authority *authority, const struct draw *draw,
@@ -186,24 +186,24 @@ static const char *pry_as(const struct authority *authority, const struct draw *
             return mem_printf(
                 "broken promise `private_read`: key %u of %s sees the capability %.*s",
                 reader->b[1], company.data, SPAN_ARGS(held->id));
-    return NULL;
+    return nullptr;
 }
 
 static bool has_private_names(const struct draw *draw)
 {
     const struct model_companies *companies = draw->model->parameters.companies;
 
-    return companies != NULL && span_eq(draw->space_name, span_of_text(companies->space)) &&
+    return companies != nullptr && span_eq(draw->space_name, span_of_text(companies->space)) &&
            draw->model->spaces.at[draw->space].reads_by_prefix;
 }
 
 const char *trial_try_reads(const struct authority *authority, struct draw *draw)
 {
     for (uint32_t i = 0; i < N_READERS; i++) {
-        const struct model_capability *held = NULL;
+        const struct model_capability *held = nullptr;
         if (i > 0)
             PICK(held, draw, capabilities, it->id, it->state == ROW_LIVE && it->prefix.size > 0);
-        struct model_read read = {.reader = held != NULL ? held->subject : draw_key(draw),
+        struct model_read read = {.reader = held != nullptr ? held->subject : draw_key(draw),
                                   .space = draw->space};
         const struct read_scope scope =
             read_scope_of(authority, &read.reader, draw->space_name, draw->model->time_ms);
@@ -215,5 +215,5 @@ const char *trial_try_reads(const struct authority *authority, struct draw *draw
             EXPECT_SAME(try_read(&scope, read, draw));
         }
     }
-    return NULL;
+    return nullptr;
 }

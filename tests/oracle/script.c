@@ -1,8 +1,8 @@
 #include "common/pure/governance/rules.h"
 #include "tests/oracle/script.h"
 
-#define AMPLE 500u
-#define OPENING_GRANTS 8u
+constexpr unsigned AMPLE = 500;
+constexpr unsigned OPENING_GRANTS = 8;
 
 static struct span card_of(uint32_t i)
 {
@@ -35,7 +35,7 @@ static struct authority_genesis founders(void)
 
     if (n_schemas == 0) {
         for (enum event_type type = 0; type < EVENT_NONE; type++)
-            if (event_info(type)->fields != NULL)
+            if (event_info(type)->fields != nullptr)
                 schemas[n_schemas++] = (struct authority_schema){
                     span_of_text(event_info(type)->name), {{1, (uint8_t)type}}};
         for (uint32_t i = 0; i < N_VALIDATORS; i++)
@@ -156,7 +156,7 @@ void script_draw(uint64_t seed, struct script *ret_script)
             move.block++;
             move.time_ms += draw_pause_ms(&rng);
         }
-        move.draw = i < OPENING_GRANTS ? draw_grant : rng_chance(&rng, 30) ? NULL : kind->draw;
+        move.draw = i < OPENING_GRANTS ? draw_grant : rng_chance(&rng, 30) ? nullptr : kind->draw;
         if (has_members && (i < 4 * OPENING_GRANTS || rng_chance(&rng, 60)))
             move.draw = draw_grant;
         else if (has_members && rng_chance(&rng, 30))

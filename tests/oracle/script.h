@@ -11,7 +11,7 @@
 #define MOVES_MAX 600u
 
 struct move {
-    struct wire_event (*draw)(struct draw *draw); /* NULL: its block may stay empty */
+    struct wire_event (*draw)(struct draw *draw); /* nullptr: its block may stay empty */
     uint64_t seed;
     uint32_t n_rounds; /* of a crowd, or 0 */
     uint32_t block;    /* neighbours with the same number share a block */
@@ -32,8 +32,8 @@ struct reach {
     uint64_t n[EVENT_NONE + 1][UINT8_MAX + 1];
 };
 
-/* Plays it on authority/ and on the model. Returns the first difference, or NULL. It frees nothing,
- * so each call needs a process of its own. */
+/* Plays it on authority/ and on the model. Returns the first difference, or nullptr. It frees
+ * nothing, so each call needs a process of its own. */
 const char *script_play(const struct script *script, bool traces, struct reach *reach);
 
 #endif

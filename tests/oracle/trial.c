@@ -13,7 +13,7 @@
 
 static void *new_arena(const struct authority_genesis *genesis)
 {
-    void *arena = mmap(NULL, execution_size(&genesis->limits), PROT_READ | PROT_WRITE,
+    void *arena = mmap(nullptr, execution_size(&genesis->limits), PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 
     MUST(arena != MAP_FAILED);
@@ -29,7 +29,7 @@ static const struct model *model_of_genesis(const struct authority_genesis *gene
     struct model_root *roots = mem_new(genesis->n_grants, sizeof(*roots));
     struct hash *schemas = mem_new(EVENT_NONE + 1, sizeof(*schemas));
     struct model_parameters parameters = {
-        .companies = has_rivals ? &companies : NULL,
+        .companies = has_rivals ? &companies : nullptr,
         .rules_version = genesis->parameters.rules_version,
         .reads_open = genesis->parameters.reads_open,
         .time_ahead_max_ms = genesis->time_ahead_max_ms,
@@ -77,7 +77,7 @@ static struct span save(const struct execution *execution)
     struct codec codec = {.sink = state_bytes_sink(&bytes)};
 
     execution_save(execution, &codec);
-    return codec_end(&codec) == NULL ? model_copy(state_bytes_span(&bytes)) : NO_NAME;
+    return codec_end(&codec) == nullptr ? model_copy(state_bytes_span(&bytes)) : NO_NAME;
 }
 
 /* A saved state has no history, so lists of the blocks before it have to be refused. */
@@ -90,7 +90,7 @@ static const char *check_forgotten(const struct trial *trial)
     if (before.height > 0 && (authority_remembers(authority, before.height, trial->height) ||
                               authority_remembers_objects(authority, &before, trial->height)))
         return "a restored state claims to know an earlier block";
-    return NULL;
+    return nullptr;
 }
 
 static const char *restore(struct trial *trial)
@@ -100,13 +100,13 @@ static const char *restore(struct trial *trial)
 
     if (left.size == 0)
         return "the state cannot be saved";
-    if (trial->restored != NULL && !span_eq(left, save(trial->restored)))
+    if (trial->restored != nullptr && !span_eq(left, save(trial->restored)))
         return "a restored state saves other bytes";
     trial->restored =
         execution_load(new_arena(trial->genesis), execution_size(&trial->genesis->limits),
                        trial->genesis, &(struct slot_seed){{2}}, &codec);
     trial->restored_height = trial->height;
-    if (codec_end(&codec) != NULL)
+    if (codec_end(&codec) != nullptr)
         return mem_printf("the saved state cannot be loaded: %s", codec.fault);
     EXPECT_SAME(check_forgotten(trial));
     return compare_state(trial_model(trial), execution_authority(trial->restored));
@@ -114,22 +114,22 @@ static const char *restore(struct trial *trial)
 
 const char *trial_end(struct trial *trial)
 {
-    return trial->height > 0 ? restore(trial) : NULL;
+    return trial->height > 0 ? restore(trial) : nullptr;
 }
 
 /* It executes the block in small parts. */
 static const char *follow_with_restored(struct trial *trial, const struct model_block *block,
                                         const struct executed *first, struct draw draw)
 {
-    const struct executed *second = NULL;
+    const struct executed *second = nullptr;
 
     execution_begin(trial->restored, block->header, block->bundles, block->n_bundles);
-    while (second == NULL)
+    while (second == nullptr)
         second = execution_go_on(trial->restored, 2);
     if (!hash_eq(&first->state_root, &second->state_root))
         return "a restored state reaches another root";
     EXPECT_SAME(check_forgotten(trial));
-    return draw_one_in(&draw, 4) ? trial_ask(trial, trial->restored, draw) : NULL;
+    return draw_one_in(&draw, 4) ? trial_ask(trial, trial->restored, draw) : nullptr;
 }
 
 /* ---- what a node says about a block's first event before it is ordered ---- */
@@ -195,7 +195,7 @@ static const char *compare_forecast(const struct trial *trial, const struct tria
 
     /* Whatever has ended at the beginning of the block may have changed the outcome. */
     if (hash_is_zero(&first->bundle) || trial->models[trial->height - 1]->time_ms != block->time_ms)
-        return NULL;
+        return nullptr;
     if (said.of_admission != OUTCOME_APPLIED || is_malformed)
         EXPECT_EQUAL(first->type, said.of_admission, due);
     else if ((due == OUTCOME_APPLIED && !is_stricter) || type == EVENT_RootActsApproved ||
@@ -209,7 +209,7 @@ static const char *compare_forecast(const struct trial *trial, const struct tria
         EXPECT_EQUAL(first->type, said.of_voters == OUTCOME_APPLIED, false);
     else if (due != OUTCOME_NOT_ALONE && due != OUTCOME_STATE_FULL)
         EXPECT_EQUAL(first->type, said.of_voters, due);
-    return NULL;
+    return nullptr;
 }
 
 /* ---- blocks ---- */
@@ -262,7 +262,7 @@ const char *trial_apply(struct trial *trial, const struct trial_block *block, st
                                  .compare = compare_state,
                                  .stores = compare_stores,
                                  .context = execution_authority(trial->execution)};
-    const char *difference = NULL;
+    const char *difference = nullptr;
     struct executed executed;
 
     if (trial->traces)
@@ -278,7 +278,7 @@ const char *trial_apply(struct trial *trial, const struct trial_block *block, st
     if (block->n_bundles > 0)
         EXPECT_SAME(compare_forecast(trial, block, forecast));
     EXPECT_SAME(trial_ask(trial, trial->execution, draw));
-    if (trial->restored != NULL)
+    if (trial->restored != nullptr)
         EXPECT_SAME(follow_with_restored(trial, &result, &executed, draw));
-    return draw.seed % 61 == 0 ? restore(trial) : NULL;
+    return draw.seed % 61 == 0 ? restore(trial) : nullptr;
 }

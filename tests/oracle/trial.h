@@ -25,7 +25,7 @@ struct trial_block {
 };
 
 void trial_begin(struct trial *trial, const struct script *script, bool traces);
-/* These return the first difference, or NULL. `draw` chooses the questions. */
+/* These return the first difference, or nullptr. `draw` chooses the questions. */
 const char *trial_apply(struct trial *trial, const struct trial_block *block, struct draw draw);
 const char *trial_end(struct trial *trial);
 /* Random questions about the newest state and recent ones. */

@@ -19,7 +19,7 @@ static void answer(char *line, const struct genesis *genesis)
     uint8_t *text = mem_new(1, size);
 
     line[strcspn(line, "\n")] = 0;
-    demands.nonce = line[1] != 0 ? line + 1 : NULL;
+    demands.nonce = line[1] != 0 ? line + 1 : nullptr;
     MUST(fread(text, 1, size, stdin) == size);
     json_t *report = proof_verify(span_of(text, size), genesis, &demands);
     MUST(json_dumpf(report, stdout, JSON_COMPACT) == 0 && putchar('\n') != EOF);
@@ -31,7 +31,7 @@ static void answer(char *line, const struct genesis *genesis)
 int main(int argc, char **argv)
 {
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     char line[256];
 
     MUST(argc == 2 && sodium_init() >= 0);
@@ -39,7 +39,7 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "verify_pipe: %s\n", detail.text);
         return 1;
     }
-    while (fgets(line, sizeof(line), stdin) != NULL)
+    while (fgets(line, sizeof(line), stdin) != nullptr)
         answer(line, genesis);
     genesis_destroy(&genesis);
     return 0;

@@ -7,7 +7,6 @@
 #include <dlfcn.h>
 #include <pthread.h>
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -19,7 +18,7 @@
 #include <zmq.h>
 
 #define EXPORT __attribute__((visibility("default")))
-#define REAL(function) ((__typeof__(&(function)))dlsym(RTLD_NEXT, #function))
+#define REAL(function) ((typeof(&(function)))dlsym(RTLD_NEXT, #function))
 
 /* NOLINTBEGIN(readability-identifier-naming): the sanitizer's names */
 /* What one thread did before it released an address happens before what another does after it has
@@ -34,7 +33,7 @@ static bool is_in_zmq_thread(void)
 {
     char name[16] = "";
 
-    return __tsan_acquire != NULL && prctl(PR_GET_NAME, name) == 0 &&
+    return __tsan_acquire != nullptr && prctl(PR_GET_NAME, name) == 0 &&
            strncmp(name, "ZMQbg/", strlen("ZMQbg/")) == 0;
 }
 
@@ -58,9 +57,10 @@ static void end_loan(void *data, void *hint)
 EXPORT int zmq_msg_init_data(zmq_msg_t *frame, void *data, size_t size, zmq_free_fn *give_back,
                              void *hint)
 {
-    struct loan *loan = __tsan_release != NULL && give_back != NULL ? malloc(sizeof(*loan)) : NULL;
+    struct loan *loan =
+        __tsan_release != nullptr && give_back != nullptr ? malloc(sizeof(*loan)) : nullptr;
 
-    if (loan == NULL)
+    if (loan == nullptr)
         return REAL(zmq_msg_init_data)(frame, data, size, give_back, hint);
     *loan = (struct loan){give_back, hint};
     __tsan_release(loan);
@@ -110,7 +110,7 @@ EXPORT ssize_t recv(int fd, void *bytes, size_t size, int flags)
     if (!is_in_zmq_thread())
         return REAL(recv)(fd, bytes, size, flags);
     __tsan_acquire(&descriptors[(uint16_t)fd]);
-    return syscall(SYS_recvfrom, fd, bytes, size, flags, NULL, NULL);
+    return syscall(SYS_recvfrom, fd, bytes, size, flags, nullptr, nullptr);
 }
 
 /* The hooks keep their state by descriptor. Another thread of libzmq takes an entry over only after
@@ -132,7 +132,7 @@ EXPORT int pthread_clockjoin_np(pthread_t thread, void **ret_result, clockid_t c
 {
     struct timespec now, wall;
 
-    if (__tsan_acquire == NULL || until == NULL)
+    if (__tsan_acquire == nullptr || until == nullptr)
         return REAL(pthread_clockjoin_np)(thread, ret_result, clock, until);
     (void)clock_gettime(clock, &now);
     (void)clock_gettime(CLOCK_REALTIME, &wall);

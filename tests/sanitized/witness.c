@@ -16,7 +16,7 @@ __attribute__((constructor)) static void note_program(void)
     const char *list = getenv("SANITIZED_PROGRAMS");
     char path[PATH_MAX];
     ssize_t size = readlink("/proc/self/exe", path, sizeof(path) - 1);
-    int fd = list != NULL && size > 0 ? open(list, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
+    int fd = list != nullptr && size > 0 ? open(list, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
 
     if (fd < 0)
         return;
@@ -33,7 +33,7 @@ __attribute__((visibility("default"))) int setrlimit(__rlimit_resource_t resourc
     const char *(*open_log)(void) =
         (const char *(*)(void))dlsym(RTLD_DEFAULT, "__sanitizer_get_report_path");
 
-    if (open_log != NULL && resource == RLIMIT_NOFILE && limit->rlim_cur <= STDERR_FILENO)
+    if (open_log != nullptr && resource == RLIMIT_NOFILE && limit->rlim_cur <= STDERR_FILENO)
         (void)open_log();
-    return prlimit(0, resource, limit, NULL);
+    return prlimit(0, resource, limit, nullptr);
 }

@@ -40,7 +40,7 @@ static enum apm_err load(json_t *json, struct definition **ret_definition,
                          struct error_detail *ret_detail)
 {
     if (json_is_string(json))
-        return definition_load(json_string_value(json), NULL, ret_definition, ret_detail);
+        return definition_load(json_string_value(json), nullptr, ret_definition, ret_detail);
     struct schema_report report = schema_report_new();
     report.is_lenient = true; /* JSON Schema allows keywords that have no effect */
     const enum apm_err err = definition_translate(&(struct definition_source){.name = "-"}, json,
@@ -53,11 +53,11 @@ static enum apm_err load(json_t *json, struct definition **ret_definition,
 static void check_round_trip(const struct definition *definition)
 {
     json_t *json = definition_json(definition);
-    struct definition *again = NULL;
+    struct definition *again = nullptr;
 
-    MUST(load(json, &again, NULL) == APM_OK);
+    MUST(load(json, &again, nullptr) == APM_OK);
     MUST(span_eq(definition_bytes(definition), definition_bytes(again)));
-    MUST(definition_is_compatible(definition, again, NULL));
+    MUST(definition_is_compatible(definition, again, nullptr));
     definition_free(again);
     json_decref(json);
 }
@@ -65,20 +65,20 @@ static void check_round_trip(const struct definition *definition)
 static json_t *judge(const json_t *question)
 {
     json_t *before = json_object_get(question, "older");
-    struct definition *definition = NULL, *older = NULL;
+    struct definition *definition = nullptr, *older = nullptr;
     struct error_detail why = {""};
     struct schema_fault fault;
 
     enum apm_err err = load(json_object_get(question, "definition"), &definition, &why);
-    if (err == APM_OK && before != NULL)
+    if (err == APM_OK && before != nullptr)
         err = load(before, &older, &why);
     if (err != APM_OK) {
         definition_free(definition);
         return json_pack("{s:s}", "refusal", why.text);
     }
     check_round_trip(definition);
-    const bool breaks = older != NULL && !definition_is_compatible(older, definition, &fault);
-    MUST(!breaks || !definition_is_compatible_in_rules_4(older, definition, NULL));
+    const bool breaks = older != nullptr && !definition_is_compatible(older, definition, &fault);
+    MUST(!breaks || !definition_is_compatible_in_rules_4(older, definition, nullptr));
     json_t *answer = json_pack(
         "{s:o, s:o}", "refusals", judge_payloads(definition, json_object_get(question, "payloads")),
         "breaks", breaks ? json_string(schema_fault_text(&fault).text) : json_null());
@@ -89,14 +89,14 @@ static json_t *judge(const json_t *question)
 
 int main(void)
 {
-    char *line = NULL;
+    char *line = nullptr;
     size_t capacity = 0;
 
     while (getline(&line, &capacity, stdin) > 0) {
         json_error_t error;
         json_t *question = json_loads(line, JSON_ALLOW_NUL, &error);
         json_t *answer =
-            question != NULL ? judge(question) : json_pack("{s:s}", "unreadable", error.text);
+            question != nullptr ? judge(question) : json_pack("{s:s}", "unreadable", error.text);
         MUST(json_dumpf(answer, stdout, JSON_COMPACT) == 0);
         MUST(putchar('\n') != EOF && fflush(stdout) == 0);
         json_decref(answer);

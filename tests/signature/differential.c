@@ -8,8 +8,8 @@
 #include "common/platform/signature/sig_check.h"
 #include "common/pure/base/must.h"
 
-#define PROGRESS_STEPS 10u
-#define QUIET_CASES_MAX 1000000u
+constexpr unsigned PROGRESS_STEPS = 10;
+constexpr unsigned QUIET_CASES_MAX = 1000000;
 
 struct plan {
     uint64_t seed, cases, signatures;
@@ -22,7 +22,7 @@ struct kind {
     bool has_verdicts;
 };
 
-_Noreturn void trial_fail(const struct trial *trial, const char *condition)
+[[noreturn]] void trial_fail(const struct trial *trial, const char *condition)
 {
     printf("differential: seed %" PRIu64 ", %s case %" PRIu64 ": FAILED: %s\n0 passed, 1 failed\n",
            trial->seed, trial->kind, trial->number, condition);
@@ -44,8 +44,8 @@ static bool read_plan(int argc, char **argv, struct plan *plan)
         uint64_t *number = strcmp(argv[i], "--seed") == 0         ? &plan->seed
                            : strcmp(argv[i], "--cases") == 0      ? &plan->cases
                            : strcmp(argv[i], "--signatures") == 0 ? &plan->signatures
-                                                                  : NULL;
-        if (number == NULL || i + 1 == argc || !read_number(argv[i + 1], number))
+                                                                  : nullptr;
+        if (number == nullptr || i + 1 == argc || !read_number(argv[i + 1], number))
             return false;
     }
     return plan->signatures <= plan->cases;
@@ -60,8 +60,8 @@ static void open_trial(struct trial *trial, uint64_t seed)
         ed25519_base_init(path, &trial->bases[path]);
         for (enum ed25519_size size = 0; size < ED25519_SIZES; size++) {
             trial->tables[path][size] =
-                aligned_alloc(_Alignof(struct ed25519_table), ed25519_table_bytes(size));
-            MUST(trial->tables[path][size] != NULL);
+                aligned_alloc(alignof(struct ed25519_table), ed25519_table_bytes(size));
+            MUST(trial->tables[path][size] != nullptr);
         }
     }
     trial->context = BN_CTX_new();
@@ -70,7 +70,8 @@ static void open_trial(struct trial *trial, uint64_t seed)
     trial->a = BN_CTX_get(trial->context);
     trial->b = BN_CTX_get(trial->context);
     trial->result = BN_CTX_get(trial->context);
-    MUST(trial->result != NULL && BN_set_bit(trial->prime, 255) && BN_sub_word(trial->prime, 19));
+    MUST(trial->result != nullptr && BN_set_bit(trial->prime, 255) &&
+         BN_sub_word(trial->prime, 19));
 }
 
 static void run_kind(struct trial *trial, const struct kind *kind, uint64_t stream)
@@ -103,7 +104,7 @@ int main(int argc, char **argv)
                         "The cases include the signatures.\n");
         return 64;
     }
-    MUST(sodium_init() >= 0 && setvbuf(stdout, NULL, _IOLBF, 0) == 0);
+    MUST(sodium_init() >= 0 && setvbuf(stdout, nullptr, _IOLBF, 0) == 0);
     const uint64_t rest = plan.cases - plan.signatures;
     const uint64_t large = rest / 10, small = rest / 200;
     const struct kind kinds[] = {

@@ -29,7 +29,7 @@ struct trial {
 };
 
 #define EXPECT(trial, condition) ((condition) ? (void)0 : trial_fail(trial, #condition))
-_Noreturn void trial_fail(const struct trial *trial, const char *condition);
+[[noreturn]] void trial_fail(const struct trial *trial, const char *condition);
 
 /* Often near a power of two, p or 2p, or made of limbs that make carries run far. */
 struct field awkward_field(struct forge *forge);

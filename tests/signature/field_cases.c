@@ -3,7 +3,7 @@
 
 #include "common/pure/base/must.h"
 
-#define TOP_BIT (UINT64_C(1) << 63)
+constexpr uint64_t TOP_BIT = UINT64_C(1) << 63;
 
 static uint64_t awkward_limb(struct forge *forge)
 {
@@ -46,7 +46,7 @@ static void load(const struct field *a, BIGNUM *ret_number)
     uint8_t bytes[FIELD_BYTES];
 
     field_to_bytes(a, bytes);
-    MUST(BN_lebin2bn(bytes, sizeof(bytes), ret_number) != NULL);
+    MUST(BN_lebin2bn(bytes, sizeof(bytes), ret_number) != nullptr);
 }
 
 static struct field field_of(const BIGNUM *number)
@@ -138,7 +138,7 @@ void screening_case(struct trial *trial)
     else if (forge_below(forge, 2) == 0)
         encoding.b[forge_below(forge, 32)] ^= (uint8_t)(1u << forge_below(forge, 8));
     encoding.b[31] &= 0x7f;
-    MUST(BN_lebin2bn(encoding.b, sizeof(encoding.b), trial->a) != NULL);
+    MUST(BN_lebin2bn(encoding.b, sizeof(encoding.b), trial->a) != nullptr);
     bool is_admissible =
         BN_cmp(trial->a, trial->prime) < 0 && !has_y_of_small_order(forge, &encoding);
 

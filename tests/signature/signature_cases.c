@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-#define CASES_FOR_A_KEY 50u
+constexpr unsigned CASES_FOR_A_KEY = 50;
 
 /* No message is known whose hash has an awkward value, so scalar cases replace the hash. */
 static const struct bytes32 *chosen_challenge;
@@ -15,7 +15,7 @@ void false_reduce(uint8_t *ret_scalar,
 
 void false_reduce(uint8_t *ret_scalar, const uint8_t *wide)
 {
-    if (chosen_challenge != NULL)
+    if (chosen_challenge != nullptr)
         memcpy(ret_scalar, chosen_challenge->b, sizeof(chosen_challenge->b));
     else
         real_reduce(ret_scalar, wide);
@@ -157,5 +157,5 @@ void scalar_case(struct trial *trial)
     }
     chosen_challenge = &challenge;
     check_all_ways(trial, &it);
-    chosen_challenge = NULL;
+    chosen_challenge = nullptr;
 }

@@ -4,9 +4,9 @@
 #include "tests/signature/forge.h"
 #include "tests/support/unit.h"
 
-#define PLACES 3u
-#define SIGNERS 8u
-#define THREADS 4u
+constexpr unsigned PLACES = 3;
+constexpr unsigned SIGNERS = 8;
+constexpr unsigned THREADS = 4;
 #define EARNED KEY_TABLES_SMALL_EARNED
 
 static struct key_tables tables;
@@ -170,7 +170,7 @@ END_TEST
 
 /* ---- work, in operations on points ---- */
 
-static _Thread_local uint64_t n_operations;
+static thread_local uint64_t n_operations;
 
 #define COUNTED(name, n, parameters, arguments)                                                    \
     void real_##name parameters __asm__("__real_" #name);                                          \
@@ -192,7 +192,7 @@ COUNTED(curve_multiples, 2 * (uint64_t)n,
         (path, point, n, ret))
 
 /* libsodium doubles for each of 253 bits, and adds for every sixth bit of both scalars. */
-#define OPERATIONS_WITHOUT_TABLE (253u + 2u * 253u / 6u)
+constexpr unsigned OPERATIONS_WITHOUT_TABLE = 253u + 2u * 253u / 6u;
 
 START_TEST(a_key_costs_at_most_half_more_whenever_it_is_thrown_away)
 {
@@ -243,9 +243,8 @@ END_TEST
 static atomic_bool is_over;
 static atomic_uint n_wrong, n_served;
 
-static void *keep_checking(void *unused)
+static void *keep_checking(void *)
 {
-    (void)unused;
     for (unsigned i = 0; !atomic_load(&is_over); i++) {
         enum table_verdict verdict = check(&good[i % SIGNERS]);
         n_wrong += verdict == TABLE_INVALID;
@@ -253,7 +252,7 @@ static void *keep_checking(void *unused)
         if (verdict == TABLE_MISSING)
             key_tables_credit(&tables, &keys[i % SIGNERS]);
     }
-    return NULL;
+    return nullptr;
 }
 
 START_TEST(readers_never_see_a_table_that_is_being_replaced)
@@ -261,12 +260,12 @@ START_TEST(readers_never_see_a_table_that_is_being_replaced)
     pthread_t threads[THREADS];
 
     for (unsigned i = 0; i < THREADS; i++)
-        ck_assert_int_eq(pthread_create(&threads[i], NULL, keep_checking, NULL), 0);
+        ck_assert_int_eq(pthread_create(&threads[i], nullptr, keep_checking, nullptr), 0);
     for (unsigned i = 0; i < 100 || atomic_load(&n_served) < 2000; i++)
         key_tables_pin(&tables, &keys[i % SIGNERS], 1);
     atomic_store(&is_over, true);
     for (unsigned i = 0; i < THREADS; i++)
-        ck_assert_int_eq(pthread_join(threads[i], NULL), 0);
+        ck_assert_int_eq(pthread_join(threads[i], nullptr), 0);
     ck_assert_uint_eq(atomic_load(&n_wrong), 0);
 }
 END_TEST

@@ -16,7 +16,7 @@ enum deviation {
     TAKES_EVERYTHING = 1 << 5,
 };
 
-#define DEVIATIONS 6
+constexpr int DEVIATIONS = 6;
 
 static unsigned deviations;
 static unsigned n_asked;
@@ -119,7 +119,7 @@ START_TEST(the_edge_cases_are_judged_as_by_the_installed_libsodium)
 {
     const struct sig_check_setup setup = sig_check_start();
 
-    ck_assert_pstr_eq(setup.libsodium_fault, NULL);
+    ck_assert_pstr_eq(setup.libsodium_fault, nullptr);
     ck_assert_int_eq(setup.path, sig_check_best_path());
     expect_edge_cases(false);
     expect_edge_cases(true);
@@ -210,7 +210,7 @@ START_TEST(libsodium_judges_what_a_table_refuses)
 }
 END_TEST
 
-UNIT_MAIN("sig_check", NULL, NULL, {
+UNIT_MAIN("sig_check", nullptr, nullptr, {
     forge_init(&forge, 1);
     tcase_add_test(tc, the_edge_cases_are_judged_as_by_the_installed_libsodium);
     tcase_add_test(tc, each_edge_case_is_valid_under_some_relaxed_rule);

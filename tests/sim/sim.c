@@ -72,19 +72,25 @@ static int usage(void)
 
 static bool read_options(int argc, char **argv, struct options *options)
 {
-    static const struct option names[] = {
-        {"seeds", required_argument, NULL, 'n'},   {"seed", required_argument, NULL, 's'},
-        {"minutes", required_argument, NULL, 'm'}, {"validators", required_argument, NULL, 'v'},
-        {"twins", required_argument, NULL, 'w'},   {"trace", no_argument, NULL, 't'},
-        {"real", no_argument, NULL, 'r'},          {"wan", no_argument, NULL, 'a'},
-        {"transcript", no_argument, NULL, 'p'},    {"script", no_argument, NULL, 'c'},
-        {"json", no_argument, NULL, 'j'},          {"lasting", no_argument, NULL, 'l'},
-        {"keep-going", no_argument, NULL, 'k'},    {NULL, 0, NULL, 0}};
+    static const struct option names[] = {{"seeds", required_argument, nullptr, 'n'},
+                                          {"seed", required_argument, nullptr, 's'},
+                                          {"minutes", required_argument, nullptr, 'm'},
+                                          {"validators", required_argument, nullptr, 'v'},
+                                          {"twins", required_argument, nullptr, 'w'},
+                                          {"trace", no_argument, nullptr, 't'},
+                                          {"real", no_argument, nullptr, 'r'},
+                                          {"wan", no_argument, nullptr, 'a'},
+                                          {"transcript", no_argument, nullptr, 'p'},
+                                          {"script", no_argument, nullptr, 'c'},
+                                          {"json", no_argument, nullptr, 'j'},
+                                          {"lasting", no_argument, nullptr, 'l'},
+                                          {"keep-going", no_argument, nullptr, 'k'},
+                                          {nullptr, 0, nullptr, 0}};
     bool has_seeds = false;
     uint64_t number = 0;
     int name;
 
-    while ((name = getopt_long(argc, argv, "", names, NULL)) != -1) {
+    while ((name = getopt_long(argc, argv, "", names, nullptr)) != -1) {
         if (name == 't')
             options->is_tracing = true;
         else if (name == 'r')
@@ -274,7 +280,7 @@ static int run_many(const struct options *options)
     uint32_t failed = report->n_workers;
     bool has_failed = false;
 
-    (void)fflush(NULL); /* or each worker prints it, too */
+    (void)fflush(nullptr); /* or each worker prints it, too */
     for (uint32_t worker = 0; worker < report->n_workers; worker++) {
         report->running[worker].failure = RUN_PANICKED;
         pids[worker] = fork();
@@ -314,7 +320,7 @@ static int run_scenarios(char **paths, int n, const struct options *options)
     int status = 0;
 
     world->is_tracing = options->is_tracing;
-    world->transcript = options->is_transcript ? &transcript : NULL;
+    world->transcript = options->is_transcript ? &transcript : nullptr;
     for (int i = 0; i < n && status == 0; i++)
         status = scenario_run(world, paths[i]) ? 0 : 1;
     world_destroy(&world);

@@ -75,9 +75,9 @@ static const struct transport transport = {
 
 static inline void end_request(void)
 {
-    if (exchange != NULL)
+    if (exchange != nullptr)
         exchange_free(exchange);
-    exchange = NULL;
+    exchange = nullptr;
 }
 
 /* Takes the reference of the headers. */
@@ -102,7 +102,7 @@ static inline const char *admit(void)
     ck_assert(is_admitted == (answer[0] == 0 && !exchange->awaits_keys));
     if (!is_admitted)
         return exchange->awaits_keys ? WAITS : answer;
-    return exchange->caller != NULL ? exchange->caller->file.name : "(nobody)";
+    return exchange->caller != nullptr ? exchange->caller->file.name : "(nobody)";
 }
 
 static inline const char *ask(const char *authorization)
@@ -117,12 +117,13 @@ static inline bool is_logged(const char *words)
     const ssize_t size = pread(log_fd, text, sizeof(text) - 1, 0);
 
     text[size > 0 ? size : 0] = 0;
-    return strstr(text, words) != NULL;
+    return strstr(text, words) != nullptr;
 }
 
 #define IS(call, name) ck_assert_str_eq(call, name)
 #define REFUSED(call, words)                                                                       \
-    ck_assert_msg((const char *)(call) == &answer[0] && strstr(answer, words) != NULL, "%s", answer)
+    ck_assert_msg((const char *)(call) == &answer[0] && strstr(answer, words) != nullptr, "%s",    \
+                  answer)
 
 static inline void fire_next_timer(void)
 {
@@ -165,11 +166,11 @@ static inline struct caller *add_with_token(const char *name, const char *token)
 
 static inline void await_fetches(void)
 {
-    for (bool is_busy = true; is_busy; (void)poll(NULL, 0, 1)) {
+    for (bool is_busy = true; is_busy; (void)poll(nullptr, 0, 1)) {
         tokens_turn(&server);
         is_busy = false;
         for (uint32_t i = 0; i < server.tokens.n_issuers; i++)
-            is_busy |= server.tokens.issuers[i]->call != NULL;
+            is_busy |= server.tokens.issuers[i]->call != nullptr;
     }
 }
 
@@ -189,7 +190,7 @@ static int key_number;
 static inline void change_issuers_key(bool is_published)
 {
     char id[16];
-    json_t *key = NULL;
+    json_t *key = nullptr;
 
     (void)snprintf(id, sizeof(id), "%d", ++key_number);
     EVP_PKEY_free(issuer_pair);
@@ -246,7 +247,7 @@ static inline void tear_down(void)
     ck_assert_uint_eq(server.tokens.n_waiting, 0);
     await_fetches();
     DIR *dir = opendir(folder);
-    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;)
+    for (const struct dirent *entry; (entry = readdir(dir)) != nullptr;)
         (void)unlinkat(dirfd(dir), entry->d_name, 0);
     (void)closedir(dir);
     (void)rmdir(folder);

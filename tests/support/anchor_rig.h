@@ -77,7 +77,7 @@ static inline struct span signed_head(const struct feed_name *name, uint64_t siz
     uint8_t statement[FEED_STATEMENT_BYTES];
     struct sig sig;
 
-    (void)crypto_sign_detached(sig.b, NULL, statement,
+    (void)crypto_sign_detached(sig.b, nullptr, statement,
                                feed_head_statement(&view.chain, bytes, statement), secrets[signer]);
     feed_head_seal(out, bytes.size, &sig);
     return bytes;

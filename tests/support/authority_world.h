@@ -57,7 +57,7 @@ static struct {
 
 static inline void worlds_end(void)
 {
-    while (worlds != NULL) {
+    while (worlds != nullptr) {
         struct world *world = worlds;
         worlds = world->next;
         ck_assert_int_eq(munmap(world->arena, world->arena_size), 0);
@@ -167,7 +167,7 @@ static inline struct world *world_of(struct authority_limits limits, uint64_t ti
     };
     size_t size = execution_size(&limits);
     ck_assert_uint_gt(size, 0);
-    void *arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
+    void *arena = mmap(nullptr, size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     ck_assert_ptr_ne(arena, MAP_FAILED);
 
@@ -187,7 +187,7 @@ static inline struct world *world_of(struct authority_limits limits, uint64_t ti
                                                 .time_ahead_max_ms = time_ahead_max_ms,
                                                 .schemas = world->schemas,
                                                 .n_schemas = N_ELEMENTS(schemas)};
-    if (world_watcher.genesis != NULL)
+    if (world_watcher.genesis != nullptr)
         world_watcher.genesis(&genesis);
     world->rules = rules_known;
     world->time_ms = 1000000;
@@ -266,7 +266,7 @@ static inline const struct executed *world_apply(struct world *world)
     else
         execution_apply(world->execution, &header, block.bundles, block.n_bundles,
                         &world->executed);
-    if (world_watcher.block != NULL)
+    if (world_watcher.block != nullptr)
         world_watcher.block(world, &header);
     world->height++;
     world->last_block = header_id(&header);

@@ -97,7 +97,7 @@ static inline void rig_persist(uint32_t at, const struct action *action)
     struct input done = {.kind = INPUT_PERSISTED, .from = VALIDATOR_NONE};
     uint8_t statement[STATEMENT_BYTES_MAX];
 
-    if (action->persist.own != NULL) {
+    if (action->persist.own != nullptr) {
         ck_assert_uint_lt(rig.n_proposals, RIG_BLOCKS_MAX);
         rig.proposals[rig.n_proposals++] = *action->persist.own;
         rig_wait(at, false);

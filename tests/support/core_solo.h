@@ -123,7 +123,7 @@ static inline const struct action *solo_seen(enum action_kind kind)
     for (uint32_t i = 0; i < solo.n_log; i++)
         if (solo.log[i].kind == kind)
             return &solo.log[i];
-    return NULL;
+    return nullptr;
 }
 
 static inline const struct action *solo_sent(enum send_kind kind)
@@ -131,7 +131,7 @@ static inline const struct action *solo_sent(enum send_kind kind)
     for (uint32_t i = 0; i < solo.n_log; i++)
         if (solo.log[i].kind == ACTION_SEND && solo.log[i].send.kind == kind)
             return &solo.log[i];
-    return NULL;
+    return nullptr;
 }
 
 static inline uint32_t solo_count(enum action_kind kind)
@@ -152,7 +152,7 @@ static inline enum note_reason solo_noted(enum note_kind kind)
     return REASON_END;
 }
 
-/* The statement of this kind that was signed; NULL: none. */
+/* The statement of this kind that was signed; nullptr: none. */
 static inline const struct intent *solo_signed(enum intent_kind kind)
 {
     for (uint32_t i = 0; i < solo.n_log; i++) {
@@ -162,7 +162,7 @@ static inline const struct intent *solo_signed(enum intent_kind kind)
             if (solo.log[i].persist.intents[j].kind == kind)
                 return &solo.log[i].persist.intents[j];
     }
-    return NULL;
+    return nullptr;
 }
 
 static inline struct core_view solo_look(void)

@@ -149,7 +149,7 @@ static inline struct input solo_built(const struct hash *parent, bool is_empty)
     return input;
 }
 
-/* Answers the newest BUILD; the proposal that came of it, NULL if none did. */
+/* Answers the newest BUILD; the proposal that came of it, nullptr if none did. */
 static inline const struct proposal *solo_build(bool is_empty)
 {
     static struct proposal own;
@@ -159,11 +159,11 @@ static inline const struct proposal *solo_build(bool is_empty)
     solo.is_asked = false;
     solo_say(&built);
     for (uint32_t i = 0; i < solo.n_log; i++)
-        if (solo.log[i].kind == ACTION_PERSIST && solo.log[i].persist.own != NULL) {
+        if (solo.log[i].kind == ACTION_PERSIST && solo.log[i].persist.own != nullptr) {
             own = *solo.log[i].persist.own;
             return &own;
         }
-    return NULL;
+    return nullptr;
 }
 
 static inline void solo_expect_refused(const struct proposal *proposal, enum note_reason reason,
@@ -173,7 +173,7 @@ static inline void solo_expect_refused(const struct proposal *proposal, enum not
     enum note_reason got = solo_noted(NOTE_REFUSED);
     ck_assert_msg(got == reason, "%s: %s, not %s", label, note_reason_text(got),
                   note_reason_text(reason));
-    ck_assert_msg(solo_signed(INTENT_VOTE) == NULL, "%s: voted for", label);
+    ck_assert_msg(solo_signed(INTENT_VOTE) == nullptr, "%s: voted for", label);
 }
 
 static inline void solo_expect_voted(const struct proposal *proposal)

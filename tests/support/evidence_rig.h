@@ -54,7 +54,7 @@ static void evidence_rig(void)
 static inline struct sig rig_sign(uint32_t signer, const uint8_t *statement, size_t size)
 {
     struct sig sig;
-    MUST(crypto_sign_detached(sig.b, NULL, statement, size, rig.secrets[signer]) == 0);
+    MUST(crypto_sign_detached(sig.b, nullptr, statement, size, rig.secrets[signer]) == 0);
     return sig;
 }
 

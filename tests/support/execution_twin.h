@@ -29,10 +29,11 @@ static inline bool twin_save(const struct execution *execution, struct state_byt
 
     execution_save(execution, &codec);
     const char *fault = codec_end(&codec);
-    ck_assert_msg(fault == NULL || strstr(fault, "piece") != NULL ||
-                      strstr(fault, "recovery") != NULL || strstr(fault, "newer rules") != NULL,
+    ck_assert_msg(fault == nullptr || strstr(fault, "piece") != nullptr ||
+                      strstr(fault, "recovery") != nullptr ||
+                      strstr(fault, "newer rules") != nullptr,
                   "saving: %s", fault);
-    return fault == NULL;
+    return fault == nullptr;
 }
 
 static inline void twin_apply(struct execution *execution, const struct authority_genesis *genesis,
@@ -47,14 +48,14 @@ static inline void twin_apply(struct execution *execution, const struct authorit
     if (!is_saved)
         return;
     size_t size = execution_size(&genesis->limits);
-    void *arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
+    void *arena = mmap(nullptr, size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     ck_assert_ptr_ne(arena, MAP_FAILED);
     struct span left = state_bytes_span(&own);
     struct codec codec = {.source = &(struct codec_source){state_bytes_next, &left}};
     struct execution *twin =
         execution_load(arena, size, genesis, &(struct slot_seed){{7, 7}}, &codec);
-    ck_assert_msg(codec_end(&codec) == NULL, "loading: %s", codec.fault);
+    ck_assert_msg(codec_end(&codec) == nullptr, "loading: %s", codec.fault);
 
     struct executed executed;
     execution_apply(twin, block->header, block->bundles, block->n_bundles, &executed);

@@ -16,7 +16,7 @@ static inline size_t feed_sign(const struct wire_feed_head *head, const struct h
     size_t n = feed_head_encode(head, out);
     size_t size = feed_head_statement(chain, span_of(out, n), statement);
 
-    MUST(crypto_sign_detached(sig.b, NULL, statement, size, secret) == 0);
+    MUST(crypto_sign_detached(sig.b, nullptr, statement, size, secret) == 0);
     feed_head_seal(out, n, &sig);
     return n;
 }

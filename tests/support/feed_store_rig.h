@@ -72,7 +72,7 @@ static inline void open_store(void)
 {
     const struct store_config config = {
         .conninfo = conninfo, .node = "n1", .chain = {{9}}, .seed = 1, .loop = loop};
-    const struct store_events events = {NULL, on_feed, on_loaded, on_failed};
+    const struct store_events events = {nullptr, on_feed, on_loaded, on_failed};
     uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
 
     is_loaded = false;
@@ -91,7 +91,7 @@ static inline void fixture(void)
     sample_fill(&sample);
     pg_fresh_database(&pg, "feeds");
     pg_conninfo(&pg, "feeds", conninfo, sizeof(conninfo));
-    enum apm_err err = db_migrate(conninfo, NULL, NULL, &report);
+    enum apm_err err = db_migrate(conninfo, nullptr, nullptr, &report);
     ck_assert_msg(err == APM_OK, "%s", report.detail);
     loop_block_signals();
     loop = loop_new();

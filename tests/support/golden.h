@@ -8,7 +8,6 @@
 
 #include <check.h>
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,9 +21,9 @@ static inline void golden_compare(const char *name, FILE *want, FILE *got)
     for (unsigned int n = 1;; n++) {
         const char *is = fgets(got_line, sizeof(got_line), got);
         const char *was = fgets(want_line, sizeof(want_line), want);
-        if (is == NULL && was == NULL)
+        if (is == nullptr && was == nullptr)
             return;
-        ck_assert_msg(is != NULL && was != NULL && strcmp(is, was) == 0,
+        ck_assert_msg(is != nullptr && was != nullptr && strcmp(is, was) == 0,
                       "tests/golden/%s:%u\n was %s\n is  %s", name, n, was ? was : "(the end)\n",
                       is ? is : "(the end)\n");
     }
@@ -34,12 +33,12 @@ static inline void golden_check(const char *name, void (*print)(FILE *out))
 {
     char path[4096];
     const char *dir = getenv("GOLDEN_DIR");
-    bool is_update = getenv("UPDATE_GOLDEN") != NULL;
+    bool is_update = getenv("UPDATE_GOLDEN") != nullptr;
 
-    ck_assert_msg(dir != NULL, "GOLDEN_DIR is not set");
+    ck_assert_msg(dir != nullptr, "GOLDEN_DIR is not set");
     (void)snprintf(path, sizeof(path), "%s/%s", dir, name);
     FILE *golden = fopen(path, is_update ? "w" : "r");
-    ck_assert_msg(golden != NULL, "%s: %s", path, strerror(errno));
+    ck_assert_msg(golden != nullptr, "%s: %s", path, strerror(errno));
     if (is_update) {
         print(golden);
     } else {

@@ -142,7 +142,7 @@ static inline void expect_pick(const char *chain, const struct mempool_budget *b
     for (; chain[n] != 0; n++)
         blocks[n] = block_of(chain[n]);
     uint32_t n_picked =
-        mempool_pick(pool, &(struct mempool_chain){blocks, n}, budget, NULL, picked);
+        mempool_pick(pool, &(struct mempool_chain){blocks, n}, budget, nullptr, picked);
     ck_assert_msg(n_picked == ids_of(want, wanted), "on \"%s\": %u, want %s", chain, n_picked,
                   want);
     for (uint32_t i = 0; i < n_picked; i++)

@@ -49,7 +49,7 @@ struct encoded {
 
 static inline struct span text(const char *string)
 {
-    return span_of(string, string != NULL ? strlen(string) : 0);
+    return span_of(string, string != nullptr ? strlen(string) : 0);
 }
 
 static inline struct key key_numbered(uint32_t number)
@@ -121,7 +121,7 @@ static inline struct drawn_item draw_item(struct rng *rng, const struct drawn *d
         return item;
     if (drawn->key != 0 && rng_chance(rng, 130)) {
         item.op = REPORT_REMOVE;
-        item.kind = rng_chance(rng, 300) ? NULL : item.kind;
+        item.kind = rng_chance(rng, 300) ? nullptr : item.kind;
         item.number = item.kind == draw_kinds[1] && rng_chance(rng, 600) ? item.number : 0;
     } else if (kind == 2) {
         item.op = rng_chance(rng, 500) ? REPORT_ADD : REPORT_PUT;
@@ -141,7 +141,7 @@ static inline struct drawn draw_record(struct rng *rng, uint64_t from_ms, uint32
     drawn.node = rng_below(rng, 4);
     drawn.key = drawn.is_record || rng_chance(rng, 80) ? 0 : (uint32_t)rng_between(rng, 1, 3);
     drawn.writer = drawn.key != 0 ? rng_between(rng, 1, 4) : 7 + 2 * drawn.node;
-    drawn.instance = drawn.key != 0 && rng_chance(rng, 200) ? "second" : NULL;
+    drawn.instance = drawn.key != 0 && rng_chance(rng, 200) ? "second" : nullptr;
     drawn.stamp = feed_hlc(from_ms + (uint64_t)DRAW_STEP_MS * rng_below(rng, 12), 0);
     drawn.stamp += rng_below(rng, 3);
     drawn.carried = drawn.stamp + feed_hlc((uint64_t)DRAW_STEP_MS * rng_below(rng, 3), 0);

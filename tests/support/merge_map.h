@@ -23,7 +23,7 @@ static struct {
 
 static inline void map_clear(void)
 {
-    while (map.newest != NULL) {
+    while (map.newest != nullptr) {
         struct map_row *row = map.newest;
         map.newest = row->older;
         free(row);
@@ -76,11 +76,11 @@ static inline void map_put(void *context, struct span key, const struct wire_sta
     (void)context;
     if (map_has(at, key))
         memmove((void *)&map.rows[at], (void *)&map.rows[at + 1], (--map.n - at) * sizeof(void *));
-    if (entry == NULL)
+    if (entry == nullptr)
         return;
     const size_t max = wire_encoded_max(WIRE_state_entry, entry);
     struct map_row *row = malloc(sizeof(*row) + key.size + max);
-    MUST(row != NULL && map.n < N_ELEMENTS(map.rows));
+    MUST(row != nullptr && map.n < N_ELEMENTS(map.rows));
     row->key = span_of(memcpy(row->data, key.data, key.size), key.size);
     row->bytes = span_of(row->data + key.size,
                          wire_encode(WIRE_state_entry, entry, row->data + key.size, max));

@@ -61,7 +61,7 @@ static inline void rig_begin(bool is_lawful)
         mark_put(marks, i, mark_of(text(draw_nodes[i])));
     map_clear();
     merge = (struct merge){
-        .map = {NULL, map_get, map_put, map_walk, map_search, map_expect, map_expect},
+        .map = {nullptr, map_get, map_put, map_walk, map_search, map_expect, map_expect},
         .now_ms = DRAW_BEGIN_MS,
         .due_ms = UINT64_MAX,
         .validators = {span_of(marks, sizeof(marks)), span_of(marks, sizeof(marks))}};
@@ -152,7 +152,7 @@ static inline struct wire_state_entry row_at(const struct entry_key *key)
 {
     struct wire_state_entry row = {.op = 0};
 
-    (void)map_get(NULL, entry_key_span(key), &row);
+    (void)map_get(nullptr, entry_key_span(key), &row);
     return row;
 }
 
@@ -229,13 +229,13 @@ static inline void derive_from(const struct map_row *row)
 static inline void rig_audit(void)
 {
     memset(derived, 0, (map.n + 1) * sizeof(derived[0]));
-    MUST(count_rows(RANGE_SURVIVOR) == 0 && merge.unfinished == NULL);
+    MUST(count_rows(RANGE_SURVIVOR) == 0 && merge.unfinished == nullptr);
     for (uint32_t i = 0; i < map.n; i++)
-        if (strchr("abcdhltvw", map.rows[i]->key.data[0]) != NULL)
+        if (strchr("abcdhltvw", map.rows[i]->key.data[0]) != nullptr)
             derive_from(map.rows[i]);
     for (uint32_t i = 0; i < map.n; i++) {
         const struct map_row *row = map.rows[i];
-        if (strchr(merge.anchor != 0 ? "cfnqu" : "cfqu", row->key.data[0]) == NULL)
+        if (strchr(merge.anchor != 0 ? "cfnqu" : "cfqu", row->key.data[0]) == nullptr)
             continue;
         MUST(row->entry.total == derived[i][0] && row->entry.count == derived[i][1]);
         MUST(row->key.data[0] == RANGE_CLAIM || derived[i][0] + derived[i][1] > 0);

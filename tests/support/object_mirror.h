@@ -82,7 +82,7 @@ static inline void mirror_read_block(const struct world *world, const struct wir
     for (uint64_t at = segment.first_seq; at < segment.first_seq + segment.n; at++) {
         const struct stream_entry *entry = stream_entry_at(&segment, STREAM_OBJECTS, at);
         changes.n = 0;
-        if (entry != NULL)
+        if (entry != nullptr)
             stream_object_changes(&segment, at, at + 1, &changes);
         for (uint32_t i = 0; i < changes.n; i++) {
             ck_assert(stream_topic_has_object(&entry->topic, changes.list[i].fact.name, false));
@@ -92,7 +92,8 @@ static inline void mirror_read_block(const struct world *world, const struct wir
     mirror_compare(world);
 }
 
-/* Watches the only world, which has no objects yet. Setting world_watcher.block to NULL ends it. */
+/* Watches the only world, which has no objects yet. Setting world_watcher.block to nullptr ends it.
+ */
 static inline void mirror_begin(void)
 {
     memset(&mirror, 0, sizeof(mirror));

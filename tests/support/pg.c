@@ -13,7 +13,7 @@ static bool script(const char *verb, const char *dir)
     pid_t child = fork();
     MUST(child >= 0);
     if (child == 0) {
-        execl(PG_SCRIPT, PG_SCRIPT, verb, dir, (char *)NULL);
+        execl(PG_SCRIPT, PG_SCRIPT, verb, dir, (char *)nullptr);
         _exit(127);
     }
     int status = 0;
@@ -76,7 +76,7 @@ void pg_exec(const struct pg *pg, const char *database, const char *sql, char re
     if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK)
         (void)fprintf(stderr, "%s: %s", sql, PQerrorMessage(conn));
     MUST(status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK);
-    if (ret_value != NULL) {
+    if (ret_value != nullptr) {
         MUST(PQntuples(result) > 0);
         (void)snprintf(ret_value, 256, "%s", PQgetvalue(result, 0, 0));
     }
@@ -88,16 +88,16 @@ void pg_fresh_database(const struct pg *pg, const char *name)
 {
     char sql[128];
     (void)snprintf(sql, sizeof(sql), "DROP DATABASE IF EXISTS %s WITH (FORCE)", name);
-    pg_exec(pg, "postgres", sql, NULL);
+    pg_exec(pg, "postgres", sql, nullptr);
     (void)snprintf(sql, sizeof(sql), "CREATE DATABASE %s", name);
-    pg_exec(pg, "postgres", sql, NULL);
+    pg_exec(pg, "postgres", sql, nullptr);
 }
 
 long pg_number(const struct pg *pg, const char *database, const char *sql)
 {
     char text[256];
     pg_exec(pg, database, sql, text);
-    return strtol(text, NULL, 10);
+    return strtol(text, nullptr, 10);
 }
 
 void pg_end_sessions(const struct pg *pg, const char *application_name)
@@ -107,5 +107,5 @@ void pg_end_sessions(const struct pg *pg, const char *application_name)
                    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
                    " WHERE application_name = '%s'",
                    application_name);
-    pg_exec(pg, "postgres", sql, NULL);
+    pg_exec(pg, "postgres", sql, nullptr);
 }

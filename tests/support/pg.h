@@ -8,7 +8,6 @@
 #define APM2_TESTS_PG_H
 
 #include <check.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct pg {

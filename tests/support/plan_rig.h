@@ -27,7 +27,7 @@ static inline struct key key_of(int digit)
 
 static inline struct charter *parse(const char *body, struct command_error *error)
 {
-    struct charter *charter = NULL;
+    struct charter *charter = nullptr;
     struct buf text;
 
     buf_init(&text, 64 * KIB);
@@ -42,19 +42,19 @@ static inline struct charter *parse(const char *body, struct command_error *erro
     }
     const enum apm_err err = charter_parse("c.yaml", buf_span(&text), &charter, error);
     buf_release(&text);
-    return err == APM_OK ? charter : NULL;
+    return err == APM_OK ? charter : nullptr;
 }
 
 static inline void assert_says(const char *text, const char *part)
 {
-    ck_assert_msg(strstr(text, part) != NULL, "no \"%s\" in: %.1500s", part, text);
+    ck_assert_msg(strstr(text, part) != nullptr, "no \"%s\" in: %.1500s", part, text);
 }
 
 /* A capability for lease/issue below l/. */
 struct given {
     const char *id, *member;
     int approved, subject;
-    const char *parent; /* NULL: the root */
+    const char *parent; /* nullptr: the root */
     bool has_ended;
     uint64_t n_leases, n_below;
     struct terms terms; /* if it has rights, these replace the usual terms */
@@ -70,7 +70,7 @@ struct row {
     const char *file;
     struct given held[4];
     const char *lost, *stolen;
-    const char *acts; /* as spell writes them; NULL: it is refused */
+    const char *acts; /* as spell writes them; nullptr: it is refused */
     const char *said; /* in the refusal or the report */
     bool has_rules_5, is_full, releases_leases;
     const char *lease; /* of the last capability */
@@ -96,13 +96,13 @@ static inline struct snapshot snapshot_of(const struct row *row)
 
     snapshot.rotations[0] = (struct held_rotation){key_of(5), key_of(6)};
     for (const struct given *it = row->held;
-         it < row->held + N_ELEMENTS(row->held) && it->id != NULL; it++)
+         it < row->held + N_ELEMENTS(row->held) && it->id != nullptr; it++)
         snapshot.held[snapshot.n_held++] = (struct held){
             .id = it->id,
-            .parent = it->parent != NULL ? it->parent : "root",
-            .depth = it->parent != NULL ? 2 : 1,
-            .terms =
-                it->terms.rights != NULL ? it->terms : (struct terms){"l/", "lease/issue", 0, 0, 0},
+            .parent = it->parent != nullptr ? it->parent : "root",
+            .depth = it->parent != nullptr ? 2 : 1,
+            .terms = it->terms.rights != nullptr ? it->terms
+                                                 : (struct terms){"l/", "lease/issue", 0, 0, 0},
             .n_below = it->n_below,
             .subject = key_of(it->subject),
             .is_live = !it->has_ended,
@@ -110,7 +110,7 @@ static inline struct snapshot snapshot_of(const struct row *row)
             .member = it->member,
             .approved_key = key_of(it->approved)};
     snapshot_link(&snapshot);
-    if (row->lease != NULL) {
+    if (row->lease != nullptr) {
         snapshot.leases = mem_new(1, sizeof(struct held_lease));
         snapshot.leases[snapshot.n_leases++] = (struct held_lease){
             row->lease, "h", &snapshot.held[snapshot.n_held - 1], .id = {{1}}, .ttl_ms = 60000};
@@ -124,7 +124,7 @@ static inline void spell_amendment(const json_t *payload, struct buf *text)
 
     (void)json_object_del(terms, "capability_id");
     char *shown = json_into_text(terms, JSON_COMPACT);
-    for (char *at = shown; (at = strchr(at, '"')) != NULL;)
+    for (char *at = shown; (at = strchr(at, '"')) != nullptr;)
         *at = '\'';
     buf_printf(text, "~%s%s ", json_text(payload, "capability_id"), shown);
     free(shown);
@@ -160,7 +160,7 @@ static inline void assert_report(const struct plan *plan, const struct row *row)
     for (uint32_t i = 0; i < plan->acts.n; i++)
         spell(json_array_get(json_object_get(report, "changes"), i), &acts);
     ck_assert_pstr_eq(buf_str(&acts), row->acts);
-    assert_says(said, row->said != NULL ? row->said : "");
+    assert_says(said, row->said != nullptr ? row->said : "");
     buf_release(&acts);
     free(said);
     json_decref(report);

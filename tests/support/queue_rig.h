@@ -40,7 +40,7 @@ static inline uint32_t n_waiting(const struct world *world, const char *resource
 {
     const struct queue_name name = {text("kernel"), text(resource)};
 
-    return authority_list_places(world->authority, &name, NULL, 0);
+    return authority_list_places(world->authority, &name, nullptr, 0);
 }
 
 static inline bool find_place(const struct world *world, const char *resource,
@@ -82,7 +82,7 @@ static inline uint32_t apply_and_list(struct world *world, struct lease_record *
         struct lease_record *out = &ret_records[n++];
         *out = (struct lease_record){.number = number,
                                      .type = event_type_of(event.type),
-                                     .is_derived = record.bundle == NULL};
+                                     .is_derived = record.bundle == nullptr};
         ck_assert_int_eq(event_payload_decode(out->type, event.payload, &out->payload).verdict,
                          PAYLOAD_OK);
     }

@@ -8,12 +8,12 @@
 #include "common/pure/base/must.h"
 
 #define BOX crypto_box_MACBYTES
-#define GREETING_BYTES 64u
-#define WELCOME_BYTES 168u
-#define COOKIE_BYTES 96u
-#define FRAME_COMMAND 4u
-#define FRAME_COMMAND_LONG 6u
-#define FRAME_MESSAGE_LONG 2u
+constexpr unsigned GREETING_BYTES = 64;
+constexpr unsigned WELCOME_BYTES = 168;
+constexpr unsigned COOKIE_BYTES = 96;
+constexpr unsigned FRAME_COMMAND = 4;
+constexpr unsigned FRAME_COMMAND_LONG = 6;
+constexpr unsigned FRAME_MESSAGE_LONG = 2;
 
 static bool send_all(int fd, const void *bytes, size_t size)
 {
@@ -223,7 +223,7 @@ bool raw_curve_begin(const struct raw_curve *curve, size_t size)
     uint8_t head[9] = {FRAME_MESSAGE_LONG};
     uint8_t *body = calloc(1, size);
 
-    MUST(body != NULL);
+    MUST(body != nullptr);
     big_endian(size + 1, head + 1);
     bool is_sent = send_all(curve->fd, head, sizeof(head)) && send_all(curve->fd, body, size);
     free(body);
@@ -237,7 +237,7 @@ bool raw_curve_send(struct raw_curve *curve, struct span part, struct raw_flags 
     uint8_t *plain = malloc(1 + size);
     uint8_t *body = malloc(body_size);
     uint8_t nonce[24];
-    MUST(plain != NULL && body != NULL);
+    MUST(plain != nullptr && body != nullptr);
     plain[0] = flags.inner;
     memcpy(plain + 1, part.data, size);
     count_nonce(curve, "CurveZMQMESSAGEC", nonce);

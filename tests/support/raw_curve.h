@@ -7,7 +7,6 @@
 #ifndef APM2_TESTS_RAW_CURVE_H
 #define APM2_TESTS_RAW_CURVE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,8 +6,8 @@
  */
 #include <stdatomic.h>
 
-#define MARKS_IN_FULL 2000u
-#define MARKS_FOR_ONE_SAMPLE 1000u
+constexpr unsigned MARKS_IN_FULL = 2000;
+constexpr unsigned MARKS_FOR_ONE_SAMPLE = 1000;
 
 void record_mark(const char *file, int line) __asm__("__real__mark_point");
 void sample_mark(const char *file, int line) __asm__("__wrap__mark_point");

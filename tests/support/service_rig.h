@@ -34,7 +34,7 @@ struct counter {
 static enum apm_err counter_prefork(void *state, struct service_env *env)
 {
     struct counter *counter = state;
-    bool is_early = env->zmq == NULL && env->loop == NULL && env->lock.fd >= 0;
+    bool is_early = env->zmq == nullptr && env->loop == nullptr && env->lock.fd >= 0;
     counter->prefork_pid = is_early ? (int)getpid() : 0;
     return APM_OK;
 }
@@ -104,10 +104,10 @@ static enum apm_err query_fail(void *state, struct span args, struct buf *body)
 }
 
 static const struct admin_query queries[] = {
-    {"look", "", query_look, NULL},
-    {"sicken", "", query_sicken, NULL},
-    {"fail", "", query_fail, NULL},
-    {NULL, NULL, NULL, NULL},
+    {"look", "", query_look, nullptr},
+    {"sicken", "", query_sicken, nullptr},
+    {"fail", "", query_fail, nullptr},
+    {nullptr, nullptr, nullptr, nullptr},
 };
 
 static const struct service service = {
@@ -161,8 +161,8 @@ static pid_t spawn(const char *flag, const char *value)
         int log = open(log_path, O_WRONLY | O_CREAT | O_APPEND, 0600);
         dup2(log, STDERR_FILENO);
         char *argv[] = {(char *)(uintptr_t)"apm2-counter", (char *)(uintptr_t)"--config", file,
-                        (char *)(uintptr_t)flag,           (char *)(uintptr_t)value,      NULL};
-        int argc = flag == NULL ? 3 : value == NULL ? 4 : 5;
+                        (char *)(uintptr_t)flag,           (char *)(uintptr_t)value,      nullptr};
+        int argc = flag == nullptr ? 3 : value == nullptr ? 4 : 5;
         _exit(service_main(&service, argc, argv));
     }
     return pid;
@@ -221,7 +221,7 @@ static void sweep(void)
 
 static void up(void)
 {
-    child = spawn(NULL, NULL);
+    child = spawn(nullptr, nullptr);
     wait_until_up();
 }
 
@@ -256,7 +256,7 @@ static bool has_logged(const char *text)
     struct buf log;
     buf_init(&log, 1u << 20);
     bool found =
-        file_read(log_path, 1u << 20, &log) == APM_OK && strstr(buf_str(&log), text) != NULL;
+        file_read(log_path, 1u << 20, &log) == APM_OK && strstr(buf_str(&log), text) != nullptr;
     buf_release(&log);
     return found;
 }

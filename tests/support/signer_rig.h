@@ -46,7 +46,7 @@ static inline void signer_fixture(void)
     (void)snprintf(key_path, sizeof(key_path), "%s/n1.pem", directory);
     (void)snprintf(safety_path, sizeof(safety_path), "%s/n1.safety", directory);
     sign_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_sign(key_path, &pair, NULL, &detail), APM_OK);
+    ck_assert_int_eq(keyfile_write_sign(key_path, &pair, nullptr, &detail), APM_OK);
 
     struct hash instance = filled('i');
     struct qc root = {.rank = {1, 0, 0}, .block = filled('r')};

@@ -40,7 +40,7 @@ static inline const char *address_of(unsigned i)
 static inline void two_sites(void)
 {
     for (unsigned i = 0; i < 2; i++) {
-        ck_assert_int_eq(zmq_hooks_context_new(1, &sites[i].context, NULL), APM_OK);
+        ck_assert_int_eq(zmq_hooks_context_new(1, &sites[i].context, nullptr), APM_OK);
         ck_assert_int_eq(zap_new(sites[i].context, &sites[i].zap), APM_OK);
         curve_pair_new(&sites[i].pair);
     }
@@ -59,13 +59,13 @@ static inline struct span text(const char *s)
     return span_of(s, strlen(s));
 }
 
-/* A raw DEALER to site 0: NULL pair for no encryption. */
+/* A raw DEALER to site 0: nullptr pair for no encryption. */
 static inline void *dealer_to(void *context, uint16_t port, const struct curve_pair *pair)
 {
     void *dealer = zmq_socket(context, ZMQ_DEALER);
     int no_linger = 0;
     zmq_setsockopt(dealer, ZMQ_LINGER, &no_linger, sizeof(no_linger));
-    if (pair != NULL) {
+    if (pair != nullptr) {
         zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, sites[0].pair.public_key.b, 32);
         zmq_setsockopt(dealer, ZMQ_CURVE_PUBLICKEY, pair->public_key.b, 32);
         zmq_setsockopt(dealer, ZMQ_CURVE_SECRETKEY, pair->secret, 32);

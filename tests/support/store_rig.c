@@ -11,7 +11,7 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/store/journal.h"
 
-#define PATIENCE_MS 20000u
+constexpr unsigned PATIENCE_MS = 20000;
 
 /* ---- what the store says ---- */
 
@@ -47,7 +47,7 @@ static void connect_store(struct rig *rig, char chain, const char *journal)
         .seed = 7,
     };
     const struct journal_owner owner = journal_owner(&config.chain, config.node);
-    if (journal != NULL)
+    if (journal != nullptr)
         MUST(journal_open(journal, &owner, &config.journal, &detail) == APM_OK);
     rig->store =
         store_new(&config, &(struct store_events){rig, on_persisted, on_committed, on_failed});
@@ -67,12 +67,12 @@ void rig_open_as(struct rig *rig, const struct pg *pg, const char *database, con
     pg_conninfo(pg, database, rig->conninfo, sizeof(rig->conninfo));
     const size_t size = strlen(rig->conninfo);
     (void)snprintf(rig->conninfo + size, sizeof(rig->conninfo) - size, " user=%s", user);
-    connect_store(rig, 'A', NULL);
+    connect_store(rig, 'A', nullptr);
 }
 
 void rig_open(struct rig *rig, const struct pg *pg, const char *database, char chain)
 {
-    open_store(rig, pg, database, chain, NULL);
+    open_store(rig, pg, database, chain, nullptr);
 }
 
 void rig_close(struct rig *rig)
@@ -178,7 +178,7 @@ static void load_done(void *context)
 
 void rig_load(struct rig *rig)
 {
-    store_load(rig->store, &(struct store_loader){rig, load_safety, load_epoch, NULL,
+    store_load(rig->store, &(struct store_loader){rig, load_safety, load_epoch, nullptr,
                                                   load_committed, load_uncommitted, load_done});
 }
 
@@ -188,7 +188,7 @@ void rig_migrate(const struct pg *pg, const char *database)
     struct migrate_report report;
     pg_fresh_database(pg, database);
     pg_conninfo(pg, database, conninfo, sizeof(conninfo));
-    MUST(db_migrate(conninfo, NULL, NULL, &report) == APM_OK);
+    MUST(db_migrate(conninfo, nullptr, nullptr, &report) == APM_OK);
 }
 
 static bool is_ready(const struct rig *rig)
@@ -206,7 +206,7 @@ void rig_open_journaled(struct rig *rig, const struct pg *pg, const char *databa
 
 void rig_open_loaded(struct rig *rig, const struct pg *pg, const char *database)
 {
-    rig_open_journaled(rig, pg, database, NULL);
+    rig_open_journaled(rig, pg, database, nullptr);
 }
 
 /* ---- writing ---- */

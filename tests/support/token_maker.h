@@ -37,7 +37,7 @@ static inline void made_set_number(json_t *key, const char *name, const EVP_PKEY
                                    const char *parameter)
 {
     uint8_t bytes[1024];
-    BIGNUM *number = NULL;
+    BIGNUM *number = nullptr;
 
     MUST(EVP_PKEY_get_bn_param(pair, parameter, &number) == 1);
     made_set(key, name, span_of(bytes, (size_t)BN_bn2bin(number, bytes)));
@@ -49,14 +49,14 @@ static inline EVP_PKEY *made_key(const char *kind, const char *id, json_t **ret_
 {
     const char *type = kind[0] == 'R' ? "RSA" : (kind[0] == 'P' ? "EC" : "OKP");
     json_t *key = *ret_key = json_pack("{s:s, s:s*}", "kty", type, "kid", id);
-    EVP_PKEY *pair = kind[0] == 'R' ? EVP_PKEY_Q_keygen(NULL, NULL, type, (size_t)2048)
-                     : kind[0] == 'P'
-                         ? EVP_PKEY_Q_keygen(NULL, NULL, type, kind)
-                         : EVP_PKEY_Q_keygen(NULL, NULL, kind[2] == '4' ? "ED448" : "ED25519");
+    EVP_PKEY *pair = kind[0] == 'R'   ? EVP_PKEY_Q_keygen(nullptr, nullptr, type, (size_t)2048)
+                     : kind[0] == 'P' ? EVP_PKEY_Q_keygen(nullptr, nullptr, type, kind)
+                                      : EVP_PKEY_Q_keygen(nullptr, nullptr,
+                                                          kind[2] == '4' ? "ED448" : "ED25519");
     uint8_t point[57];
     size_t size = sizeof(point);
 
-    MUST(pair != NULL);
+    MUST(pair != nullptr);
     if (kind[0] == 'R') {
         made_set_number(key, "n", pair, "n");
         made_set_number(key, "e", pair, "e");
@@ -77,7 +77,7 @@ static inline size_t made_flatten(const EVP_PKEY *pair, uint8_t *signature, size
 {
     const int half = (EVP_PKEY_get_bits(pair) + 7) / 8;
     const uint8_t *at = signature;
-    ECDSA_SIG *numbers = d2i_ECDSA_SIG(NULL, &at, (long)size);
+    ECDSA_SIG *numbers = d2i_ECDSA_SIG(nullptr, &at, (long)size);
 
     (void)BN_bn2binpad(ECDSA_SIG_get0_r(numbers), signature, half);
     (void)BN_bn2binpad(ECDSA_SIG_get0_s(numbers), signature + half, half);
@@ -92,7 +92,7 @@ static inline const char *made_token(EVP_PKEY *pair, const char *algorithm, cons
     static struct buf token = {.max = MADE_BYTES_MAX};
     const char digest[] = {'S', 'H', 'A', algorithm[2], algorithm[3], algorithm[4], 0};
     EVP_MD_CTX *context = EVP_MD_CTX_new();
-    EVP_PKEY_CTX *options = NULL;
+    EVP_PKEY_CTX *options = nullptr;
     uint8_t signature[512];
     size_t size = sizeof(signature);
 
@@ -100,8 +100,8 @@ static inline const char *made_token(EVP_PKEY *pair, const char *algorithm, cons
     made_append(&token, span_of_text(header));
     (void)buf_char(&token, '.');
     made_append(&token, span_of_text(claims));
-    MUST(EVP_DigestSignInit_ex(context, &options, algorithm[1] == 'S' ? digest : NULL, NULL, NULL,
-                               pair, NULL) == 1);
+    MUST(EVP_DigestSignInit_ex(context, &options, algorithm[1] == 'S' ? digest : nullptr, nullptr,
+                               nullptr, pair, nullptr) == 1);
     if (algorithm[0] == 'P')
         MUST(EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) > 0 &&
              EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) > 0);

@@ -39,8 +39,8 @@ static inline struct span canonical(const char *quoted)
         memcpy(json_text + i, quoted + i, size);
         json_text[i + size] = quoted[i + size] != 0 ? '"' : 0;
     }
-    json_t *json = json_loads(json_text, 0, NULL);
-    ck_assert_msg(json != NULL, "not JSON: %.200s", json_text);
+    json_t *json = json_loads(json_text, 0, nullptr);
+    ck_assert_msg(json != nullptr, "not JSON: %.200s", json_text);
     buf_init(&bytes, sizeof(memory[0]));
     ck_assert_int_eq(value_of_json_document(json, &bytes, &detail), APM_OK);
     size_t size = bytes.size;
@@ -131,7 +131,7 @@ static inline void add_definition(struct world *world, unsigned int actor, const
 
 struct step_wish {
     const char *name, *object;
-    const char *data;   /* NULL: none */
+    const char *data;   /* nullptr: none */
     struct hash digest; /* zero: that of the version in force, or an unknown one */
     struct step_envelope with;
 };
@@ -146,7 +146,7 @@ static inline void add_step(struct world *world, struct step_wish wish)
         head.digest = version_for(world, wish.object).digest;
     head.digest.b[0] |= hash_is_zero(&head.digest);
     wish.with.resource = text(wish.object);
-    if (wish.data != NULL)
+    if (wish.data != nullptr)
         wish.with.data = canonical(wish.data);
     size_t size = step_envelope_encode(&wish.with, payload, sizeof(payload));
     world_raw(world, span_of(bytes, step_event_encode(&head, span_of(payload, size), bytes,

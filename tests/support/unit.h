@@ -12,7 +12,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/* body adds tests to `tc`; setup runs before each, teardown after; NULL for none. */
+/* body adds tests to `tc`; setup runs before each, teardown after; nullptr for none. */
 #define UNIT_MAIN(suite_name, setup, teardown, body)                                               \
     int main(void)                                                                                 \
     {                                                                                              \

@@ -158,7 +158,7 @@ static void put_field(struct text *text, const struct wire_field *field, const v
 size_t wire_print(const struct wire_message *message, char *out, size_t capacity)
 {
     const struct wire_desc *desc = wire_desc_of((uint64_t)message->id);
-    MUST(desc != NULL);
+    MUST(desc != nullptr);
     MUST(capacity >= sizeof(ellipsis));
 
     struct text text = {out, capacity - 1, 0, false};

@@ -70,7 +70,7 @@ static void fill_hashes(struct span *out, unsigned *n)
 static void fill_blobs(struct blobs *out, unsigned *n)
 {
     static const struct span items[] = {{bytes_64, 1}, {bytes_64, 0}, {bytes_64, 33}};
-    *out = (struct blobs){(*n)++ % 4, items, {NULL, 0}};
+    *out = (struct blobs){(*n)++ % 4, items, {nullptr, 0}};
 }
 
 static bool same_blobs(const struct blobs *a, const struct blobs *b)

@@ -12,7 +12,7 @@
 #include "tests/whole/system/wrap.h"
 
 /* A seed that needs so much processor time has a loop without an end. */
-#define SEED_SECONDS_MAX 300u
+constexpr unsigned SEED_SECONDS_MAX = 300;
 
 static const char usage[] =
     "usage: whole [OPTION ...]\n"
@@ -35,9 +35,9 @@ struct options {
 
 static bool read_number(const char *text, uint64_t *ret_number)
 {
-    char *end = NULL;
+    char *end = nullptr;
 
-    if (text == NULL || text[0] < '0' || text[0] > '9')
+    if (text == nullptr || text[0] < '0' || text[0] > '9')
         return false;
     *ret_number = strtoull(text, &end, 10);
     return *end == 0;
@@ -47,7 +47,7 @@ static bool read_options(char **word, struct options *options)
 {
     bool is_good = true;
 
-    for (; is_good && *word != NULL; word++) {
+    for (; is_good && *word != nullptr; word++) {
         if (strcmp(*word, "--seed") == 0)
             is_good = read_number(*++word, &options->seed);
         else if (strcmp(*word, "--seeds") == 0)
@@ -55,15 +55,15 @@ static bool read_options(char **word, struct options *options)
         else if (strcmp(*word, "--seconds") == 0)
             is_good = read_number(*++word, &options->seconds);
         else if (strcmp(*word, "--record") == 0)
-            is_good = (options->recording = *++word) != NULL;
+            is_good = (options->recording = *++word) != nullptr;
         else if (strcmp(*word, "--keep-going") == 0)
             options->keeps_going = true;
         else if (strcmp(*word, "--counts") == 0)
             options->shows_counts = true;
         else if (strcmp(*word, "--only") == 0)
-            is_good = (run.only = *++word) != NULL;
+            is_good = (run.only = *++word) != nullptr;
         else if (strcmp(*word, "--with") == 0)
-            is_good = (run.with = *++word) != NULL;
+            is_good = (run.with = *++word) != nullptr;
         else if (strcmp(*word, "--trace") == 0)
             trace_level = TRACE_EVENTS;
         else if (strcmp(*word, "--messages") == 0)
@@ -74,16 +74,16 @@ static bool read_options(char **word, struct options *options)
     return is_good;
 }
 
-static _Noreturn void simulate(uint64_t seed, struct totals *totals)
+[[noreturn]] static void simulate(uint64_t seed, struct totals *totals)
 {
-    static char *no_variables[] = {NULL};
+    static char *no_variables[] = {nullptr};
 
-    (void)prlimit(0, RLIMIT_CPU, &(struct rlimit){SEED_SECONDS_MAX, SEED_SECONDS_MAX + 1}, NULL);
+    (void)prlimit(0, RLIMIT_CPU, &(struct rlimit){SEED_SECONDS_MAX, SEED_SECONDS_MAX + 1}, nullptr);
     environ = no_variables;
     crypto_use_run_rng();
     run.seed = seed;
     trace_begin(seed, totals);
-    (void)job_start(process_new(host_new("admin")), run_main, NULL);
+    (void)job_start(process_new(host_new("admin")), run_main, nullptr);
     jobs_run();
 }
 
@@ -130,15 +130,16 @@ WRAP(int, main, int argc, char **argv)
 {
     struct options options = {.seed = 1, .n_seeds = 1, .seconds = UINT32_MAX};
     struct totals *totals =
-        mmap(NULL, sizeof(*totals), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof(*totals), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     uint64_t n_run = 0, n_failed = 0;
 
     if (!read_options(argv + 1, &options) ||
-        (options.recording != NULL && (run.recording = fopen(options.recording, "ae")) == NULL)) {
+        (options.recording != nullptr &&
+         (run.recording = fopen(options.recording, "ae")) == nullptr)) {
         (void)fputs(usage, stderr);
         return 64;
     }
-    MUST(totals != MAP_FAILED && setvbuf(stdout, NULL, _IOLBF, 0) == 0);
+    MUST(totals != MAP_FAILED && setvbuf(stdout, nullptr, _IOLBF, 0) == 0);
     /* Most of the nodes' large tables are never touched, and calloc need not clear fresh pages. */
     (void)mallopt(M_MMAP_THRESHOLD, 256 * KIB);
     run.node_main = real_main;

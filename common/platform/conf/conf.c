@@ -10,11 +10,11 @@
 #include <libgen.h>
 #include <stdlib.h>
 
-#define NAME_BYTES_MAX 64u
+constexpr unsigned NAME_BYTES_MAX = 64;
 #define ENVIRONMENT_PREFIX "APM2_"
 
 /* An unknown name this close to a setting's name is taken for a typing error. */
-#define NEAR_DISTANCE 2u
+constexpr unsigned NEAR_DISTANCE = 2;
 
 #define CONF_CHANGE_RELOAD true
 #define CONF_CHANGE_RESTART false
@@ -161,8 +161,8 @@ static enum apm_err put_key(struct reading *reading, const char *key, const char
     if (setting == SETTING_END) {
         return refuse_unknown(reading, name, origin);
     }
-    return text != NULL ? put(reading, setting, text, origin)
-                        : put(reading, setting, table[setting].default_text, "default");
+    return text != nullptr ? put(reading, setting, text, origin)
+                           : put(reading, setting, table[setting].default_text, "default");
 }
 
 static enum apm_err put_line(void *arg, const char *key, const char *text, unsigned line)
@@ -200,7 +200,7 @@ static enum apm_err read_dir(struct reading *reading, const char *file)
     char *copy = mem_strdup(file);
     char *pattern = mem_printf("%s/conf.d/*.yaml", dirname(copy));
     glob_t found = {0};
-    int none = glob(pattern, 0, NULL, &found);
+    int none = glob(pattern, 0, nullptr, &found);
 
     enum apm_err err = APM_OK;
     for (size_t i = 0; none == 0 && err == APM_OK && i < found.gl_pathc; i++) {
@@ -230,7 +230,7 @@ static enum apm_err read_variable(struct reading *reading, const char *variable)
 {
     const char *equals = strchr(variable, '=');
     size_t prefix = strlen(ENVIRONMENT_PREFIX);
-    if (equals == NULL || strncmp(variable, ENVIRONMENT_PREFIX, prefix) != 0) {
+    if (equals == nullptr || strncmp(variable, ENVIRONMENT_PREFIX, prefix) != 0) {
         return APM_OK;
     }
     char *origin = mem_printf("%.*s", (int)(equals - variable), variable);
@@ -266,11 +266,12 @@ static enum apm_err read_sources(struct reading *reading, const struct conf_sour
         MUST(err == APM_OK); /* the table contradicts itself */
     }
     enum apm_err err = APM_OK;
-    if (sources->file != NULL) {
+    if (sources->file != nullptr) {
         err = read_file(reading, sources->file);
         err = err == APM_OK ? read_dir(reading, sources->file) : err;
     }
-    for (char *const *at = sources->environment; err == APM_OK && at != NULL && *at != NULL; at++) {
+    for (char *const *at = sources->environment; err == APM_OK && at != nullptr && *at != nullptr;
+         at++) {
         err = read_variable(reading, *at);
     }
     return err == APM_OK ? read_flags(reading, sources) : err;
@@ -364,14 +365,14 @@ enum apm_err conf_read(const struct conf_sources *sources, struct conf **ret_con
 
 void conf_destroy(struct conf **conf)
 {
-    if (*conf == NULL) {
+    if (*conf == nullptr) {
         return;
     }
     for (size_t i = 0; i < SETTING_END; i++) {
         forget(&(*conf)->values[i]);
     }
     free(*conf);
-    *conf = NULL;
+    *conf = nullptr;
 }
 
 static uint64_t number_of(const struct conf *conf, enum setting setting, enum conf_type type)
@@ -416,7 +417,7 @@ struct retention conf_retention(const struct conf *conf, enum setting setting)
 
 const char *conf_str(const struct conf *conf, enum setting setting)
 {
-    MUST((unsigned)setting < SETTING_END && conf->values[setting].text != NULL);
+    MUST((unsigned)setting < SETTING_END && conf->values[setting].text != nullptr);
     return conf->values[setting].text;
 }
 
@@ -447,6 +448,6 @@ bool conf_is_equal(const struct conf *a, const struct conf *b, enum setting sett
     MUST((unsigned)setting < SETTING_END);
     const struct conf_value *left = &a->values[setting];
     const struct conf_value *right = &b->values[setting];
-    bool is_text = left->text != NULL;
+    bool is_text = left->text != nullptr;
     return is_text ? strcmp(left->text, right->text) == 0 : left->number == right->number;
 }

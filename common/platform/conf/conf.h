@@ -75,8 +75,8 @@ struct conf_flag {
 };
 
 struct conf_sources {
-    const char *file;         /* apm2.yaml; NULL: none. conf.d lies beside it. */
-    char *const *environment; /* NULL: none */
+    const char *file;         /* apm2.yaml; nullptr: none. conf.d lies beside it. */
+    char *const *environment; /* nullptr: none */
     struct conf_flag flags[CONF_FLAGS_MAX];
     size_t n_flags;
 };
@@ -85,8 +85,8 @@ struct conf;
 
 /* Reads all sources. On failure ret_message (initialised by the caller) says what is
  * wrong, and where; APM_ERR_CONFIG, or file_read's error. */
-WARN_UNUSED enum apm_err conf_read(const struct conf_sources *sources, struct conf **ret_conf,
-                                   struct buf *ret_message);
+[[nodiscard]] enum apm_err conf_read(const struct conf_sources *sources, struct conf **ret_conf,
+                                     struct buf *ret_message);
 void conf_destroy(struct conf **conf);
 
 /* The value; asking for another type than the table's is our bug. */

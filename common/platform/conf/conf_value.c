@@ -20,7 +20,7 @@ static const struct unit *units_of(const struct conf_setting *setting)
 static void conf_number_print(const struct conf_setting *setting, uint64_t number,
                               struct buf *ret_text)
 {
-    for (const struct unit *unit = units_of(setting); unit->name != NULL; unit++) {
+    for (const struct unit *unit = units_of(setting); unit->name != nullptr; unit++) {
         bool is_exact = number % unit->factor == 0 && (number > 0 || unit->factor == 1);
         if (is_exact) {
             buf_printf(ret_text, "%" PRIu64 "%s", number / unit->factor, unit->name);
@@ -35,7 +35,7 @@ static void say_range(const struct conf_setting *setting, struct buf *why)
     conf_number_print(setting, setting->min, why);
     buf_text(why, " to ");
     conf_number_print(setting, setting->max, why);
-    if (setting->words != NULL)
+    if (setting->words != nullptr)
         buf_printf(why, ", or %s", setting->words);
 }
 
@@ -63,14 +63,14 @@ static bool parse_number(const struct conf_setting *setting, const char *text,
                          struct conf_value *ret_value, struct buf *why)
 {
     uint64_t number = 0;
-    if (setting->words != NULL && strcasecmp(text, setting->words) == 0) {
+    if (setting->words != nullptr && strcasecmp(text, setting->words) == 0) {
         *ret_value = (struct conf_value){.number = UINT64_MAX};
         return true;
     }
     if (!quantity_read(text, units_of(setting), &number)) {
         const char *flaw = quantity_flaw(text, units_of(setting));
-        buf_printf(why, "is not %s%s%s; ", form_of(setting->type), flaw != NULL ? ": " : "",
-                   flaw != NULL ? flaw : "");
+        buf_printf(why, "is not %s%s%s; ", form_of(setting->type), flaw != nullptr ? ": " : "",
+                   flaw != nullptr ? flaw : "");
         say_range(setting, why);
         return false;
     }
@@ -137,10 +137,10 @@ static bool parse_retention(const char *text, struct conf_value *ret_value, stru
         return true;
     }
     const char *flaw = quantity_flaw(text, duration_units);
-    if (flaw == NULL)
+    if (flaw == nullptr)
         flaw = quantity_flaw(text, size_units);
     buf_printf(why, "is not all, a time above 0 like 30d, or a size above 0 like 50GiB%s%s",
-               flaw != NULL ? ": " : "", flaw != NULL ? flaw : "");
+               flaw != nullptr ? ": " : "", flaw != nullptr ? flaw : "");
     return false;
 }
 
@@ -183,7 +183,7 @@ void conf_value_print(const struct conf_setting *setting, const struct conf_valu
     case CONF_u64:
     case CONF_duration:
     case CONF_size:
-        if (setting->words != NULL && value->number == UINT64_MAX)
+        if (setting->words != nullptr && value->number == UINT64_MAX)
             buf_text(ret_text, setting->words);
         else
             conf_number_print(setting, value->number, ret_text);

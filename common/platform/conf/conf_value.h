@@ -10,7 +10,7 @@
 
 struct conf_value {
     uint64_t number; /* u64, ms, bytes, bool, index of a word */
-    char *text;      /* string, path, conninfo, retention; otherwise NULL */
+    char *text;      /* string, path, conninfo, retention; otherwise nullptr */
     char *origin;
 };
 

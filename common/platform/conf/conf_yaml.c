@@ -5,7 +5,7 @@
 
 #include <yaml.h>
 
-#define KEY_BYTES_MAX 128u
+constexpr unsigned KEY_BYTES_MAX = 128;
 
 /* Where in the file we are: the keys of the open mappings, joined in `path`. */
 struct place {
@@ -64,7 +64,7 @@ static enum apm_err on_scalar(struct place *place, const yaml_event_t *event)
         return on_key(place, event);
     }
     place->has_key = false;
-    return place->sink->put(place->sink->arg, place->path, is_null(event) ? NULL : value,
+    return place->sink->put(place->sink->arg, place->path, is_null(event) ? nullptr : value,
                             (unsigned)line + 1);
 }
 
@@ -112,7 +112,7 @@ static enum apm_err read_events(yaml_parser_t *parser, struct place *place)
     while (err == APM_OK && !place->is_done) {
         yaml_event_t event;
         if (!yaml_parser_parse(parser, &event)) {
-            const char *problem = parser->problem != NULL ? parser->problem : "not YAML";
+            const char *problem = parser->problem != nullptr ? parser->problem : "not YAML";
             return refuse(place, parser->problem_mark.line, problem);
         }
         err = on_event(place, &event);
@@ -126,7 +126,7 @@ static void note_flaw(const yaml_parser_t *parser, struct span text, struct buf 
     const size_t line = parser->error != YAML_NO_ERROR ? parser->problem_mark.line : SIZE_MAX;
     const char *flaw = text_flaw_of_yaml(text, line);
 
-    if (flaw != NULL)
+    if (flaw != nullptr)
         buf_printf(message, "; %s", flaw);
 }
 

@@ -12,14 +12,14 @@
 
 #define CONF_DEPTH_MAX 4u
 
-/* `value` is NULL for YAML's null. */
+/* `value` is nullptr for YAML's null. */
 struct conf_sink {
     enum apm_err (*put)(void *arg, const char *key, const char *value, unsigned line);
     void *arg;
 };
 
 /* Hands every pair to the sink until that fails. `message` says where and what. */
-WARN_UNUSED enum apm_err conf_yaml_read(const char *path, const struct conf_sink *sink,
-                                        struct buf *message);
+[[nodiscard]] enum apm_err conf_yaml_read(const char *path, const struct conf_sink *sink,
+                                          struct buf *message);
 
 #endif

@@ -79,7 +79,7 @@ static enum trust judge_host(const char *host, size_t size)
         return has_any(host, size, JOINERS) ? DOUBTFUL : HARMLESS;
     size_t n_number = strspn(host, DIGITS "abcdefABCDEF:.");
     const char *colon = memchr(host, ':', n_number);
-    bool is_ipv6 = colon != NULL && colon != memrchr(host, ':', n_number);
+    bool is_ipv6 = colon != nullptr && colon != memrchr(host, ':', n_number);
     size_t from = is_ipv6 ? n_number : 0;
     return has_any(host + from, size - from, JOINERS "@/") ? FLAWED : HARMLESS;
 }
@@ -114,14 +114,15 @@ static bool are_switches(const char *text)
 
 static enum trust judge(enum kind kind, const char *value)
 {
-    enum trust by_joiners = strpbrk(value, JOINERS) != NULL ? DOUBTFUL : HARMLESS;
+    enum trust by_joiners = strpbrk(value, JOINERS) != nullptr ? DOUBTFUL : HARMLESS;
     switch (kind) {
     case HOSTS:
         return judge_hosts(value);
     case PORTS:
         return value[strspn(value, DIGITS ", ")] == 0 ? HARMLESS : FLAWED;
     case NAME:
-        return strchr(value, '=') != NULL || strstr(value, "://") != NULL ? FLAWED : by_joiners;
+        return strchr(value, '=') != nullptr || strstr(value, "://") != nullptr ? FLAWED
+                                                                                : by_joiners;
     case PATH:
         return by_joiners;
     case SWITCHES:
@@ -135,10 +136,10 @@ static enum trust judge(enum kind kind, const char *value)
 
 static const char *value_of(const PQconninfoOption *options, const char *keyword)
 {
-    for (; options != NULL && options->keyword != NULL; options++)
+    for (; options != nullptr && options->keyword != nullptr; options++)
         if (strcmp(options->keyword, keyword) == 0)
             return options->val;
-    return NULL;
+    return nullptr;
 }
 
 static const struct known *row_of(const char *keyword)
@@ -146,7 +147,7 @@ static const struct known *row_of(const char *keyword)
     for (size_t i = 0; i < N_ELEMENTS(known); i++)
         if (strcmp(known[i].keyword, keyword) == 0)
             return &known[i];
-    return NULL;
+    return nullptr;
 }
 
 /* The keyword of the first option that deserves this little trust, or NULL. */
@@ -154,17 +155,17 @@ static const char *find_distrusted(const PQconninfoOption *options, enum trust l
 {
     for (size_t i = 0; i < N_ELEMENTS(known); i++) {
         const char *value = value_of(options, known[i].keyword);
-        if (value != NULL && judge(known[i].kind, value) >= level)
+        if (value != nullptr && judge(known[i].kind, value) >= level)
             return known[i].keyword;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* `options` may set anything on the server, so it is not shown either. */
 static bool may_show(const char *keyword, const char *value)
 {
     const struct known *row = row_of(keyword);
-    return row != NULL && row->kind != SWITCHES && judge(row->kind, value) == HARMLESS;
+    return row != nullptr && row->kind != SWITCHES && judge(row->kind, value) == HARMLESS;
 }
 
 /* ---- the text ---- */
@@ -176,14 +177,14 @@ static const char *url_rest(const char *text)
     for (size_t i = 0; i < N_ELEMENTS(schemes); i++)
         if (strncmp(text, schemes[i], strlen(schemes[i])) == 0)
             return text + strlen(schemes[i]);
-    return NULL;
+    return nullptr;
 }
 
 static bool is_query(const char *text)
 {
     char *url = mem_printf("postgresql:///%s", text);
-    PQconninfoOption *options = PQconninfoParse(url, NULL);
-    bool is_parsed = options != NULL;
+    PQconninfoOption *options = PQconninfoParse(url, nullptr);
+    bool is_parsed = options != nullptr;
     PQconninfoFree(options);
     free(url);
     return is_parsed;
@@ -195,18 +196,18 @@ static bool is_ambiguous_url(const char *rest)
 {
     size_t n_user = strcspn(rest, "@/");
     bool has_user = rest[n_user] == '@';
-    const char *query = has_user ? memchr(rest, '?', n_user) : NULL;
+    const char *query = has_user ? memchr(rest, '?', n_user) : nullptr;
     const char *place = has_user ? rest + n_user + 1 : rest;
-    return place[strcspn(place, "@?")] == '@' || (query != NULL && is_query(query));
+    return place[strcspn(place, "@?")] == '@' || (query != nullptr && is_query(query));
 }
 
 /* Text without a scheme or an '=' is the name of a database. */
 static PQconninfoOption *parse_name(const char *text)
 {
-    if (strpbrk(text, ":@/'\\" BLANKS) != NULL)
-        return NULL;
+    if (strpbrk(text, ":@/'\\" BLANKS) != nullptr)
+        return nullptr;
     char *pair = mem_printf("dbname='%s'", text);
-    PQconninfoOption *options = PQconninfoParse(text[0] != 0 ? pair : "", NULL);
+    PQconninfoOption *options = PQconninfoParse(text[0] != 0 ? pair : "", nullptr);
     free(pair);
     return options;
 }
@@ -219,28 +220,28 @@ static PQconninfoOption *parse(const char *text, struct error_detail *ret_detail
     static const char advice[] = "write host=HOST user=USER dbname=NAME password='PASS WORD', with "
                                  "\\ before ' and \\, or a URL that begins with postgresql://";
     const char *rest = url_rest(text);
-    bool is_name = rest == NULL && strchr(text, '=') == NULL;
-    PQconninfoOption *options = is_name ? parse_name(text) : PQconninfoParse(text, NULL);
+    bool is_name = rest == nullptr && strchr(text, '=') == nullptr;
+    PQconninfoOption *options = is_name ? parse_name(text) : PQconninfoParse(text, nullptr);
     const char *flawed = find_distrusted(options, FLAWED);
 
-    if (options == NULL || (rest != NULL && is_ambiguous_url(rest)))
+    if (options == nullptr || (rest != nullptr && is_ambiguous_url(rest)))
         (void)explain(ret_detail, APM_ERR_CONFIG, "the connection string is malformed: %s",
-                      rest != NULL ? url_advice : advice);
-    else if (flawed != NULL)
+                      rest != nullptr ? url_advice : advice);
+    else if (flawed != nullptr)
         (void)explain(ret_detail, APM_ERR_CONFIG,
                       "the connection string's `%s` is malformed, or empty before the next "
                       "option: %s",
-                      flawed, rest != NULL ? url_advice : advice);
+                      flawed, rest != nullptr ? url_advice : advice);
     else
         return options;
     PQconninfoFree(options);
-    return NULL;
+    return nullptr;
 }
 
 enum apm_err conninfo_check(const char *text, struct error_detail *ret_detail)
 {
     PQconninfoOption *options = parse(text, ret_detail);
-    enum apm_err err = options != NULL ? APM_OK : APM_ERR_CONFIG;
+    enum apm_err err = options != nullptr ? APM_OK : APM_ERR_CONFIG;
     PQconninfoFree(options);
     return err;
 }
@@ -248,10 +249,10 @@ enum apm_err conninfo_check(const char *text, struct error_detail *ret_detail)
 static void print_option(const char *keyword, const char *value, const char **separator,
                          struct buf *ret_text)
 {
-    if (value == NULL)
+    if (value == nullptr)
         return;
     const char *shown = may_show(keyword, value) ? value : QUOTE_HIDDEN;
-    const char *mark = shown[0] == 0 || strpbrk(shown, "'\\" BLANKS) != NULL ? "'" : "";
+    const char *mark = shown[0] == 0 || strpbrk(shown, "'\\" BLANKS) != nullptr ? "'" : "";
     buf_printf(ret_text, "%s%s=%s", *separator, keyword, mark);
     for (; *shown != 0; shown++)
         buf_printf(ret_text, "%s%c", *shown == '\'' || *shown == '\\' ? "\\" : "", *shown);
@@ -261,26 +262,26 @@ static void print_option(const char *keyword, const char *value, const char **se
 
 void conninfo_print(const char *text, struct buf *ret_text)
 {
-    PQconninfoOption *options = parse(text, NULL);
+    PQconninfoOption *options = parse(text, nullptr);
     const char *separator = "";
 
-    if (options == NULL) {
+    if (options == nullptr) {
         buf_text(ret_text, QUOTE_HIDDEN " (malformed; see apm2 doctor)");
         return;
     }
     for (size_t i = 0; i < N_ELEMENTS(known); i++)
         print_option(known[i].keyword, value_of(options, known[i].keyword), &separator, ret_text);
-    for (const PQconninfoOption *option = options; option->keyword != NULL; option++)
-        if (row_of(option->keyword) == NULL)
+    for (const PQconninfoOption *option = options; option->keyword != nullptr; option++)
+        if (row_of(option->keyword) == nullptr)
             print_option(option->keyword, option->val, &separator, ret_text);
     PQconninfoFree(options);
 }
 
 bool conninfo_get(const char *text, const char *keyword, char *ret_value, size_t capacity)
 {
-    PQconninfoOption *options = parse(text, NULL);
+    PQconninfoOption *options = parse(text, nullptr);
     const char *value = value_of(options, keyword);
-    bool is_shown = value != NULL && value[0] != 0 && may_show(keyword, value);
+    bool is_shown = value != nullptr && value[0] != 0 && may_show(keyword, value);
 
     (void)snprintf(ret_value, capacity, "%s", is_shown ? value : "");
     PQconninfoFree(options);
@@ -289,11 +290,12 @@ bool conninfo_get(const char *text, const char *keyword, char *ret_value, size_t
 
 uint32_t conninfo_n_hosts(const char *text)
 {
-    PQconninfoOption *options = parse(text, NULL);
+    PQconninfoOption *options = parse(text, nullptr);
     const char *list = value_of(options, "host");
     uint32_t n = 1;
 
-    for (list = list != NULL ? list : value_of(options, "hostaddr"); list != NULL && *list != 0;)
+    for (list = list != nullptr ? list : value_of(options, "hostaddr");
+         list != nullptr && *list != 0;)
         n += *list++ == ',';
     PQconninfoFree(options);
     return n;
@@ -302,7 +304,7 @@ uint32_t conninfo_n_hosts(const char *text)
 const char *conninfo_doubt(struct pg_conn *conn)
 {
     PQconninfoOption *options = PQconninfo(conn);
-    MUST(options != NULL);
+    MUST(options != nullptr);
     const char *keyword = find_distrusted(options, DOUBTFUL);
     PQconninfoFree(options);
     return keyword;

@@ -10,14 +10,13 @@
 #ifndef APM2_CONNINFO_H
 #define APM2_CONNINFO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/platform/os/buf.h"
 #include "common/platform/os/explain.h"
 
 /* CONFIG: it has a flaw. The detail says how to correct it, and quotes nothing. */
-WARN_UNUSED enum apm_err conninfo_check(const char *text, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err conninfo_check(const char *text, struct error_detail *ret_detail);
 
 /* In keyword form, with *** for each value that may be secret. Only *** if it has a flaw. */
 void conninfo_print(const char *text, struct buf *ret_text);

@@ -10,8 +10,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/one_line.h"
 
-#define BACKOFF_MIN_MS 100u
-#define BACKOFF_MAX_MS 5000u
+constexpr unsigned BACKOFF_MIN_MS = 100;
+constexpr unsigned BACKOFF_MAX_MS = 5000;
 
 struct db *db_new(const struct db_setup *setup)
 {
@@ -21,9 +21,9 @@ struct db *db_new(const struct db_setup *setup)
     db->setup.node = db->node = mem_strdup(setup->node);
     if (setup->timeout_ms == 0)
         db->setup.timeout_ms = DB_TIMEOUT_MS;
-    if (setup->birth_us == NULL)
+    if (setup->birth_us == nullptr)
         db->setup.birth_us = &db->birth_us;
-    if (setup->fence != NULL)
+    if (setup->fence != nullptr)
         db->probe_sql = mem_printf(DB_HOLD_FENCE("%s"), setup->fence);
     db->state = DB_WAITING;
     db->backoff_ms = BACKOFF_MIN_MS;
@@ -35,7 +35,7 @@ struct db *db_new(const struct db_setup *setup)
 
 void db_destroy(struct db **db)
 {
-    if (*db == NULL)
+    if (*db == nullptr)
         return;
     db_open_end(&(*db)->connecting);
     PQfinish((*db)->conn);
@@ -43,7 +43,7 @@ void db_destroy(struct db **db)
     free((*db)->node);
     free((*db)->probe_sql);
     free(*db);
-    *db = NULL;
+    *db = nullptr;
 }
 
 bool db_is_final(enum apm_err err)
@@ -73,9 +73,9 @@ uint64_t db_fence_epoch(const struct db *db)
 
 int db_fd(const struct db *db)
 {
-    if (db->connecting != NULL)
+    if (db->connecting != nullptr)
         return db_open_fd(db->connecting);
-    return db->conn == NULL ? -1 : PQsocket(db->conn);
+    return db->conn == nullptr ? -1 : PQsocket(db->conn);
 }
 
 short db_events(const struct db *db)
@@ -117,7 +117,7 @@ const char *db_reason(const PGresult *result)
 {
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     /* A statement that we prepared is unknown, or one that we did not is known. */
-    if (state != NULL && (strcmp(state, "26000") == 0 || strcmp(state, "42P05") == 0))
+    if (state != nullptr && (strcmp(state, "26000") == 0 || strcmp(state, "42P05") == 0))
         return DB_POOLED_TEXT;
     return PQresultErrorMessage(result);
 }
@@ -141,7 +141,7 @@ static void drop(struct db *db)
         db->backoff_ms = BACKOFF_MIN_MS;
     db_open_end(&db->connecting);
     PQfinish(db->conn);
-    db->conn = NULL;
+    db->conn = nullptr;
     db->state = db_is_final(db->error) ? DB_STOPPED : DB_WAITING;
     db->wants_write = false;
     db->heard_ms = 0;
@@ -150,9 +150,9 @@ static void drop(struct db *db)
     db->must_drop = false;
     db->is_suspect = true;
     db->bumped = 0;
-    if (db->setup.on_down != NULL)
+    if (db->setup.on_down != nullptr)
         db->setup.on_down(db->setup.context, db->error);
-    if (db->state == DB_STOPPED && db->setup.on_failed != NULL)
+    if (db->state == DB_STOPPED && db->setup.on_failed != nullptr)
         db->setup.on_failed(db->setup.context, db->error, db->detail);
 }
 
@@ -170,7 +170,7 @@ void db_set_up(struct db *db)
     db->state = DB_UP;
     db->up_since_ms = db->used_ms = db->committed_ms = db->now_ms;
     db->error = APM_OK;
-    if (db->setup.on_up != NULL)
+    if (db->setup.on_up != nullptr)
         db->setup.on_up(db->setup.context);
 }
 

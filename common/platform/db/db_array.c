@@ -20,7 +20,7 @@ uint32_t db_rows_columns(const struct db_rows *rows)
 uint64_t db_rows_changed(const struct db_rows *rows)
 {
     /* PQcmdTuples wants a PGresult it may change; it does not. */
-    return strtoull(PQcmdTuples((PGresult *)(uintptr_t)rows->result), NULL, 10);
+    return strtoull(PQcmdTuples((PGresult *)(uintptr_t)rows->result), nullptr, 10);
 }
 
 struct span db_get_bytes(const struct db_rows *rows, uint32_t row, uint32_t column)
@@ -63,14 +63,14 @@ static void bind_param(struct db_bound *bound, uint32_t i, const struct db_param
     }
     MUST(param->bytes.size <= INT32_MAX);
     /* NULL would stand for NULL. */
-    bound->values[i] = param->bytes.data == NULL ? "" : (const char *)param->bytes.data;
+    bound->values[i] = param->bytes.data == nullptr ? "" : (const char *)param->bytes.data;
     bound->lengths[i] = (int)param->bytes.size;
 }
 
 void db_bind(const struct db_param *params, uint32_t n, struct db_bound *ret_bound)
 {
     MUST(n <= DB_PARAMS_MAX);
-    *ret_bound = (struct db_bound){.values = {NULL}};
+    *ret_bound = (struct db_bound){.values = {nullptr}};
     for (uint32_t i = 0; i < n; i++)
         bind_param(ret_bound, i, &params[i]);
 }
@@ -78,10 +78,10 @@ void db_bind(const struct db_param *params, uint32_t n, struct db_bound *ret_bou
 /* ---- arrays: dimensions, has-null, element type, count, lower bound; then a
  * length and the bytes of each element. All integers are 32 bits, big endian. ---- */
 
-#define ARRAY_HEADER_BYTES 20u
-#define OID_BYTEA 17u
-#define OID_INT8 20u
-#define OID_TEXT 25u
+constexpr unsigned ARRAY_HEADER_BYTES = 20;
+constexpr unsigned OID_BYTEA = 17;
+constexpr unsigned OID_INT8 = 20;
+constexpr unsigned OID_TEXT = 25;
 
 static void append(struct db_array *array, const void *data, size_t size)
 {
@@ -155,8 +155,8 @@ void db_array_add_u64(struct db_array *array, uint64_t value)
 void db_array_add(struct db_array *array, struct span bytes)
 {
     MUST(array->element != DB_OF_U64 && bytes.size <= INT32_MAX);
-    append_u32(array, bytes.data == NULL ? UINT32_MAX : (uint32_t)bytes.size);
-    append(array, bytes.data, bytes.data == NULL ? 0 : bytes.size);
+    append_u32(array, bytes.data == nullptr ? UINT32_MAX : (uint32_t)bytes.size);
+    append(array, bytes.data, bytes.data == nullptr ? 0 : bytes.size);
     count_one(array);
 }
 

@@ -9,12 +9,12 @@
 #include "common/platform/os/mem.h"
 
 /* Most trouble is over sooner, as when a session was ended. */
-#define GRACE_MS 2000u
-#define AGAIN_MS 4000u
-#define ANSWER_MS 5000u
+constexpr unsigned GRACE_MS = 2000;
+constexpr unsigned AGAIN_MS = 4000;
+constexpr unsigned ANSWER_MS = 5000;
 /* A thread that takes longer is left to itself. */
-#define GIVE_UP_MS 30000u
-#define TRIAL_PERIOD_MS 30000u
+constexpr unsigned GIVE_UP_MS = 30000;
+constexpr unsigned TRIAL_PERIOD_MS = 30000;
 
 /* Belongs to the thread until the call is done. */
 struct db_inspection {
@@ -39,7 +39,7 @@ void db_checkup_release(struct db_checkup *checkup)
     free(checkup->conninfo);
     free(checkup->name);
     free(checkup->node);
-    *checkup = (struct db_checkup){.conninfo = NULL};
+    *checkup = (struct db_checkup){.conninfo = nullptr};
 }
 
 /* ---- a new connection on trial ---- */
@@ -47,7 +47,7 @@ void db_checkup_release(struct db_checkup *checkup)
 static void end_trial(struct db_checkup *checkup, uint64_t now_ms)
 {
     char detail[DB_DETAIL_MAX];
-    PGconn *conn = NULL;
+    PGconn *conn = nullptr;
 
     checkup->has_trial_failed =
         !db_open_is_done(checkup->trial) || db_open_take(checkup->trial, &conn, detail) != APM_OK;
@@ -63,7 +63,7 @@ static void turn_trial(struct db_checkup *checkup, uint64_t now_ms)
                                      .host_timeout_s = DB_OPEN_HOST_S,
                                      .is_trial = true};
 
-    if (checkup->trial != NULL) {
+    if (checkup->trial != nullptr) {
         if (db_open_is_done(checkup->trial) || now_ms >= checkup->trial_ms)
             end_trial(checkup, now_ms);
     } else if (checkup->trial_ms == 0 || checkup->trouble_ms != 0) {
@@ -105,8 +105,8 @@ static void begin_inspection(struct db_checkup *checkup, uint64_t now_ms)
     inspection->node = mem_strdup(checkup->node);
     checkup->inspection = inspection;
     checkup->call = blocking_call_start(inspect, release_inspection, inspection);
-    checkup->due_ms = now_ms + (checkup->call != NULL ? GIVE_UP_MS : AGAIN_MS);
-    if (checkup->call == NULL)
+    checkup->due_ms = now_ms + (checkup->call != nullptr ? GIVE_UP_MS : AGAIN_MS);
+    if (checkup->call == nullptr)
         release_inspection(inspection);
 }
 
@@ -117,7 +117,7 @@ static void end_inspection(struct db_checkup *checkup, const struct db_symptoms 
     static const struct db_symptoms none = {.known = DB_CAUSE_NONE};
     const enum db_cause before = checkup->finding.cause;
 
-    db_diagnose(symptoms != NULL ? symptoms : &none,
+    db_diagnose(symptoms != nullptr ? symptoms : &none,
                 blocking_call_is_done(checkup->call) ? &checkup->inspection->sight : &unanswered,
                 &checkup->finding);
     blocking_call_end(&checkup->call);
@@ -133,14 +133,14 @@ void db_checkup_turn(struct db_checkup *checkup, const struct db_symptoms *sympt
 {
     if (checkup->tries_connecting)
         turn_trial(checkup, now_ms);
-    if (symptoms == NULL && !checkup->has_trial_failed) {
+    if (symptoms == nullptr && !checkup->has_trial_failed) {
         blocking_call_end(&checkup->call);
         checkup->trouble_ms = 0;
         checkup->finding.cause = DB_CAUSE_NONE;
     } else if (checkup->trouble_ms == 0) {
         checkup->trouble_ms = now_ms;
         checkup->due_ms = now_ms + GRACE_MS;
-    } else if (checkup->call == NULL) {
+    } else if (checkup->call == nullptr) {
         if (now_ms >= checkup->due_ms)
             begin_inspection(checkup, now_ms);
     } else if (blocking_call_is_done(checkup->call) || now_ms >= checkup->due_ms) {

@@ -11,9 +11,9 @@
 #include "common/platform/os/mem.h"
 
 /* For what DB_OPEN_HOST_S does not bound. */
-#define CONNECT_TIMEOUT_MS 30000u
+constexpr unsigned CONNECT_TIMEOUT_MS = 30000;
 /* Linux grants twice that, or twice net.core.wmem_max if that is less. */
-#define SEND_BUFFER_BYTES (1024 * 1024)
+constexpr int SEND_BUFFER_BYTES = 1024 * 1024;
 
 void db_connect_start(struct db *db)
 {
@@ -24,7 +24,7 @@ void db_connect_start(struct db *db)
     db->started_ms = db->now_ms;
     db->connecting = db_open_start(&target);
     free(name);
-    if (db->connecting == NULL)
+    if (db->connecting == nullptr)
         db_give_up(db, APM_ERR_DB_UNREACHABLE, DB_OPEN_NO_THREAD);
 }
 

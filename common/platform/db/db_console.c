@@ -16,9 +16,9 @@
 #include "common/pure/base/must.h"
 
 /* For the second connection, which asks for whom the first one waits. */
-#define QUESTION_MS 2000u
+constexpr unsigned QUESTION_MS = 2000;
 /* A server starts a process for each session, which takes longer than an answer. */
-#define CONNECT_MIN_MS 2000u
+constexpr unsigned CONNECT_MIN_MS = 2000;
 
 struct db_console {
     struct db_console_setup setup;
@@ -70,7 +70,7 @@ static uid_t connect_as(const struct db_console_setup *setup)
 {
     struct stat folder;
     bool is_root = geteuid() == 0;
-    if (!is_root || setup->owned_by == NULL || stat(setup->owned_by, &folder) != 0)
+    if (!is_root || setup->owned_by == nullptr || stat(setup->owned_by, &folder) != 0)
         return geteuid();
     return folder.st_uid;
 }
@@ -89,18 +89,18 @@ static enum apm_err await_connection(const struct db_console_setup *setup, PGcon
         .encoding = "UTF8",
         .host_timeout_s = n_others > 0 ? DB_OPEN_HOST_S : timeout_ms / 1000 + DB_OPEN_HOST_S,
         .accepts_read_only = !setup->needs_primary,
-        .wants_refusal = setup->refusal != NULL,
+        .wants_refusal = setup->refusal != nullptr,
     };
     char detail[DB_DETAIL_MAX] = "the server does not answer the connection attempt";
     enum apm_err err = APM_ERR_DB_UNREACHABLE;
 
     struct db_open *open = db_open_start(&target);
-    if (open == NULL)
+    if (open == nullptr)
         return explain(ret_detail, err, DB_OPEN_NO_THREAD);
     const bool is_done = wait_for(db_open_fd(open), deadline_ms);
     if (is_done)
         err = db_open_take(open, ret_conn, detail);
-    if (err != APM_OK && setup->refusal != NULL)
+    if (err != APM_OK && setup->refusal != nullptr)
         *setup->refusal = is_done ? db_open_refusal(open) : (struct db_refusal){.is_silent = true};
     db_open_end(&open);
     return err == APM_OK ? APM_OK : explain(ret_detail, err, "%s", detail);
@@ -123,12 +123,12 @@ static enum apm_err connect_console(const struct db_console_setup *setup, PGconn
 
 void db_console_reset(struct db_console **console)
 {
-    if (*console == NULL)
+    if (*console == nullptr)
         return;
     const bool is_idle = PQtransactionStatus((*console)->conn) == PQTRANS_IDLE ||
-                         db_console_do(*console, "ROLLBACK", NULL) == APM_OK;
-    if (!is_idle || db_console_do(*console, "DISCARD ALL", NULL) != APM_OK ||
-        db_console_do(*console, db_open_session_sql((*console)->conn), NULL) != APM_OK)
+                         db_console_do(*console, "ROLLBACK", nullptr) == APM_OK;
+    if (!is_idle || db_console_do(*console, "DISCARD ALL", nullptr) != APM_OK ||
+        db_console_do(*console, db_open_session_sql((*console)->conn), nullptr) != APM_OK)
         db_console_close(console);
 }
 
@@ -139,9 +139,9 @@ enum apm_err db_console_reopen(const struct db_console_setup *setup, struct db_c
     if (setup->timeout_ms == 0)
         next.setup.timeout_ms = DB_CONSOLE_PATIENCE_MS;
     enum apm_err err = connect_console(&next.setup, &next.conn, ret_detail);
-    if (err == APM_ERR_NO_SPACE && *console != NULL) {
+    if (err == APM_ERR_NO_SPACE && *console != nullptr) {
         (*console)->setup = next.setup;
-        if (db_console_do(*console, "SELECT 1", NULL) == APM_OK)
+        if (db_console_do(*console, "SELECT 1", nullptr) == APM_OK)
             return APM_OK;
     }
     db_console_close(console);
@@ -156,7 +156,7 @@ enum apm_err db_console_reopen(const struct db_console_setup *setup, struct db_c
 enum apm_err db_console_open(const struct db_console_setup *setup, struct db_console **ret_console,
                              struct error_detail *ret_detail)
 {
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     enum apm_err err = db_console_reopen(setup, &console, ret_detail);
     if (err == APM_OK)
         *ret_console = console;
@@ -165,11 +165,11 @@ enum apm_err db_console_open(const struct db_console_setup *setup, struct db_con
 
 void db_console_close(struct db_console **console)
 {
-    if (*console == NULL)
+    if (*console == nullptr)
         return;
     PQfinish((*console)->conn);
     free(*console);
-    *console = NULL;
+    *console = nullptr;
 }
 
 /* ---- who keeps us waiting ---- */
@@ -193,7 +193,7 @@ static PGresult *ask_about(const struct db_console *console, PGconn *other, cons
     const char *const values[] = {pid};
 
     (void)snprintf(pid, sizeof(pid), "%d", PQbackendPID(console->conn));
-    return PQexecParams(other, sql, 1, NULL, values, NULL, NULL, 0);
+    return PQexecParams(other, sql, 1, nullptr, values, nullptr, nullptr, 0);
 }
 
 static enum backend_state look_at_backend(struct db_console *console, PGconn *other)
@@ -256,13 +256,13 @@ static bool gives_up(struct db_console *console, PGconn *other)
 static bool is_too_late(struct db_console *console)
 {
     struct db_console_setup question = console->setup;
-    PGconn *other = NULL;
+    PGconn *other = nullptr;
 
     question.timeout_ms = QUESTION_MS;
     question.deadline_ms = 0;
-    question.refusal = NULL;
+    question.refusal = nullptr;
     (void)explain(&console->why, APM_ERR_TIMED_OUT, "the server does not answer");
-    if (connect_console(&question, &other, NULL) != APM_OK)
+    if (connect_console(&question, &other, nullptr) != APM_OK)
         return true;
     PQclear(PQexec(other, "SET statement_timeout = 2000"));
     const bool is_late = gives_up(console, other);
@@ -276,17 +276,17 @@ static bool is_too_late(struct db_console *console)
 static PGresult *collect(struct db_console *console)
 {
     const struct db_console_setup *setup = &console->setup;
-    PGresult *last = NULL;
+    PGresult *last = nullptr;
     for (;;) {
         while (!has_answer(console->conn, deadline_after(setup, setup->timeout_ms))) {
             console->is_late = is_too_late(console);
             if (!console->is_late)
                 continue;
             PQclear(last);
-            return NULL;
+            return nullptr;
         }
         PGresult *next = PQgetResult(console->conn);
-        if (next == NULL)
+        if (next == nullptr)
             return last;
         PQclear(last);
         last = next;
@@ -297,15 +297,15 @@ PGresult *db_console_run(struct db_console *console, const char *sql)
 {
     /* After a late answer the connection is out of step for good. */
     if (console->is_late || !PQsendQuery(console->conn, sql))
-        return NULL;
+        return nullptr;
     return collect(console);
 }
 
 PGresult *db_console_call(struct db_console *console, const struct db_console_call *call)
 {
-    if (console->is_late || !PQsendQueryParams(console->conn, call->sql, call->n, NULL,
+    if (console->is_late || !PQsendQueryParams(console->conn, call->sql, call->n, nullptr,
                                                call->values, call->lengths, call->formats, 1))
-        return NULL;
+        return nullptr;
     return collect(console);
 }
 
@@ -335,7 +335,7 @@ enum apm_err db_console_query(struct db_console *console, const struct db_query 
                                          bound.lengths, bound.formats};
     PGresult *result = db_console_call(console, &call);
     enum apm_err err = judge(console, result, ret_detail);
-    if (err != APM_OK || ret_rows == NULL) {
+    if (err != APM_OK || ret_rows == nullptr) {
         PQclear(result);
         return err;
     }
@@ -346,11 +346,11 @@ enum apm_err db_console_query(struct db_console *console, const struct db_query 
 
 void db_console_free_rows(struct db_rows **rows)
 {
-    if (*rows == NULL)
+    if (*rows == nullptr)
         return;
     PQclear((PGresult *)(uintptr_t)(*rows)->result);
     free(*rows);
-    *rows = NULL;
+    *rows = nullptr;
 }
 
 enum apm_err db_console_commit(struct db_console *console, struct error_detail *ret_detail)
@@ -368,7 +368,7 @@ bool db_console_is_direct(struct db_console *console)
 {
     PGresult *found = db_console_run(console, "SELECT pg_backend_pid()");
     bool is_direct = PQntuples(found) != 1 ||
-                     strtol(PQgetvalue(found, 0, 0), NULL, 10) == PQbackendPID(console->conn);
+                     strtol(PQgetvalue(found, 0, 0), nullptr, 10) == PQbackendPID(console->conn);
     PQclear(found);
     return is_direct;
 }
@@ -381,9 +381,9 @@ const struct db_wait *db_console_last_wait(const struct db_console *console)
 /* By SQLSTATE. Class 57 is an operator's intervention, and 08 a broken connection. */
 static enum apm_err err_of_state(const char *state)
 {
-    if (state != NULL && strcmp(state, "57014") == 0)
+    if (state != nullptr && strcmp(state, "57014") == 0)
         return APM_ERR_TIMED_OUT;
-    if (state == NULL || strncmp(state, "57", 2) == 0 || strncmp(state, "08", 2) == 0)
+    if (state == nullptr || strncmp(state, "57", 2) == 0 || strncmp(state, "08", 2) == 0)
         return APM_ERR_DB_UNREACHABLE;
     if (strcmp(state, "53100") == 0)
         return APM_ERR_NO_SPACE;

@@ -11,7 +11,6 @@
 #define APM2_DB_CONSOLE_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/platform/db/db.h"
@@ -34,14 +33,14 @@ struct db_console_setup {
 struct db_console;
 
 /* DB_UNREACHABLE with the reason. */
-WARN_UNUSED enum apm_err db_console_open(const struct db_console_setup *setup,
-                                         struct db_console **ret_console,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err db_console_open(const struct db_console_setup *setup,
+                                           struct db_console **ret_console,
+                                           struct error_detail *ret_detail);
 /* Replaces `*console`, which may be NULL, with a new session. If the server's disk is too full for
  * that, the old session is kept. Fails as db_console_open, and then leaves NULL. */
-WARN_UNUSED enum apm_err db_console_reopen(const struct db_console_setup *setup,
-                                           struct db_console **console,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err db_console_reopen(const struct db_console_setup *setup,
+                                             struct db_console **console,
+                                             struct error_detail *ret_detail);
 /* Rolls back, and makes the session like a new one. Closes it if that fails. NULL is fine. */
 void db_console_reset(struct db_console **console);
 void db_console_close(struct db_console **console);
@@ -65,17 +64,17 @@ struct db_console_call {
 PGresult *db_console_call(struct db_console *console, const struct db_console_call *call);
 
 /* Like db_console_run, for statements whose result is not needed. Fails as db_console_error. */
-WARN_UNUSED enum apm_err db_console_do(struct db_console *console, const char *sql,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err db_console_do(struct db_console *console, const char *sql,
+                                         struct error_detail *ret_detail);
 /* One statement, which need not be prepared. `ret_rows` may be NULL; otherwise the caller reads
  * them as those of db.h and frees them. Fails as db_console_error. */
-WARN_UNUSED enum apm_err db_console_query(struct db_console *console, const struct db_query *query,
-                                          struct db_rows **ret_rows,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err db_console_query(struct db_console *console,
+                                            const struct db_query *query, struct db_rows **ret_rows,
+                                            struct error_detail *ret_detail);
 void db_console_free_rows(struct db_rows **rows);
 /* DB_FAILED also if the server rolled the transaction back instead. */
-WARN_UNUSED enum apm_err db_console_commit(struct db_console *console,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err db_console_commit(struct db_console *console,
+                                             struct error_detail *ret_detail);
 
 /* What the session was doing when time was last up; all zero if that is not known. */
 const struct db_wait *db_console_last_wait(const struct db_console *console);

@@ -69,7 +69,7 @@ void db_fence_on_birth(struct db *db, uint64_t birth_us)
     if (*db->setup.birth_us == 0)
         *db->setup.birth_us = birth_us;
     db->is_stranger = birth_us != *db->setup.birth_us;
-    if (db->is_stranger && db->setup.fence == NULL)
+    if (db->is_stranger && db->setup.fence == nullptr)
         find_foreign(db);
 }
 
@@ -177,17 +177,17 @@ bool db_fence_ask(struct db *db)
 
     db->is_older = db->lacks_lock = false;
     db->n_marks_seen = 0;
-    if (db->setup.fence != NULL) {
+    if (db->setup.fence != nullptr) {
         db_ask(db, DB_ASKED_EPOCH, "SELECT epoch FROM fence WHERE service = $1", db->setup.fence);
         ask_about_lock(db, DB_ASKED_LOCK, "SELECT pg_try_advisory_lock(" LOCK_KEY ")");
     }
     /* The numbers are taken now, because another connection may commit more before the answer. */
     for (const struct db_mark *mark = db->setup.marks; mark < db->setup.marks + DB_MARKS_MAX;
          mark++) {
-        if (mark->sql == NULL || *mark->least == 0)
+        if (mark->sql == nullptr || *mark->least == 0)
             continue;
         db->least[n_marks++] = *mark->least;
-        db_ask(db, DB_ASKED_MARK, mark->sql, NULL);
+        db_ask(db, DB_ASKED_MARK, mark->sql, nullptr);
     }
     return db->n_pending > 0;
 }
@@ -195,7 +195,7 @@ bool db_fence_ask(struct db *db)
 bool db_fence_ask_why(struct db *db)
 {
     if (db->is_older)
-        db_ask(db, DB_ASKED_PROMOTED, "SELECT pg_last_wal_receive_lsn() IS NOT NULL", NULL);
+        db_ask(db, DB_ASKED_PROMOTED, "SELECT pg_last_wal_receive_lsn() IS NOT NULL", nullptr);
     else if (db->lacks_lock)
         ask_about_lock(db, DB_ASKED_HOLDER, holder_sql);
     return db->n_pending > 0;
@@ -211,8 +211,8 @@ void db_fence_take(struct db *db)
     const char *const params[] = {db->setup.fence, birth};
 
     (void)snprintf(birth, sizeof(birth), "%" PRIu64, *db->setup.birth_us);
-    db_expect(db, DB_ASKED_BUMP, NULL, NULL);
-    if (PQsendQueryParams(db->conn, sql, 2, NULL, params, NULL, NULL, 0) != 1)
+    db_expect(db, DB_ASKED_BUMP, nullptr, nullptr);
+    if (PQsendQueryParams(db->conn, sql, 2, nullptr, params, nullptr, nullptr, 0) != 1)
         db_give_up(db, APM_ERR_DB_UNREACHABLE, PQerrorMessage(db->conn));
 }
 

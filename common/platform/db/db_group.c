@@ -5,14 +5,14 @@
 static void on_up(void *context)
 {
     const struct db_member *member = context;
-    if (member->role.on_up != NULL)
+    if (member->role.on_up != nullptr)
         member->role.on_up(member->role.context);
 }
 
 static void on_down(void *context, enum apm_err err)
 {
     const struct db_member *member = context;
-    if (member->role.on_down != NULL)
+    if (member->role.on_down != nullptr)
         member->role.on_down(member->role.context, err);
 }
 
@@ -41,7 +41,7 @@ struct db *db_group_add(struct db_group *group, const struct db_role *role)
     struct db_member *member = &group->members[group->n];
     struct db_setup setup = group->setup;
 
-    setup.fence = group->n == 0 ? setup.service : NULL;
+    setup.fence = group->n == 0 ? setup.service : nullptr;
     setup.schema_max = DB_SCHEMA_MAX;
     setup.birth_us = &group->birth_us;
     setup.plans_once = role->plans_once;
@@ -78,18 +78,18 @@ static const struct db *first_down(const struct db_group *group)
     for (uint32_t i = 0; i < group->n; i++)
         if (!db_is_up(group->members[i].db))
             return group->members[i].db;
-    return NULL;
+    return nullptr;
 }
 
 bool db_group_is_up(const struct db_group *group)
 {
-    return group->failure == APM_OK && first_down(group) == NULL;
+    return group->failure == APM_OK && first_down(group) == nullptr;
 }
 
 const char *db_group_detail(const struct db_group *group)
 {
     const struct db *down = first_down(group);
-    return down != NULL ? db_detail(down) : "";
+    return down != nullptr ? db_detail(down) : "";
 }
 
 const struct db_finding *db_group_finding(const struct db_group *group)
@@ -108,7 +108,7 @@ static void check_up(void *arg, uint64_t now_ms)
         return;
     for (uint32_t i = 0; i < group->n && !has_symptoms; i++)
         has_symptoms = db_has_symptoms(group->members[i].db, now_ms, &symptoms);
-    db_checkup_turn(&group->checkup, has_symptoms ? &symptoms : NULL, now_ms);
+    db_checkup_turn(&group->checkup, has_symptoms ? &symptoms : nullptr, now_ms);
 }
 
 void db_group_attach(struct db_group *group, struct loop *loop)
@@ -116,16 +116,16 @@ void db_group_attach(struct db_group *group, struct loop *loop)
     for (uint32_t i = 0; i < group->n; i++)
         db_watch_start(&group->members[i].watch, group->members[i].db, loop);
     group->loop = loop;
-    loop_add_hook(loop, (struct loop_hook){check_up, NULL, group});
+    loop_add_hook(loop, (struct loop_hook){check_up, nullptr, group});
 }
 
 void db_group_detach(struct db_group *group)
 {
     for (uint32_t i = 0; i < group->n; i++)
         db_watch_stop(&group->members[i].watch);
-    if (group->loop != NULL)
+    if (group->loop != nullptr)
         loop_remove_hook(group->loop, group);
-    group->loop = NULL;
+    group->loop = nullptr;
 }
 
 size_t db_group_poll(const struct db_group *group, struct pollfd fds[DB_GROUP_MAX])

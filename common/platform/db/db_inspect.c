@@ -24,7 +24,7 @@ struct db_console *db_inspect(const struct db_console_setup *setup, const char *
                               struct db_sight *ret_sight)
 {
     struct db_console_setup any = *setup;
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     struct error_detail why;
 
     *ret_sight = (struct db_sight){.is_connected = false};
@@ -32,7 +32,7 @@ struct db_console *db_inspect(const struct db_console_setup *setup, const char *
     any.refusal = &ret_sight->refusal;
     if (db_console_open(&any, &console, &why) != APM_OK) {
         one_line(why.text, ret_sight->message, sizeof(ret_sight->message));
-        return NULL;
+        return nullptr;
     }
     ret_sight->is_connected = true;
     look_at_server(console, ret_sight);
@@ -57,7 +57,7 @@ struct db_symptoms db_inspect_write(struct db_console *console, const char *serv
         symptoms.has_timed_out = db_console_error(console, result, &why) == APM_ERR_TIMED_OUT;
         one_line(why.text, symptoms.detail, sizeof(symptoms.detail));
         if (!symptoms.has_timed_out) /* libpq's own errors mean that the connection broke */
-            one_line(state != NULL ? state : "08006", symptoms.state, sizeof(symptoms.state));
+            one_line(state != nullptr ? state : "08006", symptoms.state, sizeof(symptoms.state));
         else if (sight->n_waits < DB_WAITS_MAX)
             sight->waits[sight->n_waits++] = *wait;
     }

@@ -11,7 +11,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/base/one_line.h"
 
-#define POSTGRES_17 170000
+constexpr int POSTGRES_17 = 170000;
 /* A new session rewrites the cache of the catalog if a vacuum or a restart has deleted it. libpq
  * has no SQLSTATE for a failed connection, but the server never translates this message. */
 #define NO_ROOM_FOR_SESSION "could not write init file"
@@ -53,14 +53,15 @@ static PGconn *connect_to(const struct db_open *open, const char *kind_of_sessio
         {"dbname", open->conninfo},
         {"application_name", open->name},
     };
-    const char *keywords[N_ELEMENTS(pairs) + 1] = {NULL}, *values[N_ELEMENTS(pairs) + 1] = {NULL};
+    const char *keywords[N_ELEMENTS(pairs) + 1] = {nullptr},
+                                             *values[N_ELEMENTS(pairs) + 1] = {nullptr};
 
     for (size_t i = 0; i < N_ELEMENTS(pairs); i++) {
         keywords[i] = pairs[i][0];
         values[i] = pairs[i][1];
     }
     PGconn *conn = PQconnectdbParams(keywords, values, 1);
-    MUST(conn != NULL);
+    MUST(conn != nullptr);
     return conn;
 }
 
@@ -84,10 +85,10 @@ static void note_failure(struct db_open *open)
     const char *doubt = conninfo_doubt(open->conn);
     struct buf lines;
 
-    open->err = strstr(PQerrorMessage(open->conn), NO_ROOM_FOR_SESSION) != NULL
+    open->err = strstr(PQerrorMessage(open->conn), NO_ROOM_FOR_SESSION) != nullptr
                     ? APM_ERR_NO_SPACE
                     : APM_ERR_DB_UNREACHABLE;
-    if (doubt != NULL) {
+    if (doubt != nullptr) {
         (void)snprintf(open->detail, sizeof(open->detail),
                        "the connection failed, and the reason is withheld because the connection's "
                        "`%s` may hold a misplaced password; psql shows the reason",
@@ -111,8 +112,9 @@ static void note_failure(struct db_open *open)
 /* A local server that accepts no connection fills its socket's queue, which gives EAGAIN. */
 static bool tells_of_silence(const char *message)
 {
-    return strstr(message, "timeout expired") != NULL || strstr(message, "timed out") != NULL ||
-           strstr(message, "failed: Resource temporarily unavailable") != NULL;
+    return strstr(message, "timeout expired") != nullptr ||
+           strstr(message, "timed out") != nullptr ||
+           strstr(message, "failed: Resource temporarily unavailable") != nullptr;
 }
 
 /* The server translates its messages, and libpq gives the SQLSTATE of a failed connection only as
@@ -124,8 +126,8 @@ static void note_refusal(struct db_open *open)
 
     if (open->err == APM_ERR_NO_SPACE) {
         one_line("53100", state, DB_STATE_BYTES);
-    } else if (strstr(message, "session is read-only") != NULL ||
-               strstr(message, "server is in hot standby mode") != NULL) {
+    } else if (strstr(message, "session is read-only") != nullptr ||
+               strstr(message, "server is in hot standby mode") != nullptr) {
         one_line("25006", state, DB_STATE_BYTES);
     } else if (PQconnectionNeedsPassword(open->conn)) {
         one_line("28P01", state, DB_STATE_BYTES);
@@ -134,7 +136,7 @@ static void note_refusal(struct db_open *open)
     } else {
         (void)PQsetErrorVerbosity(open->conn, PQERRORS_SQLSTATE);
         PQreset(open->conn);
-        for (const char *at = PQerrorMessage(open->conn); (at = strstr(at, ":  ")) != NULL; at++)
+        for (const char *at = PQerrorMessage(open->conn); (at = strstr(at, ":  ")) != nullptr; at++)
             if (strcspn(at + 3, "\n") == DB_STATE_BYTES - 1)
                 memcpy(state, at + 3, DB_STATE_BYTES - 1);
     }
@@ -179,10 +181,10 @@ struct db_open *db_open_start(const struct db_target *target)
     open->conninfo = mem_strdup(target->conninfo);
     open->name = mem_strdup(target->name);
     open->call = blocking_call_start(run, release, open);
-    if (open->call != NULL)
+    if (open->call != nullptr)
         return open;
     release(open);
-    return NULL;
+    return nullptr;
 }
 
 int db_open_fd(const struct db_open *open)
@@ -203,7 +205,7 @@ enum apm_err db_open_take(struct db_open *open, PGconn **ret_conn, char ret_deta
         return open->err;
     }
     *ret_conn = open->conn;
-    open->conn = NULL;
+    open->conn = nullptr;
     return APM_OK;
 }
 
@@ -215,7 +217,7 @@ struct db_refusal db_open_refusal(const struct db_open *open)
 
 void db_open_end(struct db_open **open)
 {
-    struct blocking_call *call = *open != NULL ? (*open)->call : NULL;
-    *open = NULL;
+    struct blocking_call *call = *open != nullptr ? (*open)->call : nullptr;
+    *open = nullptr;
     blocking_call_end(&call);
 }

@@ -39,8 +39,8 @@ bool db_open_is_done(const struct db_open *open);
 
 /* Only once it is done. CONFIG: the connection string has a flaw. NO_SPACE: the server's disk is
  * too full for a new session. DB_UNREACHABLE: anything else. The detail never holds a password. */
-WARN_UNUSED enum apm_err db_open_take(struct db_open *open, PGconn **ret_conn,
-                                      char ret_detail[DB_DETAIL_MAX]);
+[[nodiscard]] enum apm_err db_open_take(struct db_open *open, PGconn **ret_conn,
+                                        char ret_detail[DB_DETAIL_MAX]);
 
 /* Only once it is done and has failed. */
 struct db_refusal db_open_refusal(const struct db_open *open);

@@ -3,7 +3,7 @@
 
 #include "common/pure/base/must.h"
 
-#define LARGE_PARAM_BYTES (256 * 1024)
+constexpr int LARGE_PARAM_BYTES = 256 * 1024;
 
 static struct db_pending *head(struct db *db)
 {
@@ -42,8 +42,8 @@ static void widen_heap(struct db *db)
                               " FROM generate_series(8192, 8192) n";
 
     db->is_heap_wide = true;
-    db_expect(db, DB_ASKED_STATEMENT, NULL, NULL);
-    sent(db, PQsendQueryParams(db->conn, sql, 0, NULL, NULL, NULL, NULL, 1));
+    db_expect(db, DB_ASKED_STATEMENT, nullptr, nullptr);
+    sent(db, PQsendQueryParams(db->conn, sql, 0, nullptr, nullptr, nullptr, nullptr, 1));
 }
 
 static void send_prepared(struct db *db, const char *name, const struct db_call *call)
@@ -75,7 +75,7 @@ void db_send(struct db *db, struct db_query query, db_done *done, void *context)
 
 void db_flush(struct db *db)
 {
-    db_expect(db, DB_ASKED_SYNC, NULL, NULL);
+    db_expect(db, DB_ASKED_SYNC, nullptr, nullptr);
     sent(db, PQpipelineSync(db->conn));
     db->wants_write = PQflush(db->conn) == 1;
 }
@@ -83,14 +83,14 @@ void db_flush(struct db *db)
 void db_begin(struct db *db)
 {
     MUST(db->state == DB_UP);
-    db_expect(db, DB_ASKED_BEGIN, NULL, NULL);
-    sent(db, PQsendQueryPrepared(db->conn, "begin", 0, NULL, NULL, NULL, 1));
+    db_expect(db, DB_ASKED_BEGIN, nullptr, nullptr);
+    sent(db, PQsendQueryPrepared(db->conn, "begin", 0, nullptr, nullptr, nullptr, 1));
 }
 
 void db_commit(struct db *db, db_done *done, void *context)
 {
     db_expect(db, DB_ASKED_COMMIT, done, context);
-    sent(db, PQsendQueryPrepared(db->conn, "commit", 0, NULL, NULL, NULL, 1));
+    sent(db, PQsendQueryPrepared(db->conn, "commit", 0, nullptr, nullptr, nullptr, 1));
     db_flush(db);
 }
 
@@ -103,7 +103,7 @@ void db_on_notice(void *context, const PGresult *notice)
 {
     struct db *db = context;
     const char *severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
-    bool is_warning = severity != NULL && strcmp(severity, "WARNING") == 0;
+    bool is_warning = severity != nullptr && strcmp(severity, "WARNING") == 0;
     if (is_warning && db->n_pending > 0 && head(db)->kind == DB_ASKED_COMMIT)
         db->commit_warned = true;
 }
@@ -111,7 +111,7 @@ void db_on_notice(void *context, const PGresult *notice)
 static enum apm_err failure_of(const PGresult *result)
 {
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-    if (state == NULL)
+    if (state == nullptr)
         return APM_ERR_DB_UNREACHABLE; /* libpq's own: the connection broke */
     if (strcmp(state, "42501") == 0)
         return APM_ERR_DENIED;
@@ -155,16 +155,16 @@ static void on_answer(struct db *db, const PGresult *result)
     enum apm_err err = judge(db, pending, result);
     struct db_rows rows = {.result = result};
     db_done *done = pending->done;
-    pending->done = NULL;
-    if (done != NULL)
-        done(pending->context, err, err == APM_OK ? &rows : NULL);
+    pending->done = nullptr;
+    if (done != nullptr)
+        done(pending->context, err, err == APM_OK ? &rows : nullptr);
 }
 
 /* False when the answer at hand is not complete yet. */
 static bool take_answer(struct db *db)
 {
     PGresult *result = PQgetResult(db->conn);
-    if (result == NULL) {
+    if (result == nullptr) {
         if (!head(db)->is_answered)
             return false;
         pop(db);
@@ -199,7 +199,7 @@ void db_call_off(struct db *db)
     while (db->n_pending > 0) {
         struct db_pending pending = *head(db);
         pop(db);
-        if (pending.done != NULL)
-            pending.done(pending.context, APM_ERR_DB_UNREACHABLE, NULL);
+        if (pending.done != nullptr)
+            pending.done(pending.context, APM_ERR_DB_UNREACHABLE, nullptr);
     }
 }

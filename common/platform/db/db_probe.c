@@ -11,11 +11,11 @@
 #include "common/platform/os/beat.h"
 #include "common/pure/base/one_line.h"
 
-#define PROBE_MS 15000u
+constexpr unsigned PROBE_MS = 15000;
 /* An answer that takes longer is looked into. */
-#define SLOW_MS 3000u
+constexpr unsigned SLOW_MS = 3000;
 /* Longer than a connection waits before it tries again. */
-#define FAILURE_MEMORY_MS 12000u
+constexpr unsigned FAILURE_MEMORY_MS = 12000;
 
 /* On the node's beat, when its services wake up anyway. */
 static uint64_t beat_after_ms(const struct db *db, uint64_t then_ms, uint64_t period_ms)
@@ -25,7 +25,7 @@ static uint64_t beat_after_ms(const struct db *db, uint64_t then_ms, uint64_t pe
 
 static uint64_t write_due_ms(const struct db *db)
 {
-    return db->setup.fence != NULL ? beat_after_ms(db, db->committed_ms, PROBE_MS) : UINT64_MAX;
+    return db->setup.fence != nullptr ? beat_after_ms(db, db->committed_ms, PROBE_MS) : UINT64_MAX;
 }
 
 uint64_t db_probe_deadline_ms(const struct db *db)
@@ -49,7 +49,7 @@ static void send_write(struct db *db)
     db->committed_ms = db->now_ms;
     db_bind(&epoch, 1, &bound);
     db_expect(db, DB_ASKED_STATEMENT, on_probe, db);
-    if (PQsendQueryParams(db->conn, db->probe_sql, 1, NULL, bound.values, bound.lengths,
+    if (PQsendQueryParams(db->conn, db->probe_sql, 1, nullptr, bound.values, bound.lengths,
                           bound.formats, 1) != 1)
         db_give_up(db, APM_ERR_DB_UNREACHABLE, PQerrorMessage(db->conn));
 }
@@ -58,7 +58,7 @@ void db_probe_turn(struct db *db)
 {
     if (!db_is_up(db) || db->n_pending > 0 || db->now_ms < db_probe_deadline_ms(db))
         return;
-    if (db->setup.fence != NULL && (db->is_suspect || db->now_ms >= write_due_ms(db)))
+    if (db->setup.fence != nullptr && (db->is_suspect || db->now_ms >= write_due_ms(db)))
         send_write(db);
     db_flush(db);
 }
@@ -84,7 +84,7 @@ void db_probe_note_error(struct db *db, enum apm_err err, const PGresult *result
 
     db_give_up(db, err, db_reason(result));
     /* Class 57 is an operator's intervention, such as a restart. */
-    if (!is_first || state == NULL || strncmp(state, "57", 2) == 0)
+    if (!is_first || state == nullptr || strncmp(state, "57", 2) == 0)
         return;
     one_line(state, db->symptoms.state, sizeof(db->symptoms.state));
     db->keeps_failing = db->failed_ms != 0 && db->now_ms < db->failed_ms + FAILURE_MEMORY_MS;

@@ -11,14 +11,14 @@
 
 void db_ask(struct db *db, enum db_pending_kind kind, const char *sql, const char *param)
 {
-    db_expect(db, kind, NULL, NULL);
+    db_expect(db, kind, nullptr, nullptr);
     const char *const params[] = {param};
-    int n_params = param == NULL ? 0 : 1;
-    if (PQsendQueryParams(db->conn, sql, n_params, NULL, params, NULL, NULL, 0) != 1)
+    int n_params = param == nullptr ? 0 : 1;
+    if (PQsendQueryParams(db->conn, sql, n_params, nullptr, params, nullptr, nullptr, 0) != 1)
         db_give_up(db, APM_ERR_DB_UNREACHABLE, PQerrorMessage(db->conn));
 }
 
-_Static_assert(DB_IDLE_SESSION_MS == 30000, "db_session_start sets it");
+static_assert(DB_IDLE_SESSION_MS == 30000, "db_session_start sets it");
 
 /* The session's own settings win over what was set for role and database. A
  * transaction left open by a frozen process would hold the fence row's lock, and
@@ -51,7 +51,7 @@ void db_session_start(struct db *db)
     db_ask(db, DB_ASKED_VERSION,
            "SELECT coalesce(max(version), 0),"
            " (extract(epoch FROM min(applied_at)) * 1000000)::bigint FROM schema_migration",
-           NULL);
+           nullptr);
     db_flush(db);
 }
 
@@ -62,7 +62,7 @@ bool db_is_text_at(const PGresult *result, int column, const char *text)
 
 uint64_t db_number_at(const PGresult *result, int column)
 {
-    return strtoull(PQgetvalue(result, 0, column), NULL, 10);
+    return strtoull(PQgetvalue(result, 0, column), nullptr, 10);
 }
 
 /* A connection pooler hands each transaction to whichever session is free. Ours has settings, a
@@ -117,22 +117,22 @@ static void missing_table(struct db *db, const char *reason)
 {
     char detail[DB_DETAIL_MAX];
     (void)snprintf(detail, sizeof(detail), "%s: %s", reason,
-                   strstr(reason, "schema_text") != NULL ? "run `apm2 db migrate`"
-                                                         : DB_NEW_DATABASE);
+                   strstr(reason, "schema_text") != nullptr ? "run `apm2 db migrate`"
+                                                            : DB_NEW_DATABASE);
     db_give_up(db, APM_ERR_SCHEMA_VERSION, detail);
 }
 
 static void refused(struct db *db, enum db_pending_kind kind, const PGresult *result)
 {
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-    bool is_undefined = state != NULL && strncmp(state, "42P01", 5) == 0;
+    bool is_undefined = state != nullptr && strncmp(state, "42P01", 5) == 0;
     if (is_undefined && kind == DB_ASKED_VERSION)
         on_version(db, 0, 0);
     else if (kind == DB_ASKED_PROMOTED)
         db_fence_on_promoted(db, false);
     else if (is_undefined && kind == DB_ASKED_PREPARE)
         missing_table(db, db_reason(result));
-    else if (state != NULL && strcmp(state, "42501") == 0)
+    else if (state != nullptr && strcmp(state, "42501") == 0)
         db_probe_note_error(db, APM_ERR_DENIED, result);
     else
         db_probe_note_error(db, APM_ERR_DB_UNREACHABLE, result);
@@ -174,8 +174,8 @@ void db_session_answer(struct db *db, enum db_pending_kind kind, const PGresult 
 
 static void prepare(struct db *db, const char *name, const char *sql)
 {
-    db_expect(db, DB_ASKED_PREPARE, NULL, NULL);
-    if (PQsendPrepare(db->conn, name, sql, 0, NULL) != 1)
+    db_expect(db, DB_ASKED_PREPARE, nullptr, nullptr);
+    if (PQsendPrepare(db->conn, name, sql, 0, nullptr) != 1)
         db_give_up(db, APM_ERR_DB_UNREACHABLE, PQerrorMessage(db->conn));
 }
 
@@ -183,7 +183,7 @@ static void ask_rest(struct db *db)
 {
     /* Only the first connection of a process takes an epoch. Otherwise a later connection could
      * take it from the next owner. */
-    if (db->setup.fence != NULL && db->epoch == 0)
+    if (db->setup.fence != nullptr && db->epoch == 0)
         db_fence_take(db);
     prepare(db, "begin", "BEGIN");
     prepare(db, "commit", "COMMIT");
@@ -191,7 +191,7 @@ static void ask_rest(struct db *db)
         prepare(db, db->setup.statements[i].name, db->setup.statements[i].sql);
     for (uint32_t i = 0; i < DB_SHARED_MAX; i++) {
         const struct db_statements *shared = db->setup.shared[i];
-        for (uint32_t j = 0; shared != NULL && j < shared->n; j++)
+        for (uint32_t j = 0; shared != nullptr && j < shared->n; j++)
             prepare(db, shared->list[j].name, shared->list[j].sql);
     }
     db_flush(db);

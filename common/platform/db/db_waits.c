@@ -32,11 +32,11 @@ const char db_waits_of_node_sql[] =
 struct db_wait db_wait_of(const PGresult *result, int row)
 {
     struct db_wait wait = {
-        .pid = strtoull(PQgetvalue(result, row, 0), NULL, 10),
+        .pid = strtoull(PQgetvalue(result, row, 0), nullptr, 10),
         .awaits_client = strcmp(PQgetvalue(result, row, 2), "true") == 0,
-        .blocker_pid = strtoull(PQgetvalue(result, row, 5), NULL, 10),
+        .blocker_pid = strtoull(PQgetvalue(result, row, 5), nullptr, 10),
     };
-    const long long waited_ms = strtoll(PQgetvalue(result, row, 1), NULL, 10);
+    const long long waited_ms = strtoll(PQgetvalue(result, row, 1), nullptr, 10);
 
     wait.waited_ms = waited_ms > 0 ? (uint64_t)waited_ms : 0;
     one_line(PQgetvalue(result, row, 3), wait.type, sizeof(wait.type));

@@ -3,11 +3,10 @@
 #include "common/pure/base/must.h"
 
 /* A ready descriptor only wakes the loop. The hook does the work, once in each turn. */
-static bool on_wake(void *arg, short revents)
+static bool on_wake(void *arg, short)
 {
     struct db_watch *watch = arg;
 
-    (void)revents;
     watch->is_ready = true;
     return false;
 }
@@ -42,7 +41,7 @@ static void turn(void *arg, uint64_t now_ms)
     if (watch->is_ready || watch->fd < 0 || db_deadline_ms(watch->db) <= now_ms)
         db_ready(watch->db, now_ms);
     watch->is_ready = false;
-    if (watch->db != NULL)
+    if (watch->db != nullptr)
         follow_socket(watch);
 }
 
@@ -54,14 +53,14 @@ static uint64_t deadline_ms(void *arg)
 
 void db_watch_start(struct db_watch *watch, struct db *db, struct loop *loop)
 {
-    MUST(watch->db == NULL);
+    MUST(watch->db == nullptr);
     *watch = (struct db_watch){.db = db, .loop = loop, .fd = -1};
     loop_add_hook(loop, (struct loop_hook){turn, deadline_ms, watch});
 }
 
 void db_watch_stop(struct db_watch *watch)
 {
-    if (watch->db == NULL)
+    if (watch->db == nullptr)
         return;
     unwatch(watch);
     loop_remove_hook(watch->loop, watch);

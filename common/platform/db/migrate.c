@@ -43,7 +43,7 @@ static enum apm_err run(struct migrator *m, const char *what, const char *sql, c
     enum apm_err err = APM_OK;
     if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK)
         err = refuse(m, what, result);
-    else if (tag != NULL && strcmp(PQcmdStatus(result), tag) != 0)
+    else if (tag != nullptr && strcmp(PQcmdStatus(result), tag) != 0)
         err = fail(m, APM_ERR_DB_FAILED, what, "the server did not commit");
     PQclear(result);
     return err;
@@ -66,7 +66,7 @@ static enum apm_err open_database(struct migrator *m, const struct db_console_se
     enum apm_err err = db_console_open(&primary, &m->console, &why);
     if (err != APM_OK)
         return fail(m, err, "cannot connect", why.text);
-    return run(m, "cannot prepare the session", session_sql, NULL);
+    return run(m, "cannot prepare the session", session_sql, nullptr);
 }
 
 static bool is_true(struct migrator *m, const char *sql)
@@ -168,7 +168,7 @@ static enum apm_err apply_locked(struct migrator *m, const struct migration *mig
     enum apm_err err = compare(m, migration, &digest);
     if (err != APM_ERR_NOT_FOUND)
         return err;
-    err = run(m, migration->name, migration->text, NULL);
+    err = run(m, migration->name, migration->text, nullptr);
     if (err == APM_OK)
         err = note(m, migration, &digest);
     if (err == APM_OK)
@@ -178,7 +178,7 @@ static enum apm_err apply_locked(struct migrator *m, const struct migration *mig
 
 static enum apm_err apply(struct migrator *m, const struct migration *migration, bool *ret_is_new)
 {
-    enum apm_err err = run(m, migration->name, "BEGIN;" MIGRATE_LOCK, NULL);
+    enum apm_err err = run(m, migration->name, "BEGIN;" MIGRATE_LOCK, nullptr);
     bool is_new = false;
     if (err == APM_OK)
         err = apply_locked(m, migration, &is_new);
@@ -201,7 +201,7 @@ static enum apm_err check_version(struct migrator *m)
     if (PQresultStatus(result) != PGRES_TUPLES_OK)
         err = refuse(m, "cannot read schema_migration", result);
     else
-        m->report->version = strtoull(PQgetvalue(result, 0, 0), NULL, 10);
+        m->report->version = strtoull(PQgetvalue(result, 0, 0), nullptr, 10);
     PQclear(result);
     /* One that only added is borne, or nobody could go back to an earlier version. */
     if (err == APM_OK && m->report->version > DB_SCHEMA_MAX)
@@ -241,13 +241,13 @@ static enum apm_err grant(struct migrator *m)
 
     bool may_create = is_true(m, "SELECT rolsuper OR rolcreaterole FROM pg_roles"
                                  " WHERE rolname = current_user");
-    enum apm_err err = run(m, "cannot set up roles", "BEGIN;" MIGRATE_LOCK, NULL);
+    enum apm_err err = run(m, "cannot set up roles", "BEGIN;" MIGRATE_LOCK, nullptr);
     for (size_t i = 0; i < N_ELEMENTS(roles) && err == APM_OK; i++) {
         if (!is_true(m, roles[i].is_missing))
             continue;
         const size_t size = strlen(missing);
         if (may_create)
-            err = run(m, "cannot create a role", roles[i].create, NULL);
+            err = run(m, "cannot create a role", roles[i].create, nullptr);
         else
             (void)snprintf(missing + size, sizeof(m->report->missing_roles) - size, "%s%s",
                            n_missing++ > 0 ? ", " : "", roles[i].name);
@@ -255,7 +255,7 @@ static enum apm_err grant(struct migrator *m)
     if (n_missing == N_ELEMENTS(roles)) /* the site does not use them */
         missing[0] = 0;
     if (err == APM_OK && n_missing == 0)
-        err = run(m, "cannot grant", migrate_grants, NULL);
+        err = run(m, "cannot grant", migrate_grants, nullptr);
     if (err == APM_OK)
         return run(m, "cannot set up roles", "COMMIT", "COMMIT");
     PQclear(db_console_run(m->console, "ROLLBACK"));
@@ -294,7 +294,7 @@ static enum apm_err renew_schemas(struct migrator *m)
                    " AND NOT EXISTS (SELECT 1 FROM pg_attribute WHERE attname = 'definition'"
                    " AND attrelid = to_regclass('schema_text'))"))
         err = run(m, "cannot make the schemas' table anew",
-                  "DELETE FROM schema_migration WHERE name = '0013_definitions'", NULL);
+                  "DELETE FROM schema_migration WHERE name = '0013_definitions'", nullptr);
     return err;
 }
 
@@ -320,7 +320,7 @@ static enum apm_err migrate_all(struct migrator *m, migrate_progress *progress, 
         if (!is_new)
             continue;
         m->report->n_applied++;
-        if (progress != NULL)
+        if (progress != nullptr)
             progress(context, &migrations[i]);
     }
     return grant(m);

@@ -36,10 +36,11 @@ struct migrate_report {
 typedef void migrate_progress(void *context, const struct migration *migration);
 
 /* ret_report is filled on failure too: its detail says where, and who blocks it. */
-enum apm_err db_migrate_by(const struct db_console_setup *setup, migrate_progress *progress,
-                           void *context, struct migrate_report *ret_report) WARN_UNUSED;
+[[nodiscard]] enum apm_err db_migrate_by(const struct db_console_setup *setup,
+                                         migrate_progress *progress, void *context,
+                                         struct migrate_report *ret_report);
 /* As who we are, waiting 5 s for the database and for each lock. */
-enum apm_err db_migrate(const char *conninfo, migrate_progress *progress, void *context,
-                        struct migrate_report *ret_report) WARN_UNUSED;
+[[nodiscard]] enum apm_err db_migrate(const char *conninfo, migrate_progress *progress,
+                                      void *context, struct migrate_report *ret_report);
 
 #endif

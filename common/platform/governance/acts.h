@@ -36,7 +36,7 @@ struct root_act acts_at(const struct acts *acts, uint32_t i);
 json_t *acts_to_json(const struct acts *acts);
 /* Refuses every record that validators would reject for its form. Otherwise a planner could show
  * the signers a revocation that never takes effect. */
-WARN_UNUSED enum apm_err acts_from_json(const json_t *json, const struct hash *expected,
-                                        struct acts *ret_acts, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err acts_from_json(const json_t *json, const struct hash *expected,
+                                          struct acts *ret_acts, struct error_detail *ret_detail);
 
 #endif

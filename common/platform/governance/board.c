@@ -6,14 +6,14 @@
 
 void board_destroy(struct board **board)
 {
-    for (uint32_t i = 0; *board != NULL && i < (*board)->n; i++)
+    for (uint32_t i = 0; *board != nullptr && i < (*board)->n; i++)
         proposal_destroy(&(*board)->list[i].proposal);
-    if (*board != NULL) {
+    if (*board != nullptr) {
         json_decref((*board)->withdrawals);
         json_decref((*board)->voids);
     }
     free(*board);
-    *board = NULL;
+    *board = nullptr;
 }
 
 struct notice *board_notice(struct board *board, const struct hash *content)
@@ -21,7 +21,7 @@ struct notice *board_notice(struct board *board, const struct hash *content)
     for (uint32_t i = 0; i < board->n; i++)
         if (hash_eq(&board->list[i].proposal->content, content))
             return &board->list[i];
-    return NULL;
+    return nullptr;
 }
 
 bool board_has_space(const struct board *board, struct span name)
@@ -137,7 +137,7 @@ const struct notice *board_that_brings(const struct board *board, const struct c
             hash_eq(&brought.instance, &card->instance))
             return &board->list[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* All but the time at which it expires and who has approved it. */
@@ -172,13 +172,13 @@ static bool can_stand_for(const struct board *board, const struct proposal *othe
 {
     return other->event.type == wanted->event.type && other->void_cause == OUTCOME_APPLIED &&
            !other->is_t0_replaced &&
-           (board->voids == NULL || proposal_is_bound(other) || !proposal_is_bound(wanted));
+           (board->voids == nullptr || proposal_is_bound(other) || !proposal_is_bound(wanted));
 }
 
 struct proposal *board_find_alike(const struct board *board, const struct proposal *proposal)
 {
     json_t *wanted = change_json(proposal);
-    struct proposal *found = NULL;
+    struct proposal *found = nullptr;
 
     for (uint32_t i = 0; i < board->n; i++) {
         struct proposal *other = board->list[i].proposal;

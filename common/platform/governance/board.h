@@ -29,7 +29,7 @@ struct board {
     uint32_t n_spaces;
     char spaces[NAMESPACES_MAX][ID_BYTES_MAX + 1];
     uint64_t n_root_changes[NAMESPACES_MAX]; /* in each of them */
-    json_t *withdrawals;                     /* a set, for notices.c; NULL: empty */
+    json_t *withdrawals;                     /* a set, for notices.c; nullptr: empty */
     json_t *voids;                           /* see void_list.h */
     uint32_t n;
     struct notice {
@@ -45,7 +45,7 @@ struct board {
 
 void board_destroy(struct board **board);
 
-/* NULL: nobody has published it. */
+/* nullptr: nobody has published it. */
 struct notice *board_notice(struct board *board, const struct hash *content);
 bool board_has_space(const struct board *board, struct span name);
 /* How often T0 has replaced a root of the namespace. */
@@ -85,10 +85,10 @@ static inline bool board_is_stuck(const struct board *board, const struct notice
     return state == PROPOSAL_APPROVED || state == PROPOSAL_VOID;
 }
 
-/* What may still give a validator the key and record of this card; NULL: nothing. */
+/* What may still give a validator the key and record of this card; nullptr: nothing. */
 const struct notice *board_that_brings(const struct board *board, const struct card *card);
 
-/* The same change, proposed earlier and open for half to twice as long as this one; NULL: none.
+/* The same change, proposed earlier and open for half to twice as long as this one; nullptr: none.
  * Whoever repeats a command goes on with it. Never a validator's proposal of its own removal: it
  * could withdraw it. Never an unbound proposal in place of a bound one. */
 struct proposal *board_find_alike(const struct board *board, const struct proposal *proposal);

@@ -10,15 +10,15 @@
 #include "common/pure/feed/feed_share.h"
 #include "common/pure/governance/notice.h"
 
-#define RECORDS_MAX 100000u
+constexpr unsigned RECORDS_MAX = 100000;
 /* Block time and this machine's clock differ by that much in a healthy cluster. */
-#define CLOCKS_APART_MS 2000u
+constexpr unsigned CLOCKS_APART_MS = 2000;
 
 /* ---- who may approve ---- */
 
 static enum apm_err read_root(const char *path, struct board *board, struct error_detail *detail)
 {
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     enum apm_err err = genesis_read_as_client(path, &genesis, detail);
     if (err != APM_OK)
         return err;
@@ -52,7 +52,7 @@ static enum apm_err read_validators(const struct board_source *source, struct bo
                                     struct error_detail *detail)
 {
     struct electors *electors = &board->electors;
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err = source->ask_loaded(source->context, "validators", &body);
     if (err != APM_OK)
         return err;
@@ -80,7 +80,7 @@ static enum apm_err read_validators(const struct board_source *source, struct bo
 
 static enum apm_err read_spaces(const struct board_source *source, struct board *board)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err = source->ask_loaded(source->context, "namespaces", &body);
     const json_t *rows = json_object_get(body, "namespaces");
 
@@ -140,7 +140,7 @@ static void judge_card(const struct board_source *source, const struct board *bo
         return;
     json_t *args = json_pack("{s:o}", "card", card_to_json(&card));
     json_t *body = source->try_ask(source->context, "judge_card", args);
-    if (body != NULL)
+    if (body != nullptr)
         notice->refusal = (uint8_t)json_u64(body, "outcome");
     json_decref(body);
     json_decref(args);

@@ -12,7 +12,7 @@ struct board_source {
     void *context;
     /* Asks consensus, which must have loaded its blocks. ret_body is a new reference. */
     enum apm_err (*ask_loaded)(void *context, const char *verb, json_t **ret_body);
-    /* Asks consensus a question that may fail. Returns a new reference, or NULL. */
+    /* Asks consensus a question that may fail. Returns a new reference, or nullptr. */
     json_t *(*try_ask)(void *context, const char *verb, const json_t *args);
     /* Appends the records of all pages to the array, as observation_to_json gives them. */
     enum apm_err (*list)(void *context, struct wire_observe_list *list, json_t *all);
@@ -24,7 +24,7 @@ enum board_extent {
 };
 
 /* ret_detail stays untouched if the error is the source's. */
-WARN_UNUSED enum apm_err board_load(const struct board_source *source, enum board_extent extent,
-                                    struct board **ret_board, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err board_load(const struct board_source *source, enum board_extent extent,
+                                      struct board **ret_board, struct error_detail *ret_detail);
 
 #endif

@@ -207,7 +207,7 @@ const struct change_kind *change_kind_of(const struct proposal *proposal)
 {
     const size_t type = proposal->event.type;
 
-    MUST(type < N_ELEMENTS(kinds) && kinds[type].describe != NULL);
+    MUST(type < N_ELEMENTS(kinds) && kinds[type].describe != nullptr);
     return &kinds[type];
 }
 
@@ -217,7 +217,7 @@ const struct span *change_card(const struct proposal *proposal)
 
     return kind->seat == CHANGE_SEAT_ADDED || kind->seat == CHANGE_SEAT_REPLACED
                ? field_at(proposal, kind->card_at)
-               : NULL;
+               : nullptr;
 }
 
 void change_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])

@@ -32,7 +32,7 @@ struct change_kind {
 
 const struct change_kind *change_kind_of(const struct proposal *proposal);
 
-/* Returns the record of the card that the change brings, or NULL. */
+/* Returns the record of the card that the change brings, or nullptr. */
 const struct span *change_card(const struct proposal *proposal);
 
 /* "add validator n5 at 10.0.0.5, key ..." */

@@ -4,7 +4,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 
-#define MEMORY_MS 604800000u /* a week */
+constexpr unsigned MEMORY_MS = 604800000; /* a week */
 #define WITHDRAWAL_NAME_BYTES (sizeof(struct hash_text) + ID_BYTES_MAX)
 
 static void remove_notice(struct board *board, uint32_t at)
@@ -71,7 +71,7 @@ static struct notice *add_notice(struct board *board, const struct proposal *cop
 
     if (!notices_have_room(board, json_text(record, "author"), now_ms) ||
         proposal_again(copy, &board->electors, &notice.proposal, &ignored) != APM_OK)
-        return NULL;
+        return nullptr;
     board_judge(board, notice.proposal);
     notice.refusal = notice.proposal->void_cause;
     (void)snprintf(notice.author, sizeof(notice.author), "%s", json_text(record, "author"));
@@ -118,20 +118,20 @@ static void note_last(struct notice *notice, const json_t *record)
 void notices_take_proposal(struct board *board, const json_t *record, uint64_t now_ms)
 {
     struct error_detail ignored;
-    struct proposal *copy = NULL;
+    struct proposal *copy = nullptr;
 
     if (!is_by_validator(board, record) ||
         proposal_from_json(json_object_get(record, "payload"), &copy, &ignored) != APM_OK)
         return;
     if (hash_eq(&copy->chain, &board->chain) && is_timely(copy, now_ms)) {
         struct notice *notice = board_notice(board, &copy->content);
-        if (notice == NULL) {
+        if (notice == nullptr) {
             notice = add_notice(board, copy, record, now_ms);
         } else if (strcmp(notice->author, json_text(record, "author")) != 0) {
             notice->is_shared = true;
             notice->is_withdrawn = false;
         }
-        if (notice != NULL) {
+        if (notice != nullptr) {
             proposal_merge(notice->proposal, copy);
             note_last(notice, record);
         }
@@ -139,15 +139,14 @@ void notices_take_proposal(struct board *board, const json_t *record, uint64_t n
     proposal_destroy(&copy);
 }
 
-void notices_take_withdrawal(struct board *board, const json_t *record, uint64_t now_ms)
+void notices_take_withdrawal(struct board *board, const json_t *record, uint64_t)
 {
     struct hash content;
     char name[WITHDRAWAL_NAME_BYTES];
 
-    (void)now_ms;
     if (!json_field_hex(record, "id", sizeof(content), content.b))
         return;
-    if (board->withdrawals == NULL)
+    if (board->withdrawals == nullptr)
         board->withdrawals = json_object();
     name_withdrawal(&content, json_text(record, "author"), name);
     (void)json_object_set_new(board->withdrawals, name, json_true());

@@ -25,10 +25,8 @@ uint64_t electors_now_ms(const struct electors *electors)
 }
 
 /* Only its own cluster knows the schema in force; whoever submits the event adds it. */
-static bool no_schema(const void *context, enum event_type type, struct hash *ret_digest)
+static bool no_schema(const void *, enum event_type, struct hash *ret_digest)
 {
-    (void)context;
-    (void)type;
     *ret_digest = (struct hash){{0}};
     return true;
 }
@@ -39,7 +37,7 @@ static enum apm_err take_event(json_t *event, struct proposal *proposal,
     static const struct event_json_context context = {.schema_of = no_schema};
     struct wire_event record;
     char *text = json_dumps(event, JSON_COMPACT);
-    MUST(text != NULL);
+    MUST(text != nullptr);
     enum apm_err err =
         event_json_parse(span_of(text, strlen(text)), &context, &proposal->event, ret_detail);
     free(text);
@@ -81,10 +79,10 @@ enum apm_err proposal_new(json_t *event, const struct hash *chain, const struct 
 
 void proposal_destroy(struct proposal **proposal)
 {
-    if (*proposal != NULL)
+    if (*proposal != nullptr)
         acts_release(&(*proposal)->acts);
     free(*proposal);
-    *proposal = NULL;
+    *proposal = nullptr;
 }
 
 /* ---- as JSON ---- */
@@ -115,7 +113,7 @@ static bool read_electors(const json_t *json, struct electors *ret_electors)
     if (!json_field_u64(json, "t0_threshold", T0_KEYS_MAX, &threshold) || threshold == 0 ||
         json_array_size(t0) > T0_KEYS_MAX || json_array_size(rows) > VALIDATORS_MAX)
         return false;
-    if (json_object_get(json, "block_time_ms") != NULL &&
+    if (json_object_get(json, "block_time_ms") != nullptr &&
         !json_field_u64(json, "block_time_ms", INT64_MAX, &electors.block_time_ms))
         return false;
     electors.t0.threshold = (uint32_t)threshold;
@@ -155,7 +153,7 @@ static json_t *event_json(const struct proposal *proposal)
     json_t *event = json_pack("{s:O, s:O}", "type", json_object_get(whole, "type"), "payload",
                               json_object_get(whole, "payload"));
     json_decref(whole);
-    MUST(event != NULL);
+    MUST(event != nullptr);
     return event;
 }
 
@@ -213,7 +211,7 @@ enum apm_err proposal_from_json(const json_t *json, struct proposal **ret_propos
     uint64_t version;
     struct hash chain, id;
     struct electors electors;
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
 
     if (!json_field_u64(json, "version", PROPOSAL_VERSION, &version) ||
         !json_field_hex(json, "chain_id", sizeof(chain), chain.b) ||
@@ -245,7 +243,7 @@ enum apm_err proposal_read(const char *path, struct proposal **ret_proposal,
                            struct error_detail *ret_detail)
 {
     struct error_detail detail = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = json_read_file(path, PROPOSAL_FILE_BYTES_MAX, &json, ret_detail);
     if (err != APM_OK)
         return err;
@@ -272,7 +270,7 @@ enum apm_err proposal_card(const struct proposal *proposal, struct card *ret_car
 {
     const struct span *record = change_card(proposal);
 
-    if (record == NULL)
+    if (record == nullptr)
         return APM_ERR_NOT_FOUND;
     return card_from_record(*record, ret_card) ? APM_OK : APM_ERR_BAD_INPUT;
 }
@@ -375,7 +373,7 @@ struct support proposal_support(const struct proposal *proposal)
 {
     const struct electorate electorate = {
         &proposal->electors.t0,          proposal->electors.validators,
-        proposal->electors.n_validators, proposal->next.n > 0 ? &proposal->next : NULL,
+        proposal->electors.n_validators, proposal->next.n > 0 ? &proposal->next : nullptr,
         proposal_rules(proposal) > 0,    proposal_is_rewind(proposal)};
     struct support support =
         electorate_count(&electorate, proposal->event.type, approvals_bytes(&proposal->approvals));

@@ -45,39 +45,39 @@ struct proposal {
 };
 
 /* {type, payload}: consumed. BAD_INPUT with the field. */
-WARN_UNUSED enum apm_err proposal_new(json_t *event, const struct hash *chain,
-                                      const struct electors *electors,
-                                      struct proposal **ret_proposal,
-                                      struct error_detail *ret_detail);
-/* The same change, judged by other electors; it has no approvals yet. */
-WARN_UNUSED enum apm_err proposal_again(const struct proposal *proposal,
+[[nodiscard]] enum apm_err proposal_new(json_t *event, const struct hash *chain,
                                         const struct electors *electors,
                                         struct proposal **ret_proposal,
                                         struct error_detail *ret_detail);
+/* The same change, judged by other electors; it has no approvals yet. */
+[[nodiscard]] enum apm_err proposal_again(const struct proposal *proposal,
+                                          const struct electors *electors,
+                                          struct proposal **ret_proposal,
+                                          struct error_detail *ret_detail);
 void proposal_destroy(struct proposal **proposal);
 
 /* A new reference. */
 json_t *proposal_to_json(const struct proposal *proposal);
-WARN_UNUSED enum apm_err proposal_from_json(const json_t *json, struct proposal **ret_proposal,
-                                            struct error_detail *ret_detail);
-WARN_UNUSED enum apm_err proposal_read(const char *path, struct proposal **ret_proposal,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err proposal_from_json(const json_t *json, struct proposal **ret_proposal,
+                                              struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err proposal_read(const char *path, struct proposal **ret_proposal,
+                                         struct error_detail *ret_detail);
 
 /* The event's payload with the approvals so far: what is submitted. A new reference. */
 json_t *proposal_payload(const struct proposal *proposal);
 
 /* The validator that it brings. NOT_FOUND: it brings none; BAD_INPUT: its card is malformed. */
-WARN_UNUSED enum apm_err proposal_card(const struct proposal *proposal, struct card *ret_card);
+[[nodiscard]] enum apm_err proposal_card(const struct proposal *proposal, struct card *ret_card);
 
 /* REJECTED: no approval is good any more, or for as long as that. */
-WARN_UNUSED enum apm_err proposal_check_time(const struct proposal *proposal, uint64_t now_ms,
-                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err proposal_check_time(const struct proposal *proposal, uint64_t now_ms,
+                                               struct error_detail *ret_detail);
 /* DENIED: a stranger, or a signature for something else. */
-WARN_UNUSED enum apm_err proposal_add(struct proposal *proposal, const struct approval *approval,
-                                      struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err proposal_add(struct proposal *proposal, const struct approval *approval,
+                                        struct error_detail *ret_detail);
 /* DENIED, or as proposal_check_time. Signing twice changes nothing. */
-WARN_UNUSED enum apm_err proposal_sign(struct proposal *proposal, const struct sign_pair *pair,
-                                       uint64_t now_ms, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err proposal_sign(struct proposal *proposal, const struct sign_pair *pair,
+                                         uint64_t now_ms, struct error_detail *ret_detail);
 /* Those of a copy. */
 void proposal_merge(struct proposal *proposal, const struct proposal *copy);
 

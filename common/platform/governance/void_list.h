@@ -3,7 +3,7 @@
  *
  * The list is the member `voids` of the answers to `validators` and `members`:
  * {"proposals": [ID...], "former_t0": [{"digest", "at_ms"}...]}. Under older rules there is none,
- * and NULL stands for that.
+ * and nullptr stands for that.
  */
 #ifndef APM2_VOID_LIST_H
 #define APM2_VOID_LIST_H

@@ -14,11 +14,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define CONNECTION_BYTES_MAX 8192u
-#define STATUS_TOO_MANY 429u
+constexpr unsigned CONNECTION_BYTES_MAX = 8192;
+constexpr unsigned STATUS_TOO_MANY = 429;
 
 /* While there are too many requests, how long their connections wait. */
-#define PAUSE_MS 20u
+constexpr unsigned PAUSE_MS = 20;
 
 struct http {
     bool is_running; /* within libmicrohttpd */
@@ -79,7 +79,7 @@ static enum apm_err bind_socket(const struct http_config *config, int *ret_fd, u
 
 static const char *text_or_empty(const char *text)
 {
-    return text == NULL ? "" : text;
+    return text == nullptr ? "" : text;
 }
 
 static enum MHD_Result send_answer(struct MHD_Connection *connection,
@@ -87,14 +87,14 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection,
 {
     struct MHD_Response *response = MHD_create_response_from_buffer(
         answer->body.size, answer->body.data, MHD_RESPMEM_MUST_COPY);
-    if (response == NULL) {
+    if (response == nullptr) {
         return MHD_NO;
     }
     bool is_whole =
         MHD_add_response_header(response, "Content-Type", answer->content_type) == MHD_YES &&
         MHD_add_response_header(response, "Cache-Control", "no-store") == MHD_YES &&
         MHD_add_response_header(response, "X-Content-Type-Options", "nosniff") == MHD_YES &&
-        (answer->policy == NULL ||
+        (answer->policy == nullptr ||
          MHD_add_response_header(response, "Content-Security-Policy", answer->policy) == MHD_YES) &&
         (answer->status != STATUS_TOO_MANY ||
          MHD_add_response_header(response, "Connection", "close") == MHD_YES) &&
@@ -109,12 +109,12 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection,
 static const struct http_route *find_route(const struct http_table *table, const char *path)
 {
     const struct http_route *route = table->routes;
-    for (; route != NULL && route->path != NULL; route++) {
+    for (; route != nullptr && route->path != nullptr; route++) {
         if (strcmp(route->path, path) == 0) {
             return route;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* False: no table has the path. */
@@ -124,7 +124,7 @@ static bool answer_from_tables(const struct http *http, const struct http_reques
     for (size_t i = 0; i < HTTP_TABLES_MAX; i++) {
         const struct http_table *table = &http->config.tables[i];
         const struct http_route *route = find_route(table, request->path);
-        if (route != NULL) {
+        if (route != nullptr) {
             route->answer(table->arg, request, answer);
             return true;
         }
@@ -143,7 +143,7 @@ static void fill_answer(const struct http *http, struct MHD_Connection *connecti
 {
     const char *accept = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Accept");
     const char *exclude = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "exclude");
-    const char *value = NULL;
+    const char *value = nullptr;
     size_t size = 0;
     bool is_verbose = MHD_lookup_connection_value_n(connection, MHD_GET_ARGUMENT_KIND, "verbose", 7,
                                                     &value, &size) == MHD_YES;
@@ -165,13 +165,11 @@ static void fill_answer(const struct http *http, struct MHD_Connection *connecti
  * parameters are the library's choice. */
 /* NOLINTNEXTLINE(readability-function-size) */
 static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, const char *path,
-                                  const char *method, const char *version, const char *body,
-                                  size_t *body_size, void **seen)
+                                  const char *method, const char *, const char *, size_t *body_size,
+                                  void **seen)
 {
     struct http *http = arg;
-    (void)version;
-    (void)body;
-    if (*seen == NULL) {
+    if (*seen == nullptr) {
         *seen = http;
         return MHD_YES;
     }
@@ -201,11 +199,10 @@ static int fd_of(struct MHD_Connection *connection)
     return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 }
 
-static void on_connection(void *arg, struct MHD_Connection *connection, void **unused,
+static void on_connection(void *arg, struct MHD_Connection *connection, void **,
                           enum MHD_ConnectionNotificationCode code)
 {
     struct http *http = arg;
-    (void)unused;
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
         http_guard_opened(&http->guard, fd_of(connection), clock_mono_ms());
     } else {
@@ -213,11 +210,10 @@ static void on_connection(void *arg, struct MHD_Connection *connection, void **u
     }
 }
 
-static void on_answered(void *arg, struct MHD_Connection *connection, void **unused,
+static void on_answered(void *arg, struct MHD_Connection *connection, void **,
                         enum MHD_RequestTerminationCode code)
 {
     struct http *http = arg;
-    (void)unused;
     if (code == MHD_REQUEST_TERMINATED_COMPLETED_OK) {
         http_guard_answered(&http->guard, fd_of(connection), clock_mono_ms());
     }
@@ -256,10 +252,9 @@ void http_serve_now(struct http *http)
         run(http);
 }
 
-static bool on_readable(void *arg, short revents)
+static bool on_readable(void *arg, short)
 {
     struct http *http = arg;
-    (void)revents;
     if (http->paused_until_ms == 0) {
         run(http);
     }
@@ -324,12 +319,12 @@ enum apm_err http_start(const struct http_config *config, struct http **ret_http
     http->port = port;
     http_guard_init(&http->guard, clock_mono_us());
     http->daemon = MHD_start_daemon(
-        MHD_USE_EPOLL, 0, NULL, NULL, on_request, http, MHD_OPTION_LISTEN_SOCKET, fd,
+        MHD_USE_EPOLL, 0, nullptr, nullptr, on_request, http, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, HTTP_CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
         HTTP_TIMEOUT_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES_MAX,
         MHD_OPTION_NOTIFY_CONNECTION, on_connection, http, MHD_OPTION_NOTIFY_COMPLETED, on_answered,
         http, MHD_OPTION_END);
-    if (http->daemon == NULL) {
+    if (http->daemon == nullptr) {
         close(fd);
         free(http);
         return APM_ERR_IO;
@@ -343,14 +338,14 @@ enum apm_err http_start(const struct http_config *config, struct http **ret_http
 
 void http_destroy(struct http **http)
 {
-    if (*http == NULL) {
+    if (*http == nullptr) {
         return;
     }
     loop_remove_fd((*http)->config.loop, (*http)->epoll_fd);
     loop_remove_hook((*http)->config.loop, *http);
     MHD_stop_daemon((*http)->daemon);
     free(*http);
-    *http = NULL;
+    *http = nullptr;
 }
 
 uint16_t http_port(const struct http *http)

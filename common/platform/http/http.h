@@ -31,18 +31,18 @@ struct http_request {
 struct http_answer {
     unsigned status;          /* 200 unless the handler says otherwise */
     const char *content_type; /* text/plain unless the handler says otherwise */
-    const char *policy;       /* Content-Security-Policy; NULL: none, as for text */
+    const char *policy;       /* Content-Security-Policy; nullptr: none, as for text */
     struct buf body;
 };
 
-/* The rows end with one whose path is NULL. */
+/* The rows end with one whose path is nullptr. */
 struct http_route {
     const char *path;
     void (*answer)(void *arg, const struct http_request *request, struct http_answer *answer);
 };
 
 struct http_table {
-    const struct http_route *routes; /* NULL: none */
+    const struct http_route *routes; /* nullptr: none */
     void *arg;
 };
 
@@ -58,7 +58,7 @@ struct http_config {
 struct http;
 
 /* APM_ERR_PORT_IN_USE, APM_ERR_CONFIG: the address is neither IPv4 nor IPv6. */
-WARN_UNUSED enum apm_err http_start(const struct http_config *config, struct http **ret_http);
+[[nodiscard]] enum apm_err http_start(const struct http_config *config, struct http **ret_http);
 void http_destroy(struct http **http);
 
 /* Answers waiting requests while the loop cannot. Does nothing within a route. */

@@ -27,8 +27,8 @@ static int key_cmp(const void *a, const void *b)
 
 static void put_char(struct buf *out, unsigned char c)
 {
-    static const char escapes[] = {
-        ['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f', ['\r'] = 'r', ['"'] = '"'};
+    static const char escapes[] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n',
+                                   ['\f'] = 'f', ['\r'] = 'r', ['"'] = '"'};
     if (c == '\\')
         buf_text(out, "\\\\");
     else if (c < sizeof(escapes) && escapes[c] != 0)
@@ -72,9 +72,10 @@ static size_t sorted_keys(const json_t *object, const char *leave_out, const cha
 {
     size_t n = 0;
     json_t *walked = (json_t *)object; /* jansson's iterator takes no const */
-    for (void *at = json_object_iter(walked); at != NULL; at = json_object_iter_next(walked, at)) {
+    for (void *at = json_object_iter(walked); at != nullptr;
+         at = json_object_iter_next(walked, at)) {
         const char *key = json_object_iter_key(at);
-        if (leave_out == NULL || strcmp(key, leave_out) != 0)
+        if (leave_out == nullptr || strcmp(key, leave_out) != 0)
             ret_keys[n++] = key;
     }
     qsort(ret_keys, n, sizeof(*ret_keys), key_cmp);
@@ -84,7 +85,7 @@ static size_t sorted_keys(const json_t *object, const char *leave_out, const cha
 static bool put_object(struct buf *out, const json_t *object, const char *leave_out, unsigned depth)
 {
     const char **keys = calloc(json_object_size(object) + 1, sizeof(*keys));
-    MUST(keys != NULL);
+    MUST(keys != nullptr);
     size_t n = sorted_keys(object, leave_out, keys);
     bool ok = true;
     buf_char(out, '{');
@@ -106,7 +107,7 @@ static bool put_value(struct buf *out, const json_t *value, unsigned depth)
         return false;
     switch (json_typeof(value)) {
     case JSON_OBJECT:
-        return put_object(out, value, NULL, depth - 1);
+        return put_object(out, value, nullptr, depth - 1);
     case JSON_ARRAY:
         return put_array(out, value, depth - 1);
     case JSON_STRING:
@@ -131,7 +132,7 @@ enum apm_err canonical_json_without(const json_t *object, const char *leave_out,
 {
     struct buf out;
     buf_init(&out, CANONICAL_JSON_BYTES_MAX);
-    bool ok = json_is_object(object) && leave_out != NULL
+    bool ok = json_is_object(object) && leave_out != nullptr
                   ? put_object(&out, object, leave_out, CANONICAL_JSON_DEPTH_MAX - 1)
                   : put_value(&out, object, CANONICAL_JSON_DEPTH_MAX);
     size_t size = out.size;
@@ -146,5 +147,5 @@ enum apm_err canonical_json_without(const json_t *object, const char *leave_out,
 
 enum apm_err canonical_json(const json_t *value, char **ret_text, size_t *ret_size)
 {
-    return canonical_json_without(value, NULL, ret_text, ret_size);
+    return canonical_json_without(value, nullptr, ret_text, ret_size);
 }

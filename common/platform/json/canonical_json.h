@@ -19,23 +19,23 @@
 
 /* ret_text is malloc'ed, ret_size bytes and a final zero that does not count.
  * BAD_INPUT: a real, an integer out of range, too deep, too long. */
-WARN_UNUSED enum apm_err canonical_json(const json_t *value, char **ret_text, size_t *ret_size);
+[[nodiscard]] enum apm_err canonical_json(const json_t *value, char **ret_text, size_t *ret_size);
 
-/* The same without the object's member `leave_out` (NULL for none). */
-WARN_UNUSED enum apm_err canonical_json_without(const json_t *object, const char *leave_out,
-                                                char **ret_text, size_t *ret_size);
+/* The same without the object's member `leave_out` (nullptr for none). */
+[[nodiscard]] enum apm_err canonical_json_without(const json_t *object, const char *leave_out,
+                                                  char **ret_text, size_t *ret_size);
 
 /* Reads one JSON text of at most size_max bytes from a file, as json_input.h says. */
-WARN_UNUSED enum apm_err json_read_file(const char *path, size_t size_max, json_t **ret_value,
-                                        struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err json_read_file(const char *path, size_t size_max, json_t **ret_value,
+                                          struct error_detail *ret_detail);
 
 /* Writes the canonical form and a newline into a new file of this mode, synced;
  * BUSY if it exists. Nothing is left behind on failure. A text with very many values is indented.
  */
-WARN_UNUSED enum apm_err json_write_file(const char *path, const json_t *value, int mode,
-                                         struct error_detail *ret_detail);
-/* The same in place of the file that is there: whoever reads it sees the old one or the new. */
-WARN_UNUSED enum apm_err json_replace_file(const char *path, const json_t *value, int mode,
+[[nodiscard]] enum apm_err json_write_file(const char *path, const json_t *value, int mode,
                                            struct error_detail *ret_detail);
+/* The same in place of the file that is there: whoever reads it sees the old one or the new. */
+[[nodiscard]] enum apm_err json_replace_file(const char *path, const json_t *value, int mode,
+                                             struct error_detail *ret_detail);
 
 #endif

@@ -48,26 +48,26 @@ static const char *write_edit(const json_t *edit, struct writer *writer)
             return "the members of a change are strings and integers; a delete is \"delete\": 1";
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The second encoding has the members in one order, so their order changes nothing that is signed.
  */
 const char *edits_json_read(const json_t *list, uint64_t n_max, struct writer *writer)
 {
-    struct writer first = writer_of(mem_resize(NULL, EVENT_BYTES_MAX), EVENT_BYTES_MAX);
-    const char *flaw = json_is_array(list) ? NULL : NOT_A_LIST;
+    struct writer first = writer_of(mem_resize(nullptr, EVENT_BYTES_MAX), EVENT_BYTES_MAX);
+    const char *flaw = json_is_array(list) ? nullptr : NOT_A_LIST;
     UNCLEARED struct object_edits edits;
 
     if (json_array_size(list) > 0)
         writer_array(&first, (uint32_t)json_array_size(list));
-    for (size_t i = 0; i < json_array_size(list) && flaw == NULL; i++)
+    for (size_t i = 0; i < json_array_size(list) && flaw == nullptr; i++)
         flaw = write_edit(json_array_get(list, i), &first);
-    if (flaw == NULL && !first.overflow)
+    if (flaw == nullptr && !first.overflow)
         flaw = object_edits_decode(span_of(first.out, first.size), n_max, &edits);
-    if (flaw == NULL && !first.overflow)
+    if (flaw == nullptr && !first.overflow)
         object_edits_write(&edits, writer);
-    if (flaw == NULL && (first.overflow || writer->overflow))
+    if (flaw == nullptr && (first.overflow || writer->overflow))
         flaw = "one event has at most 64 KiB; divide the changes among several events";
     free(first.out);
     return flaw;

@@ -10,7 +10,8 @@
 
 #include "common/pure/object/object_edit.h"
 
-/* Encodes them, with nothing for an empty list. Returns what is wrong, in words. NULL: nothing. */
+/* Encodes them, with nothing for an empty list. Returns what is wrong, in words. nullptr: nothing.
+ */
 const char *edits_json_read(const json_t *list, uint64_t n_max, struct writer *writer);
 
 /* Of a list without a flaw (MUST); a new reference. */

@@ -77,7 +77,7 @@ static bool read_edits(struct reading *reading, const json_t *value, uint64_t n_
     reading->flaw = edits_json_read(value, n_max, &writer);
     reading->used += writer.size;
     *out = span_of(writer.out, writer.size);
-    return reading->flaw == NULL;
+    return reading->flaw == nullptr;
 }
 
 static bool read_list(const json_t *value, struct event_list *out)
@@ -176,10 +176,10 @@ static enum apm_err read_payload(const struct event_info *info, json_t *payload,
         const struct event_field *field = &info->fields[i];
         const json_t *value = json_object_get(payload, field->name);
         const void *at = (const uint8_t *)&reading->payload + field->offset;
-        if (value == NULL && field->is_required)
+        if (value == nullptr && field->is_required)
             err = explain(ret_detail, APM_ERR_BAD_INPUT, "payload.%s: missing, %s needs it",
                           field->name, info->name);
-        else if (value != NULL &&
+        else if (value != nullptr &&
                  (!read_value(reading, field, value) || event_field_check(field, at) != PAYLOAD_OK))
             err = refuse(field, reading->flaw, ret_detail);
     }
@@ -210,7 +210,7 @@ static enum apm_err read_type(const json_t *line, enum event_type *ret_type,
 
     enum event_type type = event_type_of(json_span(value));
     if (type == EVENT_NONE || event_info(type)->status == EVENT_DERIVED ||
-        event_info(type)->fields == NULL)
+        event_info(type)->fields == nullptr)
         return refuse_type(json_span(value), type, ret_detail);
     *ret_type = type;
     return APM_OK;
@@ -221,9 +221,9 @@ static enum apm_err read_space(const json_t *line, char *out, struct error_detai
     const json_t *value = json_object_get(line, "namespace");
     struct span space = span_of(NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL) - 1);
 
-    if (value != NULL && !json_is_string(value))
+    if (value != nullptr && !json_is_string(value))
         space.size = 0;
-    else if (value != NULL)
+    else if (value != nullptr)
         space = json_span(value);
     if (space.size == 0 || space.size > ID_BYTES_MAX)
         return explain(ret_detail, APM_ERR_BAD_INPUT, "namespace: must be a string of 1..%u bytes",
@@ -296,7 +296,7 @@ enum apm_err event_json_parse(struct span line, const struct event_json_context 
         return explain(ret_detail, APM_ERR_TOO_LARGE, "a line of %zu bytes; at most %u are allowed",
                        line.size, EVENT_JSON_BYTES_MAX);
 
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = json_input_parse(line, JSON_INPUT_SCALAR, &json, ret_detail);
     if (err != APM_OK)
         return err;
@@ -366,7 +366,7 @@ static void set_payload(json_t *object, const struct wire_event *event)
     enum event_type type = event_type_of(event->type);
     union event_payload payload;
 
-    if (type != EVENT_NONE && event_info(type)->fields != NULL &&
+    if (type != EVENT_NONE && event_info(type)->fields != nullptr &&
         event_payload_decode(type, event->payload, &payload).verdict == PAYLOAD_OK) {
         json_t *decoded = payload_of(event_info(type), (const uint8_t *)&payload);
         (void)json_object_set_new(object, "payload", decoded);
@@ -382,7 +382,7 @@ json_t *event_json_of(struct span bytes)
 {
     struct wire_event event;
     if (wire_decode_as(WIRE_event, bytes, &event) != WIRE_OK)
-        return NULL;
+        return nullptr;
 
     json_t *canonicalizer = json_pack("{s:o, s:I}", "id", string_of(event.canonicalizer), "version",
                                       (json_int_t)event.canonicalizer_version);
@@ -391,7 +391,7 @@ json_t *event_json_of(struct span bytes)
     json_t *object = json_pack("{s:o, s:o, s:o, s:o}", "type", string_of(event.type), "schema",
                                hex_of(event.schema.b, sizeof(event.schema.b)), "canonicalizer",
                                canonicalizer, "hlc", hlc);
-    if (object != NULL)
+    if (object != nullptr)
         set_payload(object, &event);
     return object;
 }

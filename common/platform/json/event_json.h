@@ -40,25 +40,26 @@ struct event_draft {
 };
 
 /* BAD_INPUT or TOO_LARGE, and why: "payload.ttl_ms: must be 1..31536000000, not 0". */
-WARN_UNUSED enum apm_err event_json_parse(struct span line,
-                                          const struct event_json_context *context,
-                                          struct event_draft *ret_draft,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err event_json_parse(struct span line,
+                                            const struct event_json_context *context,
+                                            struct event_draft *ret_draft,
+                                            struct error_detail *ret_detail);
 
 /* {"type", "schema", "canonicalizer", "hlc", "payload"}; a new reference. A payload
  * that this version cannot read is given as hex in "payload_hex", cut at
- * EVENT_ENCODED_MAX bytes. NULL: the bytes are not an event record. */
+ * EVENT_ENCODED_MAX bytes. nullptr: the bytes are not an event record. */
 json_t *event_json_of(struct span event);
 
 /* ---- parts of this, for events whose payload is not in the table ---- */
 
 /* Checks the event's members, and copies its namespace. */
-WARN_UNUSED enum apm_err event_json_read_frame(const json_t *line, char ret_space[ID_BYTES_MAX + 1],
-                                               struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err event_json_read_frame(const json_t *line,
+                                                 char ret_space[ID_BYTES_MAX + 1],
+                                                 struct error_detail *ret_detail);
 /* A text, a number or a hash, into the struct that the field's offset refers to. */
-WARN_UNUSED enum apm_err event_json_read_scalar(const struct event_field *field,
-                                                const json_t *value, void *fields,
-                                                struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err event_json_read_scalar(const struct event_field *field,
+                                                  const json_t *value, void *fields,
+                                                  struct error_detail *ret_detail);
 /* A new reference. */
 json_t *event_json_of_field(enum event_kind kind, const void *value);
 

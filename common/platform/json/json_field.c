@@ -6,7 +6,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define HEX_BYTES_MAX 64u
+constexpr unsigned HEX_BYTES_MAX = 64;
 
 bool json_field_text(const json_t *object, const char *name, char *ret_text, size_t capacity)
 {
@@ -24,7 +24,7 @@ bool json_field_text(const json_t *object, const char *name, char *ret_text, siz
 bool json_hex(const json_t *value, size_t size, void *ret_bytes)
 {
     const char *text = json_string_value(value);
-    return text != NULL && json_string_length(value) == 2 * size &&
+    return text != nullptr && json_string_length(value) == 2 * size &&
            hex_decode(text, size, ret_bytes);
 }
 
@@ -60,7 +60,7 @@ json_t *json_of_hex(const void *bytes, size_t size)
     MUST(size <= HEX_BYTES_MAX);
     hex_encode(bytes, size, text);
     json_t *value = json_stringn(text, 2 * size);
-    MUST(value != NULL);
+    MUST(value != nullptr);
     return value;
 }
 
@@ -70,7 +70,7 @@ json_t *json_of_span_hex(struct span bytes)
 
     hex_encode(bytes.data, bytes.size, text);
     json_t *value = json_stringn_nocheck(text, 2 * bytes.size);
-    MUST(value != NULL);
+    MUST(value != nullptr);
     free(text);
     return value;
 }
@@ -99,7 +99,7 @@ uint64_t json_u64(const json_t *object, const char *name)
 const char *json_text(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
-    return text != NULL ? text : "";
+    return text != nullptr ? text : "";
 }
 
 bool json_flag(const json_t *object, const char *name)
@@ -111,7 +111,7 @@ char *json_into_text(json_t *value, size_t flags)
 {
     char *text = json_dumps(value, flags);
 
-    MUST(text != NULL);
+    MUST(text != nullptr);
     json_decref(value);
     return text;
 }

@@ -36,7 +36,7 @@ json_t *json_of_span_hex(struct span bytes);
 /* A new array of the words of a UTF-8 text, which has blanks between them. */
 json_t *json_words(const char *text);
 
-/* Sets a member, and takes over the value. Neither the object nor the value is NULL (MUST). */
+/* Sets a member, and takes over the value. Neither the object nor the value is nullptr (MUST). */
 void json_set(json_t *object, const char *name, json_t *value);
 void json_set_u64(json_t *object, const char *name, uint64_t value);
 

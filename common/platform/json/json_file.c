@@ -25,14 +25,14 @@ static void indent_if_dense(const json_t *value, char **text, size_t *size)
         return;
     free(*text);
     *text = json_dumps(value, JSON_INDENT(4) | JSON_SORT_KEYS);
-    MUST(*text != NULL);
+    MUST(*text != nullptr);
     *size = strlen(*text);
 }
 
 static enum apm_err write_with(file_writer *write_file, const char *path, const json_t *value,
                                int mode, struct error_detail *ret_detail)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t size = 0;
     enum apm_err err = canonical_json(value, &text, &size);
     if (err != APM_OK)

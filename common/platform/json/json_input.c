@@ -26,14 +26,14 @@ static json_t *with_integers(json_t *value)
         return json_integer((json_int_t)json_real_value(value));
     for (size_t i = 0; i < json_array_size(value); i++)
         MUST(json_array_set_new(value, i, with_integers(json_array_get(value, i))) == 0);
-    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at))
+    for (void *at = json_object_iter(value); at != nullptr; at = json_object_iter_next(value, at))
         MUST(json_object_iter_set_new(value, at, with_integers(json_object_iter_value(at))) == 0);
     return json_incref(value);
 }
 
 static bool has(const char *text, const char *part)
 {
-    return strstr(text, part) != NULL;
+    return strstr(text, part) != nullptr;
 }
 
 /* Words or a quoting mark before the value, or anything but another value after it. */
@@ -102,7 +102,7 @@ static const char *cause_by_grammar(const char *error, char first)
     if (has(error, "string or '}' expected"))
         return is_letter || is_digit ? "a name needs double quotes, which a shell may have "
                                        "removed, and a number has no commas"
-                                     : NULL;
+                                     : nullptr;
     if (has(error, "near 'x") || first == '_' ||
         (has(error, "invalid token") && (is_digit || first == '+' || first == '-' || first == '.')))
         return "numbers are written like -12, 0.5 or 1e6, and strings need double quotes";
@@ -110,22 +110,22 @@ static const char *cause_by_grammar(const char *error, char first)
         return "a string needs double quotes";
     return has(error, "'}' expected") || has(error, "']' expected")
                ? "a comma or a bracket is missing, or a quote within a string lacks its backslash"
-               : NULL;
+               : nullptr;
 }
 
-/* NULL: there is nothing to add to jansson's words. */
+/* nullptr: there is nothing to add to jansson's words. */
 static const char *likely_cause(struct span text, const json_error_t *error)
 {
     const char *near = strstr(error->text, " near '");
-    const char *token = near != NULL ? near + strlen(" near '") : "";
+    const char *token = near != nullptr ? near + strlen(" near '") : "";
     const struct span rest = span_of(token, strlen(token));
     const char *const flaws[] = {text_flaw_of_markup(text), text_flaw_of_space(rest),
                                  text_flaw_of_quote(rest)};
 
-    if (memmem(text.data, text.size, "-----BEGIN ", strlen("-----BEGIN ")) != NULL)
+    if (memmem(text.data, text.size, "-----BEGIN ", strlen("-----BEGIN ")) != nullptr)
         return "this looks like a PEM file";
     for (size_t i = 0; i < N_ELEMENTS(flaws); i++)
-        if (flaws[i] != NULL)
+        if (flaws[i] != nullptr)
             return flaws[i];
     if (strspn(token, "+-.") == 1 &&
         (continues_with(text, error, "inf") || continues_with(text, error, "nan")))
@@ -144,13 +144,13 @@ static enum apm_err refuse(struct span text, uint64_t first_line, const json_err
                            struct error_detail *detail)
 {
     const char *near = strstr(error->text, " near ");
-    bool is_quoted = near != NULL && json_error_code(error) != json_error_duplicate_key;
+    bool is_quoted = near != nullptr && json_error_code(error) != json_error_duplicate_key;
     int size = is_quoted ? (int)(near - error->text) : (int)strlen(error->text);
     const char *cause = likely_cause(text, error);
 
     return explain(detail, APM_ERR_BAD_INPUT, "not JSON: line %" PRIu64 ", column %d: %.*s%s%s",
                    first_line + (uint64_t)(error->line > 0 ? error->line - 1 : 0), error->column,
-                   size, error->text, cause != NULL ? "; " : "", cause != NULL ? cause : "");
+                   size, error->text, cause != nullptr ? "; " : "", cause != nullptr ? cause : "");
 }
 
 static enum apm_err load(struct span text, uint64_t first_line, unsigned allowed, json_t **ret_json,
@@ -171,7 +171,7 @@ static enum apm_err load(struct span text, uint64_t first_line, unsigned allowed
     if (err != APM_OK)
         return err;
     json_t *json = json_loadb((const char *)text.data, text.size, flags, &error);
-    if (json == NULL)
+    if (json == nullptr)
         return refuse(text, first_line, &error, detail);
     *ret_json = with_integers(json);
     json_decref(json);
@@ -202,13 +202,13 @@ bool json_input_is_pasted(const char *argument)
 {
     const struct span text = span_of(argument, strlen(argument));
 
-    return strchr(argument, '{') != NULL &&
-           (text_flaw_of_markup(text) != NULL || text_flaw_of_space(text) != NULL);
+    return strchr(argument, '{') != nullptr &&
+           (text_flaw_of_markup(text) != nullptr || text_flaw_of_space(text) != nullptr);
 }
 
 bool json_input_explain(struct span part, uint64_t first_line, struct error_detail *ret_detail)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = load(part, first_line, JSON_INPUT_SCALAR, &json, ret_detail);
 
     json_decref(json);

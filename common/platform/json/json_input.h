@@ -19,12 +19,12 @@ enum {
 };
 
 /* A new reference. BAD_INPUT or TOO_LARGE. */
-WARN_UNUSED enum apm_err json_input_parse(struct span text, unsigned allowed, json_t **ret_json,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err json_input_parse(struct span text, unsigned allowed, json_t **ret_json,
+                                            struct error_detail *ret_detail);
 
 /* The same from a file, with the errors of text_file_read. The detail begins with the path. */
-WARN_UNUSED enum apm_err json_input_file(const char *path, size_t size_max, unsigned allowed,
-                                         json_t **ret_json, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err json_input_file(const char *path, size_t size_max, unsigned allowed,
+                                           json_t **ret_json, struct error_detail *ret_detail);
 
 /* For a part of a file that begins on this line. False: the part is JSON, and *ret_detail stays. */
 bool json_input_explain(struct span part, uint64_t first_line, struct error_detail *ret_detail);

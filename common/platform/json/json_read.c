@@ -4,11 +4,11 @@
  * buckets; an array with its first slots; a member's pair and its share of the buckets;
  * a string's two pieces; the slot and the value that a comma announces. Growing holds old
  * and new at once. */
-#define COST_OBJECT 288u
-#define COST_ARRAY 136u
-#define COST_MEMBER 144u
-#define COST_STRING 64u
-#define COST_ITEM 72u
+constexpr unsigned COST_OBJECT = 288;
+constexpr unsigned COST_ARRAY = 136;
+constexpr unsigned COST_MEMBER = 144;
+constexpr unsigned COST_STRING = 64;
+constexpr unsigned COST_ITEM = 72;
 
 struct scale {
     uint64_t cost;
@@ -70,7 +70,7 @@ enum apm_err json_read(struct span text, json_t **ret_json, struct error_detail 
     if (err != APM_OK)
         return err;
     json_t *json = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, &error);
-    if (json == NULL)
+    if (json == nullptr)
         return explain(ret_detail, APM_ERR_BAD_INPUT, "not JSON: line %d, column %d: %s",
                        error.line, error.column, error.text);
     *ret_json = json;

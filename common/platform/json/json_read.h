@@ -25,12 +25,12 @@
 /* About how many bytes the parsed text takes. */
 uint64_t json_cost(struct span text);
 /* TOO_LARGE: see above. */
-WARN_UNUSED enum apm_err json_check_cost(struct span text, uint64_t base,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err json_check_cost(struct span text, uint64_t base,
+                                           struct error_detail *ret_detail);
 
 /* A new reference. BAD_INPUT: not JSON, or a member twice; TOO_LARGE: see above. */
-WARN_UNUSED enum apm_err json_read(struct span text, json_t **ret_json,
-                                   struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err json_read(struct span text, json_t **ret_json,
+                                     struct error_detail *ret_detail);
 
 /* For the loop that votes, which cannot afford to parse thousands of numbers. Counts commas, also
  * those in strings. */

@@ -10,14 +10,14 @@
 /* By way of jansson, which does not depend on the program's locale. */
 static void put_real(struct buf *out, struct span token)
 {
-    json_t *real = json_loadb((const char *)token.data, token.size, JSON_DECODE_ANY, NULL);
+    json_t *real = json_loadb((const char *)token.data, token.size, JSON_DECODE_ANY, nullptr);
     const bool is_subnormal = !__builtin_isnormal(json_real_value(real));
     char text[40];
 
     for (size_t digits = is_subnormal ? 1 : 15; digits < 17; digits++) {
         const size_t size =
             json_dumpb(real, text, sizeof(text), JSON_ENCODE_ANY | JSON_REAL_PRECISION(digits));
-        json_t *again = json_loadb(text, size, JSON_DECODE_ANY, NULL);
+        json_t *again = json_loadb(text, size, JSON_DECODE_ANY, nullptr);
         const bool is_exact = json_equal(real, again);
         json_decref(again);
         if (is_exact) {
@@ -78,12 +78,12 @@ static const char *pass_number(struct rewriting *rewriting, const char *at)
 
 char *json_show(const json_t *json, size_t flags)
 {
-    char *text = json != NULL ? json_dumps(json, flags | JSON_ENCODE_ANY) : NULL;
+    char *text = json != nullptr ? json_dumps(json, flags | JSON_ENCODE_ANY) : nullptr;
     struct rewriting rewriting = {.uncopied = text};
     const char *at = text;
 
-    if (text == NULL)
-        return NULL;
+    if (text == nullptr)
+        return nullptr;
     buf_init(&rewriting.out, SIZE_MAX / 8);
     while (*at != 0) {
         if (*at == '"')
@@ -102,6 +102,6 @@ void json_show_line(const json_t *json, FILE *file, size_t flags)
 {
     char *text = json_show(json, flags);
 
-    (void)fprintf(file, "%s\n", text != NULL ? text : "");
+    (void)fprintf(file, "%s\n", text != nullptr ? text : "");
     free(text);
 }

@@ -10,7 +10,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* As json_dumps with JSON_ENCODE_ANY, so NULL gives NULL. Free the text. */
+/* As json_dumps with JSON_ENCODE_ANY, so nullptr gives nullptr. Free the text. */
 char *json_show(const json_t *json, size_t flags);
 /* The same into a file, with a newline. */
 void json_show_line(const json_t *json, FILE *file, size_t flags);

@@ -99,17 +99,17 @@ static bool take_punctuation(struct json_split *split)
 static const char *flaw_of(const struct json_split *split)
 {
     if (split->place == JSON_SPLIT_OUTSIDE)
-        return NULL;
+        return nullptr;
     if (split->rest.size == 0)
         return "the array has no closing ']'; the text is cut off";
-    if (text_flaw_of_space(split->rest) != NULL)
+    if (text_flaw_of_space(split->rest) != nullptr)
         return text_flaw_of_space(split->rest);
     if (split->place == JSON_SPLIT_AFTER_ITEM &&
         (split->rest.data[0] == '/' || split->rest.data[0] == '#'))
         return "JSON has no comments";
     if (split->place == JSON_SPLIT_AFTER_ITEM)
         return "',' or ']' expected after an item of the array";
-    return split->rest.data[0] == ']' ? "remove the comma before ']'" : NULL;
+    return split->rest.data[0] == ']' ? "remove the comma before ']'" : nullptr;
 }
 
 bool json_split_next(struct json_split *split, struct json_part *ret_part)
@@ -118,7 +118,7 @@ bool json_split_next(struct json_split *split, struct json_part *ret_part)
         skip_blanks(split);
     while (split->rest.size > 0 && take_punctuation(split));
     split->flaw = flaw_of(split);
-    if (split->flaw != NULL || split->rest.size == 0)
+    if (split->flaw != nullptr || split->rest.size == 0)
         return false;
 
     const bool is_item = split->place != JSON_SPLIT_OUTSIDE;

@@ -22,7 +22,7 @@ struct json_split {
     struct span rest; /* borrowed */
     uint64_t line;    /* on which `rest` begins, from 1 */
     enum json_split_place place;
-    const char *flaw; /* what is wrong with an array, on `line`; NULL: nothing */
+    const char *flaw; /* what is wrong with an array, on `line`; nullptr: nothing */
 };
 
 struct json_part {

@@ -10,8 +10,8 @@
 #include "common/pure/wire/wire.h"
 
 #define CONTAINER_MAX (64u * KIB)
-#define FLOAT64_TAG 0xcb
-#define FLOAT64_BYTES 9
+constexpr int FLOAT64_TAG = 0xcb;
+constexpr int FLOAT64_BYTES = 9;
 
 /* ---- to msgpack ---- */
 
@@ -92,7 +92,7 @@ enum apm_err msgpack_of_json(const json_t *value, struct buf *ret_bytes)
     size_t room = ret_bytes->max - ret_bytes->size;
     uint8_t *out = buf_reserve(ret_bytes, room);
 
-    if (out == NULL)
+    if (out == nullptr)
         return APM_ERR_TOO_LARGE;
     struct writer writer = writer_of(out, room);
     enum apm_err err = write_value(value, EVENT_DEPTH_MAX, &writer);
@@ -126,7 +126,7 @@ static json_t *read_map(struct reader *reader, unsigned depth)
     for (uint32_t i = 0; i < n && reader->verdict == WIRE_OK; i++) {
         struct span key = reader_str(reader, CONTAINER_MAX);
         /* jansson prints a name with U+0000, but then cannot read the whole text. */
-        if (key.size > 0 && memchr(key.data, 0, key.size) != NULL)
+        if (key.size > 0 && memchr(key.data, 0, key.size) != nullptr)
             reader->verdict = WIRE_BAD_TYPE;
         if (reader->verdict == WIRE_OK &&
             json_object_setn_new(object, (const char *)key.data, key.size,
@@ -142,7 +142,7 @@ static json_t *read_real(struct reader *reader)
     double real;
 
     if (reader->end - reader->at < FLOAT64_BYTES || reader->at[0] != FLOAT64_TAG)
-        return NULL;
+        return nullptr;
     memcpy(&bits, reader->at + 1, sizeof(bits));
     bits = be64toh(bits);
     memcpy(&real, &bits, sizeof(real));
@@ -164,7 +164,7 @@ static json_t *read_bin(struct reader *reader)
 static json_t *read_value(struct reader *reader, unsigned depth)
 {
     if (depth == 0)
-        return NULL;
+        return nullptr;
     switch (reader_peek(reader)) {
     case READER_NIL:
         reader_skip(reader, 1);
@@ -173,7 +173,7 @@ static json_t *read_value(struct reader *reader, unsigned depth)
         return json_boolean(reader_bool(reader));
     case READER_UINT: {
         const uint64_t number = reader_u64(reader);
-        return number <= INT64_MAX ? json_integer((json_int_t)number) : NULL;
+        return number <= INT64_MAX ? json_integer((json_int_t)number) : nullptr;
     }
     case READER_INT:
         return json_integer(reader_i64(reader));
@@ -198,10 +198,10 @@ json_t *json_of_msgpack(struct span bytes)
     struct reader reader = reader_of(bytes);
     json_t *value = read_value(&reader, EVENT_DEPTH_MAX);
 
-    if (value != NULL && reader_is_done(&reader))
+    if (value != nullptr && reader_is_done(&reader))
         return value;
     json_decref(value);
-    return NULL;
+    return nullptr;
 }
 
 /* ---- payloads of observations ---- */
@@ -222,7 +222,7 @@ void json_sort_members(json_t *value)
     if (json_object_size(value) == 0)
         return;
     const char **names = mem_new(json_object_size(value), sizeof(*names));
-    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
+    for (void *at = json_object_iter(value); at != nullptr; at = json_object_iter_next(value, at)) {
         json_sort_members(json_object_iter_value(at));
         names[n] = json_object_iter_key(at);
         is_sorted &= n == 0 || strcmp(names[n - 1], names[n]) < 0;

@@ -14,9 +14,9 @@
 
 /* Appends the value's msgpack. TOO_LARGE: too deep, or over the
  * buffer's maximum. */
-WARN_UNUSED enum apm_err msgpack_of_json(const json_t *value, struct buf *ret_bytes);
+[[nodiscard]] enum apm_err msgpack_of_json(const json_t *value, struct buf *ret_bytes);
 
-/* A new reference; NULL when the bytes are not one msgpack value of these kinds. */
+/* A new reference; nullptr when the bytes are not one msgpack value of these kinds. */
 json_t *json_of_msgpack(struct span bytes);
 
 /* Values are compared as bytes, so the order of their members must not make a difference. */

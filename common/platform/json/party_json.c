@@ -5,15 +5,15 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
 
-/* NULL for an empty text, and for bytes that are not UTF-8. */
+/* nullptr for an empty text, and for bytes that are not UTF-8. */
 static json_t *text_or_null(struct span text)
 {
-    return text.size > 0 ? json_stringn((const char *)text.data, text.size) : NULL;
+    return text.size > 0 ? json_stringn((const char *)text.data, text.size) : nullptr;
 }
 
 static json_t *signers_json(struct span keys)
 {
-    json_t *list = keys.size >= sizeof(struct key) ? json_array() : NULL;
+    json_t *list = keys.size >= sizeof(struct key) ? json_array() : nullptr;
 
     for (size_t at = 0; at + sizeof(struct key) <= keys.size; at += sizeof(struct key))
         (void)json_array_append_new(list, json_of_hex(keys.data + at, sizeof(struct key)));
@@ -27,9 +27,9 @@ json_t *party_json(const struct party *party)
         party_is_t0(party) ? span_of_text(JOINT_ROOT_TEXT) : joint_name_span(&party->member);
 
     if (!party_is_set(party))
-        return NULL;
+        return nullptr;
     return json_pack("{s:o*, s:o*, s:o*, s:o*}", "member", text_or_null(member), "key",
-                     has_key ? json_of_hex(party->key.b, sizeof(party->key.b)) : NULL, "login",
+                     has_key ? json_of_hex(party->key.b, sizeof(party->key.b)) : nullptr, "login",
                      text_or_null(party->login), "signers", signers_json(party->signers));
 }
 
@@ -76,7 +76,7 @@ struct key_tenure tenure_of_json(const json_t *json)
 static void say_signers(const json_t *party, struct buf *out)
 {
     const json_t *signers = json_object_get(party, "signers");
-    const bool is_t0 = json_object_get(party, "member") != NULL;
+    const bool is_t0 = json_object_get(party, "member") != nullptr;
 
     (void)buf_text(out, is_t0 ? "T0" : "");
     for (size_t i = 0; i < json_array_size(signers); i++) {
@@ -88,15 +88,15 @@ static void say_signers(const json_t *party, struct buf *out)
 
 void party_say(const json_t *party, struct buf *out)
 {
-    if (json_object_get(party, "key") == NULL) {
+    if (json_object_get(party, "key") == nullptr) {
         say_signers(party, out);
         return;
     }
     char *login = json_show(json_object_get(party, "login"), 0);
     (void)buf_printf(out, "key %s", json_text(party, "key"));
-    if (json_object_get(party, "member") != NULL)
+    if (json_object_get(party, "member") != nullptr)
         (void)buf_printf(out, " of member %s", json_text(party, "member"));
-    if (login != NULL)
+    if (login != nullptr)
         (void)buf_printf(out, ", login %s", login);
     free(login);
 }

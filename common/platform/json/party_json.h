@@ -12,7 +12,7 @@
 #include "common/platform/os/buf.h"
 #include "common/pure/event/party.h"
 
-/* A new reference. NULL: the party is not set. */
+/* A new reference. nullptr: the party is not set. */
 json_t *party_json(const struct party *party);
 
 /* False: the JSON is not exactly what party_json writes for a valid party. The result borrows from
@@ -21,7 +21,7 @@ bool party_of_json(const json_t *json, struct key room[PARTY_SIGNERS_MAX], struc
 
 /* {"member", "member_after", "login", "login_after"}, as a new reference. */
 json_t *tenure_json(const struct key_tenure *tenure);
-/* Borrows from the JSON, which may be NULL. */
+/* Borrows from the JSON, which may be nullptr. */
 struct key_tenure tenure_of_json(const json_t *json);
 
 /* Enough for any party: a subject of only escapes, or all signers. */

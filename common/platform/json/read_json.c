@@ -114,12 +114,12 @@ static bool parse_text(const json_t *args, const char *name, struct span *text)
 
     if (json_is_string(value))
         *text = span_of(json_string_value(value), json_string_length(value));
-    return value == NULL || json_is_string(value);
+    return value == nullptr || json_is_string(value);
 }
 
 static bool parse_number(const json_t *args, const char *name, uint64_t *number)
 {
-    return json_object_get(args, name) == NULL || json_field_u64(args, name, INT64_MAX, number);
+    return json_object_get(args, name) == nullptr || json_field_u64(args, name, INT64_MAX, number);
 }
 
 static uint64_t parse_flags(const json_t *args)
@@ -137,7 +137,8 @@ static const char *parse_objects(const json_t *args, struct wire_page_request *r
     if (!parse_text(args, "from", &request->from) || !parse_text(args, "to", &request->to) ||
         !parse_text(args, "after", &request->after) || !parse_text(args, "lease", &request->lease))
         return "from, to, after and lease: must be texts";
-    return parse_number(args, "limit", &request->limit) ? NULL : "limit: must be a number of rows";
+    return parse_number(args, "limit", &request->limit) ? nullptr
+                                                        : "limit: must be a number of rows";
 }
 
 const char *read_json_parse_page(const json_t *args, struct wire_page_request *ret_request)
@@ -153,16 +154,17 @@ const char *read_json_parse_page(const json_t *args, struct wire_page_request *r
         !parse_text(args, name_member(&request), &request.name) ||
         !parse_text(args, "prefix", &request.prefix))
         return "namespace, table, name, resource and prefix: must be texts";
-    if (json_object_get(args, name_member(&request)) != NULL)
+    if (json_object_get(args, name_member(&request)) != nullptr)
         request.flags |= READ_BY_NAME;
-    if (json_object_get(args, "at_height") != NULL)
+    if (json_object_get(args, "at_height") != nullptr)
         request.flags |= READ_AT_HEIGHT;
     /* Released nodes take any other value of these for 0. */
     (void)parse_number(args, "at_height", &request.at_height);
     (void)parse_number(args, "time_ms", &request.time_ms);
     (void)parse_number(args, "cursor", &request.cursor);
-    const char *flaw = page_request_is_of_objects(&request) ? parse_objects(args, &request) : NULL;
-    if (flaw == NULL)
+    const char *flaw =
+        page_request_is_of_objects(&request) ? parse_objects(args, &request) : nullptr;
+    if (flaw == nullptr)
         *ret_request = request;
     return flaw;
 }
@@ -187,11 +189,11 @@ const char *read_json_parse_stream(const json_t *args,
         return "from: must be a record's number";
     if (!parse_number(args, "wait_ms", &request.wait_ms) || !parse_number(args, "id", &request.id))
         return "wait_ms and id: must be numbers";
-    if (hex != NULL && (request.filter.size > STREAM_KEYS_MAX * STREAM_KEY_BYTES ||
-                        !json_hex(hex, request.filter.size, filter)))
+    if (hex != nullptr && (request.filter.size > STREAM_KEYS_MAX * STREAM_KEY_BYTES ||
+                           !json_hex(hex, request.filter.size, filter)))
         return "filter: must be at most 400 keys of 8 hex digits each";
     *ret_request = request;
-    return NULL;
+    return nullptr;
 }
 
 /* ---- replies ---- */
@@ -206,7 +208,7 @@ void read_json_print_position(const struct wire_position_reply *position, struct
 void read_json_print_stream_page(const struct wire_stream_page *page, struct buf *ret_body)
 {
     const size_t capacity = wire_encoded_max(WIRE_stream_page, page);
-    uint8_t *bytes = mem_resize(NULL, capacity);
+    uint8_t *bytes = mem_resize(nullptr, capacity);
     const size_t size = wire_encode(WIRE_stream_page, page, bytes, capacity);
 
     (void)buf_text(ret_body, PAGE_OPENING);
@@ -220,13 +222,13 @@ static struct typed_reply *parse_position(struct span answer)
 {
     struct typed_reply reply = {.kind = REPLY_POSITION};
     struct error_detail detail;
-    json_t *json = NULL;
+    json_t *json = nullptr;
     const bool is_good = answer.size <= KIB && json_read(answer, &json, &detail) == APM_OK &&
                          json_field_u64(json, "at_height", INT64_MAX, &reply.position.at_height) &&
                          json_field_u64(json, "time_ms", INT64_MAX, &reply.position.time_ms);
 
     json_decref(json);
-    return is_good ? typed_reply_copy(&reply, mem_new(1, sizeof(reply))) : NULL;
+    return is_good ? typed_reply_copy(&reply, mem_new(1, sizeof(reply))) : nullptr;
 }
 
 /* Pages are large and many, and a JSON parser would cost more than all else that is done to them.
@@ -236,11 +238,11 @@ static struct typed_reply *parse_stream_page(struct span answer)
     const size_t start = strlen(PAGE_OPENING);
 
     if (answer.size < start || memcmp(answer.data, PAGE_OPENING, start) != 0)
-        return NULL;
+        return nullptr;
     char *hex = mem_new(1, answer.size - start + 1);
     memcpy(hex, answer.data + start, answer.size - start);
     const size_t n_digits = strcspn(hex, "\"");
-    struct typed_reply *reply = mem_resize(NULL, sizeof(*reply) + n_digits / 2);
+    struct typed_reply *reply = mem_resize(nullptr, sizeof(*reply) + n_digits / 2);
 
     hex[n_digits] = 0;
     *reply = (struct typed_reply){.kind = REPLY_STREAM};
@@ -248,7 +250,7 @@ static struct typed_reply *parse_stream_page(struct span answer)
         wire_decode_as(WIRE_stream_page, span_of(reply + 1, n_digits / 2), &reply->stream) !=
             WIRE_OK) {
         free(reply);
-        reply = NULL;
+        reply = nullptr;
     }
     free(hex);
     return reply;

@@ -19,12 +19,12 @@
 
 const char *read_json_verb(const struct typed_read *read);
 void read_json_print_args(const struct typed_read *read, struct buf *ret_args);
-/* A node's answer to that query. Free the result with free(). NULL: it is malformed. */
+/* A node's answer to that query. Free the result with free(). nullptr: it is malformed. */
 struct typed_reply *read_json_parse_reply(const struct typed_read *read, struct span answer);
 
 /* ---- for nodes ---- */
 
-/* These return what is wrong with the arguments. NULL: nothing, and `ret_request` is set. It
+/* These return what is wrong with the arguments. nullptr: nothing, and `ret_request` is set. It
  * borrows from the arguments, and from `filter`. */
 const char *read_json_parse_page(const json_t *args, struct wire_page_request *ret_request);
 const char *read_json_parse_stream(const json_t *args,

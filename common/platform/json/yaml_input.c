@@ -10,10 +10,10 @@
 #include "common/pure/base/limits.h"
 #include "common/pure/base/must.h"
 
-#define DEPTH_MAX 128u
+constexpr unsigned DEPTH_MAX = 128;
 /* What all aliases together may stand for: each value counts as 16 bytes and its text. */
 #define ALIASED_BYTES_MAX (8u * MIB)
-#define VALUE_BYTES 16u
+constexpr unsigned VALUE_BYTES = 16;
 
 struct input {
     struct span text;
@@ -34,14 +34,15 @@ static json_t *refuse(struct input *input, enum apm_err err, const char *why)
         input->err = explain(input->detail, err, "line %zu of the YAML: %s%s%s",
                              input->event.start_mark.line + 1, why,
                              input->doubt.text[0] != 0 ? "; " : "", input->doubt.text);
-    return NULL;
+    return nullptr;
 }
 
 static void refuse_syntax(struct input *input)
 {
     const yaml_parser_t *parser = &input->parser;
     /* libyaml notices a key without a colon only when it has reached the next token. */
-    const bool is_in_key = parser->context != NULL && strstr(parser->context, "simple key") != NULL;
+    const bool is_in_key =
+        parser->context != nullptr && strstr(parser->context, "simple key") != nullptr;
     size_t line = is_in_key ? parser->context_mark.line : parser->problem_mark.line;
 
     /* For a control character, libyaml has only the offset. */
@@ -50,10 +51,10 @@ static void refuse_syntax(struct input *input)
          i++)
         line += input->text.data[i] == '\n';
     const char *flaw = text_flaw_of_yaml(input->text, line);
-    input->err =
-        explain(input->detail, APM_ERR_BAD_INPUT, "not JSON or YAML: line %zu: %s; %s", line + 1,
-                parser->problem != NULL ? parser->problem : "unreadable",
-                flaw != NULL ? flaw
+    input->err = explain(input->detail, APM_ERR_BAD_INPUT, "not JSON or YAML: line %zu: %s; %s",
+                         line + 1, parser->problem != nullptr ? parser->problem : "unreadable",
+                         flaw != nullptr
+                             ? flaw
                              : "YAML is indented with spaces, has a space after each key's colon, "
                                "and needs quotes for a text that has : or # or begins with * or {");
 }
@@ -77,33 +78,33 @@ static json_t *number_in_base(const char *digits, int base)
     const size_t size = strspn(digits, base == 8 ? "01234567" : "0123456789abcdefABCDEF");
 
     if (size == 0 || digits[size] != 0)
-        return NULL;
+        return nullptr;
     errno = 0;
-    const unsigned long long whole = strtoull(digits, NULL, base);
+    const unsigned long long whole = strtoull(digits, nullptr, base);
     if (errno != 0)
-        return NULL;
+        return nullptr;
     return whole <= INT64_MAX ? json_integer((json_int_t)whole) : json_real((double)whole);
 }
 
-/* NULL: it is no number. The versions of YAML disagree on 010, which therefore stays text. */
+/* nullptr: it is no number. The versions of YAML disagree on 010, which therefore stays text. */
 static json_t *number_of(const char *text)
 {
-    char *end = NULL;
+    char *end = nullptr;
 
     if (text[0] == '0' && (text[1] == 'o' || text[1] == 'x'))
         return number_in_base(text + 2, text[1] == 'o' ? 8 : 16);
     if (text[strspn(text, "0123456789+-.eE")] != 0 ||
         (text[0] == '0' && text[1] >= '0' && text[1] <= '9'))
-        return NULL;
+        return nullptr;
     errno = 0;
     const long long whole = strtoll(text, &end, 10);
     if (*end == 0 && errno == 0)
         return json_integer(whole);
     const double real = strtod(text, &end);
-    return *end == 0 && isfinite(real) ? json_real(real) : NULL;
+    return *end == 0 && isfinite(real) ? json_real(real) : nullptr;
 }
 
-/* Why a scalar without quotes is hardly meant as this text; NULL: it may well be. */
+/* Why a scalar without quotes is hardly meant as this text; nullptr: it may well be. */
 static const char *doubt_about(const char *text)
 {
     const char *magnitude = text + (text[0] == '-' || text[0] == '+');
@@ -113,7 +114,7 @@ static const char *doubt_about(const char *text)
     if (is_one_of(magnitude, ".inf", ".Inf", ".INF") || is_one_of(text, ".nan", ".NaN", ".NAN"))
         return "JSON has no NaN or Infinity (.nan, .inf); leave it out, or put a text in quotes";
     /* A strange space matters only where YAML would have skipped a plain one. */
-    for (size_t i = 0; i < size && flaw == NULL; i++) {
+    for (size_t i = 0; i < size && flaw == nullptr; i++) {
         const bool is_last = i + ((uint8_t)text[i] >= 0xe0 ? 3 : 2) == size;
         if (i == 0 || is_last || text[i - 1] == ':' || text + i == magnitude)
             flaw = text_flaw_of_space(span_of(text + i, size - i));
@@ -128,7 +129,7 @@ static void note_doubt(struct input *input)
     if (input->doubt.text[0] != 0 || event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
         return;
     const char *doubt = doubt_about((const char *)event->data.scalar.value);
-    if (doubt != NULL)
+    if (doubt != nullptr)
         (void)explain(&input->doubt, APM_OK, "line %zu of the YAML: %s", event->start_mark.line + 1,
                       doubt);
 }
@@ -137,14 +138,14 @@ static json_t *read_scalar(struct input *input)
 {
     const char *text = (const char *)input->event.data.scalar.value;
     const char *tag = (const char *)input->event.data.scalar.tag;
-    json_t *number = NULL;
+    json_t *number = nullptr;
 
     input->n_bytes += input->event.data.scalar.length;
-    if (tag != NULL && tag[0] == '!')
+    if (tag != nullptr && tag[0] == '!')
         return refuse(input, APM_ERR_BAD_INPUT,
                       "tags such as !include are not supported; use $ref");
-    if (tag != NULL ? strcmp(tag, YAML_STR_TAG) != 0
-                    : input->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE) {
+    if (tag != nullptr ? strcmp(tag, YAML_STR_TAG) != 0
+                       : input->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE) {
         if (text[0] == 0 || strcmp(text, "~") == 0 || is_one_of(text, "null", "Null", "NULL"))
             return json_null();
         if (is_one_of(text, "true", "True", "TRUE") || is_one_of(text, "false", "False", "FALSE"))
@@ -153,7 +154,7 @@ static json_t *read_scalar(struct input *input)
         if (!input->is_prose)
             note_doubt(input);
     }
-    return number != NULL ? number : json_stringn_nocheck(text, input->event.data.scalar.length);
+    return number != nullptr ? number : json_stringn_nocheck(text, input->event.data.scalar.length);
 }
 
 static json_t *read_alias(struct input *input)
@@ -162,7 +163,7 @@ static json_t *read_alias(struct input *input)
         json_object_get(input->anchors, (const char *)input->event.data.alias.anchor);
     const size_t n_bytes = (size_t)json_integer_value(json_array_get(anchor, 1));
 
-    if (anchor == NULL)
+    if (anchor == nullptr)
         return refuse(input, APM_ERR_BAD_INPUT, "this alias is cyclic, or has no anchor before it");
     input->n_bytes += n_bytes;
     input->n_aliased += n_bytes;
@@ -199,7 +200,7 @@ static void read_member(struct input *input, json_t *mapping, json_t **merged)
                       strcmp(name, "summary") == 0 || strcmp(name, "example") == 0 ||
                       strcmp(name, "$comment") == 0;
     note_doubt(input);
-    if (merges ? *merged != NULL : json_object_get(mapping, name) != NULL)
+    if (merges ? *merged != nullptr : json_object_get(mapping, name) != nullptr)
         (void)refuse(input, APM_ERR_BAD_INPUT, "this key is given twice");
     else if (advance(input) && merges)
         *merged = read_value(input);
@@ -210,7 +211,7 @@ static void read_member(struct input *input, json_t *mapping, json_t **merged)
 
 static json_t *read_collection(struct input *input, bool is_mapping)
 {
-    json_t *collection = is_mapping ? json_object() : json_array(), *merged = NULL;
+    json_t *collection = is_mapping ? json_object() : json_array(), *merged = nullptr;
 
     if (++input->depth > DEPTH_MAX)
         (void)refuse(input, APM_ERR_TOO_LARGE, "it is nested more than 128 levels deep");
@@ -221,7 +222,7 @@ static json_t *read_collection(struct input *input, bool is_mapping)
         else
             (void)json_array_append_new(collection, read_value(input));
     }
-    if (merged != NULL)
+    if (merged != nullptr)
         merge(input, collection, merged);
     json_decref(merged);
     input->depth--;
@@ -235,7 +236,7 @@ static json_t *read_value(struct input *input)
     const size_t n_before = input->n_bytes;
 
     if (input->err != APM_OK)
-        return NULL;
+        return nullptr;
     if (type == YAML_ALIAS_EVENT)
         return read_alias(input);
     /* The data of all three events begin with the anchor. */
@@ -244,7 +245,7 @@ static json_t *read_value(struct input *input)
                         ? read_scalar(input)
                         : read_collection(input, type == YAML_MAPPING_START_EVENT);
     input->n_bytes += VALUE_BYTES;
-    if (anchor != NULL)
+    if (anchor != nullptr)
         (void)json_object_set_new(
             input->anchors, json_string_value(anchor),
             json_pack("[O?, I]", value, (json_int_t)(input->n_bytes - n_before)));
@@ -277,7 +278,7 @@ enum apm_err yaml_input_parse(struct span text, json_t **ret_json, struct error_
         return input.err;
     }
     /* Text with a fence can be one long scalar. */
-    const char *markup = json_is_string(json) ? text_flaw_of_markup(text) : NULL;
+    const char *markup = json_is_string(json) ? text_flaw_of_markup(text) : nullptr;
     *ret_json = json;
-    return explain(ret_detail, APM_OK, "%s", markup != NULL ? markup : input.doubt.text);
+    return explain(ret_detail, APM_OK, "%s", markup != nullptr ? markup : input.doubt.text);
 }

@@ -15,7 +15,7 @@
  * After success the detail is empty, or has a doubt: the first scalar that was read as text
  * although its author hardly meant that, such as .inf or a key that is indented with no-break
  * spaces. */
-WARN_UNUSED enum apm_err yaml_input_parse(struct span text, json_t **ret_json,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err yaml_input_parse(struct span text, json_t **ret_json,
+                                            struct error_detail *ret_detail);
 
 #endif

@@ -11,8 +11,8 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define FILE_BYTES_MAX 262144u
-#define TOKEN_RANDOM_BYTES 24u
+constexpr unsigned FILE_BYTES_MAX = 262144;
+constexpr unsigned TOKEN_RANDOM_BYTES = 24;
 
 bool caller_name_is_valid(const char *name)
 {
@@ -26,8 +26,8 @@ bool caller_name_is_valid(const char *name)
 
 void caller_token_new(char ret_token[CALLER_TOKEN_BYTES])
 {
-    _Static_assert(sizeof(CALLER_TOKEN_BEGINNING) + 2 * TOKEN_RANDOM_BYTES == CALLER_TOKEN_BYTES,
-                   "size");
+    static_assert(sizeof(CALLER_TOKEN_BEGINNING) + 2 * TOKEN_RANDOM_BYTES == CALLER_TOKEN_BYTES,
+                  "size");
     uint8_t secret[TOKEN_RANDOM_BYTES];
 
     randombytes_buf(secret, sizeof(secret));
@@ -48,7 +48,7 @@ char *caller_path(const char *dir, const char *name, const char *ending)
 
 bool caller_next_name(DIR *dir, const char *ending, char ret_name[CALLER_NAME_MAX + 1])
 {
-    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;) {
+    for (const struct dirent *entry; (entry = readdir(dir)) != nullptr;) {
         char name[CALLER_NAME_MAX + 1] = "";
         size_t size = strcspn(entry->d_name, ".");
         if (size > CALLER_NAME_MAX || strcmp(entry->d_name + size, ending) != 0)
@@ -70,7 +70,7 @@ static const char *key_rights_field(bool may_write)
 bool caller_file_add_key_right(struct caller_file *file, const char *beginning, bool may_write)
 {
     json_t *text = json_string(beginning);
-    const bool is_good = text != NULL && strlen(beginning) <= KEY_RIGHT_BYTES_MAX &&
+    const bool is_good = text != nullptr && strlen(beginning) <= KEY_RIGHT_BYTES_MAX &&
                          file->key_rights.n < KEY_RIGHTS_MAX;
 
     json_decref(text);
@@ -87,7 +87,7 @@ void caller_file_describe_key_rights(const struct caller_file *file, json_t *obj
     for (uint32_t i = 0; i < file->key_rights.n; i++) {
         const struct key_right *right = &file->key_rights.list[i];
         const char *field = key_rights_field(right->may_write);
-        if (json_object_get(object, field) == NULL)
+        if (json_object_get(object, field) == nullptr)
             (void)json_object_set_new(object, field, json_array());
         (void)json_array_append_new(json_object_get(object, field), json_string(right->beginning));
     }
@@ -100,7 +100,7 @@ static bool read_key_rights(const json_t *json, struct caller_file *file, bool m
     for (size_t i = 0; i < json_array_size(list); i++)
         if (!caller_file_add_key_right(file, json_string_value(json_array_get(list, i)), may_write))
             return false;
-    return list == NULL || json_is_array(list);
+    return list == nullptr || json_is_array(list);
 }
 
 /* A gateway that knows no rights by key must refuse the file, or it would allow all keys. */
@@ -110,7 +110,7 @@ static const char *prefix_field(const struct caller_file *file)
 }
 
 /* An empty prefix allows all names, so it has to be spelled out. Returns the field that is missing
- * or wrong, or NULL. */
+ * or wrong, or nullptr. */
 static const char *read_grant(const json_t *json, const char *field, struct caller_grant *grant)
 {
     const json_t *prefix = json_object_get(json, field);
@@ -118,13 +118,14 @@ static const char *read_grant(const json_t *json, const char *field, struct call
     if (!(json_is_string(prefix) && json_string_length(prefix) == 0) &&
         !json_field_text(json, field, grant->prefix, sizeof(grant->prefix)))
         return field;
-    if (json_object_get(json, "inherited_prefix") != NULL &&
+    if (json_object_get(json, "inherited_prefix") != nullptr &&
         !json_field_text(json, "inherited_prefix", grant->inherited_prefix,
                          sizeof(grant->inherited_prefix)))
         return "inherited_prefix";
     if (!json_field_text(json, "capability", grant->capability, sizeof(grant->capability)))
         return "capability";
-    return json_field_text(json, "rights", grant->rights, sizeof(grant->rights)) ? NULL : "rights";
+    return json_field_text(json, "rights", grant->rights, sizeof(grant->rights)) ? nullptr
+                                                                                 : "rights";
 }
 
 /* The first stands at the top of the file, where a gateway that knows only one prefix finds it. */
@@ -133,11 +134,11 @@ static const char *read_grants(const json_t *json, struct caller_file *file)
     const json_t *more = json_object_get(json, "more_prefixes");
     const char *wrong = read_grant(json, prefix_field(file), &file->grants.list[0]);
 
-    if (more != NULL && (!json_is_array(more) || json_array_size(more) >= CALLER_GRANTS_MAX))
+    if (more != nullptr && (!json_is_array(more) || json_array_size(more) >= CALLER_GRANTS_MAX))
         return "more_prefixes";
     file->grants.n = 1 + (uint32_t)json_array_size(more);
     for (uint32_t i = 1; i < file->grants.n; i++)
-        if (read_grant(json_array_get(more, i - 1), "prefix", &file->grants.list[i]) != NULL)
+        if (read_grant(json_array_get(more, i - 1), "prefix", &file->grants.list[i]) != nullptr)
             return "more_prefixes";
     return wrong;
 }
@@ -179,53 +180,54 @@ static bool read_authorities(const json_t *list, struct client_authorities *auth
     return authorities->n > 0;
 }
 
-/* Returns the field that is missing or wrong, or NULL. */
+/* Returns the field that is missing or wrong, or nullptr. */
 static const char *read_credential(const json_t *json, bool *ret_is_certificate,
                                    struct hash *ret_hash, struct client_authorities *authorities)
 {
     const json_t *list = json_object_get(json, "authorities");
 
-    *ret_is_certificate = list != NULL || json_object_get(json, hash_field(true)) != NULL;
+    *ret_is_certificate = list != nullptr || json_object_get(json, hash_field(true)) != nullptr;
     const char *field = hash_field(*ret_is_certificate);
-    if (list == NULL)
-        return json_field_hex(json, field, sizeof(ret_hash->b), ret_hash->b) ? NULL : field;
+    if (list == nullptr)
+        return json_field_hex(json, field, sizeof(ret_hash->b), ret_hash->b) ? nullptr : field;
     enum client_name_kind kind = CLIENT_NAME_KINDS - 1;
-    while (kind != CLIENT_COMMON_NAME && json_object_get(json, client_name_field(kind)) == NULL)
+    while (kind != CLIENT_COMMON_NAME && json_object_get(json, client_name_field(kind)) == nullptr)
         kind--;
     if (client_name_read(kind, json_text(json, client_name_field(kind)), &authorities->name) !=
-        NULL)
+        nullptr)
         return client_name_field(kind);
-    return read_authorities(list, authorities) ? NULL : "authorities";
+    return read_authorities(list, authorities) ? nullptr : "authorities";
 }
 
 static bool read_previous(const json_t *json, struct caller_file *file)
 {
     const json_t *oidc = json_object_get(json, "oidc");
 
-    return json == NULL ||
+    return json == nullptr ||
            (read_credential(json, &file->previous.is_certificate, &file->previous.hash,
-                            &file->previous_authorities) == NULL &&
-            (oidc == NULL || oidc_rule_read(oidc, &file->previous_oidc) == NULL) &&
+                            &file->previous_authorities) == nullptr &&
+            (oidc == nullptr || oidc_rule_read(oidc, &file->previous_oidc) == nullptr) &&
             json_field_u64(json, "until_ms", INT64_MAX, &file->previous_until_ms));
 }
 
 static bool read_optional_ms(const json_t *json, const char *field, uint64_t *ret_ms)
 {
-    return json_object_get(json, field) == NULL || json_field_u64(json, field, INT64_MAX, ret_ms);
+    return json_object_get(json, field) == nullptr ||
+           json_field_u64(json, field, INT64_MAX, ret_ms);
 }
 
 static bool read_former(const json_t *list, struct caller_file *file)
 {
     for (; file->n_former < json_array_size(list); file->n_former++) {
         const char *id = json_string_value(json_array_get(list, file->n_former));
-        if (file->n_former == CALLER_FORMER_MAX || id == NULL || strlen(id) > ID_BYTES_MAX)
+        if (file->n_former == CALLER_FORMER_MAX || id == nullptr || strlen(id) > ID_BYTES_MAX)
             return false;
         memcpy(file->former[file->n_former], id, strlen(id) + 1);
     }
-    return list == NULL || json_is_array(list);
+    return list == nullptr || json_is_array(list);
 }
 
-/* Returns the field that is missing or wrong, or NULL. */
+/* Returns the field that is missing or wrong, or nullptr. */
 static const char *read_fields(const json_t *json, struct caller_file *file)
 {
     if (!json_field_text(json, "namespace", file->space, sizeof(file->space)))
@@ -234,12 +236,12 @@ static const char *read_fields(const json_t *json, struct caller_file *file)
         if (!read_key_rights(json, file, may_write))
             return key_rights_field(may_write);
     /* Without any right it would not be confined at all. */
-    if (file->key_rights.n == 0 &&
-        (json_object_get(json, "key_space") != NULL || json_object_get(json, "etcd_read") != NULL ||
-         json_object_get(json, "etcd_write") != NULL))
+    if (file->key_rights.n == 0 && (json_object_get(json, "key_space") != nullptr ||
+                                    json_object_get(json, "etcd_read") != nullptr ||
+                                    json_object_get(json, "etcd_write") != nullptr))
         return "etcd_read";
     const char *wrong = read_grants(json, file);
-    if (wrong != NULL)
+    if (wrong != nullptr)
         return wrong;
     if (!read_optional_ms(json, "added_ms", &file->added_ms))
         return "added_ms";
@@ -248,18 +250,18 @@ static const char *read_fields(const json_t *json, struct caller_file *file)
     const json_t *oidc = json_object_get(json, "oidc");
     file->is_voter = json_flag(json, "voter");
     file->allows_login = json_flag(json, "login");
-    if (oidc != NULL && oidc_rule_read(oidc, &file->oidc) != NULL)
+    if (oidc != nullptr && oidc_rule_read(oidc, &file->oidc) != nullptr)
         return "oidc";
-    if (oidc != NULL)
+    if (oidc != nullptr)
         file->credential = oidc_rule_hash(&file->oidc);
-    wrong = oidc != NULL ? NULL
-                         : read_credential(json, &file->has_certificate, &file->credential,
-                                           &file->authorities);
-    if (wrong != NULL)
+    wrong = oidc != nullptr ? nullptr
+                            : read_credential(json, &file->has_certificate, &file->credential,
+                                              &file->authorities);
+    if (wrong != nullptr)
         return wrong;
     if (!read_previous(json_object_get(json, "previous"), file))
         return "previous";
-    return read_former(json_object_get(json, "former_capabilities"), file) ? NULL
+    return read_former(json_object_get(json, "former_capabilities"), file) ? nullptr
                                                                            : "former_capabilities";
 }
 
@@ -267,14 +269,14 @@ enum apm_err caller_file_read(const char *path, const char *name, struct caller_
                               struct error_detail *ret_detail)
 {
     struct caller_file file = {0};
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     enum apm_err err = json_input_file(path, FILE_BYTES_MAX, 0, &json, ret_detail);
     if (err != APM_OK)
         return err;
     const char *wrong = read_fields(json, &file);
     json_decref(json);
-    if (wrong != NULL)
+    if (wrong != nullptr)
         return explain(ret_detail, APM_ERR_CONFIG, "%s: \"%s\" is missing or malformed", path,
                        wrong);
     (void)snprintf(file.name, sizeof(file.name), "%s", name);
@@ -303,8 +305,8 @@ static void write_credential(json_t *json, struct caller_credential credential,
 static json_t *grant_json(const struct caller_grant *grant, const char *field)
 {
     return json_pack("{s:s, s:s*, s:s, s:s}", field, grant->prefix, "inherited_prefix",
-                     grant->inherited_prefix[0] != 0 ? grant->inherited_prefix : NULL, "capability",
-                     grant->capability, "rights", grant->rights);
+                     grant->inherited_prefix[0] != 0 ? grant->inherited_prefix : nullptr,
+                     "capability", grant->capability, "rights", grant->rights);
 }
 
 static void write_grants(json_t *json, const struct caller_file *file)
@@ -350,7 +352,7 @@ char *caller_file_text(const struct caller_file *file)
                                     json_string(file->former[i]));
     char *text = json_dumps(json, JSON_INDENT(2));
 
-    MUST(text != NULL);
+    MUST(text != nullptr);
     char *lines = mem_printf("%s\n", text);
     free(text);
     json_decref(json);

@@ -81,9 +81,9 @@ char *caller_path(const char *dir, const char *name, const char *ending);
 bool caller_next_name(DIR *dir, const char *ending, char ret_name[CALLER_NAME_MAX + 1]);
 
 /* The errors of json_input_file, or CONFIG. The detail begins with the path. */
-WARN_UNUSED enum apm_err caller_file_read(const char *path, const char *name,
-                                          struct caller_file *ret_file,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err caller_file_read(const char *path, const char *name,
+                                            struct caller_file *ret_file,
+                                            struct error_detail *ret_detail);
 /* The file's text. Free it with free(). */
 char *caller_file_text(const struct caller_file *file);
 

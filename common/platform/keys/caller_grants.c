@@ -22,19 +22,19 @@ bool caller_grants_cover(const struct caller_grants *grants, const char *name)
 
 bool caller_grants_touch(const struct caller_grants *grants, const char *prefix)
 {
-    const char *narrowed = NULL;
+    const char *narrowed = nullptr;
 
     return caller_grants_narrow(grants, prefix, &narrowed) != PREFIX_FOREIGN;
 }
 
-/* NULL: none of the caller's prefixes begins with `asked`. */
+/* nullptr: none of the caller's prefixes begins with `asked`. */
 static const char *shortest_below(const struct caller_grants *grants, const char *asked)
 {
-    const char *shortest = NULL;
+    const char *shortest = nullptr;
 
     for (uint32_t i = 0; i < grants->n; i++) {
         const char *own = grants->list[i].prefix;
-        if (begins_with(own, asked) && (shortest == NULL || strlen(own) < strlen(shortest)))
+        if (begins_with(own, asked) && (shortest == nullptr || strlen(own) < strlen(shortest)))
             shortest = own;
     }
     return shortest;
@@ -45,7 +45,7 @@ enum prefix_fit caller_grants_narrow(const struct caller_grants *grants, const c
 {
     const char *found = caller_grants_cover(grants, asked) ? asked : shortest_below(grants, asked);
 
-    if (found == NULL)
+    if (found == nullptr)
         return PREFIX_FOREIGN;
     for (uint32_t i = 0; i < grants->n; i++)
         if (begins_with(grants->list[i].prefix, asked) &&

@@ -14,8 +14,8 @@
 
 #define CARD_TAG "apm2/card/1"
 #define CARD_FILE_BYTES_MAX (16u * KIB)
-#define CARD_FIELDS 9u
-#define CARD_VERSION 1
+constexpr unsigned CARD_FIELDS = 9;
+constexpr int CARD_VERSION = 1;
 
 #define SERVICE_ROW(name, text, port) {text, port},
 static const struct {
@@ -39,7 +39,7 @@ static bool is_made_of(const char *text, const char *others)
     if (!isalnum((unsigned char)text[0]))
         return false;
     for (; *text != '\0'; text++) {
-        if (!isalnum((unsigned char)*text) && strchr(others, *text) == NULL)
+        if (!isalnum((unsigned char)*text) && strchr(others, *text) == nullptr)
             return false;
     }
     return true;
@@ -115,13 +115,13 @@ json_t *card_to_json(const struct card *card)
 
 uint8_t *card_statement(const struct card *card, size_t *ret_size)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t size = 0;
     json_t *json = card_to_json(card);
     MUST(canonical_json_without(json, "signature", &text, &size) == APM_OK);
     json_decref(json);
     uint8_t *statement = malloc(sizeof(CARD_TAG) + size);
-    MUST(statement != NULL);
+    MUST(statement != nullptr);
     memcpy(statement, CARD_TAG, sizeof(CARD_TAG));
     memcpy(statement + sizeof(CARD_TAG), text, size);
     free(text);
@@ -202,7 +202,7 @@ void card_sign(struct card *card, const struct sign_pair *pair)
     MUST(key_eq(&card->key, &pair->public_key));
     size_t size;
     uint8_t *statement = card_statement(card, &size);
-    MUST(crypto_sign_detached(card->signature.b, NULL, statement, size, pair->secret) == 0);
+    MUST(crypto_sign_detached(card->signature.b, nullptr, statement, size, pair->secret) == 0);
     free(statement);
 }
 
@@ -215,7 +215,7 @@ bool card_verify(const struct card *card)
     return good;
 }
 
-/* The name of the service whose entry is wrong; NULL if all are right. */
+/* The name of the service whose entry is wrong; nullptr if all are right. */
 static const char *services_from_json(const json_t *all, struct card *ret_card)
 {
     for (unsigned i = 0; i < CARD_SERVICES_N; i++) {
@@ -225,10 +225,10 @@ static const char *services_from_json(const json_t *all, struct card *ret_card)
             !json_field_port(one, "port", &ret_card->services[i].port))
             return services[i].name;
     }
-    return json_object_size(all) == CARD_SERVICES_N ? NULL : "an unknown service";
+    return json_object_size(all) == CARD_SERVICES_N ? nullptr : "an unknown service";
 }
 
-/* The name of the first field that is wrong; NULL if all are right. */
+/* The name of the first field that is wrong; nullptr if all are right. */
 static const char *fields_from_json(const json_t *json, struct card *ret_card)
 {
     uint64_t version;
@@ -242,7 +242,7 @@ static const char *fields_from_json(const json_t *json, struct card *ret_card)
         return "address";
     if (!json_field_port(json, "client_port", &ret_card->client_port))
         return "client_port";
-    if (json_object_get(json, "moved_ms") != NULL &&
+    if (json_object_get(json, "moved_ms") != nullptr &&
         (!json_field_u64(json, "moved_ms", CARD_MOVED_MAX_MS, &ret_card->moved_ms) ||
          ret_card->moved_ms == 0))
         return "moved_ms";
@@ -262,7 +262,7 @@ enum apm_err card_from_json(const json_t *value, struct card *ret_card,
 {
     struct card card = {0};
     const char *wrong = fields_from_json(value, &card);
-    if (wrong != NULL)
+    if (wrong != nullptr)
         return explain(ret_detail, APM_ERR_BAD_INPUT, "card %s: %s is missing or malformed",
                        card.id, wrong);
     /* The signature would not cover fields that the struct does not hold. */
@@ -282,7 +282,7 @@ enum apm_err card_write(const char *path, const struct card *card, struct error_
 
 enum apm_err card_read(const char *path, struct card *ret_card, struct error_detail *ret_detail)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = json_read_file(path, CARD_FILE_BYTES_MAX, &json, ret_detail);
     if (err != APM_OK)
         return err;

@@ -90,18 +90,18 @@ bool card_verify(const struct card *card);
 /* A new reference. */
 json_t *card_to_json(const struct card *card);
 /* Checks form, not signature. BAD_INPUT with the field's name. */
-WARN_UNUSED enum apm_err card_from_json(const json_t *value, struct card *ret_card,
-                                        struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err card_from_json(const json_t *value, struct card *ret_card,
+                                          struct error_detail *ret_detail);
 
 /* The card as events hold it: a `card` record. Returns its size. */
 size_t card_to_record(const struct card *card, uint8_t out[CARD_BYTES_MAX]);
 /* Checks form, not signature. */
 bool card_from_record(struct span bytes, struct card *ret_card);
 
-WARN_UNUSED enum apm_err card_write(const char *path, const struct card *card,
-                                    struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err card_write(const char *path, const struct card *card,
+                                      struct error_detail *ret_detail);
 /* Form and signature. */
-WARN_UNUSED enum apm_err card_read(const char *path, struct card *ret_card,
-                                   struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err card_read(const char *path, struct card *ret_card,
+                                     struct error_detail *ret_detail);
 
 #endif

@@ -8,7 +8,7 @@
 #include "common/pure/base/must.h"
 
 /* At least 112 bits, which rules out SHA-1, and RSA below 2,048 bits. */
-#define SECURITY_LEVEL 2
+constexpr int SECURITY_LEVEL = 2;
 
 bool client_authorities_add(struct client_authorities *authorities, struct span certificate)
 {
@@ -45,7 +45,7 @@ bool client_authorities_have(const struct client_authorities *authorities, const
 
 static X509 *parse(struct span certificate)
 {
-    return d2i_X509(NULL, &certificate.data, (long)certificate.size);
+    return d2i_X509(nullptr, &certificate.data, (long)certificate.size);
 }
 
 static uint64_t first_end_ms(const X509_STORE_CTX *context)
@@ -73,8 +73,8 @@ static int verify(struct span authority, STACK_OF(X509) * shown, uint64_t now_ms
     X509 *trusted = parse(authority);
     int result = X509_V_ERR_UNSPECIFIED;
 
-    MUST(store != NULL && context != NULL);
-    if (trusted != NULL && X509_STORE_add_cert(store, trusted) == 1 &&
+    MUST(store != nullptr && context != nullptr);
+    if (trusted != nullptr && X509_STORE_add_cert(store, trusted) == 1 &&
         X509_STORE_CTX_init(context, store, sk_X509_value(shown, 0), shown) == 1 &&
         X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_CLIENT) == 1) {
         X509_STORE_CTX_set_flags(context, X509_V_FLAG_PARTIAL_CHAIN);
@@ -108,17 +108,17 @@ struct client_verdict client_authorities_verify(const struct client_authorities 
     STACK_OF(X509) *shown = sk_X509_new_null();
     X509 *next;
 
-    MUST(shown != NULL);
-    for (uint32_t i = 0; i < chain->n && (next = parse(chain->list[i])) != NULL; i++)
+    MUST(shown != nullptr);
+    for (uint32_t i = 0; i < chain->n && (next = parse(chain->list[i])) != nullptr; i++)
         MUST(sk_X509_push(shown, next) > 0);
-    for (uint32_t i = 0; i < authorities->n && sk_X509_num(shown) > 0 && verdict.flaw != NULL;
+    for (uint32_t i = 0; i < authorities->n && sk_X509_num(shown) > 0 && verdict.flaw != nullptr;
          i++) {
         const int result =
             verify(client_authorities_at(authorities, i), shown, now_ms, &verdict.ends_ms);
         verdict.id = authorities->ids[i];
         verdict.is_issued |= !is_of_other_issuer(result);
         if (!is_of_other_issuer(result))
-            verdict.flaw = result == X509_V_OK ? NULL : X509_verify_cert_error_string(result);
+            verdict.flaw = result == X509_V_OK ? nullptr : X509_verify_cert_error_string(result);
     }
     sk_X509_pop_free(shown, X509_free);
     ERR_clear_error();

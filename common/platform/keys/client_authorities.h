@@ -27,7 +27,7 @@ struct client_chain {
 };
 
 struct client_verdict {
-    const char *flaw; /* static; NULL: it is accepted */
+    const char *flaw; /* static; nullptr: it is accepted */
     bool is_issued;   /* the chain leads to one of the authorities, at least by its names */
     struct hash id;
     uint64_t ends_ms; /* when the first certificate on the path expires, in Unix time */

@@ -9,15 +9,15 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/utf8.h"
 
-#define COMMON_NAME_BYTES_MAX 256u /* 64 characters of UTF-8 */
-#define DNS_NAME_BYTES_MAX 253u
+constexpr unsigned COMMON_NAME_BYTES_MAX = 256; /* 64 characters of UTF-8 */
+constexpr unsigned DNS_NAME_BYTES_MAX = 253;
 #define SPIFFE_SCHEME "spiffe://"
 #define LETTERS_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 
 struct client_names {
-    uint8_t *common_name; /* NULL unless the subject has exactly one */
+    uint8_t *common_name; /* nullptr unless the subject has exactly one */
     size_t common_name_size;
-    GENERAL_NAMES *alternatives; /* may be NULL */
+    GENERAL_NAMES *alternatives; /* may be nullptr */
 };
 
 const char *client_name_field(enum client_name_kind kind)
@@ -49,17 +49,17 @@ static const char *find_flaw(enum client_name_kind kind, const char *text)
 
     if (kind == CLIENT_DNS_NAME)
         return consists_of(text, LETTERS_AND_DIGITS "-_.", DNS_NAME_BYTES_MAX) && text[0] != '.'
-                   ? NULL
+                   ? nullptr
                    : "give one whole name of at most 253 bytes, without a star";
     if (kind == CLIENT_URI)
         return consists_of(text, LETTERS_AND_DIGITS "-._~:/?#[]@!$&'()+,;=%",
                            CLIENT_NAME_BYTES - 1) &&
-                       isalpha((uint8_t)text[0]) && strchr(text, ':') != NULL
-                   ? NULL
+                       isalpha((uint8_t)text[0]) && strchr(text, ':') != nullptr
+                   ? nullptr
                    : "give one whole URI of at most 2,048 bytes, without a star, as in "
                      "spiffe://example.net/shop";
     return bytes.size > 0 && bytes.size <= COMMON_NAME_BYTES_MAX && utf8_is_valid(bytes)
-               ? NULL
+               ? nullptr
                : "give 1 to 256 bytes of UTF-8";
 }
 
@@ -68,12 +68,12 @@ const char *client_name_read(enum client_name_kind kind, const char *text,
 {
     const char *flaw = find_flaw(kind, text);
 
-    if (flaw != NULL)
+    if (flaw != nullptr)
         return flaw;
     *ret_name = (struct client_name){.kind = kind};
     for (size_t i = 0; text[i] != 0; i++)
         ret_name->text[i] = (char)(kind == CLIENT_DNS_NAME ? tolower((uint8_t)text[i]) : text[i]);
-    return NULL;
+    return nullptr;
 }
 
 /* ---- a certificate's names ---- */
@@ -86,17 +86,17 @@ static void read_common_name(const X509_NAME *subject, struct client_names *name
         return;
     const int size = ASN1_STRING_to_UTF8(
         &names->common_name, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
-    names->common_name_size = names->common_name != NULL ? (size_t)size : 0;
+    names->common_name_size = names->common_name != nullptr ? (size_t)size : 0;
 }
 
 struct client_names *client_names_new(struct span certificate)
 {
     struct client_names *names = mem_new(1, sizeof(*names));
-    X509 *parsed = d2i_X509(NULL, &certificate.data, (long)certificate.size);
+    X509 *parsed = d2i_X509(nullptr, &certificate.data, (long)certificate.size);
 
-    if (parsed != NULL) {
+    if (parsed != nullptr) {
         read_common_name(X509_get_subject_name(parsed), names);
-        names->alternatives = X509_get_ext_d2i(parsed, NID_subject_alt_name, NULL, NULL);
+        names->alternatives = X509_get_ext_d2i(parsed, NID_subject_alt_name, nullptr, nullptr);
     }
     X509_free(parsed);
     ERR_clear_error();
@@ -108,7 +108,7 @@ void client_names_free(struct client_names **names)
     OPENSSL_free((*names)->common_name);
     GENERAL_NAMES_free((*names)->alternatives);
     free(*names);
-    *names = NULL;
+    *names = nullptr;
 }
 
 static bool is_spiffe_id(const char *text)

@@ -21,7 +21,7 @@ const char *client_name_field(enum client_name_kind kind);
 /* For people: "common name", "URI" or "DNS name". */
 const char *client_name_label(enum client_name_kind kind);
 
-/* Returns what is wrong with the text, or NULL. */
+/* Returns what is wrong with the text, or nullptr. */
 const char *client_name_read(enum client_name_kind kind, const char *text,
                              struct client_name *ret_name);
 

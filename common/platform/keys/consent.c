@@ -9,7 +9,7 @@
 
 #define LABEL "APM2 CONSENT"
 #define BYTES_MAX (sizeof(struct sig) + JOINT_NAME_MAX)
-#define LINE_CHARACTERS 64
+constexpr int LINE_CHARACTERS = 64;
 
 enum apm_err consent_give(const struct sign_pair *pair, const struct hash *chain, const char *space,
                           struct consent *consent, struct error_detail *ret_detail)
@@ -28,7 +28,8 @@ struct consent consent_sign(const struct sign_pair *pair, const struct hash *cha
 {
     struct consent consent = {.member = *member};
 
-    MUST(sign_pair_has_secret(pair) && consent_give(pair, chain, space, &consent, NULL) == APM_OK);
+    MUST(sign_pair_has_secret(pair) &&
+         consent_give(pair, chain, space, &consent, nullptr) == APM_OK);
     return consent;
 }
 

@@ -16,9 +16,9 @@ struct consent {
 };
 
 /* Signs for the member that `consent` names. Only a key in ssh-agent can fail (ssh_agent.h). */
-WARN_UNUSED enum apm_err consent_give(const struct sign_pair *pair, const struct hash *chain,
-                                      const char *space, struct consent *consent,
-                                      struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err consent_give(const struct sign_pair *pair, const struct hash *chain,
+                                        const char *space, struct consent *consent,
+                                        struct error_detail *ret_detail);
 /* The same for a pair that has its secret. */
 struct consent consent_sign(const struct sign_pair *pair, const struct hash *chain,
                             const char *space, const struct joint_name *member);

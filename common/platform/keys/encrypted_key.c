@@ -8,11 +8,11 @@
 
 /* One guess costs 16 MiB and, on a processor of today, a tenth of a second or two. More memory
  * than 32 MiB is refused by the programs that read the file. */
-#define SCRYPT_N 16384u
-#define SCRYPT_R 8u
-#define SCRYPT_P 5u
+constexpr unsigned SCRYPT_N = 16384;
+constexpr unsigned SCRYPT_R = 8;
+constexpr unsigned SCRYPT_P = 5;
 
-#define CIPHERTEXT_BYTES_MAX 4096
+constexpr int CIPHERTEXT_BYTES_MAX = 4096;
 
 bool encrypted_key_is(struct span text)
 {
@@ -27,14 +27,14 @@ static X509_SIG *encrypt(const struct pkcs8_key *key, struct span passphrase)
     const uint8_t *at = der;
 
     pkcs8_der_encode(key, der);
-    PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &at, sizeof(der));
+    PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(nullptr, &at, sizeof(der));
     X509_ALGOR *algorithm =
-        PKCS5_pbe2_set_scrypt(EVP_aes_256_cbc(), NULL, 0, NULL, SCRYPT_N, SCRYPT_R, SCRYPT_P);
-    X509_SIG *sealed = NULL;
-    if (info != NULL && algorithm != NULL)
+        PKCS5_pbe2_set_scrypt(EVP_aes_256_cbc(), nullptr, 0, nullptr, SCRYPT_N, SCRYPT_R, SCRYPT_P);
+    X509_SIG *sealed = nullptr;
+    if (info != nullptr && algorithm != nullptr)
         sealed =
             PKCS8_set0_pbe((const char *)passphrase.data, (int)passphrase.size, info, algorithm);
-    if (sealed == NULL) /* else it has become a part of that */
+    if (sealed == nullptr) /* else it has become a part of that */
         X509_ALGOR_free(algorithm);
     PKCS8_PRIV_KEY_INFO_free(info);
     sodium_memzero(der, sizeof(der));
@@ -48,7 +48,7 @@ size_t encrypted_key_write(const struct pkcs8_key *key, struct span passphrase,
     BIO *text = BIO_new(BIO_s_mem());
     int size = 0;
 
-    if (sealed != NULL && text != NULL && PEM_write_bio_PKCS8(text, sealed) == 1)
+    if (sealed != nullptr && text != nullptr && PEM_write_bio_PKCS8(text, sealed) == 1)
         size = BIO_read(text, out, ENCRYPTED_PEM_BYTES_MAX);
     (void)BIO_free(text);
     X509_SIG_free(sealed);
@@ -65,8 +65,8 @@ static enum encrypted_key_verdict judge(const uint8_t *der, int size, struct pkc
 
     if (size == (int)PKCS8_DER_BYTES && pkcs8_der_decode(der, ret_key))
         return ENCRYPTED_KEY_OK;
-    PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &at, size);
-    bool is_key = info != NULL;
+    PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(nullptr, &at, size);
+    bool is_key = info != nullptr;
     PKCS8_PRIV_KEY_INFO_free(info);
     return is_key ? ENCRYPTED_KEY_OTHER : ENCRYPTED_KEY_WRONG_PASSPHRASE;
 }
@@ -100,11 +100,11 @@ enum encrypted_key_verdict encrypted_key_read(struct span text, struct span pass
     uint8_t der[CIPHERTEXT_BYTES_MAX];
     const uint8_t *at = der;
     size_t size = pem_decode(text, PEM_ENCRYPTED, der, sizeof(der));
-    X509_SIG *sealed = d2i_X509_SIG(NULL, &at, (long)size);
+    X509_SIG *sealed = d2i_X509_SIG(nullptr, &at, (long)size);
     EVP_CIPHER_CTX *cipher = EVP_CIPHER_CTX_new();
     enum encrypted_key_verdict verdict = ENCRYPTED_KEY_DAMAGED;
 
-    if (sealed != NULL && cipher != NULL)
+    if (sealed != nullptr && cipher != nullptr)
         verdict = decrypt(sealed, passphrase, cipher, ret_key);
     EVP_CIPHER_CTX_free(cipher); /* wipes it */
     X509_SIG_free(sealed);

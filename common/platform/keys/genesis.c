@@ -19,7 +19,7 @@ struct statement {
 struct genesis *genesis_new(void)
 {
     struct genesis *genesis = calloc(1, sizeof(*genesis));
-    MUST(genesis != NULL);
+    MUST(genesis != nullptr);
     genesis->rules_version = GENESIS_RULES_VERSION;
     genesis->parameters = (struct genesis_parameters){GENESIS_PARAMETERS(PARAMETER_DEFAULT)};
     return genesis;
@@ -42,7 +42,7 @@ struct genesis *genesis_clone(const struct genesis *genesis)
 void genesis_destroy(struct genesis **genesis)
 {
     free(*genesis);
-    *genesis = NULL;
+    *genesis = nullptr;
 }
 
 enum limit genesis_excess_limit(const struct genesis_parameters *parameters, uint64_t rules)
@@ -81,7 +81,7 @@ struct bundle_limits genesis_bundle_limits(const struct genesis *genesis)
 
 enum apm_err genesis_chain(const json_t *json, struct hash *ret_chain)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t size = 0;
     if (!json_is_object(json) || canonical_json_without(json, "signatures", &text, &size) != APM_OK)
         return APM_ERR_GENESIS;

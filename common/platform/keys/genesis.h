@@ -113,13 +113,13 @@ void genesis_destroy(struct genesis **genesis);
 
 /* The document of a filled-in struct (all but the derived fields; cards in any
  * order), without signatures. GENESIS with the reason. ret_json: a new reference. */
-WARN_UNUSED enum apm_err genesis_create(const struct genesis *plan, json_t **ret_json,
-                                        struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_create(const struct genesis *plan, json_t **ret_json,
+                                          struct error_detail *ret_detail);
 
 /* Adds one T0 signature; a second by the same key changes nothing. DENIED: not a
  * key of the T0 set. */
-WARN_UNUSED enum apm_err genesis_sign(json_t *json, const struct sign_pair *pair,
-                                      struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_sign(json_t *json, const struct sign_pair *pair,
+                                        struct error_detail *ret_detail);
 
 /* Did this key sign the document as it is now? */
 bool genesis_is_signed_by(const json_t *json, const struct key *key);
@@ -127,29 +127,29 @@ bool genesis_is_signed_by(const json_t *json, const struct key *key);
 /* How many good T0 signatures it still lacks; UINT32_MAX: no T0 set to be read. */
 uint32_t genesis_signatures_missing(const json_t *json);
 
-WARN_UNUSED enum apm_err genesis_chain(const json_t *json, struct hash *ret_chain);
+[[nodiscard]] enum apm_err genesis_chain(const json_t *json, struct hash *ret_chain);
 
-WARN_UNUSED enum apm_err genesis_from_json(const json_t *json, struct genesis **ret_genesis,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_from_json(const json_t *json, struct genesis **ret_genesis,
+                                             struct error_detail *ret_detail);
 
-WARN_UNUSED enum apm_err genesis_read(const char *path, struct genesis **ret_genesis,
-                                      struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_read(const char *path, struct genesis **ret_genesis,
+                                        struct error_detail *ret_detail);
 /* The same for a program that executes and replays no blocks. It also accepts rules and parameters
  * that are newer than this program. */
-WARN_UNUSED enum apm_err genesis_read_as_client(const char *path, struct genesis **ret_genesis,
-                                                struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_read_as_client(const char *path, struct genesis **ret_genesis,
+                                                  struct error_detail *ret_detail);
 /* GENESIS if the development version before 0.1.0 wrote the file. Any other file passes, even a
  * missing one. genesis_read includes this check. */
-WARN_UNUSED enum apm_err genesis_refuse_development(const char *path,
-                                                    struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_refuse_development(const char *path,
+                                                      struct error_detail *ret_detail);
 /* A document that may still lack T0 signatures: everything else is checked. ret_json: a new
  * reference. */
-WARN_UNUSED enum apm_err genesis_read_unsigned(const char *path, json_t **ret_json,
-                                               struct genesis **ret_genesis,
-                                               struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_read_unsigned(const char *path, json_t **ret_json,
+                                                 struct genesis **ret_genesis,
+                                                 struct error_detail *ret_detail);
 /* A new file, mode 0644: BUSY if there is one. */
-WARN_UNUSED enum apm_err genesis_write(const char *path, const json_t *json,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_write(const char *path, const json_t *json,
+                                         struct error_detail *ret_detail);
 
 /* The index of the validator with this signing key; n_validators if there is none. */
 uint32_t genesis_index_of(const struct genesis *genesis, const struct key *key);

@@ -10,7 +10,7 @@
 static json_t *text_json(const char *text)
 {
     json_t *value = json_string(text);
-    return value != NULL ? value : json_string("");
+    return value != nullptr ? value : json_string("");
 }
 
 static json_t *t0_json(const struct genesis *plan)
@@ -31,7 +31,7 @@ static int card_cmp(const void *a, const void *b)
 
 static json_t *validators_json(const struct genesis *plan)
 {
-    const struct card *by_id[VALIDATORS_MAX] = {NULL};
+    const struct card *by_id[VALIDATORS_MAX] = {nullptr};
     for (uint32_t i = 0; i < plan->n_validators; i++)
         by_id[i] = &plan->cards[i];
     qsort(by_id, plan->n_validators, sizeof(const struct card *), card_cmp);
@@ -93,13 +93,13 @@ static json_t *plan_json(const struct genesis *plan)
     return json;
 }
 
-/* Returns NULL if there is no room for the start entries. */
+/* Returns nullptr if there is no room for the start entries. */
 static json_t *compatible_json(const struct genesis *plan)
 {
     struct genesis *stated = genesis_new();
 
     *stated = *plan;
-    json_t *json = genesis_start_make_compatible(stated) ? plan_json(stated) : NULL;
+    json_t *json = genesis_start_make_compatible(stated) ? plan_json(stated) : nullptr;
     genesis_destroy(&stated);
     return json;
 }
@@ -110,7 +110,7 @@ enum apm_err genesis_create(const struct genesis *plan, json_t **ret_json,
     MUST(plan->n_t0 <= GENESIS_T0_MAX && plan->n_validators <= VALIDATORS_MAX &&
          plan->n_actors <= GENESIS_ACTORS_MAX && plan->n_schemas <= GENESIS_SCHEMAS_MAX);
     json_t *json = plan->is_compatible_form ? compatible_json(plan) : plan_json(plan);
-    if (json == NULL)
+    if (json == nullptr)
         return explain(ret_detail, APM_ERR_GENESIS, "genesis: too many actors");
     /* A document that a node would refuse is not written. */
     struct genesis *check = genesis_new();

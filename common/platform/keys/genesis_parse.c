@@ -5,7 +5,7 @@
 #include "common/platform/keys/genesis_start.h"
 #include "common/platform/keys/kernel_schema.h"
 
-#define GENESIS_FIELDS 8u /* and `signatures` */
+constexpr unsigned GENESIS_FIELDS = 8; /* and `signatures` */
 #define CREATED_MAX_MS ((1ull << 53) - 1)
 
 static enum apm_err refuse(struct error_detail *ret_detail, const char *field)
@@ -74,8 +74,8 @@ static bool parse_right(const json_t *json, struct genesis_actor *actor)
 {
     struct genesis_right *right = &actor->rights[actor->n_rights++];
     const char *text = json_string_value(json);
-    const char *slash = text != NULL ? strchr(text, '/') : NULL;
-    if (slash == NULL)
+    const char *slash = text != nullptr ? strchr(text, '/') : nullptr;
+    if (slash == nullptr)
         return false;
     size_t family_size = (size_t)(slash - text);
     size_t verb_size = strlen(slash + 1);
@@ -144,7 +144,8 @@ static enum apm_err parse_schemas(const json_t *json, struct genesis *ret_genesi
 /* Rules that this program does not know may bring further members. */
 static bool has_known_members(const json_t *json)
 {
-    const size_t n = json_object_size(json) - (json_object_get(json, "signatures") != NULL ? 1 : 0);
+    const size_t n =
+        json_object_size(json) - (json_object_get(json, "signatures") != nullptr ? 1 : 0);
 
     return n == GENESIS_FIELDS ||
            (n > GENESIS_FIELDS && json_u64(json, "rules_version") > rules_known);
@@ -161,7 +162,7 @@ static const char *parse_head(const json_t *json, struct genesis *ret_genesis)
         return "created_ms";
     if (!genesis_parse_t0(json, ret_genesis))
         return "t0";
-    return NULL;
+    return nullptr;
 }
 
 static void derive(struct genesis *genesis)
@@ -185,7 +186,7 @@ static void derive(struct genesis *genesis)
 /* No release has the parameter nonce_window. */
 enum apm_err genesis_check_version(const json_t *json, struct error_detail *ret_detail)
 {
-    if (json_object_get(json_object_get(json, "parameters"), "nonce_window") == NULL)
+    if (json_object_get(json_object_get(json, "parameters"), "nonce_window") == nullptr)
         return APM_OK;
     return explain(ret_detail, APM_ERR_GENESIS,
                    "this cluster was made by a development version before 0.1.0 and is left as it "
@@ -198,7 +199,7 @@ enum apm_err genesis_parse_as_client(const json_t *json, struct genesis *ret_gen
     if (genesis_check_version(json, ret_detail) != APM_OK)
         return APM_ERR_GENESIS;
     const char *wrong = parse_head(json, ret_genesis);
-    if (wrong != NULL)
+    if (wrong != nullptr)
         return refuse(ret_detail, wrong);
     enum apm_err err =
         parse_validators(json_object_get(json, "validators"), ret_genesis, ret_detail);

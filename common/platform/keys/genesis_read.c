@@ -48,7 +48,7 @@ static enum apm_err read_json(const char *path, json_t **ret_json, struct error_
 static enum apm_err read_signed(const char *path, bool is_client, struct genesis **ret_genesis,
                                 struct error_detail *ret_detail)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = read_json(path, &json, ret_detail);
     if (err != APM_OK)
         return err;
@@ -72,7 +72,7 @@ enum apm_err genesis_read_as_client(const char *path, struct genesis **ret_genes
 
 enum apm_err genesis_refuse_development(const char *path, struct error_detail *ret_detail)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     struct error_detail detail = {""};
     if (read_json(path, &json, &detail) != APM_OK)
         return APM_OK;
@@ -84,7 +84,7 @@ enum apm_err genesis_refuse_development(const char *path, struct error_detail *r
 enum apm_err genesis_read_unsigned(const char *path, json_t **ret_json,
                                    struct genesis **ret_genesis, struct error_detail *ret_detail)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = read_json(path, &json, ret_detail);
     if (err != APM_OK)
         return err;

@@ -12,7 +12,7 @@
 #define RULES_NAME "rules_version"
 
 /* The lowest capabilities_max that released programs read, and so the fewest start entries. */
-#define STATED_CAPABILITIES_MAX 16u
+constexpr unsigned STATED_CAPABILITIES_MAX = 16;
 
 /* The highest value that the compatible form states. These are the bounds of 0.1.0, and never
  * change. A parameter that is missing here came later, and is not stated at all. */
@@ -160,7 +160,7 @@ static bool read_entry(const char *text, json_t *entries)
 
     memcpy(name, text, size);
     if (size == 0 || text[size] == 0 || !quantity_read(text + size + 1, no_units, &value) ||
-        value > INT64_MAX || json_object_get(entries, name) != NULL)
+        value > INT64_MAX || json_object_get(entries, name) != nullptr)
         return false;
     if (strcmp(name, PADDING_NAME) != 0)
         MUST(json_object_set_new(entries, name, json_integer((json_int_t)value)) == 0);
@@ -211,7 +211,7 @@ static enum apm_err take_parameter(const struct parameter *row, const json_t *me
                                    json_t *entries, struct genesis *genesis,
                                    struct error_detail *ret_detail)
 {
-    const bool is_left_out = is_optional(row) && json_object_get(members, row->name) == NULL;
+    const bool is_left_out = is_optional(row) && json_object_get(members, row->name) == nullptr;
     uint64_t stated = row->fallback;
 
     if (!is_left_out && !json_field_u64(members, row->name, INT64_MAX, &stated))
@@ -241,12 +241,12 @@ static enum apm_err take_parameters(const json_t *members, json_t *entries, stru
         enum apm_err err = take_parameter(row, members, entries, genesis, ret_detail);
         if (err != APM_OK)
             return err;
-        n_known += json_object_get(members, row->name) != NULL;
+        n_known += json_object_get(members, row->name) != nullptr;
     }
     if (json_object_size(members) != n_known && genesis->rules_version <= rules_known)
         return refuse(ret_detail, "", "parameters");
     const char *unknown = json_object_iter_key(json_object_iter(entries));
-    if (unknown != NULL)
+    if (unknown != nullptr)
         note_too_new(genesis, unknown, json_u64(entries, unknown));
     return APM_OK;
 }

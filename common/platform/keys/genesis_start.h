@@ -27,7 +27,7 @@ json_t *genesis_start_parameters_json(const struct genesis_parameters *parameter
 
 /* Reads the rules and parameters of either form, and removes the start entries from the actors,
  * which must have been read. Values that only a newer program can follow set `too_new`. */
-WARN_UNUSED enum apm_err genesis_start_parse(const json_t *json, struct genesis *genesis,
-                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err genesis_start_parse(const json_t *json, struct genesis *genesis,
+                                               struct error_detail *ret_detail);
 
 #endif

@@ -20,7 +20,7 @@ static bool share_a_curve_key(const struct card *a, const struct card *b)
     return false;
 }
 
-/* The value that two cards share but must not; NULL: none. */
+/* The value that two cards share but must not; nullptr: none. */
 static const char *card_clash(const struct card *a, const struct card *b)
 {
     if (strcmp(a->id, b->id) == 0)
@@ -33,7 +33,7 @@ static const char *card_clash(const struct card *a, const struct card *b)
         return "address";
     if (hash_eq(&a->instance, &b->instance))
         return "instance";
-    return share_a_curve_key(a, b) ? "CURVE key" : NULL;
+    return share_a_curve_key(a, b) ? "CURVE key" : nullptr;
 }
 
 static enum apm_err check_cards(const struct genesis *genesis, struct error_detail *ret_detail)
@@ -44,7 +44,7 @@ static enum apm_err check_cards(const struct genesis *genesis, struct error_deta
             return alike(ret_detail, "CURVE key", "two services", card->id);
         for (uint32_t k = 0; k < i; k++) {
             const char *what = card_clash(&genesis->cards[k], card);
-            if (what != NULL)
+            if (what != nullptr)
                 return alike(ret_detail, what, genesis->cards[k].id, card->id);
         }
     }

@@ -12,10 +12,10 @@
 #include "common/pure/base/must.h"
 
 /* Outside these bounds a key is weak, or so costly that tokens could stall a gateway. */
-#define MODULUS_BYTES_MIN 256u
-#define MODULUS_BYTES_MAX 1024u
-#define EXPONENT_BYTES_MAX 8u
-#define COORDINATE_BYTES_MAX 66u
+constexpr unsigned MODULUS_BYTES_MIN = 256;
+constexpr unsigned MODULUS_BYTES_MAX = 1024;
+constexpr unsigned EXPONENT_BYTES_MAX = 8;
+constexpr unsigned COORDINATE_BYTES_MAX = 66;
 
 enum scheme { SCHEME_PKCS1, SCHEME_PSS, SCHEME_ECDSA, SCHEME_EDDSA };
 
@@ -25,19 +25,19 @@ static const struct algorithm {
     const char *digest, *curve;
     size_t coordinate_bytes;
 } algorithms[] = {
-    {"RS256", "RSA", SCHEME_PKCS1, "SHA256", NULL, 0},
-    {"RS384", "RSA", SCHEME_PKCS1, "SHA384", NULL, 0},
-    {"RS512", "RSA", SCHEME_PKCS1, "SHA512", NULL, 0},
-    {"PS256", "RSA", SCHEME_PSS, "SHA256", NULL, 0},
-    {"PS384", "RSA", SCHEME_PSS, "SHA384", NULL, 0},
-    {"PS512", "RSA", SCHEME_PSS, "SHA512", NULL, 0},
+    {"RS256", "RSA", SCHEME_PKCS1, "SHA256", nullptr, 0},
+    {"RS384", "RSA", SCHEME_PKCS1, "SHA384", nullptr, 0},
+    {"RS512", "RSA", SCHEME_PKCS1, "SHA512", nullptr, 0},
+    {"PS256", "RSA", SCHEME_PSS, "SHA256", nullptr, 0},
+    {"PS384", "RSA", SCHEME_PSS, "SHA384", nullptr, 0},
+    {"PS512", "RSA", SCHEME_PSS, "SHA512", nullptr, 0},
     {"ES256", "EC", SCHEME_ECDSA, "SHA256", "P-256", 32},
     {"ES384", "EC", SCHEME_ECDSA, "SHA384", "P-384", 48},
     {"ES512", "EC", SCHEME_ECDSA, "SHA512", "P-521", 66},
-    {"EdDSA", "OKP", SCHEME_EDDSA, NULL, "Ed25519", 32},
-    {"EdDSA", "OKP", SCHEME_EDDSA, NULL, "Ed448", 57},
-    {"Ed25519", "OKP", SCHEME_EDDSA, NULL, "Ed25519", 32},
-    {"Ed448", "OKP", SCHEME_EDDSA, NULL, "Ed448", 57},
+    {"EdDSA", "OKP", SCHEME_EDDSA, nullptr, "Ed25519", 32},
+    {"EdDSA", "OKP", SCHEME_EDDSA, nullptr, "Ed448", 57},
+    {"Ed25519", "OKP", SCHEME_EDDSA, nullptr, "Ed25519", 32},
+    {"Ed448", "OKP", SCHEME_EDDSA, nullptr, "Ed448", 57},
 };
 
 /* ---- what a key is meant for ---- */
@@ -57,7 +57,7 @@ static bool has_text(const json_t *key, const char *name, const char *value)
 
 static bool is_absent_or(const json_t *key, const char *name, const char *value)
 {
-    return json_object_get(key, name) == NULL || has_text(key, name, value);
+    return json_object_get(key, name) == nullptr || has_text(key, name, value);
 }
 
 /* The first row that the key allows, among those with this name or else among all. NULL: none. */
@@ -65,24 +65,24 @@ static const struct algorithm *algorithm_of(const json_t *key, const char *name)
 {
     for (size_t i = 0; i < N_ELEMENTS(algorithms); i++) {
         const struct algorithm *row = &algorithms[i];
-        if ((name == NULL || strcmp(row->name, name) == 0) && has_text(key, "kty", row->type) &&
+        if ((name == nullptr || strcmp(row->name, name) == 0) && has_text(key, "kty", row->type) &&
             is_absent_or(key, "alg", row->name) &&
-            (row->curve == NULL || has_text(key, "crv", row->curve)))
+            (row->curve == nullptr || has_text(key, "crv", row->curve)))
             return row;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool issuer_key_fits(const json_t *key, const char *algorithm)
 {
-    return algorithm_of(key, algorithm) != NULL;
+    return algorithm_of(key, algorithm) != nullptr;
 }
 
 /* RFC 7517, 4.2 and 4.3. A SPIFFE bundle marks its keys for tokens with "jwt-svid". */
 static bool is_for_signatures(const json_t *key)
 {
     const json_t *operations = json_object_get(key, "key_ops");
-    bool may_verify = operations == NULL;
+    bool may_verify = operations == nullptr;
 
     for (size_t i = 0; i < json_array_size(operations); i++)
         may_verify |= span_eq(json_span(json_array_get(operations, i)), span_of_text("verify"));
@@ -102,32 +102,32 @@ static struct number number_of(const json_t *key, const char *name)
     struct number number;
 
     if (sodium_base642bin(number.bytes, sizeof(number.bytes), text, strlen(text), "=", &number.size,
-                          NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0)
+                          nullptr, sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0)
         number.size = 0;
     return number;
 }
 
-/* NULL: without its leading zeros, its size is out of bounds. */
+/* nullptr: without its leading zeros, its size is out of bounds. */
 static BIGNUM *integer_of(const json_t *key, const char *name, size_t size_min, size_t size_max)
 {
     const struct number number = number_of(key, name);
-    BIGNUM *integer = BN_bin2bn(number.bytes, (int)number.size, NULL);
+    BIGNUM *integer = BN_bin2bn(number.bytes, (int)number.size, nullptr);
 
-    MUST(integer != NULL);
+    MUST(integer != nullptr);
     if ((size_t)BN_num_bytes(integer) >= size_min && (size_t)BN_num_bytes(integer) <= size_max)
         return integer;
     BN_free(integer);
-    return NULL;
+    return nullptr;
 }
 
-/* Frees the builder. NULL, here and below: it is no usable key. */
+/* Frees the builder. nullptr, here and below: it is no usable key. */
 static EVP_PKEY *import(const char *type, OSSL_PARAM_BLD *builder)
 {
-    EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_from_name(NULL, type, NULL);
+    EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr);
     OSSL_PARAM *parameters = OSSL_PARAM_BLD_to_param(builder);
-    EVP_PKEY *public = NULL;
+    EVP_PKEY *public = nullptr;
 
-    MUST(parameters != NULL && EVP_PKEY_fromdata_init(context) == 1);
+    MUST(parameters != nullptr && EVP_PKEY_fromdata_init(context) == 1);
     (void)EVP_PKEY_fromdata(context, &public, EVP_PKEY_PUBLIC_KEY, parameters);
     OSSL_PARAM_free(parameters);
     OSSL_PARAM_BLD_free(builder);
@@ -139,11 +139,12 @@ static EVP_PKEY *open_rsa(const json_t *key)
 {
     BIGNUM *modulus = integer_of(key, "n", MODULUS_BYTES_MIN, MODULUS_BYTES_MAX);
     BIGNUM *exponent = integer_of(key, "e", 1, EXPONENT_BYTES_MAX);
-    EVP_PKEY *public = NULL;
+    EVP_PKEY *public = nullptr;
 
-    if (modulus != NULL && exponent != NULL && !BN_is_one(exponent)) {
+    if (modulus != nullptr && exponent != nullptr && !BN_is_one(exponent)) {
         OSSL_PARAM_BLD *builder = OSSL_PARAM_BLD_new();
-        MUST(builder != NULL && OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_RSA_N, modulus) &&
+        MUST(builder != nullptr &&
+             OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_RSA_N, modulus) &&
              OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_RSA_E, exponent));
         public = import("RSA", builder);
     }
@@ -158,13 +159,13 @@ static EVP_PKEY *open_ec(const json_t *key, const struct algorithm *algorithm)
     const size_t size = algorithm->coordinate_bytes;
     BIGNUM *x = integer_of(key, "x", 1, size), *y = integer_of(key, "y", 1, size);
     uint8_t point[1 + 2 * COORDINATE_BYTES_MAX] = {POINT_CONVERSION_UNCOMPRESSED};
-    EVP_PKEY *public = NULL;
+    EVP_PKEY *public = nullptr;
 
-    if (x != NULL && y != NULL) {
+    if (x != nullptr && y != nullptr) {
         OSSL_PARAM_BLD *builder = OSSL_PARAM_BLD_new();
         (void)BN_bn2binpad(x, point + 1, (int)size);
         (void)BN_bn2binpad(y, point + 1 + size, (int)size);
-        MUST(builder != NULL &&
+        MUST(builder != nullptr &&
              OSSL_PARAM_BLD_push_utf8_string(builder, OSSL_PKEY_PARAM_GROUP_NAME, algorithm->curve,
                                              0) &&
              OSSL_PARAM_BLD_push_octet_string(builder, OSSL_PKEY_PARAM_PUB_KEY, point,
@@ -180,7 +181,7 @@ static EVP_PKEY *open_key(const json_t *key, const struct algorithm *algorithm)
 {
     if (algorithm->scheme == SCHEME_EDDSA) {
         const struct number x = number_of(key, "x");
-        return EVP_PKEY_new_raw_public_key_ex(NULL, algorithm->curve, NULL, x.bytes, x.size);
+        return EVP_PKEY_new_raw_public_key_ex(nullptr, algorithm->curve, nullptr, x.bytes, x.size);
     }
     return algorithm->scheme == SCHEME_ECDSA ? open_ec(key, algorithm) : open_rsa(key);
 }
@@ -189,9 +190,9 @@ static EVP_PKEY *open_key(const json_t *key, const struct algorithm *algorithm)
 
 static bool is_usable(const json_t *key)
 {
-    const struct algorithm *algorithm = algorithm_of(key, NULL);
-    EVP_PKEY *public = algorithm != NULL ? open_key(key, algorithm) : NULL;
-    const bool is_open = public != NULL;
+    const struct algorithm *algorithm = algorithm_of(key, nullptr);
+    EVP_PKEY *public = algorithm != nullptr ? open_key(key, algorithm) : nullptr;
+    const bool is_open = public != nullptr;
 
     EVP_PKEY_free(public);
     ERR_clear_error();
@@ -214,7 +215,7 @@ json_t *issuer_keys_of(const json_t *set)
     const json_t *listed = json_object_get(set, "keys");
 
     if (!json_is_array(listed) || json_array_size(listed) > ISSUER_KEYS_MAX)
-        return NULL;
+        return nullptr;
     json_t *keys = json_array();
     for (size_t i = 0; i < json_array_size(listed); i++)
         if (is_usable(json_array_get(listed, i)))
@@ -228,11 +229,11 @@ static bool verifies(EVP_PKEY *public, const struct algorithm *algorithm, struct
                      struct span signature)
 {
     EVP_MD_CTX *context = EVP_MD_CTX_new();
-    EVP_PKEY_CTX *options = NULL;
+    EVP_PKEY_CTX *options = nullptr;
 
-    MUST(context != NULL);
-    if (EVP_DigestVerifyInit_ex(context, &options, algorithm->digest, NULL, NULL, public, NULL) !=
-        1) {
+    MUST(context != nullptr);
+    if (EVP_DigestVerifyInit_ex(context, &options, algorithm->digest, nullptr, nullptr, public,
+                                nullptr) != 1) {
         EVP_MD_CTX_free(context);
         return false;
     }
@@ -250,13 +251,14 @@ static bool verifies_ecdsa(EVP_PKEY *public, const struct algorithm *algorithm, 
                            struct span signature)
 {
     const size_t half = algorithm->coordinate_bytes;
-    uint8_t *der = NULL;
+    uint8_t *der = nullptr;
 
     if (signature.size != 2 * half)
         return false;
     ECDSA_SIG *pair = ECDSA_SIG_new();
-    MUST(pair != NULL && ECDSA_SIG_set0(pair, BN_bin2bn(signature.data, (int)half, NULL),
-                                        BN_bin2bn(signature.data + half, (int)half, NULL)) == 1);
+    MUST(pair != nullptr &&
+         ECDSA_SIG_set0(pair, BN_bin2bn(signature.data, (int)half, nullptr),
+                        BN_bin2bn(signature.data + half, (int)half, nullptr)) == 1);
     const int size = i2d_ECDSA_SIG(pair, &der);
     MUST(size > 0);
     const bool is_signed = verifies(public, algorithm, text, span_of(der, (size_t)size));
@@ -269,9 +271,9 @@ bool issuer_key_verifies(const json_t *key, const char *algorithm, struct span t
                          struct span signature)
 {
     const struct algorithm *row = algorithm_of(key, algorithm);
-    EVP_PKEY *public = row != NULL ? open_key(key, row) : NULL;
+    EVP_PKEY *public = row != nullptr ? open_key(key, row) : nullptr;
     const bool is_signed =
-        public != NULL &&
+        public != nullptr &&
         (row->scheme == SCHEME_ECDSA ? verifies_ecdsa : verifies)(public, row, text, signature);
 
     EVP_PKEY_free(public);

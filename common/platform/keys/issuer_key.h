@@ -21,7 +21,7 @@ bool issuer_key_verifies(const json_t *key, const char *algorithm, struct span t
                          struct span signature);
 
 /* A new array of the set's keys that are meant for signatures and strong enough, each with only its
- * public members. It may be empty. NULL: the JSON is no key set, or has too many keys. */
+ * public members. It may be empty. nullptr: the JSON is no key set, or has too many keys. */
 json_t *issuer_keys_of(const json_t *set);
 
 #endif

@@ -8,7 +8,7 @@
 #include "common/platform/keys/token_json.h"
 
 /* An issuer's clock may be ahead by so much. A token's end gets no such margin. */
-#define EARLY_MS 60000u
+constexpr unsigned EARLY_MS = 60000;
 #define TIME_MAX_S 1e12
 
 const char *jwt_verdict_text(enum jwt_verdict verdict)
@@ -22,9 +22,9 @@ const char *jwt_verdict_text(enum jwt_verdict verdict)
 /* Takes what stands before the next dot. False: there is no dot. */
 static bool take_part(struct span *rest, struct span *ret_part)
 {
-    const uint8_t *dot = rest->size > 0 ? memchr(rest->data, '.', rest->size) : NULL;
+    const uint8_t *dot = rest->size > 0 ? memchr(rest->data, '.', rest->size) : nullptr;
 
-    if (dot == NULL)
+    if (dot == nullptr)
         return false;
     *ret_part = span_of(rest->data, (size_t)(dot - rest->data));
     *rest = span_of(dot + 1, rest->size - ret_part->size - 1);
@@ -36,9 +36,9 @@ static struct span decode(struct span text, uint8_t *room, size_t capacity)
 {
     size_t size = 0;
 
-    if (sodium_base642bin(room, capacity, (const char *)text.data, text.size, NULL, &size, NULL,
-                          sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0)
-        return span_of(NULL, 0);
+    if (sodium_base642bin(room, capacity, (const char *)text.data, text.size, nullptr, &size,
+                          nullptr, sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0)
+        return span_of(nullptr, 0);
     return span_of(room, size);
 }
 
@@ -48,9 +48,9 @@ static bool read_part(struct span part, json_t **ret_object)
     UNCLEARED uint8_t room[JWT_BYTES_MAX];
     const struct span plain = decode(part, room, sizeof(room));
 
-    if (plain.data != NULL && ret_object != NULL)
+    if (plain.data != nullptr && ret_object != nullptr)
         *ret_object = token_json_read(plain);
-    return plain.data != NULL;
+    return plain.data != nullptr;
 }
 
 static enum jwt_verdict read_parts(struct span token, struct jwt *jwt)
@@ -60,11 +60,11 @@ static enum jwt_verdict read_parts(struct span token, struct jwt *jwt)
     if (!take_part(&signature, &header) || !take_part(&signature, &payload) ||
         !read_part(header, &jwt->header))
         return JWT_MALFORMED;
-    if (json_object_get(jwt->header, "enc") != NULL)
+    if (json_object_get(jwt->header, "enc") != nullptr)
         return JWT_ENCRYPTED;
-    if (!read_part(payload, &jwt->claims) || !read_part(signature, NULL))
+    if (!read_part(payload, &jwt->claims) || !read_part(signature, nullptr))
         return JWT_MALFORMED;
-    if (jwt->header == NULL || jwt->claims == NULL)
+    if (jwt->header == nullptr || jwt->claims == nullptr)
         return JWT_NOT_JSON;
     jwt->signed_text = span_of(token.data, header.size + 1 + payload.size);
     jwt->signature = signature;
@@ -73,29 +73,29 @@ static enum jwt_verdict read_parts(struct span token, struct jwt *jwt)
 
 static bool is_among(const char *text, const char *const *list)
 {
-    while (*list != NULL && strcasecmp(text, *list) != 0)
+    while (*list != nullptr && strcasecmp(text, *list) != 0)
         list++;
-    return *list != NULL;
+    return *list != nullptr;
 }
 
 /* Keycloak has these in a claim. */
-static const char *const other_types[] = {"Refresh", "Offline", "Logout", NULL};
+static const char *const other_types[] = {"Refresh", "Offline", "Logout", nullptr};
 
 /* An issuer signs other things with the same key, and marks them with a media type such as
  * logout+jwt (RFC 8725, 3.11). RFC 7515, 4.1.9 says how to compare it. A plain word, such as
  * JWT or Bearer, is no such mark. */
 static bool has_credential_type(const json_t *header)
 {
-    static const char *const types[] = {"at+jwt", "id+jwt", "id_token+jwt", NULL};
+    static const char *const types[] = {"at+jwt", "id+jwt", "id_token+jwt", nullptr};
     static const char prefix[] = "application/";
     const json_t *given = json_object_get(header, "typ");
     const char *type = json_text(header, "typ");
 
     if (strncasecmp(type, prefix, strlen(prefix)) == 0)
         type += strlen(prefix);
-    if (given != NULL && !json_is_string(given))
+    if (given != nullptr && !json_is_string(given))
         return false;
-    return strchr(type, '+') != NULL ? is_among(type, types) : !is_among(type, other_types);
+    return strchr(type, '+') != nullptr ? is_among(type, types) : !is_among(type, other_types);
 }
 
 /* The type in the header is optional, so a logout token may differ from an ID token only by this
@@ -104,8 +104,8 @@ static bool reports_event(const json_t *claims)
 {
     json_t *events = json_object_get(claims, "events");
 
-    for (void *at = json_object_iter(events); at != NULL; at = json_object_iter_next(events, at))
-        if (strchr(json_object_iter_key(at), ':') != NULL)
+    for (void *at = json_object_iter(events); at != nullptr; at = json_object_iter_next(events, at))
+        if (strchr(json_object_iter_key(at), ':') != nullptr)
             return true;
     return false;
 }
@@ -118,7 +118,7 @@ static enum jwt_verdict check_kind(const struct jwt *jwt)
         return JWT_UNSIGNED;
     if (!issuer_algorithm_is_known(algorithm))
         return JWT_OTHER_ALGORITHM;
-    if (json_object_get(jwt->header, "crit") != NULL)
+    if (json_object_get(jwt->header, "crit") != nullptr)
         return JWT_CRITICAL;
     if (reports_event(jwt->claims))
         return JWT_EVENT;
@@ -145,7 +145,7 @@ static enum jwt_verdict check_claims(struct jwt *jwt, uint64_t now_ms)
     if (!json_is_number(end) || json_text(jwt->claims, "iss")[0] == 0 || subject_size == 0 ||
         subject_size > JWT_SUBJECT_BYTES_MAX)
         return JWT_INCOMPLETE;
-    if (json_number_value(end) >= TIME_MAX_S || (start != NULL && !json_is_number(start)))
+    if (json_number_value(end) >= TIME_MAX_S || (start != nullptr && !json_is_number(start)))
         return JWT_ENDLESS;
     jwt->ends_ms = time_ms_of(end);
     if (now_ms >= jwt->ends_ms)
@@ -155,7 +155,7 @@ static enum jwt_verdict check_claims(struct jwt *jwt, uint64_t now_ms)
 
 enum jwt_verdict jwt_read(struct span token, uint64_t now_ms, struct jwt *ret_jwt)
 {
-    *ret_jwt = (struct jwt){.header = NULL};
+    *ret_jwt = (struct jwt){.header = nullptr};
     if (token.size > JWT_BYTES_MAX)
         return JWT_TOO_LARGE;
     enum jwt_verdict verdict = read_parts(token, ret_jwt);
@@ -177,7 +177,7 @@ enum jwt_verdict jwt_verify(const struct jwt *jwt, const json_t *keys)
     const struct span signature = decode(jwt->signature, room, sizeof(room));
     uint32_t n_tried = 0;
 
-    if (keys == NULL)
+    if (keys == nullptr)
         return JWT_NO_KEYS;
     for (size_t i = 0; i < json_array_size(keys); i++) {
         const json_t *key = json_array_get(keys, i);

@@ -63,7 +63,7 @@ struct jwt {
 enum jwt_verdict jwt_read(struct span token, uint64_t now_ms, struct jwt *ret_jwt);
 void jwt_release(struct jwt *jwt);
 
-/* `keys` is as issuer_keys_of gives them, or NULL. */
+/* `keys` is as issuer_keys_of gives them, or nullptr. */
 enum jwt_verdict jwt_verify(const struct jwt *jwt, const json_t *keys);
 
 #endif

@@ -15,16 +15,16 @@ const struct kernel_schema *kernel_schema_of(const char *type)
         if (strcmp(kernel_schemas[i].type, type) == 0)
             return &kernel_schemas[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 enum apm_err kernel_schema_digest(const char *text, struct hash *ret_digest)
 {
-    json_t *schema = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
-    char *canonical = NULL;
+    json_t *schema = json_loads(text, JSON_REJECT_DUPLICATES, nullptr);
+    char *canonical = nullptr;
     size_t size = 0;
     enum apm_err err =
-        schema != NULL ? canonical_json(schema, &canonical, &size) : APM_ERR_BAD_INPUT;
+        schema != nullptr ? canonical_json(schema, &canonical, &size) : APM_ERR_BAD_INPUT;
 
     json_decref(schema);
     if (err != APM_OK)
@@ -66,9 +66,9 @@ enum apm_err kernel_schema_check(const struct genesis *genesis, struct error_det
         const struct kernel_schema *ours = kernel_schema_of(bound->type);
         struct hash digest;
 
-        if (ours == NULL && genesis->rules_version > rules_known)
+        if (ours == nullptr && genesis->rules_version > rules_known)
             continue; /* only a client gets this far, and it never uses the type */
-        if (ours == NULL)
+        if (ours == nullptr)
             return explain(ret_detail, APM_ERR_GENESIS,
                            "genesis has a schema for %s, an event type that this version does not "
                            "know: use the version that the other nodes run",

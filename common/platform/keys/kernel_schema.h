@@ -20,11 +20,11 @@ struct kernel_schema {
 extern const struct kernel_schema kernel_schemas[];
 extern const uint32_t n_kernel_schemas;
 
-/* NULL when the program does not have it. */
+/* nullptr when the program does not have it. */
 const struct kernel_schema *kernel_schema_of(const char *type);
 
 /* Digest of any schema's text. BAD_INPUT: not JSON, or no canonical form. */
-WARN_UNUSED enum apm_err kernel_schema_digest(const char *text, struct hash *ret_digest);
+[[nodiscard]] enum apm_err kernel_schema_digest(const char *text, struct hash *ret_digest);
 
 /* The version of the rules that brings it. */
 uint64_t kernel_schema_rules(const struct kernel_schema *schema);
@@ -34,7 +34,7 @@ void kernel_schema_derive(struct genesis *genesis);
 
 /* GENESIS, with the type named: one that genesis binds is not here, or is another. Types of
  * the first rules that genesis does not name are not in force on its chain, which is no fault. */
-WARN_UNUSED enum apm_err kernel_schema_check(const struct genesis *genesis,
-                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err kernel_schema_check(const struct genesis *genesis,
+                                               struct error_detail *ret_detail);
 
 #endif

@@ -18,21 +18,21 @@ struct key_content {
 };
 
 /* As private_file_read, except that a file without a private key may have any mode and owner. */
-WARN_UNUSED enum apm_err key_content_read(const char *path, enum private_file_guard guard,
-                                          struct key_content *ret_content,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err key_content_read(const char *path, enum private_file_guard guard,
+                                            struct key_content *ret_content,
+                                            struct error_detail *ret_detail);
 
 /* As keyfile_open_sign. */
-WARN_UNUSED enum apm_err key_content_open(const char *name, const struct key_content *content,
-                                          const struct passphrase *passphrase,
-                                          struct sign_pair *ret_pair,
-                                          struct error_detail *ret_detail);
-
-/* Reads a public key, and the consent that may follow it unless `ret_consent` is NULL. Content with
- * a private key leaves *ret_key as it is. */
-WARN_UNUSED enum apm_err key_content_public(const char *name, const struct key_content *content,
-                                            struct key *ret_key, struct consent *ret_consent,
+[[nodiscard]] enum apm_err key_content_open(const char *name, const struct key_content *content,
+                                            const struct passphrase *passphrase,
+                                            struct sign_pair *ret_pair,
                                             struct error_detail *ret_detail);
+
+/* Reads a public key, and the consent that may follow it unless `ret_consent` is nullptr. Content
+ * with a private key leaves *ret_key as it is. */
+[[nodiscard]] enum apm_err key_content_public(const char *name, const struct key_content *content,
+                                              struct key *ret_key, struct consent *ret_consent,
+                                              struct error_detail *ret_detail);
 
 enum keyfile_protection key_content_protection(const struct key_content *content);
 

@@ -7,7 +7,7 @@
 #include "common/pure/base/ssh_key.h"
 #include "common/pure/base/text.h"
 
-#define DER_BYTES_MAX 8192u
+constexpr unsigned DER_BYTES_MAX = 8192;
 #define MAKE_ONE "; make an ed25519 key with: apm2 key new --output FILE"
 
 /* SEQUENCE { SEQUENCE { OID 1.3.101.112 }, BIT STRING { 32 bytes } } */
@@ -54,9 +54,10 @@ static bool is_some_key(struct span text, bool is_private)
     uint8_t der[DER_BYTES_MAX];
     const uint8_t *at = der;
     long size = (long)pem_decode(text, is_private ? PEM_PRIVATE : PEM_PUBLIC, der, sizeof(der));
-    PKCS8_PRIV_KEY_INFO *secret = is_private ? d2i_PKCS8_PRIV_KEY_INFO(NULL, &at, size) : NULL;
-    X509_PUBKEY *public = is_private ? NULL : d2i_X509_PUBKEY(NULL, &at, size);
-    bool is_key = (secret != NULL || public != NULL) && at == der + size;
+    PKCS8_PRIV_KEY_INFO *secret =
+        is_private ? d2i_PKCS8_PRIV_KEY_INFO(nullptr, &at, size) : nullptr;
+    X509_PUBKEY *public = is_private ? nullptr : d2i_X509_PUBKEY(nullptr, &at, size);
+    bool is_key = (secret != nullptr || public != nullptr) && at == der + size;
 
     PKCS8_PRIV_KEY_INFO_free(secret);
     X509_PUBKEY_free(public);
@@ -104,7 +105,7 @@ static const char *other_format(struct span text)
     };
 
     for (size_t i = 0; i < N_ELEMENTS(formats); i++)
-        if (memmem(text.data, text.size, formats[i].sign, strlen(formats[i].sign)) != NULL)
+        if (memmem(text.data, text.size, formats[i].sign, strlen(formats[i].sign)) != nullptr)
             return formats[i].flaw;
     if (text_encoding_of(text) == TEXT_UTF32)
         return "is UTF-32; save it as UTF-8";

@@ -50,8 +50,8 @@ void curve_pair_wipe(struct curve_pair *pair)
 static size_t encode(const struct pkcs8_key *key, const struct passphrase *passphrase,
                      char out[ENCRYPTED_PEM_BYTES_MAX])
 {
-    return passphrase == NULL ? pkcs8_encode(key, out)
-                              : encrypted_key_write(key, passphrase_span(passphrase), out);
+    return passphrase == nullptr ? pkcs8_encode(key, out)
+                                 : encrypted_key_write(key, passphrase_span(passphrase), out);
 }
 
 static enum apm_err write_pem(const char *path, struct pkcs8_key *key,
@@ -106,7 +106,7 @@ enum apm_err key_content_read(const char *path, enum private_file_guard guard,
 
     /* Advice to change the mode or owner would not help with a file that holds no private key. */
     if (err == APM_ERR_KEY_FILE &&
-        content_read(path, PRIVATE_FILE_GUARDED, ret_content, NULL) == APM_OK &&
+        content_read(path, PRIVATE_FILE_GUARDED, ret_content, nullptr) == APM_OK &&
         !key_text_has_secret(ret_content->text))
         return APM_OK;
     return err;
@@ -139,7 +139,7 @@ enum keyfile_protection keyfile_protection_of(const char *path)
     struct key_content content;
     enum keyfile_protection protection = KEYFILE_UNKNOWN;
 
-    if (content_read(path, PRIVATE_FILE_GUARDED, &content, NULL) == APM_OK)
+    if (content_read(path, PRIVATE_FILE_GUARDED, &content, nullptr) == APM_OK)
         protection = key_content_protection(&content);
     sodium_memzero(&content, sizeof(content));
     return protection;
@@ -181,7 +181,7 @@ enum apm_err keyfile_encrypt(const char *path, const struct passphrase *passphra
 
 static bool has_outer_blank(const char *line)
 {
-    return strchr(" \t", line[0]) != NULL || strchr(" \t", line[strlen(line) - 1]) != NULL;
+    return strchr(" \t", line[0]) != nullptr || strchr(" \t", line[strlen(line) - 1]) != nullptr;
 }
 
 /* Tries the passphrase file as text, then byte for byte. False: *ret_reason says what is wrong with
@@ -208,14 +208,14 @@ static bool decrypt_with_own(struct span text, enum encrypted_key_verdict *ret_v
     return is_sound || *ret_verdict != ENCRYPTED_KEY_WRONG_PASSPHRASE;
 }
 
-/* `given`: NULL for the program's own. */
+/* `given`: nullptr for the program's own. */
 static enum apm_err decrypt(const char *path, struct span text, const struct passphrase *given,
                             struct pkcs8_key *ret_key, struct error_detail *ret_detail)
 {
     struct error_detail reason = {""};
     enum encrypted_key_verdict verdict;
 
-    if (given != NULL)
+    if (given != nullptr)
         verdict = encrypted_key_read(text, passphrase_span(given), ret_key);
     else if (!decrypt_with_own(text, &verdict, ret_key, &reason))
         return explain(ret_detail, APM_ERR_KEY_FILE, "%s is encrypted: %s", path, reason.text);
@@ -285,7 +285,7 @@ enum apm_err keyfile_open_sign(const char *path, const struct passphrase *passph
 enum apm_err keyfile_read_sign(const char *path, struct sign_pair *ret_pair,
                                struct error_detail *ret_detail)
 {
-    return keyfile_open_sign(path, NULL, ret_pair, ret_detail);
+    return keyfile_open_sign(path, nullptr, ret_pair, ret_detail);
 }
 
 enum apm_err key_content_public(const char *name, const struct key_content *content,
@@ -299,7 +299,7 @@ enum apm_err key_content_public(const char *name, const struct key_content *cont
             "%s: too large for a list of keys; give only the line of the key that is meant", name);
     if (!key_text_has_secret(content->text) && !key_text_read_public(content->text, ret_key))
         return refuse(name, content, ret_detail);
-    if (ret_consent != NULL && !consent_read(content->text, ret_consent))
+    if (ret_consent != nullptr && !consent_read(content->text, ret_consent))
         return explain(ret_detail, APM_ERR_BAD_INPUT,
                        "%s: the consent is cut off or damaged; the key's owner prints it again "
                        "with: apm2 key public FILE --member NAME",
@@ -310,7 +310,7 @@ enum apm_err key_content_public(const char *name, const struct key_content *cont
 enum apm_err keyfile_read_curve(const char *path, struct curve_pair *ret_pair,
                                 struct error_detail *ret_detail)
 {
-    return keyfile_open_curve(path, NULL, ret_pair, ret_detail);
+    return keyfile_open_curve(path, nullptr, ret_pair, ret_detail);
 }
 
 enum apm_err keyfile_open_curve(const char *path, const struct passphrase *passphrase,

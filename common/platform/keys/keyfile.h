@@ -42,27 +42,27 @@ void sign_pair_wipe(struct sign_pair *pair);
 void curve_pair_wipe(struct curve_pair *pair);
 
 /* Creates `path` (BUSY if it exists), synced; nothing is left behind on failure. Without a
- * passphrase, NULL, the file is plain. */
-WARN_UNUSED enum apm_err keyfile_write_sign(const char *path, const struct sign_pair *pair,
-                                            const struct passphrase *passphrase,
-                                            struct error_detail *ret_detail);
-WARN_UNUSED enum apm_err keyfile_write_curve(const char *path, const struct curve_pair *pair,
-                                             const struct passphrase *passphrase,
-                                             struct error_detail *ret_detail);
+ * passphrase, nullptr, the file is plain. */
+[[nodiscard]] enum apm_err keyfile_write_sign(const char *path, const struct sign_pair *pair,
+                                              const struct passphrase *passphrase,
+                                              struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err keyfile_write_curve(const char *path, const struct curve_pair *pair,
+                                               const struct passphrase *passphrase,
+                                               struct error_detail *ret_detail);
 
 /* NOT_FOUND, DENIED, or KEY_FILE with the reason and what to type. */
-WARN_UNUSED enum apm_err keyfile_read_sign(const char *path, struct sign_pair *ret_pair,
-                                           struct error_detail *ret_detail);
-WARN_UNUSED enum apm_err keyfile_read_curve(const char *path, struct curve_pair *ret_pair,
-                                            struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err keyfile_read_sign(const char *path, struct sign_pair *ret_pair,
+                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err keyfile_read_curve(const char *path, struct curve_pair *ret_pair,
+                                              struct error_detail *ret_detail);
 
-/* The two readers above, with a passphrase that somebody typed. NULL: the program's own. */
-WARN_UNUSED enum apm_err keyfile_open_sign(const char *path, const struct passphrase *passphrase,
-                                           struct sign_pair *ret_pair,
-                                           struct error_detail *ret_detail);
-WARN_UNUSED enum apm_err keyfile_open_curve(const char *path, const struct passphrase *passphrase,
-                                            struct curve_pair *ret_pair,
-                                            struct error_detail *ret_detail);
+/* The two readers above, with a passphrase that somebody typed. nullptr: the program's own. */
+[[nodiscard]] enum apm_err keyfile_open_sign(const char *path, const struct passphrase *passphrase,
+                                             struct sign_pair *ret_pair,
+                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err keyfile_open_curve(const char *path, const struct passphrase *passphrase,
+                                              struct curve_pair *ret_pair,
+                                              struct error_detail *ret_detail);
 
 enum keyfile_protection {
     KEYFILE_UNKNOWN, /* the file cannot be read, or holds no private key */
@@ -78,7 +78,7 @@ static inline bool keyfile_is_encrypted(const char *path)
 }
 
 /* Replaces a plain key file atomically with an encrypted one. An encrypted file stays as it is. */
-WARN_UNUSED enum apm_err keyfile_encrypt(const char *path, const struct passphrase *passphrase,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err keyfile_encrypt(const char *path, const struct passphrase *passphrase,
+                                           struct error_detail *ret_detail);
 
 #endif

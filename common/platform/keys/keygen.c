@@ -30,7 +30,7 @@ struct birth {
     struct curve_pair curves[CARD_SERVICES_N];
     struct card card;
     struct passphrase own;               /* of the keys that were read */
-    const struct passphrase *passphrase; /* for what is written; NULL: none */
+    const struct passphrase *passphrase; /* for what is written; nullptr: none */
     bool has_signer;                     /* it holds the key, so `sign` is empty */
 };
 
@@ -72,7 +72,7 @@ static enum apm_err refuse_existing(const struct birth *birth, struct error_deta
 static enum apm_err sign_card(struct birth *birth, const struct keygen_signer *signer,
                               struct error_detail *ret_detail)
 {
-    if (signer != NULL)
+    if (signer != nullptr)
         return signer->sign(signer, &birth->card, ret_detail);
     card_sign(&birth->card, &birth->sign);
     return APM_OK;
@@ -81,7 +81,7 @@ static enum apm_err sign_card(struct birth *birth, const struct keygen_signer *s
 static void fill(struct birth *birth, const struct keygen_options *options)
 {
     struct card *card = &birth->card;
-    birth->has_signer = options->signer != NULL;
+    birth->has_signer = options->signer != nullptr;
     if (!birth->has_signer)
         sign_pair_new(&birth->sign);
     card->key = birth->sign.public_key;
@@ -165,7 +165,7 @@ enum apm_err keygen_write(const char *output, const struct keygen_options *optio
                           struct card *ret_card, struct error_detail *ret_detail)
 {
     struct birth *birth = calloc(1, sizeof(*birth));
-    MUST(birth != NULL);
+    MUST(birth != nullptr);
     enum apm_err err = check_options(output, options, birth, ret_detail);
     if (err == APM_OK) {
         fill(birth, options);
@@ -175,7 +175,7 @@ enum apm_err keygen_write(const char *output, const struct keygen_options *optio
         birth->passphrase = options->passphrase;
         err = write_all(birth, ret_detail);
     }
-    if (err == APM_OK && ret_card != NULL)
+    if (err == APM_OK && ret_card != nullptr)
         *ret_card = birth->card;
     sodium_memzero(birth, sizeof(*birth));
     free(birth);
@@ -216,7 +216,7 @@ static unsigned find_key(const struct birth *birth, enum keyfile_protection prot
 bool keygen_find(const char *key_file, enum keyfile_protection protection, char ret_path[PATH_MAX])
 {
     struct birth *birth = calloc(1, sizeof(*birth));
-    MUST(birth != NULL);
+    MUST(birth != nullptr);
     unsigned part = name_files(key_file, birth) ? find_key(birth, protection) : PART_SAFETY;
 
     if (part < PART_SAFETY)
@@ -229,7 +229,7 @@ enum apm_err keygen_encrypt(const char *key_file, const struct passphrase *passp
                             struct error_detail *ret_detail)
 {
     struct birth *birth = calloc(1, sizeof(*birth));
-    MUST(birth != NULL);
+    MUST(birth != nullptr);
     birth->has_signer = keyfile_protection_of(key_file) == KEYFILE_UNKNOWN;
     enum apm_err err = read_birth(key_file, passphrase, birth, ret_detail);
 
@@ -255,9 +255,9 @@ enum apm_err keygen_renew(const char *key_file, const char *output,
                           struct error_detail *ret_detail)
 {
     struct birth *birth = calloc(1, sizeof(*birth));
-    MUST(birth != NULL);
-    birth->has_signer = signer != NULL;
-    enum apm_err err = read_birth(key_file, NULL, birth, ret_detail);
+    MUST(birth != nullptr);
+    birth->has_signer = signer != nullptr;
+    enum apm_err err = read_birth(key_file, nullptr, birth, ret_detail);
     if (err == APM_OK)
         err = keep_encrypted(birth, ret_detail);
     if (err == APM_OK && !name_files(output, birth))
@@ -313,7 +313,7 @@ enum apm_err keygen_stage(const char *from, const struct passphrase *typed, cons
 {
     struct succession *files = calloc(1, sizeof(*files));
     struct birth *given = calloc(1, sizeof(*given));
-    MUST(files != NULL && given != NULL);
+    MUST(files != nullptr && given != nullptr);
     given->has_signer = has_signer;
     const unsigned first = has_signer && access(from, F_OK) != 0 ? PART_FEED : PART_KEY;
     enum apm_err err = name_succession(key_file, files, ret_detail);
@@ -344,7 +344,7 @@ static enum apm_err move(const char *from, const char *to, struct error_detail *
 enum apm_err keygen_take_up(const char *key_file, struct error_detail *ret_detail)
 {
     struct succession *files = calloc(1, sizeof(*files));
-    MUST(files != NULL);
+    MUST(files != nullptr);
     enum apm_err err = name_succession(key_file, files, ret_detail);
     if (err == APM_OK)
         err = move(files->next.paths[PART_SAFETY], files->own.paths[PART_SAFETY], ret_detail);
@@ -367,7 +367,7 @@ enum apm_err keygen_next_card(const char *key_file, struct card *ret_card,
 enum apm_err keygen_resume(const char *key_file, struct error_detail *ret_detail)
 {
     struct succession *files = calloc(1, sizeof(*files));
-    MUST(files != NULL);
+    MUST(files != nullptr);
     enum apm_err err = name_succession(key_file, files, ret_detail);
     bool is_interrupted = err == APM_OK && access(files->next.paths[PART_CARD], F_OK) == 0 &&
                           access(files->next.paths[PART_SAFETY], F_OK) != 0;
@@ -377,7 +377,7 @@ enum apm_err keygen_resume(const char *key_file, struct error_detail *ret_detail
 
 bool keygen_has_record(const char *key_file, const struct card *card)
 {
-    struct slot_file *file = NULL;
+    struct slot_file *file = nullptr;
     struct wire_safety record;
     struct span bytes;
     uint64_t counter;
@@ -413,7 +413,7 @@ enum apm_err key_new(const char *output, const struct passphrase *passphrase, st
     struct sign_pair pair;
     sign_pair_new(&pair);
     enum apm_err err = keyfile_write_sign(output, &pair, passphrase, ret_detail);
-    if (err == APM_OK && ret_key != NULL)
+    if (err == APM_OK && ret_key != nullptr)
         *ret_key = pair.public_key;
     sign_pair_wipe(&pair);
     return err;

@@ -70,7 +70,7 @@ const struct lineage_epoch *lineage_find(const struct lineage *lineage, uint64_t
     for (uint32_t i = 0; i < lineage->n; i++)
         if (lineage->epochs[i].set.epoch == epoch)
             return &lineage->epochs[i];
-    return NULL;
+    return nullptr;
 }
 
 bool lineage_is_named(const struct lineage_epoch *epoch, uint64_t validator, const char *id)

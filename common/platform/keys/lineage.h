@@ -14,7 +14,7 @@
 struct lineage_epoch {
     struct validator_set set;
     struct hash ids[VALIDATORS_MAX]; /* card_digest of each validator's id */
-    json_t *proof;                   /* in hex; NULL: genesis */
+    json_t *proof;                   /* in hex; nullptr: genesis */
     uint64_t height;                 /* of the block on which it begins */
     bool is_recovery;
 };
@@ -33,7 +33,7 @@ bool lineage_add(struct lineage *lineage, struct span proof);
 void lineage_read(struct lineage *lineage, const json_t *proofs);
 
 uint64_t lineage_newest(const struct lineage *lineage);
-/* NULL: not known yet, or skipped by a recovery. */
+/* nullptr: not known yet, or skipped by a recovery. */
 const struct lineage_epoch *lineage_find(const struct lineage *lineage, uint64_t epoch);
 /* Did the validator with this number have this id? */
 bool lineage_is_named(const struct lineage_epoch *epoch, uint64_t validator, const char *id);

@@ -10,7 +10,7 @@
 
 #define FILE_BYTES_MAX (256u * KIB)
 /* Under a second, so that a service with one turn a second looks in each. */
-#define LOOK_MS 900u
+constexpr unsigned LOOK_MS = 900;
 
 void membership_of_genesis(const struct genesis *genesis, struct membership *ret_membership)
 {
@@ -88,7 +88,7 @@ static bool clocks_from_json(const json_t *names, struct membership *ret_members
     ret_membership->n_wall_clocks = n;
     for (uint32_t i = 0; i < n && n <= NAMESPACES_MAX; i++) {
         const char *name = json_string_value(json_array_get(names, i));
-        if (name == NULL || strlen(name) > ID_BYTES_MAX)
+        if (name == nullptr || strlen(name) > ID_BYTES_MAX)
             return false;
         memcpy(ret_membership->wall_clocks[i], name, strlen(name));
     }
@@ -249,10 +249,10 @@ static struct file_stamp stamp_of(const char *path)
 static bool read_file(const char *path, const struct genesis *genesis,
                       struct membership *ret_membership)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     if (json_input_file(path, FILE_BYTES_MAX, JSON_INPUT_DENSE | JSON_INPUT_REPEATED, &json,
-                        NULL) != APM_OK)
+                        nullptr) != APM_OK)
         return false;
     bool is_good = from_json(json, genesis, ret_membership);
     json_decref(json);

@@ -50,7 +50,8 @@ uint32_t membership_index_of(const struct membership *membership, const struct k
 bool membership_is_alike(const struct membership *a, const struct membership *b);
 
 /* Leaves an equal file alone. */
-WARN_UNUSED enum apm_err membership_write(const char *run_dir, const struct membership *membership);
+[[nodiscard]] enum apm_err membership_write(const char *run_dir,
+                                            const struct membership *membership);
 
 /* What a service works with, and how it notices that this is no longer true. */
 struct membership_view {

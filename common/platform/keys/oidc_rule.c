@@ -34,7 +34,8 @@ static const char *read_claims(const json_t *list, struct oidc_rule *rule)
         return "there are more than 32 claims";
     for (; rule->n_claims < json_array_size(list); rule->n_claims++) {
         const char *claim = json_string_value(json_array_get(list, rule->n_claims));
-        if (claim == NULL || name_of(claim).size == 0 || name_of(claim).size + 1 >= strlen(claim) ||
+        if (claim == nullptr || name_of(claim).size == 0 ||
+            name_of(claim).size + 1 >= strlen(claim) ||
             !span_to_text(log_text(claim), rule->claims[rule->n_claims], OIDC_TEXT_BYTES))
             return "a claim has the form NAME=VALUE, and at most 511 bytes of UTF-8";
         if (strcspn(claim, "*") + 1 < strlen(claim))
@@ -42,7 +43,7 @@ static const char *read_claims(const json_t *list, struct oidc_rule *rule)
     }
     for (uint32_t i = 0; i < rule->n_claims; i++)
         if (binds_exactly(rule, name_of(rule->claims[i])))
-            return NULL;
+            return nullptr;
     return "one claim without a star, such as sub or repository_id, has to say whose tokens count";
 }
 
@@ -57,12 +58,12 @@ const char *oidc_rule_read(const json_t *json, struct oidc_rule *ret_rule)
         return "the audience has 1 to 511 bytes";
     if (!json_field_text(json, "jwks", keys->location, sizeof(keys->location)))
         return "the address of the issuer's keys has 1 to 511 bytes";
-    if (json_object_get(json, "authority") != NULL &&
+    if (json_object_get(json, "authority") != nullptr &&
         !json_field_text(json, "authority", keys->authority, sizeof(keys->authority)))
         return "the issuer's authority has less than 16 KiB";
-    if (json_object_get(json, "subject_claim") != NULL &&
+    if (json_object_get(json, "subject_claim") != nullptr &&
         (!json_field_text(json, "subject_claim", ret_rule->subject_claim, OIDC_TEXT_BYTES) ||
-         strpbrk(ret_rule->subject_claim, "=*") != NULL))
+         strpbrk(ret_rule->subject_claim, "=*") != nullptr))
         return "the subject's claim is a name without a value, such as preferred_username, and "
                "has 1 to 511 bytes of UTF-8";
     return read_claims(json_object_get(json, "claims"), ret_rule);
@@ -76,9 +77,9 @@ json_t *oidc_rule_json(const struct oidc_rule *rule)
         (void)json_array_append_new(claims, json_string(rule->claims[i]));
     return json_pack("{s:s, s:s, s:o, s:s*, s:s, s:s*}", "issuer", rule->issuer, "audience",
                      rule->audience, "claims", claims, "subject_claim",
-                     rule->subject_claim[0] != 0 ? rule->subject_claim : NULL, "jwks",
+                     rule->subject_claim[0] != 0 ? rule->subject_claim : nullptr, "jwks",
                      rule->keys.location, "authority",
-                     rule->keys.authority[0] != 0 ? rule->keys.authority : NULL);
+                     rule->keys.authority[0] != 0 ? rule->keys.authority : nullptr);
 }
 
 struct hash oidc_rule_hash(const struct oidc_rule *rule)
@@ -137,7 +138,7 @@ static bool is_value(const json_t *value, const char *wanted, unsigned how)
         (void)snprintf(number, sizeof(number), "%" JSON_INTEGER_FORMAT, json_integer_value(value));
         text = number;
     }
-    return text != NULL &&
+    return text != nullptr &&
            ((how & IGNORES_CASE) != 0 ? strncasecmp : strncmp)(text, wanted, size) == 0;
 }
 
@@ -166,17 +167,18 @@ static bool meets(const struct oidc_rule *rule, struct span name, const json_t *
     return false;
 }
 
-/* The claim by which the issuer declines to vouch for the address, or NULL. Entra has its own. */
+/* The claim by which the issuer declines to vouch for the address, or nullptr. Entra has its own.
+ */
 static const char *find_doubt(const json_t *claims)
 {
     static const char *const names[] = {"email_verified", "xms_edov"};
 
     for (size_t i = 0; i < N_ELEMENTS(names); i++) {
         const json_t *flag = json_object_get(claims, names[i]);
-        if (flag != NULL && !is_value(flag, "true", IGNORES_CASE) && !is_value(flag, "1", 0))
+        if (flag != nullptr && !is_value(flag, "true", IGNORES_CASE) && !is_value(flag, "1", 0))
             return names[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *oidc_rule_subject(const struct oidc_rule *rule, const json_t *claims)
@@ -187,15 +189,15 @@ const char *oidc_rule_subject(const struct oidc_rule *rule, const json_t *claims
     const char *text = json_string_value(value);
     const size_t size = json_string_length(value);
 
-    return size > 0 && size <= OIDC_SUBJECT_BYTES_MAX && strlen(text) == size ? text : NULL;
+    return size > 0 && size <= OIDC_SUBJECT_BYTES_MAX && strlen(text) == size ? text : nullptr;
 }
 
 /* Nobody may appear under an address that is not theirs. */
 static struct span find_unmet_subject(const struct oidc_rule *rule, const json_t *claims)
 {
-    if (oidc_rule_subject(rule, claims) == NULL)
+    if (oidc_rule_subject(rule, claims) == nullptr)
         return log_text(rule->subject_claim);
-    if (oidc_claim_is_named(rule->subject_claim, "email") && find_doubt(claims) != NULL)
+    if (oidc_claim_is_named(rule->subject_claim, "email") && find_doubt(claims) != nullptr)
         return log_text(find_doubt(claims));
     return log_text("");
 }
@@ -206,7 +208,7 @@ struct span oidc_rule_find_unmet(const struct oidc_rule *rule, const json_t *cla
         const struct span name = name_of(rule->claims[i]);
         if (!meets(rule, name, claims))
             return name;
-        if (oidc_claim_is_named(rule->claims[i], "email") && find_doubt(claims) != NULL)
+        if (oidc_claim_is_named(rule->claims[i], "email") && find_doubt(claims) != nullptr)
             return log_text(find_doubt(claims));
     }
     return find_unmet_subject(rule, claims);
@@ -232,5 +234,5 @@ const json_t *oidc_claim_find(const json_t *claims, struct span name)
 {
     char text[OIDC_TEXT_BYTES];
 
-    return span_to_text(name, text, sizeof(text)) ? find_claim(claims, text) : NULL;
+    return span_to_text(name, text, sizeof(text)) ? find_claim(claims, text) : nullptr;
 }

@@ -35,7 +35,7 @@ struct oidc_rule {
 };
 
 /* From {"issuer", "audience", "claims", "subject_claim", "jwks", "authority"}. Returns what is
- * wrong, or NULL. */
+ * wrong, or nullptr. */
 const char *oidc_rule_read(const json_t *json, struct oidc_rule *ret_rule);
 json_t *oidc_rule_json(const struct oidc_rule *rule);
 /* Of the issuer, the audience and the claims. */
@@ -46,14 +46,14 @@ bool oidc_claim_is_named(const char *claim, const char *name);
 bool oidc_rule_has_audience(const struct oidc_rule *rule, const json_t *claims);
 /* The name of the first claim that the token lacks, or has with another value. Empty: none. */
 struct span oidc_rule_find_unmet(const struct oidc_rule *rule, const json_t *claims);
-/* The name under which people and the log see the token's holder. NULL: the claim is no text of 1
- * to OIDC_SUBJECT_BYTES_MAX bytes, and then it also counts as unmet. */
+/* The name under which people and the log see the token's holder. nullptr: the claim is no text of
+ * 1 to OIDC_SUBJECT_BYTES_MAX bytes, and then it also counts as unmet. */
 const char *oidc_rule_subject(const struct oidc_rule *rule, const json_t *claims);
 
 /* Of the names of the rule's claims: for how many the token has one of the values, and the rest. */
 void oidc_rule_count(const struct oidc_rule *rule, const json_t *claims, uint32_t *ret_n_met,
                      uint32_t *ret_n_unmet);
-/* The token's claim of a name that oidc_rule_find_unmet has given. NULL: it has none. */
+/* The token's claim of a name that oidc_rule_find_unmet has given. nullptr: it has none. */
 const json_t *oidc_claim_find(const json_t *claims, struct span name);
 
 #endif

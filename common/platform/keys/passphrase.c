@@ -18,14 +18,14 @@ static bool find(struct source *ret_source)
     const char *named = getenv("APM2_PASSPHRASE_FILE");
     const char *credentials = getenv("CREDENTIALS_DIRECTORY");
 
-    if (named != NULL && named[0] != 0) {
+    if (named != nullptr && named[0] != 0) {
         ret_source->guard = PRIVATE_FILE_CHECKED;
         return snprintf(ret_source->path, PATH_MAX, "%s", named) < PATH_MAX;
     }
     /* Its service manager keeps that folder for this program alone, with an access list that the
      * mode shows as rights of the group. */
     ret_source->guard = PRIVATE_FILE_GUARDED;
-    return credentials != NULL &&
+    return credentials != nullptr &&
            snprintf(ret_source->path, PATH_MAX, "%s/" CREDENTIAL, credentials) < PATH_MAX &&
            access(ret_source->path, F_OK) == 0;
 }
@@ -98,7 +98,7 @@ enum apm_err passphrase_read(struct passphrase *ret_passphrase, struct error_det
 
 bool passphrase_read_verbatim(struct passphrase *ret_passphrase)
 {
-    return read_given(true, ret_passphrase, NULL) == APM_OK;
+    return read_given(true, ret_passphrase, nullptr) == APM_OK;
 }
 
 void passphrase_wipe(struct passphrase *passphrase)

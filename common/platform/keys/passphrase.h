@@ -24,8 +24,8 @@ struct passphrase {
 bool passphrase_is_given(void);
 
 /* KEY_FILE with the reason and what to type: none is given, or it can't be read or is empty. */
-WARN_UNUSED enum apm_err passphrase_read(struct passphrase *ret_passphrase,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err passphrase_read(struct passphrase *ret_passphrase,
+                                           struct error_detail *ret_detail);
 
 /* The first line with its byte order mark and CR, which passphrase_read leaves out. Version 0.1
  * and openssl encrypt keys with these bytes. */

@@ -5,9 +5,9 @@
 
 #include "common/pure/base/must.h"
 
-#define LINE_BYTES 48u
+constexpr unsigned LINE_BYTES = 48;
 /* More than the base64 of an RSA key of 16,384 bits. */
-#define BASE64_BYTES_MAX 16384u
+constexpr unsigned BASE64_BYTES_MAX = 16384;
 
 /* Cuts the text at the next boundary line. False: there is none. */
 static bool cut(struct span *text, const char *word, const char *label, struct span *ret_before)
@@ -16,8 +16,9 @@ static bool cut(struct span *text, const char *word, const char *label, struct s
     int size = snprintf(line, sizeof(line), "-----%s %s-----", word, label);
 
     MUST(size > 0 && (size_t)size < sizeof(line));
-    const uint8_t *at = text->size > 0 ? memmem(text->data, text->size, line, (size_t)size) : NULL;
-    if (at == NULL)
+    const uint8_t *at =
+        text->size > 0 ? memmem(text->data, text->size, line, (size_t)size) : nullptr;
+    if (at == nullptr)
         return false;
     *ret_before = span_of(text->data, (size_t)(at - text->data));
     *text = span_of(at + size, text->size - ret_before->size - (size_t)size);
@@ -85,7 +86,7 @@ size_t pem_decode(struct span text, const char *label, uint8_t *out, size_t capa
     if (!cut(&text, "BEGIN", label, &body) || !cut(&text, "END", label, &body))
         return 0;
     const size_t n_digits = strip_layout(body, base64);
-    int rc = sodium_base642bin(out, capacity, base64, n_digits, NULL, &size, NULL,
+    int rc = sodium_base642bin(out, capacity, base64, n_digits, nullptr, &size, nullptr,
                                sodium_base64_VARIANT_ORIGINAL);
     sodium_memzero(base64, sizeof(base64));
     return rc == 0 ? size : 0;

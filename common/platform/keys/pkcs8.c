@@ -2,8 +2,8 @@
 
 #include <sodium.h>
 
-#define DER_PREFIX_BYTES 16u
-#define DER_OID_LAST 11u /* the only byte in which the two kinds differ */
+constexpr unsigned DER_PREFIX_BYTES = 16;
+constexpr unsigned DER_OID_LAST = 11; /* the only byte in which the two kinds differ */
 
 /* SEQUENCE { INTEGER 0, SEQUENCE { OID 1.3.101.x }, OCTET STRING { OCTET STRING { 32 bytes } } } */
 static const uint8_t der_prefix[DER_PREFIX_BYTES] = {

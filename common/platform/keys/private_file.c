@@ -18,7 +18,7 @@ static bool is_nodes_own(const char *path, uid_t owner)
 {
     struct stat folder;
     char *copy = strdup(path);
-    bool is_own = copy != NULL && stat(dirname(copy), &folder) == 0 && folder.st_uid == owner;
+    bool is_own = copy != nullptr && stat(dirname(copy), &folder) == 0 && folder.st_uid == owner;
     free(copy);
     return is_own && geteuid() == 0;
 }
@@ -85,7 +85,7 @@ int private_file_descriptor(const char *path)
         if (strncmp(path, folders[i], strlen(folders[i])) != 0)
             continue;
         const char *digits = path + strlen(folders[i]);
-        char *end = NULL;
+        char *end = nullptr;
         const unsigned long long number = strtoull(digits, &end, 10);
         return end != digits && *end == 0 && number <= INT_MAX ? (int)number : -1;
     }

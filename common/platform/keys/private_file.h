@@ -33,9 +33,9 @@ enum private_file_guard {
 
 /* NOT_FOUND, DENIED, or KEY_FILE with the reason and what to type. What is longer is cut. The
  * caller wipes it in any case. */
-WARN_UNUSED enum apm_err private_file_read(const char *path, enum private_file_guard guard,
-                                           struct private_file *ret_file,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err private_file_read(const char *path, enum private_file_guard guard,
+                                             struct private_file *ret_file,
+                                             struct error_detail *ret_detail);
 void private_file_wipe(struct private_file *file);
 
 /* The descriptor that a path such as /dev/stdin or /dev/fd/63 names, or -1. */

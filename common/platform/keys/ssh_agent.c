@@ -23,11 +23,11 @@
 /* OpenSSH has the same limit. */
 #define REPLY_BYTES_MAX (256u * KIB)
 /* A write has 30 s by default, of which some must remain for the cluster. */
-#define TIMEOUT_DEFAULT_MS 20000u
-#define NOTE_AFTER_MS 2000u
-#define POLL_MS 100
+constexpr unsigned TIMEOUT_DEFAULT_MS = 20000;
+constexpr unsigned NOTE_AFTER_MS = 2000;
+constexpr int POLL_MS = 100;
 /* After a time-out, the signatures that were waiting behind it fail at once for this long. */
-#define GIVEN_UP_MS 2000u
+constexpr unsigned GIVEN_UP_MS = 2000;
 #define START_ONE "start one and add your key: eval \"$(ssh-agent)\"; ssh-add"
 
 static _Atomic uint64_t limit_ms = TIMEOUT_DEFAULT_MS;
@@ -67,7 +67,7 @@ static enum apm_err dial(struct conversation *self)
     const char *path = getenv("SSH_AUTH_SOCK");
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
-    if (path == NULL || path[0] == 0)
+    if (path == nullptr || path[0] == 0)
         return explain(
             self->detail, APM_ERR_KEY_FILE,
             "an SSH key signs through ssh-agent, but SSH_AUTH_SOCK is not set; " START_ONE);
@@ -210,6 +210,7 @@ enum apm_err sign_pair_sign(const struct sign_pair *pair, struct span statement,
 {
     if (!sign_pair_has_secret(pair))
         return ssh_agent_sign(&pair->public_key, statement, ret_sig, ret_detail);
-    MUST(crypto_sign_detached(ret_sig->b, NULL, statement.data, statement.size, pair->secret) == 0);
+    MUST(crypto_sign_detached(ret_sig->b, nullptr, statement.data, statement.size, pair->secret) ==
+         0);
     return APM_OK;
 }

@@ -13,14 +13,14 @@
 void ssh_agent_set_timeout(uint64_t timeout_ms);
 
 /* The signature is verified. Every failure is KEY_FILE, with the cause and the next step. */
-WARN_UNUSED enum apm_err ssh_agent_sign(const struct key *key, struct span statement,
-                                        struct sig *ret_sig, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err ssh_agent_sign(const struct key *key, struct span statement,
+                                          struct sig *ret_sig, struct error_detail *ret_detail);
 
 /* A pair that was made from a public key has zeros in place of its secret. */
 bool sign_pair_has_secret(const struct sign_pair *pair);
 
 /* Signs with the pair's secret, which cannot fail, or through the agent if the pair has none. */
-WARN_UNUSED enum apm_err sign_pair_sign(const struct sign_pair *pair, struct span statement,
-                                        struct sig *ret_sig, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err sign_pair_sign(const struct sign_pair *pair, struct span statement,
+                                          struct sig *ret_sig, struct error_detail *ret_detail);
 
 #endif

@@ -5,8 +5,8 @@
 
 #include "common/pure/base/ssh_key.h"
 
-#define IDENTITIES_ANSWER 12
-#define SIGN_REQUEST 13
+constexpr int IDENTITIES_ANSWER = 12;
+constexpr int SIGN_REQUEST = 13;
 /* The message's type, the length of the rest, the algorithm, and the signature's length. */
 #define SIGNATURE_HEAD "\x0e\0\0\0\x53\0\0\0\x0b" SSH_KEY_TYPE "\0\0\0\x40"
 #define SIGNATURE_HEAD_BYTES (sizeof(SIGNATURE_HEAD) - 1)

@@ -187,7 +187,7 @@ bool succession_read(struct succession *succession, const json_t *json,
         size_t size = read_hex(json_array_get(proofs, i), EPOCH_PROOF_BYTES_MAX, bytes);
         enum cert_verdict verdict = CERT_MALFORMED;
         is_good = read_proof(succession, span_of(bytes, size), proof, &verdict);
-        if (verdict == CERT_OK && on_proof != NULL)
+        if (verdict == CERT_OK && on_proof != nullptr)
             on_proof(context, proof);
     }
     free(bytes);

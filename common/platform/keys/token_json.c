@@ -14,7 +14,7 @@ static void advance(struct span *rest, size_t size)
 
 static bool is_next(const struct span *rest, const char *choices)
 {
-    return rest->size > 0 && rest->data[0] != 0 && strchr(choices, rest->data[0]) != NULL;
+    return rest->size > 0 && rest->data[0] != 0 && strchr(choices, rest->data[0]) != nullptr;
 }
 
 static bool take(struct span *rest, const char *choices)
@@ -40,7 +40,7 @@ static bool take_after_blanks(struct span *rest, const char *choices)
     return take(rest, choices);
 }
 
-/* ---- single values; here and below, NULL means that the text is no JSON ---- */
+/* ---- single values; here and below, nullptr means that the text is no JSON ---- */
 
 static bool take_escape(struct span *rest)
 {
@@ -57,19 +57,19 @@ static json_t *read_string(struct span *rest)
     const uint8_t *start = rest->data;
 
     if (!take(rest, "\""))
-        return NULL;
+        return nullptr;
     while (!take(rest, "\"")) {
         const size_t size = rest->size > 0 ? utf8_sequence_size(*rest) : 0;
         if (size == 0 || rest->data[0] < ' ')
-            return NULL;
+            return nullptr;
         if (!take(rest, "\\"))
             advance(rest, size);
         else if (!take_escape(rest))
-            return NULL;
+            return nullptr;
     }
     json_t *value =
-        json_loadb((const char *)start, (size_t)(rest->data - start), JSON_DECODE_ANY, NULL);
-    return value != NULL ? value : json_null();
+        json_loadb((const char *)start, (size_t)(rest->data - start), JSON_DECODE_ANY, nullptr);
+    return value != nullptr ? value : json_null();
 }
 
 /* A number, true, false or null. */
@@ -79,25 +79,25 @@ static json_t *read_word(struct span *rest)
 
     word.size = take_all(rest, DIGITS "+-.Eaeflnrstu");
     const char *text = (const char *)word.data;
-    json_t *value = json_loadb(text, word.size, JSON_DECODE_ANY, NULL);
-    if (value != NULL)
+    json_t *value = json_loadb(text, word.size, JSON_DECODE_ANY, nullptr);
+    if (value != nullptr)
         return value;
 
     /* Only a number's size can be an excuse. RFC 8259, 6 has this grammar. */
     const size_t size = word.size;
     (void)take(&word, "-");
     if (!take(&word, "0") && take_all(&word, DIGITS) == 0)
-        return NULL;
+        return nullptr;
     if (word.size == 0)
         return json_stringn(text, size);
     if (take(&word, ".") && take_all(&word, DIGITS) == 0)
-        return NULL;
+        return nullptr;
     if (take(&word, "eE")) {
         (void)take(&word, "+-");
         if (take_all(&word, DIGITS) == 0)
-            return NULL;
+            return nullptr;
     }
-    return word.size == 0 ? json_null() : NULL;
+    return word.size == 0 ? json_null() : nullptr;
 }
 
 /* ---- lists and objects ---- */
@@ -109,13 +109,13 @@ static json_t *skip_nested(struct span *rest)
     do {
         if (is_next(rest, "\"")) {
             json_t *string = read_string(rest);
-            if (string == NULL)
-                return NULL;
+            if (string == nullptr)
+                return nullptr;
             json_decref(string);
             continue;
         }
         if (rest->size == 0)
-            return NULL;
+            return nullptr;
         n_open += is_next(rest, "[{");
         n_open -= is_next(rest, "]}");
         advance(rest, 1);
@@ -130,13 +130,14 @@ static bool read_member(struct span *rest, uint32_t depth, json_t *object)
 {
     (void)take_all(rest, BLANKS);
     json_t *name = read_string(rest);
-    json_t *value = name != NULL && take_after_blanks(rest, ":") ? read_value(rest, depth) : NULL;
+    json_t *value =
+        name != nullptr && take_after_blanks(rest, ":") ? read_value(rest, depth) : nullptr;
     const char *key = json_string_value(name);
-    const bool is_json = value != NULL;
+    const bool is_json = value != nullptr;
 
-    if (is_json && key != NULL)
+    if (is_json && key != nullptr)
         (void)json_object_set(object, key,
-                              json_object_get(object, key) == NULL ? value : json_null());
+                              json_object_get(object, key) == nullptr ? value : json_null());
     json_decref(name);
     json_decref(value);
     return is_json;
@@ -158,7 +159,7 @@ static json_t *read_items(struct span *rest, uint32_t depth, json_t *whole)
     if (is_json && take(rest, end))
         return whole;
     json_decref(whole);
-    return NULL;
+    return nullptr;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): as above */
@@ -182,5 +183,5 @@ json_t *token_json_read(struct span text)
     if (json_is_object(json) && text.size == 0)
         return json;
     json_decref(json);
-    return NULL;
+    return nullptr;
 }

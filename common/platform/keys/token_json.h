@@ -22,7 +22,7 @@
 
 #define TOKEN_JSON_DEPTH_MAX 64u
 
-/* A new reference. NULL: the text is no JSON object. */
+/* A new reference. nullptr: the text is no JSON object. */
 json_t *token_json_read(struct span text);
 
 #endif

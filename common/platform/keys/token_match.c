@@ -5,8 +5,8 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/must.h"
 
-#define SHOWN_BYTES_MAX 160
-#define SENTENCE_BYTES_MAX 1024u
+constexpr int SHOWN_BYTES_MAX = 160;
+constexpr unsigned SENTENCE_BYTES_MAX = 1024;
 
 /* ---- the order ---- */
 
@@ -91,7 +91,7 @@ static enum jwt_verdict why_none_matches(const struct token_fits *fits, const ch
 struct token_choice token_choose(const struct token_fits *fits, const char *name,
                                  struct token_prover prover)
 {
-    struct token_choice choice = {JWT_OTHER_CLAIMS, NULL};
+    struct token_choice choice = {JWT_OTHER_CLAIMS, nullptr};
 
     for (uint32_t i = 0; i < fits->n && token_fit_matches(&fits->list[i]); i++) {
         const struct token_fit *fit = &fits->list[i];
@@ -99,12 +99,12 @@ struct token_choice token_choose(const struct token_fits *fits, const char *name
             continue;
         const enum jwt_verdict verdict = prover.prove(prover.state, fit);
         if (choice.verdict == JWT_GOOD && verdict == JWT_GOOD)
-            return (struct token_choice){JWT_AMBIGUOUS, NULL};
+            return (struct token_choice){JWT_AMBIGUOUS, nullptr};
         if (choice.verdict != JWT_GOOD &&
-            (choice.fit == NULL || verdict == JWT_GOOD || verdict == JWT_NO_KEYS))
+            (choice.fit == nullptr || verdict == JWT_GOOD || verdict == JWT_NO_KEYS))
             choice = (struct token_choice){verdict, fit};
     }
-    if (choice.fit == NULL)
+    if (choice.fit == nullptr)
         choice.verdict = why_none_matches(fits, name, prover);
     return choice;
 }
@@ -116,7 +116,7 @@ static void show(json_t *value, struct buf *text)
 {
     char *shown = json_dumps(value, JSON_ENCODE_ANY | JSON_ENSURE_ASCII | JSON_COMPACT);
 
-    if (shown == NULL)
+    if (shown == nullptr)
         (void)buf_text(text, "none");
     else
         (void)buf_printf(text, "%.*s%s", SHOWN_BYTES_MAX, shown,
@@ -125,11 +125,11 @@ static void show(json_t *value, struct buf *text)
     json_decref(value);
 }
 
-/* Takes `wanted`, which is NULL for a claim that the rule does not list. */
+/* Takes `wanted`, which is nullptr for a claim that the rule does not list. */
 static void contrast(json_t *wanted, const json_t *present, struct buf *text)
 {
     (void)buf_text(text, ": ");
-    if (wanted != NULL) {
+    if (wanted != nullptr) {
         (void)buf_text(text, "it wants ");
         show(wanted, text);
         (void)buf_text(text, ", and ");
@@ -138,7 +138,7 @@ static void contrast(json_t *wanted, const json_t *present, struct buf *text)
     show(json_deep_copy(present), text);
 }
 
-/* One value, or a list of the alternatives. NULL: there is none. */
+/* One value, or a list of the alternatives. nullptr: there is none. */
 static json_t *values_of(const struct oidc_rule *rule, struct span name)
 {
     json_t *values = json_array();

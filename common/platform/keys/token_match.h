@@ -49,7 +49,7 @@ struct token_prover {
 struct token_choice {
     enum jwt_verdict verdict;
     /* The chosen one. After a refusal, one whose claims the token has, but whose keys do not verify
-     * it. Otherwise NULL. */
+     * it. Otherwise nullptr. */
     const struct token_fit *fit;
 };
 

@@ -97,7 +97,7 @@ const struct metric_pair *metric_pair_of(enum metric_label value)
     for (size_t i = 0; i < N_ELEMENTS(pairs); i++)
         if (pairs[i].value == value)
             return &pairs[i];
-    return NULL;
+    return nullptr;
 }
 
 enum metric_label metric_pair_label(const char *first, struct span second)
@@ -147,7 +147,7 @@ struct metrics *metrics_new(const struct metric_owner *owner)
 
 void metrics_destroy(struct metrics **metrics)
 {
-    if (*metrics == NULL) {
+    if (*metrics == nullptr) {
         return;
     }
     for (enum metric i = 0; i < METRIC_END; i++)
@@ -158,7 +158,7 @@ void metrics_destroy(struct metrics **metrics)
     free((*metrics)->ring);
     free((*metrics)->origin);
     free(*metrics);
-    *metrics = NULL;
+    *metrics = nullptr;
 }
 
 static size_t find_name(const struct metrics *metrics, const char *name)
@@ -213,16 +213,16 @@ static _Atomic uint64_t *cell_of(const struct metrics *metrics, enum metric metr
         }
     }
     MUST_NOT_REACH("a label of the family");
-    return NULL;
+    return nullptr;
 }
 
-/* A name's cell; NULL for an index without one. */
+/* A name's cell; nullptr for an index without one. */
 static _Atomic uint64_t *cell_at(const struct metrics *metrics, enum metric metric, uint32_t index,
                                  enum metric_kind kind)
 {
     const struct family *family = family_of(metric);
     MUST(family->kind == kind && family_is_by_name(family));
-    return index < metrics->n_names ? &metrics->cells[metrics->first[metric] + index] : NULL;
+    return index < metrics->n_names ? &metrics->cells[metrics->first[metric] + index] : nullptr;
 }
 
 void metric_add(struct metrics *metrics, enum metric metric, enum metric_label label, uint64_t n)
@@ -260,7 +260,7 @@ void metric_set_listed(struct metrics *metrics, enum metric metric, const char *
 void metric_add_at(struct metrics *metrics, enum metric metric, uint32_t index, uint64_t n)
 {
     _Atomic uint64_t *cell = cell_at(metrics, metric, index, METRIC_KIND_counter);
-    if (cell != NULL) {
+    if (cell != nullptr) {
         atomic_fetch_add_explicit(cell, n, memory_order_relaxed);
     }
 }
@@ -268,7 +268,7 @@ void metric_add_at(struct metrics *metrics, enum metric metric, uint32_t index, 
 void metric_set_at(struct metrics *metrics, enum metric metric, uint32_t index, double value)
 {
     _Atomic uint64_t *cell = cell_at(metrics, metric, index, METRIC_KIND_gauge);
-    if (cell != NULL) {
+    if (cell != nullptr) {
         atomic_store_explicit(cell, double_bits(value), memory_order_relaxed);
     }
 }

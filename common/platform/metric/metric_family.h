@@ -57,9 +57,9 @@ struct metrics {
     struct metric_process process; /* else only its start time means something */
 
     uint64_t serial;          /* of the last dump of changes, made or loaded; 0: none */
-    _Atomic uint64_t *dumped; /* the cells as that dump left them; NULL before the first */
+    _Atomic uint64_t *dumped; /* the cells as that dump left them; nullptr before the first */
 
-    char *listed; /* of metric_set_listed; NULL: no series */
+    char *listed; /* of metric_set_listed; nullptr: no series */
 
     _Atomic uint64_t *cells;
     size_t first[METRIC_END]; /* each family's first cell */
@@ -68,10 +68,10 @@ struct metrics {
 
     /* The ring of snapshots: what has no series by name, which comes first. */
     size_t n_windowed;
-    uint64_t *ring; /* METRIC_WINDOW_S rows of n_windowed; NULL before the first */
+    uint64_t *ring; /* METRIC_WINDOW_S rows of n_windowed; nullptr before the first */
     uint64_t ring_ms[METRIC_WINDOW_S];
     size_t n_taken;   /* since the start */
-    uint64_t *origin; /* n_windowed: what stood there at metrics_begin; NULL: nothing */
+    uint64_t *origin; /* n_windowed: what stood there at metrics_begin; nullptr: nothing */
 };
 
 const struct family *family_of(enum metric metric);
@@ -88,7 +88,7 @@ const char *family_series_name(const struct metrics *metrics, const struct famil
 
 size_t family_n_cells(const struct family *family);
 
-/* A value that stands for two labels; NULL: for one. */
+/* A value that stands for two labels; nullptr: for one. */
 struct metric_pair {
     enum metric_label value;
     const char *first, *label, *second;

@@ -117,7 +117,7 @@ void metrics_dump_changes(struct metrics *metrics, uint64_t since, struct buf *r
     const uint64_t now_us = clock_mono_us();
     bool is_left_out[METRIC_END] = {false};
 
-    if (metrics->dumped == NULL)
+    if (metrics->dumped == nullptr)
         metrics->dumped = mem_new(metrics->n_cells, sizeof(*metrics->dumped));
     for (enum metric i = 0; i < METRIC_END; i++)
         if ((family_of(i)->set & metrics->sets) != 0)
@@ -180,7 +180,7 @@ static bool is_plain(const char *text)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                   "0123456789-_.+";
-    return text != NULL && text[strspn(text, letters)] == 0;
+    return text != nullptr && text[strspn(text, letters)] == 0;
 }
 
 static void load_names(struct metrics *metrics, const json_t *names)
@@ -224,7 +224,7 @@ void metrics_load(struct metrics *metrics, const json_t *dump)
             continue;
         }
         const json_t *value = json_object_get(families, family_of(i)->id);
-        if (value != NULL || !is_partial) {
+        if (value != nullptr || !is_partial) {
             load_family(metrics, i, value);
         }
     }

@@ -18,7 +18,7 @@ static void metric_print_number(double value, struct buf *ret_text)
 
 enum metric_format metric_format_wanted(const char *accept)
 {
-    bool is_open = strstr(accept, "application/openmetrics-text") != NULL;
+    bool is_open = strstr(accept, "application/openmetrics-text") != nullptr;
     return is_open ? METRIC_FORMAT_OPENMETRICS : METRIC_FORMAT_TEXT;
 }
 
@@ -65,9 +65,9 @@ static void print_label(const struct metrics *metrics, const struct family *fami
                         struct buf *ret_text)
 {
     const struct metric_pair *pair =
-        family_is_by_name(family) ? NULL : metric_pair_of(family->values[i]);
+        family_is_by_name(family) ? nullptr : metric_pair_of(family->values[i]);
 
-    if (pair == NULL)
+    if (pair == nullptr)
         buf_printf(ret_text, ",%s=\"%s\"", family->label, family_series_name(metrics, family, i));
     else
         buf_printf(ret_text, ",%s=\"%s\",%s=\"%s\"", family->label, pair->first, pair->label,
@@ -90,7 +90,7 @@ static void print_scalar(const struct metrics *metrics, enum metric metric, stru
 
 static void print_listed(const struct metrics *metrics, enum metric metric, struct buf *ret_text)
 {
-    for (const char *line = metrics->listed; line != NULL && *line != 0;) {
+    for (const char *line = metrics->listed; line != nullptr && *line != 0;) {
         size_t size = strcspn(line, "\n");
         print_owner(metrics, family_of(metric), "", ret_text);
         buf_printf(ret_text, ",%.*s\n", (int)size, line);

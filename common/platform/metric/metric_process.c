@@ -22,7 +22,7 @@ static double cpu_seconds(void)
 static uint64_t resident_bytes(void)
 {
     FILE *statm = fopen("/proc/self/statm", "re");
-    if (statm == NULL) {
+    if (statm == nullptr) {
         return 0;
     }
     unsigned long long total = 0;
@@ -40,11 +40,11 @@ static uint64_t open_descriptors(void)
     if (stat("/proc/self/fd", &status) == 0 && status.st_size > 0)
         return (uint64_t)status.st_size;
     DIR *dir = opendir("/proc/self/fd");
-    if (dir == NULL) {
+    if (dir == nullptr) {
         return 0;
     }
     uint64_t n = 0;
-    while (readdir(dir) != NULL) {
+    while (readdir(dir) != nullptr) {
         n++;
     }
     closedir(dir);

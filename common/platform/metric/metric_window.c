@@ -6,7 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#define SNAPSHOT_MS 1000u
+constexpr unsigned SNAPSHOT_MS = 1000;
 
 static size_t newest(const struct metrics *metrics)
 {
@@ -37,7 +37,7 @@ void metrics_turn(struct metrics *metrics, uint64_t now_ms)
     if (!is_due) {
         return;
     }
-    if (metrics->ring == NULL) {
+    if (metrics->ring == nullptr) {
         metrics->ring = mem_new(METRIC_WINDOW_S * metrics->n_windowed, sizeof(*metrics->ring));
     }
     size_t row = metrics->n_taken % METRIC_WINDOW_S;
@@ -51,7 +51,7 @@ void metrics_turn(struct metrics *metrics, uint64_t now_ms)
 
 void metrics_begin(struct metrics *metrics)
 {
-    if (metrics->origin == NULL) {
+    if (metrics->origin == nullptr) {
         metrics->origin = mem_new(metrics->n_windowed, sizeof(*metrics->origin));
     }
     for (size_t i = 0; i < metrics->n_windowed; i++) {
@@ -62,13 +62,13 @@ void metrics_begin(struct metrics *metrics)
 }
 
 /* The newest snapshot that is at least the period old, else the oldest there is, or what stood
- * there at the beginning; NULL for "all zero": since the start. */
+ * there at the beginning; nullptr for "all zero": since the start. */
 static const uint64_t *baseline(const struct metrics *metrics, uint32_t period_s)
 {
     uint64_t now_ms = clock_mono_ms();
     uint64_t period_ms = (uint64_t)period_s * 1000u;
     if (period_s == 0) {
-        return NULL;
+        return nullptr;
     }
     bool is_full = metrics->n_taken >= METRIC_WINDOW_S;
     size_t kept = is_full ? METRIC_WINDOW_S : metrics->n_taken;
@@ -193,12 +193,12 @@ void metric_summarise(const struct metrics *metrics, enum metric metric, uint32_
     struct metric_summary summary = {.p50 = NAN, .p99 = NAN, .max = NAN};
     uint64_t counts[METRIC_BUCKETS_MAX + 1] = {0};
     for (size_t i = 0; i <= family->n; i++) {
-        counts[i] = metrics->cells[first + i] - (before == NULL ? 0 : before[first + i]);
+        counts[i] = metrics->cells[first + i] - (before == nullptr ? 0 : before[first + i]);
         summary.count += counts[i];
     }
     size_t sum = cell_index(metrics, metric, HISTOGRAM_SUM);
     summary.sum =
-        bits_double(metrics->cells[sum]) - (before == NULL ? 0 : bits_double(before[sum]));
+        bits_double(metrics->cells[sum]) - (before == nullptr ? 0 : bits_double(before[sum]));
     if (summary.count > 0) {
         uint64_t ever = metrics->cells[cell_index(metrics, metric, HISTOGRAM_PEAK_EVER)];
         summary.max = period_s == 0 ? bits_double(ever) : peak_since(metrics, metric, before);
@@ -217,7 +217,7 @@ uint64_t metric_growth(const struct metrics *metrics, enum metric metric, enum m
     MUST(family->kind == METRIC_KIND_counter && !family_is_by_name(family));
     const uint64_t *before = baseline(metrics, period_s);
     uint64_t now = metric_count(metrics, metric, label);
-    for (size_t i = 0; before != NULL && i < family->n; i++) {
+    for (size_t i = 0; before != nullptr && i < family->n; i++) {
         if (family->values[i] == label) {
             return now - before[metrics->first[metric] + i];
         }

@@ -10,15 +10,15 @@
 #include "common/pure/base/must.h"
 
 /* Of one connection, in libzmq's memory until they are taken; TCP holds back the rest. */
-#define RECEIVE_FRAMES_MAX 16
+constexpr int RECEIVE_FRAMES_MAX = 16;
 
 /* libzmq dials for ever where nobody answers, and never again where it got a wrong answer: from a
  * peer that has not heard of us yet, or from whatever had the port for a moment. The pause doubles,
  * so that a slow handshake gets its time. */
-#define RETRY_MIN_MS 500u
-#define RETRY_MAX_MS 8000u
+constexpr unsigned RETRY_MIN_MS = 500;
+constexpr unsigned RETRY_MAX_MS = 8000;
 /* Between turns while a peer is being dialled or has frames waiting. */
-#define UNSETTLED_TURN_MS 100u
+constexpr unsigned UNSETTLED_TURN_MS = 100;
 
 enum line { LINE_URGENT, LINE_BULK, LINES };
 
@@ -46,7 +46,7 @@ struct bus {
     char domain[ZAP_DOMAIN_BYTES_MAX + 1];
     uint64_t strangers;
     uint64_t turned_ms;
-    struct slot *slots[VALIDATORS_MAX]; /* by index; NULL: no peer */
+    struct slot *slots[VALIDATORS_MAX]; /* by index; nullptr: no peer */
 };
 
 static const struct bus_socket_bounds router_bounds = {FRAME_BYTES_MAX, RECEIVE_FRAMES_MAX, 1};
@@ -61,12 +61,12 @@ static bool peer_eq(const struct bus_peer *a, const struct bus_peer *b)
 
 static void slot_destroy(struct slot **slot)
 {
-    if (*slot == NULL)
+    if (*slot == nullptr)
         return;
     for (unsigned i = 0; i < LINES; i++)
         bus_line_close(&(*slot)->lines[i]);
     free(*slot);
-    *slot = NULL;
+    *slot = nullptr;
 }
 
 static enum apm_err open_line(const struct bus *bus, struct slot *slot, enum line which,
@@ -90,7 +90,7 @@ static enum apm_err slot_new(const struct bus *bus, const struct bus_peer *peer,
 {
     uint64_t now_us = clock_mono_us();
     struct slot *slot = calloc(1, sizeof(*slot));
-    MUST(slot != NULL);
+    MUST(slot != nullptr);
     slot->peer = *peer;
     slot->messages = bucket_full(bus->rate.messages_per_s, now_us);
     slot->bytes = bucket_full(bus->rate.bytes_per_s, now_us);
@@ -103,19 +103,19 @@ static enum apm_err slot_new(const struct bus *bus, const struct bus_peer *peer,
     return err;
 }
 
-/* Takes the peer's slot out of `slots`, whatever index it had. NULL: a new peer. */
+/* Takes the peer's slot out of `slots`, whatever index it had. nullptr: a new peer. */
 static struct slot *take_slot(struct slot *slots[VALIDATORS_MAX], const struct bus_peer *peer)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         struct slot *slot = slots[i];
-        if (slot == NULL || !peer_eq(&slot->peer, peer))
+        if (slot == nullptr || !peer_eq(&slot->peer, peer))
             continue;
-        slots[i] = NULL;
+        slots[i] = nullptr;
         slot->peer.index = peer->index;
         slot->peer.is_guest = peer->is_guest;
         return slot;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Who stays keeps its connections. */
@@ -126,7 +126,7 @@ static void keep_slots(struct bus *bus, const struct bus_peer *peers, uint32_t n
     memcpy(old, bus->slots, sizeof(old));
     memset(bus->slots, 0, sizeof(bus->slots));
     for (uint32_t i = 0; i < n; i++) {
-        MUST(peers[i].index < VALIDATORS_MAX && bus->slots[peers[i].index] == NULL);
+        MUST(peers[i].index < VALIDATORS_MAX && bus->slots[peers[i].index] == nullptr);
         bus->slots[peers[i].index] = take_slot(old, &peers[i]);
     }
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
@@ -145,7 +145,7 @@ enum apm_err bus_set_peers(struct bus *bus, const struct bus_peer *peers, uint32
 
     for (uint32_t i = 0; i < n; i++) {
         struct slot **slot = &bus->slots[peers[i].index];
-        enum apm_err err = *slot == NULL ? slot_new(bus, &peers[i], slot, ret_detail) : APM_OK;
+        enum apm_err err = *slot == nullptr ? slot_new(bus, &peers[i], slot, ret_detail) : APM_OK;
         if (err != APM_OK)
             return err;
     }
@@ -155,10 +155,10 @@ enum apm_err bus_set_peers(struct bus *bus, const struct bus_peer *peers, uint32
 static struct slot *slot_of_key(struct bus *bus, const struct curve_key *key)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
-        if (bus->slots[i] != NULL && curve_key_eq(&bus->slots[i]->peer.curve, key))
+        if (bus->slots[i] != nullptr && curve_key_eq(&bus->slots[i]->peer.curve, key))
             return bus->slots[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- life ---- */
@@ -167,7 +167,7 @@ static enum apm_err open_router(struct bus *bus, const struct bus_config *config
                                 struct error_detail *ret_detail)
 {
     bus->router = bus_socket_new(bus->context, ZMQ_ROUTER, &router_bounds);
-    if (bus->router == NULL)
+    if (bus->router == nullptr)
         return explain(ret_detail, APM_ERR_IO, "no socket: %s", zmq_strerror(zmq_errno()));
     if (!zap_guard(bus->router, bus->domain, &bus->curve))
         return explain(ret_detail, APM_ERR_DENIED, "this libzmq cannot enforce who may connect");
@@ -182,7 +182,7 @@ static enum apm_err open_router(struct bus *bus, const struct bus_config *config
                                         .untaken_bytes = BUS_UNTAKEN_BYTES_MAX,
                                         .is_unfinished_per_owner = true};
     bus->guard = guard_new(bus->context, bus->router, &bus->is_router_used, &bounds);
-    if (bus->guard == NULL)
+    if (bus->guard == nullptr)
         return explain(ret_detail, APM_ERR_IO, "no monitor: %s", zmq_strerror(zmq_errno()));
     return bus_socket_bind(bus->router, config->address, config->port, ret_detail);
 }
@@ -191,7 +191,7 @@ enum apm_err bus_new(const struct bus_config *config, struct bus **ret_bus,
                      struct error_detail *ret_detail)
 {
     struct bus *bus = calloc(1, sizeof(*bus));
-    MUST(bus != NULL);
+    MUST(bus != nullptr);
     bus->context = config->context;
     bus->zap = config->zap;
     bus->curve = config->curve;
@@ -218,17 +218,17 @@ enum apm_err bus_new(const struct bus_config *config, struct bus **ret_bus,
 void bus_destroy(struct bus **bus)
 {
     struct bus *gone = *bus;
-    if (gone == NULL)
+    if (gone == nullptr)
         return;
-    zap_allow(gone->zap, gone->domain, NULL, 0);
+    zap_allow(gone->zap, gone->domain, nullptr, 0);
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         slot_destroy(&gone->slots[i]);
     guard_destroy(&gone->guard);
-    if (gone->router != NULL)
+    if (gone->router != nullptr)
         zmq_close(gone->router);
     curve_pair_wipe(&gone->curve);
     free(gone);
-    *bus = NULL;
+    *bus = nullptr;
 }
 
 static void turn_slot(struct slot *slot, uint64_t now_ms)
@@ -255,7 +255,7 @@ static void turn_slot(struct slot *slot, uint64_t now_ms)
 void bus_dial_again(struct bus *bus, uint32_t peer)
 {
     MUST(peer < VALIDATORS_MAX);
-    if (bus->slots[peer] == NULL)
+    if (bus->slots[peer] == nullptr)
         return;
     bus->slots[peer]->is_settled = false;
     bus->slots[peer]->retry_ms = 1;
@@ -266,7 +266,7 @@ uint32_t bus_turn(struct bus *bus, uint64_t now_ms)
 {
     bus->turned_ms = now_ms;
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
-        if (bus->slots[i] != NULL)
+        if (bus->slots[i] != nullptr)
             turn_slot(bus->slots[i], now_ms);
     }
     return guard_turn(bus->guard, now_ms);
@@ -275,7 +275,7 @@ uint32_t bus_turn(struct bus *bus, uint64_t now_ms)
 static bool is_settled(const struct bus *bus)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
-        if (bus->slots[i] != NULL && !bus->slots[i]->is_settled)
+        if (bus->slots[i] != nullptr && !bus->slots[i]->is_settled)
             return false;
     }
     return true;
@@ -301,14 +301,14 @@ void bus_attach(struct bus *bus, struct loop *loop, struct loop_fn fn)
 
 /* ---- in ---- */
 
-/* The sender of a well-formed frame; NULL: refused and counted. */
+/* The sender of a well-formed frame; nullptr: refused and counted. */
 static struct slot *admit(struct bus *bus, zmq_msg_t *body, bool well_formed)
 {
     struct curve_key key;
-    struct slot *slot = zap_message_key(body, &key) ? slot_of_key(bus, &key) : NULL;
-    if (slot == NULL) {
+    struct slot *slot = zap_message_key(body, &key) ? slot_of_key(bus, &key) : nullptr;
+    if (slot == nullptr) {
         bus->strangers++;
-        return NULL;
+        return nullptr;
     }
     uint64_t connection = guard_taken(bus->guard, body, slot->peer.index);
     guard_praise(bus->guard, connection, slot->peer.index);
@@ -316,14 +316,14 @@ static struct slot *admit(struct bus *bus, zmq_msg_t *body, bool well_formed)
     if (!well_formed) {
         guard_blame(bus->guard, connection);
         slot->counters.malformed++;
-        return NULL;
+        return nullptr;
     }
     uint64_t now_us = clock_mono_us();
     slot->counters.heard_ms = now_us / 1000;
     if (!bucket_take(&slot->messages, 1, now_us) ||
         !bucket_take(&slot->bytes, zmq_msg_size(body), now_us)) {
         slot->counters.over_rate++;
-        return NULL;
+        return nullptr;
     }
     return slot;
 }
@@ -335,8 +335,8 @@ enum bus_got bus_receive(struct bus *bus, struct bus_message *ret_message)
     zmq_msg_init(&route);
     zmq_msg_init(&body);
     int form = bus_socket_receive(bus->router, &bus->is_router_used, &route, &body);
-    struct slot *slot = form != 0 ? admit(bus, &body, form > 0) : NULL;
-    if (slot != NULL) {
+    struct slot *slot = form != 0 ? admit(bus, &body, form > 0) : nullptr;
+    if (slot != nullptr) {
         slot->counters.received++;
         ret_message->from = slot->peer.index;
         zmq_msg_init(&ret_message->frame);
@@ -350,7 +350,7 @@ enum bus_got bus_receive(struct bus *bus, struct bus_message *ret_message)
         guard_drained(bus->guard);
         return BUS_NOTHING;
     }
-    return slot != NULL ? BUS_MESSAGE : BUS_REFUSED;
+    return slot != nullptr ? BUS_MESSAGE : BUS_REFUSED;
 }
 
 void bus_message_release(struct bus_message *message)
@@ -370,7 +370,7 @@ static uint64_t send_packet(struct bus *bus, uint64_t peers, enum line line, str
     for (; peers != 0; peers &= peers - 1) {
         uint32_t i = (uint32_t)__builtin_ctzll(peers);
         struct slot *slot = bus->slots[i];
-        if (slot == NULL)
+        if (slot == nullptr)
             continue;
         bool is_taken = bus_line_send(&slot->lines[line], packet);
         slot->counters.sent += is_taken;
@@ -392,7 +392,7 @@ uint32_t bus_send_all(struct bus *bus, struct span body)
     uint64_t peers = 0;
 
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
-        if (bus->slots[i] != NULL && !bus->slots[i]->peer.is_guest)
+        if (bus->slots[i] != nullptr && !bus->slots[i]->peer.is_guest)
             peers |= UINT64_C(1) << i;
     return (uint32_t)__builtin_popcountll(send_packet(bus, peers, LINE_URGENT, body));
 }
@@ -405,13 +405,13 @@ uint64_t bus_send_bulk(struct bus *bus, uint64_t peers, struct span body)
 uint64_t bus_bulk_room(const struct bus *bus, uint32_t to)
 {
     MUST(to < VALIDATORS_MAX);
-    return bus->slots[to] != NULL ? bus_line_room(&bus->slots[to]->lines[LINE_BULK]) : 0;
+    return bus->slots[to] != nullptr ? bus_line_room(&bus->slots[to]->lines[LINE_BULK]) : 0;
 }
 
 struct bus_counters bus_counters(const struct bus *bus, uint32_t peer)
 {
     MUST(peer < VALIDATORS_MAX);
-    return bus->slots[peer] != NULL ? bus->slots[peer]->counters : (struct bus_counters){0};
+    return bus->slots[peer] != nullptr ? bus->slots[peer]->counters : (struct bus_counters){0};
 }
 
 uint64_t bus_strangers(const struct bus *bus)

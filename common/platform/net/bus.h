@@ -69,14 +69,14 @@ struct bus_config {
 /* Proves that a stranger is refused (bus_prove_stranger_refused), then binds and
  * connects. DENIED: it is not, do not start. PORT_IN_USE, CONFIG (not an address of
  * this host), DENIED (privileged port), IO. */
-WARN_UNUSED enum apm_err bus_new(const struct bus_config *config, struct bus **ret_bus,
-                                 struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err bus_new(const struct bus_config *config, struct bus **ret_bus,
+                                   struct error_detail *ret_detail);
 void bus_destroy(struct bus **bus);
 
 /* Replaces the peers: connections to others are closed, and frames from others on connections that
  * are still up are refused from now on. A peer keeps its connections, also under another index. */
-WARN_UNUSED enum apm_err bus_set_peers(struct bus *bus, const struct bus_peer *peers, uint32_t n,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err bus_set_peers(struct bus *bus, const struct bus_peer *peers, uint32_t n,
+                                         struct error_detail *ret_detail);
 
 /* By bus_deadline_ms, and at least once a second: also follows peers whose names lead elsewhere
  * now. Returns how many connections were cut off. */
@@ -138,8 +138,8 @@ uint64_t bus_strangers(const struct bus *bus);
 
 /* Binds the guarded socket to a loopback port, knocks with a throw-away key, and
  * passes only if ZAP refused it explicitly. The socket is unbound again. */
-WARN_UNUSED enum apm_err bus_prove_stranger_refused(void *context, void *guarded,
-                                                    const struct curve_key *server,
-                                                    struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err bus_prove_stranger_refused(void *context, void *guarded,
+                                                      const struct curve_key *server,
+                                                      struct error_detail *ret_detail);
 
 #endif

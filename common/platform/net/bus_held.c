@@ -26,7 +26,7 @@ static void *new_bytes(size_t size)
 {
     void *bytes = malloc(size);
 
-    MUST(bytes != NULL);
+    MUST(bytes != nullptr);
     return bytes;
 }
 
@@ -45,7 +45,7 @@ void bus_packet_unref(struct bus_packet **packet)
 {
     if (atomic_fetch_sub(&(*packet)->refs, 1) == 1)
         free(*packet);
-    *packet = NULL;
+    *packet = nullptr;
 }
 
 size_t bus_packet_size(const struct bus_packet *packet)
@@ -64,9 +64,9 @@ struct bus_held *bus_held_new(void)
 
 void bus_held_release(struct bus_held **held)
 {
-    if (*held != NULL && atomic_fetch_sub(&(*held)->refs, 1) == 1)
+    if (*held != nullptr && atomic_fetch_sub(&(*held)->refs, 1) == 1)
         free(*held);
-    *held = NULL;
+    *held = nullptr;
 }
 
 uint64_t bus_held_bytes(const struct bus_held *held)
@@ -75,11 +75,10 @@ uint64_t bus_held_bytes(const struct bus_held *held)
 }
 
 /* In a thread of libzmq's, or in ours when a frame was not taken. */
-static void give_back(void *data, void *hint)
+static void give_back(void *, void *hint)
 {
     struct loan *loan = hint;
 
-    (void)data;
     atomic_fetch_sub(&loan->held->bytes, loan->packet->size);
     bus_held_release(&loan->held);
     bus_packet_unref(&loan->packet);

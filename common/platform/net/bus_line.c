@@ -2,8 +2,8 @@
 
 #include "common/platform/net/bus_socket.h"
 
-#define QUEUE_FRAMES_MAX 1000
-#define LOOK_MS 20u
+constexpr int QUEUE_FRAMES_MAX = 1000;
+constexpr unsigned LOOK_MS = 20;
 
 /* A peer has nothing to answer. One frame fills its queue, and TCP holds back the rest. */
 static const struct bus_socket_bounds dealer_bounds = {1024, 1, QUEUE_FRAMES_MAX};
@@ -12,7 +12,7 @@ bool bus_line_open(struct bus_line *line, void *context, uint64_t bytes_max)
 {
     void *dealer = bus_socket_new(context, ZMQ_DEALER, &dealer_bounds);
 
-    if (dealer == NULL)
+    if (dealer == nullptr)
         return false;
     *line = (struct bus_line){.dealer = dealer, .held = bus_held_new(), .bytes_max = bytes_max};
     return true;
@@ -20,12 +20,12 @@ bool bus_line_open(struct bus_line *line, void *context, uint64_t bytes_max)
 
 void bus_line_close(struct bus_line *line)
 {
-    if (line->dealer == NULL)
+    if (line->dealer == nullptr)
         return;
     dialer_release(&line->dialer);
     zmq_close(line->dealer);
     bus_held_release(&line->held);
-    *line = (struct bus_line){.dealer = NULL};
+    *line = (struct bus_line){.dealer = nullptr};
 }
 
 void bus_line_turn(struct bus_line *line, uint64_t now_ms)
@@ -41,7 +41,7 @@ void bus_line_turn(struct bus_line *line, uint64_t now_ms)
     line->looked_ms = now_ms;
     (void)zmq_getsockopt(line->dealer, ZMQ_EVENTS, &events, &size);
     /* While an answer waits, libzmq does not notice that the connection has ended. */
-    (void)zmq_recv(line->dealer, NULL, 0, ZMQ_DONTWAIT);
+    (void)zmq_recv(line->dealer, nullptr, 0, ZMQ_DONTWAIT);
 }
 
 uint64_t bus_line_room(const struct bus_line *line)

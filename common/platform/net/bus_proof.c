@@ -6,8 +6,8 @@
 #include "common/platform/net/bus_socket.h"
 #include "common/pure/base/must.h"
 
-#define PROOF_MS 3000
-#define ZAP_DENIED 400
+constexpr int PROOF_MS = 3000;
+constexpr int ZAP_DENIED = 400;
 
 enum knock {
     KNOCK_REFUSED,    /* ZAP said so */
@@ -52,7 +52,7 @@ static enum knock knock(void *context, void *guarded, void *monitor, const char 
                         const struct curve_key *server)
 {
     void *stranger = bus_socket_new(context, ZMQ_DEALER, &stranger_bounds);
-    if (stranger == NULL)
+    if (stranger == nullptr)
         return KNOCK_UNANSWERED;
     struct curve_pair pair;
     curve_pair_new(&pair);
@@ -106,7 +106,7 @@ enum apm_err bus_prove_stranger_refused(void *context, void *guarded,
     int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                  ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
     void *monitor = bus_socket_monitor(context, guarded, events);
-    if (monitor == NULL)
+    if (monitor == nullptr)
         return judge(KNOCK_UNANSWERED, ret_detail);
     enum knock verdict = bind_and_knock(context, guarded, monitor, server);
     bus_socket_monitor_end(guarded, monitor);

@@ -10,15 +10,16 @@
 #include "common/platform/os/listener.h"
 #include "common/platform/os/socket_loan.h"
 
-#define HANDSHAKE_MS 3000
-#define LINGER_MS 1000
-#define KEEPALIVE_IDLE_S 10
-#define KEEPALIVE_INTERVAL_S 5
-#define KEEPALIVE_COUNT 3
-#define CURVE_OVERHEAD_BYTES 33 /* command name, nonce, MAC, flags: MAXMSGSIZE counts them */
-#define UNACKNOWLEDGED_MS 10000 /* TCP_USER_TIMEOUT */
-#define RECONNECT_MS 100
-#define RECONNECT_MAX_MS 1000
+constexpr int HANDSHAKE_MS = 3000;
+constexpr int LINGER_MS = 1000;
+constexpr int KEEPALIVE_IDLE_S = 10;
+constexpr int KEEPALIVE_INTERVAL_S = 5;
+constexpr int KEEPALIVE_COUNT = 3;
+constexpr int CURVE_OVERHEAD_BYTES =
+    33; /* command name, nonce, MAC, flags: MAXMSGSIZE counts them */
+constexpr int UNACKNOWLEDGED_MS = 10000; /* TCP_USER_TIMEOUT */
+constexpr int RECONNECT_MS = 100;
+constexpr int RECONNECT_MAX_MS = 1000;
 
 void bus_socket_set_int(void *socket, int option, int value)
 {
@@ -41,8 +42,8 @@ void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bo
 {
     MUST(zmq_hooks_hold_for(context));
     void *socket = zmq_socket(context, type);
-    if (socket == NULL)
-        return NULL;
+    if (socket == nullptr)
+        return nullptr;
     int64_t frame_bytes_max = bounds->frame_bytes_max + CURVE_OVERHEAD_BYTES;
     MUST(zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &frame_bytes_max, sizeof(frame_bytes_max)) == 0);
     bus_socket_set_int(socket, ZMQ_RCVHWM, bounds->receive_frames_max);
@@ -63,7 +64,7 @@ void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bo
 
 void bus_endpoint(const char *address, uint16_t port, char ret_text[BUS_ENDPOINT_BYTES_MAX])
 {
-    bool is_v6 = strchr(address, ':') != NULL;
+    bool is_v6 = strchr(address, ':') != nullptr;
     int size = snprintf(ret_text, BUS_ENDPOINT_BYTES_MAX, "tcp://%s%s%s:%u", is_v6 ? "[" : "",
                         address, is_v6 ? "]" : "", port);
     MUST(size > 0 && (unsigned)size < BUS_ENDPOINT_BYTES_MAX);
@@ -72,7 +73,7 @@ void bus_endpoint(const char *address, uint16_t port, char ret_text[BUS_ENDPOINT
 /* libzmq takes IPv6 addresses only when told to, and then makes every socket one for both. */
 static void set_family(void *socket, const char *number)
 {
-    bus_socket_set_int(socket, ZMQ_IPV6, strchr(number, ':') != NULL);
+    bus_socket_set_int(socket, ZMQ_IPV6, strchr(number, ':') != nullptr);
 }
 
 /* Has the next zmq_bind take over a lent socket. False: see errno. */
@@ -164,8 +165,8 @@ void *bus_socket_monitor(void *context, void *watched, int events)
     char endpoint[64];
     void *monitor = zmq_socket(context, ZMQ_PAIR);
 
-    if (monitor == NULL)
-        return NULL;
+    if (monitor == nullptr)
+        return nullptr;
     bus_socket_set_int(monitor, ZMQ_RCVHWM, 0); /* no bound, or libzmq's thread would wait for us */
     /* The name is random, because libzmq frees a used one only some time after the close. */
     (void)snprintf(endpoint, sizeof(endpoint), "inproc://apm2.monitor.%08x%08x",
@@ -173,12 +174,12 @@ void *bus_socket_monitor(void *context, void *watched, int events)
     if (zmq_socket_monitor(watched, endpoint, events) == 0 && zmq_connect(monitor, endpoint) == 0)
         return monitor;
     bus_socket_monitor_end(watched, monitor);
-    return NULL;
+    return nullptr;
 }
 
 void bus_socket_monitor_end(void *watched, void *monitor)
 {
-    (void)zmq_socket_monitor(watched, NULL, 0);
+    (void)zmq_socket_monitor(watched, nullptr, 0);
     zmq_close(monitor);
 }
 

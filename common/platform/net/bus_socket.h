@@ -18,7 +18,7 @@ struct bus_socket_bounds {
     int send_frames_max;
 };
 
-/* The context is one of zmq_hooks_context_new. NULL: out of descriptors, or the context ends. */
+/* The context is one of zmq_hooks_context_new. nullptr: out of descriptors, or the context ends. */
 void *bus_socket_new(void *context, int type, const struct bus_socket_bounds *bounds);
 
 /* libzmq's network threads in a service: one for the peers, one for sockets that are set apart. */
@@ -30,8 +30,8 @@ void bus_socket_set_int(void *socket, int option, int value);
 /* A name is looked up first, for BIND_LOOKUP_MS at most. PORT_IN_USE, CONFIG (not an
  * address of this host), DENIED, IO. */
 #define BIND_LOOKUP_MS 5000
-WARN_UNUSED enum apm_err bus_socket_bind(void *socket, const char *address, uint16_t port,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err bus_socket_bind(void *socket, const char *address, uint16_t port,
+                                           struct error_detail *ret_detail);
 
 /* Makes it a CURVE client of this server, for the connections made from now on. */
 bool bus_socket_secure(void *socket, const struct curve_key *server, const struct curve_pair *pair);
@@ -41,7 +41,7 @@ bool bus_socket_dial(void *socket, const char *number, uint16_t port);
 #define BUS_ENDPOINT_BYTES_MAX 300u
 void bus_endpoint(const char *address, uint16_t port, char ret_text[BUS_ENDPOINT_BYTES_MAX]);
 
-/* A socket that receives these ZMQ_EVENTs of `watched`, however many wait. NULL as above. */
+/* A socket that receives these ZMQ_EVENTs of `watched`, however many wait. nullptr as above. */
 void *bus_socket_monitor(void *context, void *watched, int events);
 /* Call it before `watched` is closed. */
 void bus_socket_monitor_end(void *watched, void *monitor);

@@ -11,18 +11,18 @@
 #include "common/platform/os/descriptors.h"
 
 #define ANSWER_BYTES_MAX (LARGE_JSON_BYTES_MAX + 4u * KIB)
-#define SEND_FRAMES_MAX 1000
+constexpr int SEND_FRAMES_MAX = 1000;
 
 /* The monitor must not take the last descriptors from a connection. */
-#define MONITOR_DESCRIPTORS_FREE 12u
+constexpr unsigned MONITOR_DESCRIPTORS_FREE = 12;
 /* The kernel's own pauses between attempts grow to a minute. */
-#define CONNECT_MS 5000
+constexpr int CONNECT_MS = 5000;
 /* A full queue looks like a lost connection, and usually has room again by then. */
-#define BLOCKED_MS 50u
-#define HANDSHAKE_ROUND_TRIPS 4u
+constexpr unsigned BLOCKED_MS = 50;
+constexpr unsigned HANDSHAKE_ROUND_TRIPS = 4;
 /* The pause after a rejected handshake grows by this much each time, up to the maximum. */
-#define REJECTED_STEP_MS 400u
-#define REJECTED_MAX_MS 2000u
+constexpr unsigned REJECTED_STEP_MS = 400;
+constexpr unsigned REJECTED_MAX_MS = 2000;
 
 struct client_connection {
     void *context;
@@ -32,7 +32,7 @@ struct client_connection {
 
     bool is_observed;
     uint64_t monitor_ms; /* when the monitor is started, unless the connection is up by then */
-    void *monitor;       /* NULL while the connection is up */
+    void *monitor;       /* nullptr while the connection is up */
     struct connection_status status;
     int fd;                  /* libzmq's, during a handshake; else 0 */
     int last_fd;             /* of the last handshake or message */
@@ -55,9 +55,9 @@ static void start_monitor(struct client_connection *client)
 
 static void end_monitor(struct client_connection *client)
 {
-    if (client->monitor != NULL)
+    if (client->monitor != nullptr)
         bus_socket_monitor_end(client->dealer, client->monitor);
-    client->monitor = NULL;
+    client->monitor = nullptr;
     client->fd = 0;
     client->needs_pause = false;
     client->dialed_ms = client->received_bytes = 0;
@@ -104,7 +104,7 @@ static void observe(struct client_connection *client, uint64_t now_ms)
     uint16_t event = 0;
     int fd = 0;
 
-    while (client->monitor != NULL && bus_socket_next_event(client->monitor, &event, &fd))
+    while (client->monitor != nullptr && bus_socket_next_event(client->monitor, &event, &fd))
         take_event(client, event, fd, now_ms);
     if (client->fd != 0 && connection_traffic_of(client->fd, &traffic) &&
         traffic.received_bytes > client->received_bytes + 1) {
@@ -115,7 +115,7 @@ static void observe(struct client_connection *client, uint64_t now_ms)
 
 static void note_up(struct client_connection *client)
 {
-    if (client->monitor != NULL) {
+    if (client->monitor != nullptr) {
         observe(client, clock_mono_ms());
         note_progress(client, clock_mono_ms());
     }
@@ -148,7 +148,7 @@ struct connection_status client_connection_status(struct client_connection *clie
     turn_dialer(client);
     if (dialer_is_connected(&client->dialer)) {
         note_up(client);
-    } else if (client->dialer.host != NULL && client->dialer.number[0] == 0) {
+    } else if (client->dialer.host != nullptr && client->dialer.number[0] == 0) {
         return (struct connection_status){.state = CONNECTION_UNRESOLVED};
     } else if (client->needs_pause) {
         back_off(client, now_ms);
@@ -164,10 +164,10 @@ enum apm_err client_connection_new(void *context, const struct client_target *ta
     const struct bus_socket_bounds bounds = {ANSWER_BYTES_MAX, (int)target->queue, SEND_FRAMES_MAX};
     size_t address_bytes = strlen(target->address) + 1;
     void *dealer = bus_socket_new(context, ZMQ_DEALER, &bounds);
-    if (dealer == NULL)
+    if (dealer == nullptr)
         return APM_ERR_IO;
     struct curve_pair ephemeral;
-    if (target->own != NULL)
+    if (target->own != nullptr)
         ephemeral = *target->own;
     else
         curve_pair_new(&ephemeral);
@@ -195,7 +195,7 @@ enum apm_err client_connection_new_local(void *context, const char *path,
 {
     const struct bus_socket_bounds bounds = {ANSWER_BYTES_MAX, CLIENT_QUEUE_FEW, SEND_FRAMES_MAX};
     void *dealer = bus_socket_new(context, ZMQ_DEALER, &bounds);
-    if (dealer == NULL)
+    if (dealer == nullptr)
         return APM_ERR_IO;
     struct client_connection *client = mem_new(1, sizeof(*client));
     char *endpoint = mem_printf("ipc://%s", path);
@@ -213,13 +213,13 @@ enum apm_err client_connection_new_local(void *context, const char *path,
 
 void client_connection_destroy(struct client_connection **client)
 {
-    if (*client == NULL)
+    if (*client == nullptr)
         return;
     end_monitor(*client);
     dialer_release(&(*client)->dialer);
     zmq_close((*client)->dealer);
     free(*client);
-    *client = NULL;
+    *client = nullptr;
 }
 
 void *client_connection_socket(struct client_connection *client)

@@ -22,21 +22,22 @@ struct client_target {
     const struct curve_key *key;
     enum client_queue queue;
     bool is_observed; /* for client_connection_status; takes two descriptors while not connected */
-    const struct curve_pair *own; /* the connection's temporary key; NULL: it makes a new one */
+    const struct curve_pair *own; /* the connection's temporary key; nullptr: it makes a new one */
 };
 
 /* The node may lie, and send without end. Spend no work on an answer that it does not owe. */
-WARN_UNUSED enum apm_err client_connection_new(void *context, const struct client_target *target,
-                                               struct client_connection **ret_client);
+[[nodiscard]] enum apm_err client_connection_new(void *context, const struct client_target *target,
+                                                 struct client_connection **ret_client);
 /* To the admin socket of a node on this host. Its permissions protect it, so it has no keys. */
-WARN_UNUSED enum apm_err client_connection_new_local(void *context, const char *path,
-                                                     struct client_connection **ret_client);
+[[nodiscard]] enum apm_err client_connection_new_local(void *context, const char *path,
+                                                       struct client_connection **ret_client);
 void client_connection_destroy(struct client_connection **client);
 void *client_connection_socket(struct client_connection *client);
 /* Its temporary key, by which the server knows it. */
 const struct curve_key *client_connection_key(const struct client_connection *client);
 /* BUSY: not connected (yet), or the queue is full. */
-WARN_UNUSED enum apm_err client_connection_send(struct client_connection *client, struct span body);
+[[nodiscard]] enum apm_err client_connection_send(struct client_connection *client,
+                                                  struct span body);
 /* False: nothing there. ret_frame is zmq_msg_init'ed here and closed by the caller. */
 bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_frame);
 

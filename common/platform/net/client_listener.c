@@ -18,7 +18,7 @@ static const struct bus_socket_bounds client_listener_bounds = {CLIENT_LISTENER_
 #define CONNECTIONS_BYTES (10u * MIB)
 
 /* After a restart, all clients connect at once. */
-#define BACKLOG 1024
+constexpr int BACKLOG = 1024;
 
 struct client_listener {
     void *router;
@@ -53,7 +53,7 @@ static enum apm_err open_router(struct client_listener *listener,
     zap_allow_any(config->zap, domain);
 
     listener->router = bus_socket_new(config->context, ZMQ_ROUTER, &client_listener_bounds);
-    if (listener->router == NULL)
+    if (listener->router == nullptr)
         return explain(ret_detail, APM_ERR_IO, "no socket: %s", zmq_strerror(zmq_errno()));
     bus_socket_set_apart(config->context, listener->router);
     bus_socket_set_int(listener->router, ZMQ_HANDSHAKE_IVL, CLIENT_LISTENER_HANDSHAKE_MS);
@@ -66,7 +66,7 @@ static enum apm_err open_router(struct client_listener *listener,
     const struct guard_bounds bounds = bounds_of(listener);
     listener->guard =
         guard_new(config->context, listener->router, &listener->is_router_used, &bounds);
-    if (listener->guard == NULL)
+    if (listener->guard == nullptr)
         return explain(ret_detail, APM_ERR_IO, "no monitor: %s", zmq_strerror(zmq_errno()));
     return bus_socket_bind(listener->router, config->address, config->port, ret_detail);
 }
@@ -76,7 +76,7 @@ enum apm_err client_listener_new(const struct client_listener_config *config,
                                  struct error_detail *ret_detail)
 {
     struct client_listener *listener = calloc(1, sizeof(*listener));
-    MUST(listener != NULL);
+    MUST(listener != nullptr);
     enum apm_err err = open_router(listener, config, ret_detail);
     if (err != APM_OK) {
         client_listener_destroy(&listener);
@@ -88,13 +88,13 @@ enum apm_err client_listener_new(const struct client_listener_config *config,
 
 void client_listener_destroy(struct client_listener **listener)
 {
-    if (*listener == NULL)
+    if (*listener == nullptr)
         return;
     guard_destroy(&(*listener)->guard);
-    if ((*listener)->router != NULL)
+    if ((*listener)->router != nullptr)
         zmq_close((*listener)->router);
     free(*listener);
-    *listener = NULL;
+    *listener = nullptr;
 }
 
 uint32_t client_listener_turn(struct client_listener *listener, uint64_t now_ms)

@@ -45,9 +45,9 @@ struct client_listener_config {
 };
 
 /* PORT_IN_USE, CONFIG, DENIED, IO as bus_new. */
-WARN_UNUSED enum apm_err client_listener_new(const struct client_listener_config *config,
-                                             struct client_listener **ret_listener,
-                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err client_listener_new(const struct client_listener_config *config,
+                                               struct client_listener **ret_listener,
+                                               struct error_detail *ret_detail);
 void client_listener_destroy(struct client_listener **listener);
 
 /* By the deadline, and at least once a second. Returns how many were cut off. */
@@ -89,9 +89,9 @@ enum client_listener_got client_listener_receive(struct client_listener *listene
 void client_listener_message_release(struct client_listener_message *message);
 
 /* NOT_FOUND: the client has gone. BUSY: it does not read its answers; dropped. */
-WARN_UNUSED enum apm_err client_listener_send(struct client_listener *listener,
-                                              const struct client_listener_route *route,
-                                              struct span body);
+[[nodiscard]] enum apm_err client_listener_send(struct client_listener *listener,
+                                                const struct client_listener_route *route,
+                                                struct span body);
 
 /* Lowering the limit ends no admission. */
 void client_listener_set_limit(struct client_listener *listener, uint32_t admitted_max);

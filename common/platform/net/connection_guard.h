@@ -13,7 +13,6 @@
 #ifndef APM2_CONNECTION_GUARD_H
 #define APM2_CONNECTION_GUARD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <zmq.h>
@@ -40,7 +39,7 @@ struct guard_bounds {
 
 struct connection_guard;
 
-/* NULL: no monitor, out of descriptors. Before the socket is bound. *is_used is set whenever the
+/* nullptr: no monitor, out of descriptors. Before the socket is bound. *is_used is set whenever the
  * guard looks at the socket (loop_add_socket). */
 struct connection_guard *guard_new(void *context, void *router, bool *is_used,
                                    const struct guard_bounds *bounds);

@@ -20,7 +20,7 @@ struct address_text connection_address_of(const struct end *end)
     struct address_text address = {""};
 
     (void)getnameinfo((const struct sockaddr *)&end->address, end->size, address.text,
-                      sizeof(address.text), NULL, 0, NI_NUMERICHOST);
+                      sizeof(address.text), nullptr, 0, NI_NUMERICHOST);
     return address;
 }
 

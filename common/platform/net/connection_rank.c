@@ -6,16 +6,16 @@
 #include "common/pure/base/ids.h"
 
 /* A handshake takes less: without a complete message by then, a connection counts as silent. */
-#define SILENT_MS 1000u
+constexpr unsigned SILENT_MS = 1000;
 /* A message that has not grown for this long stands still. */
-#define STALLED_MS 1000u
+constexpr unsigned STALLED_MS = 1000;
 
 /* Of what is no message, such as the handshake, in one check. */
-#define FORGIVEN_BYTES 4096u
+constexpr unsigned FORGIVEN_BYTES = 4096;
 
 /* How many connections an owner and an address hold. Two that share a cell are counted
  * together, which at worst lets the wrong stranger go. */
-#define TALLY_CELLS 2048u
+constexpr unsigned TALLY_CELLS = 2048;
 
 struct tally {
     uint16_t owners[TALLY_CELLS];
@@ -27,7 +27,7 @@ static uint32_t cell_of(uint32_t value)
     return (value * 2654435761u) >> 21;
 }
 
-_Static_assert(TALLY_CELLS == 1u << (32 - 21), "cell_of yields 11 bits");
+static_assert(TALLY_CELLS == 1u << (32 - 21), "cell_of yields 11 bits");
 
 /* Of the address alone: every connection has a port of its own. */
 static uint32_t address_cell(const struct connection *connection)
@@ -130,7 +130,7 @@ struct connection *connection_least_entitled(struct connection *connections, uin
                                              uint64_t now_ms)
 {
     struct tally tally;
-    struct connection *least = NULL;
+    struct connection *least = nullptr;
     struct entitlement of_least = {.claim = CLAIM_GOOD};
 
     count(connections, n, &tally);
@@ -139,7 +139,7 @@ struct connection *connection_least_entitled(struct connection *connections, uin
         if (connection->fd == 0)
             continue;
         struct entitlement it = entitlement_of(connection, &tally, now_ms);
-        if (least == NULL || is_less(&it, &of_least) ||
+        if (least == nullptr || is_less(&it, &of_least) ||
             (is_equal(&it, &of_least) && connection->number < least->number)) {
             least = connection;
             of_least = it;
@@ -154,7 +154,7 @@ bool connection_free_standing(struct connection *connections, uint32_t n, uint32
                               uint32_t good_max)
 {
     uint16_t held[TALLY_CELLS] = {0};
-    struct connection *of_largest = NULL;
+    struct connection *of_largest = nullptr;
     uint32_t n_good = 0, most = 0;
 
     for (uint32_t i = 0; i < n; i++) {
@@ -168,7 +168,7 @@ bool connection_free_standing(struct connection *connections, uint32_t n, uint32
     }
     if (n_good < good_max)
         return true;
-    if (of_largest == NULL || most <= held[cell_of(owner)] + GUARD_OWNER_LEAD_MAX)
+    if (of_largest == nullptr || most <= held[cell_of(owner)] + GUARD_OWNER_LEAD_MAX)
         return false;
     of_largest->standing = STANDING_OPEN;
     return true;
@@ -253,7 +253,7 @@ static struct connection *worst_holder(struct connection *connections, uint32_t 
                                        const struct charge *charge, uint64_t now_ms)
 {
     uint64_t of_address_bytes[TALLY_CELLS] = {0};
-    struct connection *worst = NULL;
+    struct connection *worst = nullptr;
     struct holding of_worst = {0};
 
     for (uint32_t i = 0; i < n; i++)
@@ -279,7 +279,7 @@ struct connection *connection_over_limit(struct connection *connections, uint32_
                                                      : charge_all(connections, n, limit->what);
 
     return charge.bytes > limit->bytes ? worst_holder(connections, n, limit, &charge, now_ms)
-                                       : NULL;
+                                       : nullptr;
 }
 
 static void count_untaken(struct connection *connection, uint64_t received_bytes)

@@ -65,10 +65,10 @@ struct waiting_limit {
     bool is_per_owner; /* otherwise for all together */
 };
 
-/* Which of the first n places has to go next; NULL: the limit is kept. An address that holds more
- * than half of the limit loses first. Next is the connection with the oldest unread answer,
- * or the one whose message has stood still longest, if for over a second. Otherwise the address
- * that holds the most loses its largest. By size alone, many small holders could stop every large
+/* Which of the first n places has to go next; nullptr: the limit is kept. An address that holds
+ * more than half of the limit loses first. Next is the connection with the oldest unread answer, or
+ * the one whose message has stood still longest, if for over a second. Otherwise the address that
+ * holds the most loses its largest. By size alone, many small holders could stop every large
  * message of others.
  *
  * A connection has no owner until its first message, so it may be anybody's. A limit per owner is

@@ -6,14 +6,14 @@
 #include "common/platform/net/zmtp_filter.h"
 #include "common/pure/base/must.h"
 
-#define GREETING_BYTES 64u
-#define HEAD_BYTES 2u /* the flags and size of a short frame */
-#define FLAG_COMMAND 4u
+constexpr unsigned GREETING_BYTES = 64;
+constexpr unsigned HEAD_BYTES = 2; /* the flags and size of a short frame */
+constexpr unsigned FLAG_COMMAND = 4;
 #define KEY_BYTES ((size_t)crypto_box_PUBLICKEYBYTES)
 #define MAC_BYTES crypto_box_MACBYTES
-#define COOKIE_BYTES 96u
-#define SHORT_NONCE_BYTES 8u
-#define LONG_NONCE_BYTES 16u
+constexpr unsigned COOKIE_BYTES = 96;
+constexpr unsigned SHORT_NONCE_BYTES = 8;
+constexpr unsigned LONG_NONCE_BYTES = 16;
 #define PROPERTIES "\013Socket-Type\0\0\0\006DEALER"
 
 #define TEXT(literal) span_of(literal, sizeof(literal) - 1)
@@ -141,7 +141,7 @@ static enum curve_progress take_welcome(struct curve_handshake *handshake, struc
     if (crypto_box_open_easy(plain, command.data + LONG_NONCE_BYTES, sizeof(plain) + MAC_BYTES,
                              nonce.b, handshake->server.b, handshake->transient.secret) != 0)
         return CURVE_DENIED;
-    if (handshake->own == NULL)
+    if (handshake->own == nullptr)
         return CURVE_DONE;
     memcpy(handshake->server_transient.b, plain, KEY_BYTES);
     handshake->step = PORT_STEP_ADMISSION;

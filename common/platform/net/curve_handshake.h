@@ -16,7 +16,8 @@
 struct curve_handshake {
     enum port_step step;
     struct curve_key server;
-    const struct curve_pair *own; /* borrowed; NULL: it ends when the server has proved its key */
+    const struct curve_pair
+        *own; /* borrowed; nullptr: it ends when the server has proved its key */
     struct curve_pair transient;
     struct curve_key server_transient;
     uint8_t out[CURVE_HANDSHAKE_BYTES_MAX]; /* to be sent next */

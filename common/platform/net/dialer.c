@@ -69,11 +69,11 @@ void dialer_turn(struct dialer *dialer, uint64_t now_ms)
 {
     if (dialer->resume_ms != 0 && now_ms >= dialer->resume_ms)
         (void)dialer_retry(dialer);
-    if (dialer->lookup == NULL && now_ms < dialer->due_ms)
+    if (dialer->lookup == nullptr && now_ms < dialer->due_ms)
         return;
-    if (dialer->lookup != NULL) {
+    if (dialer->lookup != nullptr) {
         const struct host_numbers *numbers = name_lookup_answer(dialer->lookup);
-        if (numbers == NULL)
+        if (numbers == nullptr)
             return;
         take_answer(dialer, numbers);
         name_lookup_end(&dialer->lookup);

@@ -14,7 +14,7 @@ bool endpoint_find(const char *host, uint64_t port, struct endpoint *ret_endpoin
 {
     struct host_numbers numbers = {.n = 0};
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
+    struct addrinfo *found = nullptr;
     char service[16];
     if (!host_is_number(host) && !name_lookup_wait(host, ENDPOINT_LOOKUP_MS, &numbers))
         return false;

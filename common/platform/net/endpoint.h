@@ -4,7 +4,6 @@
 #ifndef APM2_ENDPOINT_H
 #define APM2_ENDPOINT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

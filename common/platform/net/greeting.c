@@ -9,7 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/wire/wire.h"
 
-#define GREETING_BYTES_MAX 128u
+constexpr unsigned GREETING_BYTES_MAX = 128;
 
 struct greeter {
     struct loop *loop;
@@ -19,13 +19,12 @@ struct greeter {
     size_t size;
 };
 
-static bool on_callers(void *arg, short revents)
+static bool on_callers(void *arg, short)
 {
     struct greeter *greeter = arg;
 
-    (void)revents;
     for (uint32_t i = 0; i < GREETINGS_PER_TURN; i++) {
-        int fd = accept4(greeter->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd = accept4(greeter->fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0)
             break;
         (void)send(fd, greeter->bytes, greeter->size, MSG_NOSIGNAL);
@@ -71,13 +70,13 @@ int greeter_new(struct loop *loop, const struct endpoint *at, const struct greet
 
 void greeter_destroy(struct greeter **greeter)
 {
-    if (*greeter == NULL)
+    if (*greeter == nullptr)
         return;
     loop_remove_hook((*greeter)->loop, *greeter);
     loop_remove_fd((*greeter)->loop, (*greeter)->fd);
     (void)close((*greeter)->fd);
     free(*greeter);
-    *greeter = NULL;
+    *greeter = nullptr;
 }
 
 bool greeting_decode(struct span bytes, struct greeting *ret_greeting)

@@ -17,7 +17,7 @@
 #define LIBRARY "libcurl.so.4"
 #define PLAIN "http://"
 #define SECURE "https://"
-#define RECONNECT_MS 20
+constexpr int RECONNECT_MS = 20;
 
 /* ---- the library ---- */
 
@@ -26,8 +26,7 @@
     X(easy_reset)                                                                                  \
     X(easy_init) X(easy_setopt) X(easy_perform) X(easy_getinfo) X(easy_cleanup) X(easy_strerror)
 
-#define FUNCTION_POINTER(name)                                                                     \
-    __typeof__(curl_##name) *name; /* NOLINT(bugprone-macro-parentheses) */
+#define FUNCTION_POINTER(name) typeof(curl_##name) *name; /* NOLINT(bugprone-macro-parentheses) */
 struct library {
     CURL_FUNCTIONS(FUNCTION_POINTER)
 };
@@ -37,7 +36,7 @@ static bool find_function(void *library, const char *name, void *ret_pointer)
     const void *found = dlsym(library, name);
 
     memcpy(ret_pointer, (const void *)&found, sizeof(found));
-    return found != NULL;
+    return found != nullptr;
 }
 
 /* It is never unloaded. Its initialisation may be repeated, and is thread-safe from 7.84 on. */
@@ -46,8 +45,8 @@ static bool load_library(struct library *curl)
     void *library = dlopen(LIBRARY, RTLD_NOW);
 
 #define FIND_FUNCTION(name) find_function(library, "curl_" #name, (void *)&curl->name) &&
-    return library != NULL && CURL_FUNCTIONS(FIND_FUNCTION)
-                                      curl->global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
+    return library != nullptr && CURL_FUNCTIONS(FIND_FUNCTION)
+                                         curl->global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
 }
 
 /* ---- addresses ---- */
@@ -84,7 +83,7 @@ bool http_url_is_safe(const char *url)
         return false;
     const char *authority = authority_of(url);
     const size_t size = strcspn(authority, "/");
-    return is_visible_ascii(url) && size > 0 && memchr(authority, '@', size) == NULL &&
+    return is_visible_ascii(url) && size > 0 && memchr(authority, '@', size) == nullptr &&
            (is_secure || is_loopback(authority));
 }
 
@@ -105,8 +104,8 @@ static CURLcode set_pem(const struct library *curl, CURL *handle, CURLoption opt
 
 static CURLcode trust_only(const struct library *curl, CURL *handle, const char *authority)
 {
-    (void)curl->easy_setopt(handle, CURLOPT_CAINFO, NULL);
-    (void)curl->easy_setopt(handle, CURLOPT_CAPATH, NULL);
+    (void)curl->easy_setopt(handle, CURLOPT_CAINFO, nullptr);
+    (void)curl->easy_setopt(handle, CURLOPT_CAPATH, nullptr);
     return set_pem(curl, handle, CURLOPT_CAINFO_BLOB, authority);
 }
 
@@ -123,11 +122,11 @@ static bool has_content(const char *path)
 static void trust_named(const struct library *curl, CURL *handle)
 {
     const char *bundle = getenv("CURL_CA_BUNDLE"), *folder = getenv("SSL_CERT_DIR");
-    const char *file = bundle != NULL && has_content(bundle) ? bundle : getenv("SSL_CERT_FILE");
+    const char *file = bundle != nullptr && has_content(bundle) ? bundle : getenv("SSL_CERT_FILE");
 
-    if (file != NULL && has_content(file))
+    if (file != nullptr && has_content(file))
         (void)curl->easy_setopt(handle, CURLOPT_CAINFO, file);
-    if (folder != NULL && folder[0] != 0)
+    if (folder != nullptr && folder[0] != 0)
         (void)curl->easy_setopt(handle, CURLOPT_CAPATH, folder);
 }
 
@@ -137,17 +136,17 @@ static void set_peer(const struct library *curl, CURL *handle, const struct http
 {
     const char *file = getenv("SSL_CERT_FILE"), *folder = getenv("SSL_CERT_DIR");
 
-    if (file != NULL)
-        (void)curl->easy_setopt(handle, CURLOPT_CAINFO, has_content(file) ? file : NULL);
-    if (folder != NULL)
-        (void)curl->easy_setopt(handle, CURLOPT_CAPATH, folder[0] != 0 ? folder : NULL);
+    if (file != nullptr)
+        (void)curl->easy_setopt(handle, CURLOPT_CAINFO, has_content(file) ? file : nullptr);
+    if (folder != nullptr)
+        (void)curl->easy_setopt(handle, CURLOPT_CAPATH, folder[0] != 0 ? folder : nullptr);
     (void)curl->easy_setopt(handle, CURLOPT_SSL_OPTIONS, (long)CURLSSLOPT_NO_PARTIALCHAIN);
     (void)curl->easy_setopt(handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     (void)curl->easy_setopt(handle, CURLOPT_HTTP09_ALLOWED, 1L);
     (void)curl->easy_setopt(handle, CURLOPT_CONNECTTIMEOUT, (long)peer->connect_s);
     (void)curl->easy_setopt(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
     (void)curl->easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, (long)peer->silence_s);
-    if (peer->certificate != NULL) {
+    if (peer->certificate != nullptr) {
         (void)set_pem(curl, handle, CURLOPT_SSLCERT_BLOB, peer->certificate);
         (void)set_pem(curl, handle, CURLOPT_SSLKEY_BLOB, peer->key);
     }
@@ -159,7 +158,7 @@ static CURLcode perform_patiently(const struct library *curl, CURL *handle, uint
     CURLcode code = CURLE_OK;
 
     while ((code = curl->easy_perform(handle)) == CURLE_COULDNT_CONNECT && clock_mono_ms() < end_ms)
-        (void)poll(NULL, 0, RECONNECT_MS);
+        (void)poll(nullptr, 0, RECONNECT_MS);
     return code;
 }
 
@@ -168,33 +167,34 @@ static CURLcode perform(const struct library *curl, CURL *handle,
 {
     const struct http_peer *peer = request->peer;
     char type[] = "Content-Type: application/json";
-    struct curl_slist typed = {type, NULL}, *headers = request->body != NULL ? &typed : NULL;
-    struct curl_slist authorised = {NULL, headers};
+    struct curl_slist typed = {type, nullptr},
+                      *headers = request->body != nullptr ? &typed : nullptr;
+    struct curl_slist authorised = {nullptr, headers};
 
-    if (request->bearer != NULL)
+    if (request->bearer != nullptr)
         authorised.data = mem_printf("Authorization: Bearer %s", request->bearer);
-    else if (peer != NULL && peer->authorization != NULL)
+    else if (peer != nullptr && peer->authorization != nullptr)
         authorised.data = mem_printf("Authorization: %s", peer->authorization);
-    if (peer != NULL)
+    if (peer != nullptr)
         set_peer(curl, handle, peer);
     else
         trust_named(curl, handle);
     (void)curl->easy_setopt(handle, CURLOPT_URL, request->url);
     (void)curl->easy_setopt(handle, CURLOPT_HTTPHEADER,
-                            authorised.data != NULL ? &authorised : headers);
+                            authorised.data != nullptr ? &authorised : headers);
     (void)curl->easy_setopt(handle, CURLOPT_USERAGENT, "apm2");
     (void)curl->easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
     /* Otherwise libcurl waits for a silent name server even after the timeout. */
     (void)curl->easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L);
     (void)curl->easy_setopt(handle, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
-    if (request->body != NULL)
+    if (request->body != nullptr)
         (void)curl->easy_setopt(handle, CURLOPT_POSTFIELDS, request->body);
-    if (peer != NULL || is_loopback(authority_of(request->url)))
+    if (peer != nullptr || is_loopback(authority_of(request->url)))
         (void)curl->easy_setopt(handle, CURLOPT_PROXY, "");
     CURLcode code =
-        request->authority != NULL ? trust_only(curl, handle, request->authority) : CURLE_OK;
+        request->authority != nullptr ? trust_only(curl, handle, request->authority) : CURLE_OK;
     if (code == CURLE_OK)
-        code = perform_patiently(curl, handle, peer != NULL ? peer->connect_s : 0);
+        code = perform_patiently(curl, handle, peer != nullptr ? peer->connect_s : 0);
     free(authorised.data);
     return code;
 }
@@ -208,15 +208,15 @@ enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_statu
     struct buf body;
     long status = 0;
 
-    if (peer == NULL && !http_url_is_safe(request->url))
+    if (peer == nullptr && !http_url_is_safe(request->url))
         return explain(ret_detail, APM_ERR_BAD_INPUT,
                        "the URL must begin with https://, and have no blank and no user's name");
-    if (request->bearer != NULL && !is_visible_ascii(request->bearer))
+    if (request->bearer != nullptr && !is_visible_ascii(request->bearer))
         return explain(ret_detail, APM_ERR_BAD_INPUT, "the token must be one word in ASCII");
-    CURL *handle = NULL;
+    CURL *handle = nullptr;
     if (load_library(curl))
-        handle = peer != NULL && peer->handle != NULL ? peer->handle : curl->easy_init();
-    if (handle == NULL)
+        handle = peer != nullptr && peer->handle != nullptr ? peer->handle : curl->easy_init();
+    if (handle == nullptr)
         return explain(ret_detail, APM_ERR_CONFIG, LIBRARY " cannot be loaded; install libcurl4");
     buf_init(&body, request->bytes_max);
     (void)curl->easy_setopt(handle, CURLOPT_ERRORBUFFER, trouble);
@@ -224,7 +224,7 @@ enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_statu
     (void)curl->easy_setopt(handle, CURLOPT_WRITEDATA, &body);
     const CURLcode code = perform(curl, handle, request);
     (void)curl->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
-    if (peer != NULL) {
+    if (peer != nullptr) {
         curl->easy_reset(handle); /* which keeps its connection */
         peer->handle = handle;
     } else {
@@ -236,23 +236,24 @@ enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_statu
         return APM_OK;
     }
     buf_release(&body);
-    if (request->ret_is_untrusted != NULL)
+    if (request->ret_is_untrusted != nullptr)
         *request->ret_is_untrusted =
             code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
     if (code == CURLE_WRITE_ERROR)
         return explain(ret_detail, APM_ERR_TOO_LARGE, "the answer has more than %zu bytes",
                        request->bytes_max);
-    if (peer != NULL && code == CURLE_COULDNT_CONNECT)
+    if (peer != nullptr && code == CURLE_COULDNT_CONNECT)
         return explain(ret_detail, APM_ERR_UNREACHABLE, "nothing accepts connections there");
-    return explain(ret_detail, peer != NULL && status != 0 ? APM_ERR_CLOSED : APM_ERR_UNREACHABLE,
-                   "%.200s", trouble[0] != 0 ? trouble : curl->easy_strerror(code));
+    return explain(ret_detail,
+                   peer != nullptr && status != 0 ? APM_ERR_CLOSED : APM_ERR_UNREACHABLE, "%.200s",
+                   trouble[0] != 0 ? trouble : curl->easy_strerror(code));
 }
 
 void http_peer_close(struct http_peer *peer)
 {
     struct library curl;
 
-    if (peer->handle != NULL && load_library(&curl))
+    if (peer->handle != nullptr && load_library(&curl))
         curl.easy_cleanup(peer->handle);
-    peer->handle = NULL;
+    peer->handle = nullptr;
 }

@@ -20,8 +20,8 @@
 /* Set the members above `handle`, use it in one thread, and end it with http_peer_close. It
  * ignores CURL_CA_BUNDLE, as etcd's clients do. */
 struct http_peer {
-    const char *certificate, *key; /* the client's chain and its key, as PEM text; NULL: none */
-    const char *authorization;     /* the whole value of that header; may be NULL */
+    const char *certificate, *key; /* the client's chain and its key, as PEM text; nullptr: none */
+    const char *authorization;     /* the whole value of that header; may be nullptr */
     uint32_t connect_s;            /* for all attempts to connect, with the TLS handshake */
     uint32_t silence_s;            /* a request fails if nothing arrives for so long */
     void *handle;
@@ -29,13 +29,13 @@ struct http_peer {
 
 struct fetch_request {
     const char *url;
-    const char *body;       /* JSON, for a POST; NULL: a GET */
-    const char *bearer;     /* may be NULL */
-    const char *authority;  /* the only certificates to trust, as PEM text; NULL: the system's */
+    const char *body;       /* JSON, for a POST; nullptr: a GET */
+    const char *bearer;     /* may be nullptr */
+    const char *authority;  /* the only certificates to trust, as PEM text; nullptr: the system's */
     uint64_t timeout_ms;    /* 0: none */
     size_t bytes_max;       /* of the answer */
-    struct http_peer *peer; /* may be NULL */
-    /* Is set if the server's certificate is not trusted, which no repeat mends. May be NULL. */
+    struct http_peer *peer; /* may be nullptr */
+    /* Is set if the server's certificate is not trusted, which no repeat mends. May be nullptr. */
     bool *ret_is_untrusted;
 };
 
@@ -45,8 +45,8 @@ bool http_url_is_safe(const char *url);
 /* Succeeds with any status, and then *ret_body is a new buf for the caller to release. BAD_INPUT,
  * UNREACHABLE, TOO_LARGE, CONFIG without libcurl, or CLOSED if a peer's answer breaks off. The
  * detail does not repeat the URL. */
-WARN_UNUSED enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_status,
-                                    struct buf *ret_body, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_status,
+                                      struct buf *ret_body, struct error_detail *ret_detail);
 
 void http_peer_close(struct http_peer *peer);
 

@@ -8,7 +8,7 @@
 #include "common/platform/os/mem.h"
 
 #define DOCUMENT_BYTES_MAX ((size_t)512 * 1024)
-#define TIMEOUT_MS 10000u
+constexpr unsigned TIMEOUT_MS = 10000;
 #define DISCOVERY_PATH "/.well-known/openid-configuration"
 #define KUBERNETES_NAME "kubernetes.default.svc"
 #define KUBERNETES_KEYS_PATH "/openid/v1/jwks"
@@ -38,11 +38,11 @@ static char *kubernetes_url(const char *path)
 {
     const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
 
-    if (host == NULL || host[0] == 0)
+    if (host == nullptr || host[0] == 0)
         host = KUBERNETES_NAME;
-    const bool is_ipv6 = strchr(host, ':') != NULL;
+    const bool is_ipv6 = strchr(host, ':') != nullptr;
     return mem_printf("https://%s%s%s:%s%s", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "",
-                      port != NULL && port[0] != 0 ? port : "443", path);
+                      port != nullptr && port[0] != 0 ? port : "443", path);
 }
 
 /* The kubelet renews both files, so they are read each time. As a peer, the API server is reached
@@ -50,7 +50,7 @@ static char *kubernetes_url(const char *path)
 static enum apm_err get_from_kubernetes(const char *path, json_t **ret_json,
                                         struct error_detail *detail)
 {
-    struct http_peer server = {.handle = NULL};
+    struct http_peer server = {.handle = nullptr};
     char *url = kubernetes_url(path);
     struct buf token = {0}, authority = {0};
 
@@ -77,13 +77,13 @@ static enum apm_err get_from_kubernetes(const char *path, json_t **ret_json,
 static struct fetch_request request_for(const struct key_source *source, const char *url)
 {
     return (struct fetch_request){
-        .url = url, .authority = source->authority[0] != 0 ? source->authority : NULL};
+        .url = url, .authority = source->authority[0] != 0 ? source->authority : nullptr};
 }
 
 enum apm_err issuer_fetch_keys(const struct key_source *source, json_t **ret_keys,
                                struct error_detail *ret_detail)
 {
-    json_t *set = NULL;
+    json_t *set = nullptr;
     enum apm_err err;
 
     if (strcmp(source->location, OIDC_KUBERNETES) == 0)
@@ -94,7 +94,7 @@ enum apm_err issuer_fetch_keys(const struct key_source *source, json_t **ret_key
         err = get(request_for(source, source->location), &set, ret_detail);
     json_t *keys = issuer_keys_of(set);
     json_decref(set);
-    if (err == APM_OK && keys == NULL)
+    if (err == APM_OK && keys == nullptr)
         return explain(ret_detail, APM_ERR_BAD_INPUT,
                        "%.120s: it is no key set, which has a list \"keys\" of at most %u",
                        source->location, ISSUER_KEYS_MAX);

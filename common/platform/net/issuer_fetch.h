@@ -11,10 +11,11 @@
 #include "common/platform/os/explain.h"
 
 /* Gives an array as issuer_keys_of does. The detail begins with the location. */
-WARN_UNUSED enum apm_err issuer_fetch_keys(const struct key_source *source, json_t **ret_keys,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err issuer_fetch_keys(const struct key_source *source, json_t **ret_keys,
+                                             struct error_detail *ret_detail);
 /* Here the source's location is the issuer's URL, or OIDC_KUBERNETES. */
-WARN_UNUSED enum apm_err issuer_fetch_discovery(const struct key_source *source, json_t **ret_json,
-                                                struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err issuer_fetch_discovery(const struct key_source *source,
+                                                  json_t **ret_json,
+                                                  struct error_detail *ret_detail);
 
 #endif

@@ -43,7 +43,7 @@ static bool add(struct host_numbers *numbers, const struct sockaddr *address)
                              : (const void *)&((const struct sockaddr_in *)address)->sin_addr;
     char *text = numbers->text[numbers->n];
 
-    if (inet_ntop(address->sa_family, number, text, sizeof(numbers->text[0])) != NULL)
+    if (inet_ntop(address->sa_family, number, text, sizeof(numbers->text[0])) != nullptr)
         numbers->n++;
     return numbers->n < HOST_NUMBERS_MAX;
 }
@@ -53,13 +53,13 @@ static void look_up(void *work)
     struct question *question = work;
     const struct addrinfo hints = {
         .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG};
-    struct addrinfo *found = NULL;
-    const int why = getaddrinfo(question->host, NULL, &hints, &found);
+    struct addrinfo *found = nullptr;
+    const int why = getaddrinfo(question->host, nullptr, &hints, &found);
 
     question->numbers.is_unknown = why == EAI_NONAME || why == EAI_NODATA || why == EAI_ADDRFAMILY;
     if (why != 0)
         return;
-    for (const struct addrinfo *each = found; each != NULL; each = each->ai_next) {
+    for (const struct addrinfo *each = found; each != nullptr; each = each->ai_next) {
         if (!add(&question->numbers, each->ai_addr))
             break;
     }
@@ -72,9 +72,9 @@ struct name_lookup *name_lookup_start(const char *host)
     struct question *question = mem_new(1, sizeof(*question) + size);
     memcpy(question->host, host, size);
     struct blocking_call *call = blocking_call_start(look_up, free, question);
-    if (call == NULL) {
+    if (call == nullptr) {
         free(question);
-        return NULL;
+        return nullptr;
     }
     struct name_lookup *lookup = mem_new(1, sizeof(*lookup));
     *lookup = (struct name_lookup){call, question};
@@ -83,7 +83,7 @@ struct name_lookup *name_lookup_start(const char *host)
 
 const struct host_numbers *name_lookup_answer(const struct name_lookup *lookup)
 {
-    return blocking_call_is_done(lookup->call) ? &lookup->question->numbers : NULL;
+    return blocking_call_is_done(lookup->call) ? &lookup->question->numbers : nullptr;
 }
 
 const struct host_numbers *name_lookup_await(const struct name_lookup *lookup, uint64_t deadline_ms)
@@ -97,21 +97,21 @@ const struct host_numbers *name_lookup_await(const struct name_lookup *lookup, u
 
 void name_lookup_end(struct name_lookup **lookup)
 {
-    if (*lookup == NULL)
+    if (*lookup == nullptr)
         return;
     blocking_call_end(&(*lookup)->call);
     free(*lookup);
-    *lookup = NULL;
+    *lookup = nullptr;
 }
 
 bool name_lookup_wait(const char *host, int timeout_ms, struct host_numbers *ret_numbers)
 {
     struct name_lookup *lookup = name_lookup_start(host);
-    if (lookup == NULL)
+    if (lookup == nullptr)
         return false;
     const struct host_numbers *numbers =
         name_lookup_await(lookup, clock_mono_ms() + (uint64_t)timeout_ms);
-    bool is_found = numbers != NULL && numbers->n > 0;
+    bool is_found = numbers != nullptr && numbers->n > 0;
     if (is_found)
         *ret_numbers = *numbers;
     name_lookup_end(&lookup);

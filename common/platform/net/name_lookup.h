@@ -9,7 +9,6 @@
 #define APM2_NAME_LOOKUP_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define HOST_NUMBERS_MAX 8u
@@ -27,14 +26,14 @@ struct host_numbers host_numbers_of(const char *number);
 
 struct name_lookup;
 
-/* NULL: no thread is to be had now. */
+/* nullptr: no thread is to be had now. */
 struct name_lookup *name_lookup_start(const char *host);
-/* NULL while it is under way. Lives as long as the lookup. */
+/* nullptr while it is under way. Lives as long as the lookup. */
 const struct host_numbers *name_lookup_answer(const struct name_lookup *lookup);
 /* The same, but blocks until the answer is there, or until deadline_ms (clock_mono_ms). */
 const struct host_numbers *name_lookup_await(const struct name_lookup *lookup,
                                              uint64_t deadline_ms);
-/* At any time. NULL is fine. */
+/* At any time. nullptr is fine. */
 void name_lookup_end(struct name_lookup **lookup);
 
 /* Blocks: only for a start, before the loop turns. False: no answer in time, or none. */

@@ -16,7 +16,7 @@
 /* Our services speak first. A web server waits for the end of a request, and would seem to hang. So
  * a port that has said nothing is sent this, and gets a little more time. */
 #define NUDGE "?\r\n\r\n"
-#define NUDGE_MS 500u
+constexpr unsigned NUDGE_MS = 500;
 
 struct port_target port_target_of(const struct card *card, enum port_kind kind)
 {
@@ -78,16 +78,17 @@ static enum port_ending ending_of(int why)
 
 static void take_numbers(struct attempt *attempt, const struct host_numbers *numbers)
 {
-    if (numbers != NULL && numbers->n > 0)
+    if (numbers != nullptr && numbers->n > 0)
         attempt->numbers = *numbers;
     else if (!attempt->probe->target.is_own && attempt->probe->target.port != 0)
-        end(attempt, numbers != NULL && numbers->is_unknown ? PORT_END_DENIED : PORT_END_TIMEOUT);
+        end(attempt,
+            numbers != nullptr && numbers->is_unknown ? PORT_END_DENIED : PORT_END_TIMEOUT);
 }
 
 /* Neighbours with one host share a look-up. */
 static void find_numbers(struct attempt *attempts, uint32_t n)
 {
-    struct name_lookup *lookups[PORT_PROBES_MAX] = {NULL};
+    struct name_lookup *lookups[PORT_PROBES_MAX] = {nullptr};
     const uint64_t deadline_ms = clock_mono_ms() + PORT_PROBE_LOOKUP_MS;
     uint32_t first_of[PORT_PROBES_MAX];
 
@@ -101,7 +102,7 @@ static void find_numbers(struct attempt *attempts, uint32_t n)
             lookups[i] = name_lookup_start(host);
     }
     for (uint32_t i = 0; i < n; i++)
-        if (lookups[first_of[i]] != NULL)
+        if (lookups[first_of[i]] != nullptr)
             take_numbers(&attempts[i], name_lookup_await(lookups[first_of[i]], deadline_ms));
     for (uint32_t i = 0; i < n; i++)
         name_lookup_end(&lookups[i]);

@@ -34,8 +34,8 @@ bool port_target_eq(const struct port_target *a, const struct port_target *b);
 
 struct port_probe {
     struct port_target target;
-    /* The transport key with which to ask for admission; borrowed. With NULL, the probe of a port
-     * for validators ends when the peer has proved its key. */
+    /* The transport key with which to ask for admission; borrowed. With nullptr, the probe of a
+     * port for validators ends when the peer has proved its key. */
     const struct curve_pair *own;
     enum port_cause cause; /* the result */
 };

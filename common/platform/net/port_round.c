@@ -42,15 +42,15 @@ struct port_round *port_round_start(const struct port_probe *probes, uint32_t n)
     work->n = n;
     for (uint32_t i = 0; i < n; i++) {
         work->probes[i] = probes[i];
-        if (probes[i].own == NULL)
+        if (probes[i].own == nullptr)
             continue;
         work->keys[i] = *probes[i].own;
         work->probes[i].own = &work->keys[i];
     }
     struct blocking_call *call = blocking_call_start(run, release, work);
-    if (call == NULL) {
+    if (call == nullptr) {
         release(work);
-        return NULL;
+        return nullptr;
     }
     struct port_round *round = mem_new(1, sizeof(*round));
     *round = (struct port_round){call, work};
@@ -59,14 +59,14 @@ struct port_round *port_round_start(const struct port_probe *probes, uint32_t n)
 
 const struct port_probe *port_round_results(const struct port_round *round)
 {
-    return blocking_call_is_done(round->call) ? round->work->probes : NULL;
+    return blocking_call_is_done(round->call) ? round->work->probes : nullptr;
 }
 
 void port_round_end(struct port_round **round)
 {
-    if (*round == NULL)
+    if (*round == nullptr)
         return;
     blocking_call_end(&(*round)->call);
     free(*round);
-    *round = NULL;
+    *round = nullptr;
 }

@@ -8,11 +8,11 @@
 
 struct port_round;
 
-/* Copies the probes and their keys. NULL: no thread is to be had now. */
+/* Copies the probes and their keys. nullptr: no thread is to be had now. */
 struct port_round *port_round_start(const struct port_probe *probes, uint32_t n);
-/* The probes with their results; NULL while they are under way. */
+/* The probes with their results; nullptr while they are under way. */
 const struct port_probe *port_round_results(const struct port_round *round);
-/* At any time. NULL is fine. */
+/* At any time. nullptr is fine. */
 void port_round_end(struct port_round **round);
 
 #endif

@@ -6,10 +6,10 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define TURN_MS 400u
+constexpr unsigned TURN_MS = 400;
 #define PLACES (VALIDATORS_MAX * PORT_KINDS)
 /* A port that does not answer holds up its round, so a second one may run beside it. */
-#define ROUNDS_MAX 2u
+constexpr unsigned ROUNDS_MAX = 2;
 
 struct place {
     struct port_target target;
@@ -21,7 +21,7 @@ struct place {
 };
 
 struct running {
-    struct port_round *round; /* NULL: free */
+    struct port_round *round; /* nullptr: free */
     uint64_t number;
     uint32_t n, places[PORT_PROBES_MAX];
 };
@@ -46,13 +46,13 @@ struct port_watch *port_watch_new(enum port_kind own_kind, const struct curve_pa
 
 void port_watch_destroy(struct port_watch **watch)
 {
-    if (*watch == NULL)
+    if (*watch == nullptr)
         return;
     for (uint32_t i = 0; i < ROUNDS_MAX; i++)
         port_round_end(&(*watch)->running[i].round);
     curve_pair_wipe(&(*watch)->own);
     free(*watch);
-    *watch = NULL;
+    *watch = nullptr;
 }
 
 static uint32_t index_of(uint32_t validator, enum port_kind kind)
@@ -119,7 +119,7 @@ static void collect(struct port_watch *watch, struct running *running, uint64_t 
     const struct port_probe *results = port_round_results(running->round);
     bool has_news = false;
 
-    if (results == NULL)
+    if (results == nullptr)
         return;
     for (uint32_t i = 0; i < running->n; i++) {
         struct place *place = &watch->places[running->places[i]];
@@ -175,19 +175,19 @@ static void start_round(struct port_watch *watch, struct running *running, uint6
             continue;
         const bool asks_admission = target->kind == watch->own_kind && !target->is_own;
         probes[running->n] =
-            (struct port_probe){.target = *target, .own = asks_admission ? &watch->own : NULL};
+            (struct port_probe){.target = *target, .own = asks_admission ? &watch->own : nullptr};
         running->places[running->n++] = i;
         watch->next = i + 1;
     }
-    running->round = running->n > 0 ? port_round_start(probes, running->n) : NULL;
+    running->round = running->n > 0 ? port_round_start(probes, running->n) : nullptr;
     running->number = ++watch->n_rounds;
-    for (uint32_t i = 0; running->round != NULL && i < running->n; i++)
+    for (uint32_t i = 0; running->round != nullptr && i < running->n; i++)
         watch->places[running->places[i]].round = running->number;
 }
 
 void port_watch_turn(struct port_watch *watch, uint64_t now_ms)
 {
-    struct running *free_one = NULL;
+    struct running *free_one = nullptr;
 
     watch->turned_ms = now_ms;
     for (uint32_t i = 0; i < PLACES; i++) {
@@ -199,11 +199,11 @@ void port_watch_turn(struct port_watch *watch, uint64_t now_ms)
         place->is_set = false;
     }
     for (uint32_t i = 0; i < ROUNDS_MAX; i++) {
-        if (watch->running[i].round != NULL)
+        if (watch->running[i].round != nullptr)
             collect(watch, &watch->running[i], now_ms);
-        if (watch->running[i].round == NULL)
+        if (watch->running[i].round == nullptr)
             free_one = &watch->running[i];
     }
-    if (free_one != NULL)
+    if (free_one != nullptr)
         start_round(watch, free_one, now_ms);
 }

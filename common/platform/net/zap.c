@@ -12,7 +12,7 @@
 
 /* ZMQ_ZAP_ENFORCE_DOMAIN is a draft option: Debian's header leaves it out, and its library
  * supports it. Without it a socket admits everybody once the handler is gone. */
-#define ZAP_ENFORCE_DOMAIN 93
+constexpr int ZAP_ENFORCE_DOMAIN = 93;
 
 enum zap_frame {
     FRAME_VERSION,
@@ -52,7 +52,7 @@ static struct zap_domain *find_domain(struct zap *zap, struct span name)
         if (span_eq(span_of(domain->name, strlen(domain->name)), name))
             return domain;
     }
-    return NULL;
+    return nullptr;
 }
 
 static struct zap_domain *need_domain(struct zap *zap, const char *name)
@@ -60,7 +60,7 @@ static struct zap_domain *need_domain(struct zap *zap, const char *name)
     size_t size = strlen(name);
     MUST(size > 0 && size <= ZAP_DOMAIN_BYTES_MAX);
     struct zap_domain *domain = find_domain(zap, span_of(name, size));
-    if (domain != NULL)
+    if (domain != nullptr)
         return domain;
     MUST(zap->n_domains < ZAP_DOMAINS_MAX);
     domain = &zap->domains[zap->n_domains++];
@@ -110,7 +110,7 @@ static bool admits(struct zap *zap, struct span domain_name, const struct curve_
 {
     pthread_mutex_lock(&zap->mutex);
     const struct zap_domain *domain = find_domain(zap, domain_name);
-    bool admitted = domain != NULL && domain_admits(domain, key);
+    bool admitted = domain != nullptr && domain_admits(domain, key);
     if (!admitted)
         zap->refused++;
     pthread_mutex_unlock(&zap->mutex);
@@ -172,12 +172,12 @@ static void send_text(void *handler, const char *text, bool more)
 static void answer(void *handler, struct span request, const struct curve_key *admitted)
 {
     char user_id[2 * sizeof(admitted->b) + 1] = "";
-    if (admitted != NULL)
+    if (admitted != nullptr)
         hex_encode(admitted->b, sizeof(admitted->b), user_id);
     send_text(handler, ZAP_VERSION, true);
     (void)zmq_send(handler, request.data, request.size, ZMQ_SNDMORE);
-    send_text(handler, admitted != NULL ? "200" : "400", true);
-    send_text(handler, admitted != NULL ? "OK" : "refused", true);
+    send_text(handler, admitted != nullptr ? "200" : "400", true);
+    send_text(handler, admitted != nullptr ? "OK" : "refused", true);
     send_text(handler, user_id, true);
     send_text(handler, "", false);
 }
@@ -191,7 +191,7 @@ static void serve_one(struct zap *zap)
     struct curve_key key;
     bool admitted = judge(zap, frames, n, &key);
     if (n > FRAME_REQUEST)
-        answer(zap->handler, frame_span(&frames[FRAME_REQUEST]), admitted ? &key : NULL);
+        answer(zap->handler, frame_span(&frames[FRAME_REQUEST]), admitted ? &key : nullptr);
     for (unsigned i = 0; i < FRAMES; i++)
         zmq_msg_close(&frames[i]);
 }
@@ -206,7 +206,7 @@ static void *serve(void *argument)
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0 || items[1].revents != 0)
-            return NULL;
+            return nullptr;
         serve_one(zap);
     }
 }
@@ -215,9 +215,9 @@ static void close_sockets(struct zap *zap)
 {
     void **sockets[] = {&zap->handler, &zap->control_in, &zap->control_out};
     for (unsigned i = 0; i < N_ELEMENTS(sockets); i++) {
-        if (*sockets[i] != NULL)
+        if (*sockets[i] != nullptr)
             zmq_close(*sockets[i]);
-        *sockets[i] = NULL;
+        *sockets[i] = nullptr;
     }
 }
 
@@ -226,7 +226,7 @@ static enum apm_err open_sockets(void *context, struct zap *zap)
     zap->handler = zmq_socket(context, ZMQ_REP);
     zap->control_in = zmq_socket(context, ZMQ_PAIR);
     zap->control_out = zmq_socket(context, ZMQ_PAIR);
-    if (zap->handler == NULL || zap->control_in == NULL || zap->control_out == NULL)
+    if (zap->handler == nullptr || zap->control_in == nullptr || zap->control_out == nullptr)
         return APM_ERR_IO;
     if (zmq_bind(zap->handler, ZAP_ENDPOINT) != 0)
         return errno == EADDRINUSE ? APM_ERR_BUSY : APM_ERR_IO;
@@ -239,14 +239,14 @@ static enum apm_err open_sockets(void *context, struct zap *zap)
 enum apm_err zap_new(void *context, struct zap **ret_zap)
 {
     struct zap *zap = calloc(1, sizeof(*zap));
-    MUST(zap != NULL);
+    MUST(zap != nullptr);
     enum apm_err err = open_sockets(context, zap);
     if (err != APM_OK) {
         close_sockets(zap);
         free(zap);
         return err;
     }
-    MUST(pthread_mutex_init(&zap->mutex, NULL) == 0);
+    MUST(pthread_mutex_init(&zap->mutex, nullptr) == 0);
     MUST(thread_start(&zap->thread, serve, zap));
     *ret_zap = zap;
     return APM_OK;
@@ -254,10 +254,10 @@ enum apm_err zap_new(void *context, struct zap **ret_zap)
 
 void zap_stop(struct zap *zap)
 {
-    if (zap->handler == NULL)
+    if (zap->handler == nullptr)
         return;
     (void)zmq_send(zap->control_out, "", 0, 0);
-    MUST(pthread_join(zap->thread, NULL) == 0);
+    MUST(pthread_join(zap->thread, nullptr) == 0);
     /* A close gives the names back only later, and a request sent until then is never answered. */
     (void)zmq_unbind(zap->handler, ZAP_ENDPOINT);
     (void)zmq_unbind(zap->control_in, ZAP_CONTROL);
@@ -266,12 +266,12 @@ void zap_stop(struct zap *zap)
 
 void zap_destroy(struct zap **zap)
 {
-    if (*zap == NULL)
+    if (*zap == nullptr)
         return;
     zap_stop(*zap);
     pthread_mutex_destroy(&(*zap)->mutex);
     free(*zap);
-    *zap = NULL;
+    *zap = nullptr;
 }
 
 /* ---- sockets and messages ---- */
@@ -288,5 +288,5 @@ bool zap_guard(void *socket, const char *domain, const struct curve_pair *pair)
 bool zap_message_key(zmq_msg_t *message, struct curve_key *ret_key)
 {
     const char *user_id = zmq_msg_gets(message, "User-Id");
-    return user_id != NULL && hex_decode(user_id, sizeof(ret_key->b), ret_key->b);
+    return user_id != nullptr && hex_decode(user_id, sizeof(ret_key->b), ret_key->b);
 }

@@ -29,7 +29,7 @@
 struct zap;
 
 /* BUSY: the context has a handler already. */
-WARN_UNUSED enum apm_err zap_new(void *context, struct zap **ret_zap);
+[[nodiscard]] enum apm_err zap_new(void *context, struct zap **ret_zap);
 void zap_destroy(struct zap **zap);
 /* Answers nothing from now on, so that no new connection is accepted. */
 void zap_stop(struct zap *zap);

@@ -22,11 +22,11 @@
 
 /* The kernel's default limit. A connection with a higher descriptor is refused. Only the pages that
  * are used take memory. */
-#define DESCRIPTORS_MAX 1048576
+constexpr int DESCRIPTORS_MAX = 1048576;
 /* In an opened INITIATE they stand behind the client's key and its vouch (ZeroMQ RFC 26). */
 #define PROPERTIES_AT (crypto_box_ZEROBYTES + 32 + 96)
 #define DEALER_TYPE "\013Socket-Type\0\0\0\006DEALER"
-#define ZERO_COPY_RECV 10 /* libzmq names it only among its drafts; 4.3.4 has it */
+constexpr int ZERO_COPY_RECV = 10; /* libzmq names it only among its drafts; 4.3.4 has it */
 /* A context has a mailbox, and so has the socket that starts it. Each thread has a mailbox and a
  * poller. */
 #define START_DESCRIPTORS(n_threads) (2u + 2u * (n_threads))
@@ -35,15 +35,15 @@ enum hook { HOOK_THREAD, HOOK_RECV, HOOK_SHARE_KEY, HOOK_COMMAND, HOOK_MESSAGE, 
 
 /* ---- which threads are ours ---- */
 
-static _Thread_local bool is_our_thread;
+static thread_local bool is_our_thread;
 /* Only in the threads of the probe's context: a bit for each hook that libzmq has called. */
-static _Thread_local atomic_uint *probed_hooks;
+static thread_local atomic_uint *probed_hooks;
 
 /* A thread that waits for libzmq to give it work. It frees this itself. */
 struct spare_thread {
     pthread_t id;
     sem_t is_assigned;
-    void *(*run)(void *); /* NULL: it is not needed */
+    void *(*run)(void *); /* nullptr: it is not needed */
     void *argument;
     atomic_uint *probed_hooks;
 };
@@ -54,11 +54,11 @@ struct spare_threads {
 };
 
 /* Only while this thread starts a context. */
-static _Thread_local struct spare_threads *spares;
+static thread_local struct spare_threads *spares;
 
 static void note_call(enum hook hook)
 {
-    if (probed_hooks != NULL)
+    if (probed_hooks != nullptr)
         atomic_fetch_or(probed_hooks, 1u << hook);
 }
 
@@ -75,7 +75,7 @@ static void *run_spare(void *argument)
     (void)sem_destroy(&spare->is_assigned);
     free(spare);
     note_call(HOOK_THREAD);
-    return run != NULL ? run(argument) : NULL;
+    return run != nullptr ? run(argument) : nullptr;
 }
 
 static bool add_spare(struct spare_threads *threads, atomic_uint *probed)
@@ -108,7 +108,7 @@ static pthread_t assign_spare(struct spare_threads *threads, void *(*run)(void *
 static int create_thread(pthread_t *ret_id, const pthread_attr_t *attributes, void *(*run)(void *),
                          void *argument)
 {
-    if (spares == NULL || spares->n == 0)
+    if (spares == nullptr || spares->n == 0)
         return pthread_create(ret_id, attributes, run, argument);
     *ret_id = assign_spare(spares, run, argument);
     return 0;
@@ -200,11 +200,11 @@ static bool is_local(int fd)
 }
 
 /* A frame that takes longer than this to arrive is slow. */
-#define SLOW_FRAME_MS 10u
+constexpr unsigned SLOW_FRAME_MS = 10;
 /* The longest pause within it, which covers a lost packet. */
-#define FRAME_PAUSE_MS 1000u
+constexpr unsigned FRAME_PAUSE_MS = 1000;
 /* From its last byte until its receiver has it. */
-#define FRAME_DELIVERY_MS 100u
+constexpr unsigned FRAME_DELIVERY_MS = 100;
 
 /* `n_read` bytes have come, and a frame lacked `n_lacked` before. */
 static void note_pace(struct stream *stream, uint64_t n_lacked, size_t n_read)
@@ -233,7 +233,7 @@ static bool allows(int fd, struct span bytes)
     if (stream->inode != status.st_ino) {
         /* Assigning the whole struct would not write its atomic member atomically. */
         stream->inode = status.st_ino;
-        stream->is_local = probed_hooks == NULL && is_local(fd);
+        stream->is_local = probed_hooks == nullptr && is_local(fd);
         stream->filter = (struct zmtp_filter){0};
         stream->frame_began_ms = 0;
         stream->receiving_until_ms = 0;
@@ -341,7 +341,7 @@ static bool is_libzmq_shared(void)
 static void set_optional_hooks(void)
 {
     note_process_id();
-    if (pthread_atfork(NULL, NULL, note_process_id) == 0)
+    if (pthread_atfork(nullptr, nullptr, note_process_id) == 0)
         (void)import_table_replace(inside_libzmq(), "getpid", (void *)recall_process_id);
     sees_accepts = import_table_replace(inside_libzmq(), "accept4", (void *)accept_and_ring) ==
                    IMPORT_REPLACED;
@@ -359,8 +359,8 @@ __attribute__((constructor)) static void set_hooks(void)
 
 static enum apm_err refuse(struct error_detail *ret_detail, const char *cause, const char *name)
 {
-    Dl_info library = {.dli_fname = NULL};
-    bool is_named = dladdr(inside_libzmq(), &library) != 0 && library.dli_fname != NULL;
+    Dl_info library = {.dli_fname = nullptr};
+    bool is_named = dladdr(inside_libzmq(), &library) != 0 && library.dli_fname != nullptr;
 
     return explain(ret_detail, APM_ERR_ZMQ_UNSUPPORTED,
                    "libzmq %s%s; use a shared libzmq 4.3 built with libsodium, such as Debian's "
@@ -393,8 +393,8 @@ static enum apm_err start_context(void *context, struct spare_threads *threads,
         return refuse(ret_detail, "is too old: it lacks ", "ZMQ_ZERO_COPY_RECV");
     spares = threads;
     void *first = zmq_socket(context, ZMQ_PAIR);
-    spares = NULL;
-    if (first == NULL)
+    spares = nullptr;
+    if (first == nullptr)
         return lack_descriptors(ret_detail);
     (void)zmq_close(first);
     return threads->n == 0 ? APM_OK
@@ -406,7 +406,7 @@ static enum apm_err new_context(unsigned n_io_threads, atomic_uint *probed, void
 {
     unsigned n_threads = n_io_threads + 1; /* one more closes the sockets */
     struct spare_threads threads = {.n = 0};
-    void *context = NULL;
+    void *context = nullptr;
     enum apm_err err = APM_OK;
 
     while (threads.n < n_threads && err == APM_OK) {
@@ -416,15 +416,15 @@ static enum apm_err new_context(unsigned n_io_threads, atomic_uint *probed, void
                           "(ulimit -u, or the container's) or on memory (ulimit -v)");
     }
     if (err == APM_OK) {
-        context = descriptors_are_free(START_DESCRIPTORS(n_threads)) ? zmq_ctx_new() : NULL;
-        err = context != NULL ? start_context(context, &threads, ret_detail)
-                              : lack_descriptors(ret_detail);
+        context = descriptors_are_free(START_DESCRIPTORS(n_threads)) ? zmq_ctx_new() : nullptr;
+        err = context != nullptr ? start_context(context, &threads, ret_detail)
+                                 : lack_descriptors(ret_detail);
     }
     while (threads.n > 0)
-        MUST(pthread_join(assign_spare(&threads, NULL, NULL), NULL) == 0);
+        MUST(pthread_join(assign_spare(&threads, nullptr, nullptr), nullptr) == 0);
     if (err == APM_OK)
         *ret_context = context;
-    else if (context != NULL)
+    else if (context != nullptr)
         end_context(context);
     return err;
 }
@@ -478,7 +478,7 @@ static enum apm_err judge(enum zmq_probe_result result, unsigned called,
 enum apm_err zmq_hooks_check(struct error_detail *ret_detail)
 {
     atomic_uint called = 0;
-    void *context = NULL;
+    void *context = nullptr;
 
     if (atomic_load(&is_proved))
         return APM_OK;
@@ -501,7 +501,7 @@ enum apm_err zmq_hooks_context_new(unsigned n_io_threads, void **ret_context,
     MUST(n_io_threads >= 1 && n_io_threads <= ZMQ_HOOKS_THREADS_MAX);
     enum apm_err err = zmq_hooks_check(ret_detail);
 
-    return err == APM_OK ? new_context(n_io_threads, NULL, ret_context, ret_detail) : err;
+    return err == APM_OK ? new_context(n_io_threads, nullptr, ret_context, ret_detail) : err;
 }
 
 /* No other context of ours has zero copy turned off. */

@@ -10,20 +10,19 @@
 #ifndef APM2_ZMQ_HOOKS_H
 #define APM2_ZMQ_HOOKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/platform/os/explain.h"
 
 /* Proves that the filters work with the libzmq of this process. After a success it returns at once.
  * It leaves no thread and no descriptor behind. ZMQ_UNSUPPORTED, NO_DESCRIPTORS. */
-WARN_UNUSED enum apm_err zmq_hooks_check(struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err zmq_hooks_check(struct error_detail *ret_detail);
 
 /* A context whose TCP connections are filtered, and whose threads run already. The caller ends it
  * with zmq_ctx_term. It includes zmq_hooks_check, and has the same errors. */
 #define ZMQ_HOOKS_THREADS_MAX 2u
-WARN_UNUSED enum apm_err zmq_hooks_context_new(unsigned n_io_threads, void **ret_context,
-                                               struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err zmq_hooks_context_new(unsigned n_io_threads, void **ret_context,
+                                                 struct error_detail *ret_detail);
 
 /* For assertions: false for a context that plain zmq_ctx_new has made. */
 bool zmq_hooks_hold_for(void *context);

@@ -7,10 +7,10 @@
 #include "common/platform/os/descriptors.h"
 
 /* Four sockets with the monitor's, the listener, and both ends of the connection. */
-#define DESCRIPTORS 7u
+constexpr unsigned DESCRIPTORS = 7;
 /* Waiting is counted in turns, so that a process that is stopped meanwhile does not give up. */
-#define TURN_MS 100
-#define TURNS_MAX 200u
+constexpr int TURN_MS = 100;
+constexpr unsigned TURNS_MAX = 200;
 
 struct probe {
     void *server, *client;
@@ -26,7 +26,7 @@ static void *new_socket(void *context)
 {
     void *socket = zmq_socket(context, ZMQ_DEALER);
 
-    if (socket != NULL) {
+    if (socket != nullptr) {
         (void)set_int(socket, ZMQ_LINGER, 0);
         (void)set_int(socket, ZMQ_HANDSHAKE_IVL, 0);
         (void)set_int(socket, ZMQ_RECONNECT_IVL, -1);
@@ -118,14 +118,14 @@ enum zmq_probe_result zmq_probe(void *context)
     if (!descriptors_are_free(DESCRIPTORS))
         return ZMQ_PROBE_NO_DESCRIPTORS;
     struct probe probe = {.server = new_socket(context), .client = new_socket(context)};
-    if (probe.server != NULL && probe.client != NULL)
+    if (probe.server != nullptr && probe.client != nullptr)
         probe.monitor = bus_socket_monitor(context, probe.server, ZMQ_EVENT_DISCONNECTED);
     enum zmq_probe_result result =
-        probe.monitor != NULL ? try_messages(&probe) : ZMQ_PROBE_NO_DESCRIPTORS;
+        probe.monitor != nullptr ? try_messages(&probe) : ZMQ_PROBE_NO_DESCRIPTORS;
 
-    if (probe.monitor != NULL)
+    if (probe.monitor != nullptr)
         bus_socket_monitor_end(probe.server, probe.monitor);
-    (void)zmq_close(probe.client); /* NULL is only an error */
+    (void)zmq_close(probe.client); /* nullptr is only an error */
     (void)zmq_close(probe.server);
     return result;
 }

@@ -2,10 +2,10 @@
 
 #include "common/pure/base/must.h"
 
-#define GREETING_BYTES 64u
-#define FLAG_LONG 2u
-#define FLAG_COMMAND 4u
-#define HANDSHAKE_COMMANDS 2u
+constexpr unsigned GREETING_BYTES = 64;
+constexpr unsigned FLAG_LONG = 2;
+constexpr unsigned FLAG_COMMAND = 4;
+constexpr unsigned HANDSHAKE_COMMANDS = 2;
 
 /* The first letters of HELLO or WELCOME; then of INITIATE, READY or ERROR. */
 static const char *const initials[HANDSHAKE_COMMANDS] = {"HW", "IRE"};

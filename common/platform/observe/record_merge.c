@@ -38,14 +38,14 @@ static struct row *find_row(void *const *tree, struct span key)
 {
     struct row *const *node = (struct row *const *)tfind(&(struct row){.key = key}, tree, by_key);
 
-    return node != NULL ? *node : NULL;
+    return node != nullptr ? *node : nullptr;
 }
 
 static void remove_row(struct record_merge *self, void **tree, struct span key)
 {
     struct row *row = find_row(tree, key);
 
-    if (row == NULL)
+    if (row == nullptr)
         return;
     (void)tdelete(row, tree, by_key);
     row->next = self->replaced;
@@ -56,15 +56,15 @@ static void remove_row(struct record_merge *self, void **tree, struct span key)
 static struct row *put_row(struct record_merge *self, void **tree, struct span key,
                            const struct wire_state_entry *entry)
 {
-    const size_t max = entry != NULL ? wire_encoded_max(WIRE_state_entry, entry) : 0;
+    const size_t max = entry != nullptr ? wire_encoded_max(WIRE_state_entry, entry) : 0;
     struct row *row = mem_new(1, sizeof(*row) + key.size + max);
     uint8_t *out = row->data + key.size;
 
     row->key = span_of(memcpy(row->data, key.data, key.size), key.size);
-    if (entry != NULL)
+    if (entry != nullptr)
         row->bytes = span_of(out, wire_encode(WIRE_state_entry, entry, out, max));
     remove_row(self, tree, key);
-    MUST(tsearch(row, tree, by_key) != NULL);
+    MUST(tsearch(row, tree, by_key) != nullptr);
     return row;
 }
 
@@ -72,14 +72,14 @@ static struct wire_state_entry entry_in(const struct row *row)
 {
     struct wire_state_entry entry;
 
-    MUST(row != NULL && wire_decode_as(WIRE_state_entry, row->bytes, &entry) == WIRE_OK);
+    MUST(row != nullptr && wire_decode_as(WIRE_state_entry, row->bytes, &entry) == WIRE_OK);
     return entry;
 }
 
 /* A walk passes a node up to three times. Returns its row once, in the order of keys. */
 static const struct row *visited(const void *node, VISIT visit)
 {
-    return visit == postorder || visit == leaf ? *(struct row *const *)node : NULL;
+    return visit == postorder || visit == leaf ? *(struct row *const *)node : nullptr;
 }
 
 /* ---- merging ---- */
@@ -88,16 +88,16 @@ static bool get(void *context, struct span key, struct wire_state_entry *ret_ent
 {
     const struct row *row = find_row(&((struct record_merge *)context)->entries, key);
 
-    if (row != NULL)
+    if (row != nullptr)
         *ret_entry = entry_in(row);
-    return row != NULL;
+    return row != nullptr;
 }
 
 static void put(void *context, struct span key, const struct wire_state_entry *entry)
 {
     struct record_merge *self = context;
 
-    if (entry != NULL)
+    if (entry != nullptr)
         (void)put_row(self, &self->entries, key, entry);
     else
         remove_row(self, &self->entries, key);
@@ -125,7 +125,7 @@ static void on_displaced(void *context, const struct wire_state_entry *winner,
     const struct span key = key_of_branch(&conflict.branch);
     const struct row *known = find_row(&self->losers, key);
     remove_row(self, &self->losers, key_of_branch(&conflict.winning_branch));
-    if (known == NULL || entry_in(known).stamp > loser->stamp)
+    if (known == nullptr || entry_in(known).stamp > loser->stamp)
         put_row(self, &self->losers, key, loser)->conflict = conflict;
 }
 
@@ -137,7 +137,7 @@ struct record_merge *record_merge_new(bool lists_conflicts)
     self->merge = (struct merge){.map = {.context = self, .get = get, .put = put, .expect = expect},
                                  .is_lawful = true,
                                  .now_ms = END_OF_TIME_MS,
-                                 .displaced = lists_conflicts ? on_displaced : NULL,
+                                 .displaced = lists_conflicts ? on_displaced : nullptr,
                                  .context = self,
                                  .budget = INT64_MAX};
     return self;
@@ -145,27 +145,27 @@ struct record_merge *record_merge_new(bool lists_conflicts)
 
 void record_merge_destroy(struct record_merge **merge)
 {
-    if (*merge == NULL)
+    if (*merge == nullptr)
         return;
     tdestroy((*merge)->entries, free);
     tdestroy((*merge)->losers, free);
     tdestroy((*merge)->continued, free);
     free(*merge);
-    *merge = NULL;
+    *merge = nullptr;
 }
 
 bool record_merge_add(struct record_merge *merge, const struct wire_feed_record *record,
                       struct span bytes, bool is_held)
 {
     const bool counts = !is_held && fold_takes(record->kind, record->payload);
-    const uint64_t branch = merge->merge.displaced != NULL ? conflict_continued_by(record) : 0;
+    const uint64_t branch = merge->merge.displaced != nullptr ? conflict_continued_by(record) : 0;
     const struct hash id = merkle_leaf(bytes);
 
     if (branch != 0)
-        (void)put_row(merge, &merge->continued, key_of_branch(&branch), NULL);
+        (void)put_row(merge, &merge->continued, key_of_branch(&branch), nullptr);
     if (counts)
         MUST(merge_record(&merge->merge, record, &id, true));
-    while (merge->replaced != NULL) {
+    while (merge->replaced != nullptr) {
         struct row *row = merge->replaced;
         merge->replaced = row->next;
         free(row);
@@ -218,7 +218,7 @@ static void list_entry(const void *node, VISIT visit, void *context)
     const struct row *row = visited(node, visit);
     struct value_list *list = context;
 
-    if (row == NULL || row->key.data[0] != RANGE_VALUE)
+    if (row == nullptr || row->key.data[0] != RANGE_VALUE)
         return;
     struct wire_state_entry entry = entry_in(row);
     const struct span object = span_of(row->key.data, entry_key_names(row->key, &entry));
@@ -226,7 +226,7 @@ static void list_entry(const void *node, VISIT visit, void *context)
     const struct hash_text name = hash_to_text(&slot);
     if (!span_eq(object, list->object))
         begin_value(list, object, &entry);
-    else if (json_object_get(json_object_get(list->value, "versions"), name.text) == NULL)
+    else if (json_object_get(json_object_get(list->value, "versions"), name.text) == nullptr)
         extend_value(list, &entry);
     else
         return; /* a later copy of the value of once: */
@@ -256,13 +256,13 @@ static void list_loser(const void *node, VISIT visit, void *context)
     const struct conflict_list *list = context;
     struct entry_key key;
 
-    if (row == NULL || row->conflict.lost_ms < list->since_ms ||
-        find_row(&list->merge->continued, row->key) != NULL)
+    if (row == nullptr || row->conflict.lost_ms < list->since_ms ||
+        find_row(&list->merge->continued, row->key) != nullptr)
         return;
     const struct wire_state_entry loser = entry_in(row);
     entry_key_value(&key, &loser);
     json_t *sides = json_object_getn(list->sides, (const char *)key.bytes, key.size);
-    if (sides == NULL) {
+    if (sides == nullptr) {
         const struct wire_state_entry winner =
             entry_in(find_row(&list->merge->entries, entry_key_span(&key)));
         json_t *conflict = entry_names_json(&winner);

@@ -30,7 +30,7 @@ static void take_versions(json_t *value, struct buf *list)
                                            .key = log_text(json_text(value, "id"))};
     struct version version = {.object = fold_object_of(&names), .value = value};
 
-    for (void *at = json_object_iter(slots); at != NULL; at = json_object_iter_next(slots, at))
+    for (void *at = json_object_iter(slots); at != nullptr; at = json_object_iter_next(slots, at))
         if (hex_decode(json_object_iter_key(at), sizeof(version.slot), &version.slot) &&
             json_hex(json_object_iter_value(at), sizeof(version.id), &version.id))
             (void)buf_append(list, &version, sizeof(version));

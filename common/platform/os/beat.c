@@ -3,7 +3,7 @@
 #include "common/pure/base/must.h"
 
 /* The golden section of a second: names that differ by one in the last letter land far apart. */
-#define SPREAD_MS 618u
+constexpr unsigned SPREAD_MS = 618;
 
 uint64_t beat_next_ms(const char *node, uint64_t now_ms, uint64_t period_ms)
 {

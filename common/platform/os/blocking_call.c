@@ -37,7 +37,7 @@ static void *thread_main(void *argument)
     atomic_store(&call->is_done, true);
     MUST(write(call->fd, &one, sizeof(one)) == sizeof(one));
     let_go(call);
-    return NULL;
+    return nullptr;
 }
 
 static bool start_thread(struct blocking_call *call)
@@ -55,7 +55,7 @@ struct blocking_call *blocking_call_start(void (*run)(void *work), void (*releas
 {
     int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (fd < 0)
-        return NULL;
+        return nullptr;
     struct blocking_call *call = mem_new(1, sizeof(*call));
     *call = (struct blocking_call){.run = run, .release = release, .work = work, .fd = fd};
     atomic_init(&call->owners, 2);
@@ -63,7 +63,7 @@ struct blocking_call *blocking_call_start(void (*run)(void *work), void (*releas
         return call;
     (void)close(fd);
     free(call);
-    return NULL;
+    return nullptr;
 }
 
 int blocking_call_fd(const struct blocking_call *call)
@@ -78,7 +78,7 @@ bool blocking_call_is_done(const struct blocking_call *call)
 
 void blocking_call_end(struct blocking_call **call)
 {
-    if (*call != NULL)
+    if (*call != nullptr)
         let_go(*call);
-    *call = NULL;
+    *call = nullptr;
 }

@@ -9,19 +9,17 @@
 #ifndef APM2_BLOCKING_CALL_H
 #define APM2_BLOCKING_CALL_H
 
-#include <stdbool.h>
-
 struct blocking_call;
 
 /* `run` happens on the thread and alone touches `work` until the call is done; `release`
- * frees `work`, on whichever side lets go last. NULL: no thread or descriptor is to be
+ * frees `work`, on whichever side lets go last. nullptr: no thread or descriptor is to be
  * had, and `work` stays the caller's. */
 struct blocking_call *blocking_call_start(void (*run)(void *work), void (*release)(void *work),
                                           void *work);
 /* Readable when the call is done. */
 int blocking_call_fd(const struct blocking_call *call);
 bool blocking_call_is_done(const struct blocking_call *call);
-/* At any time. NULL is fine. */
+/* At any time. nullptr is fine. */
 void blocking_call_end(struct blocking_call **call);
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FIRST_CAPACITY 256u
+constexpr unsigned FIRST_CAPACITY = 256;
 
 void buf_init(struct buf *buf, size_t max)
 {
@@ -24,7 +24,7 @@ void buf_clear(struct buf *buf)
 {
     buf->size = 0;
     buf->overflow = false;
-    if (buf->data != NULL) {
+    if (buf->data != nullptr) {
         buf->data[0] = 0;
     }
 }
@@ -34,7 +34,7 @@ uint8_t *buf_reserve(struct buf *buf, size_t size)
     MUST(buf->max > 0); /* buf_init was forgotten */
     if (buf->overflow || size > buf->max - buf->size) {
         buf->overflow = true;
-        return NULL;
+        return nullptr;
     }
 
     size_t needed = buf->size + size + 1;
@@ -52,9 +52,9 @@ uint8_t *buf_reserve(struct buf *buf, size_t size)
 
 void buf_grow(struct buf *buf, size_t size)
 {
-    MUST(size == 0 || (buf->data != NULL && size < buf->capacity - buf->size));
+    MUST(size == 0 || (buf->data != nullptr && size < buf->capacity - buf->size));
     buf->size += size;
-    if (buf->data != NULL) {
+    if (buf->data != nullptr) {
         buf->data[buf->size] = 0;
     }
 }
@@ -62,7 +62,7 @@ void buf_grow(struct buf *buf, size_t size)
 bool buf_append(struct buf *buf, const void *data, size_t size)
 {
     uint8_t *room = buf_reserve(buf, size);
-    if (room == NULL) {
+    if (room == nullptr) {
         return false;
     }
     if (size > 0) {
@@ -91,12 +91,12 @@ bool buf_vprintf(struct buf *buf, const char *format, va_list args)
 {
     va_list again;
     va_copy(again, args);
-    int length = vsnprintf(NULL, 0, format, again);
+    int length = vsnprintf(nullptr, 0, format, again);
     va_end(again);
     MUST(length >= 0);
 
     uint8_t *room = buf_reserve(buf, (size_t)length);
-    if (room == NULL) {
+    if (room == nullptr) {
         return false;
     }
     int written = vsnprintf((char *)room, (size_t)length + 1, format, args);
@@ -118,8 +118,8 @@ bool buf_hex(struct buf *buf, struct span bytes)
 {
     static const char digits[] = "0123456789abcdef";
 
-    uint8_t *room = bytes.size > buf->max ? NULL : buf_reserve(buf, bytes.size * 2);
-    if (room == NULL) {
+    uint8_t *room = bytes.size > buf->max ? nullptr : buf_reserve(buf, bytes.size * 2);
+    if (room == nullptr) {
         buf->overflow = true;
         return false;
     }
@@ -186,5 +186,5 @@ struct span buf_span(const struct buf *buf)
 
 const char *buf_str(const struct buf *buf)
 {
-    return buf->data == NULL ? "" : (const char *)buf->data;
+    return buf->data == nullptr ? "" : (const char *)buf->data;
 }

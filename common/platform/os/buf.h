@@ -13,7 +13,7 @@
 #include <stdarg.h>
 
 struct buf {
-    uint8_t *data; /* NULL until something was appended */
+    uint8_t *data; /* nullptr until something was appended */
     size_t size;
     size_t capacity;
     size_t max;
@@ -41,7 +41,7 @@ bool buf_json_string(struct buf *buf, struct span text);
 /* Lower-case hexadecimal. */
 bool buf_hex(struct buf *buf, struct span bytes);
 
-/* Room for `size` bytes behind the content (for wire_encode, read): NULL when it
+/* Room for `size` bytes behind the content (for wire_encode, read): nullptr when it
  * does not fit. buf_grow then says how many of them were used. */
 uint8_t *buf_reserve(struct buf *buf, size_t size);
 void buf_grow(struct buf *buf, size_t size);

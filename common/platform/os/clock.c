@@ -41,5 +41,5 @@ void clock_sleep_ms(uint64_t duration_ms)
     const struct timespec duration = {(time_t)(duration_ms / 1000),
                                       (long)(duration_ms % 1000) * 1000000};
 
-    (void)nanosleep(&duration, NULL);
+    (void)nanosleep(&duration, nullptr);
 }

@@ -4,8 +4,6 @@
 #ifndef APM2_DESCRIPTORS_H
 #define APM2_DESCRIPTORS_H
 
-#include <stdbool.h>
-
 /* Opens `n` and closes them again. Another thread may take them afterwards. */
 bool descriptors_are_free(unsigned n);
 

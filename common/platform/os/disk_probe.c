@@ -57,19 +57,19 @@ static enum disk_write try_write(const char *folder)
 static bool is_read_only_for_all(const char *folder)
 {
     struct stat status;
-    char device[32], *line = NULL;
+    char device[32], *line = nullptr;
     size_t capacity = 0;
     bool is_read_only = false;
-    FILE *mounts = stat(folder, &status) == 0 ? fopen("/proc/self/mountinfo", "re") : NULL;
+    FILE *mounts = stat(folder, &status) == 0 ? fopen("/proc/self/mountinfo", "re") : nullptr;
 
-    if (mounts == NULL)
+    if (mounts == nullptr)
         return false;
     (void)snprintf(device, sizeof(device), " %u:%u /", major(status.st_dev), minor(status.st_dev));
     while (!is_read_only && getline(&line, &capacity, mounts) > 0) {
-        const char *options = strstr(line, device) != NULL ? strrchr(line, ' ') : "";
+        const char *options = strstr(line, device) != nullptr ? strrchr(line, ' ') : "";
         is_read_only = strncmp(options, " ro", 3) == 0 ||
-                       strstr(options, ",emergency_ro") != NULL ||
-                       strstr(options, ",shutdown") != NULL;
+                       strstr(options, ",emergency_ro") != nullptr ||
+                       strstr(options, ",shutdown") != nullptr;
     }
     free(line);
     (void)fclose(mounts);
@@ -101,9 +101,9 @@ uint64_t disk_probe_file_bytes(const char *folder)
     struct stat info;
     DIR *dir = opendir(folder);
 
-    if (dir == NULL)
+    if (dir == nullptr)
         return 0;
-    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir))
+    for (const struct dirent *entry = readdir(dir); entry != nullptr; entry = readdir(dir))
         if (fstatat(dirfd(dir), entry->d_name, &info, 0) == 0 && S_ISREG(info.st_mode))
             bytes += (uint64_t)info.st_size;
     (void)closedir(dir);

@@ -5,7 +5,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define FREE_FILES_LEAST 100u
+constexpr unsigned FREE_FILES_LEAST = 100;
 
 bool disk_room_of(const char *dir, struct disk_room *ret_room)
 {
@@ -29,7 +29,7 @@ void disk_folder_of(const char *file, char *ret_dir, size_t capacity)
 {
     const char *last = strrchr(file, '/');
 
-    if (last == NULL)
+    if (last == nullptr)
         (void)snprintf(ret_dir, capacity, ".");
     else
         (void)snprintf(ret_dir, capacity, "%.*s", last == file ? 1 : (int)(last - file), file);
@@ -38,7 +38,7 @@ void disk_folder_of(const char *file, char *ret_dir, size_t capacity)
 void disk_of_database(const char *data_dir, char *ret_dir, size_t capacity)
 {
     const char *last = strrchr(data_dir, '/');
-    int size = last != NULL ? (int)(last - data_dir) : 0;
+    int size = last != nullptr ? (int)(last - data_dir) : 0;
 
     (void)snprintf(ret_dir, capacity, "%.*s/pg", size, data_dir);
     if (access(ret_dir, F_OK) != 0)

@@ -4,7 +4,6 @@
 #ifndef APM2_DISK_ROOM_H
 #define APM2_DISK_ROOM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

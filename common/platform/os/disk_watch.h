@@ -13,11 +13,11 @@
 #include "common/pure/health/disk_cause.h"
 
 struct disk_watch {
-    char *folder; /* NULL: none */
+    char *folder; /* nullptr: none */
     enum disk_role role;
     /* The owner may set it. It runs on the thread after each trial, and gives `measured`. */
     uint64_t (*measure)(const char *path);
-    char *measured_path; /* for `measure`, and freed with the watch; NULL: the folder */
+    char *measured_path; /* for `measure`, and freed with the watch; nullptr: the folder */
 
     struct blocking_call *call;
     struct disk_job *job;

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -67,7 +66,7 @@ enum apm_err draft_file_open(const char *path, int mode, uint64_t patience_ms, i
     int error;
 
     while ((error = create(path, mode, ret_fd)) == EEXIST && clock_mono_ms() < deadline_ms)
-        (void)nanosleep(&pause, NULL);
+        (void)nanosleep(&pause, nullptr);
     if (error == EEXIST)
         return APM_ERR_BUSY;
     return error == 0 ? APM_OK : err_of_errno(error);

@@ -16,7 +16,7 @@
 
 /* Creates it, empty and open for writing. The name is the caller's until it closes `ret_fd`: it
  * renames or removes the file before that. BUSY: another process still writes there. */
-WARN_UNUSED enum apm_err draft_file_open(const char *path, int mode, uint64_t patience_ms,
-                                         int *ret_fd);
+[[nodiscard]] enum apm_err draft_file_open(const char *path, int mode, uint64_t patience_ms,
+                                           int *ret_fd);
 
 #endif

@@ -5,7 +5,7 @@
 
 enum apm_err explain(struct error_detail *ret_detail, enum apm_err err, const char *format, ...)
 {
-    if (ret_detail == NULL)
+    if (ret_detail == nullptr)
         return err;
     va_list args;
     va_start(args, format);

@@ -14,7 +14,7 @@ struct error_detail {
     char text[256];
 };
 
-/* Formats into ret_detail (NULL is fine; cut to fit) and returns err:
+/* Formats into ret_detail (nullptr is fine; cut to fit) and returns err:
  *     return explain(ret_detail, APM_ERR_NOT_FOUND, "%s: no such file", path); */
 enum apm_err explain(struct error_detail *ret_detail, enum apm_err err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

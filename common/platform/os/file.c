@@ -164,7 +164,7 @@ enum apm_err file_make_dirs(const char *path)
 
 const char *file_name_shown(const char *path)
 {
-    return strstr(path, "-----BEGIN") != NULL ? "(a key's text in place of a file name)" : path;
+    return strstr(path, "-----BEGIN") != nullptr ? "(a key's text in place of a file name)" : path;
 }
 
 const char *file_write_err_text(enum apm_err err)

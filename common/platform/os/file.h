@@ -10,22 +10,22 @@
 
 /* Reads all of it. On success *ret_content is a new buf for the caller to release.
  * APM_ERR_NOT_FOUND, DENIED, TOO_LARGE (over `max`), IO. */
-WARN_UNUSED enum apm_err file_read(const char *path, size_t max, struct buf *ret_content);
+[[nodiscard]] enum apm_err file_read(const char *path, size_t max, struct buf *ret_content);
 
 /* Appends to `content` up to the end of the input, or TOO_LARGE once it has max + 1 bytes. */
-WARN_UNUSED enum apm_err file_read_on(int fd, size_t max, struct buf *content);
+[[nodiscard]] enum apm_err file_read_on(int fd, size_t max, struct buf *content);
 
 /* Writes path.tmp with mode 0600, fsyncs it, renames it over `path` and fsyncs the
  * directory: durable when it returns APM_OK. */
-WARN_UNUSED enum apm_err file_replace(const char *path, struct span content);
+[[nodiscard]] enum apm_err file_replace(const char *path, struct span content);
 
 /* The same, but refuses to replace an existing file: APM_ERR_BAD_INPUT. */
-WARN_UNUSED enum apm_err file_create(const char *path, struct span content);
+[[nodiscard]] enum apm_err file_create(const char *path, struct span content);
 
 /* Writes all bytes, also after a signal or a short write. Returns 0, or the error's number. */
 int file_write_all(int fd, struct span bytes);
 /* mkdir -p with mode 0700 for what is missing. */
-WARN_UNUSED enum apm_err file_make_dirs(const char *path);
+[[nodiscard]] enum apm_err file_make_dirs(const char *path);
 
 /* The error that belongs to an errno. */
 enum apm_err file_err(int error_number);

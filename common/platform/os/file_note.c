@@ -54,7 +54,7 @@ static void release_job(void *work)
 bool file_note_write_aside(struct blocking_call **call, const char *path, const void *note,
                            size_t size)
 {
-    if (*call != NULL && !blocking_call_is_done(*call))
+    if (*call != nullptr && !blocking_call_is_done(*call))
         return false;
     blocking_call_end(call);
     struct note_job *job = mem_new(1, sizeof(*job) + size);
@@ -62,9 +62,9 @@ bool file_note_write_aside(struct blocking_call **call, const char *path, const 
     job->size = size;
     memcpy(job->note, note, size);
     *call = blocking_call_start(run_job, release_job, job);
-    if (*call == NULL)
+    if (*call == nullptr)
         release_job(job);
-    return *call != NULL;
+    return *call != nullptr;
 }
 
 bool file_note_read(const char *path, void *ret_note, size_t size)

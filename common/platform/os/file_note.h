@@ -7,13 +7,12 @@
 #ifndef APM2_FILE_NOTE_H
 #define APM2_FILE_NOTE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Best effort. */
 void file_note_write(const char *path, const void *note, size_t size);
 
-/* The same on a thread, for an event loop whose disk may hang. `call` is NULL at first, and the
+/* The same on a thread, for an event loop whose disk may hang. `call` is nullptr at first, and the
  * caller ends it (blocking_call.h). False: the last note is not written yet, so try again later. */
 struct blocking_call;
 bool file_note_write_aside(struct blocking_call **call, const char *path, const void *note,

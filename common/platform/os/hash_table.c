@@ -4,8 +4,8 @@
 
 #include "common/platform/os/mem.h"
 
-#define BUCKETS_MIN 16u
-#define GOLDEN_RATIO UINT64_C(0x9e3779b97f4a7c15)
+constexpr unsigned BUCKETS_MIN = 16;
+constexpr uint64_t GOLDEN_RATIO = UINT64_C(0x9e3779b97f4a7c15);
 
 static struct hash_link **bucket_of(const struct hash_table *table, uint64_t key)
 {
@@ -27,7 +27,7 @@ static void grow(struct hash_table *table)
     table->n_buckets = old.n_buckets > 0 ? 2 * old.n_buckets : BUCKETS_MIN;
     table->buckets = mem_new(table->n_buckets, sizeof(struct hash_link *));
     for (size_t i = 0; i < old.n_buckets; i++) {
-        for (struct hash_link *link = old.buckets[i], *next; link != NULL; link = next) {
+        for (struct hash_link *link = old.buckets[i], *next; link != nullptr; link = next) {
             next = link->next;
             insert(table, link);
         }
@@ -37,14 +37,14 @@ static void grow(struct hash_table *table)
 
 static struct hash_link *first_with(struct hash_link *link, uint64_t key)
 {
-    while (link != NULL && link->key != key)
+    while (link != nullptr && link->key != key)
         link = link->next;
     return link;
 }
 
 struct hash_link *hash_table_find(const struct hash_table *table, uint64_t key)
 {
-    return table->n > 0 ? first_with(*bucket_of(table, key), key) : NULL;
+    return table->n > 0 ? first_with(*bucket_of(table, key), key) : nullptr;
 }
 
 struct hash_link *hash_table_next(const struct hash_link *link)
@@ -72,8 +72,8 @@ void hash_table_remove(struct hash_table *table, const struct hash_link *link)
 
 void hash_table_release(struct hash_table *table, void (*release)(struct hash_link *link))
 {
-    for (size_t i = 0; release != NULL && i < table->n_buckets; i++) {
-        for (struct hash_link *link = table->buckets[i], *next; link != NULL; link = next) {
+    for (size_t i = 0; release != nullptr && i < table->n_buckets; i++) {
+        for (struct hash_link *link = table->buckets[i], *next; link != nullptr; link = next) {
             next = link->next;
             release(link);
         }

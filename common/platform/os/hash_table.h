@@ -25,14 +25,15 @@ struct hash_table {
     size_t n, n_buckets;
 };
 
-/* NULL: no link has this key. */
+/* nullptr: no link has this key. */
 struct hash_link *hash_table_find(const struct hash_table *table, uint64_t key);
-/* Another link with the same key. NULL: all have been returned. */
+/* Another link with the same key. nullptr: all have been returned. */
 struct hash_link *hash_table_next(const struct hash_link *link);
 void hash_table_add(struct hash_table *table, struct hash_link *link);
 /* The link must be in the table. */
 void hash_table_remove(struct hash_table *table, const struct hash_link *link);
-/* Leaves the table empty, and passes the links to `release`, if that is not NULL, in any order. */
+/* Leaves the table empty, and passes the links to `release`, if that is not nullptr, in any order.
+ */
 void hash_table_release(struct hash_table *table, void (*release)(struct hash_link *link));
 
 #endif

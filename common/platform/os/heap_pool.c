@@ -3,13 +3,13 @@
 #include <malloc.h>
 
 /* Larger messages get pages of their own: libzmq's threads keep what a flood took from theirs. */
-#define MAPPED_BYTES_MIN (256 * 1024)
+constexpr int MAPPED_BYTES_MIN = 256 * 1024;
 /* While the pool is open. A message with the largest bundle is smaller. */
-#define POOLED_BYTES_MAX (2 * 1024 * 1024)
+constexpr int POOLED_BYTES_MAX = 2 * 1024 * 1024;
 /* Setting these also stops glibc from adapting its other thresholds. With their defaults, it would
  * return the memory of each block's bundles to the kernel, and fault it in again for the next. */
-#define HEAP_SPARE_BYTES (2 * 1024 * 1024)
-#define HEAP_FREE_BYTES_MAX (6 * 1024 * 1024)
+constexpr int HEAP_SPARE_BYTES = 2 * 1024 * 1024;
+constexpr int HEAP_FREE_BYTES_MAX = 6 * 1024 * 1024;
 
 void heap_pool_set_thresholds(void)
 {

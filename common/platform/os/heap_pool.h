@@ -10,8 +10,6 @@
 #ifndef APM2_HEAP_POOL_H
 #define APM2_HEAP_POOL_H
 
-#include <stdbool.h>
-
 #include "common/platform/os/heap_trim.h"
 #include "common/pure/base/limits.h"
 

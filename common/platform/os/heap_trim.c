@@ -2,8 +2,8 @@
 
 #include <malloc.h>
 
-#define PAUSE_MS 2000u
-#define TURNS 5u
+constexpr unsigned PAUSE_MS = 2000;
+constexpr unsigned TURNS = 5;
 
 void heap_trim_begin(struct heap_trim *trim)
 {

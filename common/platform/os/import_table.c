@@ -1,7 +1,6 @@
 #include "common/platform/os/import_table.h"
 
 #include <link.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -28,11 +27,10 @@ static bool segment_holds(const struct dl_phdr_info *loaded, uint32_t type, uint
     return false;
 }
 
-static int find_library(struct dl_phdr_info *loaded, size_t size, void *context)
+static int find_library(struct dl_phdr_info *loaded, size_t, void *context)
 {
     struct library *library = context;
 
-    (void)size;
     library->loaded = *loaded;
     return segment_holds(loaded, PT_LOAD, library->inside);
 }
@@ -51,13 +49,13 @@ static uintptr_t dynamic_value(const struct dl_phdr_info *loaded, int64_t tag)
     return 0;
 }
 
-/* NULL if there is none. Most loaders make these addresses absolute, but not all. */
+/* nullptr if there is none. Most loaders make these addresses absolute, but not all. */
 static const void *dynamic_table(const struct dl_phdr_info *loaded, int64_t tag)
 {
     uintptr_t address = dynamic_value(loaded, tag);
 
     if (address == 0)
-        return NULL;
+        return nullptr;
     return pointer_to(address < loaded->dlpi_addr ? loaded->dlpi_addr + address : address);
 }
 
@@ -81,7 +79,7 @@ const char *import_table_soname(const void *library)
     if (!dl_iterate_phdr(find_library, &found))
         return "";
     const char *names = dynamic_table(&found.loaded, DT_STRTAB);
-    return names != NULL ? names + dynamic_value(&found.loaded, DT_SONAME) : "";
+    return names != nullptr ? names + dynamic_value(&found.loaded, DT_SONAME) : "";
 }
 
 enum import_result import_table_replace(const void *library, const char *name, void *replacement)
@@ -99,12 +97,12 @@ enum import_result import_table_replace(const void *library, const char *name, v
         return IMPORT_MISSING;
     const Elf64_Sym *symbols = dynamic_table(loaded, DT_SYMTAB);
     const char *names = dynamic_table(loaded, DT_STRTAB);
-    if (symbols == NULL || names == NULL)
+    if (symbols == nullptr || names == nullptr)
         return IMPORT_MISSING;
     for (size_t list = 0; list < sizeof(lists) / sizeof(lists[0]); list++) {
         const Elf64_Rela *entries = dynamic_table(loaded, lists[list].start);
         size_t n = dynamic_value(loaded, lists[list].bytes) / sizeof(*entries);
-        for (size_t i = 0; entries != NULL && i < n; i++) {
+        for (size_t i = 0; entries != nullptr && i < n; i++) {
             const Elf64_Sym *symbol = &symbols[ELF64_R_SYM(entries[i].r_info)];
             if (entries[i].r_addend != 0 || strcmp(names + symbol->st_name, name) != 0)
                 continue;

@@ -8,7 +8,7 @@
 #include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
 
-#define KEPT_BYTES_MAX 65536u
+constexpr unsigned KEPT_BYTES_MAX = 65536;
 #define PATIENCE_NS 250000000L
 #define SECOND_NS 1000000000L
 
@@ -39,7 +39,7 @@ static void *write_on(void *argument)
         writer->is_behind = writer->is_behind && writer->size > 0;
         MUST(pthread_cond_broadcast(&writer->changed) == 0);
     }
-    return NULL;
+    return nullptr;
 }
 
 struct line_writer *line_writer_start(int fd)
@@ -48,11 +48,11 @@ struct line_writer *line_writer_start(int fd)
     pthread_t thread;
 
     writer->fd = fd;
-    MUST(pthread_mutex_init(&writer->lock, NULL) == 0 &&
-         pthread_cond_init(&writer->changed, NULL) == 0);
+    MUST(pthread_mutex_init(&writer->lock, nullptr) == 0 &&
+         pthread_cond_init(&writer->changed, nullptr) == 0);
     if (!thread_start(&thread, write_on, writer)) {
         free(writer);
-        return NULL;
+        return nullptr;
     }
     MUST(pthread_detach(thread) == 0);
     return writer;

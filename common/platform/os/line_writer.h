@@ -12,7 +12,7 @@
 
 struct line_writer;
 
-/* NULL: there is no thread for it. */
+/* nullptr: there is no thread for it. */
 struct line_writer *line_writer_start(int fd);
 /* False: the line is lost. */
 bool line_writer_put(struct line_writer *writer, struct span line);

@@ -2,13 +2,12 @@
 
 #include <errno.h>
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/platform/os/socket_loan.h"
 
-#define BACKLOG 64
+constexpr int BACKLOG = 64;
 
 const char *listener_address(const char *setting)
 {

@@ -11,7 +11,7 @@ static pid_t read_holder(int fd)
 {
     char text[24] = {0};
     ssize_t size = pread(fd, text, sizeof(text) - 1, 0);
-    return size > 0 ? (pid_t)strtol(text, NULL, 10) : 0;
+    return size > 0 ? (pid_t)strtol(text, nullptr, 10) : 0;
 }
 
 /* Only for people to read: the lock itself is the kernel's. */
@@ -32,7 +32,7 @@ enum apm_err lock_take(const char *path, struct lock *ret_lock, pid_t *ret_holde
     }
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
         enum apm_err err = errno == EWOULDBLOCK ? APM_ERR_FENCED : file_err(errno);
-        if (err == APM_ERR_FENCED && ret_holder != NULL) {
+        if (err == APM_ERR_FENCED && ret_holder != nullptr) {
             *ret_holder = read_holder(fd);
         }
         close(fd);

@@ -9,7 +9,6 @@
 
 #include "common/pure/base/err.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct lock {
@@ -17,9 +16,9 @@ struct lock {
 };
 
 /* Creates the file if need be and writes our process id into it. APM_ERR_FENCED:
- * somebody else holds it; `*ret_holder` (may be NULL) is then their process id, 0
+ * somebody else holds it; `*ret_holder` (may be nullptr) is then their process id, 0
  * if unknown. */
-WARN_UNUSED enum apm_err lock_take(const char *path, struct lock *ret_lock, pid_t *ret_holder);
+[[nodiscard]] enum apm_err lock_take(const char *path, struct lock *ret_lock, pid_t *ret_holder);
 
 /* The file was removed, and its directory probably with it: nobody can reach this process by path
  * any more, and another one may take a lock of the same name. */

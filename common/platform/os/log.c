@@ -13,12 +13,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LINE_BYTES_MAX 4096u /* PIPE_BUF: what poll calls writable takes it whole */
-#define VALUE_BYTES_MAX 1024u
+constexpr unsigned LINE_BYTES_MAX = 4096; /* PIPE_BUF: what poll calls writable takes it whole */
+constexpr unsigned VALUE_BYTES_MAX = 1024;
 
-#define EVENTS_MAX 256u /* beyond that many names an event is not limited */
-#define LINES_PER_WINDOW 100u
-#define WINDOW_MS 10000u
+constexpr unsigned EVENTS_MAX = 256; /* beyond that many names an event is not limited */
+constexpr unsigned LINES_PER_WINDOW = 100;
+constexpr unsigned WINDOW_MS = 10000;
 
 /* How often one event logged in its current window. */
 struct rate {
@@ -35,7 +35,7 @@ static struct {
     _Atomic int fd;
     pthread_mutex_t mutex;      /* guards what follows */
     uint64_t n_lost;            /* lines that nobody took, since the last that was */
-    struct line_writer *writer; /* NULL: callers write themselves */
+    struct line_writer *writer; /* nullptr: callers write themselves */
     pid_t writer_pid;
     char service[ID_BYTES_MAX + 1];
     char node[ID_BYTES_MAX + 1];
@@ -91,7 +91,7 @@ bool log_is_on(enum log_level level)
 
 struct span log_text(const char *text)
 {
-    return text == NULL ? span_of("", 0) : span_of(text, strlen(text));
+    return text == nullptr ? span_of("", 0) : span_of(text, strlen(text));
 }
 
 /* Event names are constants: the same place in memory, the same event. */
@@ -100,20 +100,20 @@ static struct rate *find_rate(const char *event)
     size_t start = (size_t)(((uintptr_t)event >> 2) * 2654435761u);
     for (size_t i = 0; i < EVENTS_MAX; i++) {
         struct rate *rate = &log_state.rates[(start + i) % EVENTS_MAX];
-        if (rate->event == NULL || rate->event == event) {
+        if (rate->event == nullptr || rate->event == event) {
             rate->event = event;
             return rate;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Whether this line may be written. *ret_suppressed lines were left out before it. */
 static bool may_log(enum log_level level, const char *event, uint64_t *ret_suppressed)
 {
     *ret_suppressed = 0;
-    struct rate *rate = level == LOG_LEVEL_DEBUG ? NULL : find_rate(event);
-    if (rate == NULL) {
+    struct rate *rate = level == LOG_LEVEL_DEBUG ? nullptr : find_rate(event);
+    if (rate == nullptr) {
         return true;
     }
     uint64_t now_ms = clock_mono_ms();
@@ -236,7 +236,7 @@ static void put_timestamp(char text[32])
 static void put_out(const struct buf *line)
 {
     struct pollfd out = {.fd = log_state.fd, .events = POLLOUT};
-    bool is_taken = log_state.writer != NULL && log_state.writer_pid == getpid()
+    bool is_taken = log_state.writer != nullptr && log_state.writer_pid == getpid()
                         ? line_writer_put(log_state.writer, buf_span(line))
                         : poll(&out, 1, 0) == 1 && (out.revents & POLLOUT) != 0 &&
                               write(out.fd, line->data, line->size) >= 0;

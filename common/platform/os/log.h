@@ -64,7 +64,7 @@ struct span log_text(const char *text);
     {                                                                                              \
         .kind = LOG_BOOL, .key = (name), .boolean = (value)                                        \
     }
-/* A string; NULL is logged as empty. */
+/* A string; nullptr is logged as empty. */
 #define F_STR(name, value)                                                                         \
     (struct log_field)                                                                             \
     {                                                                                              \

@@ -13,7 +13,6 @@
 
 #include "common/pure/base/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LOOP_SOURCES_MAX 256u
@@ -30,7 +29,7 @@ struct loop_fn {
 };
 
 /* Called after each wake-up, after the sources, in the order added. `deadline_ms`
- * (may be NULL) says when to wake up at the latest: clock_mono_ms, or CLOCK_NEVER. */
+ * (may be nullptr) says when to wake up at the latest: clock_mono_ms, or CLOCK_NEVER. */
 struct loop_hook {
     void (*turn)(void *arg, uint64_t now_ms);
     uint64_t (*deadline_ms)(void *arg);

@@ -8,7 +8,7 @@
 
 static void *never_null(void *memory)
 {
-    if (memory == NULL) {
+    if (memory == nullptr) {
         (void)fputs("out of memory\n", stderr);
         abort();
     }
@@ -17,7 +17,7 @@ static void *never_null(void *memory)
 
 void *mem_new(size_t n, size_t size)
 {
-    /* calloc(0, ...) may be NULL without being a failure. */
+    /* calloc(0, ...) may be nullptr without being a failure. */
     return never_null(calloc(n == 0 ? 1 : n, size == 0 ? 1 : size));
 }
 
@@ -28,17 +28,17 @@ void *mem_resize(void *memory, size_t size)
 
 char *mem_strdup(const char *text)
 {
-    MUST(text != NULL);
+    MUST(text != nullptr);
     return never_null(strdup(text));
 }
 
 char *mem_printf(const char *format, ...)
 {
-    char *text = NULL;
+    char *text = nullptr;
     va_list args;
     va_start(args, format);
     int length = vasprintf(&text, format, args);
     va_end(args);
 
-    return never_null(length < 0 ? NULL : text);
+    return never_null(length < 0 ? nullptr : text);
 }

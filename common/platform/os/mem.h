@@ -1,5 +1,5 @@
 /*
- * mem - allocation that never returns NULL. For platform code and services, never for pure
+ * mem - allocation that never returns nullptr. For platform code and services, never for pure
  * code.
  *
  * Running out of memory cannot be handled in the middle of a decision: the process says so

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 /* Version 1 of cgroups writes "no limit" as a number above this. */
-#define LIMIT_MAX (UINT64_C(1) << 60)
+constexpr uint64_t LIMIT_MAX = UINT64_C(1) << 60;
 
 /* The text is empty if the file cannot be read. */
 static void read_text(const char *path, char *ret_text, size_t capacity)
@@ -36,12 +36,13 @@ static uint64_t lowest_limit(const char *root, const char *marker, const char *h
 
     (void)snprintf(path, sizeof(path), "%s/proc/self/cgroup", root);
     read_text(path, groups + 1, sizeof(groups) - 1);
-    char *found = strstr(groups, marker), *group = found != NULL ? found + strlen(marker) : groups;
-    for (char *end = group + strcspn(group, "\n"); end != NULL; end = strrchr(group, '/')) {
+    char *found = strstr(groups, marker),
+         *group = found != nullptr ? found + strlen(marker) : groups;
+    for (char *end = group + strcspn(group, "\n"); end != nullptr; end = strrchr(group, '/')) {
         *end = 0;
         (void)snprintf(path, sizeof(path), "%s/sys/fs/cgroup%s%s/%s", root, hierarchy, group, file);
         read_text(path, text, sizeof(text));
-        lowest = lower_of(lowest, strtoull(text, NULL, 10));
+        lowest = lower_of(lowest, strtoull(text, nullptr, 10));
     }
     return lowest < LIMIT_MAX ? lowest : 0;
 }

@@ -16,8 +16,8 @@
 static int open_folder_of(const char *path)
 {
     const char *slash = strrchr(path, '/');
-    char *folder = slash == NULL ? strdup(".") : strndup(path, (size_t)(slash - path) + 1);
-    if (folder == NULL)
+    char *folder = slash == nullptr ? strdup(".") : strndup(path, (size_t)(slash - path) + 1);
+    if (folder == nullptr)
         return -1;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     free(folder);
@@ -108,7 +108,7 @@ enum apm_err new_file_target(const char *path, char *ret_target)
         return err_of_errno(errno);
     if (!S_ISREG(info.st_mode))
         return APM_ERR_BAD_INPUT;
-    return realpath(path, ret_target) != NULL ? APM_OK : err_of_errno(errno);
+    return realpath(path, ret_target) != nullptr ? APM_OK : err_of_errno(errno);
 }
 
 enum apm_err new_file_move(const char *from, const char *to)

@@ -10,17 +10,17 @@
 /* Creates `path` with exactly this mode and these bytes, syncs it and its
  * directory. Made by root, it belongs to the owner of its folder. BUSY: it exists (untouched). On
  * any other failure it is removed. */
-WARN_UNUSED enum apm_err new_file_write(const char *path, struct span bytes, int mode);
+[[nodiscard]] enum apm_err new_file_write(const char *path, struct span bytes, int mode);
 
 /* The same in place of a file that may be there: whoever opens it gets the old one or the new. */
-WARN_UNUSED enum apm_err new_file_replace(const char *path, struct span bytes, int mode);
+[[nodiscard]] enum apm_err new_file_replace(const char *path, struct span bytes, int mode);
 
 /* Where a file that a user named stands: a link is followed. `ret_target`: PATH_MAX. BAD_INPUT:
  * something else than a regular file is there, and must not be replaced. */
-WARN_UNUSED enum apm_err new_file_target(const char *path, char *ret_target);
+[[nodiscard]] enum apm_err new_file_target(const char *path, char *ret_target);
 
 /* Moves a file within its folder, in place of one that may be there. */
-WARN_UNUSED enum apm_err new_file_move(const char *from, const char *to);
+[[nodiscard]] enum apm_err new_file_move(const char *from, const char *to);
 
 /* Takes a file made by new_file_write away again, best effort. */
 void new_file_undo(const char *path);

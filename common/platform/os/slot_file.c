@@ -12,12 +12,12 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define SLOT_MAGIC_BYTES 8u
+constexpr unsigned SLOT_MAGIC_BYTES = 8;
 #define SLOT_HEADER_BYTES                                                                          \
     (SLOT_MAGIC_BYTES + 8u + 8u + 32u)        /* magic, counter, length, checksum                  \
                                                */
 #define SLOT_BYTES (RECORD_BYTES_MAX + 4096u) /* whole pages: no write touches both slots */
-#define SLOTS 2u
+constexpr unsigned SLOTS = 2;
 
 static const uint8_t slot_magic[SLOT_MAGIC_BYTES] = {'a', 'p', 'm', '2', 's', 'l', 'o', 't'};
 
@@ -72,7 +72,7 @@ enum apm_err slot_file_create(const char *path, uint64_t counter, struct span re
     if (record.size > RECORD_BYTES_MAX)
         return APM_ERR_TOO_LARGE;
     uint8_t *image = calloc(SLOTS, SLOT_BYTES);
-    MUST(image != NULL);
+    MUST(image != nullptr);
     for (uint32_t slot = 0; slot < SLOTS; slot++)
         (void)slot_encode(counter, record, image + (size_t)slot * SLOT_BYTES);
 
@@ -166,7 +166,7 @@ enum apm_err slot_file_open(const char *path, struct slot_file **ret_file)
         return errno == ELOOP ? APM_ERR_KEY_FILE : err_of_errno(errno);
 
     struct slot_file *file = calloc(1, sizeof(*file));
-    MUST(file != NULL);
+    MUST(file != nullptr);
     file->fd = fd;
     enum apm_err err = check_and_load(file);
     if (err != APM_OK) {
@@ -208,9 +208,9 @@ enum apm_err slot_file_write(struct slot_file *file, uint64_t counter, struct sp
 
 void slot_file_close(struct slot_file **file)
 {
-    if (*file == NULL)
+    if (*file == nullptr)
         return;
     close((*file)->fd);
     free(*file);
-    *file = NULL;
+    *file = nullptr;
 }

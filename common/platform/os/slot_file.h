@@ -21,12 +21,12 @@ struct slot_file;
 
 /* Both slots hold the record, so that neither is torn. BUSY: there is a file. A
  * failed creation leaves none behind. */
-WARN_UNUSED enum apm_err slot_file_create(const char *path, uint64_t counter, struct span record);
+[[nodiscard]] enum apm_err slot_file_create(const char *path, uint64_t counter, struct span record);
 
 /* NOT_FOUND, CORRUPT (neither slot is valid), KEY_FILE (group or others may access it, or another
  * user owns it), FENCED (open elsewhere), IO. The content is synced before it is read, so that
  * nobody acts on a record that a power cut could take back. */
-WARN_UNUSED enum apm_err slot_file_open(const char *path, struct slot_file **ret_file);
+[[nodiscard]] enum apm_err slot_file_open(const char *path, struct slot_file **ret_file);
 
 /* ret_record borrows from the file until the next write. ret_newest_torn: the
  * other slot is not whole, so a newer record may have been under way. */
@@ -35,8 +35,8 @@ void slot_file_newest(const struct slot_file *file, uint64_t *ret_counter, struc
 
 /* Durable on return. BAD_INPUT (nothing written): the counter is not above the
  * newest, or the record is too large. */
-WARN_UNUSED enum apm_err slot_file_write(struct slot_file *file, uint64_t counter,
-                                         struct span record);
+[[nodiscard]] enum apm_err slot_file_write(struct slot_file *file, uint64_t counter,
+                                           struct span record);
 
 void slot_file_close(struct slot_file **file);
 

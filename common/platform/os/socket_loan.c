@@ -9,15 +9,15 @@
 #include <unistd.h>
 
 #define TCP_TYPE (SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK)
-#define PATIENCE_S 5
-#define BACKLOG 16
+constexpr int PATIENCE_S = 5;
+constexpr int BACKLOG = 16;
 
 /* The borrower sends an address family. The lender answers with an errno, or 0 and a descriptor. */
 struct loan {
     struct msghdr message;
     struct iovec part;
     int error_number;
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 };
 
 static void loan_init(struct loan *loan)
@@ -59,7 +59,7 @@ static int borrow(int channel, int family)
         recvmsg(channel, &loan.message, MSG_CMSG_CLOEXEC) < 0)
         return -1;
     struct cmsghdr *header = CMSG_FIRSTHDR(&loan.message);
-    if (header != NULL && header->cmsg_type == SCM_RIGHTS)
+    if (header != nullptr && header->cmsg_type == SCM_RIGHTS)
         memcpy(&fd, CMSG_DATA(header), sizeof(fd));
     else
         errno = loan.error_number != 0 ? loan.error_number : ECONNRESET;
@@ -68,7 +68,7 @@ static int borrow(int channel, int family)
 
 bool socket_loan_is_wanted(void)
 {
-    return getenv(SOCKET_LOAN_VARIABLE) != NULL;
+    return getenv(SOCKET_LOAN_VARIABLE) != nullptr;
 }
 
 int socket_loan_take(int family)
@@ -76,7 +76,7 @@ int socket_loan_take(int family)
     const char *path = getenv(SOCKET_LOAN_VARIABLE);
     struct sockaddr_un address;
 
-    if (path == NULL)
+    if (path == nullptr)
         return socket(family, TCP_TYPE, 0);
     int channel = open_channel(path, &address), fd = -1;
     if (channel < 0)
@@ -122,7 +122,7 @@ int socket_loan_serve(const char *path)
     bool is_serving = bind(listener, (const struct sockaddr *)&address, sizeof(address)) == 0 &&
                       listen(listener, BACKLOG) == 0;
     while (is_serving) {
-        int channel = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+        int channel = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
         is_serving = channel >= 0 || errno == EINTR || errno == ECONNABORTED;
         if (channel >= 0) {
             lend(channel);

@@ -9,8 +9,6 @@
 #ifndef APM2_SOCKET_LOAN_H
 #define APM2_SOCKET_LOAN_H
 
-#include <stdbool.h>
-
 /* This variable names the lender's Unix socket. */
 #define SOCKET_LOAN_VARIABLE "APM2_SOCKET_LENDER"
 

@@ -14,7 +14,7 @@
 static socklen_t find_supervisor(struct sockaddr_un *ret_address)
 {
     const char *path = getenv("NOTIFY_SOCKET");
-    size_t size = path != NULL ? strlen(path) : 0;
+    size_t size = path != nullptr ? strlen(path) : 0;
 
     *ret_address = (struct sockaddr_un){.sun_family = AF_UNIX};
     if (size < 2 || size >= sizeof(ret_address->sun_path) || (path[0] != '/' && path[0] != '@'))
@@ -52,18 +52,18 @@ static bool is_named_like_host(void)
     const char *node = getenv("APM2_NODE");
     char host[HOST_NAME_MAX + 1] = "";
 
-    return node != NULL && gethostname(host, sizeof(host)) == 0 && strcmp(host, node) == 0;
+    return node != nullptr && gethostname(host, sizeof(host)) == 0 && strcmp(host, node) == 0;
 }
 
 enum host_kind supervisor_host(void)
 {
     const char *platform = getenv(SUPERVISOR_PLATFORM);
 
-    if (getenv(SUPERVISOR_DEVELOPMENT) != NULL)
+    if (getenv(SUPERVISOR_DEVELOPMENT) != nullptr)
         return HOST_DEVELOPMENT;
-    if (platform != NULL && strcmp(platform, "compose") == 0)
+    if (platform != nullptr && strcmp(platform, "compose") == 0)
         return HOST_COMPOSE;
-    if (platform != NULL && strcmp(platform, "kubernetes") == 0)
+    if (platform != nullptr && strcmp(platform, "kubernetes") == 0)
         return is_named_like_host() ? HOST_NAMED_POD : HOST_LABELLED_POD;
     /* As sd_booted(3) does. */
     return access("/run/systemd/system", F_OK) == 0 ? HOST_SYSTEMD : HOST_CONTAINER;

@@ -8,8 +8,6 @@
 #ifndef APM2_SUPERVISOR_H
 #define APM2_SUPERVISOR_H
 
-#include <stdbool.h>
-
 #include "common/pure/health/remedy.h"
 
 /* "READY=1", "STATUS=...": as in sd_notify(3), SUPERVISOR_WORDS_MAX bytes at most. False:

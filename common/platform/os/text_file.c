@@ -10,7 +10,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/base/text.h"
 
-#define HEAD_BYTES 4u
+constexpr unsigned HEAD_BYTES = 4;
 
 /* Looks at the size and the first bytes before it reads the rest, to refuse a huge file at once. */
 static enum apm_err read_bytes(int fd, const char *name, size_t max, struct buf *bytes,
@@ -46,7 +46,7 @@ static bool decode(struct buf *text)
     if (text_encoding_of(bytes) != TEXT_UTF8) {
         wide = *text;
         buf_init(text, TEXT_DECODED_BYTES_MAX(bytes.size));
-        MUST(buf_reserve(text, text->max) != NULL);
+        MUST(buf_reserve(text, text->max) != nullptr);
     }
     bool is_text = text_decode(bytes, text->data, &size);
     text->size = 0;
@@ -61,7 +61,7 @@ static enum apm_err check(const char *name, struct span text, struct error_detai
 
     if (line == 0)
         return APM_OK;
-    if (memchr(text.data, 0, text.size) != NULL)
+    if (memchr(text.data, 0, text.size) != nullptr)
         return explain(detail, APM_ERR_BAD_INPUT,
                        "%s: holds zero bytes: it is binary data, or mixes UTF-8 and UTF-16", name);
     return explain(detail, APM_ERR_BAD_INPUT,

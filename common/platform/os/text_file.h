@@ -12,11 +12,11 @@
 
 /* *ret_text is a new buf for the caller to release. NOT_FOUND, DENIED, IO, TOO_LARGE (the file
  * has more than `max` bytes), or BAD_INPUT (it is not text). The detail begins with the path. */
-WARN_UNUSED enum apm_err text_file_read(const char *path, size_t max, struct buf *ret_text,
-                                        struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err text_file_read(const char *path, size_t max, struct buf *ret_text,
+                                          struct error_detail *ret_detail);
 
 /* The same for standard input. */
-WARN_UNUSED enum apm_err text_file_read_stdin(size_t max, struct buf *ret_text,
-                                              struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err text_file_read_stdin(size_t max, struct buf *ret_text,
+                                                struct error_detail *ret_detail);
 
 #endif

@@ -21,9 +21,9 @@ static bool begins_between(struct span text, const char *first, const char *last
 
 static struct span first_line(struct span text)
 {
-    const uint8_t *end = text.size > 0 ? memchr(text.data, '\n', text.size) : NULL;
+    const uint8_t *end = text.size > 0 ? memchr(text.data, '\n', text.size) : nullptr;
 
-    return end != NULL ? span_of(text.data, (size_t)(end - text.data)) : text;
+    return end != nullptr ? span_of(text.data, (size_t)(end - text.data)) : text;
 }
 
 const char *text_flaw_of_space(struct span text)
@@ -37,7 +37,7 @@ const char *text_flaw_of_space(struct span text)
         span_begins_with_text(text, "\u2060") || span_begins_with_text(text, "\ufeff") ||
         span_begins_with_text(text, "\u00ad"))
         return "remove the invisible character, such as a zero-width space or a byte order mark";
-    return NULL;
+    return nullptr;
 }
 
 const char *text_flaw_of_quote(struct span text)
@@ -45,7 +45,7 @@ const char *text_flaw_of_quote(struct span text)
     return begins_between(text, "\u2018", "\u201f") || span_begins_with_text(text, "\u00ab") ||
                    span_begins_with_text(text, "\u00bb")
                ? "replace the typographic quotes by plain double quotes"
-               : NULL;
+               : nullptr;
 }
 
 const char *text_flaw_of_markup(struct span text)
@@ -56,21 +56,21 @@ const char *text_flaw_of_markup(struct span text)
         if (span_begins_with_text(text, "<<<<<<< "))
             return "resolve the merge conflict that <<<<<<< marks";
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *find(struct span text, const char *(*flaw_at)(struct span text))
 {
-    const char *flaw = NULL;
+    const char *flaw = nullptr;
 
-    for (size_t i = 0; i < text.size && flaw == NULL; i++)
-        flaw = text.data[i] >= 0xc0 ? flaw_at(after(text, i)) : NULL;
+    for (size_t i = 0; i < text.size && flaw == nullptr; i++)
+        flaw = text.data[i] >= 0xc0 ? flaw_at(after(text, i)) : nullptr;
     return flaw;
 }
 
 static const char *flaw_of_yaml_line(struct span line)
 {
-    if (line.size > 0 && memchr(line.data, '\t', line.size) != NULL)
+    if (line.size > 0 && memchr(line.data, '\t', line.size) != nullptr)
         return "this line has a tab, and YAML needs spaces";
     while (span_begins_with_text(line, " "))
         line = after(line, 1);
@@ -92,7 +92,7 @@ const char *text_flaw_of_yaml(struct span text, size_t line)
     const char *const flaws[] = {text_flaw_of_markup(text), flaw_of_yaml_line(first_line(rest)),
                                  find(text, text_flaw_of_space), find(text, text_flaw_of_quote)};
     for (size_t i = 0; i < N_ELEMENTS(flaws); i++)
-        if (flaws[i] != NULL)
+        if (flaws[i] != nullptr)
             return flaws[i];
-    return NULL;
+    return nullptr;
 }

@@ -2,7 +2,7 @@
  * text_flaw - why JSON or YAML that looks right does not parse.
  *
  * Text from a web page, a chat or a word processor has flaws that an editor does not show. Each
- * function returns advice that names the flaw and quotes nothing, or NULL if it finds none.
+ * function returns advice that names the flaw and quotes nothing, or nullptr if it finds none.
  */
 #ifndef APM2_TEXT_FLAW_H
 #define APM2_TEXT_FLAW_H

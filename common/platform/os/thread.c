@@ -10,7 +10,7 @@ bool thread_start(pthread_t *ret_thread, void *(*run)(void *argument), void *arg
 
     (void)sigfillset(&all);
     MUST(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
-    bool is_started = pthread_create(ret_thread, NULL, run, argument) == 0;
-    MUST(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
+    bool is_started = pthread_create(ret_thread, nullptr, run, argument) == 0;
+    MUST(pthread_sigmask(SIG_SETMASK, &before, nullptr) == 0);
     return is_started;
 }

@@ -5,7 +5,6 @@
 #define APM2_THREAD_H
 
 #include <pthread.h>
-#include <stdbool.h>
 
 /* False: none is to be had. */
 bool thread_start(pthread_t *ret_thread, void *(*run)(void *argument), void *argument);

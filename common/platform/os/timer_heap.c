@@ -1,6 +1,5 @@
 #include "common/platform/os/timer_heap.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "common/platform/os/clock.h"
@@ -73,7 +72,7 @@ uint64_t timer_heap_next_ms(const struct timer_heap *timers)
 struct heap_timer *timer_heap_take(struct timer_heap *timers, uint64_t now_ms)
 {
     if (timers->n == 0 || timers->heap[1]->at_ms > now_ms)
-        return NULL;
+        return nullptr;
     struct heap_timer *timer = timers->heap[1];
     clear(timers, timer);
     return timer;

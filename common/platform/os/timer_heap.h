@@ -30,7 +30,7 @@ void timer_heap_set(struct timer_heap *timers, struct heap_timer *timer, uint64_
 void timer_heap_advance(struct timer_heap *timers, struct heap_timer *timer, uint64_t at_ms);
 /* CLOCK_NEVER: no timer is set. */
 uint64_t timer_heap_next_ms(const struct timer_heap *timers);
-/* Clears and returns the first timer that is due. NULL: none is. */
+/* Clears and returns the first timer that is due. nullptr: none is. */
 struct heap_timer *timer_heap_take(struct timer_heap *timers, uint64_t now_ms);
 void timer_heap_release(struct timer_heap *timers);
 

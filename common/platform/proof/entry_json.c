@@ -20,7 +20,7 @@ json_t *entry_value_json(const struct wire_state_entry *entry)
     json_t *value = entry->op == REPORT_ADD ? json_integer((json_int_t)entry->total)
                                             : json_of_msgpack(entry->value);
 
-    return value != NULL ? value : json_null();
+    return value != nullptr ? value : json_null();
 }
 
 json_t *entry_side_json(const struct wire_state_entry *entry)

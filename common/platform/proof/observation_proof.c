@@ -9,16 +9,16 @@
 #include "common/platform/proof/entry_json.h"
 
 /* A longer member is left to the JSON. */
-#define QUOTED_BYTES_MAX 600u
+constexpr unsigned QUOTED_BYTES_MAX = 600;
 
 enum { BLOB_KEY, BLOB_ENTRY, BLOB_PATH, BLOB_BUCKET_PATH, N_BLOBS };
 
 char *observation_proof_text(const char *anchor, json_t *entries, json_t *size)
 {
     const char *format =
-        size != NULL ? OBSERVATION_PROOF_COMPLETE_FORMAT : OBSERVATION_PROOF_FORMAT;
+        size != nullptr ? OBSERVATION_PROOF_COMPLETE_FORMAT : OBSERVATION_PROOF_FORMAT;
     json_t *file = json_pack("{s:s, s:O*, s:O?, s:o?}", "format", format, "size", size, "entries",
-                             entries, "anchor", json_loads(anchor, 0, NULL));
+                             entries, "anchor", json_loads(anchor, 0, nullptr));
     char *body = json_show(file, JSON_INDENT(2)), *text = mem_printf("%s\n", body);
 
     json_decref(file);
@@ -165,7 +165,7 @@ enum proof_verdict observation_check_entries(struct observation_check *check, co
         verdict = open_entry(check, json_array_get(entries, i), blobs, &entry);
         if (verdict == PROOF_VALID)
             verdict = take_value(check, buf_span(&blobs[BLOB_KEY]), &entry);
-        if (verdict == PROOF_VALID && proven != NULL)
+        if (verdict == PROOF_VALID && proven != nullptr)
             json_array_append_new(proven, entry_json(&entry));
         release_blobs(blobs);
     }
@@ -225,7 +225,7 @@ static void describe_member(const json_t *member, struct buf *out)
 {
     char *text = json_show(member, JSON_COMPACT);
 
-    if (text != NULL && strlen(text) <= QUOTED_BYTES_MAX)
+    if (text != nullptr && strlen(text) <= QUOTED_BYTES_MAX)
         buf_printf(out, ", with the member %s,", text);
     free(text);
 }

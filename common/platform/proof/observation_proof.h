@@ -30,7 +30,7 @@ struct observation_check {
 bool observation_check_begin(const json_t *of_anchor, struct observation_check *ret_check);
 /* Checks the member "size", and narrows the prefix to its set or counter. */
 enum proof_verdict observation_check_size(struct observation_check *check, const json_t *size);
-/* Appends what the entries say to `proven`, unless that is NULL. */
+/* Appends what the entries say to `proven`, unless that is nullptr. */
 enum proof_verdict observation_check_entries(struct observation_check *check, const json_t *entries,
                                              json_t *proven);
 

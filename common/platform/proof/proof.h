@@ -37,18 +37,18 @@ struct proof {
     uint32_t n_signatures;
     struct claim_signature signatures[VALIDATORS_MAX];
     struct span content; /* the bundle, the derived event or the value; empty: none */
-    json_t *epochs;      /* owned, as lineage.h lists them; NULL: none */
+    json_t *epochs;      /* owned, as lineage.h lists them; nullptr: none */
 
     uint8_t *blobs[PROOF_BLOBS_MAX]; /* what the spans of a proof that was read point to */
     uint32_t n_blobs;
 };
 
-/* NULL is fine. */
+/* nullptr is fine. */
 void proof_destroy(struct proof **proof);
 
 /* ---- JSON ---- */
 
-/* Checks the form only. NULL: it is malformed, and ret_detail says where. */
+/* Checks the form only. nullptr: it is malformed, and ret_detail says where. */
 struct proof *proof_from_json(const json_t *json, struct error_detail *ret_detail);
 json_t *proof_to_json(const struct proof *proof);
 /* The file's text, to be freed with free(). */
@@ -72,12 +72,12 @@ bool proof_base64_read(const json_t *value, struct buf *ret_bytes);
 enum proof_verdict proof_check_evidence(const struct proof *proof,
                                         const struct lineage_epoch *epoch);
 
-/* What the content says of the claim, as a new reference. NULL: it is not the claim's. */
+/* What the content says of the claim, as a new reference. nullptr: it is not the claim's. */
 json_t *proof_content_json(const struct proof *proof);
 
 /* What the verifier demands beyond a sound proof. */
 struct proof_demands {
-    const char *nonce; /* NULL: any, or none */
+    const char *nonce; /* nullptr: any, or none */
     uint64_t min_epoch;
 };
 
@@ -88,7 +88,8 @@ json_t *proof_verify(struct span text, const struct genesis *genesis,
 
 /* ---- reports ---- */
 
-/* `content`: of proof_content_json, borrowed; or NULL. The proof's epoch is the lineage's last. */
+/* `content`: of proof_content_json, borrowed; or nullptr. The proof's epoch is the lineage's last.
+ */
 json_t *proof_report_valid(const struct proof *proof, const struct lineage *lineage,
                            json_t *content);
 /* `detail` follows the verdict's text, unless it is empty. */

@@ -9,18 +9,19 @@
 #include "common/pure/schema/value.h"
 #include <string.h>
 
-#define DATA_DEPTH_MAX 16u
-#define DATA_ITEMS_MAX 4096u
+constexpr unsigned DATA_DEPTH_MAX = 16;
+constexpr unsigned DATA_ITEMS_MAX = 4096;
 
 static json_t *hex_json(struct span bytes)
 {
     return json_of_span_hex(bytes);
 }
 
-/* These return NULL for what a plain payload does not hold. */
+/* These return nullptr for what a plain payload does not hold. */
 static json_t *word_json(struct span text)
 {
-    return claim_is_word(text, SIZE_MAX) ? json_stringn((const char *)text.data, text.size) : NULL;
+    return claim_is_word(text, SIZE_MAX) ? json_stringn((const char *)text.data, text.size)
+                                         : nullptr;
 }
 
 static json_t *read_words(struct reader *reader)
@@ -30,7 +31,7 @@ static json_t *read_words(struct reader *reader)
     for (uint32_t n = reader_array(reader, EVENT_LIST_MAX); n > 0; n--) {
         if (json_array_append_new(list, word_json(reader_str(reader, SIZE_MAX))) != 0) {
             json_decref(list);
-            return NULL;
+            return nullptr;
         }
     }
     return list;
@@ -41,7 +42,7 @@ static json_t *text_json(struct span text)
 {
     for (size_t i = 0; i < text.size; i++)
         if ((text.data[i] < ' ' || text.data[i] == 0x7f) && text.data[i] != '\n')
-            return NULL;
+            return nullptr;
     return json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
 }
 
@@ -55,15 +56,16 @@ static json_t *read_data_items(struct reader *reader, bool is_map, uint32_t dept
 
     for (uint32_t i = 0; i < n && is_plain; i++) {
         const struct span key = is_map ? reader_str(reader, SIZE_MAX) : (struct span){0};
-        is_plain = is_map ? reader->verdict == WIRE_OK && memchr(key.data, 0, key.size) == NULL &&
-                                json_object_setn_new(json, (const char *)key.data, key.size,
-                                                     read_data(reader, depth - 1)) == 0
-                          : json_array_append_new(json, read_data(reader, depth - 1)) == 0;
+        is_plain = is_map
+                       ? reader->verdict == WIRE_OK && memchr(key.data, 0, key.size) == nullptr &&
+                             json_object_setn_new(json, (const char *)key.data, key.size,
+                                                  read_data(reader, depth - 1)) == 0
+                       : json_array_append_new(json, read_data(reader, depth - 1)) == 0;
     }
     if (is_plain && (!is_map || json_object_size(json) == n))
         return json;
     json_decref(json);
-    return NULL;
+    return nullptr;
 }
 
 /* The data of a step or a typed object. Only a name with U+0000 has no form that all parsers read.
@@ -101,7 +103,7 @@ static json_t *read_value(struct reader *reader)
     if (type == READER_ARRAY)
         return read_words(reader);
     uint64_t number = reader_u64(reader);
-    return number <= PROOF_NUMBER_MAX ? json_integer((json_int_t)number) : NULL;
+    return number <= PROOF_NUMBER_MAX ? json_integer((json_int_t)number) : nullptr;
 }
 
 static json_t *payload_json(struct span payload)
@@ -120,15 +122,15 @@ static json_t *payload_json(struct span payload)
     if (is_plain && reader_is_done(&reader) && json_object_size(json) == n)
         return json;
     json_decref(json);
-    return NULL;
+    return nullptr;
 }
 
-/* Sets `name` to `plain`, or if that is NULL `hex_name` to the bytes. */
+/* Sets `name` to `plain`, or if that is nullptr `hex_name` to the bytes. */
 static void set_either(json_t *object, const char *name, json_t *plain, const char *hex_name,
                        struct span bytes)
 {
-    MUST(json_object_set_new(object, plain != NULL ? name : hex_name,
-                             plain != NULL ? plain : hex_json(bytes)) == 0);
+    MUST(json_object_set_new(object, plain != nullptr ? name : hex_name,
+                             plain != nullptr ? plain : hex_json(bytes)) == 0);
 }
 
 static bool add_event(json_t *events, struct span bytes)
@@ -184,9 +186,9 @@ static bool add_derived(json_t *events, const struct proof *proof)
 static json_t *value_json(struct span value, bool is_typed)
 {
     struct reader reader = reader_of(value);
-    json_t *data = is_typed ? read_data(&reader, DATA_DEPTH_MAX) : NULL;
+    json_t *data = is_typed ? read_data(&reader, DATA_DEPTH_MAX) : nullptr;
     json_t *json = json_pack("{s:o, s:o*, s:O*}", "value_base64", proof_base64_json(value), "value",
-                             text_json(value), "data", reader_is_done(&reader) ? data : NULL);
+                             text_json(value), "data", reader_is_done(&reader) ? data : nullptr);
 
     json_decref(data);
     return json;
@@ -199,7 +201,7 @@ json_t *proof_content_json(const struct proof *proof)
     if (proof->claim.kind == CLAIM_OBJECT)
         return hash_eq(&id, &proof->claim.object.value)
                    ? value_json(proof->content, proof->claim.object.state[0] != 0)
-                   : NULL;
+                   : nullptr;
     json_t *json = json_object(), *events = json_array();
     bool is_own = hash_eq(&id, &proof->claim.subject) ? add_bundle(json, events, proof)
                                                       : add_derived(events, proof);
@@ -208,5 +210,5 @@ json_t *proof_content_json(const struct proof *proof)
     if (is_own)
         return json;
     json_decref(json);
-    return NULL;
+    return nullptr;
 }

@@ -34,7 +34,7 @@ static const json_t *take(struct object *object, const char *member)
 
 static bool has(const struct object *object, const char *member)
 {
-    return json_object_get(object->json, member) != NULL;
+    return json_object_get(object->json, member) != nullptr;
 }
 
 static void finish(const struct object *object)
@@ -92,8 +92,8 @@ bool proof_base64_read(const json_t *value, struct buf *ret_bytes)
         return false;
     size -= (size_t)(text.data[text.size - 1] == '=') + (text.data[text.size - 2] == '=');
     uint8_t *out = buf_reserve(ret_bytes, size);
-    if (out == NULL || sodium_base642bin(out, size, json_string_value(value), text.size, NULL,
-                                         &size, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
+    if (out == nullptr || sodium_base642bin(out, size, json_string_value(value), text.size, nullptr,
+                                            &size, nullptr, sodium_base64_VARIANT_ORIGINAL) != 0)
         return false;
     buf_grow(ret_bytes, size);
     return true;
@@ -119,7 +119,7 @@ static bool read_outcomes(const json_t *value, struct claim *claim)
     const char *at = json_is_string(value) ? json_string_value(value) : "";
 
     while (*at != 0) {
-        char *name = NULL;
+        char *name = nullptr;
         unsigned long long count = strtoull(at, &name, 10);
         size_t size = strcspn(name, ",");
         uint8_t code = 0;
@@ -388,7 +388,7 @@ struct proof *proof_from_json(const json_t *json, struct error_detail *ret_detai
         (void)explain(ret_detail, APM_ERR_BAD_INPUT,
                       "its \"format\" is not " PROOF_FORMAT
                       ": it is no proof, or needs a newer verifier");
-        return NULL;
+        return nullptr;
     }
     struct proof *proof = mem_new(1, sizeof(*proof));
     read_file(&file, proof);
@@ -403,11 +403,11 @@ struct proof *proof_from_json(const json_t *json, struct error_detail *ret_detai
 
 void proof_destroy(struct proof **proof)
 {
-    if (*proof == NULL)
+    if (*proof == nullptr)
         return;
     for (uint32_t i = 0; i < (*proof)->n_blobs; i++)
         free((*proof)->blobs[i]);
     json_decref((*proof)->epochs);
     free(*proof);
-    *proof = NULL;
+    *proof = nullptr;
 }

@@ -14,7 +14,7 @@
 
 #define SENTENCE_BYTES_MAX (24u * KIB)
 /* A longer payload or list of outcomes is left to the JSON. */
-#define QUOTED_BYTES_MAX 600u
+constexpr unsigned QUOTED_BYTES_MAX = 600;
 
 void proof_say_time(struct buf *out, const char *before, uint64_t time_ms)
 {
@@ -22,7 +22,7 @@ void proof_say_time(struct buf *out, const char *before, uint64_t time_ms)
     struct tm utc;
     char text[32];
 
-    MUST(gmtime_r(&seconds, &utc) != NULL);
+    MUST(gmtime_r(&seconds, &utc) != nullptr);
     MUST(strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &utc) > 0);
     buf_printf(out, "%s%s.%03uZ", before, text, (unsigned)(time_ms % 1000));
 }
@@ -102,7 +102,7 @@ static void say_object(struct buf *out, const struct claim *claim, const json_t 
         buf_printf(out, " had revision %" PRIu64, object->revision);
     if (object->state[0] != 0)
         buf_printf(out, ", the state %s", object->state);
-    if (value != NULL && strlen(value) <= QUOTED_BYTES_MAX)
+    if (value != nullptr && strlen(value) <= QUOTED_BYTES_MAX)
         buf_printf(out, " and the value %s", value);
     else if (object->revision != 0)
         buf_printf(out, " and a value with the digest %s", hash_to_text(&object->value).text);
@@ -120,11 +120,11 @@ static void say_actor(struct buf *out, const json_t *content)
 {
     const char *actor = json_string_value(json_object_get(content, "actor"));
 
-    if (json_object_get(content, "acts_for") != NULL)
+    if (json_object_get(content, "acts_for") != nullptr)
         buf_printf(out, " by T0 and delivered by actor %s", actor);
-    else if (json_object_get(content, "submitted_for") != NULL)
+    else if (json_object_get(content, "submitted_for") != nullptr)
         buf_printf(out, " submitted as an act of T0 and delivered by actor %s", actor);
-    else if (actor != NULL)
+    else if (actor != nullptr)
         buf_printf(out, " by actor %s", actor);
 }
 
@@ -135,10 +135,10 @@ static void say_event(struct buf *out, const json_t *content)
     const char *actor = json_string_value(json_object_get(content, "actor"));
     char *payload = json_show(json_object_get(event, "payload"), JSON_COMPACT);
 
-    buf_printf(out, ", the %sevent", actor == NULL ? "derived " : "");
-    if (type != NULL)
+    buf_printf(out, ", the %sevent", actor == nullptr ? "derived " : "");
+    if (type != nullptr)
         buf_printf(out, " %s", type);
-    if (payload != NULL && strlen(payload) <= QUOTED_BYTES_MAX)
+    if (payload != nullptr && strlen(payload) <= QUOTED_BYTES_MAX)
         buf_printf(out, " %s", payload);
     say_actor(out, content);
     buf_char(out, ',');
@@ -148,7 +148,7 @@ static void say_event(struct buf *out, const json_t *content)
 static void say_record(struct buf *out, const struct claim *claim, const json_t *content)
 {
     buf_printf(out, "record %" PRIu64 " of namespace %s", claim->seq, claim->space);
-    if (content != NULL)
+    if (content != nullptr)
         say_event(out, content);
     else
         buf_printf(out, ", with subject %s and position %" PRIu64 ",",
@@ -175,13 +175,13 @@ static void say_bundle(struct buf *out, const struct claim *claim, const json_t 
     json_decref(outcomes);
 }
 
-/* NULL: none. */
+/* nullptr: none. */
 static const struct lineage_epoch *last_recovery(const struct lineage *lineage)
 {
     for (uint32_t i = lineage->n; i > 0; i--)
         if (lineage->epochs[i - 1].is_recovery)
             return &lineage->epochs[i - 1];
-    return NULL;
+    return nullptr;
 }
 
 static void say_evidence(struct buf *out, const struct proof *proof, const struct lineage *lineage)
@@ -198,7 +198,7 @@ static void say_evidence(struct buf *out, const struct proof *proof, const struc
     }
     buf_printf(out, " of the %u validator%s of epoch %" PRIu64, n_validators,
                n_validators > 1 ? "s" : "", proof->epoch);
-    if (recovery != NULL)
+    if (recovery != nullptr)
         buf_printf(out, ", after a recovery by T0 at height %" PRIu64, recovery->height);
 }
 
@@ -256,7 +256,7 @@ json_t *proof_report_valid(const struct proof *proof, const struct lineage *line
     json_set(report, "sentence", sentence_of(proof, lineage, content));
     json_set(report, "chain", json_of_hex(proof->chain.b, sizeof(proof->chain.b)));
     json_set(report, "epoch", json_integer((json_int_t)proof->epoch));
-    if (recovery != NULL)
+    if (recovery != nullptr)
         json_set(report, "recovered_height", json_integer((json_int_t)recovery->height));
     json_set(report, "evidence",
              json_string(proof->has_certificate ? "certificate" : "signatures"));
@@ -266,7 +266,7 @@ json_t *proof_report_valid(const struct proof *proof, const struct lineage *line
         json_set(report, "signers", json_incref(signers));
     json_decref(signers);
     json_set(report, proof_claim_name(proof->claim.kind), claim_json(proof));
-    if (content != NULL)
+    if (content != nullptr)
         json_set(report, "content", json_incref(content));
     return report;
 }
@@ -282,7 +282,7 @@ json_t *proof_report_invalid(enum proof_verdict verdict, const char *detail)
         buf_char(&out, *at >= ' ' && *at <= '~' ? *at : '?');
     json_t *report = json_pack("{s:b, s:s, s:s}", "valid", 0, "sentence", buf_str(&out), "cause",
                                proof_verdict_name(verdict));
-    MUST(report != NULL);
+    MUST(report != nullptr);
     buf_release(&out);
     return report;
 }

@@ -22,17 +22,17 @@ static json_t *read_text(struct span text, struct error_detail *ret_detail)
 {
     if (text.size > PROOF_FILE_BYTES_MAX) {
         (void)explain(ret_detail, APM_ERR_TOO_LARGE, "it has more than 16 MiB");
-        return NULL;
+        return nullptr;
     }
     uint8_t *decoded = mem_new(1, TEXT_DECODED_BYTES_MAX(text.size) + 1);
 
-    json_t *json = NULL;
+    json_t *json = nullptr;
     size_t size = 0;
 
     if (!text_decode(text, decoded, &size) || text_first_bad_line(span_of(decoded, size)) != 0)
         (void)explain(ret_detail, APM_ERR_BAD_INPUT, "it is not text in UTF-8 or UTF-16");
     else if (json_input_parse(span_of(decoded, size), 0, &json, ret_detail) != APM_OK)
-        json = NULL;
+        json = nullptr;
     free(decoded);
     return json;
 }
@@ -63,10 +63,10 @@ static enum proof_verdict check(const struct proof *proof, struct lineage *linea
     /* An empty value needs no content. */
     if (proof->content.size > 0 || claim->kind == CLAIM_OBJECT)
         *ret_content = proof_content_json(proof);
-    if (*ret_content == NULL &&
+    if (*ret_content == nullptr &&
         (proof->content.size > 0 || (proof->has_certificate && claim->kind == CLAIM_BUNDLE)))
         return PROOF_OTHER_CONTENT;
-    if (demands->nonce != NULL &&
+    if (demands->nonce != nullptr &&
         (!claim_is_of_present(claim) || strcmp(demands->nonce, claim->nonce) != 0))
         return PROOF_WRONG_NONCE;
     return proof->epoch < demands->min_epoch ? PROOF_EPOCH_TOO_OLD : PROOF_VALID;
@@ -78,9 +78,9 @@ static json_t *verify_json(const json_t *json, const struct genesis *genesis,
     struct error_detail detail = {""};
     struct proof *proof = proof_from_json(json, &detail);
     struct lineage lineage;
-    json_t *content = NULL;
+    json_t *content = nullptr;
 
-    if (proof == NULL)
+    if (proof == nullptr)
         return proof_report_invalid(PROOF_MALFORMED, detail.text);
     lineage_init(&lineage, genesis);
     enum proof_verdict verdict = check(proof, &lineage, demands, &content);
@@ -102,7 +102,7 @@ json_t *proof_verify(struct span text, const struct genesis *genesis,
     struct error_detail detail = {""};
     json_t *json = read_text(text, &detail);
 
-    if (json == NULL)
+    if (json == nullptr)
         return proof_report_invalid(PROOF_MALFORMED, detail.text);
     json_t *report = observation_proof_has_format(json)
                          ? observation_proof_report(

@@ -229,7 +229,7 @@ json_t *proof_to_json(const struct proof *proof)
         json_set(json, "signatures", signatures_json(proof));
     if (proof->content.size > 0)
         json_set(json, "content", proof_base64_json(proof->content));
-    json_set(json, "epochs", proof->epochs != NULL ? json_incref(proof->epochs) : json_array());
+    json_set(json, "epochs", proof->epochs != nullptr ? json_incref(proof->epochs) : json_array());
     return json;
 }
 

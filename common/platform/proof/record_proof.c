@@ -29,7 +29,7 @@ bool record_proof_first(const struct prove_target *target, struct record *ret_re
 {
     struct records walk = *target->records;
 
-    if (target->bundle == NULL)
+    if (target->bundle == nullptr)
         return records_find(&walk, target->space, target->index, ret_record);
     while (records_next(&walk, ret_record))
         if (ret_record->bundle == target->bundle)
@@ -44,14 +44,15 @@ void record_proof_claim(struct record_proof *made, const struct prove_target *ta
     struct records walk = *target->records;
     struct record record;
 
-    *claim = (struct claim){.kind = target->bundle != NULL ? CLAIM_BUNDLE : CLAIM_RECORD,
+    *claim = (struct claim){.kind = target->bundle != nullptr ? CLAIM_BUNDLE : CLAIM_RECORD,
                             .height = walk.block->height,
                             .subject = record_entry(first).subject,
                             .position = first->position};
     MUST(span_to_text(first->space, claim->space, sizeof(claim->space)));
     for (size_t place = 0; records_next(&walk, &record);
          place += span_eq(record.space, first->space)) {
-        if (target->bundle != NULL ? record.bundle != target->bundle : record.index != first->index)
+        if (target->bundle != nullptr ? record.bundle != target->bundle
+                                      : record.index != first->index)
             continue;
         made->first = claim->n_codes == 0 ? place : made->first;
         made->last = place;

@@ -13,7 +13,7 @@
 /* What is to be proven. */
 struct prove_target {
     const struct records *records;    /* at the first of its block */
-    const struct bundle_view *bundle; /* NULL: the record below */
+    const struct bundle_view *bundle; /* nullptr: the record below */
     struct span space;
     uint64_t index; /* among the block's records of that namespace */
 };

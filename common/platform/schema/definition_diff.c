@@ -8,7 +8,7 @@
 #include "common/pure/base/one_line.h"
 #include "common/platform/json/json_show.h"
 
-/* Either value may be NULL. */
+/* Either value may be nullptr. */
 static void note(json_t *changes, const char *path, json_t *before, json_t *now)
 {
     MUST(json_array_append_new(changes, json_pack("{s:s, s:O*, s:O*}", "path", path, "old", before,
@@ -30,10 +30,10 @@ static bool compare_lists(json_t *changes, const char *path, json_t *before, jso
 
     for (size_t i = 0; i < json_array_size(before); i++)
         if (!contains(now, json_array_get(before, i)))
-            note(changes, path, json_array_get(before, i), NULL);
+            note(changes, path, json_array_get(before, i), nullptr);
     for (size_t i = 0; i < json_array_size(now); i++)
         if (!contains(before, json_array_get(now, i)))
-            note(changes, path, NULL, json_array_get(now, i));
+            note(changes, path, nullptr, json_array_get(now, i));
     return json_array_size(changes) > n_changes;
 }
 
@@ -87,7 +87,7 @@ json_t *definition_diff(const struct definition *older, const struct definition 
 
 static void append_value(struct buf *text, const char *lead, const json_t *value)
 {
-    if (value == NULL)
+    if (value == nullptr)
         return;
 
     char *shown = json_show(value, 0);
@@ -101,11 +101,11 @@ void definition_diff_text(const json_t *changes, struct buf *text)
         const json_t *change = json_array_get(changes, i);
         const json_t *before = json_object_get(change, "old");
         const json_t *now = json_object_get(change, "new");
-        const char *mark = before == NULL ? "+" : "-";
-        (void)buf_printf(text, "%s %s:", before != NULL && now != NULL ? "~" : mark,
+        const char *mark = before == nullptr ? "+" : "-";
+        (void)buf_printf(text, "%s %s:", before != nullptr && now != nullptr ? "~" : mark,
                          json_string_value(json_object_get(change, "path")));
         append_value(text, " ", before);
-        append_value(text, before != NULL ? " -> " : " ", now);
+        append_value(text, before != nullptr ? " -> " : " ", now);
         (void)buf_char(text, '\n');
     }
 }

@@ -14,11 +14,11 @@
 #include "common/pure/base/must.h"
 
 /* The end of a long path, so that the cause still fits into the detail. */
-#define PATH_SHOWN_MAX 48u
+constexpr unsigned PATH_SHOWN_MAX = 48;
 
 static bool has(const json_t *json, const char *name)
 {
-    return json_object_get(json, name) != NULL;
+    return json_object_get(json, name) != nullptr;
 }
 
 /* From its "#"; empty: the name has none. */
@@ -26,7 +26,7 @@ static const char *fragment_of(const char *name)
 {
     const char *fragment = strstr(name, "#/");
 
-    return fragment != NULL && access(name, F_OK) != 0 ? fragment : "";
+    return fragment != nullptr && access(name, F_OK) != 0 ? fragment : "";
 }
 
 static char *path_of(const char *name)
@@ -48,10 +48,10 @@ static bool is_usual_annotation(const char *name)
  * misspelt keyword counts, so that the translation refuses it with a suggestion. */
 static bool has_only_keywords(json_t *file)
 {
-    for (void *at = json_object_iter(file); at != NULL; at = json_object_iter_next(file, at)) {
+    for (void *at = json_object_iter(file); at != nullptr; at = json_object_iter_next(file, at)) {
         const char *name = json_object_iter_key(at);
         if (keyword_role(name) == KEYWORD_UNKNOWN && !is_usual_annotation(name) &&
-            keyword_meant(name) == NULL)
+            keyword_meant(name) == nullptr)
             return false;
     }
     return true;
@@ -62,15 +62,15 @@ static bool is_bare_schema(json_t *file)
     const char *type = value_json_word(json_object_get(file, "type"));
 
     return !has(file, "steps") && !has(file, "states") &&
-           (has(file, "$ref") || schema_count_checks(file) > (type != NULL) ||
+           (has(file, "$ref") || schema_count_checks(file) > (type != nullptr) ||
             has(file, "$schema") || has(file, "$id") || has(file, "if") ||
-            (type != NULL ? strcmp(type, "object") == 0 : has_only_keywords(file)));
+            (type != nullptr ? strcmp(type, "object") == 0 : has_only_keywords(file)));
 }
 
 static json_t *type_around(const struct definition_source *source,
                            const struct schema_report *report)
 {
-    const char *type = source->type != NULL ? source->type : "record",
+    const char *type = source->type != nullptr ? source->type : "record",
                *fragment = fragment_of(source->name);
     char *what =
         mem_printf("the file is a schema, so it became a type with the steps %s.Put and %s.Deleted",
@@ -112,7 +112,7 @@ static enum apm_err compile_small(json_t *document, const struct definition_opti
                                   struct definition **ret_definition, struct error_detail *detail)
 {
     enum { AS_IT_IS, SHARED, BARE } form = AS_IT_IS;
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     enum apm_err err = definition_of_json(document, options, &definition, detail);
 
     while (form != BARE &&
@@ -120,7 +120,7 @@ static enum apm_err compile_small(json_t *document, const struct definition_opti
                           : err == APM_ERR_TOO_LARGE)) {
         json_t *smaller = schema_share(document, ++form != BARE);
         definition_free(definition);
-        definition = NULL;
+        definition = nullptr;
         err = definition_of_json(smaller, options, &definition, detail);
         json_decref(smaller);
     }
@@ -139,13 +139,13 @@ static enum apm_err compile_small(json_t *document, const struct definition_opti
  */
 static struct definition *as_it_is(const json_t *file, const struct definition_options *options)
 {
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
 
-    if (definition_of_json(file, options, &definition, NULL) != APM_OK ||
+    if (definition_of_json(file, options, &definition, nullptr) != APM_OK ||
         !definition_is_extended(definition) || has(file, "$defs") || has(file, "retired"))
         return definition;
     definition_free(definition);
-    return NULL;
+    return nullptr;
 }
 
 static void note_if_unchecked(const json_t *document, const struct schema_report *report)
@@ -190,14 +190,14 @@ enum apm_err definition_translate(const struct definition_source *source, json_t
     const bool is_whole = fragment_of(source->name)[0] == 0;
 
     if (!json_is_object(file) && !json_is_true(file))
-        return definition_of_json(file, NULL, ret_definition, ret_detail);
+        return definition_of_json(file, nullptr, ret_definition, ret_detail);
     if (is_whole && (has(file, "openapi") || has(file, "asyncapi") || has(file, "swagger")))
         return explain(ret_detail, APM_ERR_BAD_INPUT,
                        "describes a whole API; name one of its schemas, as in FILE#/%s/NAME",
                        has(file, "swagger") ? "definitions" : "components/schemas");
-    struct definition *definition = is_whole ? as_it_is(file, source->options) : NULL;
+    struct definition *definition = is_whole ? as_it_is(file, source->options) : nullptr;
     const enum apm_err err =
-        definition != NULL ? APM_OK : translate(source, file, report, &definition);
+        definition != nullptr ? APM_OK : translate(source, file, report, &definition);
     if (json_object_size(report->refusals) == 0) {
         *ret_definition = definition;
         return APM_OK;
@@ -214,7 +214,7 @@ static enum apm_err read_source(const char *source, struct buf *ret_text,
 
     if (strcmp(source, "-") == 0)
         return text_file_read_stdin(SCHEMA_FILE_BYTES_MAX, ret_text, detail);
-    if (strpbrk(source, "/.") != NULL)
+    if (strpbrk(source, "/.") != nullptr)
         return text_file_read(source, SCHEMA_FILE_BYTES_MAX, ret_text, detail);
     for (uint32_t i = 0; i < n_shipped_definitions; i++) {
         const size_t size = strlen(names);
@@ -258,7 +258,7 @@ enum apm_err definition_import(const struct definition_source *source,
     const size_t hidden = strlen(name) > PATH_SHOWN_MAX ? strlen(name) - PATH_SHOWN_MAX : 0;
     char *path = path_of(name);
     struct error_detail why = {""};
-    json_t *file = NULL;
+    json_t *file = nullptr;
     struct buf text;
 
     enum apm_err err = read_source(path, &text, ret_detail);

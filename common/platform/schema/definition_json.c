@@ -22,11 +22,11 @@ static enum apm_err refuse(const struct schema_fault *fault, struct error_detail
 enum apm_err definition_of_bytes(struct span bytes, struct definition **ret_definition,
                                  struct error_detail *ret_detail)
 {
-    struct definition_room *room = mem_resize(NULL, sizeof(*room));
+    struct definition_room *room = mem_resize(nullptr, sizeof(*room));
     struct schema_fault fault;
     const struct definition *definition = definition_read(bytes, room, &fault);
 
-    if (definition == NULL) {
+    if (definition == nullptr) {
         free(room);
         return refuse(&fault, ret_detail);
     }
@@ -47,15 +47,15 @@ static bool convert_duration(json_t *lapse, struct schema_fault *fault)
     const char *text = value_json_word(after);
     uint64_t ms = 0;
 
-    if (after == NULL)
+    if (after == nullptr)
         return true;
-    if (json_object_get(lapse, "after_ms") != NULL)
+    if (json_object_get(lapse, "after_ms") != nullptr)
         return schema_fail(fault, SCHEMA_FLAW_KEYWORD, "cannot stand beside after_ms");
-    if (text == NULL || !quantity_read(text, duration_units, &ms)) {
-        const char *flaw = text != NULL ? quantity_flaw(text, duration_units) : NULL;
+    if (text == nullptr || !quantity_read(text, duration_units, &ms)) {
+        const char *flaw = text != nullptr ? quantity_flaw(text, duration_units) : nullptr;
         return schema_fail(fault, SCHEMA_FLAW_KEYWORD,
                            "must be a duration in quotes, such as " QUANTITY_DURATION_FORMS "%s%s",
-                           flaw != NULL ? "; " : "", flaw != NULL ? flaw : "");
+                           flaw != nullptr ? "; " : "", flaw != nullptr ? flaw : "");
     }
     if (ms == 0 || ms > DEFINITION_LAPSE_MAX_MS)
         return schema_fail(fault, SCHEMA_FLAW_KEYWORD, "must be from 1ms to 365d");
@@ -85,8 +85,8 @@ static void convert_key_list(json_t *keys)
     for (size_t i = 0; i < json_array_size(keys); i++) {
         const char *text = value_json_word(json_array_get(keys, i));
         struct key key;
-        if (text != NULL && (text_hex_read(text, sizeof(key.b), key.b) ||
-                             ssh_key_read(span_of(text, strlen(text)), &key) == SSH_KEY_OK))
+        if (text != nullptr && (text_hex_read(text, sizeof(key.b), key.b) ||
+                                ssh_key_read(span_of(text, strlen(text)), &key) == SSH_KEY_OK))
             MUST(json_array_set_new(keys, i, json_of_hex(key.b, sizeof(key.b))) == 0);
     }
 }
@@ -106,7 +106,7 @@ static void convert_keys(json_t *document)
 
 static void add_key(json_t *lists, const char *name, const struct key *key, bool is_sorted)
 {
-    if (json_object_get(lists, name) == NULL)
+    if (json_object_get(lists, name) == nullptr)
         MUST(json_object_set_new(lists, name, json_array()) == 0);
     json_t *list = json_object_get(lists, name), *hex = json_of_hex(key->b, sizeof(key->b));
     size_t at = json_array_size(list);
@@ -123,12 +123,12 @@ static void replace_keys(json_t *approvers, const struct definition_options *opt
 
     (void)json_object_del(approvers, "keys");
     (void)json_object_del(approvers, "groups");
-    if (options->groups != NULL) {
+    if (options->groups != nullptr) {
         lists = json_object();
         MUST(json_object_set_new(approvers, "groups", lists) == 0);
     }
     for (uint32_t i = 0; i < options->n_approvers; i++)
-        add_key(lists, options->groups != NULL ? options->groups[i].text : "keys",
+        add_key(lists, options->groups != nullptr ? options->groups[i].text : "keys",
                 &options->approvers[i], options->sorts_approvers);
 }
 
@@ -197,7 +197,7 @@ static enum apm_err compile(const json_t *document, struct definition **ret_defi
 static enum apm_err compile_with(json_t *document, const struct definition_options *options,
                                  struct definition **ret_definition, struct error_detail *detail)
 {
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     struct schema_fault fault;
 
     if (!convert_durations(document, &fault))
@@ -228,7 +228,7 @@ enum apm_err definition_of_json(const json_t *json, const struct definition_opti
 
     json_t *document = json_deep_copy(json);
     enum apm_err err =
-        compile_with(document, options != NULL ? options : &none, ret_definition, ret_detail);
+        compile_with(document, options != nullptr ? options : &none, ret_definition, ret_detail);
     json_decref(document);
     return err;
 }
@@ -267,7 +267,7 @@ static json_t *in_usual_order(json_t *json)
 
     json_t *ordered = json_object();
     for (size_t i = 0; i < N_ELEMENTS(first); i++)
-        if (json_object_get(json, first[i]) != NULL)
+        if (json_object_get(json, first[i]) != nullptr)
             MUST(json_object_set_new(ordered, first[i], json_null()) == 0);
     json_object_keylen_foreach(json, name, size, value)
     {
@@ -326,8 +326,8 @@ enum apm_err definition_payload_of_json(const struct definition *definition, con
     if (step == DEFINITION_UNKNOWN)
         return refuse_step(definition, name, ret_detail);
     buf_init(&bytes, VALUE_BYTES_MAX);
-    enum apm_err err = payload != NULL ? value_of_json_document(payload, &bytes, &why) : APM_OK;
-    const struct span value = payload != NULL ? buf_span(&bytes) : span_of(empty_map, 1);
+    enum apm_err err = payload != nullptr ? value_of_json_document(payload, &bytes, &why) : APM_OK;
+    const struct span value = payload != nullptr ? buf_span(&bytes) : span_of(empty_map, 1);
     if (err != APM_OK) {
         (void)explain(ret_detail, err, "data: %s", why.text);
     } else if (!definition_check_payload(definition, step, value, &fault)) {

@@ -22,34 +22,35 @@ struct definition_options {
     uint32_t n_approvers;
     uint32_t need;                   /* needed with `approvers`, unless the file has it */
     uint64_t expires_ms;             /* the lapse of each state in which votes are cast */
-    const struct joint_name *groups; /* one for each approver; NULL: there are no groups */
+    const struct joint_name *groups; /* one for each approver; nullptr: there are no groups */
     bool sorts_approvers;            /* so that their order does not change the digest */
     enum definition_choice veto, own_member;
 };
 
 /* The functions that give a definition allocate it: release it with definition_free. They fail with
- * BAD_INPUT or TOO_LARGE and say why. `options` may be NULL. */
+ * BAD_INPUT or TOO_LARGE and say why. `options` may be nullptr. */
 
 /* The payloads are in the validators' language. definition_file.h translates others. */
-WARN_UNUSED enum apm_err definition_of_json(const json_t *json,
-                                            const struct definition_options *options,
-                                            struct definition **ret_definition,
-                                            struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err definition_of_json(const json_t *json,
+                                              const struct definition_options *options,
+                                              struct definition **ret_definition,
+                                              struct error_detail *ret_detail);
 /* From the bytes that a node holds. */
-WARN_UNUSED enum apm_err definition_of_bytes(struct span bytes, struct definition **ret_definition,
-                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err definition_of_bytes(struct span bytes,
+                                               struct definition **ret_definition,
+                                               struct error_detail *ret_detail);
 void definition_free(struct definition *definition);
 
 /* A new reference, with members in the order in which people write them. definition_of_json gives
  * the same bytes again. It may hold reals: see value_json.h. */
 json_t *definition_json(const struct definition *definition);
 
-/* Appends the payload of the step `name` in canonical form, if its schema accepts it. A NULL
+/* Appends the payload of the step `name` in canonical form, if its schema accepts it. A nullptr
  * payload is {}. The detail names the field, as in "data.cents: must be at least 1". */
-WARN_UNUSED enum apm_err definition_payload_of_json(const struct definition *definition,
-                                                    const char *name, const json_t *payload,
-                                                    struct buf *ret_bytes,
-                                                    struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err definition_payload_of_json(const struct definition *definition,
+                                                      const char *name, const json_t *payload,
+                                                      struct buf *ret_bytes,
+                                                      struct error_detail *ret_detail);
 
 /* The files of schemas/types/, compiled in. */
 struct shipped_definition {

@@ -3,16 +3,16 @@
 
 #include "common/platform/schema/schema_tree.h"
 
-/* NULL: it is too large, or validators cannot tell that it is compatible. */
+/* nullptr: it is too large, or validators cannot tell that it is compatible. */
 static struct definition *attempt(const struct definition *present, const json_t *document)
 {
-    struct definition *retired = NULL;
+    struct definition *retired = nullptr;
 
-    if (definition_of_json(document, NULL, &retired, NULL) == APM_OK &&
-        definition_is_compatible_in_rules_4(present, retired, NULL))
+    if (definition_of_json(document, nullptr, &retired, nullptr) == APM_OK &&
+        definition_is_compatible_in_rules_4(present, retired, nullptr))
         return retired;
     definition_free(retired);
-    return NULL;
+    return nullptr;
 }
 
 static json_t *step_in(const json_t *document, struct definition_step step)
@@ -23,7 +23,7 @@ static json_t *step_in(const json_t *document, struct definition_step step)
 
 static void accept_any_payload(json_t *step)
 {
-    if (json_object_get(step, "payload") != NULL)
+    if (json_object_get(step, "payload") != nullptr)
         (void)json_object_set_new(step, "payload", json_object());
 }
 
@@ -56,12 +56,11 @@ static void shorten_life_cycle(const struct definition *present, json_t *documen
     }
 }
 
-static json_t *without_annotations(void *context, json_t *schema, struct schema_slot slot)
+static json_t *without_annotations(void *context, json_t *schema, struct schema_slot)
 {
     json_t *result = schema_map(schema, without_annotations, context);
 
-    (void)slot;
-    for (void *at = json_object_iter(schema); at != NULL; at = json_object_iter_next(schema, at))
+    for (void *at = json_object_iter(schema); at != nullptr; at = json_object_iter_next(schema, at))
         if (keyword_role(json_object_iter_key(at)) == KEYWORD_REMARK)
             (void)json_object_del(result, json_object_iter_key(at));
     (void)json_object_del(result, "$schema");
@@ -71,17 +70,17 @@ static json_t *without_annotations(void *context, json_t *schema, struct schema_
 
 static void shorten_schemas(json_t *document)
 {
-    static const struct schema_slot top = {"payload", NULL, -1};
+    static const struct schema_slot top = {"payload", nullptr, -1};
     json_t *shared = json_object_get(document, "$defs"), *member;
     const char *name;
 
     json_object_foreach(shared, name, member)
     {
-        (void)json_object_set_new(shared, name, without_annotations(NULL, member, top));
+        (void)json_object_set_new(shared, name, without_annotations(nullptr, member, top));
     }
     json_object_foreach(json_object_get(document, "steps"), name, member)
     {
-        json_t *payload = without_annotations(NULL, json_object_get(member, "payload"), top);
+        json_t *payload = without_annotations(nullptr, json_object_get(member, "payload"), top);
         (void)json_object_del(payload, "type"); /* a payload is an object in any case */
         (void)json_object_set_new(member, "payload", payload);
     }
@@ -92,7 +91,7 @@ static struct definition *without_checks(const struct definition *present, json_
     for (uint32_t i = 0; i < definition_n_steps(present); i++) {
         accept_any_payload(step_in(document, definition_step(present, i)));
         struct definition *retired = attempt(present, document);
-        if (retired != NULL)
+        if (retired != nullptr)
             return retired;
     }
     (void)json_object_del(document, "$defs");
@@ -106,19 +105,19 @@ enum apm_err definition_retire(const struct definition *present, struct retireme
 
     (void)json_object_set_new(document, "retired", json_true());
     struct definition *retired = attempt(present, document);
-    if (retired == NULL) {
+    if (retired == nullptr) {
         shorten_life_cycle(present, document);
         retired = attempt(present, document);
     }
-    if (retired == NULL) {
+    if (retired == nullptr) {
         shorten_schemas(document);
         retired = attempt(present, document);
     }
-    const bool is_looser = retired == NULL;
+    const bool is_looser = retired == nullptr;
     if (is_looser)
         retired = without_checks(present, document);
     json_decref(document);
-    if (retired == NULL)
+    if (retired == nullptr)
         return explain(ret_detail, APM_ERR_TOO_LARGE,
                        "the steps alone fill the definition; register it without one of them, "
                        "using --breaking, and then retire it");

@@ -18,8 +18,8 @@ struct retirement {
     bool is_looser;                /* tell the user RETIREMENT_LOOSENS */
 };
 
-WARN_UNUSED enum apm_err definition_retire(const struct definition *present,
-                                           struct retirement *ret_retirement,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err definition_retire(const struct definition *present,
+                                             struct retirement *ret_retirement,
+                                             struct error_detail *ret_detail);
 
 #endif

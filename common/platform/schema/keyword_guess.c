@@ -90,9 +90,9 @@ static const char *by_synonym(const struct letters *letters, unsigned value_type
 
     (void)snprintf(word, sizeof(word), " %s ", letters->text);
     for (size_t i = 0; i < N_ELEMENTS(synonyms); i++)
-        if ((synonyms[i].values & value_type) != 0 && strstr(synonyms[i].names, word) != NULL)
+        if ((synonyms[i].values & value_type) != 0 && strstr(synonyms[i].names, word) != nullptr)
             return synonyms[i].keyword;
-    return NULL;
+    return nullptr;
 }
 
 static bool is_constraint(const char *keyword)
@@ -106,10 +106,10 @@ static bool is_constraint(const char *keyword)
 /* The nearest constraint, with about one edit for every five of its letters, and three at most. */
 static const char *by_spelling(const struct letters *letters)
 {
-    const char *nearest = NULL, *keyword;
+    const char *nearest = nullptr, *keyword;
     uint32_t least = 4;
 
-    for (size_t i = 0; (keyword = keyword_at(i)) != NULL; i++) {
+    for (size_t i = 0; (keyword = keyword_at(i)) != nullptr; i++) {
         const struct letters known = letters_of(keyword, strlen(keyword));
         const uint32_t distance = edit_distance(letters->text, known.text);
         if (is_constraint(keyword) && distance < least &&
@@ -137,10 +137,10 @@ static bool has_word(const char *name, const char *start)
 static const char *by_bound(const char *name)
 {
     if (has_word(name, "version") || has_word(name, "minor") || has_word(name, "minute"))
-        return NULL;
+        return nullptr;
     if (has_word(name, "max"))
         return "maximum";
-    return has_word(name, "min") ? "minimum" : NULL;
+    return has_word(name, "min") ? "minimum" : nullptr;
 }
 
 /* A bound has another name for each JSON type. */
@@ -151,7 +151,7 @@ static const char *for_type(const char *keyword, const char *type)
                                             {"object", "minProperties", "maxProperties"}};
     const bool is_max = strncmp(keyword, "max", 3) == 0;
 
-    for (size_t i = 0; i < N_ELEMENTS(bounds) && type != NULL; i++)
+    for (size_t i = 0; i < N_ELEMENTS(bounds) && type != nullptr; i++)
         if (strcmp(type, bounds[i][0]) == 0 && (is_max || strncmp(keyword, "min", 3) == 0))
             return bounds[i][is_max ? 2 : 1];
     return keyword;
@@ -162,9 +162,9 @@ static unsigned types_of(const json_t *value)
 {
     const char *text = value_json_word(value);
 
-    if (value == NULL || json_is_null(value))
+    if (value == nullptr || json_is_null(value))
         return ANY;
-    const bool is_numeric = text != NULL && strspn(text, "-0123456789") > 0;
+    const bool is_numeric = text != nullptr && strspn(text, "-0123456789") > 0;
     return 1u << json_typeof(value) | (is_numeric ? NUMBER : 0u);
 }
 
@@ -175,11 +175,12 @@ const char *keyword_guess(const json_t *schema, const char *unknown)
     const struct letters letters = letters_of(unknown, strcspn(unknown, types == ANY ? ":= " : ""));
 
     if (strncasecmp(unknown, "x-", 2) == 0 || strcmp(unknown, "tsAdditionalProperties") == 0)
-        return NULL;
+        return nullptr;
     const char *guess = by_synonym(&letters, types), *spelled = by_spelling(&letters);
-    if (guess == NULL && spelled != NULL)
+    if (guess == nullptr && spelled != nullptr)
         return spelled;
-    if (guess == NULL && (types & NUMBER) != 0)
+    if (guess == nullptr && (types & NUMBER) != 0)
         guess = by_bound(unknown);
-    return guess != NULL ? for_type(guess, value_json_word(json_object_get(schema, "type"))) : NULL;
+    return guess != nullptr ? for_type(guess, value_json_word(json_object_get(schema, "type")))
+                            : nullptr;
 }

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-/* The keyword to suggest in place of this member of the schema; NULL: it is an annotation. */
+/* The keyword to suggest in place of this member of the schema; nullptr: it is an annotation. */
 const char *keyword_guess(const json_t *schema, const char *unknown);
 
 #endif

@@ -21,14 +21,14 @@ json_t *policy_group_json(const struct definition *definition, uint32_t approver
 {
     const struct span name = definition_approver_group(definition, approver);
 
-    return name.size > 0 ? json_stringn((const char *)name.data, name.size) : NULL;
+    return name.size > 0 ? json_stringn((const char *)name.data, name.size) : nullptr;
 }
 
-/* NULL without groups. */
+/* nullptr without groups. */
 static json_t *groups_json(const struct definition *definition)
 {
     if (definition_approvers(definition).n_groups == 0)
-        return NULL;
+        return nullptr;
     return json_of_value(
         value_member(value_member(definition_bytes(definition), "approvers"), "groups"));
 }
@@ -47,18 +47,18 @@ json_t *policy_json(const char *prefix, const struct schema_row *row,
                      "type", row->type, "version", (json_int_t)row->version, "need",
                      (int)approvers.need, "approvers", keys, "groups", groups_json(definition),
                      "expires_after_ms", (json_int_t)policy_expiry_ms(definition), "veto",
-                     approvers.bars_veto ? json_false() : NULL, "own_member",
-                     approvers.bars_own_member ? json_false() : NULL);
+                     approvers.bars_veto ? json_false() : nullptr, "own_member",
+                     approvers.bars_own_member ? json_false() : nullptr);
 }
 
 static void add_name(json_t *names, const char *key, const json_t *named)
 {
     json_t *member = json_object_get(named, "member");
 
-    if (member != NULL && json_object_get(names, "members") == NULL)
+    if (member != nullptr && json_object_get(names, "members") == nullptr)
         (void)json_object_set_new(names, "members", json_object());
     (void)json_object_set(names, key, json_object_get(named, "name"));
-    if (member != NULL)
+    if (member != nullptr)
         (void)json_object_set(json_object_get(names, "members"), key, member);
     else
         (void)json_object_del(json_object_get(names, "members"), key);
@@ -73,7 +73,7 @@ json_t *policy_names_of(const json_t *answer)
         const json_t *named = json_array_get(list, i);
         add_name(names, json_string_value(json_object_get(named, "key")), named);
         const char *current = json_string_value(json_object_get(named, "current_key"));
-        if (current != NULL && json_object_get(names, current) == NULL)
+        if (current != nullptr && json_object_get(names, current) == nullptr)
             add_name(names, current, named);
     }
     return names;
@@ -85,7 +85,7 @@ json_t *policy_name_set(json_t *object, const char *field, const json_t *names, 
     char member[2 * ID_BYTES_MAX];
 
     if (!json_is_string(name))
-        return NULL;
+        return nullptr;
     (void)snprintf(member, sizeof(member), "%s_member", field);
     (void)json_object_set(object, field, name);
     (void)json_object_set(object, member, json_object_get(json_object_get(names, "members"), key));

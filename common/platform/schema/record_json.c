@@ -61,7 +61,7 @@ static json_t *events_json(const struct looked_up *at, const struct bundle_view 
         if (record.bundle != bundle)
             continue;
         json_t *json = step_or_event_json(record.event);
-        if (json == NULL)
+        if (json == nullptr)
             json = json_object();
         set_outcome(json, record.code);
         const struct attribution attribution = attribution_next(&attributing, &records, &record);
@@ -101,10 +101,10 @@ json_t *record_json(const struct looked_up *at, uint64_t seq, const struct recor
     json_set_u64(json, "seq", seq);
     json_set_u64(json, "height", at->block.height);
     json_set_u64(json, "index", record->index);
-    json_object_set_new(json, "kind", json_string(record->bundle == NULL ? "derived" : "event"));
+    json_object_set_new(json, "kind", json_string(record->bundle == nullptr ? "derived" : "event"));
     json_object_set(json, "type", json_object_get(event, "type"));
     set_outcome(json, record->code);
-    if (record->bundle != NULL) {
+    if (record->bundle != nullptr) {
         set_hash(json, "bundle", &record->bundle->id);
         json_set_u64(json, "position", record->position);
         set_key(json, "actor", &record->bundle->body.actor);

@@ -12,9 +12,9 @@
 #include "common/platform/schema/value_json.h"
 #include "common/pure/base/text.h"
 
-#define ADDRESS_BYTES_MAX 2048u
+constexpr unsigned ADDRESS_BYTES_MAX = 2048;
 #define LIBRARY_BYTES_MAX (64u * MIB)
-#define SEARCHED_MAX 4000000u
+constexpr unsigned SEARCHED_MAX = 4000000;
 
 static bool ends_with(const char *text, const char *end)
 {
@@ -28,7 +28,7 @@ static bool has_large_integer(struct span text)
 
     json_decref(json_loadb((const char *)text.data, text.size, JSON_ALLOW_NUL, &error));
     return json_error_code(&error) == json_error_numeric_overflow &&
-           strstr(error.text, "integer") != NULL;
+           strstr(error.text, "integer") != nullptr;
 }
 
 enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
@@ -45,7 +45,7 @@ enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_
     if (first == text.size)
         return err;
     const bool is_json = !ends_with(path, ".yaml") && !ends_with(path, ".yml") &&
-                         (ends_with(path, ".json") || strchr("{[/", text.data[first]) != NULL);
+                         (ends_with(path, ".json") || strchr("{[/", text.data[first]) != nullptr);
     return is_json && !has_large_integer(text) ? err : yaml_input_parse(text, ret_json, ret_detail);
 }
 
@@ -88,7 +88,7 @@ static size_t origin_size(const char *address)
 {
     const char *host = strstr(address, "://");
 
-    return host != NULL ? (size_t)(host + 3 - address) + strcspn(host + 3, "/") : 0;
+    return host != nullptr ? (size_t)(host + 3 - address) + strcspn(host + 3, "/") : 0;
 }
 
 /* Without the fragment. */
@@ -130,9 +130,9 @@ static const char *word_of(const json_t *schema, const char *keyword)
 {
     const json_t *value = json_object_get(schema, keyword);
     const char *word =
-        json_string_length(value) <= ADDRESS_BYTES_MAX ? value_json_word(value) : NULL;
+        json_string_length(value) <= ADDRESS_BYTES_MAX ? value_json_word(value) : nullptr;
 
-    return word != NULL ? word : "";
+    return word != nullptr ? word : "";
 }
 
 static const char *id_of(const struct schema_scope *scope)
@@ -152,7 +152,7 @@ struct schema_scope schema_scope_enter(struct schema_library *library, struct sc
 
     scope.schema = schema;
     if (dialect[0] != 0)
-        scope.is_old = strstr(dialect, "/draft-0") != NULL;
+        scope.is_old = strstr(dialect, "/draft-0") != nullptr;
     const char *id = id_of(&scope);
     if (id[0] != 0 && id[0] != '#') {
         scope.resource = schema;
@@ -174,7 +174,7 @@ struct schema_scope schema_scope_of(struct schema_library *library, const char *
 
 struct search {
     struct schema_library *library;
-    const char *address, *anchor; /* NULL: the resource itself */
+    const char *address, *anchor; /* nullptr: the resource itself */
     struct schema_scope *found;
 };
 
@@ -184,10 +184,10 @@ static bool is_sought(const struct search *search, const struct schema_scope *sc
 
     if (strcmp(scope->base, search->address) != 0)
         return false;
-    return search->anchor == NULL ||
+    return search->anchor == nullptr ||
            strcmp(word_of(scope->schema, "$anchor"), search->anchor) == 0 ||
            strcmp(word_of(scope->schema, "$dynamicAnchor"), search->anchor) == 0 ||
-           (fragment != NULL && strcmp(fragment + 1, search->anchor) == 0);
+           (fragment != nullptr && strcmp(fragment + 1, search->anchor) == 0);
 }
 
 static bool search_in(const struct search *search, struct schema_scope scope);
@@ -196,7 +196,7 @@ static bool search_keyword(const struct search *search, struct schema_scope scop
                            bool has_names)
 {
     const char *name;
-    json_t *member, *named = has_names ? value : NULL;
+    json_t *member, *named = has_names ? value : nullptr;
 
     for (size_t i = 0; i < json_array_size(value); i++)
         if (search_keyword(search, scope, json_array_get(value, i), false))
@@ -233,7 +233,7 @@ static bool search_in(const struct search *search, struct schema_scope scope)
 
 static json_t *member_named(const json_t *parent, const char *token, size_t size)
 {
-    char *name = mem_new(size + 1, 1), *end = NULL;
+    char *name = mem_new(size + 1, 1), *end = nullptr;
 
     for (size_t i = 0, n = 0; i < size; i++, n++) {
         name[n] = token[i];
@@ -252,12 +252,12 @@ static bool follow(struct schema_library *library, struct schema_scope scope, co
 {
     if (fragment[0] != '/' && fragment[0] != 0)
         return search_in(&(struct search){library, scope.base, fragment, ret_target}, scope);
-    for (size_t size; fragment[0] != 0 && scope.schema != NULL; fragment += 1 + size) {
+    for (size_t size; fragment[0] != 0 && scope.schema != nullptr; fragment += 1 + size) {
         size = strcspn(fragment + 1, "/");
         scope = schema_scope_enter(library, scope, member_named(scope.schema, fragment + 1, size));
     }
     *ret_target = scope;
-    return scope.schema != NULL;
+    return scope.schema != nullptr;
 }
 
 /* ---- other files ---- */
@@ -266,14 +266,14 @@ static bool follow(struct schema_library *library, struct schema_scope scope, co
 static enum apm_err open_file(struct schema_library *library, char *typed,
                               struct schema_scope *ret_scope, struct error_detail *detail)
 {
-    char *real = realpath(typed, NULL);
-    const char *path = real != NULL ? keep(library, real) : "";
+    char *real = realpath(typed, nullptr);
+    const char *path = real != nullptr ? keep(library, real) : "";
     json_t *file = json_object_get(library->files, path);
     struct stat status;
     struct buf text;
 
     free(typed);
-    if (file == NULL) {
+    if (file == nullptr) {
         if (stat(path, &status) != 0 || !S_ISREG(status.st_mode))
             return APM_ERR_NOT_FOUND;
         library->n_bytes += (size_t)status.st_size;
@@ -295,7 +295,7 @@ static enum apm_err open_file(struct schema_library *library, char *typed,
     return APM_OK;
 }
 
-/* A copy of a catalogue has the folders of its site. NULL: the address is on another site. */
+/* A copy of a catalogue has the folders of its site. nullptr: the address is on another site. */
 static const char *local_name(struct schema_library *library, const char *base,
                               const char *reference)
 {
@@ -309,7 +309,7 @@ static const char *local_name(struct schema_library *library, const char *base,
         return keep(library,
                     unescaped(address + strlen("file://"), strlen(address) - strlen("file://")));
     if (origin_size(base) == 0 || strncmp(address, base, origin_size(base) + 1) != 0)
-        return NULL;
+        return nullptr;
     for (; strncmp(address, base, common) != 0; common = folder_size(base, common - 1))
         up = keep(library, mem_printf("../%s", up));
     return keep(library, mem_printf("%s%s", up, address + common));
@@ -325,7 +325,7 @@ static enum apm_err find_file(struct schema_library *library, const struct schem
                                            {"../", ""}, {"../", ".json"}, {"../../", ""}};
     const char *name = local_name(library, from->base, reference);
 
-    if (name == NULL)
+    if (name == nullptr)
         return explain(
             detail, APM_ERR_NOT_FOUND,
             "nothing is fetched from the network; save that schema, and refer to its file");
@@ -354,7 +354,7 @@ bool schema_locate(struct schema_library *library, const struct schema_scope *fr
     resource.schema = from->resource;
     if (size > 0 &&
         !search_in(
-            &(struct search){library, resolve(library, from->base, reference), NULL, &resource},
+            &(struct search){library, resolve(library, from->base, reference), nullptr, &resource},
             top) &&
         find_file(library, from, reference, &resource, ret_detail) != APM_OK)
         return false;

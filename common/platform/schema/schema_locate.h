@@ -16,8 +16,8 @@
 
 /* JSON or YAML, as a new reference. The detail does not name the file. After success it is empty,
  * or has the doubt of yaml_input_parse. */
-WARN_UNUSED enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
+                                             struct error_detail *ret_detail);
 
 /* Owns all that scopes point to. */
 struct schema_library {

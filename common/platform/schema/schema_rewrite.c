@@ -7,10 +7,10 @@
 
 static bool has(const json_t *schema, const char *keyword)
 {
-    return json_object_get(schema, keyword) != NULL;
+    return json_object_get(schema, keyword) != nullptr;
 }
 
-/* Removes the keyword, and returns its value as a new reference, or NULL. */
+/* Removes the keyword, and returns its value as a new reference, or nullptr. */
 static json_t *take(json_t *schema, const char *keyword)
 {
     json_t *value = json_incref(json_object_get(schema, keyword));
@@ -23,7 +23,7 @@ static bool is_word(const json_t *json, const char *word)
 {
     const char *text = value_json_word(json);
 
-    return text != NULL && strcmp(text, word) == 0;
+    return text != nullptr && strcmp(text, word) == 0;
 }
 
 /* A value that is no list stays, and is refused later. */
@@ -74,11 +74,11 @@ static bool rewrite_condition(json_t *schema)
 {
     json_t *condition = take(schema, "if"), *then = take(schema, "then"),
            *otherwise = take(schema, "else");
-    const bool has_condition = condition != NULL;
+    const bool has_condition = condition != nullptr;
 
-    if (has_condition && then != NULL)
+    if (has_condition && then != nullptr)
         schema_also(schema, json_pack("{s:[{s:O}, O]}", "anyOf", "not", condition, then));
-    if (has_condition && otherwise != NULL)
+    if (has_condition && otherwise != nullptr)
         schema_also(schema, json_pack("{s:[O, O]}", "anyOf", condition, otherwise));
     json_decref(condition);
     json_decref(then);
@@ -87,7 +87,7 @@ static bool rewrite_condition(json_t *schema)
 }
 
 /* More would be too costly to check, and stay to be refused. */
-#define DEPENDENCIES_MAX 32u
+constexpr unsigned DEPENDENCIES_MAX = 32;
 
 static bool rewrite_dependencies(json_t *schema, const char *keyword)
 {
@@ -207,7 +207,7 @@ static bool fold_nullable(json_t *schema, const char *keyword)
     return json_object_del(schema, keyword) == 0;
 }
 
-/* The one string or integer that the schema accepts; NULL: it is not that simple. */
+/* The one string or integer that the schema accepts; nullptr: it is not that simple. */
 static json_t *constant_of(json_t *schema)
 {
     const json_t *type = json_object_get(schema, "type"),
@@ -220,7 +220,7 @@ static json_t *constant_of(json_t *schema)
     return (json_is_string(value) || json_is_integer(value)) &&
                    schema_count_checks(schema) == (fits ? 2u : 1u)
                ? value
-               : NULL;
+               : nullptr;
 }
 
 static bool fold_constants(json_t *schema, const char *keyword)
@@ -246,8 +246,8 @@ static void lift_member(json_t *schema)
 {
     json_t *members = json_object_get(schema, "allOf"), *member = json_array_get(members, 0);
     const json_t *type = json_object_get(schema, "type");
-    const bool keeps_type =
-        type != NULL && (!has(member, "type") || json_equal(type, json_object_get(member, "type")));
+    const bool keeps_type = type != nullptr && (!has(member, "type") ||
+                                                json_equal(type, json_object_get(member, "type")));
 
     if (json_array_size(members) != 1 || !json_is_object(member) ||
         schema_count_checks(schema) != (keeps_type ? 2u : 1u))

@@ -92,7 +92,7 @@ bool schema_row_read(const json_t *json, struct schema_row *ret_row)
     if (!read_identity(json, &row) || !json_field_text(json, "type", row.type, sizeof(row.type)) ||
         !json_field_text(json, "namespace", row.space, sizeof(row.space)) ||
         !json_field_u64(json, "bytes", INT64_MAX, &row.size) ||
-        (json_object_get(json, "prefix") != NULL && !read_registration(json, &row)))
+        (json_object_get(json, "prefix") != nullptr && !read_registration(json, &row)))
         return false;
     schema_row_seal(&row);
     *ret_row = row;
@@ -133,7 +133,7 @@ uint8_t *schema_row_take_definition(const struct schema_row *row, const json_t *
             return bytes;
     }
     free(bytes);
-    return NULL;
+    return nullptr;
 }
 
 /* ---- order ---- */

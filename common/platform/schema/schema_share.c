@@ -6,8 +6,8 @@
 #include "common/platform/schema/schema_tree.h"
 
 /* A shorter schema takes no more room than a reference. */
-#define SHARED_BYTES_MIN 48u
-#define INLINE_DEPTH_MAX 10u
+constexpr unsigned SHARED_BYTES_MIN = 48;
+constexpr unsigned INLINE_DEPTH_MAX = 10;
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 struct sharing {
@@ -24,31 +24,29 @@ static json_t *entry_of(const struct sharing *sharing, const json_t *number)
 {
     return json_is_integer(number)
                ? json_array_get(sharing->entries, (size_t)json_integer_value(number))
-               : NULL;
+               : nullptr;
 }
 
-static json_t *count_use(void *context, json_t *number, struct schema_slot slot)
+static json_t *count_use(void *context, json_t *number, struct schema_slot)
 {
     json_t *uses = json_object_get(entry_of(context, number), "uses");
 
-    (void)slot;
     (void)json_integer_set(uses, json_integer_value(uses) + 1);
     return json_true();
 }
 
-static json_t *number_schema(void *context, json_t *schema, struct schema_slot slot)
+static json_t *number_schema(void *context, json_t *schema, struct schema_slot)
 {
     struct sharing *sharing = context;
 
     if (!json_is_object(schema))
         return json_incref(schema);
-    (void)slot;
     json_t *flat = schema_map(schema, number_schema, sharing);
-    for (void *at = json_object_iter(schema); at != NULL; at = json_object_iter_next(schema, at))
+    for (void *at = json_object_iter(schema); at != nullptr; at = json_object_iter_next(schema, at))
         if (!sharing->keeps_annotations && keyword_role(json_object_iter_key(at)) == KEYWORD_REMARK)
             (void)json_object_del(flat, json_object_iter_key(at));
     char *text = json_dumps(flat, JSON_COMPACT | JSON_SORT_KEYS);
-    if (json_object_get(sharing->numbers, text) == NULL) {
+    if (json_object_get(sharing->numbers, text) == nullptr) {
         json_t *leaf = schema_map(flat, count_use, sharing);
         (void)json_object_set_new(sharing->numbers, text,
                                   json_integer((json_int_t)json_array_size(sharing->entries)));
@@ -71,7 +69,7 @@ static json_t *unused_name(const struct sharing *sharing)
     json_t *name = json_sprintf("%.*s", shown, sharing->field);
 
     for (unsigned i = 2; json_string_length(name) == 0 ||
-                         json_object_get(sharing->shared, json_string_value(name)) != NULL;
+                         json_object_get(sharing->shared, json_string_value(name)) != nullptr;
          i++) {
         json_decref(name);
         name = json_sprintf("%.*s%u", shown, sharing->field, i);
@@ -84,14 +82,14 @@ static json_t *write_schema(void *context, json_t *number, struct schema_slot sl
     struct sharing below = *(const struct sharing *)context;
     json_t *entry = entry_of(&below, number), *name = json_object_get(entry, "name");
 
-    if (entry == NULL)
+    if (entry == nullptr)
         return json_incref(number);
-    below.field = slot.name != NULL ? slot.name : below.field;
+    below.field = slot.name != nullptr ? slot.name : below.field;
     below.depth++;
     if (!json_is_true(json_object_get(entry, "large")) ||
         (json_integer_value(json_object_get(entry, "uses")) < 2 && below.depth <= INLINE_DEPTH_MAX))
         return schema_map(json_object_get(entry, "schema"), write_schema, &below);
-    if (name == NULL) {
+    if (name == nullptr) {
         below.depth = 0;
         json_t *schema = schema_map(json_object_get(entry, "schema"), write_schema, &below);
         name = unused_name(&below);

@@ -5,7 +5,6 @@
 #define APM2_SCHEMA_SHARE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* A new reference. Deeply nested schemas move too, since a definition has a limited depth. */
 json_t *schema_share(json_t *definition, bool keeps_annotations);

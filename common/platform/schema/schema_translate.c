@@ -20,7 +20,7 @@
 #define DEPTH_MAX (3 * DEFINITION_DEPTH_MAX)
 #define SCHEMAS_MAX (2 * DEFINITION_EXPANDED_MAX)
 #define BYTES_MAX (8u * MIB)
-#define REFUSALS_MAX 100u
+constexpr unsigned REFUSALS_MAX = 100;
 
 struct translator {
     const struct schema_report *report;
@@ -74,7 +74,7 @@ void schema_report_note(const struct schema_report *report, const char *where, c
     char *place = printable(where), *text = printable(what);
     json_t *count = json_object_get(json_object_get(report->notes, text), "count");
 
-    if (count != NULL)
+    if (count != nullptr)
         (void)json_integer_set(count, json_integer_value(count) + 1);
     else
         (void)json_object_set_new(
@@ -154,13 +154,13 @@ static const char *verdict_on(struct translator *translator, const char *keyword
     struct buf bytes;
 
     buf_init(&bytes, DEFINITION_BYTES_MAX);
-    if (value_of_json_document(probe, &bytes, NULL) == APM_OK) {
+    if (value_of_json_document(probe, &bytes, nullptr) == APM_OK) {
         const struct hash digest = definition_digest(buf_span(&bytes));
         const struct hash_text name = hash_to_text(&digest);
-        if (json_object_get(translator->verdicts, name.text) == NULL) {
+        if (json_object_get(translator->verdicts, name.text) == nullptr) {
             const struct definition *compiled =
                 definition_read(buf_span(&bytes), translator->room, &fault);
-            translator->n_bytes += compiled != NULL ? definition_weight(compiled) : 0;
+            translator->n_bytes += compiled != nullptr ? definition_weight(compiled) : 0;
             (void)json_object_set_new(translator->verdicts, name.text, json_string(fault.why));
         }
         verdict = json_string_value(json_object_get(translator->verdicts, name.text));
@@ -177,9 +177,9 @@ static bool is_known_dialect(const json_t *value)
                                         "//asyncapi.com/", "//iglucentral.com/"};
     const char *text = value_json_word(value);
 
-    for (size_t i = 0; text != NULL && i < N_ELEMENTS(sites); i++)
-        if (strstr(text, sites[i]) != NULL)
-            return strstr(text, "draft-03") == NULL;
+    for (size_t i = 0; text != nullptr && i < N_ELEMENTS(sites); i++)
+        if (strstr(text, sites[i]) != nullptr)
+            return strstr(text, "draft-03") == nullptr;
     return false;
 }
 
@@ -199,7 +199,7 @@ static bool looks_like_field(struct visit *visit, const char *keyword, const jso
 {
     json_t *type = json_object_get(value, "type");
 
-    return type != NULL && strncmp(keyword, "x-", 2) != 0 &&
+    return type != nullptr && strncmp(keyword, "x-", 2) != 0 &&
            strcmp(keyword, "contentSchema") != 0 && strcmp(keyword, "example") != 0 &&
            verdict_on(visit->translator, "type", type)[0] == 0;
 }
@@ -211,7 +211,7 @@ static bool drop_unknown(struct visit *visit, const char *keyword, const json_t 
 
     if (json_is_null(value) && keyword[0] >= '0' && keyword[0] <= '9') /* {maximum: 1,000} */
         advice = mem_strdup("write a number without commas, and put a text with commas in quotes");
-    else if (guess == NULL)
+    else if (guess == nullptr)
         return drop_annotation(visit, keyword, value);
     else if (json_is_null(value))
         advice = mem_printf("write `%s`, a colon, a space and the value", guess);
@@ -228,7 +228,7 @@ static bool refuse_value(struct visit *visit, const char *keyword, const json_t 
 {
     const char *text = value_json_word(value);
 
-    if (text == NULL || strcmp(keyword, "type") == 0 || strcmp(keyword, "pattern") == 0)
+    if (text == nullptr || strcmp(keyword, "type") == 0 || strcmp(keyword, "pattern") == 0)
         return refuse(visit, keyword, "%s", verdict);
     return refuse(visit, keyword, "%s, but is the text \"%.32s\"", verdict, text);
 }
@@ -240,7 +240,7 @@ static bool judge_unknown(struct visit *visit, const char *keyword, const json_t
 
     visit->translator->n_bytes += 128;
     /* TypeScript generators write this beside the keyword that it resembles. */
-    if (meant != NULL && strcmp(keyword, "tsAdditionalProperties") != 0)
+    if (meant != nullptr && strcmp(keyword, "tsAdditionalProperties") != 0)
         return refuse(visit, keyword,
                       "is not a supported keyword; write `%s`, or put x- before an annotation",
                       meant);
@@ -311,10 +311,10 @@ static json_t *translate_subschema(void *context, json_t *subschema, struct sche
     struct visit *visit = context;
     char *place = slot.index >= 0 ? mem_printf("%s.%s[%d]", visit->place, slot.keyword, slot.index)
                                   : mem_printf("%s.%s%s%.80s", visit->place, slot.keyword,
-                                               slot.name != NULL ? "." : "",
-                                               slot.name != NULL ? slot.name : "");
+                                               slot.name != nullptr ? "." : "",
+                                               slot.name != nullptr ? slot.name : "");
 
-    visit->translator->n_bytes += slot.name != NULL ? strlen(slot.name) : 0;
+    visit->translator->n_bytes += slot.name != nullptr ? strlen(slot.name) : 0;
     return translate(
         visit, schema_scope_enter(&visit->translator->library, visit->scope, subschema), place);
 }
@@ -324,7 +324,7 @@ static bool end_cycle(struct visit *last, const struct visit *first)
 {
     bool has_end = false;
 
-    for (struct visit *one = last; one != NULL && one != first->parent; one = one->parent) {
+    for (struct visit *one = last; one != nullptr && one != first->parent; one = one->parent) {
         one->is_universal =
             one->is_universal || schema_is_universal(&one->translator->library, one->scope);
         has_end |= one->is_universal;
@@ -339,7 +339,7 @@ static bool find_target(struct visit *visit, const char *reference, struct schem
 
     if (!schema_locate(&visit->translator->library, &visit->scope, reference, ret_target, &why))
         return refuse(visit, "$ref", "%.200s: %s", reference, why.text);
-    for (const struct visit *above = visit; above != NULL; above = above->parent)
+    for (const struct visit *above = visit; above != nullptr; above = above->parent)
         if (above->scope.schema == ret_target->schema)
             return !end_cycle(visit, above) &&
                    refuse(visit, "$ref",
@@ -355,7 +355,7 @@ static void add_reference(struct visit *visit, const json_t *value, json_t *resu
     struct schema_scope target;
 
     visit->translator->n_bytes += json_string_length(value);
-    if (reference == NULL) {
+    if (reference == nullptr) {
         (void)refuse(visit, "$ref",
                      "must be a string; in YAML, a text that begins with # needs quotes");
         return;
@@ -364,7 +364,7 @@ static void add_reference(struct visit *visit, const json_t *value, json_t *resu
         return;
     const char *folder_end = strrchr(target.path, '/');
     const bool is_elsewhere =
-        reference[0] == '#' && target.file != visit->translator->file && folder_end != NULL;
+        reference[0] == '#' && target.file != visit->translator->file && folder_end != nullptr;
     if (visit->depth > 1)
         note(visit, "a reference was resolved");
     schema_also(result,
@@ -379,7 +379,7 @@ static void drop_beside_reference(struct visit *visit, const char *keyword, cons
     struct error_detail ignored = {""};
     struct schema_scope target;
 
-    if (strcmp(keyword, "type") != 0 && reference != NULL &&
+    if (strcmp(keyword, "type") != 0 && reference != nullptr &&
         schema_locate(&visit->translator->library, &visit->scope, reference, &target, &ignored) &&
         !json_equal(value, json_object_get(target.schema, keyword)))
         drop_constraint(
@@ -402,13 +402,13 @@ static json_t *translate_object(struct visit *visit)
     {
         if (!is_within_limits(visit) || !keeps(visit, keyword, value))
             continue;
-        if (reference == NULL || !visit->scope.is_old || keyword_role(keyword) >= KEYWORD_REMARK)
+        if (reference == nullptr || !visit->scope.is_old || keyword_role(keyword) >= KEYWORD_REMARK)
             (void)json_object_set(kept, keyword, value);
         else if (!json_is_true(value) || keyword_role(keyword) == KEYWORD_CHECK)
             drop_beside_reference(visit, keyword, value);
     }
     json_t *result = schema_map(kept, translate_subschema, visit);
-    if (reference != NULL)
+    if (reference != nullptr)
         add_reference(visit, reference, result);
     if (visit->is_universal) {
         note(visit, "a recursive schema that accepts every value became {}");
@@ -441,10 +441,10 @@ void schema_translate(json_t *definition, const char *path, json_t *file,
 {
     struct translator translator = {.report = report,
                                     .library = schema_library_new(),
-                                    .room = mem_resize(NULL, sizeof(struct definition_room)),
+                                    .room = mem_resize(nullptr, sizeof(struct definition_room)),
                                     .verdicts = json_object(),
                                     .file = file};
-    const bool is_bare = json_object_get(file, "steps") == NULL;
+    const bool is_bare = json_object_get(file, "steps") == nullptr;
     struct visit root = {.translator = &translator};
     const char *name;
     json_t *step;
@@ -452,7 +452,7 @@ void schema_translate(json_t *definition, const char *path, json_t *file,
     json_object_foreach(json_object_get(definition, "steps"), name, step)
     {
         json_t *payload = json_object_get(step, "payload");
-        if (payload == NULL)
+        if (payload == nullptr)
             continue;
         struct schema_scope scope =
             schema_scope_of(&translator.library, path, file, is_bare ? file : payload);

@@ -9,7 +9,6 @@
 #define APM2_SCHEMA_TRANSLATE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Both are objects. `notes` maps what was changed to {"what", "where", "count"}, and the names in
  * `refusals` are lines that begin with their place. */

@@ -78,7 +78,7 @@ enum keyword_role keyword_role(const char *keyword)
 
 const char *keyword_at(size_t i)
 {
-    return i < N_ELEMENTS(keywords) ? keywords[i].name : NULL;
+    return i < N_ELEMENTS(keywords) ? keywords[i].name : nullptr;
 }
 
 const char *keyword_meant(const char *unknown)
@@ -104,7 +104,7 @@ const char *keyword_meant(const char *unknown)
             (size > 3 && edit_distance(unknown, keywords[i].name) <= (size > 7 ? 2u : 1u)))
             return keywords[i].name;
     }
-    return edit_distance(unknown, "x-apm2-bytes") <= 2 ? "x-apm2-bytes" : NULL;
+    return edit_distance(unknown, "x-apm2-bytes") <= 2 ? "x-apm2-bytes" : nullptr;
 }
 
 static int by_text(const void *a, const void *b)
@@ -118,7 +118,7 @@ json_t *schema_sorted(json_t *object)
     json_t *sorted = json_object();
     size_t n = 0;
 
-    for (void *at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at))
+    for (void *at = json_object_iter(object); at != nullptr; at = json_object_iter_next(object, at))
         names[n++] = json_object_iter_key(at);
     qsort((void *)names, n, sizeof(*names), by_text);
     for (size_t i = 0; i < n; i++)
@@ -131,7 +131,8 @@ size_t schema_count_checks(json_t *schema)
 {
     size_t n = 0;
 
-    for (void *at = json_object_iter(schema); at != NULL; at = json_object_iter_next(schema, at)) {
+    for (void *at = json_object_iter(schema); at != nullptr;
+         at = json_object_iter_next(schema, at)) {
         const enum keyword_role role = keyword_role(json_object_iter_key(at));
         n += role == KEYWORD_CHECK || role == KEYWORD_SCHEMAS || role == KEYWORD_NAMED;
     }
@@ -141,7 +142,7 @@ size_t schema_count_checks(json_t *schema)
 static json_t *map_keyword(const char *keyword, json_t *value, schema_mapper *map, void *context)
 {
     const enum keyword_role role = keyword_role(keyword);
-    struct schema_slot slot = {keyword, NULL, -1};
+    struct schema_slot slot = {keyword, nullptr, -1};
     json_t *mapped, *member;
 
     if (role == KEYWORD_NAMED && json_is_object(value)) {

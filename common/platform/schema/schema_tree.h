@@ -5,7 +5,6 @@
 #define APM2_SCHEMA_TREE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 enum keyword_role {
     KEYWORD_UNKNOWN,
@@ -18,9 +17,9 @@ enum keyword_role {
 };
 
 enum keyword_role keyword_role(const char *keyword);
-/* Keyword number `i`; NULL: there are no more. */
+/* Keyword number `i`; nullptr: there are no more. */
 const char *keyword_at(size_t i);
-/* The keyword of which an unknown one is a plain misspelling; NULL: none. Every command refuses
+/* The keyword of which an unknown one is a plain misspelling; nullptr: none. Every command refuses
  * these, so further guesses belong in keyword_guess.h. */
 const char *keyword_meant(const char *unknown);
 
@@ -32,7 +31,7 @@ size_t schema_count_checks(json_t *schema);
 /* Where a subschema stands in its parent. */
 struct schema_slot {
     const char *keyword;
-    const char *name; /* NULL: the keyword has no names */
+    const char *name; /* nullptr: the keyword has no names */
     int index;        /* -1: it has no list */
 };
 

@@ -7,8 +7,8 @@
 #include "common/platform/schema/schema_tree.h"
 #include "common/platform/schema/value_json.h"
 
-#define DEPTH_MAX 64u
-#define EXAMINED_MAX 200000u
+constexpr unsigned DEPTH_MAX = 64;
+constexpr unsigned EXAMINED_MAX = 200000;
 
 enum {
     NULLS = 1,
@@ -52,7 +52,7 @@ static bool is_universal(struct position at)
 {
     const struct assumption own = {at.scope.schema, at.assumed};
 
-    for (const struct assumption *one = at.assumed; one != NULL; one = one->outer)
+    for (const struct assumption *one = at.assumed; one != nullptr; one = one->outer)
         if (one->schema == at.scope.schema)
             return true;
     at.assumed = &own;
@@ -73,7 +73,7 @@ static unsigned types_named(const json_t *value)
 
     for (size_t i = 0; i < json_array_size(value); i++)
         types |= types_named(json_array_get(value, i));
-    for (size_t i = 0; i < N_ELEMENTS(names) && name != NULL; i++)
+    for (size_t i = 0; i < N_ELEMENTS(names) && name != nullptr; i++)
         types |= strcmp(name, names[i].name) == 0 ? names[i].types : 0;
     return types;
 }
@@ -107,7 +107,7 @@ static struct types types_of_target(struct position at, const json_t *value)
     struct error_detail ignored = {""};
     struct position target = at;
 
-    return reference != NULL &&
+    return reference != nullptr &&
                    schema_locate(at.library, &at.scope, reference, &target.scope, &ignored)
                ? types_of(target)
                : unknown;
@@ -115,7 +115,8 @@ static struct types types_of_target(struct position at, const json_t *value)
 
 static bool are_universal(struct position at, json_t *named)
 {
-    for (void *one = json_object_iter(named); one != NULL; one = json_object_iter_next(named, one))
+    for (void *one = json_object_iter(named); one != nullptr;
+         one = json_object_iter_next(named, one))
         if (!is_universal(enter(at, json_object_iter_value(one))))
             return false;
     return json_is_object(named);
@@ -160,7 +161,7 @@ static struct types types_of_keyword(struct position at, const char *keyword, js
 static struct types types_of(struct position at)
 {
     json_t *schema = at.scope.schema, *value;
-    const bool is_only_reference = at.scope.is_old && json_object_get(schema, "$ref") != NULL;
+    const bool is_only_reference = at.scope.is_old && json_object_get(schema, "$ref") != nullptr;
     struct types types = {EVERY_TYPE, EVERY_TYPE};
     const char *keyword;
 
@@ -180,6 +181,6 @@ static struct types types_of(struct position at)
 
 bool schema_is_universal(struct schema_library *library, struct schema_scope scope)
 {
-    return is_universal((struct position){library, scope, NULL, 0}) &&
+    return is_universal((struct position){library, scope, nullptr, 0}) &&
            library->n_examined <= EXAMINED_MAX;
 }

@@ -68,9 +68,9 @@ static enum apm_err read_envelope(json_t *payload, struct step_envelope *envelop
     const char *name;
     json_t *value;
 
-    *envelope =
-        (struct step_envelope){.has_if_revision = json_object_get(payload, "if_revision") != NULL};
-    if (json_object_get(payload, "resource") == NULL)
+    *envelope = (struct step_envelope){.has_if_revision =
+                                           json_object_get(payload, "if_revision") != nullptr};
+    if (json_object_get(payload, "resource") == nullptr)
         return explain(ret_detail, APM_ERR_BAD_INPUT,
                        "payload.resource: missing; a step of a registered type names its object");
     json_object_foreach(payload, name, value)
@@ -111,7 +111,7 @@ enum apm_err step_json_address(const json_t *event, struct step_address *ret_add
     if (err == APM_OK)
         *ret_address = (struct step_address){
             .event = json_string_value(json_object_get(event, "type")),
-            .space = space != NULL ? json_string_value(space) : NAMESPACE_KERNEL,
+            .space = space != nullptr ? json_string_value(space) : NAMESPACE_KERNEL,
             .resource = json_string_value(json_object_get(payload, "resource")),
         };
     return err;
@@ -121,7 +121,7 @@ static bool append_envelope(const struct step_envelope *envelope, struct buf *re
 {
     size_t capacity = envelope->data.size + STEP_ENVELOPE_BYTES_MAX;
     uint8_t *out = buf_reserve(ret_bytes, capacity);
-    size_t size = out != NULL ? step_envelope_encode(envelope, out, capacity) : 0;
+    size_t size = out != nullptr ? step_envelope_encode(envelope, out, capacity) : 0;
 
     if (size > 0)
         buf_grow(ret_bytes, size);
@@ -155,13 +155,13 @@ enum apm_err step_json_envelope(const json_t *event, const struct definition *de
 
 /* ---- showing ---- */
 
-/* NULL: its data is not JSON. */
+/* nullptr: its data is not JSON. */
 static json_t *envelope_json(const struct step_envelope *envelope)
 {
     json_t *data = json_of_value(step_data(envelope));
-    json_t *json = data != NULL ? json_object() : NULL;
+    json_t *json = data != nullptr ? json_object() : nullptr;
 
-    for (size_t i = 0; json != NULL && i < N_ELEMENTS(members); i++) {
+    for (size_t i = 0; json != nullptr && i < N_ELEMENTS(members); i++) {
         const struct event_field field = field_of(&members[i]);
         const void *value = (const uint8_t *)envelope + field.offset;
         if (event_field_is_given(&field, value) ||

@@ -21,14 +21,15 @@ struct step_address {
 bool step_json_is_step(const json_t *event);
 
 /* Checks all of such an event that needs no definition. BAD_INPUT names the member. */
-WARN_UNUSED enum apm_err step_json_address(const json_t *event, struct step_address *ret_address,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err step_json_address(const json_t *event, struct step_address *ret_address,
+                                             struct error_detail *ret_detail);
 
 /* Appends the encoded envelope of an event that has passed that check.
  * BAD_INPUT or TOO_LARGE names the field. */
-WARN_UNUSED enum apm_err step_json_envelope(const json_t *event,
-                                            const struct definition *definition,
-                                            struct buf *ret_bytes, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err step_json_envelope(const json_t *event,
+                                              const struct definition *definition,
+                                              struct buf *ret_bytes,
+                                              struct error_detail *ret_detail);
 
 /* As event_json_of, but a step has a "payload" too. It needs no definition. */
 json_t *step_or_event_json(struct span event);

@@ -86,7 +86,7 @@ static bool write_value(struct writer *writer, const json_t *json, uint32_t dept
 static enum apm_err convert(const json_t *json, bool is_payload, struct buf *bytes,
                             struct error_detail *detail)
 {
-    uint8_t *out = mem_resize(NULL, CONVERTED_BYTES_MAX);
+    uint8_t *out = mem_resize(nullptr, CONVERTED_BYTES_MAX);
     struct writer writer = writer_of(out, CONVERTED_BYTES_MAX);
     struct schema_fault fault;
     enum apm_err err = APM_OK;
@@ -125,7 +125,7 @@ static void add_member(json_t *object, struct span name, json_t *value)
     for (size_t i = 0; i < name.size; i++)
         (void)(name.data[i] == 0 ? buf_text(&shown, "\xe2\x90\x80")
                                  : buf_char(&shown, (char)name.data[i]));
-    while (json_object_get(object, buf_str(&shown)) != NULL)
+    while (json_object_get(object, buf_str(&shown)) != nullptr)
         (void)buf_printf(&shown, "#%zu", json_object_size(object));
     MUST(json_object_set_new_nocheck(object, buf_str(&shown), value) == 0);
     buf_release(&shown);
@@ -168,12 +168,12 @@ json_t *json_of_value(struct span bytes)
 {
     struct reader reader = reader_of(bytes);
 
-    return value_check_document(bytes, NULL) ? read_value(&reader) : NULL;
+    return value_check_document(bytes, nullptr) ? read_value(&reader) : nullptr;
 }
 
 const char *value_json_word(const json_t *json)
 {
     const char *text = json_string_value(json);
 
-    return text != NULL && strlen(text) == json_string_length(json) ? text : NULL;
+    return text != nullptr && strlen(text) == json_string_length(json) ? text : nullptr;
 }

@@ -13,17 +13,17 @@
 #include "common/platform/os/explain.h"
 
 /* Appends the value. TOO_LARGE: beyond the limits of a payload, or the buffer's maximum. */
-WARN_UNUSED enum apm_err value_of_json(const json_t *json, struct buf *ret_bytes,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err value_of_json(const json_t *json, struct buf *ret_bytes,
+                                         struct error_detail *ret_detail);
 
 /* The same for a document that has limits of its own: only the buffer's maximum applies. */
-WARN_UNUSED enum apm_err value_of_json_document(const json_t *json, struct buf *ret_bytes,
-                                                struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err value_of_json_document(const json_t *json, struct buf *ret_bytes,
+                                                  struct error_detail *ret_detail);
 
-/* A new reference. NULL: the bytes are not one canonical value. */
+/* A new reference. nullptr: the bytes are not one canonical value. */
 json_t *json_of_value(struct span bytes);
 
-/* A string as a C string. NULL: it is no string, or contains a zero byte. */
+/* A string as a C string. nullptr: it is no string, or contains a zero byte. */
 const char *value_json_word(const json_t *json);
 
 #endif

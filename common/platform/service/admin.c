@@ -14,10 +14,10 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#define MESSAGES_PER_TURN 64u
-#define IDENTITY_BYTES_MAX 255u
-#define QUEUE_MESSAGES_MAX 1000
-#define LINGER_MS 500
+constexpr unsigned MESSAGES_PER_TURN = 64;
+constexpr unsigned IDENTITY_BYTES_MAX = 255;
+constexpr int QUEUE_MESSAGES_MAX = 1000;
+constexpr int LINGER_MS = 500;
 
 /* A query whose answer is owed. */
 struct ticket {
@@ -61,7 +61,7 @@ void admin_error_body(struct buf *body, const char *message, const char *hint)
     buf_clear(body);
     buf_text(body, "{\"message\":");
     buf_json_string(body, log_text(message));
-    if (hint != NULL) {
+    if (hint != nullptr) {
         buf_text(body, ",\"hint\":");
         buf_json_string(body, log_text(hint));
     }
@@ -111,14 +111,14 @@ static void finish(struct admin *admin, struct asker asker, enum apm_err err, st
         err = APM_ERR_TOO_LARGE;
         admin_error_body(body, "the reply is too large", "ask for less");
     } else if (err != APM_OK && body->size == 0) {
-        admin_error_body(body, apm_err_text(err), NULL);
+        admin_error_body(body, apm_err_text(err), nullptr);
     }
     send_answer(admin, asker, err, buf_span(body));
 }
 
 static void list_verbs(const struct admin_query *rows, struct buf *text)
 {
-    for (; rows != NULL && rows->verb != NULL; rows++) {
+    for (; rows != nullptr && rows->verb != nullptr; rows++) {
         buf_printf(text, " %s", rows->verb);
     }
 }
@@ -142,21 +142,21 @@ static void refuse_verb(const struct admin *admin, struct span verb, struct buf 
 
 static const struct admin_query *find_row(const struct admin_query *rows, struct span verb)
 {
-    for (; rows != NULL && rows->verb != NULL; rows++) {
+    for (; rows != nullptr && rows->verb != nullptr; rows++) {
         if (span_eq(log_text(rows->verb), verb)) {
             return rows;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* NULL: no service answers this verb. ret_state is the state of the table that has it. */
+/* nullptr: no service answers this verb. ret_state is the state of the table that has it. */
 static const struct admin_query *find_query(const struct admin *admin, struct span verb,
                                             void **ret_state)
 {
     const struct admin_query *row = find_row(admin->config.queries, verb);
     *ret_state = admin->config.state;
-    if (row == NULL) {
+    if (row == nullptr) {
         row = find_row(admin->config.frame_queries, verb);
         *ret_state = admin->config.frame_state;
     }
@@ -186,12 +186,12 @@ static void answer_query(struct admin *admin, struct asker asker, const struct w
 {
     struct buf body;
     buf_init(&body, JSON_BYTES_MAX);
-    void *state = NULL;
+    void *state = nullptr;
     const struct admin_query *row = find_query(admin, query->verb, &state);
-    if (row == NULL) {
+    if (row == nullptr) {
         refuse_verb(admin, query->verb, &body);
         finish(admin, asker, APM_ERR_USAGE, &body);
-    } else if (row->answer != NULL) {
+    } else if (row->answer != nullptr) {
         enum apm_err err = row->answer(state, query->args, &body);
         finish(admin, asker, err, &body);
     } else {
@@ -239,7 +239,7 @@ static void on_frame(struct admin *admin, struct span from, struct span frame)
     }
     if (message.id == WIRE_query) {
         answer_query(admin, (struct asker){from, message.query.request}, &message.query);
-    } else if (admin->config.client != NULL) {
+    } else if (admin->config.client != nullptr) {
         admin->config.client(admin->config.state, from, frame);
     } else {
         LOG_WARN("admin_unexpected_message", F_STR("message", wire_name(message.id)));
@@ -287,10 +287,9 @@ static bool receive(struct admin *admin)
     return true;
 }
 
-static bool on_readable(void *arg, short revents)
+static bool on_readable(void *arg, short)
 {
     struct admin *admin = arg;
-    (void)revents;
     for (unsigned i = 0; i < MESSAGES_PER_TURN; i++) {
         if (!receive(admin)) {
             return false;
@@ -364,9 +363,9 @@ enum apm_err admin_start(const struct admin_config *config, struct admin **ret_a
     admin->config = *config;
     memcpy(admin->path, path, sizeof(path));
     admin->socket = zmq_socket(config->zmq, ZMQ_ROUTER);
-    err = admin->socket == NULL ? APM_ERR_IO : open_socket(admin);
+    err = admin->socket == nullptr ? APM_ERR_IO : open_socket(admin);
     if (err != APM_OK) {
-        if (admin->socket != NULL)
+        if (admin->socket != nullptr)
             zmq_close(admin->socket);
         free(admin);
         return err;
@@ -394,12 +393,12 @@ void admin_keep_path(struct admin *admin)
 
 void admin_destroy(struct admin **admin)
 {
-    if (*admin == NULL)
+    if (*admin == nullptr)
         return;
     loop_remove_socket((*admin)->config.loop, (*admin)->socket);
     loop_remove_hook((*admin)->config.loop, *admin);
     zmq_close((*admin)->socket);
     (void)unlink((*admin)->path);
     free(*admin);
-    *admin = NULL;
+    *admin = nullptr;
 }

@@ -46,8 +46,8 @@ struct admin_config {
     struct loop *loop;
     const char *run_dir;
     const char *service;               /* "apm2-consensus": the socket is consensus.sock */
-    const struct admin_query *queries; /* NULL: none */
-    /* Verbs that every service answers, with a state of their own; NULL: none. */
+    const struct admin_query *queries; /* nullptr: none */
+    /* Verbs that every service answers, with a state of their own; nullptr: none. */
     const struct admin_query *frame_queries;
     void *frame_state;
     /* Any other message, by one client; `from` and `frame` die with the call. */
@@ -56,7 +56,7 @@ struct admin_config {
 };
 
 /* APM_ERR_CONFIG when the path is too long, PORT_IN_USE when it cannot be bound. */
-WARN_UNUSED enum apm_err admin_start(const struct admin_config *config, struct admin **ret_admin);
+[[nodiscard]] enum apm_err admin_start(const struct admin_config *config, struct admin **ret_admin);
 void admin_destroy(struct admin **admin);
 
 /* Once a second or so. Binds the socket anew if its path was removed: cleaners of temporary
@@ -69,7 +69,7 @@ void admin_answer(struct admin *admin, uint64_t ticket, enum apm_err err, struct
 /* To a client heard from, by its `from`. False when it is gone or its queue is full. */
 bool admin_send(struct admin *admin, struct span to, struct span frame);
 
-/* {"message": ..., "hint": ...} for an error's body; hint may be NULL. */
+/* {"message": ..., "hint": ...} for an error's body; hint may be nullptr. */
 void admin_error_body(struct buf *body, const char *message, const char *hint);
 /* The same for a query's handler, which returns `err`. */
 static inline enum apm_err admin_refuse(struct buf *ret_body, enum apm_err err, const char *message,
@@ -80,26 +80,26 @@ static inline enum apm_err admin_refuse(struct buf *ret_body, enum apm_err err, 
 }
 
 /* <run_dir>/<service without "apm2-">.sock into out; APM_ERR_CONFIG when too long. */
-WARN_UNUSED enum apm_err admin_path(const char *run_dir, const char *service,
-                                    char ret_path[ADMIN_PATH_MAX + 1]);
+[[nodiscard]] enum apm_err admin_path(const char *run_dir, const char *service,
+                                      char ret_path[ADMIN_PATH_MAX + 1]);
 
 /* ---- the client's half ---- */
 
 /* UNREACHABLE when nobody listens on the path, DENIED; never waits. */
-WARN_UNUSED enum apm_err admin_probe(const char *path);
+[[nodiscard]] enum apm_err admin_probe(const char *path);
 
 struct admin_question {
     const char *run_dir;
     const char *service;
     const char *verb;
-    const char *args_json; /* NULL: none */
+    const char *args_json; /* nullptr: none */
     uint64_t timeout_ms;
 };
 
 /* Asks and waits. The error is the service's, or UNREACHABLE when nobody listens,
  * TIMED_OUT when nobody answers; ret_body holds the answer's body, empty in the last
  * two cases. ret_body is the caller's, initialised. */
-WARN_UNUSED enum apm_err admin_ask(const struct admin_question *question, struct buf *ret_body);
+[[nodiscard]] enum apm_err admin_ask(const struct admin_question *question, struct buf *ret_body);
 
 /* One frame to the service, and the first message of id `reply` that comes back. */
 struct admin_exchange {
@@ -109,8 +109,8 @@ struct admin_exchange {
     enum wire_id reply;
     uint64_t timeout_ms;
 };
-WARN_UNUSED enum apm_err admin_exchange(const struct admin_exchange *exchange,
-                                        struct buf *ret_frame);
+[[nodiscard]] enum apm_err admin_exchange(const struct admin_exchange *exchange,
+                                          struct buf *ret_frame);
 
 /* The error of this name; FAILED for a newer program's. */
 enum apm_err admin_err_named(struct span name);

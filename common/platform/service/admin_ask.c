@@ -5,7 +5,7 @@
 #include "common/platform/service/sibling.h"
 #include "common/pure/wire/wire.h"
 
-#define REQUEST 1u /* one question per connection */
+constexpr unsigned REQUEST = 1; /* one question per connection */
 
 enum apm_err admin_probe(const char *path)
 {

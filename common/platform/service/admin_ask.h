@@ -9,7 +9,7 @@
 
 /* Like admin_exchange, but the frame goes to one process only. CLOSED: the connection ended without
  * a reply, and the service may or may not have acted on the frame. */
-WARN_UNUSED enum apm_err admin_exchange_once(const struct admin_exchange *exchange,
-                                             struct buf *ret_frame);
+[[nodiscard]] enum apm_err admin_exchange_once(const struct admin_exchange *exchange,
+                                               struct buf *ret_frame);
 
 #endif

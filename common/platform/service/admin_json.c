@@ -6,16 +6,16 @@
 
 json_t *admin_args(struct span args)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     struct error_detail detail;
 
-    return args.size > 0 && json_read(args, &json, &detail) == APM_OK ? json : NULL;
+    return args.size > 0 && json_read(args, &json, &detail) == APM_OK ? json : nullptr;
 }
 
 enum apm_err admin_body(json_t *body, struct buf *ret_body)
 {
     char *text = json_dumps(body, JSON_COMPACT | JSON_PRESERVE_ORDER);
-    bool fits = text != NULL && buf_text(ret_body, text);
+    bool fits = text != nullptr && buf_text(ret_body, text);
 
     free(text);
     json_decref(body);

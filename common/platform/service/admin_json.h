@@ -9,10 +9,10 @@
 #include "common/platform/os/buf.h"
 #include "common/pure/base/err.h"
 
-/* A new reference; NULL when there are none, or none that can be read. */
+/* A new reference; nullptr when there are none, or none that can be read. */
 json_t *admin_args(struct span args);
 
 /* Prints the body into the answer and lets it go. TOO_LARGE: it does not fit. */
-WARN_UNUSED enum apm_err admin_body(json_t *body, struct buf *ret_body);
+[[nodiscard]] enum apm_err admin_body(json_t *body, struct buf *ret_body);
 
 #endif

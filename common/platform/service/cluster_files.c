@@ -13,7 +13,7 @@
 
 static bool copy_text(char *out, size_t capacity, const char *text)
 {
-    return text != NULL && snprintf(out, capacity, "%s", text) < (int)capacity;
+    return text != nullptr && snprintf(out, capacity, "%s", text) < (int)capacity;
 }
 
 static bool copy_member(char *out, size_t capacity, const json_t *object, const char *name)
@@ -52,7 +52,7 @@ enum apm_err cluster_files_read(const char *dir, struct cluster *ret_cluster,
 {
     char path[CLUSTER_PATH_MAX + 16];
     (void)snprintf(path, sizeof(path), "%s/cluster.json", dir);
-    json_t *file = NULL;
+    json_t *file = nullptr;
     if (json_input_file(path, JSON_BYTES_MAX, JSON_INPUT_DENSE, &file, ret_detail) != APM_OK)
         return APM_ERR_CONFIG;
 
@@ -68,7 +68,7 @@ enum apm_err cluster_files_read(const char *dir, struct cluster *ret_cluster,
 enum apm_err cluster_files_read_host(struct cluster *ret_cluster, struct buf *ret_message)
 {
     struct conf_sources sources = {.file = CLUSTER_HOST_CONFIG, .environment = environ};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     enum apm_err err = conf_read(&sources, &conf, ret_message);
 
     if (err != APM_OK)
@@ -94,9 +94,9 @@ bool cluster_files_user_dir(const char *variable, const char *fallback, const ch
     const char *chosen = getenv(variable), *home = getenv("HOME");
     int n = -1;
 
-    if (chosen != NULL && chosen[0] == '/')
+    if (chosen != nullptr && chosen[0] == '/')
         n = snprintf(out, capacity, "%s/%s", chosen, name);
-    else if (home != NULL && home[0] == '/')
+    else if (home != nullptr && home[0] == '/')
         n = snprintf(out, capacity, "%s/%s/%s", home, fallback, name);
     return n > 0 && (size_t)n < capacity;
 }
@@ -126,8 +126,8 @@ enum apm_err cluster_files_read_contexts(json_t **ret_file, struct error_detail 
 
 bool cluster_files_find(const char *name, char ret_dir[CLUSTER_PATH_MAX])
 {
-    json_t *file = NULL;
-    bool is_found = cluster_files_read_contexts(&file, NULL) == APM_OK &&
+    json_t *file = nullptr;
+    bool is_found = cluster_files_read_contexts(&file, nullptr) == APM_OK &&
                     copy_member(ret_dir, CLUSTER_PATH_MAX, json_object_get(file, "clusters"), name);
 
     json_decref(file);
@@ -136,5 +136,5 @@ bool cluster_files_find(const char *name, char ret_dir[CLUSTER_PATH_MAX])
 
 bool cluster_files_is_path(const char *text)
 {
-    return strchr(text, '/') != NULL || strcmp(text, ".") == 0;
+    return strchr(text, '/') != nullptr || strcmp(text, ".") == 0;
 }

@@ -41,11 +41,11 @@ struct cluster {
 };
 
 /* Reads cluster.json in the directory. CONFIG: it is missing or malformed. */
-WARN_UNUSED enum apm_err cluster_files_read(const char *dir, struct cluster *ret_cluster,
-                                            struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err cluster_files_read(const char *dir, struct cluster *ret_cluster,
+                                              struct error_detail *ret_detail);
 /* Reads the installed node's configuration. A failure is explained in ret_message. */
-WARN_UNUSED enum apm_err cluster_files_read_host(struct cluster *ret_cluster,
-                                                 struct buf *ret_message);
+[[nodiscard]] enum apm_err cluster_files_read_host(struct cluster *ret_cluster,
+                                                   struct buf *ret_message);
 
 /* Where this user keeps one kind of files: `name` in the folder that the XDG variable names, or
  * else in `fallback` below the home. False: neither is set, or the path is too long. */
@@ -55,8 +55,8 @@ bool cluster_files_user_dir(const char *variable, const char *fallback, const ch
 bool cluster_files_contexts_dir(char out[CLUSTER_PATH_MAX]);
 bool cluster_files_contexts_path(char out[CLUSTER_PATH_MAX + 16]);
 /* A file that is missing or empty names no clusters: *ret_file is then left as it is. */
-WARN_UNUSED enum apm_err cluster_files_read_contexts(json_t **ret_file,
-                                                     struct error_detail *detail);
+[[nodiscard]] enum apm_err cluster_files_read_contexts(json_t **ret_file,
+                                                       struct error_detail *detail);
 /* Looks a name up in contexts.json. */
 bool cluster_files_find(const char *name, char ret_dir[CLUSTER_PATH_MAX]);
 /* Returns true if the text can only be a path, and never a name in contexts.json. */

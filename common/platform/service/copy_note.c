@@ -9,7 +9,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 
-#define NOTE_BYTES_MAX 4096u
+constexpr unsigned NOTE_BYTES_MAX = 4096;
 
 char *copy_note_path(const struct conf *conf)
 {
@@ -21,7 +21,7 @@ struct copy_note copy_note_read(const struct conf *conf)
     struct copy_note note = {.copy.is_wanted = conf_str(conf, SETTING_backup_command)[0] != 0};
     struct error_detail ignored;
     char *path = copy_note_path(conf);
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     if (json_read_file(path, NOTE_BYTES_MAX, &json, &ignored) == APM_OK) {
         note.copy = (struct backup_copy){.is_wanted = true,

@@ -24,7 +24,7 @@ char *copy_note_path(const struct conf *conf);
 struct copy_note copy_note_read(const struct conf *conf);
 
 /* Removes the file if no copy is wanted. */
-WARN_UNUSED enum apm_err copy_note_write(const struct conf *conf, const struct copy_note *note,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err copy_note_write(const struct conf *conf, const struct copy_note *note,
+                                           struct error_detail *ret_detail);
 
 #endif

@@ -71,7 +71,7 @@ void crash_count_read(const char *run_dir, struct crash_facts ret_crashes[SERVIC
 
     for (uint32_t i = 0; i < SERVICES_MAX; i++) {
         ret_crashes[i] = (struct crash_facts){.service = names[i]};
-        if (names[i] == NULL)
+        if (names[i] == nullptr)
             continue;
         char *path = path_of(run_dir, names[i]);
         const struct record record = read_record(path);
@@ -84,7 +84,7 @@ void crash_count_read(const char *run_dir, struct crash_facts ret_crashes[SERVIC
 
 void crash_count_find_alive(const char *run_dir, struct crash_facts crashes[SERVICES_MAX])
 {
-    for (uint32_t i = 0; i < SERVICES_MAX && crashes[i].service != NULL; i++) {
+    for (uint32_t i = 0; i < SERVICES_MAX && crashes[i].service != nullptr; i++) {
         char *path = mem_printf("%s/apm2-%s.lock", run_dir, crashes[i].service);
         crashes[i].is_alive = lock_is_held(path);
         free(path);

@@ -20,7 +20,7 @@ struct health_report *health_report(struct health_reports *reports, enum reason_
     va_list args;
 
     (void)snprintf(report->id, sizeof(report->id), "%s", reason_row_of(id)->id);
-    if (validator != NULL)
+    if (validator != nullptr)
         (void)snprintf(report->validator, sizeof(report->validator), "%s", validator);
     va_start(args, format);
     (void)vsnprintf(report->detail, sizeof(report->detail), format, args);
@@ -49,7 +49,7 @@ void health_report_limits(struct health_reports *reports, const struct metrics *
     for (size_t i = 0; i < N_ELEMENTS(limits); i++) {
         const double value = metric_value(metrics, limits[i].metric);
         if (value > limits[i].limit && !has_later_limit(i, value))
-            (void)health_report(reports, limits[i].id, NULL, "%.0f", value);
+            (void)health_report(reports, limits[i].id, nullptr, "%.0f", value);
     }
 }
 

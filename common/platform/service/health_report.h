@@ -26,7 +26,7 @@ void health_report_limits(struct health_reports *reports, const struct metrics *
 /* [{"id", "validator", "service", "detail", "extra"}] */
 json_t *reports_to_json(const struct health_reports *reports);
 
-/* Appends those of such a list, which may be NULL. `service` is for reports that name none. */
+/* Appends those of such a list, which may be nullptr. `service` is for reports that name none. */
 void reports_add_json(struct health_reports *reports, const json_t *list, const char *service);
 
 #endif

@@ -32,9 +32,10 @@ static void finish_put(struct observation_client *observe, uint64_t number, enum
 {
     static const struct hash none = {{0}};
 
-    if (observe->events.put != NULL)
+    if (observe->events.put != nullptr)
         observe->events.put(observe->events.context, number, err,
-                            reply != NULL ? &reply->feed : &none, reply != NULL ? reply->seq : 0);
+                            reply != nullptr ? &reply->feed : &none,
+                            reply != nullptr ? reply->seq : 0);
 }
 
 bool observation_record_decode(struct span bytes, struct observation_record *ret_observed)
@@ -56,14 +57,14 @@ static void finish_page(struct observation_client *observe, uint64_t number, enu
     size_t cursor = 0;
     struct span bytes;
 
-    while (page != NULL && blobs_next(&page->records, &cursor, &bytes)) {
+    while (page != nullptr && blobs_next(&page->records, &cursor, &bytes)) {
         struct observation_record observed;
-        if (observation_record_decode(bytes, &observed) && observe->events.record != NULL)
+        if (observation_record_decode(bytes, &observed) && observe->events.record != nullptr)
             observe->events.record(observe->events.context, number, &observed);
     }
-    if (observe->events.page != NULL)
-        observe->events.page(observe->events.context, number, err, page != NULL ? page->next : 0,
-                             page != NULL && page->is_end != 0);
+    if (observe->events.page != nullptr)
+        observe->events.page(observe->events.context, number, err, page != nullptr ? page->next : 0,
+                             page != nullptr && page->is_end != 0);
 }
 
 /* Frees the request before its callback, which may ask for more. */
@@ -105,9 +106,9 @@ static void give_up(struct observation_client *observe, struct asked *asked)
 
     asked->number = 0;
     if (gone.is_put)
-        finish_put(observe, gone.number, APM_ERR_TIMED_OUT, NULL);
+        finish_put(observe, gone.number, APM_ERR_TIMED_OUT, nullptr);
     else
-        finish_page(observe, gone.number, APM_ERR_TIMED_OUT, NULL);
+        finish_page(observe, gone.number, APM_ERR_TIMED_OUT, nullptr);
 }
 
 static void turn(void *arg, uint64_t now_ms)
@@ -137,14 +138,15 @@ static struct asked *free_place(struct observation_client *observe)
     for (uint32_t i = 0; i < OBSERVATION_CLIENT_REQUESTS_MAX; i++)
         if (observe->asked[i].number == 0)
             return &observe->asked[i];
-    return NULL;
+    return nullptr;
 }
 
 /* The message already names the number `last_number + 1`. */
 static uint64_t send(struct observation_client *observe, enum wire_id id, const void *message)
 {
     struct asked *asked = free_place(observe);
-    size_t size = asked == NULL ? 0 : wire_encode(id, message, observe->out, sizeof(observe->out));
+    size_t size =
+        asked == nullptr ? 0 : wire_encode(id, message, observe->out, sizeof(observe->out));
 
     /* Without a connection this fails at once: nothing waits in a queue
      * that its writer has given up. */
@@ -213,10 +215,10 @@ struct observation_client *observation_client_new(void *zmq, struct loop *loop, 
 
 void observation_client_destroy(struct observation_client **observe)
 {
-    if (*observe == NULL)
+    if (*observe == nullptr)
         return;
     loop_remove_hook((*observe)->loop, *observe);
     sibling_close(&(*observe)->sibling);
     free(*observe);
-    *observe = NULL;
+    *observe = nullptr;
 }

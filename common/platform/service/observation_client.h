@@ -56,7 +56,8 @@ struct observation_record {
 
 struct observation_client_events {
     void *context;
-    /* NULL: not interested. feed and seq are meaningful when err is APM_OK. `detail`: why not. */
+    /* nullptr: not interested. feed and seq are meaningful when err is APM_OK. `detail`: why not.
+     */
     void (*put)(void *context, uint64_t request, enum apm_err err, const struct hash *feed,
                 uint64_t seq);
     /* Once per record of a page, in order; then `page` ends it. */

@@ -26,5 +26,5 @@ json_t *observation_to_json(const struct observation_record *observed)
                      (json_int_t)record->seq, "namespace", text_of(record->space), "author",
                      text_of(record->author), "kind", text_of(record->kind), "id",
                      text_of(record->key), "time_ms", (json_int_t)feed_hlc_ms(record->hlc), "held",
-                     held[is_held], "payload", payload != NULL ? payload : json_null());
+                     held[is_held], "payload", payload != nullptr ? payload : json_null());
 }

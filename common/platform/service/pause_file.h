@@ -10,10 +10,10 @@
 
 bool pause_file_exists(const char *data_dir);
 /* Makes or removes it, unless that is done already. */
-WARN_UNUSED enum apm_err pause_file_set(const char *data_dir, bool is_paused);
+[[nodiscard]] enum apm_err pause_file_set(const char *data_dir, bool is_paused);
 
 /* The same file with another text, which says that the node was restored from a backup. */
-WARN_UNUSED enum apm_err pause_file_set_restored(const char *data_dir);
+[[nodiscard]] enum apm_err pause_file_set_restored(const char *data_dir);
 bool pause_file_is_of_restore(const char *data_dir);
 
 #endif

@@ -44,8 +44,8 @@ static bool call_up(struct probe *probe)
         .arg = probe,
     };
 
-    return probe->sibling != NULL || (sibling_probe(probe->path) == APM_OK &&
-                                      sibling_open(&config, &probe->sibling) == APM_OK);
+    return probe->sibling != nullptr || (sibling_probe(probe->path) == APM_OK &&
+                                         sibling_open(&config, &probe->sibling) == APM_OK);
 }
 
 bool probe_is_asking(const struct probe *probe)
@@ -81,7 +81,7 @@ void probe_query(struct probe *probe, const char *verb, const char *args_json, u
         .request = probe->request, .verb = log_text(verb), .args = log_text(args_json)};
     if (!call_up(probe) || send_question(probe, &query) != APM_OK) {
         sibling_close(&probe->sibling);
-        finish(probe, APM_ERR_UNREACHABLE, NULL);
+        finish(probe, APM_ERR_UNREACHABLE, nullptr);
     }
 }
 
@@ -94,9 +94,9 @@ static void take(void *arg, struct span frame)
         answer.request != probe->request || !probe_is_asking(probe))
         return;
     json_t *body =
-        json_loadb((const char *)answer.body.data, answer.body.size, JSON_DECODE_ANY, NULL);
+        json_loadb((const char *)answer.body.data, answer.body.size, JSON_DECODE_ANY, nullptr);
     enum apm_err err = admin_err_named(answer.error);
-    finish(probe, err == APM_OK && body == NULL ? APM_ERR_FAILED : err, body);
+    finish(probe, err == APM_OK && body == nullptr ? APM_ERR_FAILED : err, body);
     json_decref(body);
 }
 
@@ -105,7 +105,7 @@ void probe_turn(struct probe *probe, uint64_t now_ms)
     if (!probe_is_asking(probe) || now_ms < probe->deadline_ms)
         return;
     sibling_close(&probe->sibling);
-    finish(probe, APM_ERR_TIMED_OUT, NULL);
+    finish(probe, APM_ERR_TIMED_OUT, nullptr);
 }
 
 uint64_t probe_deadline_ms(const struct probe *probe)

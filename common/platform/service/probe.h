@@ -22,7 +22,7 @@ struct probe_config {
     struct loop *loop;
     const char *run_dir;
     const char *service; /* "apm2-consensus" */
-    /* The one answer to each question. `body` is NULL unless err is APM_OK or the
+    /* The one answer to each question. `body` is nullptr unless err is APM_OK or the
      * service's own error; it dies with the call. May ask the next question. */
     void (*answered)(void *arg, enum apm_err err, const json_t *body);
     void *arg;
@@ -32,18 +32,18 @@ struct probe_config {
 struct probe {
     struct probe_config config;
     char path[ADMIN_PATH_MAX + 1];
-    struct sibling_client *sibling; /* NULL: not connected */
+    struct sibling_client *sibling; /* nullptr: not connected */
     uint64_t request;
     uint64_t deadline_ms; /* of the question under way; 0: none */
 };
 
 /* APM_ERR_CONFIG: the socket's path is too long. */
-WARN_UNUSED enum apm_err probe_init(struct probe *probe, const struct probe_config *config);
+[[nodiscard]] enum apm_err probe_init(struct probe *probe, const struct probe_config *config);
 void probe_release(struct probe *probe);
 
 bool probe_is_asking(const struct probe *probe);
 
-/* None may be under way. `args_json` NULL: none. UNREACHABLE is told before this returns. */
+/* None may be under way. `args_json` nullptr: none. UNREACHABLE is told before this returns. */
 void probe_query(struct probe *probe, const char *verb, const char *args_json, uint64_t now_ms);
 
 /* Gives up what is over time. */

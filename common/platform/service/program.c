@@ -31,7 +31,7 @@ static bool own_dir(char out[PROGRAM_PATH_MAX])
         return false;
     out[n] = 0;
     char *slash = strrchr(out, '/');
-    if (slash == NULL)
+    if (slash == nullptr)
         return false;
     *slash = 0;
     return true;
@@ -52,8 +52,8 @@ bool program_find(const char *room, const char *name, char ret_path[PROGRAM_PATH
         (void)snprintf(path, sizeof(path), "%s/../%s/%s", dir, room, name);
         found = access(path, X_OK) == 0;
     }
-    char *plain = found ? realpath(path, NULL) : NULL;
-    bool fits = plain != NULL && strlen(plain) < PROGRAM_PATH_MAX;
+    char *plain = found ? realpath(path, nullptr) : nullptr;
+    bool fits = plain != nullptr && strlen(plain) < PROGRAM_PATH_MAX;
     if (fits)
         memcpy(ret_path, plain, strlen(plain) + 1);
     free(plain);

@@ -7,8 +7,6 @@
 #ifndef APM2_PROGRAM_H
 #define APM2_PROGRAM_H
 
-#include <stdbool.h>
-
 #include "schemas/services.def"
 
 #define NODE_SERVICE_ENUM(NAME, name, purpose) NODE_SERVICE_##NAME,

@@ -41,7 +41,7 @@ struct health_reports;
 /* What the frame gives a service; it outlives `stop`. */
 struct service_env {
     const struct conf *conf; /* another one after a reload */
-    struct loop *loop;       /* from here on NULL in prefork */
+    struct loop *loop;       /* from here on nullptr in prefork */
     void *zmq;               /* context */
     struct metrics *metrics;
     struct admin *admin;
@@ -53,7 +53,7 @@ struct service_env {
     bool is_conf_refused; /* at the last reload */
 };
 
-/* NULL where a service has nothing to do. `state` is state_size zeroed bytes. */
+/* nullptr where a service has nothing to do. `state` is state_size zeroed bytes. */
 struct service {
     const char *name;    /* "apm2-consensus" */
     const char *purpose; /* one line for --help */

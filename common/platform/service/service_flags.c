@@ -49,7 +49,7 @@ static const char *keep_key(struct scan *scan, const char *text, size_t size)
 
 static void note_repeat(struct scan *scan, const char *key, const char *earlier, const char *later)
 {
-    if (earlier != NULL && strcmp(earlier, later) != 0)
+    if (earlier != nullptr && strcmp(earlier, later) != 0)
         scan->flags->overridden = key;
 }
 
@@ -77,7 +77,7 @@ static enum apm_err add_flag(struct scan *scan, const char *key, const char *val
 static enum apm_err add_pair(struct scan *scan, const char *pair)
 {
     const char *equals = strchr(pair, '=');
-    if (equals == NULL) {
+    if (equals == nullptr) {
         return refuse(scan, pair, "expected key=value");
     }
     return add_flag(scan, keep_key(scan, pair, (size_t)(equals - pair)), equals + 1);
@@ -85,7 +85,7 @@ static enum apm_err add_pair(struct scan *scan, const char *pair)
 
 static enum apm_err read_valued(struct scan *scan, const char *argument)
 {
-    const char *value = NULL;
+    const char *value = nullptr;
     enum apm_err err = next_value(scan, argument, &value);
     if (err != APM_OK) {
         return err;
@@ -132,8 +132,8 @@ static enum apm_err read_argument(struct scan *scan)
     if (!is_long && strcmp(argument, "-c") != 0) {
         return refuse_word(scan, argument);
     }
-    return is_long && strchr(argument, '=') != NULL ? add_pair(scan, argument + 2)
-                                                    : read_valued(scan, argument);
+    return is_long && strchr(argument, '=') != nullptr ? add_pair(scan, argument + 2)
+                                                       : read_valued(scan, argument);
 }
 
 static size_t bytes_of(int argc, char **argv)
@@ -149,10 +149,10 @@ static size_t bytes_of(int argc, char **argv)
 static const char *default_file(void)
 {
     const char *named = getenv("APM2_CONFIG");
-    if (named != NULL && named[0] != 0) {
+    if (named != nullptr && named[0] != 0) {
         return named;
     }
-    return access(DEFAULT_CONFIG, F_OK) == 0 ? DEFAULT_CONFIG : NULL;
+    return access(DEFAULT_CONFIG, F_OK) == 0 ? DEFAULT_CONFIG : nullptr;
 }
 
 enum apm_err service_flags_parse(int argc, char **argv, struct service_flags *ret_flags,
@@ -181,7 +181,7 @@ enum apm_err service_flags_parse(int argc, char **argv, struct service_flags *re
 void service_flags_release(struct service_flags *flags)
 {
     free(flags->storage);
-    flags->storage = NULL;
+    flags->storage = nullptr;
 }
 
 void service_flags_help(const struct service *service)

@@ -12,14 +12,14 @@
 struct service_flags {
     struct conf_sources sources; /* borrows from argv and the environment */
     char *storage;               /* keys cut out of key=value; service_flags_release */
-    const char *overridden;      /* an option that was given with two values; NULL: none */
+    const char *overridden;      /* an option that was given with two values; nullptr: none */
     bool wants_help;
     bool wants_version;
 };
 
 /* APM_ERR_USAGE: `message` says which argument. */
-WARN_UNUSED enum apm_err service_flags_parse(int argc, char **argv, struct service_flags *ret_flags,
-                                             struct buf *message);
+[[nodiscard]] enum apm_err
+service_flags_parse(int argc, char **argv, struct service_flags *ret_flags, struct buf *message);
 void service_flags_release(struct service_flags *flags);
 
 /* Usage, flags and settings, to standard output. */

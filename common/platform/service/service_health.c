@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define STATUS_UNAVAILABLE 503u
-#define PERIOD_DEFAULT_S 60
+constexpr unsigned STATUS_UNAVAILABLE = 503;
+constexpr int PERIOD_DEFAULT_S = 60;
 
 void health_add(struct health *health, const char *name, bool is_ok, const char *format, ...)
 {
@@ -40,10 +40,9 @@ static bool health_is_ok(const struct health *health)
     return true;
 }
 
-static void answer_livez(void *arg, const struct http_request *request, struct http_answer *answer)
+static void answer_livez(void *arg, const struct http_request *, struct http_answer *answer)
 {
     const struct service_health *health = arg;
-    (void)request;
     bool is_live = health->busy_with[0] != 0 ||
                    clock_mono_ms() - loop_turned_ms(health->env->loop) < LIVE_WITHIN_MS;
     answer->status = is_live ? answer->status : STATUS_UNAVAILABLE;
@@ -72,7 +71,7 @@ static void collect(const struct service_health *health, struct health *ret_chec
     }
     if (health->busy_with[0] != 0) {
         health_add(ret_checks, "responsive", false, "%s", health->busy_with);
-    } else if (health->service->health != NULL) {
+    } else if (health->service->health != nullptr) {
         health->service->health(health->state, ret_checks);
     }
 }
@@ -83,7 +82,7 @@ static const struct health_check *first_failing(const struct health *checks)
     while (i < checks->n && checks->check[i].is_ok) {
         i++;
     }
-    return i < checks->n ? &checks->check[i] : NULL;
+    return i < checks->n ? &checks->check[i] : nullptr;
 }
 
 void service_health_say(struct service_health *health, uint64_t now_ms)
@@ -91,7 +90,7 @@ void service_health_say(struct service_health *health, uint64_t now_ms)
     struct health checks;
     collect(health, &checks);
     const struct health_check *failing = first_failing(&checks);
-    if (failing == NULL) {
+    if (failing == nullptr) {
         if (health->has_said_unready) {
             LOG_INFO("ready_again", F_U64("after_ms", now_ms - health->unready_ms));
             service_status("ready again");
@@ -152,7 +151,7 @@ const struct http_route *service_health_routes(void)
     static const struct http_route routes[] = {{"/livez", answer_livez},
                                                {"/readyz", answer_readyz},
                                                {"/metrics", answer_metrics},
-                                               {NULL, NULL}};
+                                               {nullptr, nullptr}};
     return routes;
 }
 
@@ -194,13 +193,13 @@ static void put_reports(struct buf *json, const struct service_health *health)
     struct health_reports reports;
 
     reports.n = 0;
-    if (health->service->report != NULL)
+    if (health->service->report != nullptr)
         health->service->report(health->state, &reports);
     if (reports.n == 0)
         return;
     json_t *list = reports_to_json(&reports);
     char *text = json_dumps(list, JSON_COMPACT);
-    if (text != NULL)
+    if (text != nullptr)
         buf_printf(json, ",\"reports\":%s", text);
     free(text);
     json_decref(list);
@@ -242,11 +241,10 @@ static enum apm_err query_metrics(void *state, struct span args_json, struct buf
     return APM_OK;
 }
 
-static enum apm_err query_confinement(void *state, struct span args_json, struct buf *ret_body)
+static enum apm_err query_confinement(void *state, struct span, struct buf *ret_body)
 {
     const struct service_health *health = state;
 
-    (void)args_json;
     confinement_describe(health->env->conf, ret_body);
     return APM_OK;
 }
@@ -254,9 +252,10 @@ static enum apm_err query_confinement(void *state, struct span args_json, struct
 const struct admin_query *service_health_queries(void)
 {
     static const struct admin_query queries[] = {
-        {"service", "readiness and all counters", query_service, NULL},
-        {"metrics", "counts and latencies of the last minutes", query_metrics, NULL},
-        {"confinement", "access to the signing key, and the memory limit", query_confinement, NULL},
-        {NULL, NULL, NULL, NULL}};
+        {"service", "readiness and all counters", query_service, nullptr},
+        {"metrics", "counts and latencies of the last minutes", query_metrics, nullptr},
+        {"confinement", "access to the signing key, and the memory limit", query_confinement,
+         nullptr},
+        {nullptr, nullptr, nullptr, nullptr}};
     return queries;
 }

@@ -13,12 +13,12 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define FRAMES_PER_TURN 64u
+constexpr unsigned FRAMES_PER_TURN = 64;
 #define MONITOR "inproc://monitor"
 
 struct sibling_client {
     struct sibling_config config;
-    void *socket;        /* NULL: `received` has closed the sibling, and on_readable frees it */
+    void *socket;        /* nullptr: `received` has closed the sibling, and on_readable frees it */
     bool is_socket_used; /* for the loop */
     bool is_receiving;
     /* Only with keeps_last_frames. ZMQ_IMMEDIATE would make sending fail without a connection, but
@@ -59,28 +59,26 @@ static bool deliver_one(const struct sibling_client *sibling)
     return is_there;
 }
 
-static bool on_readable(void *arg, short revents)
+static bool on_readable(void *arg, short)
 {
     struct sibling_client *sibling = arg;
     uint32_t n = 0;
 
-    (void)revents;
     sibling->is_receiving = true;
-    while (n < FRAMES_PER_TURN && sibling->socket != NULL && deliver_one(sibling))
+    while (n < FRAMES_PER_TURN && sibling->socket != nullptr && deliver_one(sibling))
         n++;
     sibling->is_receiving = false;
-    if (sibling->socket == NULL)
+    if (sibling->socket == nullptr)
         free(sibling);
     return false; /* the loop reports frames that stay in the socket */
 }
 
-static bool on_event(void *arg, short revents)
+static bool on_event(void *arg, short)
 {
     struct sibling_client *sibling = arg;
     uint16_t event = 0;
     int fd = -1;
 
-    (void)revents;
     while (bus_socket_next_event(sibling->monitor, &event, &fd))
         sibling->is_connected = event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
     return false;
@@ -90,10 +88,10 @@ static bool add_monitor(struct sibling_client *sibling)
 {
     sibling->monitor = bus_socket_monitor(sibling->config.zmq, sibling->socket,
                                           ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED);
-    if (sibling->monitor != NULL)
+    if (sibling->monitor != nullptr)
         loop_add_socket(sibling->config.loop, sibling->monitor, &sibling->is_monitor_used,
                         (struct loop_fn){on_event, sibling});
-    return sibling->monitor != NULL;
+    return sibling->monitor != nullptr;
 }
 
 static void configure(void *socket, const struct sibling_config *config)
@@ -114,7 +112,7 @@ enum apm_err sibling_open(const struct sibling_config *config, struct sibling_cl
 {
     void *socket = zmq_socket(config->zmq, ZMQ_DEALER);
 
-    if (socket == NULL)
+    if (socket == nullptr)
         return APM_ERR_IO;
     configure(socket, config);
     struct sibling_client *sibling = mem_new(1, sizeof(*sibling));
@@ -137,23 +135,23 @@ void sibling_close(struct sibling_client **sibling)
 {
     struct sibling_client *self = *sibling;
 
-    if (self == NULL)
+    if (self == nullptr)
         return;
-    if (self->monitor != NULL) {
+    if (self->monitor != nullptr) {
         loop_remove_socket(self->config.loop, self->monitor);
         bus_socket_monitor_end(self->socket, self->monitor);
     }
     loop_remove_socket(self->config.loop, self->socket);
     (void)zmq_close(self->socket);
-    self->socket = NULL;
+    self->socket = nullptr;
     if (!self->is_receiving)
         free(self);
-    *sibling = NULL;
+    *sibling = nullptr;
 }
 
 bool sibling_send(struct sibling_client *sibling, struct span frame)
 {
-    if (sibling->monitor != NULL && !sibling->is_connected)
+    if (sibling->monitor != nullptr && !sibling->is_connected)
         return false;
     sibling->is_socket_used = true;
     return zmq_send(sibling->socket, frame.data, frame.size, ZMQ_DONTWAIT) >= 0;
@@ -181,24 +179,25 @@ enum apm_err sibling_probe(const char *path)
 }
 
 /* Keeps the socket from connecting a second time. The monitor becomes readable when the first
- * connection has failed or ended. NULL: no descriptors are left. */
+ * connection has failed or ended. nullptr: no descriptors are left. */
 static void *monitor_new(void *context, void *socket)
 {
     const int never = -1;
     int failed = zmq_setsockopt(socket, ZMQ_RECONNECT_IVL, &never, sizeof(never));
     MUST(failed == 0);
     if (zmq_socket_monitor(socket, MONITOR, ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED) != 0) {
-        return NULL;
+        return nullptr;
     }
     void *monitor = zmq_socket(context, ZMQ_PAIR);
-    if (monitor != NULL) {
+    if (monitor != nullptr) {
         failed = zmq_connect(monitor, MONITOR);
         MUST(failed == 0);
     }
     return monitor;
 }
 
-/* The first message of the id that is waited for; others are not for us. `monitor` may be NULL. */
+/* The first message of the id that is waited for; others are not for us. `monitor` may be nullptr.
+ */
 static enum apm_err receive(void *socket, void *monitor, uint64_t deadline_ms, enum wire_id id,
                             struct buf *ret_frame)
 {
@@ -210,7 +209,8 @@ static enum apm_err receive(void *socket, void *monitor, uint64_t deadline_ms, e
         zmq_pollitem_t items[] = {{.socket = socket, .events = ZMQ_POLLIN},
                                   {.socket = monitor, .events = ZMQ_POLLIN}};
         uint64_t wait_ms = deadline_ms - now_ms;
-        (void)zmq_poll(items, monitor != NULL ? 2 : 1, wait_ms > INT_MAX ? INT_MAX : (long)wait_ms);
+        (void)zmq_poll(items, monitor != nullptr ? 2 : 1,
+                       wait_ms > INT_MAX ? INT_MAX : (long)wait_ms);
         if (items[0].revents == 0 && items[1].revents != 0) {
             return APM_ERR_CLOSED;
         }
@@ -237,9 +237,9 @@ static enum apm_err exchange_over(void *socket, void *monitor, const char *path,
         return APM_ERR_UNREACHABLE;
     }
     uint64_t deadline_ms = clock_mono_ms() + exchange->timeout_ms;
-    int flags = monitor != NULL ? ZMQ_DONTWAIT : 0; /* only an ended connection has no room */
+    int flags = monitor != nullptr ? ZMQ_DONTWAIT : 0; /* only an ended connection has no room */
     if (zmq_send(socket, exchange->frame.data, exchange->frame.size, flags) < 0) {
-        return monitor != NULL ? APM_ERR_CLOSED : APM_ERR_TIMED_OUT;
+        return monitor != nullptr ? APM_ERR_CLOSED : APM_ERR_TIMED_OUT;
     }
     return receive(socket, monitor, deadline_ms, exchange->reply, ret_frame);
 }
@@ -256,20 +256,21 @@ enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_onc
         return err;
     }
     void *context = zmq_ctx_new();
-    void *socket = context == NULL ? NULL : zmq_socket(context, ZMQ_DEALER);
-    void *monitor = socket != NULL && is_once ? monitor_new(context, socket) : NULL;
+    void *socket = context == nullptr ? nullptr : zmq_socket(context, ZMQ_DEALER);
+    void *monitor = socket != nullptr && is_once ? monitor_new(context, socket) : nullptr;
     err = APM_ERR_IO; /* no descriptors left */
-    if (socket != NULL && (monitor != NULL || !is_once)) {
+    if (socket != nullptr && (monitor != nullptr || !is_once)) {
         err = exchange_over(socket, monitor, path, exchange, ret_frame);
     }
-    if (monitor != NULL) {
-        (void)zmq_socket_monitor(socket, NULL, 0); /* or libzmq would wait to tell a closed one */
+    if (monitor != nullptr) {
+        (void)zmq_socket_monitor(socket, nullptr,
+                                 0); /* or libzmq would wait to tell a closed one */
         zmq_close(monitor);
     }
-    if (socket != NULL) {
+    if (socket != nullptr) {
         zmq_close(socket);
     }
-    if (context != NULL) {
+    if (context != nullptr) {
         zmq_ctx_term(context);
     }
     return err;

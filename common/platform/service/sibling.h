@@ -31,9 +31,9 @@ struct sibling_config {
 };
 
 /* The service need not run yet. IO: no descriptors are left. CONFIG: the path is unusable. */
-WARN_UNUSED enum apm_err sibling_open(const struct sibling_config *config,
-                                      struct sibling_client **ret_sibling);
-/* Drops the frames that still wait. Accepts a sibling that is NULL. */
+[[nodiscard]] enum apm_err sibling_open(const struct sibling_config *config,
+                                        struct sibling_client **ret_sibling);
+/* Drops the frames that still wait. Accepts a sibling that is nullptr. */
 void sibling_close(struct sibling_client **sibling);
 
 /* Returns false if there is no connection or the queue is full. */
@@ -42,11 +42,11 @@ bool sibling_send(struct sibling_client *sibling, struct span frame);
 /* ---- without a loop, on any thread ---- */
 
 /* UNREACHABLE if nobody listens on the path, or DENIED. Never waits. */
-WARN_UNUSED enum apm_err sibling_probe(const char *path);
+[[nodiscard]] enum apm_err sibling_probe(const char *path);
 
 /* Connects, sends the frame and waits for the reply. With `is_once`, a connection that ends is not
  * made again, and the result is CLOSED. */
-WARN_UNUSED enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_once,
-                                          struct buf *ret_frame);
+[[nodiscard]] enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_once,
+                                            struct buf *ret_frame);
 
 #endif

@@ -26,7 +26,7 @@ void report_database(struct health_reports *reports, const struct db_finding *fi
     if (finding->cause == DB_CAUSE_NONE)
         return;
     struct health_report *report =
-        health_report(reports, rows[finding->cause], NULL, "%s", finding->detail);
+        health_report(reports, rows[finding->cause], nullptr, "%s", finding->detail);
     if (finding->cause == DB_CAUSE_LOCK)
         (void)snprintf(report->extra, sizeof(report->extra), "%" PRIu64, finding->pid);
 }
@@ -59,6 +59,6 @@ void report_disk(struct health_reports *reports, enum disk_cause cause, const ch
             return;
         }
     }
-    struct health_report *report = health_report(reports, rows[cause], NULL, "%s", folder);
+    struct health_report *report = health_report(reports, rows[cause], nullptr, "%s", folder);
     memcpy(report->extra, report->detail, sizeof(report->extra));
 }

@@ -7,7 +7,7 @@ json_t *quoted_json(const char *text)
     char ascii[REASON_BYTES];
     json_t *json = json_string(text);
 
-    if (json != NULL)
+    if (json != nullptr)
         return json;
     (void)snprintf(ascii, sizeof(ascii), "%s", text);
     for (char *c = ascii; *c != 0; c++)
@@ -18,7 +18,7 @@ json_t *quoted_json(const char *text)
 void json_copy_cut(char *text, size_t capacity, const json_t *object, const char *name)
 {
     const char *from = json_string_value(json_object_get(object, name));
-    size_t size = from == NULL ? 0 : strlen(from);
+    size_t size = from == nullptr ? 0 : strlen(from);
 
     if (size >= capacity) {
         size = capacity - 1;
@@ -46,7 +46,7 @@ static void read_others(const json_t *list, struct reason *reason)
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *id = json_string_value(json_array_get(list, i));
         const size_t size = strlen(reason->others), room = sizeof(reason->others) - size;
-        if (id != NULL && strlen(id) + 1 < room)
+        if (id != nullptr && strlen(id) + 1 < room)
             (void)snprintf(reason->others + size, room, "%s ", id);
     }
 }

@@ -84,7 +84,7 @@ size_t edge_cases_count(void)
 static void read_hex(const char *hex, uint8_t *ret_bytes, size_t size)
 {
     MUST(strlen(hex) == 2 * size &&
-         sodium_hex2bin(ret_bytes, size, hex, 2 * size, NULL, NULL, NULL) == 0);
+         sodium_hex2bin(ret_bytes, size, hex, 2 * size, nullptr, nullptr, nullptr) == 0);
 }
 
 struct edge_case edge_case_at(size_t i)

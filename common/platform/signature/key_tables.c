@@ -5,8 +5,8 @@
 
 #include "common/pure/base/must.h"
 
-_Static_assert(sizeof((struct key_tables_config){0}.seed) == crypto_shorthash_KEYBYTES,
-               "the seed is a hash's key");
+static_assert(sizeof((struct key_tables_config){0}.seed) == crypto_shorthash_KEYBYTES,
+              "the seed is a hash's key");
 
 static const uint32_t n_to_earn[ED25519_SIZES] = {
     [ED25519_SMALL] = KEY_TABLES_SMALL_EARNED,
@@ -21,7 +21,7 @@ void key_tables_init(struct key_tables *tables, const struct key_tables_config *
         tables->tiers[size].size = size;
     }
     tables->config = *config;
-    MUST(pthread_mutex_init(&tables->lock, NULL) == 0);
+    MUST(pthread_mutex_init(&tables->lock, nullptr) == 0);
 }
 
 void key_tables_release(struct key_tables *tables)
@@ -48,7 +48,7 @@ static uint32_t tag_of(const struct key *key)
 
 /* ---- readers ---- */
 
-/* The key's place, whose table stays as it is until leave(). NULL: it has none. */
+/* The key's place, whose table stays as it is until leave(). nullptr: it has none. */
 static struct key_place *enter(struct key_tier *tier, const struct key *key)
 {
     const uint32_t n = atomic_load(&tier->n_tables), tag = tag_of(key);
@@ -62,7 +62,7 @@ static struct key_place *enter(struct key_tier *tier, const struct key *key)
             return place;
         atomic_fetch_sub(&place->users, 1);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void leave(struct key_place *place)
@@ -80,7 +80,7 @@ static enum table_verdict check(const struct key_tables *tables, struct key_tier
 {
     struct key_place *place = enter(tier, key);
 
-    if (place == NULL)
+    if (place == nullptr)
         return TABLE_MISSING;
     bool is_valid = ed25519_verify_by_table(tables->base, place->table, message, sig);
     if (is_valid)
@@ -95,19 +95,19 @@ static struct key_place *find(struct key_tier *tier, const struct key *key)
 {
     struct key_place *place = enter(tier, key);
 
-    if (place != NULL)
+    if (place != nullptr)
         leave(place);
     return place;
 }
 
 static bool ensure_base(struct key_tables *tables)
 {
-    if (tables->base != NULL)
+    if (tables->base != nullptr)
         return true;
-    tables->base = aligned_alloc(_Alignof(struct ed25519_base), sizeof(*tables->base));
-    if (tables->base != NULL)
+    tables->base = aligned_alloc(alignof(struct ed25519_base), sizeof(*tables->base));
+    if (tables->base != nullptr)
         ed25519_base_init(tables->config.path, tables->base);
-    return tables->base != NULL;
+    return tables->base != nullptr;
 }
 
 static struct key_place *append(struct key_tables *tables, struct key_tier *tier,
@@ -115,12 +115,12 @@ static struct key_place *append(struct key_tables *tables, struct key_tier *tier
 {
     const uint32_t at = atomic_load(&tier->n_tables);
     struct ed25519_table *table =
-        aligned_alloc(_Alignof(struct ed25519_table), ed25519_table_bytes(tier->size));
+        aligned_alloc(alignof(struct ed25519_table), ed25519_table_bytes(tier->size));
 
-    if (table == NULL || !ensure_base(tables) ||
+    if (table == nullptr || !ensure_base(tables) ||
         !ed25519_table_init(tables->config.path, key, tier->size, table)) {
         free(table);
-        return NULL;
+        return nullptr;
     }
     tier->places[at].table = table;
     atomic_store(&tier->tags[at], tag_of(key));
@@ -131,7 +131,7 @@ static struct key_place *append(struct key_tables *tables, struct key_tier *tier
 /* The least recently used place without a pin or a reader, if its last use was before `since`. */
 static struct key_place *idlest(struct key_tier *tier, uint64_t since)
 {
-    struct key_place *found = NULL;
+    struct key_place *found = nullptr;
 
     for (uint32_t i = 0; i < atomic_load(&tier->n_tables); i++) {
         struct key_place *place = &tier->places[i];
@@ -152,14 +152,14 @@ static struct key_place *replace(struct key_tables *tables, struct key_tier *tie
 
     do {
         place = idlest(tier, since);
-        if (place == NULL)
-            return NULL;
+        if (place == nullptr)
+            return nullptr;
         nobody = 0;
     } while (!atomic_compare_exchange_strong(&place->users, &nobody, KEY_PLACE_REWRITING));
     bool is_built = ed25519_table_init(tables->config.path, key, tier->size, place->table);
     atomic_store(&tier->tags[place - tier->places], tag_of(&place->table->key));
     atomic_fetch_sub(&place->users, KEY_PLACE_REWRITING);
-    return is_built ? place : NULL;
+    return is_built ? place : nullptr;
 }
 
 /* The key's place, if it has or gets one. */
@@ -168,11 +168,11 @@ static struct key_place *admit(struct key_tables *tables, struct key_tier *tier,
 {
     struct key_place *place = find(tier, key);
 
-    if (place == NULL)
+    if (place == nullptr)
         place = atomic_load(&tier->n_tables) < tables->config.n_places[tier->size]
                     ? append(tables, tier, key)
                     : replace(tables, tier, key, since);
-    if (place != NULL)
+    if (place != nullptr)
         mark_used(tier, place);
     return place;
 }
@@ -182,7 +182,7 @@ static struct key_place *admit(struct key_tables *tables, struct key_tier *tier,
 static struct key_candidate *candidate_for(const struct key_tables *tables, struct key_tier *tier,
                                            const struct key *key, uint64_t now)
 {
-    struct key_candidate *vacant = NULL;
+    struct key_candidate *vacant = nullptr;
     uint64_t hash;
 
     (void)crypto_shorthash((uint8_t *)&hash, key->b, sizeof(key->b), tables->config.seed);
@@ -193,13 +193,13 @@ static struct key_candidate *candidate_for(const struct key_tables *tables, stru
         else if (bucket[i].hash == hash)
             return &bucket[i];
     }
-    if (vacant != NULL) {
+    if (vacant != nullptr) {
         *vacant = (struct key_candidate){.hash = hash, .since = now};
         return vacant;
     }
     for (unsigned i = 0; i < KEY_TABLES_WAYS; i++)
         bucket[i].count--;
-    return NULL;
+    return nullptr;
 }
 
 static void credit(struct key_tables *tables, struct key_tier *tier, const struct key *key)
@@ -208,7 +208,7 @@ static void credit(struct key_tables *tables, struct key_tier *tier, const struc
         return; /* a lost count only delays the table */
     struct key_candidate *candidate =
         candidate_for(tables, tier, key, atomic_fetch_add(&tier->clock, 1) + 1);
-    if (candidate != NULL && ++candidate->count == n_to_earn[tier->size]) {
+    if (candidate != nullptr && ++candidate->count == n_to_earn[tier->size]) {
         candidate->count = 0;
         (void)admit(tables, tier, key, candidate->since);
     }
@@ -237,7 +237,7 @@ void key_tables_credit(struct key_tables *tables, const struct key *key)
 
 static void pin(struct key_place *place)
 {
-    if (place != NULL)
+    if (place != nullptr)
         place->is_pinned = true;
 }
 

@@ -37,8 +37,8 @@ struct key_tables_config {
 #define KEY_PLACE_REWRITING (1u << 31)
 
 struct key_place {
-    _Alignas(64) atomic_uint users; /* readers, plus KEY_PLACE_REWRITING */
-    _Atomic uint64_t used_at;       /* the clock at its last valid signature */
+    alignas(64) atomic_uint users; /* readers, plus KEY_PLACE_REWRITING */
+    _Atomic uint64_t used_at;      /* the clock at its last valid signature */
     struct ed25519_table *table;
     bool is_pinned; /* under the lock */
 };

@@ -11,9 +11,9 @@
 #endif
 
 /* A program that has made this many checks has spent as long on them as the test takes. */
-#define CHECKS_BEFORE_TEST 100u
+constexpr unsigned CHECKS_BEFORE_TEST = 100;
 
-_Static_assert(KEY_TABLES_LARGE_MAX > VALIDATORS_MAX, "actors have room beside the validators");
+static_assert(KEY_TABLES_LARGE_MAX > VALIDATORS_MAX, "actors have room beside the validators");
 
 static struct key_tables tables;
 static struct sig_check_setup setup;
@@ -53,7 +53,7 @@ static const char *first_fault_of_libsodium(void)
         if (libsodium_accepts(&edge.key, edge.message, &edge.sig) != edge.is_valid)
             return edge.name;
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool is_table_right(const struct edge_case *edge)
@@ -86,10 +86,9 @@ static bool passes_edge_cases(enum field_path path)
 
 static void run_test(void)
 {
-    struct key_tables_config config = {
-        .path = sig_check_best_path(),
-        .n_places = {
-            [ED25519_SMALL] = KEY_TABLES_SMALL_MAX, [ED25519_LARGE] = KEY_TABLES_LARGE_MAX}};
+    struct key_tables_config config = {.path = sig_check_best_path(),
+                                       .n_places = {[ED25519_SMALL] = KEY_TABLES_SMALL_MAX,
+                                                    [ED25519_LARGE] = KEY_TABLES_LARGE_MAX}};
 
     MUST(sodium_init() >= 0);
     if (!passes_edge_cases(config.path)) {
@@ -130,8 +129,9 @@ static bool is_accepted_before_test(const struct key *key, struct span message,
 
 static bool check_without_table(const struct key *key, struct span message, const struct sig *sig)
 {
-    bool is_valid = setup.libsodium_fault == NULL ? libsodium_accepts(key, message, sig)
-                                                  : ed25519_verify(setup.path, key, message, sig);
+    bool is_valid = setup.libsodium_fault == nullptr
+                        ? libsodium_accepts(key, message, sig)
+                        : ed25519_verify(setup.path, key, message, sig);
 
     count(&n_without_table);
     if (is_valid)
@@ -152,7 +152,7 @@ bool sig_check_ed25519(const struct key *key, struct span message, const struct 
     count(&n_with_table);
     if (verdict == TABLE_VALID)
         return true;
-    if (setup.libsodium_fault != NULL || !libsodium_accepts(key, message, sig))
+    if (setup.libsodium_fault != nullptr || !libsodium_accepts(key, message, sig))
         return false;
     count(&n_overruled);
     return true;

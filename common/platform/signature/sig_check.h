@@ -18,7 +18,7 @@
 
 struct sig_check_setup {
     enum field_path path;
-    const char *libsodium_fault; /* the first edge case that it judges wrongly; NULL: none */
+    const char *libsodium_fault; /* the first edge case that it judges wrongly; nullptr: none */
 };
 
 /* Tests libsodium and our code with the edge cases, once in a process, in about 5 ms. Services call

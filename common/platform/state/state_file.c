@@ -18,7 +18,7 @@
 #define MAGIC "APM2 state 1\n\0\0"
 #define NAME_FORM "%012" PRIu64 ".state"
 /* The pieces begin at a page. */
-#define HEAD_BYTES 4096u
+constexpr unsigned HEAD_BYTES = 4096;
 #define SLOW_TO_FREE_BYTES ((off_t)16 * MIB)
 
 /* Numbers are big endian. The rest of the head's page is zero. */
@@ -28,7 +28,7 @@ struct head {
     struct hash tail_hash; /* of manifest and debts */
     uint8_t zero[HEAD_BYTES - sizeof(MAGIC) - 3 * sizeof(uint64_t) - sizeof(struct hash)];
 };
-_Static_assert(sizeof(struct head) == HEAD_BYTES, "the head has no padding");
+static_assert(sizeof(struct head) == HEAD_BYTES, "the head has no padding");
 
 static struct head head_of(const struct state_manifest *manifest, struct span debts)
 {
@@ -76,7 +76,7 @@ struct state_path state_path_of(const char *data_dir, uint64_t height)
 /* 0: no state file has such a name. */
 static uint64_t height_of(const char *name)
 {
-    uint64_t height = strtoull(name, NULL, 10);
+    uint64_t height = strtoull(name, nullptr, 10);
     char wanted[32];
 
     (void)snprintf(wanted, sizeof(wanted), NAME_FORM, height);
@@ -89,9 +89,9 @@ uint64_t state_folder_next(const char *data_dir, uint64_t after)
     const struct dirent *entry;
     uint64_t next = 0;
 
-    if (folder == NULL)
+    if (folder == nullptr)
         return 0;
-    while ((entry = readdir(folder)) != NULL) {
+    while ((entry = readdir(folder)) != nullptr) {
         uint64_t height = height_of(entry->d_name);
         if (height > after && (next == 0 || height < next))
             next = height;
@@ -106,7 +106,7 @@ static void *close_and_free(void *fd)
 {
     (void)close(*(int *)fd);
     free(fd);
-    return NULL;
+    return nullptr;
 }
 
 /* The last close of a removed file frees its blocks, which can take a second for each GiB. All
@@ -215,7 +215,7 @@ enum apm_err state_file_open(const char *path, struct state_file *ret_file,
 
 void state_file_close(struct state_file *file)
 {
-    if (file->tail != NULL && file->fd >= 0)
+    if (file->tail != nullptr && file->fd >= 0)
         close_aside(file->fd);
     free(file->tail);
     *file = (struct state_file){0};

@@ -42,16 +42,16 @@ struct state_file {
 
 /* Checks everything but the pieces. CORRUPT: it is damaged, cut short or no state file. Other
  * errors are those of the system. The detail does not name the file. */
-WARN_UNUSED enum apm_err state_file_open(const char *path, struct state_file *ret_file,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err state_file_open(const char *path, struct state_file *ret_file,
+                                           struct error_detail *ret_detail);
 void state_file_close(struct state_file *file);
 /* Removes a state or a draft without waiting until its blocks are free. A missing file is no error.
  */
 enum apm_err state_file_remove(const char *path);
 
 /* Reads state_piece_size() bytes, and checks them. CORRUPT: they are not that piece. */
-WARN_UNUSED enum apm_err state_file_piece(const struct state_file *file, uint32_t number,
-                                          uint8_t ret_piece[STATE_PIECE_BYTES]);
+[[nodiscard]] enum apm_err state_file_piece(const struct state_file *file, uint32_t number,
+                                            uint8_t ret_piece[STATE_PIECE_BYTES]);
 
 /* ---- writing ---- */
 
@@ -61,18 +61,18 @@ struct state_draft {
 };
 
 /* Creates the folder if it is missing. `is_resumed`: keeps what an earlier draft has written. */
-WARN_UNUSED enum apm_err state_draft_open(const char *data_dir, const char *name, bool is_resumed,
-                                          struct state_draft *ret_draft);
-WARN_UNUSED enum apm_err state_draft_put(const struct state_draft *draft, uint32_t number,
-                                         struct span piece);
+[[nodiscard]] enum apm_err state_draft_open(const char *data_dir, const char *name, bool is_resumed,
+                                            struct state_draft *ret_draft);
+[[nodiscard]] enum apm_err state_draft_put(const struct state_draft *draft, uint32_t number,
+                                           struct span piece);
 /* As state_file_piece: OK shows that a resumed draft has this piece already. */
-WARN_UNUSED enum apm_err state_draft_piece(const struct state_draft *draft,
-                                           const struct state_manifest *manifest, uint32_t number,
-                                           uint8_t ret_piece[STATE_PIECE_BYTES]);
+[[nodiscard]] enum apm_err state_draft_piece(const struct state_draft *draft,
+                                             const struct state_manifest *manifest, uint32_t number,
+                                             uint8_t ret_piece[STATE_PIECE_BYTES]);
 /* After all pieces: completes the file, syncs it and gives it the name of its height. */
-WARN_UNUSED enum apm_err state_draft_finish(const struct state_draft *draft, const char *data_dir,
-                                            const struct state_manifest *manifest,
-                                            struct span debts);
+[[nodiscard]] enum apm_err state_draft_finish(const struct state_draft *draft, const char *data_dir,
+                                              const struct state_manifest *manifest,
+                                              struct span debts);
 /* An unfinished draft stays on the disk. */
 void state_draft_close(struct state_draft *draft);
 

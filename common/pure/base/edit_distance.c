@@ -1,9 +1,8 @@
 #include "common/pure/base/edit_distance.h"
 
-#include <stdbool.h>
 #include <string.h>
 
-#define WORD_BYTES_MAX 64u
+constexpr unsigned WORD_BYTES_MAX = 64;
 
 static uint32_t min3(uint32_t a, uint32_t b, uint32_t c)
 {

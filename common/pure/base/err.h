@@ -14,7 +14,6 @@ enum apm_err { APM_ERRORS(APM_ERR_ENUM) APM_ERR_END };
 #undef APM_ERR_ENUM
 
 #define APM_OK APM_ERR_OK
-#define WARN_UNUSED __attribute__((warn_unused_result))
 
 /* "NO_SPACE": for JSON and logs. */
 const char *apm_err_name(enum apm_err err);

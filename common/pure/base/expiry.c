@@ -5,10 +5,10 @@
 #include "common/pure/base/must.h"
 
 /* Half as deep as a binary heap, and the children share a cache line or two. */
-#define CHILDREN 4u
-#define GRANDCHILDREN 16u
+constexpr unsigned CHILDREN = 4;
+constexpr unsigned GRANDCHILDREN = 16;
 
-__extension__ typedef unsigned __int128 rank;
+typedef unsigned __int128 rank;
 
 static inline rank rank_of(struct expiry_entry entry)
 {

@@ -53,7 +53,7 @@ void *fair_line_put(struct fair_line *line, uint64_t group, const struct key *as
         line->places[at] = line->places[at - 1];
     line->places[at] = next;
     sort_ticket(line, at);
-    return line->n > FAIR_LINE_MAX ? line->places[--line->n].ticket.item : NULL;
+    return line->n > FAIR_LINE_MAX ? line->places[--line->n].ticket.item : nullptr;
 }
 
 void *fair_line_take(struct fair_line *line, uint32_t place)

@@ -29,7 +29,7 @@ struct fair_line {
     } places[FAIR_LINE_MAX + 1];
 };
 
-/* If the line was full, returns the item that has to go, perhaps the new one. Otherwise NULL. */
+/* If the line was full, returns the item that has to go, perhaps the new one. Otherwise nullptr. */
 void *fair_line_put(struct fair_line *line, uint64_t group, const struct key *asker, void *item);
 
 void *fair_line_take(struct fair_line *line, uint32_t place);

@@ -10,14 +10,14 @@ struct hash hash_bytes(struct span bytes)
 {
     struct hash hash;
     int failed =
-        crypto_generichash_blake2b(hash.b, sizeof(hash.b), bytes.data, bytes.size, NULL, 0);
+        crypto_generichash_blake2b(hash.b, sizeof(hash.b), bytes.data, bytes.size, nullptr, 0);
     MUST(failed == 0);
     return hash;
 }
 
-_Static_assert(sizeof(struct hashing) >= sizeof(crypto_generichash_blake2b_state) &&
-                   _Alignof(struct hashing) >= _Alignof(crypto_generichash_blake2b_state),
-               "libsodium's state fits");
+static_assert(sizeof(struct hashing) >= sizeof(crypto_generichash_blake2b_state) &&
+                  alignof(struct hashing) >= alignof(crypto_generichash_blake2b_state),
+              "libsodium's state fits");
 
 static crypto_generichash_blake2b_state *state_of(struct hashing *hashing)
 {
@@ -32,7 +32,8 @@ void hashing_add(struct hashing *hashing, struct span part)
 
 void hashing_start(struct hashing *hashing, const char *tag)
 {
-    int failed = crypto_generichash_blake2b_init(state_of(hashing), NULL, 0, sizeof(struct hash));
+    int failed =
+        crypto_generichash_blake2b_init(state_of(hashing), nullptr, 0, sizeof(struct hash));
     MUST(failed == 0);
 
     /* The string's own final zero separates the tag from what follows. */

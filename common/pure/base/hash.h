@@ -19,7 +19,7 @@ struct hash hash_tagged(const char *tag, const struct span *parts, size_t n_part
 
 /* The same of parts that come one by one. */
 struct hashing {
-    _Alignas(64) uint8_t opaque[384];
+    alignas(64) uint8_t opaque[384];
 };
 void hashing_start(struct hashing *hashing, const char *tag);
 void hashing_add(struct hashing *hashing, struct span part);

@@ -9,7 +9,7 @@ static struct hash hash_one(struct span prefix, struct span input)
     UNCLEARED crypto_generichash_blake2b_state state;
     struct hash hash;
 
-    MUST(crypto_generichash_blake2b_init(&state, NULL, 0, sizeof(hash.b)) == 0 &&
+    MUST(crypto_generichash_blake2b_init(&state, nullptr, 0, sizeof(hash.b)) == 0 &&
          crypto_generichash_blake2b_update(&state, prefix.data, prefix.size) == 0 &&
          crypto_generichash_blake2b_update(&state, input.data, input.size) == 0 &&
          crypto_generichash_blake2b_final(&state, hash.b, sizeof(hash.b)) == 0);
@@ -20,11 +20,11 @@ static struct hash hash_one(struct span prefix, struct span input)
 
 /* BLAKE2b as in RFC 7693, with a vector wherever that has a word. */
 
-#define LANES 4u
-#define BLOCK_BYTES 128u
-#define ROUNDS 12u
+constexpr unsigned LANES = 4;
+constexpr unsigned BLOCK_BYTES = 128;
+constexpr unsigned ROUNDS = 12;
 /* The parameter block: a digest of 32 bytes, no key, fanout and depth 1. */
-#define PARAMETERS UINT64_C(0x01010020)
+constexpr uint64_t PARAMETERS = UINT64_C(0x01010020);
 
 #define AVX2 __attribute__((target("avx2")))
 #define AVX2_INLINE static inline __attribute__((target("avx2"), always_inline))
@@ -32,7 +32,7 @@ static struct hash hash_one(struct span prefix, struct span input)
 typedef uint64_t words __attribute__((vector_size(32)));
 typedef uint8_t octets __attribute__((vector_size(32)));
 
-_Static_assert(HASH_MANY_PREFIX_MAX <= BLOCK_BYTES, "only the first block holds the prefix");
+static_assert(HASH_MANY_PREFIX_MAX <= BLOCK_BYTES, "only the first block holds the prefix");
 
 static const uint64_t initial[8] = {
     0x6a09e667f3bcc908, 0xbb67ae8584caa73b, 0x3c6ef372fe94f82b, 0xa54ff53a5f1d36f1,

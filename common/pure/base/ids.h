@@ -6,7 +6,6 @@
 #ifndef APM2_IDS_H
 #define APM2_IDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -199,7 +198,7 @@ static inline struct hash hashes_at(struct span hashes, uint64_t i)
 /* False, and nothing is written: it is empty, does not fit, or holds a zero byte. */
 static inline bool span_to_text(struct span span, char *ret_text, size_t capacity)
 {
-    if (span.size == 0 || span.size >= capacity || memchr(span.data, 0, span.size) != NULL)
+    if (span.size == 0 || span.size >= capacity || memchr(span.data, 0, span.size) != nullptr)
         return false;
     memcpy(ret_text, span.data, span.size);
     ret_text[span.size] = 0;

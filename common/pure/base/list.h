@@ -14,7 +14,7 @@
 
 struct list_link {
     struct list_link *previous, *next;
-    struct list *list; /* NULL: it is in none */
+    struct list *list; /* nullptr: it is in none */
 };
 
 struct list {
@@ -24,11 +24,11 @@ struct list {
 /* Does nothing if the link is in no list. */
 static inline void list_remove(struct list_link *link)
 {
-    if (link->list == NULL)
+    if (link->list == nullptr)
         return;
-    *(link->previous != NULL ? &link->previous->next : &link->list->first) = link->next;
-    *(link->next != NULL ? &link->next->previous : &link->list->last) = link->previous;
-    *link = (struct list_link){NULL, NULL, NULL};
+    *(link->previous != nullptr ? &link->previous->next : &link->list->first) = link->next;
+    *(link->next != nullptr ? &link->next->previous : &link->list->last) = link->previous;
+    *link = (struct list_link){nullptr, nullptr, nullptr};
 }
 
 /* The link leaves the list that it was in. */
@@ -36,7 +36,7 @@ static inline void list_append(struct list *list, struct list_link *link)
 {
     list_remove(link);
     *link = (struct list_link){.previous = list->last, .list = list};
-    *(list->last != NULL ? &list->last->next : &list->first) = link;
+    *(list->last != nullptr ? &list->last->next : &list->first) = link;
     list->last = link;
 }
 
@@ -45,27 +45,27 @@ static inline void list_prepend(struct list *list, struct list_link *link)
 {
     list_remove(link);
     *link = (struct list_link){.next = list->first, .list = list};
-    *(list->first != NULL ? &list->first->previous : &list->last) = link;
+    *(list->first != nullptr ? &list->first->previous : &list->last) = link;
     list->first = link;
 }
 
-/* Removes the first link and returns it. NULL: the list is empty. */
+/* Removes the first link and returns it. nullptr: the list is empty. */
 static inline struct list_link *list_take(struct list *list)
 {
     struct list_link *link = list->first;
 
-    if (link == NULL)
-        return NULL;
+    if (link == nullptr)
+        return nullptr;
     list->first = link->next;
-    *(link->next != NULL ? &link->next->previous : &list->last) = NULL;
-    *link = (struct list_link){NULL, NULL, NULL};
+    *(link->next != nullptr ? &link->next->previous : &list->last) = nullptr;
+    *link = (struct list_link){nullptr, nullptr, nullptr};
     return link;
 }
 
 /* Empties another list into this one, in linear time. */
 static inline void list_append_all(struct list *list, struct list *other)
 {
-    while (other->first != NULL)
+    while (other->first != nullptr)
         list_append(list, list_take(other));
 }
 

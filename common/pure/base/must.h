@@ -8,7 +8,7 @@
 #ifndef APM2_MUST_H
 #define APM2_MUST_H
 
-_Noreturn void must_fail(const char *condition, const char *file, int line);
+[[noreturn]] void must_fail(const char *condition, const char *file, int line);
 
 #define MUST(condition)                                                                            \
     do {                                                                                           \

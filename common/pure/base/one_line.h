@@ -7,7 +7,6 @@
 #ifndef APM2_ONE_LINE_H
 #define APM2_ONE_LINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Cut to fit; capacity counts the final 0. */

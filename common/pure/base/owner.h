@@ -11,10 +11,10 @@
 
 static inline void *owner_at(const void *member, size_t offset)
 {
-    return member != NULL ? (char *)member - offset : NULL;
+    return member != nullptr ? (char *)member - offset : nullptr;
 }
 
-/* The struct of which `pointer` is the `member`. NULL if the pointer is NULL. */
+/* The struct of which `pointer` is the `member`. nullptr if the pointer is nullptr. */
 #define OWNER_OF(pointer, type, member) ((type *)owner_at(pointer, offsetof(type, member)))
 
 #endif

@@ -1,14 +1,15 @@
 #include "common/pure/base/quantity.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 
 #include "common/pure/base/text.h"
 
-#define SECOND UINT64_C(1000)
-#define MINUTE (60 * SECOND)
-#define HOUR (60 * MINUTE)
-#define DAY (24 * HOUR)
-#define WEEK (7 * DAY)
+constexpr uint64_t SECOND = 1000;
+constexpr uint64_t MINUTE = 60 * SECOND;
+constexpr uint64_t HOUR = 60 * MINUTE;
+constexpr uint64_t DAY = 24 * HOUR;
+constexpr uint64_t WEEK = 7 * DAY;
 #define TWO_TO(n) (UINT64_C(1) << (n))
 
 const struct unit duration_units[] = {
@@ -18,12 +19,12 @@ const struct unit duration_units[] = {
     {"hour", HOUR},     {"hours", HOUR},     {"min", MINUTE}, {"mins", MINUTE},
     {"minute", MINUTE}, {"minutes", MINUTE}, {"sec", SECOND}, {"secs", SECOND},
     {"second", SECOND}, {"seconds", SECOND}, {"msec", 1},     {"msecs", 1},
-    {"millisecond", 1}, {"milliseconds", 1}, {NULL, 0}};
+    {"millisecond", 1}, {"milliseconds", 1}, {nullptr, 0}};
 const struct unit size_units[] = {
     {"GiB", TWO_TO(30)}, {"MiB", TWO_TO(20)}, {"KiB", TWO_TO(10)}, {"B", 1},
     {"TiB", TWO_TO(40)}, {"Ti", TWO_TO(40)},  {"Gi", TWO_TO(30)},  {"Mi", TWO_TO(20)},
-    {"Ki", TWO_TO(10)},  {"byte", 1},         {"bytes", 1},        {NULL, 0}};
-const struct unit no_units[] = {{"", 1}, {NULL, 0}};
+    {"Ki", TWO_TO(10)},  {"byte", 1},         {"bytes", 1},        {nullptr, 0}};
+const struct unit no_units[] = {{"", 1}, {nullptr, 0}};
 
 enum flaw {
     FLAW_NONE,
@@ -115,7 +116,7 @@ static enum flaw find_unit(struct span typed, const struct unit *units, uint64_t
 {
     if (units == duration_units && span_eq(typed, span_of("M", 1)))
         return FLAW_MONTH;
-    for (const struct unit *unit = units; unit->name != NULL; unit++) {
+    for (const struct unit *unit = units; unit->name != nullptr; unit++) {
         if (is_named(typed, unit->name)) {
             *ret_factor = unit->factor;
             return FLAW_NONE;
@@ -156,13 +157,11 @@ static enum flaw add_to_sum(const struct addend *addend, const struct unit *unit
     if (units == duration_units && !is_exact)
         return FLAW_TOO_FINE;
     for (size_t i = 0; i < addend->whole.size; i++) {
-        if (__builtin_mul_overflow(number, 10, &number) ||
-            __builtin_add_overflow(number, addend->whole.data[i] - '0', &number))
+        if (ckd_mul(&number, number, 10) || ckd_add(&number, number, addend->whole.data[i] - '0'))
             return FLAW_TOO_LARGE;
     }
-    bool is_too_large = __builtin_mul_overflow(number, factor, &number) ||
-                        __builtin_add_overflow(number, part, &number) ||
-                        __builtin_add_overflow(*sum, number, sum);
+    bool is_too_large = ckd_mul(&number, number, factor) || ckd_add(&number, number, part) ||
+                        ckd_add(sum, *sum, number);
     return is_too_large ? FLAW_TOO_LARGE : FLAW_NONE;
 }
 

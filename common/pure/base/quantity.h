@@ -7,7 +7,6 @@
 #ifndef APM2_QUANTITY_H
 #define APM2_QUANTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct unit {
@@ -16,7 +15,7 @@ struct unit {
 };
 
 /* First the units to print in, from the largest down to factor 1; then those that are only read.
- * Ended by a NULL name. */
+ * Ended by a nullptr name. */
 extern const struct unit duration_units[]; /* in milliseconds */
 extern const struct unit size_units[];     /* in bytes */
 extern const struct unit no_units[];       /* a plain number */
@@ -25,7 +24,7 @@ extern const struct unit no_units[];       /* a plain number */
  * part. A size is rounded down to whole bytes. False: another form, or above 64 bits. */
 bool quantity_read(const char *text, const struct unit *units, uint64_t *ret_value);
 
-/* Why quantity_read refuses the text, as in "a number has no unit". NULL: it is accepted, or
+/* Why quantity_read refuses the text, as in "a number has no unit". nullptr: it is accepted, or
  * there is no more to say than which forms are allowed. */
 const char *quantity_flaw(const char *text, const struct unit *units);
 

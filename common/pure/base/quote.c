@@ -1,10 +1,9 @@
 #include "common/pure/base/quote.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
-#define TOKEN_BYTES_MIN 40u
+constexpr unsigned TOKEN_BYTES_MIN = 40;
 
 static bool is_of_token(char c)
 {
@@ -27,7 +26,7 @@ static bool hides_rest(const char *at, size_t size)
 {
     if (*at != ':')
         return *at == '=';
-    return strncmp(at, "://", 3) == 0 || memchr(at, '@', size) != NULL;
+    return strncmp(at, "://", 3) == 0 || memchr(at, '@', size) != nullptr;
 }
 
 struct quote quote_typed(const char *typed)

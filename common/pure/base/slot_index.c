@@ -4,11 +4,11 @@
 
 #include "common/pure/base/must.h"
 
-_Static_assert(sizeof(struct slot_seed) == crypto_shorthash_KEYBYTES, "the hash's own key");
+static_assert(sizeof(struct slot_seed) == crypto_shorthash_KEYBYTES, "the hash's own key");
 
 /* A link is a slot + 1, so that memory of zeros is an empty index. */
-#define END 0u
-#define BUCKETS_AHEAD 4u
+constexpr unsigned END = 0;
+constexpr unsigned BUCKETS_AHEAD = 4;
 
 void slot_index_init(struct slot_index *index, const struct slot_index_config *config)
 {

@@ -17,7 +17,7 @@ struct ssh_key_blob ssh_key_blob_of(const struct key *key)
 
 static bool contains(struct span text, const char *part)
 {
-    return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
+    return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != nullptr;
 }
 
 static struct span take(struct span *text, size_t size)
@@ -77,8 +77,8 @@ static bool decode(struct span digits, struct key *ret_key)
     for (size_t i = 0; i < digits.size; i++)
         if (digits.data[i] >= 0x80) /* libsodium would take it for base64 */
             return false;
-    if (sodium_base642bin(blob.bytes, sizeof(blob), (const char *)digits.data, digits.size, NULL,
-                          &size, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
+    if (sodium_base642bin(blob.bytes, sizeof(blob), (const char *)digits.data, digits.size, nullptr,
+                          &size, nullptr, sodium_base64_VARIANT_ORIGINAL) != 0 ||
         size != sizeof(blob) || memcmp(blob.bytes, BLOB_HEAD, BLOB_HEAD_BYTES) != 0)
         return false;
     memcpy(ret_key->b, blob.bytes + BLOB_HEAD_BYTES, sizeof(ret_key->b));

@@ -36,7 +36,7 @@ enum ssh_key_verdict ssh_key_read(struct span text, struct key *ret_key);
 /* Does the text hold any OpenSSH public key, usable or not? */
 bool ssh_key_is_in(struct span text);
 
-/* The cause and the next step, to follow a file's name. NULL for NONE and OK. */
+/* The cause and the next step, to follow a file's name. nullptr for NONE and OK. */
 const char *ssh_key_flaw(enum ssh_key_verdict verdict);
 
 #endif

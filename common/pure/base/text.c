@@ -6,7 +6,7 @@
 #define MARK "\xef\xbb\xbf"
 #define NO_BREAK_SPACE "\xc2\xa0"
 #define NARROW_NO_BREAK_SPACE "\xe2\x80\xaf"
-#define HEX_BYTES_MAX 64u
+constexpr unsigned HEX_BYTES_MAX = 64;
 
 static bool begins_with(struct span bytes, const char *start, size_t size)
 {
@@ -102,8 +102,8 @@ uint64_t text_first_bad_line(struct span text)
 {
     for (uint64_t number = 1; text.size > 0; number++) {
         const uint8_t *end = memchr(text.data, '\n', text.size);
-        size_t size = end != NULL ? (size_t)(end - text.data) + 1 : text.size;
-        if (!utf8_is_valid(span_of(text.data, size)) || memchr(text.data, 0, size) != NULL)
+        size_t size = end != nullptr ? (size_t)(end - text.data) + 1 : text.size;
+        if (!utf8_is_valid(span_of(text.data, size)) || memchr(text.data, 0, size) != nullptr)
             return number;
         text = span_of(text.data + size, text.size - size);
     }

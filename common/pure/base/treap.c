@@ -1,15 +1,13 @@
 #include "common/pure/base/treap.h"
 
-#include <stdbool.h>
-
 struct treap_node *treap_put(struct treap_node **tree, const void *key, struct treap_node *node,
                              const struct treap_rules *rules)
 {
     struct treap_node *top = *tree;
-    const int order = top != NULL ? rules->compare(key, top) : 0;
+    const int order = top != nullptr ? rules->compare(key, top) : 0;
 
     if (order == 0) {
-        *node = top != NULL ? *top : (struct treap_node){.priority = node->priority};
+        *node = top != nullptr ? *top : (struct treap_node){.priority = node->priority};
         *tree = node;
         rules->refresh(node);
         return top;
@@ -31,8 +29,8 @@ struct treap_node *treap_put(struct treap_node **tree, const void *key, struct t
 static struct treap_node *join(struct treap_node *low, struct treap_node *high,
                                const struct treap_rules *rules)
 {
-    if (low == NULL || high == NULL)
-        return low != NULL ? low : high;
+    if (low == nullptr || high == nullptr)
+        return low != nullptr ? low : high;
     struct treap_node *top = low->priority > high->priority ? low : high;
     if (top == low)
         low->children[1] = join(low->children[1], high, rules);
@@ -47,8 +45,8 @@ struct treap_node *treap_take(struct treap_node **tree, const void *key,
 {
     struct treap_node *top = *tree;
 
-    if (top == NULL)
-        return NULL;
+    if (top == nullptr)
+        return nullptr;
     const int order = rules->compare(key, top);
     if (order == 0) {
         *tree = join(top->children[0], top->children[1], rules);

@@ -5,7 +5,7 @@
  * depth logarithmic. This module puts nodes in, takes them out, and has the summaries refreshed.
  * Write your own search, which descends through `children` and skips what a summary rules out.
  *
- * Pure. A tree is a pointer to its root, and NULL is the empty tree.
+ * Pure. A tree is a pointer to its root, and nullptr is the empty tree.
  */
 #ifndef APM2_TREAP_H
 #define APM2_TREAP_H
@@ -27,10 +27,11 @@ struct treap_rules {
 };
 
 /* The caller has set the priority of `node`, whose key is `key`. If another node has this key, the
- * new one gets its place and its priority, and the old one is returned. Otherwise returns NULL. */
+ * new one gets its place and its priority, and the old one is returned. Otherwise returns nullptr.
+ */
 struct treap_node *treap_put(struct treap_node **tree, const void *key, struct treap_node *node,
                              const struct treap_rules *rules);
-/* Removes the node with this key and returns it. NULL: there is none. */
+/* Removes the node with this key and returns it. nullptr: there is none. */
 struct treap_node *treap_take(struct treap_node **tree, const void *key,
                               const struct treap_rules *rules);
 

@@ -3,7 +3,7 @@
 #include "common/pure/base/must.h"
 
 /* A TC's timeout: 4 u64 and a signature. */
-#define TIMEOUT_BYTES 96u
+constexpr unsigned TIMEOUT_BYTES = 96;
 
 /* Every form is canonical: the wire takes shortest forms only, signatures stand in
  * bit order, unused fields are empty. So digests of structs and of received bytes agree. */

@@ -68,21 +68,21 @@ void epoch_proof_copy(struct epoch_proof *to, const struct epoch_proof *from)
     copy_commit_proof(&to->proof, &from->proof);
 }
 
-/* The header of the block that the certificate proves, NULL: the path is broken. */
+/* The header of the block that the certificate proves, nullptr: the path is broken. */
 static const struct wire_header *path_end(const struct validator_set *before,
                                           const struct epoch_proof *proof)
 {
     const struct wire_header *last = &proof->root;
 
     if (proof->n_path > EPOCH_PATH_MAX || !hash_eq(&last->chain, &before->chain))
-        return NULL;
+        return nullptr;
     for (uint32_t i = 0; i < proof->n_path; i++) {
         const struct wire_header *next = &proof->path[i];
         struct hash id = header_id(last);
         if (!hash_eq(&next->parent, &id) || !hash_eq(&next->chain, &before->chain) ||
             next->height != last->height + 1 || next->rank.epoch != before->epoch ||
             rank_cmp(next->rank, last->rank) <= 0 || !hash_is_zero(&next->next_set))
-            return NULL;
+            return nullptr;
         last = next;
     }
     return last;
@@ -95,7 +95,7 @@ static enum cert_verdict commit_verify(const struct validator_set *before,
         return CERT_WRONG_EPOCH;
     struct hash digest = members_digest(&proof->next);
     const struct wire_header *end = path_end(before, proof);
-    if (end == NULL || !hash_eq(&digest, &proof->root.next_set))
+    if (end == nullptr || !hash_eq(&digest, &proof->root.next_set))
         return CERT_INCONSISTENT;
     struct hash end_id = header_id(end);
     struct hash proven = commit_proof_block(&proof->proof);

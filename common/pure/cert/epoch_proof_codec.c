@@ -130,7 +130,7 @@ static struct span root_decode(struct span bytes, struct t0_set *ret_t0)
     if (wire_decode_as(WIRE_root_epoch_proof, bytes, &record) != WIRE_OK)
         return bytes;
     if (record.keys.size == 0 || record.threshold > T0_KEYS_MAX)
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     ret_t0->threshold = (uint32_t)record.threshold;
     ret_t0->n = (uint32_t)(record.keys.size / sizeof(struct key));
     memcpy(ret_t0->keys, record.keys.data, record.keys.size);

@@ -4,7 +4,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-_Static_assert(sizeof(struct member) == MEMBER_BYTES, "a member is its bytes");
+static_assert(sizeof(struct member) == MEMBER_BYTES, "a member is its bytes");
 
 static bool is_alike(const struct member *a, const struct member *b)
 {

@@ -4,11 +4,11 @@
 
 #define PREFIX "expires="
 #define PREFIX_BYTES (sizeof(PREFIX) - 1)
-#define DIGITS_MAX 11u
-#define MS_PER_S 1000u
+constexpr unsigned DIGITS_MAX = 11;
+constexpr unsigned MS_PER_S = 1000;
 
-_Static_assert(PREFIX_BYTES + DIGITS_MAX + 1 + RECOVERY_TEXT_MAX <= RECOVERY_REASON_MAX,
-               "the time and the text fit into a reason");
+static_assert(PREFIX_BYTES + DIGITS_MAX + 1 + RECOVERY_TEXT_MAX <= RECOVERY_REASON_MAX,
+              "the time and the text fit into a reason");
 
 void recovery_set_reason(struct recovery *recovery, uint64_t expires_at_ms, struct span text)
 {

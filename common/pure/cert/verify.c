@@ -146,7 +146,7 @@ static enum cert_verdict root_verify(const struct validator_set *set, const stru
 
 enum cert_verdict qc_verify(const struct validator_set *set, const struct qc *qc)
 {
-    return qc_verify_beside(set, qc, NULL);
+    return qc_verify_beside(set, qc, nullptr);
 }
 
 enum cert_verdict qc_verify_beside(const struct validator_set *set, const struct qc *qc,
@@ -167,7 +167,7 @@ enum cert_verdict qc_verify_beside(const struct validator_set *set, const struct
     const struct wire_vote vote = {
         .rank = qc->rank, .block = qc->block, .parent = qc->parent, .parent_rank = qc->parent_rank};
     size_t size = statement_vote(&set->chain, &vote, statement);
-    uint64_t unknown = known != NULL ? qc->signers & ~shared_signers(qc, known) : qc->signers;
+    uint64_t unknown = known != nullptr ? qc->signers & ~shared_signers(qc, known) : qc->signers;
     return sigs_verify(set, unknown, qc->sigs, span_of(statement, size));
 }
 

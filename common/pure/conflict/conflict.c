@@ -2,7 +2,7 @@
 
 /* Reports take a moment to spread. Writes that cross within it are simply ordered by their stamps.
  */
-#define SPREAD_MS 1500u
+constexpr unsigned SPREAD_MS = 1500;
 
 static bool is_report(const struct wire_state_entry *entry)
 {

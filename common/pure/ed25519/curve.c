@@ -3,7 +3,7 @@
 #include "common/pure/base/ids.h"
 #include "common/pure/base/must.h"
 
-#define SIGN_BIT (UINT64_C(1) << 63) /* of the top limb: x is odd */
+constexpr uint64_t SIGN_BIT = UINT64_C(1) << 63; /* of the top limb: x is odd */
 
 /* -121665 / 121666, and four times that. */
 static const struct field curve_d = {

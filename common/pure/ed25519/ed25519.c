@@ -3,7 +3,7 @@
 #include <sodium.h>
 
 /* Without a table, the multiples for one window are computed for each check. */
-#define PLAIN_BITS 5u
+constexpr unsigned PLAIN_BITS = 5;
 #define WINDOWS_MAX ED25519_WINDOWS(ED25519_SMALL_BITS)
 
 /* L, the order of the base point. */

@@ -25,7 +25,7 @@
 
 /* Allocate both with their alignment: an addend then lies in two cache lines, never in three. */
 struct ed25519_base { /* 393 kB */
-    _Alignas(32) struct curve_addend addends[ED25519_ADDENDS(ED25519_BASE_BITS)];
+    alignas(32) struct curve_addend addends[ED25519_ADDENDS(ED25519_BASE_BITS)];
     enum field_path path;
 };
 
@@ -39,7 +39,7 @@ enum ed25519_size {
 struct ed25519_table {
     struct key key;
     enum ed25519_size size;
-    _Alignas(32) struct curve_addend addends[];
+    alignas(32) struct curve_addend addends[];
 };
 
 bool ed25519_verify(enum field_path path, const struct key *key, struct span message,

@@ -3,8 +3,8 @@
 #include <endian.h>
 #include <string.h>
 
-#define TOP_BIT (UINT64_C(1) << 63)
-#define WRAP 38u /* 2^256 modulo p */
+constexpr uint64_t TOP_BIT = UINT64_C(1) << 63;
+constexpr unsigned WRAP = 38; /* 2^256 modulo p */
 
 static const struct field prime = {{UINT64_MAX - 18, UINT64_MAX, UINT64_MAX, TOP_BIT - 1}};
 static const struct field root_of_minus_one = {

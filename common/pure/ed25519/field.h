@@ -8,7 +8,6 @@
 #ifndef APM2_ED25519_FIELD_H
 #define APM2_ED25519_FIELD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FIELD_LIMBS 4u

@@ -10,11 +10,11 @@
 
 #ifdef __SIZEOF_INT128__
 
-#define STEPS 62u
-#define DIGIT_MASK ((UINT64_C(1) << STEPS) - 1)
-#define DIGITS 5u
-#define TOP_BITS 7u                                /* 255 = 4 * 62 + 7 */
-#define INVERSE_OF_19 UINT64_C(0x06bca1af286bca1b) /* modulo 2^62 */
+constexpr unsigned STEPS = 62;
+constexpr uint64_t DIGIT_MASK = (UINT64_C(1) << STEPS) - 1;
+constexpr unsigned DIGITS = 5;
+constexpr unsigned TOP_BITS = 7;                                 /* 255 = 4 * 62 + 7 */
+constexpr uint64_t INVERSE_OF_19 = UINT64_C(0x06bca1af286bca1b); /* modulo 2^62 */
 
 /* In base 2^62. The last digit has the sign, and the others are not negative. */
 struct integer {

@@ -9,7 +9,7 @@
 #define LOW_ESCAPE '!'
 #define HIGH_ESCAPE '~'
 #define LEASES "#etcd/"
-#define LEASE_DIGITS 16u
+constexpr unsigned LEASE_DIGITS = 16;
 
 /* Returns the length of the byte's text. */
 static size_t escape(uint8_t byte, char ret_text[4])
@@ -112,7 +112,7 @@ struct etcd_range etcd_range_of(const char *prefix, struct span key, struct span
                                    room[0].text, ""};
     bound_of(prefix, key, &room[0]);
     if (end.size == 1 && end.data[0] == 0) {
-        (void)spell(prefix, span_of(NULL, 0), &room[1]);
+        (void)spell(prefix, span_of(nullptr, 0), &room[1]);
         step_over(&room[1]);
     } else {
         bound_of(prefix, end, &room[1]);
@@ -124,7 +124,7 @@ struct etcd_range etcd_range_of(const char *prefix, struct span key, struct span
 
 struct etcd_range etcd_range_below(const char *prefix, struct etcd_name room[2])
 {
-    return etcd_range_of(prefix, span_of(NULL, 0), span_of("", 1), room);
+    return etcd_range_of(prefix, span_of(nullptr, 0), span_of("", 1), room);
 }
 
 bool etcd_range_has(const struct etcd_range *range, const char *name)
@@ -173,7 +173,7 @@ bool etcd_name_of_lease(const char *prefix, int64_t id, struct etcd_name *ret_na
 
 int64_t etcd_name_to_lease(const char *prefix, const char *resource)
 {
-    size_t size = resource != NULL ? strlen(resource) : 0;
+    size_t size = resource != nullptr ? strlen(resource) : 0;
     uint8_t bytes[LEASE_DIGITS / 2];
     struct etcd_name again;
 

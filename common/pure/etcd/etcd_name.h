@@ -59,7 +59,7 @@ struct etcd_name etcd_range_stem(const struct etcd_range *range);
  * leaves no room. */
 bool etcd_name_of_leases(const char *prefix, struct etcd_name *ret_name);
 bool etcd_name_of_lease(const char *prefix, int64_t id, struct etcd_name *ret_name);
-/* 0: the resource is NULL, or not that of an etcd lease below the prefix. */
+/* 0: the resource is nullptr, or not that of an etcd lease below the prefix. */
 int64_t etcd_name_to_lease(const char *prefix, const char *resource);
 
 /* ---- for validators, which know no caller's prefix ---- */

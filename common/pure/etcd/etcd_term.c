@@ -69,7 +69,7 @@ int64_t etcd_term_ttl_of(const char *holder)
 {
     int64_t ttl_s = 0;
 
-    if (holder == NULL || strncmp(holder, HOLDER_START, strlen(HOLDER_START)) != 0)
+    if (holder == nullptr || strncmp(holder, HOLDER_START, strlen(HOLDER_START)) != 0)
         return 0;
     for (const char *at = holder + strlen(HOLDER_START);
          *at >= '0' && *at <= '9' && ttl_s <= ETCD_TTL_MAX_S; at++)

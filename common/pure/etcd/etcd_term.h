@@ -8,7 +8,6 @@
 #ifndef APM2_GATEWAY_ETCD_TERM_H
 #define APM2_GATEWAY_ETCD_TERM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "schemas/events.def"

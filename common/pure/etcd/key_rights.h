@@ -4,7 +4,6 @@
 #ifndef APM2_KEY_RIGHTS_H
 #define APM2_KEY_RIGHTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define KEY_RIGHTS_MAX 32u

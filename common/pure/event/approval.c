@@ -6,10 +6,10 @@
 
 #define CONTENT_TAG "apm2/approved-content/1"
 
-_Static_assert(sizeof(struct approval) == APPROVAL_BYTES, "an approval is its bytes");
-_Static_assert(APPROVALS_MAX *APPROVAL_BYTES == EVENT_APPROVALS_MAX, "as events.def has it");
+static_assert(sizeof(struct approval) == APPROVAL_BYTES, "an approval is its bytes");
+static_assert(APPROVALS_MAX * APPROVAL_BYTES == EVENT_APPROVALS_MAX, "as events.def has it");
 
-/* NULL: the type has none. */
+/* nullptr: the type has none. */
 static const struct event_field *field_of(enum event_type type, const char *name)
 {
     const struct event_info *info = event_info(type);
@@ -18,7 +18,7 @@ static const struct event_field *field_of(enum event_type type, const char *name
         if (strcmp(info->fields[i].name, name) == 0)
             return &info->fields[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Asked of every event, so only the last field is looked at: EVENT_FIELDS_approved ends a table. */
@@ -36,7 +36,7 @@ struct span *approvals_of(enum event_type type, union event_payload *payload)
 {
     const struct event_field *field = field_of(type, "approvals");
 
-    MUST(field != NULL);
+    MUST(field != nullptr);
     return (struct span *)(void *)((uint8_t *)payload + field->offset);
 }
 
@@ -44,7 +44,7 @@ uint64_t approval_expires_at(enum event_type type, const union event_payload *pa
 {
     const struct event_field *field = field_of(type, "expires_at_ms");
 
-    MUST(field != NULL);
+    MUST(field != nullptr);
     return *(const uint64_t *)(const void *)((const uint8_t *)payload + field->offset);
 }
 
@@ -53,7 +53,7 @@ struct hash approval_content(const struct hash *chain, enum event_type type,
 {
     union event_payload content = *payload;
     uint8_t bytes[EVENT_ENCODED_MAX];
-    *approvals_of(type, &content) = span_of(NULL, 0);
+    *approvals_of(type, &content) = span_of(nullptr, 0);
 
     /* Encoded anew, so that the order of fields in somebody's bytes makes no difference. */
     size_t size = event_payload_encode(type, &content, bytes, sizeof(bytes));

@@ -128,7 +128,7 @@ bool event_has_proofs(enum event_type type)
     return has_signature_of_key(type) || must_be_alone(type);
 }
 
-#define FEW_APPROVALS 5u
+constexpr unsigned FEW_APPROVALS = 5;
 
 bool bundle_has_many_approvals(const struct bundle_view *bundle)
 {

@@ -3,27 +3,27 @@
 #include "common/pure/object/object_edit.h"
 #include <string.h>
 
-#define COST_DEFAULT 10u
-#define COST_OF_EDIT 10u
-#define NAME_BYTES_PER_UNIT 128u
+constexpr unsigned COST_DEFAULT = 10;
+constexpr unsigned COST_OF_EDIT = 10;
+constexpr unsigned NAME_BYTES_PER_UNIT = 128;
 /* A step may find an overdue state, and then derives three records. */
-#define COST_OF_STEP 10u
+constexpr unsigned COST_OF_STEP = 10;
 /* The version before, with which it is compared, may be as large as a definition can be. */
-#define COST_OF_REGISTRATION 5000u
-#define DEFINITION_BYTES_PER_UNIT 4u
+constexpr unsigned COST_OF_REGISTRATION = 5000;
+constexpr unsigned DEFINITION_BYTES_PER_UNIT = 4;
 /* Builds automata and compares unions, each until its limit of work. */
-#define COST_OF_EXTENDED_REGISTRATION 25000u
+constexpr unsigned COST_OF_EXTENDED_REGISTRATION = 25000;
 /* Searches the names, and the ancestors of each of a key's capabilities. */
-#define COST_OF_NAMING 30u
+constexpr unsigned COST_OF_NAMING = 30;
 /* Raises the cost of an unknown name to that of a grant. */
-#define COST_OF_ENROLMENT 30u
+constexpr unsigned COST_OF_ENROLMENT = 30;
 /* Searches the ancestors, and compares and stores the terms. */
-#define COST_OF_AMENDMENT 30u
+constexpr unsigned COST_OF_AMENDMENT = 30;
 /* The slowest payloads consist of small values, and the limit on values ends them at this size. */
-#define CHECKED_BYTES_PER_UNIT 8u
+constexpr unsigned CHECKED_BYTES_PER_UNIT = 8;
 #define CHECKED_BYTES_MAX (12u * KIB)
 /* Decoding and hashing; the default covers the first few hundred bytes. */
-#define BYTES_PER_UNIT 256u
+constexpr unsigned BYTES_PER_UNIT = 256;
 
 /* Those that change more than one entry of the state. Types of later rules keep the default, which
  * is what they cost as unknown names: see cost_surcharge. */
@@ -36,7 +36,7 @@ static const uint32_t costs[EVENT_NONE] = {
 };
 
 /* From these rules on: the work that grows with a key's capabilities, 320 from one root. */
-#define RULES_SEARCH_COSTS 4u
+constexpr unsigned RULES_SEARCH_COSTS = 4;
 static const uint32_t search_costs[EVENT_NONE] = {
     [EVENT_CapabilityGranted] = 25, /* tests each for 32 rights */
     [EVENT_LeaseAwaited] = 10,      /* searches for a payer, as a LeaseIssued does */

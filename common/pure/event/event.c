@@ -15,7 +15,7 @@
      offsetof(struct payload_##T, field)},
 #define FIELD_TABLE(number, name, family, verb)                                                    \
     static const struct event_field fields_##name[] = {EVENT_FIELDS_##name(FIELD_ROW, name)};      \
-    _Static_assert(N_ELEMENTS(fields_##name) <= QUICK_FIXMAP_MAX, "a payload's head is one byte");
+    static_assert(N_ELEMENTS(fields_##name) <= QUICK_FIXMAP_MAX, "a payload's head is one byte");
 EVENTS_IMPLEMENTED(FIELD_TABLE)
 EVENTS_DERIVED(FIELD_TABLE)
 
@@ -28,9 +28,9 @@ EVENTS_DERIVED(FIELD_TABLE)
     INFO_WITH(number, name, family, verb, EVENT_DERIVED, fields_##name, N_ELEMENTS(fields_##name), \
               sizeof(struct payload_##name))
 #define INFO_LATER(number, name, family, verb)                                                     \
-    INFO_WITH(number, name, family, verb, EVENT_LATER, NULL, 0, 0)
+    INFO_WITH(number, name, family, verb, EVENT_LATER, nullptr, 0, 0)
 #define INFO_RETIRED(number, name, family, verb)                                                   \
-    INFO_WITH(number, name, family, verb, EVENT_RETIRED, NULL, 0, 0)
+    INFO_WITH(number, name, family, verb, EVENT_RETIRED, nullptr, 0, 0)
 
 static const struct event_info infos[EVENT_NONE] = {
     EVENTS_IMPLEMENTED(INFO_IMPLEMENTED) EVENTS_DERIVED(INFO_DERIVED) EVENTS_LATER(INFO_LATER)
@@ -66,7 +66,7 @@ const char *event_retirement(enum event_type type)
     static const char *const texts[EVENT_NONE] = {EVENTS_RETIRED(INSTEAD)};
 #undef INSTEAD
 
-    MUST(type < EVENT_NONE && texts[type] != NULL);
+    MUST(type < EVENT_NONE && texts[type] != nullptr);
     return texts[type];
 }
 

@@ -36,7 +36,7 @@ struct event_set {
     uint64_t words[2];
 };
 
-_Static_assert(EVENT_NONE < 128, "a set has a bit for each type");
+static_assert(EVENT_NONE < 128, "a set has a bit for each type");
 
 static inline bool event_set_has(const struct event_set *types, enum event_type type)
 {
@@ -117,7 +117,7 @@ struct event_info {
     const char *family; /* "lease" */
     const char *verb;   /* "issue" */
     enum event_status status;
-    const struct event_field *fields; /* NULL: payload not yet settled */
+    const struct event_field *fields; /* nullptr: payload not yet settled */
     uint32_t n_fields;
     size_t payload_size; /* of struct payload_<Type> */
 };
@@ -203,8 +203,8 @@ enum payload_verdict event_field_read(struct reader *reader, const struct event_
                                       void *out);
 void event_field_write(struct writer *writer, enum event_kind kind, const void *value);
 
-/* Why the payload of an event with edits is refused, more exactly than a verdict can say it. NULL:
- * its changes are not the cause. */
+/* Why the payload of an event with edits is refused, more exactly than a verdict can say it.
+ * nullptr: its changes are not the cause. */
 const char *event_edits_flaw(enum event_type type, struct span payload);
 
 /* Is an optional field's value there? */

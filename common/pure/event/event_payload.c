@@ -122,7 +122,7 @@ enum payload_verdict event_field_check(const struct event_field *field, const vo
         is_good = is_list(value, field->min, field->max);
         break;
     case EVENT_KIND_edits:
-        is_good = flaw_of_edits(*(const struct span *)value, field->max) == NULL;
+        is_good = flaw_of_edits(*(const struct span *)value, field->max) == nullptr;
         break;
     }
     return is_good ? PAYLOAD_OK : PAYLOAD_OUT_OF_RANGE;
@@ -213,7 +213,7 @@ const char *event_edits_flaw(enum event_type type, struct span payload)
         if (span_eq(name, span_of("changes", strlen("changes"))))
             return flaw_of_edits(value, event_info(type)->fields[0].max);
     }
-    return NULL;
+    return nullptr;
 }
 
 enum payload_verdict event_field_read(struct reader *reader, const struct event_field *field,
@@ -378,7 +378,7 @@ struct payload_fault event_payload_decode(enum event_type type, struct span byte
     struct payload_fault found = fault(PAYLOAD_OK, "");
     UNCLEARED union event_payload payload;
 
-    MUST(info->fields != NULL);
+    MUST(info->fields != nullptr);
     memset(&payload, 0, info->payload_size);
     /* What the first way has set before it gives up, the second sets again. */
     if (!read_in_order(info, bytes, (uint8_t *)&payload))

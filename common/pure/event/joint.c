@@ -29,9 +29,9 @@ struct joint_name joint_name_of(struct span text)
 struct joint_name joint_name_in_id(struct span id, char separator)
 {
     const uint8_t *end =
-        id.size > 0 && id.data[0] == JOINT_ID_MARK ? memchr(id.data, separator, id.size) : NULL;
+        id.size > 0 && id.data[0] == JOINT_ID_MARK ? memchr(id.data, separator, id.size) : nullptr;
 
-    if (end == NULL)
+    if (end == nullptr)
         return (struct joint_name){""};
     return joint_name_of(span_of(id.data + 1, (size_t)(end - id.data) - 1));
 }

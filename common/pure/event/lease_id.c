@@ -4,7 +4,7 @@
 
 #include "common/pure/base/limits.h"
 
-_Static_assert(BUNDLE_EVENTS_MAX <= UINT16_MAX, "a position takes two bytes");
+static_assert(BUNDLE_EVENTS_MAX <= UINT16_MAX, "a position takes two bytes");
 
 struct hash lease_id(const struct hash *bundle, uint64_t position)
 {

@@ -4,8 +4,8 @@
 #include "common/pure/cert/cert.h"
 
 #define MARK_BYTES (sizeof(LOGIN_ID_MARK) - 1)
-#define TAIL_HASH_BYTES 16u
-#define TAIL_BYTES (2 + 2 * TAIL_HASH_BYTES)
+constexpr unsigned TAIL_HASH_BYTES = 16;
+constexpr unsigned TAIL_BYTES = 2 + 2 * TAIL_HASH_BYTES;
 
 struct login_id login_id_of(const struct key *key)
 {

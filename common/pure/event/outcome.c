@@ -13,7 +13,7 @@ static const struct outcome_row rows[UINT8_MAX + 1] = {OUTCOMES(OUTCOME_ROW)};
 /* Is this byte a code of ours? */
 static bool outcome_is_known(uint8_t code)
 {
-    return rows[code].name != NULL;
+    return rows[code].name != nullptr;
 }
 
 const char *outcome_name(uint8_t code)
@@ -30,7 +30,7 @@ bool outcome_named(struct span name, uint8_t *ret_code)
 {
     for (unsigned code = 0; code <= UINT8_MAX; code++) {
         const char *known = rows[code].name;
-        if (known != NULL && span_eq(name, span_of(known, strlen(known)))) {
+        if (known != nullptr && span_eq(name, span_of(known, strlen(known)))) {
             *ret_code = (uint8_t)code;
             return true;
         }

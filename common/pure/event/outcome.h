@@ -7,7 +7,6 @@
 #ifndef APM2_OUTCOME_H
 #define APM2_OUTCOME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/pure/base/ids.h"

@@ -2,7 +2,7 @@
 
 #include "common/pure/event/approval.h"
 
-_Static_assert(PARTY_SIGNERS_MAX == APPROVALS_MAX, "a party has room for all approvals");
+static_assert(PARTY_SIGNERS_MAX == APPROVALS_MAX, "a party has room for all approvals");
 
 struct party party_of_approvals(struct span event, struct key room[PARTY_SIGNERS_MAX])
 {

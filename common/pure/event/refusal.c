@@ -7,21 +7,21 @@
 
 #define PRUNED_TEXT "PRUNED: the bundle may have taken effect over "
 #define EVENT_TEXT " (event "
-#define DIGITS_MAX 18u
+constexpr unsigned DIGITS_MAX = 18;
 
 struct refusal_text refusal_of_bundle(enum outcome outcome, const char *reason)
 {
     struct refusal_text out;
 
     (void)snprintf(out.text, sizeof(out.text), "%s: %s", outcome_name((uint8_t)outcome),
-                   reason != NULL ? reason : outcome_text((uint8_t)outcome));
+                   reason != nullptr ? reason : outcome_text((uint8_t)outcome));
     return out;
 }
 
 struct refusal_text refusal_of_event(enum outcome outcome, uint32_t event, const char *field,
                                      const char *reason)
 {
-    struct refusal_text out = refusal_of_bundle(outcome, NULL);
+    struct refusal_text out = refusal_of_bundle(outcome, nullptr);
     size_t size = strlen(out.text);
 
     (void)snprintf(out.text + size, sizeof(out.text) - size, EVENT_TEXT "%u%s%s%s%s)", event + 1,
@@ -72,7 +72,7 @@ static void read_outcome(const char *text, struct refusal *refusal)
     const char *end = memchr(text, ':', strlen(text));
     uint8_t code = 0;
 
-    if (end == NULL || needs_execution(text) ||
+    if (end == nullptr || needs_execution(text) ||
         !outcome_named(span_of(text, (size_t)(end - text)), &code) || !skip(&end, ": "))
         return;
     refusal->kind = REFUSAL_OUTCOME;

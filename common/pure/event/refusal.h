@@ -26,7 +26,7 @@ struct refusal_text {
     char text[256];
 };
 
-/* For REJECTED. With `reason` NULL, the outcome's own text is used. */
+/* For REJECTED. With `reason` nullptr, the outcome's own text is used. */
 struct refusal_text refusal_of_bundle(enum outcome outcome, const char *reason);
 /* For REJECTED. `event` counts from 0. The payload's `field` and the `reason` may be empty. */
 struct refusal_text refusal_of_event(enum outcome outcome, uint32_t event, const char *field,

@@ -20,8 +20,8 @@ static bool is_valid(const struct right *right)
 
 static bool split(struct span name, struct right *ret_right)
 {
-    const uint8_t *slash = name.size > 0 ? memchr(name.data, '/', name.size) : NULL;
-    if (slash == NULL)
+    const uint8_t *slash = name.size > 0 ? memchr(name.data, '/', name.size) : nullptr;
+    if (slash == nullptr)
         return false;
 
     size_t size = (size_t)(slash - name.data);
@@ -37,7 +37,7 @@ static bool next_name(struct span text, size_t *cursor, struct span *ret_name)
 
     const uint8_t *at = text.data + *cursor;
     const uint8_t *blank = memchr(at, ' ', text.size - *cursor);
-    size_t size = blank != NULL ? (size_t)(blank - at) : text.size - *cursor;
+    size_t size = blank != nullptr ? (size_t)(blank - at) : text.size - *cursor;
     *ret_name = span_of(at, size);
     *cursor += size + 1;
     return true;
@@ -196,7 +196,7 @@ static struct span common_half(struct span a, struct span b)
 {
     if (half_covers(a, b))
         return b;
-    return right_is_star(b) ? a : span_of(NULL, 0);
+    return right_is_star(b) ? a : span_of(nullptr, 0);
 }
 
 static bool is_listed(const struct right *list, uint32_t n, const struct right *right)
@@ -218,7 +218,7 @@ bool rights_intersect(const struct rights *a, const struct rights *b, struct rig
         n_b++;
     for (size_t cursor = 0; rights_next(rights_text(a), &cursor, &of_a);) {
         for (uint32_t i = 0; i < n_b; i++) {
-            struct right both = {common_half(of_a.family, of_b[i].family), {NULL, 0}};
+            struct right both = {common_half(of_a.family, of_b[i].family), {nullptr, 0}};
             if (both.family.size > 0)
                 both.verb = common_half(of_a.verb, of_b[i].verb);
             if (both.verb.size == 0 || is_listed(found, n, &both))

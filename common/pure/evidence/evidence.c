@@ -1,7 +1,7 @@
 #include "common/pure/evidence/evidence.h"
 
 /* A record without its messages. */
-#define OFFENCE_BYTES_MAX 256u
+constexpr unsigned OFFENCE_BYTES_MAX = 256;
 
 static const struct kind {
     enum evidence_kind kind;
@@ -20,7 +20,7 @@ const char *evidence_kind_text(uint64_t kind)
         if (kinds[i].kind == kind)
             return kinds[i].text;
     }
-    return NULL;
+    return nullptr;
 }
 
 enum evidence_kind evidence_kind_of(const char *text)
@@ -101,7 +101,7 @@ struct hash evidence_id(const struct wire_evidence *evidence)
     struct wire_evidence offence = *evidence;
 
     /* The id of an offence, whichever messages prove it. */
-    offence.first = offence.second = span_of(NULL, 0);
+    offence.first = offence.second = span_of(nullptr, 0);
     size_t size = wire_encode(WIRE_evidence, &offence, bytes, sizeof(bytes));
     const struct span part = span_of(bytes, size);
     return hash_tagged("apm2/evidence/1", &part, 1);
@@ -204,7 +204,7 @@ static enum evidence_verdict verify(const struct validator_set *set,
 {
     struct hash digest = evidence_set_digest(set);
 
-    if (evidence_kind_text(evidence->kind) == NULL)
+    if (evidence_kind_text(evidence->kind) == nullptr)
         return EVIDENCE_MALFORMED;
     if (!hash_eq(&evidence->chain, &set->chain))
         return EVIDENCE_WRONG_CHAIN;

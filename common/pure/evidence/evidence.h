@@ -43,7 +43,7 @@ enum evidence_verdict {
 };
 
 const char *evidence_verdict_text(enum evidence_verdict verdict);
-/* "equivocation"; NULL: no such kind. */
+/* "equivocation"; nullptr: no such kind. */
 const char *evidence_kind_text(uint64_t kind);
 /* 0: no kind of this name. */
 enum evidence_kind evidence_kind_of(const char *text);

@@ -108,7 +108,7 @@ size_t signed_message_of_timeout(const struct wire_timeout *timeout, uint8_t *ou
 {
     struct wire_timeout bare = *timeout;
 
-    bare.high_qc = span_of(NULL, 0);
+    bare.high_qc = span_of(nullptr, 0);
     return wire_encode(WIRE_timeout, &bare, out, capacity);
 }
 

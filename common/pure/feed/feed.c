@@ -8,11 +8,11 @@
 #define FEED_ID_TAG "apm2/feed/1"
 #define FEED_HEAD_TAG "apm2/head/1"
 /* bin 8 header and 64 bytes: the last field of a head. */
-#define SIGNATURE_BYTES 66u
-#define RECORD_DEPTH 2u
+constexpr unsigned SIGNATURE_BYTES = 66;
+constexpr unsigned RECORD_DEPTH = 2;
 
-_Static_assert(sizeof(FEED_HEAD_TAG) + 2 * sizeof(struct hash) <= FEED_STATEMENT_BYTES,
-               "a statement fits");
+static_assert(sizeof(FEED_HEAD_TAG) + 2 * sizeof(struct hash) <= FEED_STATEMENT_BYTES,
+              "a statement fits");
 
 const char *feed_verdict_text(enum feed_verdict verdict)
 {

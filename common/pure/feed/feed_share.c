@@ -4,7 +4,7 @@
 
 /* The governance share is this fraction of author_share, and has room for some hundred approvals
  * at least. */
-#define GOVERNANCE_DIVISOR 16u
+constexpr unsigned GOVERNANCE_DIVISOR = 16;
 #define GOVERNANCE_BYTES_MIN MIB
 
 enum feed_share feed_share_of(struct span space)

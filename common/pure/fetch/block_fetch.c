@@ -65,7 +65,7 @@ void block_fetch_slide(struct block_fetch *fetch, uint64_t committed, uint64_t t
 
 struct range_slot *block_fetch_want(struct block_fetch *fetch, uint64_t from, uint64_t n_blocks)
 {
-    struct range_slot *wanted = NULL;
+    struct range_slot *wanted = nullptr;
 
     for (struct range_slot *slot = fetch->slots; slot < fetch->slots + BLOCK_FETCH_SLOTS; slot++) {
         if (slot->state != RANGE_READY) {
@@ -73,26 +73,26 @@ struct range_slot *block_fetch_want(struct block_fetch *fetch, uint64_t from, ui
             wanted = slot;
         }
     }
-    MUST(wanted != NULL && sources_n_open(&fetch->sources) == 0);
+    MUST(wanted != nullptr && sources_n_open(&fetch->sources) == 0);
     *wanted = (struct range_slot){.state = RANGE_WANTED, .from = from, .to = from + n_blocks - 1};
     return wanted;
 }
 
-/* The slot that still waits for this range; NULL: another peer was faster. */
+/* The slot that still waits for this range; nullptr: another peer was faster. */
 static struct range_slot *find_slot(struct block_fetch *fetch, const struct source_request *asked)
 {
     for (struct range_slot *slot = fetch->slots; slot < fetch->slots + BLOCK_FETCH_SLOTS; slot++)
         if ((slot->state == RANGE_REQUESTED || slot->state == RANGE_WANTED) &&
             slot->from == asked->from && slot->to == asked->to)
             return slot;
-    return NULL;
+    return nullptr;
 }
 
 static void want_again(struct block_fetch *fetch, const struct source_request *asked)
 {
     struct range_slot *slot = find_slot(fetch, asked);
 
-    if (slot != NULL)
+    if (slot != nullptr)
         slot->state = RANGE_WANTED;
 }
 
@@ -109,7 +109,7 @@ struct range_slot *block_fetch_choose(struct block_fetch *fetch, uint32_t *ret_p
             return slot;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 struct wire_range_request block_fetch_ask(struct block_fetch *fetch, struct range_slot *slot,
@@ -195,14 +195,14 @@ struct range_slot *block_fetch_take(struct block_fetch *fetch, uint32_t from,
     struct source_request asked;
 
     if (!sources_answered(&fetch->sources, from, range->request, fetch->now_ms, &asked))
-        return NULL;
+        return nullptr;
     fetch->answered_ms = fetch->now_ms;
     fetch->received_bytes += range->blocks.raw.size;
     if (!is_last_resort(fetch) && is_short(fetch, &asked, range))
         sources_pause(&fetch->sources, from, fetch->now_ms);
     struct range_slot *slot = find_slot(fetch, &asked);
-    if (slot == NULL)
-        return NULL;
+    if (slot == nullptr)
+        return nullptr;
     slot->state = RANGE_READY;
     slot->peer = from;
     slot->last = slot->from + range->blocks.n - 1;
@@ -231,7 +231,7 @@ struct range_slot *block_fetch_next_ready(struct block_fetch *fetch, uint64_t co
     for (struct range_slot *slot = fetch->slots; slot < fetch->slots + BLOCK_FETCH_SLOTS; slot++)
         if (slot->state == RANGE_READY && slot->from <= committed + 1)
             return slot;
-    return NULL;
+    return nullptr;
 }
 
 void block_fetch_settle(struct block_fetch *fetch, struct range_slot *slot,

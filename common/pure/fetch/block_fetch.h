@@ -82,7 +82,7 @@ struct range_slot *block_fetch_want(struct block_fetch *fetch, uint64_t from, ui
 
 /* ---- requests ---- */
 
-/* A wanted range for which a peer is free; NULL: there is none. */
+/* A wanted range for which a peer is free; nullptr: there is none. */
 struct range_slot *block_fetch_choose(struct block_fetch *fetch, uint32_t *ret_peer);
 /* The request to send. The peer is one that was just chosen, or has just answered. */
 struct wire_range_request block_fetch_ask(struct block_fetch *fetch, struct range_slot *slot,
@@ -97,11 +97,11 @@ uint32_t block_fetch_expire(struct block_fetch *fetch);
 
 /* ---- answers ---- */
 
-/* The slot that is ready now. NULL: nobody asked for this range, or another peer was faster. */
+/* The slot that is ready now. nullptr: nobody asked for this range, or another peer was faster. */
 struct range_slot *block_fetch_take(struct block_fetch *fetch, uint32_t from,
                                     const struct wire_range *range);
 void block_fetch_pruned(struct block_fetch *fetch, uint32_t from, const struct wire_pruned *pruned);
-/* The ready range that can be committed next; NULL: it has not arrived. */
+/* The ready range that can be committed next; nullptr: it has not arrived. */
 struct range_slot *block_fetch_next_ready(struct block_fetch *fetch, uint64_t committed);
 
 enum range_outcome {

@@ -1,20 +1,20 @@
 #include "common/pure/fetch/planner.h"
 
-#define WIDE_BLOCKS 64u
-#define NEAR_BLOCKS 8u
+constexpr unsigned WIDE_BLOCKS = 64;
+constexpr unsigned NEAR_BLOCKS = 8;
 /* After this long without a word, anti-entropy counts as absent. */
-#define FED_MS 1500u
+constexpr unsigned FED_MS = 1500;
 /* How long a wide gap is left to anti-entropy at first: if it is there, and if it may be starting.
  */
-#define BEGIN_MS 2000u
-#define APPEAR_MS 700u
+constexpr unsigned BEGIN_MS = 2000;
+constexpr unsigned APPEAR_MS = 700;
 /* Fewer blocks are neither worth a shortcut, nor worth an operator's word if they only just came.
  */
-#define MANY_BLOCKS 10000u
+constexpr unsigned MANY_BLOCKS = 10000;
 /* How long a node waits for blocks from a peer that seems to have them, and from one that is away.
  */
-#define HOLDER_MS 60000u
-#define UNHEARD_MS 10000u
+constexpr unsigned HOLDER_MS = 60000;
+constexpr unsigned UNHEARD_MS = 10000;
 
 const struct sources_limits planner_serial_limits = {
     .per_peer = 1, .in_all = 1, .patience_min_ms = 1000, .patience_max_ms = 32000};

@@ -58,7 +58,7 @@ static void review_choice(struct state_fetch *fetch, const struct survey_view *v
         return;
     fetch->step = FETCH_SURVEY;
     sources_drop(&fetch->sources);
-    state_survey_again(&fetch->survey, is_away ? &manifest_of(fetch)->id : NULL, view->now_ms);
+    state_survey_again(&fetch->survey, is_away ? &manifest_of(fetch)->id : nullptr, view->now_ms);
 }
 
 /* ---- pieces ---- */

@@ -8,7 +8,7 @@ void state_survey_init(struct state_survey *survey, const struct survey_config *
                        uint64_t now_ms)
 {
     survey->config = *config;
-    survey->config.set = NULL;
+    survey->config.set = nullptr;
     survey->n_faulty = (config->set->n - 1) / 3;
     survey->started_ms = now_ms;
     for (uint32_t peer = 0; peer < VALIDATORS_MAX; peer++)
@@ -17,7 +17,7 @@ void state_survey_init(struct state_survey *survey, const struct survey_config *
 
 void state_survey_again(struct state_survey *survey, const struct hash *shunned, uint64_t now_ms)
 {
-    survey->shunned = shunned != NULL ? *shunned : (struct hash){{0}};
+    survey->shunned = shunned != nullptr ? *shunned : (struct hash){{0}};
     survey->started_ms = now_ms;
     survey->answered = survey->highest = survey->choice.epoch = 0;
     survey->is_closed = false;

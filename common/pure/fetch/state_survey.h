@@ -72,7 +72,7 @@ struct state_survey {
 void state_survey_init(struct state_survey *survey, const struct survey_config *config,
                        uint64_t now_ms);
 /* Drops the choice, and asks all peers again. The state `shunned` is then chosen only if no other
- * is offered; NULL: none. */
+ * is offered; nullptr: none. */
 void state_survey_again(struct state_survey *survey, const struct hash *shunned, uint64_t now_ms);
 
 /* A peer that is to be asked now for the epochs after `ret_epoch`; SOURCE_NONE: none. */

@@ -8,7 +8,6 @@
 #ifndef APM2_STRIKES_H
 #define APM2_STRIKES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/pure/base/limits.h"

@@ -5,12 +5,12 @@
 
 #define BINDING_TAG "apm2/t0-binding/1"
 
-#define SECOND_MS 1000u
-#define MINUTE_MS 60000u
+constexpr unsigned SECOND_MS = 1000;
+constexpr unsigned MINUTE_MS = 60000;
 /* A life below the first is marked within a second. Such a mark counts up to the second, which
  * leaves room for a proposer's wrong clock. */
-#define SHORT_LIFE_MS 1800000u
-#define SHORT_MARK_MS 3600000u
+constexpr unsigned SHORT_LIFE_MS = 1800000;
+constexpr unsigned SHORT_MARK_MS = 3600000;
 
 /* The marked time in the second or minute that contains `time_ms`. */
 static uint64_t marked_time(const struct hash *t0, uint32_t unit_ms, uint64_t time_ms)

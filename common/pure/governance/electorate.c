@@ -21,7 +21,7 @@ struct support electorate_count(const struct electorate *electorate, enum event_
             approvals_count(approvals, electorate->validators, electorate->n_validators);
         support.validators_needed = quorum_size(electorate->n_validators);
     }
-    if (electorate->next != NULL) {
+    if (electorate->next != nullptr) {
         support.next = approvals_count(approvals, electorate->next->keys, electorate->next->n);
         support.next_needed = electorate->next->threshold;
     }

@@ -16,7 +16,7 @@ struct electorate {
     const struct t0_set *t0;      /* in force */
     const struct key *validators; /* signing keys of the epoch in force */
     uint32_t n_validators;
-    const struct t0_set *next; /* that the change names; NULL: it names none */
+    const struct t0_set *next; /* that the change names; nullptr: it names none */
     bool is_about_rules;
     bool is_rewind;
 };

@@ -5,7 +5,7 @@
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/rules.h"
 
-#define CELLS_HIGHEST_BEFORE_ROOM 16777216u
+constexpr unsigned CELLS_HIGHEST_BEFORE_ROOM = 16777216;
 
 #define INFO(name, fallback, highest, what) {#name, fallback, highest, what},
 static const struct limit_info infos[LIMITS] = {RAISABLE_LIMITS(INFO)};

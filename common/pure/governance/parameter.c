@@ -1,6 +1,7 @@
 #include "common/pure/governance/parameter.h"
 
-#define DIGITS_MAX 14u /* of PARAMETER_REVISIONS_MAX, the highest value that may be given */
+constexpr unsigned DIGITS_MAX =
+    14; /* of PARAMETER_REVISIONS_MAX, the highest value that may be given */
 
 bool parameter_number(struct span text, uint64_t *ret_number)
 {

@@ -6,8 +6,8 @@
 #define CELLS_PER_MIB (ROOM_SHARES * MIB / OBJECT_CELL_BYTES)
 #define LEASES_PER_MIB (ROOM_SHARES * 64u)
 
-_Static_assert(OBJECTS_HIGHEST + ROOM_MIB_MAX * CELLS_PER_MIB == OBJECT_CELLS_HIGHEST,
-               "the largest room needs the highest limit");
+static_assert(OBJECTS_HIGHEST + ROOM_MIB_MAX * CELLS_PER_MIB == OBJECT_CELLS_HIGHEST,
+              "the largest room needs the highest limit");
 
 uint32_t room_parse(struct span assignment)
 {

@@ -7,7 +7,6 @@
 #ifndef APM2_DB_CAUSE_H
 #define APM2_DB_CAUSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define DB_STATE_BYTES 6u /* an SQLSTATE */

@@ -1,10 +1,10 @@
 #include "common/pure/health/db_holder.h"
 
 /* The server notices late that a client has died. */
-#define PATIENCE_MS 5000u
+constexpr unsigned PATIENCE_MS = 5000;
 
 /* A session without a client may still finish what it was sent, which shows as a change or two. */
-#define SIGNS_OF_LIFE 3u
+constexpr unsigned SIGNS_OF_LIFE = 3;
 
 static void count_signs(struct db_lock_wait *wait, const struct db_holder *holder, uint64_t now_ms)
 {

@@ -13,7 +13,6 @@
 #ifndef APM2_DB_HOLDER_H
 #define APM2_DB_HOLDER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A service's connection is silent for at most one and a half times this. */

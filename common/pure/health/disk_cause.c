@@ -1,9 +1,9 @@
 #include "common/pure/health/disk_cause.h"
 
 /* With the signer silent too, this much is enough to blame the disk. */
-#define CONFIRMS_MS 2000u
+constexpr unsigned CONFIRMS_MS = 2000;
 /* A signer on a busy machine is faster. */
-#define SIGNER_HANGS_MS 5000u
+constexpr unsigned SIGNER_HANGS_MS = 5000;
 
 enum disk_cause disk_diagnose(enum disk_role role, const struct disk_trial *last,
                               uint64_t waited_ms)

@@ -6,7 +6,6 @@
 #ifndef APM2_DISK_CAUSE_H
 #define APM2_DISK_CAUSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A small write that takes longer hangs. A disk that is merely busy is faster. */

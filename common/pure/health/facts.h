@@ -88,7 +88,7 @@ struct state_facts {
     bool is_epoch_over;     /* the cluster has left the epoch of this node */
     uint64_t needed_ms;     /* for so long */
     uint64_t unknown_rules; /* the cluster follows this version, which the program lacks; 0: no */
-    const char *trouble;    /* why the state cannot be stored; NULL: nothing is known */
+    const char *trouble;    /* why the state cannot be stored; nullptr: nothing is known */
     uint64_t height, bytes; /* of the chosen state */
     uint32_t n_pieces, n_here;
 };
@@ -101,15 +101,15 @@ struct facts {
     uint32_t self; /* not below n without a seat */
     enum seat seat;
     uint64_t removed_height; /* of SEAT_REMOVED */
-    const char *elsewhere;   /* where the others look for this node; NULL: where it is */
-    const char *moved_to;    /* the address in its settings; NULL: that on its card */
+    const char *elsewhere;   /* where the others look for this node; nullptr: where it is */
+    const char *moved_to;    /* the address in its settings; nullptr: that on its card */
     uint16_t moved_port; /* the consensus port that its settings advertise; 0: that on its card */
     struct validator_facts validators[VALIDATORS_MAX];
     uint64_t silence_ms; /* a validator unheard for this long is away */
     uint64_t idle_ms;    /* and one without a new probe for this long does not work */
 
-    const char *observing; /* this node: why it observes; NULL: it does not */
-    const char *database;  /* this node: what is wrong with its database; NULL: nothing */
+    const char *observing; /* this node: why it observes; nullptr: it does not */
+    const char *database;  /* this node: what is wrong with its database; nullptr: nothing */
     bool lacks_journal;    /* this node: its votes wait for the database */
     uint64_t height, tip_height;
     uint64_t stored_height;    /* up to which a start replays; 0: not known yet */
@@ -138,14 +138,14 @@ struct facts {
     /* The last minutes. */
     uint64_t n_committed, n_rejected, n_late; /* proposals, of 5 minutes */
     uint64_t n_elections;                     /* by silence or timeout, of 1 minute */
-    const char *last_replaced;                /* leader, and why; NULL: not known */
+    const char *last_replaced;                /* leader, and why; nullptr: not known */
     uint64_t n_latencies;                     /* finalizations measured, of 5 minutes */
     double latency_p50_s, latency_p99_s;
     double vote_write_s; /* how long a vote of this node waits for its disk and signer; 1 minute */
 
     uint64_t n_connections, connections_max; /* of admitted clients; 0: the limit is not known */
 
-    /* Reasons that consensus, and that the other services, have found themselves; NULL: none. */
+    /* Reasons that consensus, and that the other services, have found themselves; nullptr: none. */
     const struct health_reports *own_reports, *reports;
     uint32_t n_services;
     struct service_facts services[SERVICES_MAX];

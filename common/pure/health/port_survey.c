@@ -5,8 +5,8 @@
 #include <string.h>
 
 /* Further validators are only counted. */
-#define NAMED_MAX 4u
-#define NAMES_BYTES_MAX 48u
+constexpr unsigned NAMED_MAX = 4;
+constexpr unsigned NAMES_BYTES_MAX = 48;
 
 __attribute__((format(printf, 2, 3))) static void say(struct port_fault *fault, const char *format,
                                                       ...)

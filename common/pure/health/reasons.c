@@ -27,7 +27,7 @@ struct detail_text detail_number(uint64_t number)
 
 #define FILLED_BYTES (2 * REASON_BYTES)
 
-/* The values of the placeholders, none of them NULL. */
+/* The values of the placeholders, none of them nullptr. */
 struct values {
     const char *node, *validator, *service, *detail, *extra;
 };
@@ -122,7 +122,7 @@ static bool names_service(const struct reason_row *row)
 
 static const char *or_else(const char *text, const char *fallback)
 {
-    return text != NULL && text[0] != 0 ? text : fallback;
+    return text != nullptr && text[0] != 0 ? text : fallback;
 }
 
 static void insert(struct verdict *verdict, const struct reason *reason)

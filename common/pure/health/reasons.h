@@ -8,7 +8,7 @@
 /* The values for a row's placeholders. Each text may be NULL. */
 struct finding {
     enum reason_id id;
-    const char *validator; /* NULL: the node that judges */
+    const char *validator; /* nullptr: the node that judges */
     uint64_t validators;   /* all of which it holds, a bit each, if they are several */
     const char *service;
     const char *detail, *extra;

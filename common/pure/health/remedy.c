@@ -94,8 +94,8 @@ struct command_text remedy_for(enum host_kind host, enum remedy remedy, const ch
     if (host < KINDS)
         return name_node(commands[remedy][host], "", node);
     const char *text = host == HOST_COMPOSE ? compose_commands[remedy] : pod_commands[remedy];
-    return text != NULL ? name_node(text, selector_of(host), node)
-                        : name_node(commands[remedy][HOST_CONTAINER], "", node);
+    return text != nullptr ? name_node(text, selector_of(host), node)
+                           : name_node(commands[remedy][HOST_CONTAINER], "", node);
 }
 
 struct command_text remedy_log_of(enum host_kind host, const char *service, const char *node)

@@ -9,21 +9,21 @@
 #define WORD(level) [LEVEL_##level]
 
 /* A ratio of fewer says nothing. One slow block in a quiet cluster is no trouble. */
-#define RATIO_LEAST 20u
-#define LATENCIES_LEAST 200u
+constexpr unsigned RATIO_LEAST = 20;
+constexpr unsigned LATENCIES_LEAST = 200;
 
 /* A block waits for three of these, one after the other. */
 #define SLOW_VOTE_S 0.2
 
 /* Blocks may be timed 5 s ahead of a validator's clock (VOTE 6); one second is trouble to come. */
-#define CLOCK_DEGRADED_MS 1000
-#define CLOCK_CRITICAL_MS 5000
+constexpr int CLOCK_DEGRADED_MS = 1000;
+constexpr int CLOCK_CRITICAL_MS = 5000;
 
 /* A node may lack as many blocks as its peers may have in flight. */
 #define BEHIND_BLOCKS CHAIN_WINDOW
 
 /* Others may still bring a block. */
-#define LACKING_MS 10000u
+constexpr unsigned LACKING_MS = 10000;
 
 static const char *const words[] = {
     WORD(HEALTHY) = "healthy",
@@ -142,7 +142,7 @@ static void judge_lost_block(const struct facts *facts, struct verdict *verdict)
 
 static void judge_seat(const struct facts *facts, struct verdict *verdict)
 {
-    if (facts->elsewhere != NULL)
+    if (facts->elsewhere != nullptr)
         REASON_ADD(verdict, facts, .id = HEALTH_sought_elsewhere, .detail = facts->elsewhere);
 
     if (facts->seat == SEAT_OTHER_KEY && !facts->is_restored)
@@ -250,10 +250,10 @@ static void judge_elections(const struct facts *facts, struct verdict *verdict)
         return;
     const char *last = facts->last_replaced;
     REASON_ADD(verdict, facts, .id = HEALTH_many_elections, .detail = detail_number(n).text,
-               .extra =
-                   detail_printf("%u are too many%s%s", n > 10 ? 10u : 5u,
-                                 last == NULL ? "" : "; the last was ", last == NULL ? "" : last)
-                       .text,
+               .extra = detail_printf("%u are too many%s%s", n > 10 ? 10u : 5u,
+                                      last == nullptr ? "" : "; the last was ",
+                                      last == nullptr ? "" : last)
+                            .text,
                .is_critical = n > 10);
 }
 
@@ -301,7 +301,7 @@ static void judge_slowness(const struct facts *facts, struct verdict *verdict)
 static void judge_reports(const struct facts *facts, const struct health_reports *reports,
                           struct verdict *verdict)
 {
-    for (uint32_t i = 0; reports != NULL && i < reports->n; i++)
+    for (uint32_t i = 0; reports != nullptr && i < reports->n; i++)
         judge_report(facts, &reports->list[i], verdict);
 }
 

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 /* A state is certified again within a moment after the validators have changed. */
-#define SEEK_MS 10000u
+constexpr unsigned SEEK_MS = 10000;
 
 static void say_seeking(const struct facts *facts, struct verdict *verdict)
 {
@@ -25,7 +25,7 @@ static void say_step(const struct facts *facts, struct verdict *verdict)
 {
     const struct state_facts *state = &facts->state;
 
-    if (state->trouble != NULL) {
+    if (state->trouble != nullptr) {
         REASON_ADD(verdict, facts, .id = HEALTH_state_not_stored, .detail = state->trouble);
         return;
     }

@@ -2,7 +2,7 @@
 #include "common/pure/health/reasons.h"
 
 /* Fewer may be an accident, or somebody's test. */
-#define CRASH_LOOP_LEAST 4u
+constexpr unsigned CRASH_LOOP_LEAST = 4;
 
 bool reason_is_there(const struct verdict *verdict, enum reason_id id)
 {
@@ -45,10 +45,10 @@ void verdict_add_reports(struct verdict *verdict, enum host_kind host, const cha
 
 static const struct crash_facts *find_run(const struct facts *facts, const char *service)
 {
-    static const struct crash_facts unknown = {.service = NULL};
+    static const struct crash_facts unknown = {.service = nullptr};
 
     for (uint32_t i = 0; i < SERVICES_MAX; i++)
-        if (facts->crashes[i].service != NULL && strcmp(facts->crashes[i].service, service) == 0)
+        if (facts->crashes[i].service != nullptr && strcmp(facts->crashes[i].service, service) == 0)
             return &facts->crashes[i];
     return &unknown;
 }

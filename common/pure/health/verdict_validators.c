@@ -4,13 +4,13 @@
 #include "common/pure/cert/cert.h"
 
 /* Reasons about single validators; the rest of them are only counted. */
-#define VALIDATORS_NAMED 8u
+constexpr unsigned VALIDATORS_NAMED = 8;
 
 /* More than a node may lack for a moment (CHAIN_WINDOW). */
-#define UNVOTED_BLOCKS 50u
+constexpr unsigned UNVOTED_BLOCKS = 50;
 
 /* If nothing was decided for this long, its probes are all there is to go by. */
-#define UNVOTED_MEMORY_MS 60000u
+constexpr unsigned UNVOTED_MEMORY_MS = 60000;
 
 static uint64_t heard_set(const struct facts *facts)
 {
@@ -72,11 +72,11 @@ static void say_duty(const struct facts *facts, const struct validator_facts *it
         break;
     case DUTY_OBSERVES:
         REASON_ADD(verdict, facts, .id = HEALTH_observes, .validator = it->id,
-                   .detail = is_self ? facts->observing : NULL);
+                   .detail = is_self ? facts->observing : nullptr);
         break;
     case DUTY_NO_DATABASE:
         REASON_ADD(verdict, facts, .id = HEALTH_no_database, .validator = it->id,
-                   .detail = is_self ? facts->database : NULL);
+                   .detail = is_self ? facts->database : nullptr);
         break;
     case DUTY_NO_SIGNER:
         if (is_self && (reason_is_there(verdict, HEALTH_disk_hangs) ||
@@ -138,10 +138,10 @@ static bool say_cut_off(const struct facts *facts, uint64_t heard, struct verdic
         REASON_ADD(verdict, facts, .id = HEALTH_moved_unannounced,
                    .detail = detail_printf("%s port %u", self->host, self->port).text,
                    .extra = detail_printf("%s port %u",
-                                          facts->moved_to != NULL ? facts->moved_to : self->host,
+                                          facts->moved_to != nullptr ? facts->moved_to : self->host,
                                           facts->moved_port)
                                 .text);
-    else if (facts->moved_to != NULL)
+    else if (facts->moved_to != nullptr)
         REASON_ADD(verdict, facts, .id = HEALTH_moved_unannounced, .detail = self->host,
                    .extra = facts->moved_to);
     else if (!ports_explain_isolation(facts, verdict))
@@ -165,7 +165,7 @@ bool judge_outsider(const struct facts *facts, struct verdict *verdict)
         return false;
     if (facts->seat == SEAT_NONE)
         REASON_ADD(verdict, facts, .id = HEALTH_not_approved);
-    return facts->seat == SEAT_NONE || facts->elsewhere != NULL;
+    return facts->seat == SEAT_NONE || facts->elsewhere != nullptr;
 }
 
 void judge_validators(const struct facts *facts, struct verdict *verdict)

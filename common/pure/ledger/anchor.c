@@ -3,8 +3,8 @@
 #include "common/pure/base/must.h"
 #include "common/pure/wire/wire.h"
 
-#define EDGE_LEVELS 64u
-#define HEAD_FIELDS 6u
+constexpr unsigned EDGE_LEVELS = 64;
+constexpr unsigned HEAD_FIELDS = 6;
 
 struct hash anchor_state_root(const struct anchor *anchor)
 {
@@ -16,9 +16,9 @@ struct hash anchor_state_root(const struct anchor *anchor)
 uint64_t anchor_first_seq(const struct anchor *anchor, struct span space)
 {
     const struct ledger_head *head =
-        anchor->height > 0 ? ledger_find(&anchor->ledger, space) : NULL;
+        anchor->height > 0 ? ledger_find(&anchor->ledger, space) : nullptr;
 
-    return head != NULL ? head->n_records : 0;
+    return head != nullptr ? head->n_records : 0;
 }
 
 static void write_hash(struct writer *writer, const struct hash *hash)

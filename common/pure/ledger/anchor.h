@@ -15,7 +15,7 @@
 #include "common/pure/ledger/ledger.h"
 
 /* A head has at most 64 hashes of its tree's edge. */
-_Static_assert(ANCHOR_BYTES_MAX >= NAMESPACES_MAX * (2u * KIB + 256u), "any anchor fits");
+static_assert(ANCHOR_BYTES_MAX >= NAMESPACES_MAX * (2u * KIB + 256u), "any anchor fits");
 
 /* Consensus stores an anchor whenever the work since genesis (replica_work) passes a multiple of
  * this, which is every few MiB. */
@@ -39,6 +39,6 @@ uint64_t anchor_first_seq(const struct anchor *anchor, struct span space);
 size_t anchor_encode(const struct anchor *anchor, uint8_t *out);
 
 /* False: the bytes are no anchor record above genesis, and `ret_anchor` is unusable. */
-WARN_UNUSED bool anchor_decode(struct span bytes, struct anchor *ret_anchor);
+[[nodiscard]] bool anchor_decode(struct span bytes, struct anchor *ret_anchor);
 
 #endif

@@ -6,7 +6,6 @@
 #ifndef APM2_BACKUP_COPY_H
 #define APM2_BACKUP_COPY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* As in the alerts Apm2BackupOld and Apm2BackupCopyOverdue. */

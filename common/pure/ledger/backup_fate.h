@@ -7,7 +7,6 @@
 #ifndef APM2_BACKUP_FATE_H
 #define APM2_BACKUP_FATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct backup_facts {

@@ -58,7 +58,7 @@ void ledger_init(struct ledger *ledger)
 static bool is_name(struct span space)
 {
     return space.size > 0 && space.size <= ID_BYTES_MAX &&
-           memchr(space.data, 0, space.size) == NULL;
+           memchr(space.data, 0, space.size) == nullptr;
 }
 
 /* Bytewise, a prefix first. */
@@ -94,9 +94,9 @@ static bool is_at(const struct ledger *ledger, uint32_t place, struct span space
 const struct ledger_head *ledger_find(const struct ledger *ledger, struct span space)
 {
     if (!is_name(space))
-        return NULL;
+        return nullptr;
     uint32_t place = place_of(ledger, space);
-    return is_at(ledger, place, space) ? &ledger->heads[place] : NULL;
+    return is_at(ledger, place, space) ? &ledger->heads[place] : nullptr;
 }
 
 bool ledger_has_room_for(const struct ledger *ledger, struct span space)
@@ -107,14 +107,14 @@ bool ledger_has_room_for(const struct ledger *ledger, struct span space)
 struct ledger_head *ledger_head_of(struct ledger *ledger, struct span space)
 {
     if (!is_name(space))
-        return NULL;
+        return nullptr;
 
     uint32_t place = place_of(ledger, space);
     struct ledger_head *head = &ledger->heads[place];
     if (is_at(ledger, place, space))
         return head;
     if (ledger->n == NAMESPACES_MAX)
-        return NULL;
+        return nullptr;
 
     memmove(head + 1, head, (ledger->n - place) * sizeof(*head));
     ledger->n++;

@@ -66,7 +66,7 @@ struct hash ledger_chain_next(const struct hash *chain, const struct hash *leaf)
 void ledger_init(struct ledger *ledger);
 
 /* The namespace's head, made if new, which moves others: good until the next call.
- * NULL when NAMESPACES_MAX are in use, or the name is empty, longer than
+ * nullptr when NAMESPACES_MAX are in use, or the name is empty, longer than
  * ID_BYTES_MAX or holds a zero byte. */
 struct ledger_head *ledger_head_of(struct ledger *ledger, struct span space);
 bool ledger_has_room_for(const struct ledger *ledger, struct span space);

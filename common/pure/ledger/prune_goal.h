@@ -7,7 +7,6 @@
 #ifndef APM2_PRUNE_GOAL_H
 #define APM2_PRUNE_GOAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PRUNE_SLACK 16u

@@ -23,7 +23,7 @@ static bool may_be_named(enum event_type type)
 static struct attribution look_ahead(const struct records *walk, const struct record *record)
 {
     struct attribution found = {.is_act_of_t0 = false};
-    struct span payload = {NULL, 0};
+    struct span payload = {nullptr, 0};
 
     if (!walk->has_derived || walk->derived.after != walk->n_events ||
         record->code != OUTCOME_APPLIED || !may_be_named(open_event(record, &payload)))
@@ -59,7 +59,7 @@ struct attribution attribution_next(struct attributing *attributing, const struc
     if (record->position > 0 && of_acts->is_act_of_t0)
         return *of_acts;
     const struct attribution found = look_ahead(walk, record);
-    if (record->bundle != NULL && record->position == 0)
+    if (record->bundle != nullptr && record->position == 0)
         *of_acts = (struct attribution){.signer_named = found.signer_named};
     return found;
 }
@@ -72,7 +72,7 @@ struct attribution attribution_find(const struct records *start, const struct re
 
     for (struct record passed; walk.index <= record->index && records_next(&walk, &passed);)
         if (passed.index == record->index ||
-            (passed.bundle != NULL && passed.bundle == record->bundle && passed.position <= 1))
+            (passed.bundle != nullptr && passed.bundle == record->bundle && passed.position <= 1))
             found = attribution_next(&attributing, &walk, &passed);
     return found;
 }
@@ -100,7 +100,7 @@ struct party record_party(const struct record *record, const struct attribution 
 {
     const struct party party = attribution_party(attribution);
 
-    return party_is_set(&party) || record->bundle == NULL || record->code != OUTCOME_APPLIED
+    return party_is_set(&party) || record->bundle == nullptr || record->code != OUTCOME_APPLIED
                ? party
                : party_of_approvals(record->event, room);
 }

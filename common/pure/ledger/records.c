@@ -87,11 +87,11 @@ static enum records_verdict check(const struct ledger *ledger, const struct ledg
     uint64_t after = 0;
     size_t cursor = 0;
     struct outcomes_derived derived;
-    struct span known = {NULL, 0}; /* the namespace of the fact before */
+    struct span known = {nullptr, 0}; /* the namespace of the fact before */
     while (outcomes_next(outcomes, &cursor, &derived)) {
         bool is_in_place = derived.after >= after && derived.after <= n_events;
         bool is_known = known.size > 0 && quick_eq(known, derived.space);
-        if (!is_in_place || (!is_known && ledger_find(ledger, derived.space) == NULL))
+        if (!is_in_place || (!is_known && ledger_find(ledger, derived.space) == nullptr))
             return RECORDS_DERIVED;
         known = derived.space;
         after = derived.after;
@@ -124,8 +124,8 @@ static struct span recorded_in(struct records *records, struct span space, uint8
 
     const struct ledger_head *head = ledger_find(records->ledger, space);
     if (code == 0)
-        records->is_at_home = head != NULL || ledger_has_room_for(records->ledger, space);
-    if (code == 0 ? records->is_at_home : head != NULL && head->made_at < records->block->height)
+        records->is_at_home = head != nullptr || ledger_has_room_for(records->ledger, space);
+    if (code == 0 ? records->is_at_home : head != nullptr && head->made_at < records->block->height)
         return space;
     return span_of(NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL) - 1);
 }
@@ -188,7 +188,7 @@ struct ledger_record record_entry(const struct record *record)
 {
     return (struct ledger_record){
         .subject =
-            record->bundle == NULL ? ledger_derived_subject(record->event) : record->bundle->id,
+            record->bundle == nullptr ? ledger_derived_subject(record->event) : record->bundle->id,
         .index = record->index,
         .position = record->position,
         .code = record->code,

@@ -66,7 +66,7 @@ struct record {
     uint64_t index;                   /* in the block, all namespaces together */
     struct span space;                /* the namespace it stands in */
     uint8_t code;                     /* schemas/outcomes.def */
-    const struct bundle_view *bundle; /* NULL: a derived fact */
+    const struct bundle_view *bundle; /* nullptr: a derived fact */
     uint64_t position;                /* in its bundle */
     struct span event;                /* event record */
 };

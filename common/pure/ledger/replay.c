@@ -12,9 +12,9 @@ static struct span kernel_span(void)
 bool ledger_start(struct ledger *ledger, const struct span *spaces, uint32_t n_spaces)
 {
     ledger_init(ledger);
-    bool fits = ledger_head_of(ledger, kernel_span()) != NULL;
+    bool fits = ledger_head_of(ledger, kernel_span()) != nullptr;
     for (uint32_t i = 0; i < n_spaces && fits; i++)
-        fits = ledger_head_of(ledger, spaces[i]) != NULL;
+        fits = ledger_head_of(ledger, spaces[i]) != nullptr;
     return fits;
 }
 
@@ -25,7 +25,7 @@ static struct ledger_head *head_of(struct ledger *ledger, uint64_t height, struc
     uint32_t n = ledger->n;
     struct ledger_head *head = ledger_head_of(ledger, space);
 
-    MUST(head != NULL);
+    MUST(head != nullptr);
     if (ledger->n > n) {
         size_t at = (size_t)(head - ledger->heads);
         memmove(&n_before[at + 1], &n_before[at], (n - at) * sizeof(n_before[0]));
@@ -74,7 +74,7 @@ static void append(struct replay *replay, const struct record *record)
         replay->head =
             head_of(replay->ledger, replay->records.block->height, record->space, replay->n_before);
     }
-    if (record->bundle != NULL) {
+    if (record->bundle != nullptr) {
         entry.subject = record->bundle->id;
     } else {
         replay->derived[replay->n_derived] = record->event;
@@ -108,7 +108,7 @@ enum records_verdict replay_begin(struct replay *replay, struct ledger *ledger,
     if (verdict != RECORDS_OK)
         return verdict;
 
-    MUST(ledger_find(ledger, kernel_span()) != NULL);
+    MUST(ledger_find(ledger, kernel_span()) != nullptr);
     replay->ledger = ledger;
     replay->n_in_leaf = replay->n_derived = 0;
     memset(replay->n_before, 0, sizeof(replay->n_before));

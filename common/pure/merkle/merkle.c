@@ -4,7 +4,7 @@
 #include "common/pure/base/must.h"
 
 /* A power of two, so that so many neighbouring leaves form a subtree. */
-#define CHUNK_LEAVES 64u
+constexpr unsigned CHUNK_LEAVES = 64;
 
 struct hash merkle_leaf(struct span data)
 {
@@ -42,7 +42,7 @@ void merkle_frontier_append(struct merkle_frontier *frontier, const struct hash 
 struct hash merkle_frontier_root(const struct merkle_frontier *frontier)
 {
     if (frontier->n == 0)
-        return hash_bytes(span_of(NULL, 0));
+        return hash_bytes(span_of(nullptr, 0));
 
     unsigned int level = (unsigned int)__builtin_ctzll(frontier->n);
     struct hash root = frontier->edge[level];

@@ -47,8 +47,9 @@ static const struct {
     [OBJECT_SKIP] = {HAS(SKIP), 0},
 };
 
-static const char *const properties[] = {"revision", "created", "changes", "value", "lease", NULL};
-static const char *const relations[] = {"=", ">", "<", "!=", NULL};
+static const char *const properties[] = {"revision", "created", "changes",
+                                         "value",    "lease",   nullptr};
+static const char *const relations[] = {"=", ">", "<", "!=", nullptr};
 
 bool object_relation_holds(enum object_relation relation, int order)
 {
@@ -80,7 +81,7 @@ static const char *flaw_of_compare(const struct object_edit *edit)
         return "a compare of a value takes `value`, of a lease `lease`, and any other `number`";
     if (edit->to.size > 0 && edit->count == 0)
         return "a compare of a range needs a count";
-    return edit->number > OBJECT_REVISION_MAX ? "number must be below 2^53" : NULL;
+    return edit->number > OBJECT_REVISION_MAX ? "number must be below 2^53" : nullptr;
 }
 
 static const char *flaw_of(const struct object_edit *edit, bool is_small)
@@ -88,7 +89,7 @@ static const char *flaw_of(const struct object_edit *edit, bool is_small)
     if (is_small && edit->action > OBJECT_EXPECT_RANGE)
         return "compares, skips and deleted ranges need the type ObjectsTransacted";
     if (edit->action == OBJECT_SKIP)
-        return NULL;
+        return nullptr;
     if (!object_name_is_valid(edit->name, is_small ? SMALL_NAME_MAX : OBJECT_NAME_MAX))
         return is_small ? "a name must be 1 to 512 printable ASCII characters without blanks"
                         : "a name must be 1 to 1792 printable ASCII characters without blanks";
@@ -109,7 +110,7 @@ static const char *flaw_of(const struct object_edit *edit, bool is_small)
     if (edit->count > (is_small ? SMALL_RANGE_MAX : OBJECT_RANGE_MAX))
         return is_small ? "an expected range has at most 128 objects"
                         : "a range has at most 16384 objects";
-    return edit->action == OBJECT_COMPARE ? flaw_of_compare(edit) : NULL;
+    return edit->action == OBJECT_COMPARE ? flaw_of_compare(edit) : nullptr;
 }
 
 static bool is_written_before(const struct object_edits *edits, uint32_t at)
@@ -126,7 +127,7 @@ const char *object_edits_repetition(const struct object_edits *edits)
     for (uint32_t i = 0; i < edits->n; i++)
         if (object_edit_writes(&edits->list[i]) && is_written_before(edits, i))
             return "one event puts or deletes a name only once";
-    return NULL;
+    return nullptr;
 }
 
 static const char *flaw_of_small(const struct object_edits *edits)
@@ -151,7 +152,7 @@ const char *object_edits_flaw(const struct object_edits *edits, uint64_t n_max)
     for (uint32_t i = 0; i < edits->n; i++) {
         const struct object_edit *edit = &edits->list[i];
         const char *flaw = flaw_of(edit, n_max == SMALL_EDITS_MAX);
-        if (flaw != NULL)
+        if (flaw != nullptr)
             return flaw;
         if (edit->skip >= edits->n - i)
             return "skip must not lead beyond the last change";
@@ -160,7 +161,7 @@ const char *object_edits_flaw(const struct object_edits *edits, uint64_t n_max)
     }
     if (n_deleted > OBJECT_RANGE_MAX || n_tested > 2 * OBJECT_RANGE_MAX)
         return "one event deletes ranges of at most 16384 objects, and tests ranges of 32768";
-    return n_max == SMALL_EDITS_MAX ? flaw_of_small(edits) : NULL;
+    return n_max == SMALL_EDITS_MAX ? flaw_of_small(edits) : nullptr;
 }
 
 /* ---- reading ---- */
@@ -170,13 +171,13 @@ static struct span word_at(const char *const *words, unsigned i)
     return span_of(words[i], strlen(words[i]));
 }
 
-/* Returns the index of the final NULL for an unknown word. */
+/* Returns the index of the final nullptr for an unknown word. */
 static unsigned read_word(struct reader *reader, const char *const *words)
 {
     const struct span word = reader_str(reader, ID_BYTES_MAX);
     unsigned i = 0;
 
-    while (words[i] != NULL && !span_eq(word, word_at(words, i)))
+    while (words[i] != nullptr && !span_eq(word, word_at(words, i)))
         i++;
     return i;
 }
@@ -215,10 +216,10 @@ static bool read_member(struct reader *reader, enum member member, struct object
         return true;
     case COMPARE:
         edit->property = (enum object_property)read_word(reader, properties);
-        return properties[edit->property] != NULL;
+        return properties[edit->property] != nullptr;
     case IS:
         edit->relation = (enum object_relation)read_word(reader, relations);
-        return relations[edit->relation] != NULL;
+        return relations[edit->relation] != nullptr;
     case NUMBER:
         edit->number = reader_u64(reader);
         return true;
@@ -249,7 +250,7 @@ static const char *read_edit(struct reader *reader, struct object_edit *edit)
         return MALFORMED;
     for (; edit->action < N_ELEMENTS(forms); edit->action++)
         if ((seen & ~forms[edit->action].optional) == forms[edit->action].required)
-            return NULL;
+            return nullptr;
     return "a change needs a name and one of value, delete, if_revision, or count with if_revision";
 }
 
@@ -259,7 +260,7 @@ static const char *read_edits(struct span bytes, uint64_t n_max, struct object_e
 
     edits->n = 0;
     if (bytes.size == 0)
-        return NULL;
+        return nullptr;
     uint32_t n = reader_array(&reader, UINT32_MAX);
     if (n > n_max)
         return n_max == SMALL_EDITS_MAX
@@ -267,22 +268,22 @@ static const char *read_edits(struct span bytes, uint64_t n_max, struct object_e
                    : "one event has at most 512 changes";
     while (edits->n < n) {
         const char *flaw = read_edit(&reader, &edits->list[edits->n++]);
-        if (flaw != NULL)
+        if (flaw != nullptr)
             return flaw;
     }
-    return n > 0 && reader_is_done(&reader) ? NULL : MALFORMED;
+    return n > 0 && reader_is_done(&reader) ? nullptr : MALFORMED;
 }
 
 const char *object_edits_decode(struct span bytes, uint64_t n_max, struct object_edits *ret_edits)
 {
     const char *flaw = read_edits(bytes, n_max, ret_edits);
 
-    return flaw != NULL ? flaw : object_edits_flaw(ret_edits, n_max);
+    return flaw != nullptr ? flaw : object_edits_flaw(ret_edits, n_max);
 }
 
 void object_edits_reopen(struct span bytes, struct object_edits *ret_edits)
 {
-    MUST(read_edits(bytes, OBJECT_EDITS_MAX, ret_edits) == NULL);
+    MUST(read_edits(bytes, OBJECT_EDITS_MAX, ret_edits) == nullptr);
 }
 
 uint32_t object_edits_count(struct span payload)
@@ -378,7 +379,7 @@ uint32_t object_names_split(struct span names, struct span ret_names[SMALL_WRITE
 
     for (size_t at = 0; at < names.size && n < SMALL_WRITES_MAX; at += ret_names[n++].size + 1) {
         const uint8_t *name = names.data + at, *end = memchr(name, ' ', names.size - at);
-        ret_names[n] = span_of(name, end != NULL ? (size_t)(end - name) : names.size - at);
+        ret_names[n] = span_of(name, end != nullptr ? (size_t)(end - name) : names.size - at);
     }
     return n;
 }

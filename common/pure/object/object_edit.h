@@ -88,10 +88,10 @@ static inline bool object_edit_has_range(const struct object_edit *edit)
 /* One to `max` bytes from 0x21 to 0x7e. */
 bool object_name_is_valid(struct span name, size_t max);
 
-/* What is wrong with the list, in words. NULL: nothing. `n_max` is the limit of the event's field,
- * and selects its rules: SMALL_EDITS_MAX or OBJECT_EDITS_MAX. */
+/* What is wrong with the list, in words. nullptr: nothing. `n_max` is the limit of the event's
+ * field, and selects its rules: SMALL_EDITS_MAX or OBJECT_EDITS_MAX. */
 const char *object_edits_flaw(const struct object_edits *edits, uint64_t n_max);
-/* The flaw of a list without branches that puts or deletes a name twice, or NULL. */
+/* The flaw of a list without branches that puts or deletes a name twice, or nullptr. */
 const char *object_edits_repetition(const struct object_edits *edits);
 
 /* The same for an encoded list, which may be empty. After a flaw, ret_edits is unusable. */

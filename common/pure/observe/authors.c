@@ -60,7 +60,7 @@ void authors_review(struct merge *merge, const struct entry_key *unconfirmed)
         merge->has_unconfirmed = true;
         return;
     }
-    merge_put(merge, unconfirmed, NULL);
+    merge_put(merge, unconfirmed, nullptr);
     merge_charge_claim(merge, &row, false, -1);
     merge_charge_claim(merge, &row, true, 1);
     count_confirmed(merge, &row, 1);
@@ -109,7 +109,7 @@ void authors_forget(struct merge *merge, struct span key, const struct wire_stat
     entry_key_set(&unconfirmed, key);
     unconfirmed.bytes[0] = RANGE_UNCONFIRMED;
     if (merge_get(merge, &unconfirmed, &marker))
-        merge_put(merge, &unconfirmed, NULL);
+        merge_put(merge, &unconfirmed, nullptr);
     else
         count_confirmed(merge, row, -1);
     merge_drop(merge, key, row);

@@ -5,7 +5,7 @@
 #include "common/pure/observe/report.h"
 
 /* For a report between its admission and its record, and for clocks that differ. */
-#define SLACK_MS 60000u
+constexpr unsigned SLACK_MS = 60000;
 #define ALL_FLAGS (ANCHORED_CLOSED | ANCHORED_OLDEST | ANCHORED_UNMOVED)
 
 bool anchored_decode(struct span bytes, struct anchored *ret_feed)

@@ -5,7 +5,7 @@
 #include "common/pure/observe/report.h"
 
 /* The row and the index entries around an entry. */
-#define ROW_BYTES 400u
+constexpr unsigned ROW_BYTES = 400;
 
 void entry_key_add(struct entry_key *key, struct span bytes)
 {
@@ -116,8 +116,8 @@ size_t entry_key_names(struct span key, struct wire_state_entry *ret_names)
     size_t at = 1;
 
     for (size_t i = 0; i < N_ELEMENTS(names); i++) {
-        const uint8_t *end = at < key.size ? memchr(key.data + at, 0, key.size - at) : NULL;
-        if (end == NULL)
+        const uint8_t *end = at < key.size ? memchr(key.data + at, 0, key.size - at) : nullptr;
+        if (end == nullptr)
             return 0;
         *names[i] = span_of(key.data + at, (size_t)(end - key.data) - at);
         at += names[i]->size + 1;

@@ -55,8 +55,8 @@ static void key_of_waiting(struct entry_key *key, const struct wire_state_entry 
     key->bytes[0] = RANGE_WAITING;
 }
 
-/* `vouched` is the origin that the witnesses of the report have named, and otherwise NULL. Returns
- * false if the entry has to wait for its author's origin. */
+/* `vouched` is the origin that the witnesses of the report have named, and otherwise nullptr.
+ * Returns false if the entry has to wait for its author's origin. */
 static bool apply(struct merge *merge, struct wire_state_entry entry, const struct key *vouched)
 {
     UNCLEARED struct entry_key key;
@@ -66,8 +66,8 @@ static bool apply(struct merge *merge, struct wire_state_entry entry, const stru
         return true;
     struct span origin = entry.actor;
     if (needs_origin(merge, &entry))
-        origin = vouched != NULL ? span_of(vouched->b, sizeof(vouched->b))
-                                 : authors_origin(merge, entry.space, entry.actor);
+        origin = vouched != nullptr ? span_of(vouched->b, sizeof(vouched->b))
+                                    : authors_origin(merge, entry.space, entry.actor);
     if (origin.size == 0 && entry.actor.size > 0) {
         key_of_waiting(&key, &entry);
         entry_key_add(&key, hash_span(&entry.source));
@@ -123,7 +123,7 @@ static bool enter(struct merge *merge, const struct wire_state_entry *entry,
 
     if (is_late(merge, entry))
         list_as_late(merge, entry);
-    else if (vouched == NULL && stamp_ms > merge->now_ms + ahead_max_ms)
+    else if (vouched == nullptr && stamp_ms > merge->now_ms + ahead_max_ms)
         hold(merge, entry, stamp_ms - ahead_max_ms);
     else
         return apply(merge, *entry, vouched);
@@ -220,7 +220,7 @@ static void count_unusable(struct merge *merge, struct wire_state_entry entry)
     entry_key_byte(&key, PART_UNUSABLE);
     (void)merge_get(merge, &key, &old);
     entry.count += old.count;
-    entry.value = span_of(NULL, 0);
+    entry.value = span_of(nullptr, 0);
     merge_store(merge, &key, &entry);
 }
 
@@ -229,13 +229,13 @@ bool merge_record(struct merge *merge, const struct wire_feed_record *record, co
 {
     const struct wire_state_entry entry = entry_of_record(record, id);
 
-    if (merge->budget <= 0 || removal_blocks(merge, &entry, NULL))
+    if (merge->budget <= 0 || removal_blocks(merge, &entry, nullptr))
         return false;
     merge_spend(merge, &entry);
     if (is_trespass(merge, &entry))
         refuse(merge, &entry);
     else if (has_known_schema && fold_takes(record->kind, record->payload))
-        (void)enter(merge, &entry, NULL);
+        (void)enter(merge, &entry, nullptr);
     else
         count_unusable(merge, entry);
     merge_write_charges(merge);
@@ -335,7 +335,7 @@ static bool merge_item(struct merge *merge, const struct copy *copy,
     }
     if (verdict->skips_writes)
         return true;
-    if (copy->vouched != NULL && report_op_is_amount(item->op)) {
+    if (copy->vouched != nullptr && report_op_is_amount(item->op)) {
         entry.source = verdict->amounts_id;
         entry_number_source(&entry.source, progress->index);
     }
@@ -380,7 +380,7 @@ static bool merge_copy(struct merge *merge, struct copy *copy, struct merge_prog
     const bool has_work = !verdict->skips_writes || carried->summary.removes;
     if (has_work && !merge_items(merge, copy, progress))
         return false;
-    if (copy->vouched != NULL)
+    if (copy->vouched != nullptr)
         witness_finish(merge, carried, verdict->effect);
     return true;
 }
@@ -465,9 +465,9 @@ static bool release_row(struct merge *merge, struct entry_key *key)
         entry_key_successor(key);
         return true;
     }
-    if (removal_blocks(merge, &entry, NULL))
+    if (removal_blocks(merge, &entry, nullptr))
         return false;
-    (void)apply(merge, entry, NULL);
+    (void)apply(merge, entry, nullptr);
     merge_drop(merge, entry_key_span(key), &entry);
     return true;
 }
@@ -539,7 +539,7 @@ size_t merge_prefixes(struct span key, size_t ret_sizes[3])
         return 2;
     }
     if (key.data[0] != RANGE_VALUE && key.data[0] != RANGE_KEPT)
-        return memchr(searched_whole, key.data[0], sizeof(searched_whole)) != NULL;
+        return memchr(searched_whole, key.data[0], sizeof(searched_whole)) != nullptr;
     ret_sizes[1] = entry_key_names(key, &names);
     ret_sizes[0] = 1 + names.space.size + 1 + names.id.size + 1;
     ret_sizes[2] = ret_sizes[1] + 1 + sizeof(struct hash);

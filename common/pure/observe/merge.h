@@ -14,8 +14,8 @@
 #include "common/pure/observe/merge_state.h"
 
 /* A node's own record, whose leaf is `id`. */
-WARN_UNUSED bool merge_record(struct merge *merge, const struct wire_feed_record *record,
-                              const struct hash *id, bool has_known_schema);
+[[nodiscard]] bool merge_record(struct merge *merge, const struct wire_feed_record *record,
+                                const struct hash *id, bool has_known_schema);
 
 /* How far a report is merged. Begins as zeros, and may not move while a removal is unfinished. */
 struct merge_progress {
@@ -27,8 +27,8 @@ struct merge_progress {
     struct sweep sweep;
 };
 /* The caller has checked the signature. */
-WARN_UNUSED bool merge_report(struct merge *merge, const struct wire_feed_record *record,
-                              const struct carried *carried, struct merge_progress *progress);
+[[nodiscard]] bool merge_report(struct merge *merge, const struct wire_feed_record *record,
+                                const struct carried *carried, struct merge_progress *progress);
 
 /* These change nothing. They tell the map what it will be asked for, and use up `budget`. */
 void merge_plan_record(struct merge *merge, const struct wire_feed_record *record,

@@ -4,8 +4,8 @@
 #include "common/pure/observe/claim.h"
 
 /* A file is a row of its own, which is read alone. */
-#define FILE_WORK 16
-#define LOST_VALUE_BYTES_MAX 256u
+constexpr int FILE_WORK = 16;
+constexpr unsigned LOST_VALUE_BYTES_MAX = 256;
 
 bool merge_get(const struct merge *merge, const struct entry_key *key,
                struct wire_state_entry *ret_entry)
@@ -35,7 +35,7 @@ void merge_count(const struct merge *merge, const struct entry_key *key, int64_t
     (void)merge_get(merge, key, &row);
     row.total += (uint64_t)total;
     row.count += (uint64_t)count;
-    merge_put(merge, key, row.total == 0 && row.count == 0 ? NULL : &row);
+    merge_put(merge, key, row.total == 0 && row.count == 0 ? nullptr : &row);
 }
 
 /* ---- usage ---- */
@@ -83,7 +83,7 @@ void merge_write_charges(struct merge *merge)
 
     while (merge->n_charges > 0) {
         const struct pending_charge *charge = &merge->charges[--merge->n_charges];
-        entry_key_usage(&key, span_of(charge->carrier, charge->carrier_size), span_of(NULL, 0));
+        entry_key_usage(&key, span_of(charge->carrier, charge->carrier_size), span_of(nullptr, 0));
         merge_count(merge, &key, charge->quota_bytes + charge->other_bytes, charge->n_late);
         entry_key_usage(&key, span_of(charge->space, charge->space_size),
                         span_of(charge->actor, charge->actor_size));
@@ -169,12 +169,12 @@ bool merge_size_key(const struct merge *merge, struct span key,
 void merge_replace(struct merge *merge, const struct entry_key *key,
                    const struct wire_state_entry *entry, const struct wire_state_entry *old)
 {
-    const struct span old_file = old != NULL ? old->file : span_of(NULL, 0);
+    const struct span old_file = old != nullptr ? old->file : span_of(nullptr, 0);
     UNCLEARED struct entry_key size_key;
 
     merge_put(merge, key, entry);
     charge_entry(merge, key->bytes[0], entry, 1);
-    if (old != NULL)
+    if (old != nullptr)
         charge_entry(merge, key->bytes[0], old, -1);
     else if (merge_size_key(merge, entry_key_span(key), entry, &size_key))
         merge_count(merge, &size_key, 0, 1);
@@ -182,7 +182,7 @@ void merge_replace(struct merge *merge, const struct entry_key *key,
         return;
     refer_to_file(merge, entry->file, 1);
     refer_to_file(merge, old_file, -1);
-    if (old != NULL)
+    if (old != nullptr)
         merge_spend(merge, old);
 }
 
@@ -191,7 +191,7 @@ void merge_store(struct merge *merge, const struct entry_key *key,
 {
     UNCLEARED struct wire_state_entry old;
 
-    merge_replace(merge, key, entry, merge_get(merge, key, &old) ? &old : NULL);
+    merge_replace(merge, key, entry, merge_get(merge, key, &old) ? &old : nullptr);
 }
 
 void merge_drop(struct merge *merge, struct span key, const struct wire_state_entry *entry)
@@ -202,7 +202,7 @@ void merge_drop(struct merge *merge, struct span key, const struct wire_state_en
     refer_to_file(merge, entry->file, -1);
     if (merge_size_key(merge, key, entry, &size_key))
         merge_count(merge, &size_key, 0, -1);
-    merge->map.put(merge->map.context, key, NULL);
+    merge->map.put(merge->map.context, key, nullptr);
 }
 
 void merge_list_late(struct merge *merge, struct wire_state_entry entry)

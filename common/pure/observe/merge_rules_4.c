@@ -30,7 +30,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
     struct wire_state_entry winner = wins ? *entry : old, loser = wins ? old : *entry;
     winner.count += loser.count;
     loser.count = 0;
-    if (differs && rule != FOLD_COUNTER && merge->displaced != NULL)
+    if (differs && rule != FOLD_COUNTER && merge->displaced != nullptr)
         merge->displaced(merge->context, &winner, &loser);
     if (differs && rule == FOLD_ONCE) {
         const struct hash slot = entry_slot(&loser);
@@ -104,7 +104,7 @@ static void compete_again(struct merge *merge, const struct wire_state_entry *en
 {
     merge_displaced *const displaced = merge->displaced;
 
-    merge->displaced = NULL;
+    merge->displaced = nullptr;
     merge_rules_4_put(merge, entry);
     merge->displaced = displaced;
 }

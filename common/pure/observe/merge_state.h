@@ -27,7 +27,7 @@ enum entry_search { SEARCH_FOUND, SEARCH_ENDED, SEARCH_UNFINISHED };
 struct entry_map {
     void *context;
     bool (*get)(void *context, struct span key, struct wire_state_entry *ret_entry);
-    /* NULL deletes. */
+    /* nullptr deletes. */
     void (*put)(void *context, struct span key, const struct wire_state_entry *entry);
     void (*walk)(void *context, enum entry_range range, const struct entry_walk *walk);
     /* Moves `key` to the next higher key that begins with `prefix`, and whose merge_due_stamp is at
@@ -87,7 +87,7 @@ struct merge {
      * takes effect when more than f of them have carried it, so an honest node has checked it. */
     struct span validators[2];
     uint64_t self; /* in the live state this node's mark: its own claims need no other witness */
-    /* Two different values have competed. May be NULL. */
+    /* Two different values have competed. May be nullptr. */
     merge_displaced *displaced;
     void *context;
     /* Work that may still be done, in small entries. It changes no result. */

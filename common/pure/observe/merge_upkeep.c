@@ -123,9 +123,8 @@ static void convert_value(void *context, struct span key, const struct wire_stat
     }
 }
 
-static void convert_addition(void *context, struct span key, const struct wire_state_entry *entry)
+static void convert_addition(void *context, struct span, const struct wire_state_entry *entry)
 {
-    (void)key;
     sum_change(((const struct upkeep *)context)->merge, entry, SUM_UNSETTLED);
 }
 

@@ -5,10 +5,10 @@
 #include "common/pure/observe/merge_rows.h"
 
 /* The live state looks for overdue copies at most this often. */
-#define REVIEW_GAP_MS 1000u
+constexpr unsigned REVIEW_GAP_MS = 1000;
 /* Once a carrier has so many late entries, only the first item of each copy is listed. Otherwise
  * each record of a liar could add a thousand rows to the next anchor. */
-#define LISTED_ITEMS_MAX 20000u
+constexpr unsigned LISTED_ITEMS_MAX = 20000;
 
 void pending_prefix(struct entry_key *key, uint64_t carrier_mark)
 {
@@ -82,7 +82,7 @@ void pending_keep(struct merge *merge, const struct report_copy *copy)
                                     .file_size = carried->bytes.size,
                                     .value = copy->claim};
     merge_hold_file(merge, row.file, carried->bytes, &file_key);
-    merge_replace(merge, &key, &row, NULL);
+    merge_replace(merge, &key, &row, nullptr);
     merge_count(merge, &file_key, 0, -1);
     merge->budget -= (int64_t)(row.file_size / KIB);
     merge->has_pending = true;
@@ -144,7 +144,7 @@ static bool has_room_in_list(struct merge *merge, struct span carrier)
     struct wire_state_entry usage;
 
     merge_write_charges(merge);
-    entry_key_usage(&key, carrier, span_of(NULL, 0));
+    entry_key_usage(&key, carrier, span_of(nullptr, 0));
     (void)merge_get(merge, &key, &usage);
     return usage.count < LISTED_ITEMS_MAX;
 }
@@ -187,7 +187,7 @@ static bool show(struct merge *merge, const struct entry_key *key)
                               .claims = {.n = 1, .items = &row.value},
                               .is_from_state = true};
     if (feed_hlc_ms(row.stamp) < merge->horizon_ms ||
-        report_summarise(carried.bytes, &carried.report, &carried.summary) != NULL)
+        report_summarise(carried.bytes, &carried.report, &carried.summary) != nullptr)
         return true;
     const int64_t budget = merge->budget;
     merge->budget = INT32_MAX;

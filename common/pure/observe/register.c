@@ -69,7 +69,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
     UNCLEARED struct wire_state_entry old;
 
     if (!merge_get(merge, key, &old)) {
-        merge_replace(merge, key, entry, NULL);
+        merge_replace(merge, key, entry, nullptr);
         return;
     }
     if (hash_eq(&old.source, &entry->source))
@@ -79,7 +79,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
     struct wire_state_entry winner = wins ? *entry : old, loser = wins ? old : *entry;
     winner.count += loser.count;
     loser.count = 0;
-    if (rule != FOLD_COUNTER && merge->displaced != NULL && !span_eq(old.value, entry->value))
+    if (rule != FOLD_COUNTER && merge->displaced != nullptr && !span_eq(old.value, entry->value))
         merge->displaced(merge->context, &winner, &loser);
     if (loser.stamp > winner.stamp) {
         register_reserve_key(&other, at, &loser);

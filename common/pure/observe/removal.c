@@ -5,7 +5,7 @@
 #include "common/pure/observe/sum.h"
 #include "common/pure/observe/register.h"
 
-#define WITNESS_BYTES 16u
+constexpr unsigned WITNESS_BYTES = 16;
 #define WITNESSES_MAX (2u * VALIDATORS_MAX)
 
 /* ---- tombstones ---- */
@@ -267,7 +267,7 @@ bool removal_blocks(const struct merge *merge, const struct wire_state_entry *en
 {
     UNCLEARED struct entry_key key;
 
-    for (const struct sweep *sweep = merge->unfinished; sweep != NULL; sweep = sweep->next) {
+    for (const struct sweep *sweep = merge->unfinished; sweep != nullptr; sweep = sweep->next) {
         entry_key_object(&key, RANGE_TOMBSTONE, entry);
         if (sweep != own &&
             span_begins_with(entry_key_span(&key), span_of(sweep->target.bytes, sweep->id_size)))

@@ -25,14 +25,14 @@ const char *report_item_flaw(const struct wire_reported *item)
         return "file: only a put can have one, and not to a counter";
     if (item->op == REPORT_REMOVE)
         return item->value.size == 0 || rule == FOLD_SET
-                   ? NULL
+                   ? nullptr
                    : "only a set's members can be removed by their value: give a kind such as "
                      "set:hosts";
     if (report_op_is_amount(item->op) && rule != FOLD_COUNTER)
         return "kind: only a counter can be added to, as in counter:done";
     if (!fold_takes(item->kind, item->value))
         return "value: a counter takes whole numbers from 0 to 9223372036854775807";
-    return item->value.size == 0 ? "value: is missing" : NULL;
+    return item->value.size == 0 ? "value: is missing" : nullptr;
 }
 
 static void summarise(struct report_summary *summary, const struct wire_reported *item)
@@ -70,7 +70,7 @@ const char *report_summarise(struct span bytes, struct wire_signed_report *ret_r
         if (wire_decode_as(WIRE_reported, blob, &item) != WIRE_OK)
             return "an item of the report is malformed";
         const char *flaw = report_item_flaw(&item);
-        if (flaw != NULL)
+        if (flaw != nullptr)
             return flaw;
         if (item.op == REPORT_REMOVE && key_is_zero(&report.actor))
             return "a removal needs an actor's key";
@@ -78,7 +78,7 @@ const char *report_summarise(struct span bytes, struct wire_signed_report *ret_r
     }
     *ret_report = report;
     *ret_summary = summary;
-    return NULL;
+    return nullptr;
 }
 
 const char *report_decode(struct span bytes, struct wire_signed_report *ret_report)
@@ -145,8 +145,9 @@ bool carried_decode(const struct wire_feed_record *record, struct carried *ret_c
         return false;
     struct carried carried = {.bytes = outer.report, .seen = outer.seen, .claims = outer.claims};
     const bool has_report = outer.report.size > 0;
-    if (has_report && (report_summarise(outer.report, &carried.report, &carried.summary) != NULL ||
-                       !span_eq(carried.report.space, record->space) || outer.claims.n > 1))
+    if (has_report &&
+        (report_summarise(outer.report, &carried.report, &carried.summary) != nullptr ||
+         !span_eq(carried.report.space, record->space) || outer.claims.n > 1))
         return false;
     for (size_t cursor = 0; blobs_next(&outer.claims, &cursor, &bytes);)
         if (!claim_decode(bytes, &claim) ||

@@ -36,7 +36,8 @@ static inline bool report_has_request_id(const struct wire_signed_report *report
 }
 
 const char *report_right(uint64_t op);
-/* These return what is wrong, or NULL. report_decode checks every item, but not the signature. */
+/* These return what is wrong, or nullptr. report_decode checks every item, but not the signature.
+ */
 const char *report_item_flaw(const struct wire_reported *item);
 const char *report_decode(struct span bytes, struct wire_signed_report *ret_report);
 /* Start with *cursor = 0. */

@@ -1,5 +1,7 @@
 #include "common/pure/observe/sum.h"
 
+#include <stdckdint.h>
+
 #include "common/pure/observe/merge_rows.h"
 #include "common/pure/observe/register.h"
 
@@ -42,19 +44,19 @@ static void save(struct merge *merge, struct sum *sum)
         writer_i64(&writer, -(int64_t)row.total);
     row.value = span_of(value, writer.size);
     if (row.op == REPORT_SUBTRACT || sum->state.shared_stamp != 0)
-        row.actor = row.carrier = row.instance = span_of(NULL, 0);
+        row.actor = row.carrier = row.instance = span_of(nullptr, 0);
     entry_key_value(&key, &row);
     merge_store(merge, &key, &row);
 }
 
 static void raise_kept(struct wire_sum_state *state, uint64_t amount)
 {
-    state->high += __builtin_add_overflow(state->low, amount, &state->low);
+    state->high += ckd_add(&state->low, state->low, amount);
 }
 
 static void lower_kept(struct wire_sum_state *state, uint64_t amount)
 {
-    state->high -= __builtin_sub_overflow(state->low, amount, &state->low);
+    state->high -= ckd_sub(&state->low, state->low, amount);
 }
 
 void sum_change(struct merge *merge, const struct wire_state_entry *amount, enum sum_change change)
@@ -138,7 +140,7 @@ void sum_add(struct merge *merge, const struct wire_state_entry *amount)
         sum_repeat_key(&reserve, loser);
         merge_store(merge, &reserve, loser);
     }
-    register_store(merge, &key, *winner, entry_newest_stamp(loser), is_repeat ? &counted : NULL);
+    register_store(merge, &key, *winner, entry_newest_stamp(loser), is_repeat ? &counted : nullptr);
     struct sum sum = load(merge, amount);
     if (order > 0)
         raise_kept(&sum.state, amount->total);

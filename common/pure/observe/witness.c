@@ -11,7 +11,7 @@
 #include "common/pure/observe/merge.h"
 #include "common/pure/observe/merge_rows.h"
 
-#define CARRIERS_MAX 64u
+constexpr unsigned CARRIERS_MAX = 64;
 
 enum report_flag {
     FLAG_CONFIRMED = 1,
@@ -149,7 +149,7 @@ static struct hash find_amounts_id(struct merge *merge, const struct report_copy
         row = new_row(copy);
         row.source = copy->carried->id;
         charge_author(&row, copy);
-        merge_replace(merge, &key, &row, NULL);
+        merge_replace(merge, &key, &row, nullptr);
     }
     return row.source;
 }

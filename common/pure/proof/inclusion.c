@@ -3,7 +3,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-_Static_assert(1u << INCLUSION_STEPS_MAX >= NAMESPACES_MAX, "every head has a path");
+static_assert(1u << INCLUSION_STEPS_MAX >= NAMESPACES_MAX, "every head has a path");
 
 static struct hash head_leaf(const struct ledger_position *head)
 {

@@ -3,10 +3,10 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/wire/wire_quick.h"
 
-static const char *const lease_states[] = {"held", "ending", "over", NULL};
-static const char *const capability_states[] = {"live", "revoked", "expired", NULL};
-static const char *const actor_states[] = {"in use", "rotated", NULL};
-static const char *const actor_tiers[] = {"", "T3", "T2", NULL};
+static const char *const lease_states[] = {"held", "ending", "over", nullptr};
+static const char *const capability_states[] = {"live", "revoked", "expired", nullptr};
+static const char *const actor_states[] = {"in use", "rotated", nullptr};
+static const char *const actor_tiers[] = {"", "T3", "T2", nullptr};
 
 #define FIELD(constant, name, kind, role, presence, choices)                                       \
     {name, ROW_##kind, ROLE_##role, SHOWN_##presence, choices},
@@ -15,9 +15,9 @@ static const struct row_field capability_fields[] = {CAPABILITY_FIELDS(FIELD)};
 static const struct row_field actor_fields[] = {ACTOR_FIELDS(FIELD)};
 #undef FIELD
 
-_Static_assert(N_ELEMENTS(capability_fields) <= ROW_FIELDS_MAX &&
-                   N_ELEMENTS(actor_fields) <= ROW_FIELDS_MAX,
-               "a lease has the most fields");
+static_assert(N_ELEMENTS(capability_fields) <= ROW_FIELDS_MAX &&
+                  N_ELEMENTS(actor_fields) <= ROW_FIELDS_MAX,
+              "a lease has the most fields");
 
 static const struct row_layout layouts[ROW_TABLES] = {
     [ROWS_LEASES] = {"leases", "resource", true, N_ELEMENTS(lease_fields), lease_fields},
@@ -47,7 +47,7 @@ const struct row_field *row_field_named(enum row_table table, const char *name)
     for (uint32_t i = 0; i < layouts[table].n_fields; i++)
         if (strcmp(layouts[table].fields[i].name, name) == 0)
             return &layouts[table].fields[i];
-    return NULL;
+    return nullptr;
 }
 
 uint32_t row_n_details(enum row_table table)
@@ -63,7 +63,7 @@ const char *row_choice_name(const struct row_field *field, uint64_t number)
 {
     uint32_t i = 0;
 
-    while (i < number && field->choices[i + 1] != NULL)
+    while (i < number && field->choices[i + 1] != nullptr)
         i++;
     return field->choices[i];
 }

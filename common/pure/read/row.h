@@ -35,49 +35,49 @@ enum row_presence {
 
 /* F(constant, name in JSON, kind, role, presence, choices). The first field is the row's name. */
 #define LEASE_FIELDS(F)                                                                            \
-    F(LEASE_RESOURCE, "resource", TEXT, FACT, ALWAYS, NULL)                                        \
-    F(LEASE_HOLDER, "holder", TEXT, FACT, ALWAYS, NULL)                                            \
+    F(LEASE_RESOURCE, "resource", TEXT, FACT, ALWAYS, nullptr)                                     \
+    F(LEASE_HOLDER, "holder", TEXT, FACT, ALWAYS, nullptr)                                         \
     F(LEASE_STATE, "state", CHOICE, LOWER, ALWAYS, lease_states)                                   \
-    F(LEASE_ISSUED_MS, "issued_ms", NUMBER, FACT, ALWAYS, NULL)                                    \
-    F(LEASE_RENEWED_MS, "renewed_ms", NUMBER, LOWER, ALWAYS, NULL)                                 \
-    F(LEASE_EXPIRES_MS, "expires_ms", NUMBER, LOWER, ALWAYS, NULL)                                 \
-    F(LEASE_FREE_MS, "free_ms", NUMBER, UPPER, ALWAYS, NULL)                                       \
-    F(LEASE_TTL_MS, "ttl_ms", NUMBER, UPPER, ALWAYS, NULL)                                         \
-    F(LEASE_RENEWALS, "renewals", NUMBER, LOWER, ALWAYS, NULL)                                     \
-    F(LEASE_ISSUER, "issuer", HEX, FACT, ALWAYS, NULL)                                             \
-    F(LEASE_CAPABILITY, "capability", TEXT, FACT, IF_NEW, NULL)                                    \
-    F(LEASE_ID, "id", HEX, FACT, ALWAYS, NULL)                                                     \
-    F(LEASE_TOKEN, "token", NUMBER, FACT, ALWAYS, NULL)                                            \
-    F(LEASE_SEQ, "seq", NUMBER, FACT, IF_NEW, NULL)                                                \
-    F(LEASE_SESSION, "session", HEX, FACT, IF_SET, NULL)                                           \
-    F(LEASE_MEMBERS, "members", NUMBER, UPPER, IF_SET, NULL)                                       \
-    F(LEASE_PROVISIONAL, "provisional", FLAG, UPPER, IF_SET, NULL)                                 \
-    F(LEASE_MEMBER, "member", NOTE, FACT, IF_SET, NULL)
+    F(LEASE_ISSUED_MS, "issued_ms", NUMBER, FACT, ALWAYS, nullptr)                                 \
+    F(LEASE_RENEWED_MS, "renewed_ms", NUMBER, LOWER, ALWAYS, nullptr)                              \
+    F(LEASE_EXPIRES_MS, "expires_ms", NUMBER, LOWER, ALWAYS, nullptr)                              \
+    F(LEASE_FREE_MS, "free_ms", NUMBER, UPPER, ALWAYS, nullptr)                                    \
+    F(LEASE_TTL_MS, "ttl_ms", NUMBER, UPPER, ALWAYS, nullptr)                                      \
+    F(LEASE_RENEWALS, "renewals", NUMBER, LOWER, ALWAYS, nullptr)                                  \
+    F(LEASE_ISSUER, "issuer", HEX, FACT, ALWAYS, nullptr)                                          \
+    F(LEASE_CAPABILITY, "capability", TEXT, FACT, IF_NEW, nullptr)                                 \
+    F(LEASE_ID, "id", HEX, FACT, ALWAYS, nullptr)                                                  \
+    F(LEASE_TOKEN, "token", NUMBER, FACT, ALWAYS, nullptr)                                         \
+    F(LEASE_SEQ, "seq", NUMBER, FACT, IF_NEW, nullptr)                                             \
+    F(LEASE_SESSION, "session", HEX, FACT, IF_SET, nullptr)                                        \
+    F(LEASE_MEMBERS, "members", NUMBER, UPPER, IF_SET, nullptr)                                    \
+    F(LEASE_PROVISIONAL, "provisional", FLAG, UPPER, IF_SET, nullptr)                              \
+    F(LEASE_MEMBER, "member", NOTE, FACT, IF_SET, nullptr)
 
 #define CAPABILITY_FIELDS(F)                                                                       \
-    F(CAPABILITY_ID, "id", TEXT, FACT, ALWAYS, NULL)                                               \
-    F(CAPABILITY_PARENT, "parent", TEXT, FACT, ALWAYS, NULL)                                       \
-    F(CAPABILITY_SUBJECT, "subject", HEX, FACT, ALWAYS, NULL)                                      \
-    F(CAPABILITY_GRANTER, "granter", HEX, FACT, ALWAYS, NULL)                                      \
-    F(CAPABILITY_RIGHTS, "rights", TEXT, FACT, ALWAYS, NULL)                                       \
-    F(CAPABILITY_PREFIX, "resource_prefix", TEXT, FACT, ALWAYS, NULL)                              \
-    F(CAPABILITY_EXPIRES_MS, "expires_ms", NUMBER, FACT, ALWAYS, NULL)                             \
-    F(CAPABILITY_DEPTH, "depth", NUMBER, FACT, ALWAYS, NULL)                                       \
+    F(CAPABILITY_ID, "id", TEXT, FACT, ALWAYS, nullptr)                                            \
+    F(CAPABILITY_PARENT, "parent", TEXT, FACT, ALWAYS, nullptr)                                    \
+    F(CAPABILITY_SUBJECT, "subject", HEX, FACT, ALWAYS, nullptr)                                   \
+    F(CAPABILITY_GRANTER, "granter", HEX, FACT, ALWAYS, nullptr)                                   \
+    F(CAPABILITY_RIGHTS, "rights", TEXT, FACT, ALWAYS, nullptr)                                    \
+    F(CAPABILITY_PREFIX, "resource_prefix", TEXT, FACT, ALWAYS, nullptr)                           \
+    F(CAPABILITY_EXPIRES_MS, "expires_ms", NUMBER, FACT, ALWAYS, nullptr)                          \
+    F(CAPABILITY_DEPTH, "depth", NUMBER, FACT, ALWAYS, nullptr)                                    \
     F(CAPABILITY_STATE, "state", CHOICE, FACT, ALWAYS, capability_states)                          \
-    F(CAPABILITY_N_LEASES, "leases", NUMBER, LOWER, ALWAYS, NULL)                                  \
-    F(CAPABILITY_LEASES_LIMIT, "leases_max", NUMBER, FACT, IF_SET, NULL)                           \
-    F(CAPABILITY_N_ACTORS, "actors", NUMBER, LOWER, ALWAYS, NULL)                                  \
-    F(CAPABILITY_ACTORS_LIMIT, "actors_max", NUMBER, FACT, IF_SET, NULL)                           \
-    F(CAPABILITY_MEMBER, "member", NOTE, FACT, IF_SET, NULL)                                       \
-    F(CAPABILITY_LEASE_TTL_LIMIT, "lease_ttl_max_ms", EXTRA, FACT, IF_SET, NULL)
+    F(CAPABILITY_N_LEASES, "leases", NUMBER, LOWER, ALWAYS, nullptr)                               \
+    F(CAPABILITY_LEASES_LIMIT, "leases_max", NUMBER, FACT, IF_SET, nullptr)                        \
+    F(CAPABILITY_N_ACTORS, "actors", NUMBER, LOWER, ALWAYS, nullptr)                               \
+    F(CAPABILITY_ACTORS_LIMIT, "actors_max", NUMBER, FACT, IF_SET, nullptr)                        \
+    F(CAPABILITY_MEMBER, "member", NOTE, FACT, IF_SET, nullptr)                                    \
+    F(CAPABILITY_LEASE_TTL_LIMIT, "lease_ttl_max_ms", EXTRA, FACT, IF_SET, nullptr)
 
 #define ACTOR_FIELDS(F)                                                                            \
-    F(ACTOR_KEY, "key", HEX, FACT, ALWAYS, NULL)                                                   \
+    F(ACTOR_KEY, "key", HEX, FACT, ALWAYS, nullptr)                                                \
     F(ACTOR_STATE, "state", CHOICE, FACT, ALWAYS, actor_states)                                    \
     F(ACTOR_TIER, "tier", CHOICE, LOWER, ALWAYS, actor_tiers)                                      \
-    F(ACTOR_N_CAPABILITIES, "capabilities", NUMBER, LOWER, ALWAYS, NULL)                           \
-    F(ACTOR_SUCCESSOR, "successor", HEX, FACT, IF_SET, NULL)                                       \
-    F(ACTOR_ROTATED_MS, "rotated_ms", NUMBER, FACT, IF_SET, NULL)
+    F(ACTOR_N_CAPABILITIES, "capabilities", NUMBER, LOWER, ALWAYS, nullptr)                        \
+    F(ACTOR_SUCCESSOR, "successor", HEX, FACT, IF_SET, nullptr)                                    \
+    F(ACTOR_ROTATED_MS, "rotated_ms", NUMBER, FACT, IF_SET, nullptr)
 
 #define ROW_CONSTANT(constant, ...) ROW_##constant,
 enum { LEASE_FIELDS(ROW_CONSTANT) ROW_FIELDS_MAX };
@@ -99,7 +99,7 @@ struct row_field {
     enum row_kind kind;
     enum row_role role;
     enum row_presence presence;
-    const char *const *choices; /* ends with NULL */
+    const char *const *choices; /* ends with nullptr */
 };
 
 struct row_layout {
@@ -112,7 +112,7 @@ struct row_layout {
 
 const struct row_layout *row_layout(enum row_table table);
 bool row_table_named(const char *name, enum row_table *ret_table);
-/* NULL: the table has no such field. */
+/* nullptr: the table has no such field. */
 const struct row_field *row_field_named(enum row_table table, const char *name);
 uint32_t row_n_details(enum row_table table);
 

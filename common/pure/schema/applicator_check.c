@@ -44,9 +44,9 @@ static bool check_tagged(const struct check *check, const struct alternatives *o
     char text[128] = "";
     size_t size = 0;
 
-    if (row != NULL)
+    if (row != nullptr)
         return fits(check, row->node, check->value, check->fault);
-    for (uint32_t i = 0; check->fault != NULL && i < own->by_tag.n && size < sizeof(text); i++)
+    for (uint32_t i = 0; check->fault != nullptr && i < own->by_tag.n && size < sizeof(text); i++)
         size += (size_t)snprintf(text + size, sizeof(text) - size, "%s%s", i > 0 ? ", " : "",
                                  value_brief(compiled_piece(check->definition, rows[i].name)).text);
     return MISMATCH(check, "must be one of %s%s", text, size < sizeof(text) ? "" : "...") ||
@@ -83,12 +83,12 @@ static bool check_union(const struct check *check, const struct alternatives *ow
     for (uint32_t i = 0; i < own->branches.n && n_fitting <= is_exclusive; i++) {
         const struct node *branch = compiled_branch(check->definition, own->branches, i);
         n_fitting += (branch->kinds & check->kind) != 0 &&
-                     node_check(check->definition, branch, check->value, NULL);
+                     node_check(check->definition, branch, check->value, nullptr);
     }
     if (n_fitting > 1)
         return MISMATCH(check, "fits several alternatives of `oneOf`, but must fit exactly one");
     return n_fitting == 1 || own->branches.n == 0 ||
-           (check->fault != NULL && fail_union(check, own->branches));
+           (check->fault != nullptr && fail_union(check, own->branches));
 }
 
 static bool check_contained(const struct check *check, const struct applicators *own)
@@ -97,7 +97,7 @@ static bool check_contained(const struct check *check, const struct applicators 
     uint32_t count = 0;
 
     for (uint32_t n = reader_array(&reader, UINT32_MAX); n > 0; n--)
-        count += fits(check, own->contained, value_take(&reader), NULL);
+        count += fits(check, own->contained, value_take(&reader), nullptr);
     const bool is_short = count < own->n_contained.min;
     return (!is_short && count <= own->n_contained.max) ||
            MISMATCH(check, "at %s %u of its items must fit `contains`, not %u",
@@ -141,7 +141,7 @@ bool applicators_check(const struct definition *definition, const struct node *n
     for (uint32_t i = 0; i < own->all_of.n; i++)
         if (!fits(&check, compiled_place(definition, own->all_of, i), value, ret_fault))
             return false;
-    if (own->has_negated && fits(&check, own->negated, value, NULL))
+    if (own->has_negated && fits(&check, own->negated, value, nullptr))
         return MISMATCH(&check, "must not fit the schema in `not`");
     return check_union(&check, &own->any_of, false) && check_union(&check, &own->one_of, true) &&
            (check.kind != KIND_ARRAY || !own->has_contained || check_contained(&check, own)) &&

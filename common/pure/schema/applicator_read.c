@@ -2,12 +2,12 @@
 #include "common/pure/schema/compiler.h"
 
 #define BAD(compiler, ...) COMPILER_FAIL(compiler, KEYWORD, __VA_ARGS__)
-#define TAG_VALUES_MAX 256u
+constexpr unsigned TAG_VALUES_MAX = 256;
 /* The search for tags ends after so many fields and values in a definition. */
-#define TAG_WORK_MAX 16384u
-#define WEIGHT_OF_APPLICATORS 12u
+constexpr unsigned TAG_WORK_MAX = 16384;
+constexpr unsigned WEIGHT_OF_APPLICATORS = 12;
 /* Passing over so many branches of another JSON type counts as one pass. */
-#define BRANCHES_PER_PASS 16u
+constexpr unsigned BRANCHES_PER_PASS = 16;
 
 enum keyword {
     ALL_OF,
@@ -63,17 +63,17 @@ struct tag_table {
     struct property rows[TAG_VALUES_MAX];
 };
 
-/* The schema of the field, if the node requires it and lists its values. Otherwise NULL. */
+/* The schema of the field, if the node requires it and lists its values. Otherwise nullptr. */
 static const struct node *tag_of(const struct compiler *compiler, const struct node *node,
                                  struct span name)
 {
     const struct definition *definition = compiler->definition;
     const struct property *field = compiled_property(definition, node, name);
 
-    if (field == NULL || !compiled_node(definition, field->node)->has_choices ||
+    if (field == nullptr || !compiled_node(definition, field->node)->has_choices ||
         !pieces_contain(compiler->bytes, compiled_at(definition, node->required.at),
                         node->required.n, name))
-        return NULL;
+        return nullptr;
     return compiled_node(definition, field->node);
 }
 
@@ -111,7 +111,7 @@ static bool is_tag(struct compiler *compiler, struct list branches, struct span 
         if ((branch->kinds & KIND_OBJECT) == 0)
             continue;
         const struct node *tag = tag_of(compiler, branch, name);
-        if (tag == NULL)
+        if (tag == nullptr)
             return false;
         const struct piece *values = compiled_at(compiler->definition, tag->choices.at);
         for (uint32_t k = 0; k < tag->choices.n; k++)
@@ -144,7 +144,7 @@ static bool find_tag(struct compiler *compiler, const struct node *branch, struc
 static bool read_alternatives(struct compiler *compiler, struct node *node, struct span value,
                               struct alternatives *own)
 {
-    const struct node *second_object = NULL;
+    const struct node *second_object = nullptr;
     unsigned kinds = 0, shared = 0;
 
     if (!read_schemas(compiler, value, &own->branches))
@@ -153,11 +153,11 @@ static bool read_alternatives(struct compiler *compiler, struct node *node, stru
         const struct node *branch = compiled_branch(compiler->definition, own->branches, i);
         shared |= kinds & branch->kinds;
         kinds |= branch->kinds;
-        if (second_object == NULL && (shared & KIND_OBJECT) != 0)
+        if (second_object == nullptr && (shared & KIND_OBJECT) != 0)
             second_object = branch;
     }
     node->kinds &= (uint8_t)kinds;
-    if (second_object != NULL && !find_tag(compiler, second_object, own))
+    if (second_object != nullptr && !find_tag(compiler, second_object, own))
         return false;
     own->shared_kinds = (uint8_t)(own->by_tag.n > 0 ? shared & ~(unsigned)KIND_OBJECT : shared);
     return true;

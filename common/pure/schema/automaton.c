@@ -2,9 +2,9 @@
 
 #include "common/pure/base/utf8.h"
 
-#define PAIRS_MAX 4096u
+constexpr unsigned PAIRS_MAX = 4096;
 /* A state of a pattern of atoms is its atom and how often that has matched. */
-#define ATOM_SHIFT 16u
+constexpr unsigned ATOM_SHIFT = 16;
 #define DEAD UINT32_MAX
 
 static const uint16_t *row_of(const struct automaton *automaton, uint32_t state)
@@ -31,7 +31,7 @@ bool automaton_matches(const struct automaton *automaton, struct span text)
 
 static uint32_t advance(const struct matcher *matcher, uint32_t state, uint32_t character)
 {
-    if (matcher->automaton != NULL)
+    if (matcher->automaton != nullptr)
         return next_state(matcher->automaton, state, character);
     for (uint32_t i = state >> ATOM_SHIFT, n = (uint16_t)state; i < matcher->pattern.n;
          i++, n = 0) {
@@ -47,7 +47,7 @@ static uint32_t advance(const struct matcher *matcher, uint32_t state, uint32_t 
 
 static bool may_end(const struct matcher *matcher, uint32_t state)
 {
-    if (matcher->automaton != NULL)
+    if (matcher->automaton != nullptr)
         return row_of(matcher->automaton, state)[matcher->automaton->n_classes] != 0;
     for (uint32_t i = state >> ATOM_SHIFT, n = (uint16_t)state; i < matcher->pattern.n; i++, n = 0)
         if (n < matcher->pattern.atoms[i].count.min)
@@ -83,7 +83,7 @@ static bool add_pair(struct pairs *pairs, uint32_t whole, uint32_t part)
 
 static uint32_t add_cuts(const struct automaton *automaton, uint32_t *samples, uint32_t n)
 {
-    for (uint32_t i = 0; automaton != NULL && i < automaton->alphabet.n_cuts; i++)
+    for (uint32_t i = 0; automaton != nullptr && i < automaton->alphabet.n_cuts; i++)
         samples[n++] = automaton->alphabet.cuts[i];
     return n;
 }

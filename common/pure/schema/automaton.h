@@ -42,7 +42,7 @@ struct automata_use {
     uint32_t n_cells, work;
 };
 
-/* NULL, or why the text is refused. `ret_automaton` has room for the cells that are left. */
+/* nullptr, or why the text is refused. `ret_automaton` has room for the cells that are left. */
 const char *automaton_build(struct span text, struct automaton_builder *builder,
                             struct automata_use *use, struct automaton *ret_automaton);
 
@@ -51,7 +51,7 @@ bool automaton_matches(const struct automaton *automaton, struct span text);
 
 /* A pattern in either compiled form. */
 struct matcher {
-    const struct automaton *automaton; /* NULL: `pattern` counts */
+    const struct automaton *automaton; /* nullptr: `pattern` counts */
     struct pattern pattern;
 };
 

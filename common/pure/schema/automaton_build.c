@@ -5,8 +5,8 @@
 
 #include "common/pure/schema/automaton.h"
 
-_Static_assert(sizeof(struct automaton) + 8 <= AUTOMATON_HEAD_CELLS * sizeof(uint16_t),
-               "the head and its padding are counted");
+static_assert(sizeof(struct automaton) + 8 <= AUTOMATON_HEAD_CELLS * sizeof(uint16_t),
+              "the head and its padding are counted");
 
 /* The term matches, and `rest` holds behind it. */
 static bdd enter(struct automaton_builder *builder, uint16_t term, bdd rest)
@@ -157,7 +157,7 @@ static const char *fill_rows(struct automaton_builder *builder, struct automata_
         }
         *cell++ = holds_at_end(bdds, builder->states[i]);
     }
-    return bdds->is_exhausted ? REGEX_TOO_LARGE : NULL;
+    return bdds->is_exhausted ? REGEX_TOO_LARGE : nullptr;
 }
 
 const char *automaton_build(struct span text, struct automaton_builder *builder,
@@ -168,7 +168,7 @@ const char *automaton_build(struct span text, struct automaton_builder *builder,
         return no_room;
     bdds_init(&builder->bdds, AUTOMATA_WORK_MAX - use->work);
     const char *flaw = regex_read(text, &builder->bdds, &builder->regex);
-    if (flaw != NULL)
+    if (flaw != nullptr)
         return flaw;
     find_entries(builder, builder->regex.root);
     find_following(builder, builder->regex.root, BDD_TRUE);

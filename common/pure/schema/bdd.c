@@ -3,7 +3,7 @@
 #include <string.h>
 
 #define NO_VARIABLE UINT16_MAX
-#define WORK_OF_INIT 1000u
+constexpr unsigned WORK_OF_INIT = 1000;
 
 void bdds_init(struct bdds *bdds, uint32_t work)
 {

@@ -7,7 +7,6 @@
 #ifndef APM2_BDD_H
 #define APM2_BDD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 typedef uint16_t bdd;

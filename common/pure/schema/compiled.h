@@ -156,7 +156,7 @@ static inline struct span compiled_piece(const struct definition *definition, st
 const struct node *compiled_node(const struct definition *definition, place at);
 struct value_number compiled_number(const struct definition *definition, struct piece piece);
 const struct compiled_step *compiled_step(const struct definition *definition, uint32_t step);
-/* NULL: `properties` does not have the name. */
+/* nullptr: `properties` does not have the name. */
 const struct property *compiled_property(const struct definition *definition,
                                          const struct node *node, struct span name);
 

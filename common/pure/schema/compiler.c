@@ -7,18 +7,18 @@
 #include "common/pure/base/must.h"
 
 /* With the padding of its list, no entry takes more than one place. */
-#define NODE_BYTES_MAX 120u
+constexpr unsigned NODE_BYTES_MAX = 120;
 #define STEP_BYTES_MAX (sizeof(struct compiled_step) + DEFINITION_NAME_MAX + NODE_BYTES_MAX)
-_Static_assert(sizeof(struct node) <= 64 && sizeof(struct applicators) <= NODE_BYTES_MAX - 64,
-               "a node fits");
-_Static_assert(DEFINITION_BYTES_MAX + NODES_MAX * NODE_BYTES_MAX + ENTRIES_MAX * PLACE_BYTES +
-                       ATOMS_MAX * sizeof(struct atom) + AUTOMATA_CELLS_MAX * sizeof(uint16_t) +
-                       DEFINITION_STEPS_MAX * STEP_BYTES_MAX + 2 * KIB <=
-                   DEFINITION_SIZE_MAX,
-               "the largest definition fits, with 2 KiB for its head, states and keys");
-_Static_assert(sizeof(struct compiler_scratch) <=
-                   sizeof(struct definition_room) - DEFINITION_SIZE_MAX,
-               "the scratch memory fits");
+static_assert(sizeof(struct node) <= 64 && sizeof(struct applicators) <= NODE_BYTES_MAX - 64,
+              "a node fits");
+static_assert(DEFINITION_BYTES_MAX + NODES_MAX * NODE_BYTES_MAX + ENTRIES_MAX * PLACE_BYTES +
+                      ATOMS_MAX * sizeof(struct atom) + AUTOMATA_CELLS_MAX * sizeof(uint16_t) +
+                      DEFINITION_STEPS_MAX * STEP_BYTES_MAX + 2 * KIB <=
+                  DEFINITION_SIZE_MAX,
+              "the largest definition fits, with 2 KiB for its head, states and keys");
+static_assert(sizeof(struct compiler_scratch) <=
+                  sizeof(struct definition_room) - DEFINITION_SIZE_MAX,
+              "the scratch memory fits");
 
 void *compiler_add(struct compiler *compiler, uint32_t n, size_t size, struct list *ret_list)
 {
@@ -37,7 +37,7 @@ static bool fail_member(struct compiler *compiler, const char *const *names)
 {
     char text[96] = "";
 
-    for (size_t i = 0; names[i] != NULL; i++) {
+    for (size_t i = 0; names[i] != nullptr; i++) {
         const size_t size = strlen(text);
         (void)snprintf(text + size, sizeof(text) - size, "%s, ", names[i]);
     }
@@ -58,17 +58,17 @@ bool compiler_members(struct compiler *compiler, struct span map, const char *co
 {
     struct reader reader = reader_of(map);
 
-    for (size_t i = 0; names[i] != NULL; i++)
-        ret_values[i] = (struct span){NULL, 0};
+    for (size_t i = 0; names[i] != nullptr; i++)
+        ret_values[i] = (struct span){nullptr, 0};
     if (value_kind(map) != READER_MAP)
         return COMPILER_FAIL(compiler, KEYWORD, "must be a JSON object");
     for (uint32_t n = reader_map(&reader, UINT32_MAX); n > 0; n--) {
         const struct span name = reader_str(&reader, SIZE_MAX);
         const struct span value = value_take(&reader);
         size_t i = 0;
-        while (names[i] != NULL && !value_is_text(name, names[i]))
+        while (names[i] != nullptr && !value_is_text(name, names[i]))
             i++;
-        if (names[i] != NULL)
+        if (names[i] != nullptr)
             ret_values[i] = value;
         else if (!check_remark(compiler, name, value, names))
             return schema_fault_in_field(compiler->fault, name);
@@ -101,7 +101,7 @@ bool compiler_integer(struct compiler *compiler, struct span value, uint64_t max
 bool compiler_extend(struct compiler *compiler)
 {
     compiler->definition->is_extended = true;
-    if (compiler->scratch != NULL)
+    if (compiler->scratch != nullptr)
         return true;
     (void)COMPILER_FAIL(compiler, KEYWORD,
                         "is beyond the basic language, and needs version 4 of the rules");
@@ -135,7 +135,7 @@ bool compiler_automaton(struct compiler *compiler, struct span source, place *re
     }
     const char *flaw = automaton_build(source, &compiler->scratch->builder, &compiler->automata,
                                        (void *)((uint8_t *)definition + definition->size));
-    if (flaw != NULL)
+    if (flaw != nullptr)
         return COMPILER_FAIL(compiler, KEYWORD, "is not a supported pattern: %s", flaw);
     *ret_automaton = (place)(definition->size / PLACE_BYTES);
     definition->size +=

@@ -28,7 +28,7 @@ struct compiler {
     struct definition *definition;
     const uint8_t *bytes; /* the copy in the block */
     uint32_t depth, n_nodes, n_entries, n_atoms;
-    struct compiler_scratch *scratch; /* NULL: only the basic language is allowed */
+    struct compiler_scratch *scratch; /* nullptr: only the basic language is allowed */
     uint32_t deepest, n_expanded, n_shared, n_automata, tag_work;
     struct automata_use automata;
     place never; /* the schema `false` */
@@ -42,7 +42,8 @@ struct compiler {
 void *compiler_add(struct compiler *compiler, uint32_t n, size_t size, struct list *ret_list);
 
 /* Splits a map into the members that `names` lists, and refuses any other. It also allows the
- * texts "description" and "$comment". `ret_values` has room for all names, which end with NULL. */
+ * texts "description" and "$comment". `ret_values` has room for all names, which end with nullptr.
+ */
 bool compiler_members(struct compiler *compiler, struct span map, const char *const *names,
                       struct span *ret_values);
 

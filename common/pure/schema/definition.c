@@ -235,7 +235,7 @@ const struct property *compiled_search(const struct definition *definition, stru
         else
             low = middle + 1;
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct property *compiled_property(const struct definition *definition,

@@ -11,7 +11,7 @@
  * A compiled definition is one block of definition_size() bytes without pointers, about three
  * times as large as its bytes, which it contains. It may be copied to any address that is a
  * multiple of 8. Its layout is private to this program: store and send only definition_bytes().
- * All spans borrow from the block. `ret_fault` may be NULL, which saves formatting the texts.
+ * All spans borrow from the block. `ret_fault` may be nullptr, which saves formatting the texts.
  */
 #ifndef APM2_DEFINITION_H
 #define APM2_DEFINITION_H
@@ -43,11 +43,11 @@ struct definition;
 /* Room for the largest compiled definition. Too large for the stack, and need not be cleared. */
 #define DEFINITION_SIZE_MAX 524288u
 struct definition_room {
-    _Alignas(8) uint8_t bytes[DEFINITION_SIZE_MAX];
-    _Alignas(8) uint8_t scratch[655360];
+    alignas(8) uint8_t bytes[DEFINITION_SIZE_MAX];
+    alignas(8) uint8_t scratch[655360];
 };
 
-/* The definition, at the start of `room`; NULL: refused. The work is bounded. */
+/* The definition, at the start of `room`; nullptr: refused. The work is bounded. */
 const struct definition *definition_read(struct span bytes, struct definition_room *room,
                                          struct schema_fault *ret_fault);
 

@@ -9,7 +9,7 @@
 static bool key_of(struct span value, struct key *ret_key)
 {
     char digits[2 * sizeof(ret_key->b) + 1] = "";
-    struct span text = {NULL, 0};
+    struct span text = {nullptr, 0};
 
     if (!value_as_text(value, &text) || text.size != sizeof(digits) - 1)
         return false;
@@ -104,7 +104,7 @@ static bool read_bar(struct compiler *compiler, struct span value, bool *ret_is_
 static bool read_approvers(struct compiler *compiler, struct span value)
 {
     enum { NEED, KEYS, GROUPS, VETO, OWN_MEMBER, N_MEMBERS };
-    static const char *const names[] = {"need", "keys", "groups", "veto", "own_member", NULL};
+    static const char *const names[] = {"need", "keys", "groups", "veto", "own_member", nullptr};
     struct definition *definition = compiler->definition;
     struct approver_list list = {.n = 0};
     struct span members[N_MEMBERS];
@@ -144,7 +144,7 @@ static bool read_document(struct compiler *compiler, struct span document)
 {
     enum { TYPE, STATES, STEPS, APPROVERS, SHARED, RETIRED, N_MEMBERS };
     static const char *const names[] = {"type",  "states",  "steps", "approvers",
-                                        "$defs", "retired", NULL};
+                                        "$defs", "retired", nullptr};
     struct span members[N_MEMBERS];
 
     if (!compiler_members(compiler, document, names, members))
@@ -185,17 +185,17 @@ static const struct definition *compile(struct span bytes, struct definition_roo
                             "the definition takes %zu bytes, but may take at most %u; shorten its "
                             "descriptions, or split the type",
                             bytes.size, DEFINITION_BYTES_MAX);
-        return NULL;
+        return nullptr;
     }
     if (!value_check_document(bytes, ret_fault))
-        return NULL;
+        return nullptr;
     memset(room->bytes, 0, head_size);
     definition->size = head_size;
     uint8_t *copy = compiler_add(&compiler, (uint32_t)bytes.size, 1, &definition->bytes);
     compiler.bytes = memcpy(copy, bytes.data, bytes.size);
     if (!read_document(&compiler, span_of(copy, bytes.size)) ||
         (bytes.size > DEFINITION_BASIC_BYTES_MAX && !compiler_extend(&compiler)))
-        return NULL;
+        return nullptr;
     /* Work counts too, because a node compiles all versions when it starts. */
     definition->weight += (uint32_t)bytes.size + compiler.automata.n_cells / 4 +
                           compiler.automata.work / 64 + compiler.tag_work / 8;
@@ -211,5 +211,5 @@ const struct definition *definition_read(struct span bytes, struct definition_ro
 const struct definition *definition_read_basic(struct span bytes, struct definition_room *room,
                                                struct schema_fault *ret_fault)
 {
-    return compile(bytes, room, NULL, ret_fault);
+    return compile(bytes, room, nullptr, ret_fault);
 }

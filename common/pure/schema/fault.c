@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #define ELLIPSIS "..."
-#define FIELD_SHOWN_MAX 64u
+constexpr unsigned FIELD_SHOWN_MAX = 64;
 
 /* Names come from strangers and go to terminals. A text may also be cut within a character. */
 static void make_printable(char *text)
@@ -24,7 +24,7 @@ bool schema_fail(struct schema_fault *fault, enum schema_flaw flaw, const char *
 {
     va_list args;
 
-    if (fault == NULL)
+    if (fault == nullptr)
         return false;
     fault->flaw = flaw;
     fault->where[0] = 0;
@@ -38,7 +38,7 @@ bool schema_fail(struct schema_fault *fault, enum schema_flaw flaw, const char *
 /* A path that is too long loses its beginning, since its end names the field. */
 bool schema_fault_in(struct schema_fault *fault, const char *name)
 {
-    if (fault == NULL || strncmp(fault->where, ELLIPSIS, strlen(ELLIPSIS)) == 0)
+    if (fault == nullptr || strncmp(fault->where, ELLIPSIS, strlen(ELLIPSIS)) == 0)
         return false;
 
     const size_t room = sizeof(fault->where) - sizeof(ELLIPSIS);
@@ -62,7 +62,7 @@ bool schema_fault_in_field(struct schema_fault *fault, struct span name)
     char shown[FIELD_SHOWN_MAX + 1] = "\"\"";
     const size_t size = name.size < FIELD_SHOWN_MAX ? name.size : FIELD_SHOWN_MAX;
 
-    if (fault == NULL)
+    if (fault == nullptr)
         return false;
     for (size_t i = 0; i < size; i++) {
         shown[i] = (char)(name.data[i] != 0 ? name.data[i] : '?');
@@ -76,7 +76,7 @@ bool schema_fault_in_item(struct schema_fault *fault, uint32_t index)
 {
     char shown[16];
 
-    if (fault == NULL)
+    if (fault == nullptr)
         return false;
     (void)snprintf(shown, sizeof(shown), "[%u]", index);
     return schema_fault_in(fault, shown);

@@ -9,7 +9,7 @@
 #define NONE_BIT DEFINITION_BIT(DEFINITION_NONE)
 #define DEFAULT_RIGHT "object/write"
 /* The events of later rules reserve no names, because released ledgers may have types with them. */
-#define RESERVING_RULES 4u
+constexpr unsigned RESERVING_RULES = 4;
 
 static bool check_spelling(struct compiler *compiler, struct span name, uint32_t max)
 {
@@ -28,7 +28,7 @@ static bool check_spelling(struct compiler *compiler, struct span name, uint32_t
 
 bool compiler_type_name(struct compiler *compiler, struct span value)
 {
-    struct span name = {NULL, 0};
+    struct span name = {nullptr, 0};
 
     if (value.size == 0)
         return BAD_NAME(compiler, "is required: the name of the type, such as \"shop.order\"");
@@ -87,7 +87,7 @@ static bool read_state_set(struct compiler *compiler, struct span value, uint32_
 static bool read_lapse(struct compiler *compiler, struct span value, struct compiled_state *state)
 {
     enum { AFTER, AFTER_MS, LEASE, TO, N_MEMBERS };
-    static const char *const names[] = {"after", "after_ms", "lease", "to", NULL};
+    static const char *const names[] = {"after", "after_ms", "lease", "to", nullptr};
     struct span members[N_MEMBERS];
 
     if (!compiler_members(compiler, value, names, members))
@@ -108,7 +108,7 @@ static bool read_lapse(struct compiler *compiler, struct span value, struct comp
 
 static bool read_state(struct compiler *compiler, struct span value, struct compiled_state *state)
 {
-    static const char *const names[] = {"lapse", NULL};
+    static const char *const names[] = {"lapse", nullptr};
     struct span lapse;
 
     state->lapse_to = DEFINITION_NONE;
@@ -153,7 +153,7 @@ bool compiler_states(struct compiler *compiler, struct span states)
 
 enum { FROM, TO, MOVES, RIGHT, BY, STORE, APPROVAL, PAYLOAD, N_STEP_MEMBERS };
 static const char *const step_members[] = {"from",  "to",       "moves",   "right", "by",
-                                           "store", "approval", "payload", NULL};
+                                           "store", "approval", "payload", nullptr};
 
 static bool read_moves(struct compiler *compiler, struct span moves, struct compiled_step *step)
 {
@@ -202,8 +202,8 @@ static bool is_one_right(struct span text)
     struct rights rights;
 
     return text.size > 0 && text.size <= DEFINITION_NAME_MAX &&
-           memchr(text.data, '*', text.size) == NULL && memchr(text.data, ' ', text.size) == NULL &&
-           rights_from_text(text, &rights);
+           memchr(text.data, '*', text.size) == nullptr &&
+           memchr(text.data, ' ', text.size) == nullptr && rights_from_text(text, &rights);
 }
 
 static bool read_right(struct compiler *compiler, struct span value, struct compiled_step *step)
@@ -224,7 +224,7 @@ static bool read_right(struct compiler *compiler, struct span value, struct comp
 
 static bool read_by(struct compiler *compiler, struct span value, struct compiled_step *step)
 {
-    struct span text = {NULL, 0};
+    struct span text = {nullptr, 0};
 
     (void)value_as_text(value, &text);
     step->is_creator_only = value_is_text(text, "creator");
@@ -246,7 +246,7 @@ static bool read_store(struct compiler *compiler, struct span value, struct comp
 static bool read_approval(struct compiler *compiler, const struct span *members,
                           struct compiled_step *step)
 {
-    static const char *const names[] = {"denied", NULL};
+    static const char *const names[] = {"denied", nullptr};
     struct span denied;
 
     if (members[RIGHT].size + members[BY].size + members[STORE].size > 0)
@@ -288,7 +288,7 @@ static bool check_step_name(struct compiler *compiler, struct span name)
 
     if (!check_spelling(compiler, name, DEFINITION_NAME_MAX))
         return false;
-    if (memchr(name.data, '.', name.size) != NULL ||
+    if (memchr(name.data, '.', name.size) != nullptr ||
         (type != EVENT_NONE && event_info(type)->status == EVENT_LATER))
         return true;
 

@@ -6,7 +6,7 @@
 #define MISMATCH(walk, ...) schema_fail((walk)->fault, SCHEMA_FLAW_MISMATCH, __VA_ARGS__)
 
 struct walk {
-    const struct definition *definition; /* NULL: only the form is checked */
+    const struct definition *definition; /* nullptr: only the form is checked */
     struct reader reader;
     uint32_t depth, depth_max;
     uint32_t n_values, n_values_max;
@@ -29,7 +29,7 @@ static bool check_kind(const struct walk *walk, const struct node *node, unsigne
         return false;
     if ((node->kinds & kind) != 0)
         return true;
-    if (node->kinds == 0 || walk->fault == NULL)
+    if (node->kinds == 0 || walk->fault == nullptr)
         return MISMATCH(walk, "is not allowed");
     return MISMATCH(walk, "must be %s, not %s", kinds_text(node->kinds).text,
                     kinds_text(kind).text);
@@ -60,7 +60,7 @@ bool node_bound_admits(const struct definition *definition, struct bound bound, 
 
 static bool fail_number(const struct walk *walk, const char *relation, struct piece limit)
 {
-    return walk->fault != NULL &&
+    return walk->fault != nullptr &&
            MISMATCH(walk, "must be %s %s", relation,
                     value_number_text(compiled_number(walk->definition, limit)).text);
 }
@@ -161,7 +161,7 @@ __attribute__((noinline)) static bool fail_choice(const struct walk *walk, const
     char text[128] = "";
     bool is_cut = false;
 
-    if (walk->fault == NULL || node->choices.n == 0)
+    if (walk->fault == nullptr || node->choices.n == 0)
         return MISMATCH(walk, "is not allowed");
     for (uint32_t i = 0; i < node->choices.n && !is_cut; i++) {
         const size_t size = strlen(text), room = sizeof(text) - size;
@@ -212,12 +212,12 @@ static bool check_member(struct walk *walk, const struct node *node, struct span
 {
     const struct property *property = compiled_property(walk->definition, node, name);
     const struct node *schema =
-        compiled_node(walk->definition, property != NULL ? property->node : node->other);
+        compiled_node(walk->definition, property != nullptr ? property->node : node->other);
 
-    if (property == NULL && node->applicators != 0 &&
+    if (property == nullptr && node->applicators != 0 &&
         applicators_match_name(walk->definition, node, name))
-        schema = compiled_node(NULL, NODE_ANY);
-    if (property == NULL && schema->kinds == 0)
+        schema = compiled_node(nullptr, NODE_ANY);
+    if (property == nullptr && schema->kinds == 0)
         return MISMATCH(walk, "is an unknown field");
     return check_value(walk, schema);
 }
@@ -233,7 +233,7 @@ static struct span required_name(const struct walk *walk, const struct node *nod
 static bool check_object(struct walk *walk, const struct node *node)
 {
     const uint32_t n = reader_map(&walk->reader, UINT32_MAX);
-    struct span last = {NULL, 0};
+    struct span last = {nullptr, 0};
     uint32_t n_found = 0;
 
     if (!check_kind(walk, node, KIND_OBJECT))
@@ -336,12 +336,12 @@ bool value_check_document(struct span bytes, struct schema_fault *ret_fault)
                         .n_values_max = UINT32_MAX,
                         .fault = ret_fault};
 
-    return check_whole(&walk, compiled_node(NULL, NODE_ANY));
+    return check_whole(&walk, compiled_node(nullptr, NODE_ANY));
 }
 
 bool value_check(struct span bytes, struct schema_fault *ret_fault)
 {
-    return node_check(NULL, compiled_node(NULL, NODE_ANY), bytes, ret_fault);
+    return node_check(nullptr, compiled_node(nullptr, NODE_ANY), bytes, ret_fault);
 }
 
 bool definition_check_payload(const struct definition *definition, uint32_t step,

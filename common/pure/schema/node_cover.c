@@ -20,10 +20,10 @@ static bool covers_value(struct cover *cover, const struct node *older, const st
 
     if (!cover_spend(cover, (value.size + 4) * (older->passes + newer->passes - 1u)))
         return false;
-    if (!node_check(cover->older, older, value, NULL) ||
-        node_check(cover->newer, newer, value, NULL))
+    if (!node_check(cover->older, older, value, nullptr) ||
+        node_check(cover->newer, newer, value, nullptr))
         return true;
-    if (cover->fault == NULL)
+    if (cover->fault == nullptr)
         return false;
     (void)node_check(cover->newer, newer, value, &reason);
     return NARROWER(cover, "no longer accepts %s; now %s%s", value_brief(value).text,
@@ -158,7 +158,8 @@ static struct pattern pattern_of(const struct definition *definition, const stru
 
 static struct matcher matcher_of(const struct definition *definition, const struct node *node)
 {
-    return (struct matcher){node->automaton != 0 ? compiled_at(definition, node->automaton) : NULL,
+    return (struct matcher){node->automaton != 0 ? compiled_at(definition, node->automaton)
+                                                 : nullptr,
                             pattern_of(definition, node)};
 }
 
@@ -167,7 +168,7 @@ static bool covers_pattern(struct cover *cover, const struct node *older, const 
     const struct matcher before = matcher_of(cover->older, older),
                          now = matcher_of(cover->newer, newer);
 
-    if (before.automaton == NULL && now.automaton == NULL)
+    if (before.automaton == nullptr && now.automaton == nullptr)
         return pattern_covers(now.pattern, before.pattern);
     return newer->pattern.size == 0 ||
            span_eq(compiled_piece(cover->older, older->pattern),
@@ -266,7 +267,7 @@ static struct field_schemas schemas_of(const struct definition *definition, cons
     const struct property *property = compiled_property(definition, node, name);
     struct field_schemas found = {.n = 0};
 
-    if (property != NULL)
+    if (property != nullptr)
         found.all[found.n++] = property->node;
     for (uint32_t i = 0; i < list.n; i++)
         if (automaton_matches(compiled_at(definition, patterned[i].automaton), name))
@@ -349,7 +350,7 @@ static bool covers_new_fields(struct cover *cover, const struct node *older,
 
     for (uint32_t i = 0; i < newer->properties.n; i++) {
         const struct span name = compiled_piece(cover->newer, fields[i].name);
-        if (compiled_property(cover->older, older, name) != NULL ||
+        if (compiled_property(cover->older, older, name) != nullptr ||
             covers_field(cover, older, newer, name))
             continue;
         if (older->other == NODE_ANY && cover->work <= cover->work_max)
@@ -421,7 +422,7 @@ bool cover_try(struct cover *cover, place older, place newer)
 {
     struct cover quiet = *cover;
 
-    quiet.fault = NULL;
+    quiet.fault = nullptr;
     const bool is_covered = node_covers(&quiet, older, newer);
     cover->work = quiet.work;
     return is_covered;

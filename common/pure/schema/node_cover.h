@@ -29,7 +29,8 @@ struct cover {
 bool node_covers(struct cover *cover, place older, place newer);
 
 #define NARROWER(cover, ...)                                                                       \
-    ((cover)->fault != NULL && schema_fail((cover)->fault, SCHEMA_FLAW_INCOMPATIBLE, __VA_ARGS__))
+    ((cover)->fault != nullptr &&                                                                  \
+     schema_fail((cover)->fault, SCHEMA_FLAW_INCOMPATIBLE, __VA_ARGS__))
 
 bool cover_spend(struct cover *cover, size_t work);
 /* node_covers without a fault, and the same from the newer schema to the older one. */

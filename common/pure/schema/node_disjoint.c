@@ -15,7 +15,7 @@ const struct node *node_of_field(const struct definition *definition, const stru
     const struct property *property = compiled_property(definition, node, name);
     const bool has_patterns = compiled_applicators(definition, node)->patterned.n > 0;
 
-    if (property != NULL)
+    if (property != nullptr)
         return compiled_node(definition, property->node);
     return compiled_node(definition, has_patterns ? NODE_ANY : node->other);
 }
@@ -32,7 +32,7 @@ static bool lists_only_refused_values(struct cover *cover, struct side a, struct
     for (uint32_t i = 0; i < a.node->choices.n; i++) {
         const struct span value = compiled_piece(a.definition, choices[i]);
         if (!cover_spend(cover, (value.size + 4) * b.node->passes) ||
-            node_check(b.definition, b.node, value, NULL))
+            node_check(b.definition, b.node, value, nullptr))
             return false;
     }
     return a.node->has_choices;

@@ -8,7 +8,7 @@ static struct node *add_node(struct compiler *compiler, place *ret_node)
     struct list list;
     struct node *node = compiler_add(compiler, 1, sizeof(*node), &list);
 
-    *node = *compiled_node(NULL, NODE_ANY);
+    *node = *compiled_node(nullptr, NODE_ANY);
     *ret_node = list.at;
     return node;
 }
@@ -28,7 +28,7 @@ static unsigned kinds_named(struct span value)
     } types[] = {{"null", KIND_NULL},     {"boolean", KIND_BOOLEAN}, {"integer", KIND_INTEGER},
                  {"number", KIND_NUMBER}, {"string", KIND_STRING},   {"array", KIND_ARRAY},
                  {"object", KIND_OBJECT}};
-    struct span name = {NULL, 0};
+    struct span name = {nullptr, 0};
 
     (void)value_as_text(value, &name);
     for (size_t i = 0; i < N_ELEMENTS(types); i++)
@@ -186,7 +186,7 @@ COUNT_KEYWORD(read_max_members, n_members, true)
 
 static bool read_bytes(struct compiler *compiler, struct node *node, struct span value)
 {
-    static const char *const names[] = {"min", "max", NULL};
+    static const char *const names[] = {"min", "max", nullptr};
     struct span ends[2];
 
     if (!compiler_members(compiler, value, names, ends))
@@ -208,7 +208,7 @@ static bool read_pattern(struct compiler *compiler, struct node *node, struct sp
     if (!value_as_text(value, &text))
         return BAD(compiler, "must be a string");
     node->pattern = piece_of(compiler->bytes, text);
-    if (pattern_read(text, atoms, &n) != NULL || compiler->n_atoms + n > ATOMS_MAX)
+    if (pattern_read(text, atoms, &n) != nullptr || compiler->n_atoms + n > ATOMS_MAX)
         return compiler_automaton(compiler, text, &node->automaton);
     compiler->n_atoms += n;
     memcpy(compiler_add(compiler, n, sizeof(atoms[0]), &node->atoms), atoms, n * sizeof(atoms[0]));
@@ -276,7 +276,7 @@ static bool read_names(struct compiler *compiler, struct node *node, struct span
 }
 
 /* These drafts agree on every keyword that we have. Draft 4 does not take 1.0 for an integer. */
-static bool read_dialect(struct compiler *compiler, struct node *node, struct span value)
+static bool read_dialect(struct compiler *compiler, struct node *, struct span value)
 {
     static const char *const dialects[] = {"https://json-schema.org/draft/2020-12/schema",
                                            "https://json-schema.org/draft/2019-09/schema",
@@ -284,9 +284,8 @@ static bool read_dialect(struct compiler *compiler, struct node *node, struct sp
                                            "http://json-schema.org/draft-06/schema",
                                            "https://json-schema.org/draft-07/schema",
                                            "https://json-schema.org/draft-06/schema"};
-    struct span text = {NULL, 0};
+    struct span text = {nullptr, 0};
 
-    (void)node;
     if (value_as_text(value, &text) && text.size > 0 && text.data[text.size - 1] == '#')
         text.size--;
     for (size_t i = 0; i < N_ELEMENTS(dialects); i++)
@@ -295,29 +294,27 @@ static bool read_dialect(struct compiler *compiler, struct node *node, struct sp
     return BAD(compiler, "must name JSON Schema 2020-12, 2019-09, draft 7 or draft 6");
 }
 
-static bool skip_text(struct compiler *compiler, struct node *node, struct span value)
+static bool skip_text(struct compiler *compiler, struct node *, struct span value)
 {
-    (void)node;
     return value_kind(value) == READER_STR || BAD(compiler, "must be a string");
 }
 
-static bool skip_flag(struct compiler *compiler, struct node *node, struct span value)
+static bool skip_flag(struct compiler *compiler, struct node *, struct span value)
 {
     bool flag = false;
 
-    (void)node;
     return compiler_flag(compiler, value, &flag);
 }
 
-static bool skip_list(struct compiler *compiler, struct node *node, struct span value)
+static bool skip_list(struct compiler *compiler, struct node *, struct span value)
 {
-    (void)node;
     return value_kind(value) == READER_ARRAY || BAD(compiler, "must be an array");
 }
 
 static const struct {
     const char *name;
-    bool (*read)(struct compiler *compiler, struct node *node, struct span value); /* NULL: any */
+    bool (*read)(struct compiler *compiler, struct node *node,
+                 struct span value); /* nullptr: any */
 } keywords[] = {
     {"type", read_type},
     {"properties", read_properties},
@@ -346,7 +343,7 @@ static const struct {
     {"$comment", skip_text},
     {"title", skip_text},
     {"description", skip_text},
-    {"default", NULL},
+    {"default", nullptr},
     {"examples", skip_list},
     {"deprecated", skip_flag},
     {"readOnly", skip_flag},
@@ -358,7 +355,7 @@ static bool read_keyword(struct compiler *compiler, struct node *node, struct sp
 {
     for (size_t i = 0; i < N_ELEMENTS(keywords); i++)
         if (value_is_text(name, keywords[i].name))
-            return keywords[i].read == NULL || keywords[i].read(compiler, node, value);
+            return keywords[i].read == nullptr || keywords[i].read(compiler, node, value);
     if (compiler_is_applicator(name))
         return compiler_applicator(compiler, node, name, value);
     return BAD(compiler, "is not a supported keyword; fields belong under `properties`, and `apm2 "
@@ -397,7 +394,7 @@ static struct span reference_in(struct span schema)
 
     if (reader_map(&reader, UINT32_MAX) != 1 ||
         !value_is_text(reader_str(&reader, SIZE_MAX), "$ref"))
-        return (struct span){NULL, 0};
+        return (struct span){nullptr, 0};
     return value_take(&reader);
 }
 

@@ -3,7 +3,7 @@
 #include "common/pure/schema/value.h"
 
 #define SYNTAX "^$\\.*+?()[]{}|"
-#define NOT_ONE (-1) /* in place of a character: \d or \w */
+constexpr int NOT_ONE = -1; /* in place of a character: \d or \w */
 
 struct parser {
     const uint8_t *at, *end;
@@ -12,7 +12,7 @@ struct parser {
 
 static void refuse(struct parser *parser, const char *flaw)
 {
-    if (parser->flaw == NULL)
+    if (parser->flaw == nullptr)
         parser->flaw = flaw;
     parser->at = parser->end;
 }
@@ -38,7 +38,7 @@ static bool accept(struct parser *parser, int c)
 
 static bool is_syntax(int c)
 {
-    return memchr(SYNTAX, c, sizeof(SYNTAX) - 1) != NULL;
+    return memchr(SYNTAX, c, sizeof(SYNTAX) - 1) != nullptr;
 }
 
 static void add_range(struct atom *atom, int first, int last)
@@ -80,7 +80,7 @@ static void read_class(struct parser *parser, struct atom *atom)
 
     if (peek(parser, 0) == ']')
         refuse(parser, "a class is empty");
-    while (parser->flaw == NULL && !accept(parser, ']')) {
+    while (parser->flaw == nullptr && !accept(parser, ']')) {
         const int first = read_member(parser, atom);
         int last = first;
         if (peek(parser, 1) != ']' && accept(parser, '-')) {
@@ -189,18 +189,18 @@ const char *pattern_read(struct span text, struct atom ret_atoms[PATTERN_ATOMS_M
     if (text.size < 2 || text.data[0] != '^' || text.data[text.size - 1] != '$')
         return "it must begin with ^ and end with $";
 
-    struct parser parser = {text.data + 1, text.data + text.size - 1, NULL};
+    struct parser parser = {text.data + 1, text.data + text.size - 1, nullptr};
     while (parser.at < parser.end) {
         if (n == PATTERN_ATOMS_MAX)
             return "it may have at most 32 characters or classes in a row";
         ret_atoms[n++] = read_atom(&parser);
     }
-    if (parser.flaw != NULL)
+    if (parser.flaw != nullptr)
         return parser.flaw;
     if (is_ambiguous(ret_atoms, n))
         return "a part that repeats may not share a character with the part that follows it";
     *ret_n = n;
-    return NULL;
+    return nullptr;
 }
 
 bool pattern_matches(struct pattern pattern, struct span text)

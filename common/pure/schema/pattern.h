@@ -37,7 +37,7 @@ struct pattern {
     uint32_t n;
 };
 
-/* NULL, or why the text is refused. */
+/* nullptr, or why the text is refused. */
 const char *pattern_read(struct span text, struct atom ret_atoms[PATTERN_ATOMS_MAX],
                          uint32_t *ret_n);
 

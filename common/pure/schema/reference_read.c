@@ -56,7 +56,7 @@ static bool compile_shared(struct compiler *compiler, struct shared_schema *shar
     return shared->is_done;
 }
 
-/* NULL: there is none. Names that a JSON pointer would escape cannot be referred to. */
+/* nullptr: there is none. Names that a JSON pointer would escape cannot be referred to. */
 static struct shared_schema *find_shared(const struct compiler *compiler, struct span target)
 {
     static const char lead[] = "#/$defs/";
@@ -64,11 +64,11 @@ static struct shared_schema *find_shared(const struct compiler *compiler, struct
 
     if (!value_as_text(target, &text) || text.size < sizeof(lead) ||
         memcmp(text.data, lead, strlen(lead)) != 0)
-        return NULL;
+        return nullptr;
     const struct span name = span_of(text.data + strlen(lead), text.size - strlen(lead));
     for (size_t i = 0; i < name.size; i++)
         if (name.data[i] == '/' || name.data[i] == '~' || name.data[i] == '%' || name.data[i] == 0)
-            return NULL;
+            return nullptr;
     for (uint32_t low = 0, high = compiler->n_shared; low < high;) {
         const uint32_t middle = (low + high) / 2;
         struct shared_schema *shared = &compiler->scratch->shared[middle];
@@ -80,14 +80,14 @@ static struct shared_schema *find_shared(const struct compiler *compiler, struct
         else
             low = middle + 1;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool compiler_reference(struct compiler *compiler, struct span target, place *ret_node)
 {
     struct shared_schema *shared = find_shared(compiler, target);
 
-    if (shared == NULL)
+    if (shared == nullptr)
         return BAD(compiler, "must be \"#/$defs/NAME\", with a name from the definition's $defs") ||
                schema_fault_in(compiler->fault, "$ref");
     if (shared->is_begun && !shared->is_done)

@@ -5,8 +5,8 @@
 #include "common/pure/base/text.h"
 #include "common/pure/base/utf8.h"
 
-#define GROUPS_DEPTH_MAX 32u
-#define CHARACTER_MAX 0x10ffffu
+constexpr unsigned GROUPS_DEPTH_MAX = 32;
+constexpr unsigned CHARACTER_MAX = 0x10ffffu;
 #define ENDLESS UINT32_MAX
 /* In place of a character: a class such as \d. */
 #define NOT_ONE UINT32_MAX
@@ -41,7 +41,7 @@ static const struct range blanks[] = {{'\t', '\r'},
 
 static uint16_t refuse(struct parser *parser, const char *flaw)
 {
-    if (parser->flaw == NULL)
+    if (parser->flaw == nullptr)
         parser->flaw = flaw;
     parser->rest.size = 0;
     return 0;
@@ -50,7 +50,7 @@ static uint16_t refuse(struct parser *parser, const char *flaw)
 static bool is_at(const struct parser *parser, size_t ahead, const char *characters)
 {
     return parser->rest.size > ahead && parser->rest.data[ahead] != 0 &&
-           memchr(characters, parser->rest.data[ahead], strlen(characters) + 1) != NULL;
+           memchr(characters, parser->rest.data[ahead], strlen(characters) + 1) != nullptr;
 }
 
 static bool accept(struct parser *parser, const char *text)
@@ -179,7 +179,7 @@ static uint32_t read_escape(struct parser *parser, struct symbols *set)
         return add_ranges(parser, set, lower == 'd' ? digits : word, c != lower);
     if (lower == 's')
         return add_ranges(parser, set, blanks, c != lower);
-    if (control != NULL)
+    if (control != nullptr)
         return '\t' + (uint32_t)(control - controls);
     if (c == 'x' || c == 'u')
         return c == 'x' ? read_hex(parser, 2, 2) : read_unicode(parser);
@@ -208,7 +208,7 @@ static void read_class(struct parser *parser, struct symbols *set)
     const bool is_negated = accept(parser, "^");
     struct symbols own = {{0}};
 
-    while (parser->flaw == NULL && !accept(parser, "]")) {
+    while (parser->flaw == nullptr && !accept(parser, "]")) {
         const uint32_t first = read_member(parser, &own);
         const bool has_dash = !is_at(parser, 1, "]") && accept(parser, "-");
         const uint32_t last = has_dash ? read_member(parser, &own) : first;
@@ -259,7 +259,7 @@ static uint16_t read_group(struct parser *parser)
     else if (accept(parser, "?!"))
         kind = TERM_NOT_AHEAD;
     else if (accept(parser, "?<") || accept(parser, "?P<"))
-        while (parser->flaw == NULL && !accept(parser, ">"))
+        while (parser->flaw == nullptr && !accept(parser, ">"))
             (void)take(parser);
     else if (!accept(parser, "?:") && accept(parser, "?"))
         return refuse(parser, "JSON Schema has no flags such as (?i); write classes such as [aA]");
@@ -341,13 +341,13 @@ static uint16_t read_counted(struct parser *parser)
     const uint32_t n = count.last != ENDLESS ? count.last : count.first + (count.first == 0);
     const uint16_t copies = add_term(parser, TERM_SEQUENCE, 0);
     const struct span rest = parser->rest;
-    for (uint32_t i = 0; i < n && parser->flaw == NULL; i++) {
+    for (uint32_t i = 0; i < n && parser->flaw == nullptr; i++) {
         parser->rest = start;
         struct regex_term *copy = append(parser, copies, i == 0 ? atom : read_atom(parser));
         copy->is_optional = i >= count.first;
         copy->repeats = count.last == ENDLESS && i == n - 1;
     }
-    if (parser->flaw == NULL)
+    if (parser->flaw == nullptr)
         parser->rest = rest;
     return copies;
 }
@@ -383,6 +383,6 @@ const char *regex_read(struct span text, struct bdds *budget, struct regex *ret_
         ret_regex->root = read_choice(&parser, TERM_CHOICE);
         if (parser.rest.size > 0)
             (void)refuse(&parser, "a ) closes no group; put a backslash before it");
-    } while (parser.flaw == NULL && n_cuts != ret_regex->alphabet.n_cuts);
+    } while (parser.flaw == nullptr && n_cuts != ret_regex->alphabet.n_cuts);
     return parser.flaw;
 }

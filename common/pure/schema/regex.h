@@ -54,7 +54,7 @@ struct regex {
     struct symbols positions[REGEX_POSITIONS_MAX];
 };
 
-/* NULL, or why the text is refused. The text is UTF-8, and `budget` pays for the work. */
+/* nullptr, or why the text is refused. The text is UTF-8, and `budget` pays for the work. */
 const char *regex_read(struct span text, struct bdds *budget, struct regex *ret_regex);
 
 #endif

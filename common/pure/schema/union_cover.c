@@ -46,7 +46,7 @@ static bool implies(struct cover *cover, const struct node *older, struct demand
         return cover_keywords(cover, older, demand.newer);
     if (branches.n == 0 && own->all_of.n == 0)
         return demand.is_met(cover, older, demand.newer);
-    cover->fault = NULL;
+    cover->fault = nullptr;
     bool is_met = all_imply(cover, older, own->any_of.branches, demand) ||
                   all_imply(cover, older, own->one_of.branches, demand);
     for (uint32_t i = 0; i < own->all_of.n && !is_met; i++) {
@@ -55,7 +55,7 @@ static bool implies(struct cover *cover, const struct node *older, struct demand
     }
     is_met = is_met || demand.is_met(cover, older, demand.newer);
     cover->fault = fault;
-    if (is_met || fault == NULL)
+    if (is_met || fault == nullptr)
         return is_met;
 
     /* The verdict stands. The likeliest attempt is repeated for its words. */
@@ -66,20 +66,20 @@ static bool implies(struct cover *cover, const struct node *older, struct demand
     return false;
 }
 
-/* The branch that the older object's tag selects; NULL: none. */
+/* The branch that the older object's tag selects; nullptr: none. */
 static const struct node *find_by_tag(const struct cover *cover, const struct node *older,
                                       const struct alternatives *now)
 {
     const struct property *field =
         compiled_property(cover->older, older, compiled_piece(cover->newer, now->tag));
-    const struct node *tag = compiled_node(cover->older, field != NULL ? field->node : NODE_ANY);
+    const struct node *tag = compiled_node(cover->older, field != nullptr ? field->node : NODE_ANY);
 
     if (older->kinds != KIND_OBJECT || tag->choices.n == 0)
-        return NULL;
+        return nullptr;
     const struct piece *values = compiled_at(cover->older, tag->choices.at);
     const struct property *row =
         compiled_search(cover->newer, now->by_tag, compiled_piece(cover->older, values[0]));
-    return row != NULL ? compiled_node(cover->newer, row->node) : NULL;
+    return row != nullptr ? compiled_node(cover->newer, row->node) : nullptr;
 }
 
 /* `older` has one kind. */
@@ -92,7 +92,7 @@ static bool fits_a_branch(struct cover *cover, const struct node *older,
     struct schema_fault *fault = cover->fault;
     bool is_met = false;
 
-    if (tagged != NULL)
+    if (tagged != nullptr)
         return cover_whole(cover, older, tagged);
     for (uint32_t i = 0; i < now->branches.n && !is_met; i++) {
         const struct node *branch = compiled_branch(cover->newer, now->branches, i);
@@ -102,7 +102,7 @@ static bool fits_a_branch(struct cover *cover, const struct node *older,
             continue;
         if (!has_rivals)
             return cover_whole(cover, older, branch);
-        cover->fault = NULL;
+        cover->fault = nullptr;
         is_met = cover_whole(cover, older, branch);
         cover->fault = fault;
     }

@@ -5,12 +5,12 @@
 
 #include "common/pure/wire/wire_desc.h"
 
-#define TAG_FLOAT64 0xcbu
-#define FLOAT64_BYTES 9u
-#define FRACTION_BITS 52u
-#define EXPONENT_MASK 0x7ffu
-#define EXPONENT_BIAS 1023u
-#define BRIEF_TEXT_MAX 48u
+constexpr unsigned TAG_FLOAT64 = 0xcbu;
+constexpr unsigned FLOAT64_BYTES = 9;
+constexpr unsigned FRACTION_BITS = 52;
+constexpr unsigned EXPONENT_MASK = 0x7ffu;
+constexpr unsigned EXPONENT_BIAS = 1023;
+constexpr unsigned BRIEF_TEXT_MAX = 48;
 #define TWO_TO_63 9223372036854775808.0
 
 static bool fits_int64(double real)
@@ -202,7 +202,7 @@ struct span value_field(struct span map, struct span name)
         if (span_eq(key, name))
             return value;
     }
-    return (struct span){NULL, 0};
+    return (struct span){nullptr, 0};
 }
 
 struct span value_member(struct span map, const char *name)

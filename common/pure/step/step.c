@@ -2,7 +2,7 @@
 #include "common/pure/event/cost.h"
 
 /* Deeper than any payload schema allows. */
-#define DATA_DEPTH_MAX 16u
+constexpr unsigned DATA_DEPTH_MAX = 16;
 
 enum field {
     FIELD_PASSES,
@@ -58,7 +58,7 @@ enum step_vote step_vote_named(struct span name)
 
 bool step_name_is_valid(struct span name)
 {
-    if (name.size > 0 && memchr(name.data, '.', name.size) != NULL)
+    if (name.size > 0 && memchr(name.data, '.', name.size) != nullptr)
         return true;
     enum event_type type = event_type_of(name);
     return type != EVENT_NONE && event_info(type)->status == EVENT_LATER;

@@ -2,9 +2,9 @@
 
 #include "common/pure/base/limits.h"
 
-#define GRACE_MS 10u
+constexpr unsigned GRACE_MS = 10;
 #define GRACE_BYTES_PER_MS (16u * KIB)
-#define PATIENCE_MS 200u
+constexpr unsigned PATIENCE_MS = 200;
 #define PATIENCE_BYTES_PER_MS (2u * KIB)
 
 uint64_t body_wait_begin(struct body_wait *wait, uint64_t size, uint64_t now_ms)

@@ -4,7 +4,7 @@
 
 #include "common/pure/base/hash.h"
 
-#define CHECK_BYTES 4u
+constexpr unsigned CHECK_BYTES = 4;
 
 struct stream_cursor_text stream_cursor_print(const struct stream_cursor *cursor,
                                               const struct hash *chain, const char *space)
@@ -21,7 +21,7 @@ struct stream_cursor_text stream_cursor_print(const struct stream_cursor *cursor
     return out;
 }
 
-/* Returns what follows the digits. NULL: there are none, or JSON could not hold the number. */
+/* Returns what follows the digits. nullptr: there are none, or JSON could not hold the number. */
 static const char *read_number(const char *text, uint64_t *ret_number)
 {
     const char *at = text;
@@ -30,11 +30,11 @@ static const char *read_number(const char *text, uint64_t *ret_number)
     for (; *at >= '0' && *at <= '9'; at++) {
         uint64_t digit = (uint64_t)(*at - '0');
         if (number > (INT64_MAX - digit) / 10)
-            return NULL;
+            return nullptr;
         number = 10 * number + digit;
     }
     *ret_number = number;
-    return at > text ? at : NULL;
+    return at > text ? at : nullptr;
 }
 
 enum stream_cursor_verdict stream_cursor_read(const char *text, const struct hash *chain,
@@ -46,11 +46,11 @@ enum stream_cursor_verdict stream_cursor_read(const char *text, const struct has
 
     for (size_t i = 0; i < N_ELEMENTS(numbers); i++) {
         at = read_number(at, &numbers[i]);
-        if (i == 0 && at != NULL && *at == 0) {
+        if (i == 0 && at != nullptr && *at == 0) {
             *ret_cursor = (struct stream_cursor){.next = numbers[0]};
             return CURSOR_NUMBER;
         }
-        if (at == NULL || *at++ != '-')
+        if (at == nullptr || *at++ != '-')
             return CURSOR_MALFORMED;
     }
     if (!hex_decode(at, sizeof(check), check))

@@ -9,7 +9,7 @@ static enum change_kind change_of(const struct record *record, const struct stre
     if (record->code != OUTCOME_APPLIED || topic->resource.size == 0)
         return CHANGE_NONE;
     if (topic->type == EVENT_LeaseIssued)
-        return record->bundle != NULL ? CHANGE_GRANTED : CHANGE_OFFERED;
+        return record->bundle != nullptr ? CHANGE_GRANTED : CHANGE_OFFERED;
     if (topic->type == EVENT_LeaseReleased)
         return CHANGE_RELEASED;
     return topic->type == EVENT_LeaseExpired ? CHANGE_EXPIRED : CHANGE_NONE;
@@ -54,17 +54,18 @@ static void join_revision(struct stream_entry *entry, struct stream_entry *previ
     UNCLEARED union event_payload payload;
     struct wire_event event;
 
-    if (previous != NULL && previous->n_after > 0) {
+    if (previous != nullptr && previous->n_after > 0) {
         entry->n_before = previous->n_before + 1;
         entry->n_after = previous->n_after - 1;
         return;
     }
-    if (entry->topic.type != EVENT_ObjectsSettled || entry->record.bundle != NULL ||
+    if (entry->topic.type != EVENT_ObjectsSettled || entry->record.bundle != nullptr ||
         wire_decode_as(WIRE_event, entry->record.event, &event) != WIRE_OK ||
         event_payload_decode(EVENT_ObjectsSettled, event.payload, &payload).verdict != PAYLOAD_OK)
         return;
     entry->n_after = (uint32_t)payload.ObjectsSettled.following;
-    if (previous == NULL || entry->n_after == 0 || !hash_is_zero(&payload.ObjectsSettled.lease_id))
+    if (previous == nullptr || entry->n_after == 0 ||
+        !hash_is_zero(&payload.ObjectsSettled.lease_id))
         return;
     entry->n_before = 1;
     previous->n_after = entry->n_after + 1;
@@ -85,7 +86,7 @@ uint32_t stream_entries_read(struct records *records, struct span space,
         entry->change = change_of(&record, &entry->topic);
         entry->is_replaced = n > 1 && is_replaced_by(entry, entry - 1);
         entry->attribution = attribution_next(&attributing, records, &record);
-        join_revision(entry, n > 1 ? entry - 1 : NULL);
+        join_revision(entry, n > 1 ? entry - 1 : nullptr);
     }
     return n;
 }
@@ -101,12 +102,12 @@ const struct stream_entry *stream_entry_at(const struct stream_segment *segment,
         return entry;
     if (kind == STREAM_OBJECTS)
         return entry->record.code == OUTCOME_APPLIED && entry->topic.objects.size > 0 ? entry
-                                                                                      : NULL;
+                                                                                      : nullptr;
     if (entry->is_replaced)
         return entry - 1;
     if (i + 1 < segment->n && entry[1].is_replaced)
         return entry + 1;
-    return entry->change != CHANGE_NONE ? entry : NULL;
+    return entry->change != CHANGE_NONE ? entry : nullptr;
 }
 
 static size_t encode_change(const struct stream_segment *segment, const struct stream_entry *entry,
@@ -139,7 +140,7 @@ static size_t encode_record(const struct stream_segment *segment, const struct s
         .event = record->event,
     };
 
-    if (record->bundle != NULL) {
+    if (record->bundle != nullptr) {
         item.bundle = record->bundle->id;
         item.actor = record->bundle->body.actor;
     }
@@ -151,7 +152,7 @@ size_t stream_item_encode(const struct stream_segment *segment, enum stream_kind
 {
     const struct stream_entry *entry = stream_entry_at(segment, kind, position);
 
-    MUST(entry != NULL && kind != STREAM_OBJECTS);
+    MUST(entry != nullptr && kind != STREAM_OBJECTS);
     size_t size = kind == STREAM_CHANGES ? encode_change(segment, entry, position, out)
                                          : encode_record(segment, entry, position, out);
     MUST(size > 0);

@@ -55,12 +55,12 @@ struct stream_segment {
     uint32_t n;
     const struct stream_entry *entries;
     uint64_t rules; /* that the block follows */
-    /* Does `reader` get the changes of this object? NULL: it gets those of all. */
+    /* Does `reader` get the changes of this object? nullptr: it gets those of all. */
     bool (*shows_object)(const void *reader, struct span name);
     const void *reader;
 };
 
-/* The entry whose item has this position, which is within the segment. NULL: it has no item.
+/* The entry whose item has this position, which is within the segment. nullptr: it has no item.
  * Of objects, only stream_objects.h can tell for certain that it has one. */
 const struct stream_entry *stream_entry_at(const struct stream_segment *segment,
                                            enum stream_kind kind, uint64_t position);

@@ -5,10 +5,10 @@
 
 /* A key is FNV-1a, which gives the hashes of all prefixes on its way, with its class in the lowest
  * two bits. */
-#define FNV_BASIS 2166136261u
-#define FNV_PRIME 16777619u
-#define CLASS_BITS 2u
-#define CLASS_MASK ((1u << CLASS_BITS) - 1)
+constexpr unsigned FNV_BASIS = 2166136261;
+constexpr unsigned FNV_PRIME = 16777619;
+constexpr unsigned CLASS_BITS = 2;
+constexpr unsigned CLASS_MASK = (1u << CLASS_BITS) - 1;
 
 enum key_class { KEY_RESOURCE, KEY_PREFIX, KEY_TYPE };
 
@@ -77,7 +77,7 @@ struct stream_topic stream_topic_of(struct span event)
         return topic_of_step(&head, topic.type);
     const struct event_field *first = event_info(topic.type)->fields;
     bool is_of_objects = is_about_objects(topic.type);
-    if (first == NULL || (!is_of_objects && strcmp(first->name, "resource") != 0) ||
+    if (first == nullptr || (!is_of_objects && strcmp(first->name, "resource") != 0) ||
         event_payload_decode(topic.type, head.payload, &payload).verdict != PAYLOAD_OK)
         return topic;
     memcpy(is_of_objects ? &topic.objects : &topic.resource,

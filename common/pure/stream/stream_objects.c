@@ -5,8 +5,8 @@
 #include "common/pure/step/step.h"
 #include "common/pure/wire/wire_quick.h"
 
-_Static_assert(OBJECT_WRITES_MAX * 64u + 128u <= STREAM_ITEM_EXTRA_BYTES,
-               "a change adds counters and a lease's id to its edit");
+static_assert(OBJECT_WRITES_MAX * 64u + 128u <= STREAM_ITEM_EXTRA_BYTES,
+              "a change adds counters and a lease's id to its edit");
 
 /* False: the record is not of this type, or is malformed. */
 static bool open_payload(const struct stream_entry *entry, enum event_type type,
@@ -27,7 +27,7 @@ static void read_history(const struct stream_segment *segment, const struct stre
     bool has_edits = entry->topic.type == EVENT_ObjectsTransacted;
     UNCLEARED union event_payload payload;
 
-    if (next == segment->entries + segment->n || next->record.bundle != NULL ||
+    if (next == segment->entries + segment->n || next->record.bundle != nullptr ||
         !open_payload(next, has_edits ? EVENT_ObjectsSettled : EVENT_ObjectsReplaced, &payload) ||
         !object_history_decode(has_edits ? payload.ObjectsSettled.history
                                          : payload.ObjectsReplaced.history,
@@ -83,7 +83,7 @@ static uint64_t votes_version_of(const struct stream_segment *segment,
     const struct stream_entry *next = entry + 1;
     UNCLEARED union event_payload payload;
 
-    return next < segment->entries + segment->n && next->record.bundle == NULL &&
+    return next < segment->entries + segment->n && next->record.bundle == nullptr &&
                    open_payload(next, EVENT_ApproversNamed, &payload)
                ? payload.ApproversNamed.votes_version
                : told->votes_version;
@@ -122,7 +122,7 @@ static void add_step(const struct stream_segment *segment, const struct stream_e
     struct step_envelope envelope;
     struct wire_event event;
 
-    if (next == segment->entries + segment->n || next->record.bundle != NULL ||
+    if (next == segment->entries + segment->n || next->record.bundle != nullptr ||
         !open_payload(next, EVENT_ObjectStepped, &payload) ||
         wire_decode_as(WIRE_event, entry->record.event, &event) != WIRE_OK ||
         step_envelope_decode(event.payload, &envelope).verdict != PAYLOAD_OK)
@@ -162,7 +162,7 @@ void stream_object_changes(const struct stream_segment *segment, uint64_t positi
         return;
     if (event_has_edits(entry->topic.type))
         add_writes(segment, entry, revision, ret_changes);
-    else if (entry->record.bundle != NULL && entry->topic.objects.size > 0)
+    else if (entry->record.bundle != nullptr && entry->topic.objects.size > 0)
         add_step(segment, entry, revision, ret_changes);
     else if (open_payload(entry, EVENT_ObjectsRemoved, &payload))
         add_removed(&payload.ObjectsRemoved, revision, ret_changes);
@@ -202,11 +202,11 @@ size_t stream_objects_encode(const struct stream_segment *segment, const struct 
 {
     const struct stream_entry *entry = stream_entry_at(segment, STREAM_RECORDS, position);
     const struct wire_stream_objects head = {position, segment->epoch, segment->height,
-                                             segment->time_ms, span_of(NULL, 0)};
+                                             segment->time_ms, span_of(nullptr, 0)};
     UNCLEARED struct object_changes changes;
 
     stream_object_changes(segment, position, stream_revision_of(eras, position), &changes);
-    if (segment->shows_object != NULL)
+    if (segment->shows_object != nullptr)
         drop_hidden(segment, &changes);
     if (changes.n == 0)
         return 0;

@@ -23,7 +23,7 @@ size_t stream_party_encode(const struct stream_segment *segment, enum stream_kin
     if (!is_whole && (segment->rules < RULES_PARTIES || kind == STREAM_OBJECTS))
         return 0;
     if (!is_whole)
-        attribution.signer_named = span_of(NULL, 0);
+        attribution.signer_named = span_of(nullptr, 0);
     const struct party party = party_of(attribution, entry, kind);
     const struct wire_stream_signer whole = {party.key, joint_name_span(&party.member), party.login,
                                              party.signers};
@@ -58,7 +58,7 @@ struct span stream_party_split(struct span item, struct party *ret_party)
     const bool has_party = reader.verdict == WIRE_OK && !reader_is_done(&reader) &&
                            decode(span_of(reader.at, item.size - size), &party);
 
-    if (ret_party != NULL)
+    if (ret_party != nullptr)
         *ret_party = party;
     return has_party ? span_of(item.data, size) : item;
 }

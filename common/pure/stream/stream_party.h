@@ -23,7 +23,7 @@ size_t stream_party_encode(const struct stream_segment *segment, enum stream_kin
 
 /* Returns the stream_change, stream_record or stream_objects of an item. The party is not set if
  * there is none, and is borrowed. A malformed item is returned whole, and fails to decode.
- * `ret_party` may be NULL. */
+ * `ret_party` may be nullptr. */
 struct span stream_party_split(struct span item, struct party *ret_party);
 
 #endif

@@ -3,8 +3,8 @@
 #include "common/pure/base/must.h"
 
 /* An item begins with its message's id and its position. A stream_change also names a record. */
-#define POSITION_FIELD 1u
-#define CHANGE_SEQ_FIELD 5u
+constexpr unsigned POSITION_FIELD = 1;
+constexpr unsigned CHANGE_SEQ_FIELD = 5;
 
 bool token_view_applies(const struct eras *eras)
 {

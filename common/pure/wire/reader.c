@@ -43,7 +43,7 @@ enum tag {
 
 struct reader reader_of(struct span bytes)
 {
-    /* An empty span may have no address, and NULL + 0 is no C. */
+    /* An empty span may have no address, and nullptr + 0 is no C. */
     static const uint8_t nothing[1] = {0};
     const uint8_t *data = bytes.size > 0 ? bytes.data : nothing;
 
@@ -81,11 +81,11 @@ static inline struct span take_bytes(struct reader *reader, size_t size, size_t 
 {
     if (size > max) {
         reader_fail(reader, WIRE_OVER_LIMIT);
-        return (struct span){NULL, 0};
+        return (struct span){nullptr, 0};
     }
     if (size > bytes_left(reader)) {
         reader_fail(reader, WIRE_TRUNCATED);
-        return (struct span){NULL, 0};
+        return (struct span){nullptr, 0};
     }
     struct span bytes = {reader->at, size};
     reader->at += size;
@@ -240,7 +240,7 @@ struct span reader_str(struct reader *reader, size_t max)
 
     if (!utf8_is_valid(text)) {
         reader_fail(reader, WIRE_BAD_UTF8);
-        return (struct span){NULL, 0};
+        return (struct span){nullptr, 0};
     }
     return text;
 }

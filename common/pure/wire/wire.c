@@ -22,20 +22,20 @@ WIRE_ALL(DESC)
 const struct wire_desc *wire_desc_of(uint64_t id)
 {
     if (id >= WIRE_END)
-        return NULL;
+        return nullptr;
 
     switch ((enum wire_id)id) {
         WIRE_ALL(DESC_CASE)
     case WIRE_END:
         break;
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *wire_name(enum wire_id id)
 {
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
-    return desc != NULL ? desc->name : "unknown";
+    return desc != nullptr ? desc->name : "unknown";
 }
 
 const char *wire_verdict_text(enum wire_verdict verdict)
@@ -85,7 +85,7 @@ struct blobs blobs_stored(struct span raw, uint64_t n)
 
 bool blobs_next(const struct blobs *blobs, size_t *cursor, struct span *ret_blob)
 {
-    if (blobs->items != NULL)
+    if (blobs->items != nullptr)
         return next_item(blobs, cursor, ret_blob);
 
     MUST(*cursor <= blobs->raw.size);

@@ -17,7 +17,7 @@
 #include "schemas/messages.def"
 
 /* A list of byte strings. To encode, point `items` at n spans. Decoded, `items`
- * is NULL and `raw` holds the n encoded bins: walk them with blobs_next. */
+ * is nullptr and `raw` holds the n encoded bins: walk them with blobs_next. */
 struct blobs {
     uint32_t n;
     const struct span *items;

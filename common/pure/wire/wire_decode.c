@@ -49,7 +49,7 @@ static void decode_blobs(struct reader *reader, uint32_t limit, struct blobs *ou
         quick_read_ahead(reader);
         (void)quick_read_bin(reader, SIZE_MAX);
     }
-    *out = (struct blobs){n, NULL, span_of(start, (size_t)(reader->at - start))};
+    *out = (struct blobs){n, nullptr, span_of(start, (size_t)(reader->at - start))};
 }
 
 QUICK void decode_field(struct reader *reader, enum wire_kind kind, uint32_t limit, void *out)
@@ -121,7 +121,7 @@ enum wire_verdict wire_decode(struct span bytes, struct wire_message *ret_messag
         return reader.verdict;
 
     const struct wire_desc *desc = wire_desc_of(id);
-    if (desc == NULL)
+    if (desc == nullptr)
         return WIRE_UNKNOWN_ID;
 
     /* The union's members share its address, whatever the id. */
@@ -175,7 +175,7 @@ static bool decode_event(struct span bytes, struct wire_event *ret_event)
 static enum wire_verdict decode_by_table(enum wire_id id, struct span bytes, void *ret_msg)
 {
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
-    MUST(desc != NULL);
+    MUST(desc != nullptr);
 
     struct reader reader = quick_reader(bytes);
     uint64_t seen_id = 0;

@@ -37,7 +37,7 @@ struct wire_desc {
     size_t size; /* of the struct wire_<name> */
 };
 
-/* NULL when no message or record has this id: ids come from peers. */
+/* nullptr when no message or record has this id: ids come from peers. */
 const struct wire_desc *wire_desc_of(uint64_t id);
 
 /* The first verdict stays; the rest of the input is given up. */

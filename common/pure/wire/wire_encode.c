@@ -6,8 +6,8 @@
 #include "common/pure/wire/wire_quick.h"
 
 /* What a head of an array, a bin or a str, and a u64 take at most. */
-#define HEAD_BYTES_MAX 5u
-#define U64_BYTES_MAX 9u
+constexpr unsigned HEAD_BYTES_MAX = 5;
+constexpr unsigned U64_BYTES_MAX = 9;
 
 static const void *field_at(const struct wire_field *field, const void *msg)
 {
@@ -17,7 +17,7 @@ static const void *field_at(const struct wire_field *field, const void *msg)
 /* A blob list that was decoded is its own encoding. */
 static bool is_raw(const struct blobs *blobs)
 {
-    return blobs->items == NULL;
+    return blobs->items == nullptr;
 }
 
 /* True unless the decoder would refuse the value. */
@@ -128,7 +128,7 @@ size_t wire_encode(enum wire_id id, const void *msg, uint8_t *out, size_t capaci
 
     struct writer writer = {out, capacity, 0, false};
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
-    MUST(desc != NULL);
+    MUST(desc != nullptr);
     quick_write_array(&writer, desc->n_fields + 1);
     quick_write_u64(&writer, (uint64_t)id);
     for (uint32_t i = 0; i < desc->n_fields; i++) {
@@ -175,7 +175,7 @@ static size_t field_max(enum wire_kind kind, const void *value)
 size_t wire_encoded_max(enum wire_id id, const void *msg)
 {
     const struct wire_desc *desc = wire_desc_of((uint64_t)id);
-    MUST(desc != NULL);
+    MUST(desc != nullptr);
 
     size_t size = HEAD_BYTES_MAX + U64_BYTES_MAX;
     for (uint32_t i = 0; i < desc->n_fields; i++) {

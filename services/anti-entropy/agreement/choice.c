@@ -1,11 +1,11 @@
 #include "services/anti-entropy/agreement/choice.h"
 
 /* An author with more feeds than this retires those that it has left. */
-#define OWN_FEEDS_MAX 64u
+constexpr unsigned OWN_FEEDS_MAX = 64;
 /* Signers whose clocks are a little behind still accept the horizon. */
-#define CLOCK_MARGIN_MS 2000u
+constexpr unsigned CLOCK_MARGIN_MS = 2000;
 /* A prime, so that consecutive anchors prefer different feeds. */
-#define ROTATION_STEP 7919u
+constexpr unsigned ROTATION_STEP = 7919;
 
 /* ---- setbacks ---- */
 

@@ -1,16 +1,16 @@
 #include "services/anti-entropy/agreement/judge.h"
 
-#define AHEAD_MAX_MS 60000u
+constexpr unsigned AHEAD_MAX_MS = 60000;
 /* Proofs show an anchor's time, so it may be older only by what its records take to merge. */
-#define MERGED_BYTES_PER_MS 1000u
-#define AGE_MAX_MS 60000u
+constexpr unsigned MERGED_BYTES_PER_MS = 1000;
+constexpr unsigned AGE_MAX_MS = 60000;
 
 static const struct feed_view *find_feed(const struct anchor_view *view, const struct hash *id)
 {
     for (uint32_t i = 0; i < view->n_feeds; i++)
         if (hash_eq(&view->feeds[i].id, id))
             return &view->feeds[i];
-    return NULL;
+    return nullptr;
 }
 
 static bool is_signed(const struct anchor_view *view, const struct anchored *listed)
@@ -30,7 +30,7 @@ static bool may_list(const struct anchor_view *view, uint32_t proposer,
 {
     const struct feed_view *feed = find_feed(view, &listed->id);
 
-    if (feed == NULL || feed->is_retired || feed->is_premature)
+    if (feed == nullptr || feed->is_retired || feed->is_premature)
         return false;
     if ((listed->flags & ANCHORED_CLOSED) != 0 &&
         (feed->fork_at == 0 ||
@@ -94,7 +94,7 @@ static const char *find_flaw(const struct anchor_view *view, const struct anchor
     if (cut->horizon_ms < horizon_lowest_ms(&facts) ||
         cut->horizon_ms > horizon_highest_ms(&facts, proposal->anchor->unanimous != 0))
         return "its horizon does not fit observation_horizon, or records that are left out";
-    return NULL;
+    return nullptr;
 }
 
 struct anchor_judgement judge_anchor(const struct anchor_view *view,
@@ -105,7 +105,7 @@ struct anchor_judgement judge_anchor(const struct anchor_view *view,
     if (proposal->may_come && view->now_ms < proposal->came_ms + RECORDS_WAIT_MS)
         return (struct anchor_judgement){.verdict = ANCHOR_EARLY};
     const char *flaw = find_flaw(view, proposal);
-    if (flaw != NULL)
+    if (flaw != nullptr)
         return (struct anchor_judgement){ANCHOR_BAD, flaw, proposal->lacking};
     for (size_t cursor = 0; anchored_next(&proposal->cut->feeds, &cursor, &listed);)
         if (!may_list(view, proposal->proposer, &listed))

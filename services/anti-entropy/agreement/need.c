@@ -5,13 +5,13 @@
 /* A tiny retention does not cause an anchor for every report. */
 #define FILLING_BYTES_MIN (256u * KIB)
 /* Refused writes cause anchors at most this often, and for this part of the worker's time. */
-#define SHORT_GAP_MS 5000u
-#define SHORT_DUTY 8u
+constexpr unsigned SHORT_GAP_MS = 5000;
+constexpr unsigned SHORT_DUTY = 8;
 /* A request for a proof does not wait for this. */
-#define PRUNED_GAP_MS 30000u
+constexpr unsigned PRUNED_GAP_MS = 30000;
 /* In this time, the records from before a hand-over reach the proposer. */
-#define SWITCH_DELAY_MS 1000u
-#define DOUBLINGS_MAX 16u
+constexpr unsigned SWITCH_DELAY_MS = 1000;
+constexpr unsigned DOUBLINGS_MAX = 16;
 
 static bool has_rested(const struct anchor_view *view, uint64_t gap_ms)
 {

@@ -3,20 +3,20 @@
 #include "common/pure/base/must.h"
 #include "common/pure/cert/cert.h"
 
-#define CALL_MS 1000u
-#define PRESENT_MS 4000u
+constexpr unsigned CALL_MS = 1000;
+constexpr unsigned PRESENT_MS = 4000;
 /* For the calls of the others, and after a quorum's votes for the last ones. */
-#define GATHER_MS 300u
-#define UNANIMITY_MS 1500u
-#define VOTES_MS 10000u
-#define SUBMIT_MS 5000u
-#define ORDERING_MS 30000u
+constexpr unsigned GATHER_MS = 300;
+constexpr unsigned UNANIMITY_MS = 1500;
+constexpr unsigned VOTES_MS = 10000;
+constexpr unsigned SUBMIT_MS = 5000;
+constexpr unsigned ORDERING_MS = 30000;
 /* Many small reports take far longer to merge one by one than together. */
-#define ESTIMATE_MAX_MS 20000u
-#define GAP_MIN_MS 1000u
-#define JUDGE_AGAIN_MS 20u
+constexpr unsigned ESTIMATE_MAX_MS = 20000;
+constexpr unsigned GAP_MIN_MS = 1000;
+constexpr unsigned JUDGE_AGAIN_MS = 20;
 /* Computing anchors takes at most about one part in so many of the worker's time. */
-#define DUTY 4u
+constexpr unsigned DUTY = 4;
 
 /* How long a peer may be silent because it computes the next state. */
 static uint64_t computing_ms(const struct anchor_round *round, const struct anchor_view *view)

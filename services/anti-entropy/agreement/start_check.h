@@ -8,7 +8,6 @@
 #ifndef APM2_ANTI_ENTROPY_START_CHECK_H
 #define APM2_ANTI_ENTROPY_START_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define START_CHECK_MS 2000u

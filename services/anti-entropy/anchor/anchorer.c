@@ -5,7 +5,7 @@
 #include "common/pure/observe/merge_upkeep.h"
 #include "services/anti-entropy/anchor/proposal.h"
 
-_Static_assert(2 * FEEDS_MAX <= VIEW_FEEDS_MAX, "a view has all feeds of the merged state");
+static_assert(2 * FEEDS_MAX <= VIEW_FEEDS_MAX, "a view has all feeds of the merged state");
 
 /* ---- facts ---- */
 

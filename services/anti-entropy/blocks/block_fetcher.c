@@ -31,7 +31,7 @@ static void ask_peers(struct block_fetcher *fetcher)
 
     while ((peer = block_fetch_expire(fetch)) != SOURCE_NONE)
         data_peers_report_strike(fetcher->peers, peer, STRIKE_WITHHELD, "range of blocks");
-    while ((slot = block_fetch_choose(fetch, &peer)) != NULL) {
+    while ((slot = block_fetch_choose(fetch, &peer)) != nullptr) {
         const struct wire_range_request request = block_fetch_ask(fetch, slot, peer);
         if (!data_peers_send(fetcher->peers, peer, WIRE_range_request, &request))
             block_fetch_unsent(fetch, peer, request.request);
@@ -43,7 +43,7 @@ static bool ask_consensus(struct block_fetcher *fetcher)
     const struct range_slot *slot = fetcher->run.offered;
     struct wire_offer_range offer = {.request = fetcher->run.question};
 
-    if (slot != NULL) {
+    if (slot != nullptr) {
         const struct kept_range *kept = kept_for(fetcher, slot);
         offer.from = slot->peer;
         offer.range = span_of(kept->frame, kept->size);
@@ -87,7 +87,7 @@ static void drop_needless(struct block_fetcher *fetcher)
         if (fetcher->run.fetch.slots[i].state == RANGE_READY)
             continue;
         free(fetcher->kept[i].frame);
-        fetcher->kept[i] = (struct kept_range){.frame = NULL};
+        fetcher->kept[i] = (struct kept_range){.frame = nullptr};
     }
 }
 
@@ -115,7 +115,7 @@ void block_fetcher_on_range(struct block_fetcher *fetcher, uint32_t from,
 
     if (news.reason != STRIKE_NONE)
         data_peers_report_strike(fetcher->peers, news.peer, news.reason, news.what);
-    if (news.kept != NULL)
+    if (news.kept != nullptr)
         keep(fetcher, news.kept, message);
 }
 

@@ -9,7 +9,7 @@
 #include "services/anti-entropy/core/range_check.h"
 
 /* Requests of block_fetcher.c count from 1 on and never come so far. */
-#define FIRST_REQUEST (UINT64_C(1) << 62)
+constexpr uint64_t FIRST_REQUEST = UINT64_C(1) << 62;
 
 static void answer(struct copy_checker *checker, uint64_t ticket, enum apm_err err, json_t *body)
 {
@@ -83,7 +83,7 @@ static const char *read_question(const struct copy_checker *checker, struct span
     if (ret_copy->peer == checker->roster->members.members.n ||
         ret_copy->peer == checker->roster->self)
         return "the peer is no other validator";
-    return checker->copy.is_active ? "another question is under way: try again shortly" : NULL;
+    return checker->copy.is_active ? "another question is under way: try again shortly" : nullptr;
 }
 
 void ledger_copy_begin(struct copy_checker *checker, uint64_t ticket, struct span args)
@@ -92,7 +92,7 @@ void ledger_copy_begin(struct copy_checker *checker, uint64_t ticket, struct spa
         .is_active = true, .ticket = ticket, .n_asked = checker->copy.n_asked + 1};
     const char *why = read_question(checker, args, &copy);
 
-    if (why != NULL) {
+    if (why != nullptr) {
         answer(checker, ticket, checker->copy.is_active ? APM_ERR_BUSY : APM_ERR_BAD_INPUT,
                json_pack("{s:s}", "message", why));
         return;

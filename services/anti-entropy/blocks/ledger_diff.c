@@ -15,7 +15,7 @@
 
 /* `pruned` answers requests for blocks, too. Those of block_fetcher.c count from 1, and those of
  * ledger_copy.c from above this. */
-#define FIRST_REQUEST (UINT64_C(1) << 61)
+constexpr uint64_t FIRST_REQUEST = UINT64_C(1) << 61;
 
 /* ---- the answer ---- */
 
@@ -279,9 +279,9 @@ static json_t *record_json(const struct compare_side *side, struct span bytes)
 
     if (!side->is_shown || wire_decode_as(WIRE_ledger_entry, bytes, &entry) != WIRE_OK ||
         !ledger_entry_event(&entry, &event))
-        return NULL;
+        return nullptr;
     json_t *json = event_json_of(event);
-    if (json == NULL)
+    if (json == nullptr)
         json = json_object();
     json_object_set_new(json, "outcome", json_string(outcome_name((uint8_t)entry.code)));
     return json;
@@ -352,7 +352,7 @@ static enum apm_err check(const struct ledger_differ *differ, const struct ledge
         return refuse("the peer is no validator", APM_ERR_BAD_INPUT, ret_why);
     if (wanted->peer == differ->roster->self)
         return refuse("that is this node itself: name another", APM_ERR_BAD_INPUT, ret_why);
-    if (ledger_find(differ->roster->ledgers, log_text(wanted->space)) == NULL)
+    if (ledger_find(differ->roster->ledgers, log_text(wanted->space)) == nullptr)
         return refuse("there is no such namespace", APM_ERR_BAD_INPUT, ret_why);
     return APM_OK;
 }
@@ -384,7 +384,7 @@ void ledger_diff_begin(struct ledger_differ *differ, uint64_t ticket, struct spa
     enum apm_err err = read_wanted(differ, args, &wanted, &why);
     if (err != APM_OK) {
         buf_init(&text, KIB);
-        admin_error_body(&text, why, NULL);
+        admin_error_body(&text, why, nullptr);
         admin_answer(differ->env->admin, ticket, err, buf_span(&text));
         buf_release(&text);
         return;

@@ -26,9 +26,9 @@ static struct ledger_question *question_new(struct ledger_server *server, uint32
                                             struct span space)
 {
     if (!feed_store_is_loaded(server->store) ||
-        ledger_find(server->roster->ledgers, space) == NULL ||
+        ledger_find(server->roster->ledgers, space) == nullptr ||
         server->n_questions[from] >= SERVE_LEDGER_MAX)
-        return NULL;
+        return nullptr;
     struct ledger_question *question = mem_new(1, sizeof(*question));
     question->server = server;
     question->from = from;
@@ -191,9 +191,10 @@ void ledger_serve_on_ledger_query(struct ledger_server *server, uint32_t from,
     const uint64_t highest = INT64_MAX / LEDGER_POINTS_MAX;
     bool is_valid = message->n_points > 0 && message->n_points <= LEDGER_POINTS_MAX &&
                     message->low <= message->high && message->high <= highest;
-    struct ledger_question *question = is_valid ? question_new(server, from, message->space) : NULL;
+    struct ledger_question *question =
+        is_valid ? question_new(server, from, message->space) : nullptr;
 
-    if (question == NULL)
+    if (question == nullptr)
         return;
     question->request = message->request;
     question->low = message->low;
@@ -228,8 +229,8 @@ static bool take_record(const struct ledger_question *question, const struct rec
             .index = record->index,
             .code = record->code,
             .position = record->position,
-            .bundle = bundle == NULL ? (struct span){0} : bundle->bytes,
-            .derived = bundle == NULL ? record->event : (struct span){0},
+            .bundle = bundle == nullptr ? (struct span){0} : bundle->bytes,
+            .derived = bundle == nullptr ? record->event : (struct span){0},
         };
     }
     ledger_record_encode(&parts, &shown->records[shown->n++ * LEDGER_RECORD_BYTES]);
@@ -292,9 +293,9 @@ void ledger_serve_on_records_query(struct ledger_server *server, uint32_t from,
                                    const struct wire_records_query *message)
 {
     struct ledger_question *question =
-        message->height <= INT64_MAX ? question_new(server, from, message->space) : NULL;
+        message->height <= INT64_MAX ? question_new(server, from, message->space) : nullptr;
 
-    if (question == NULL)
+    if (question == nullptr)
         return;
     question->request = message->request;
     question->records = *message;

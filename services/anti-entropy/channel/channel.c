@@ -26,25 +26,25 @@ struct channel *channel_new(void)
     const int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 
     if (fd < 0)
-        return NULL;
+        return nullptr;
     struct channel *channel = mem_new(1, sizeof(*channel));
     channel->fd = fd;
-    MUST(pthread_mutex_init(&channel->mutex, NULL) == 0 &&
-         pthread_cond_init(&channel->sent, NULL) == 0);
+    MUST(pthread_mutex_init(&channel->mutex, nullptr) == 0 &&
+         pthread_cond_init(&channel->sent, nullptr) == 0);
     return channel;
 }
 
 void channel_destroy(struct channel **channel)
 {
-    if (*channel == NULL)
+    if (*channel == nullptr)
         return;
-    while ((*channel)->for_worker.first != NULL)
+    while ((*channel)->for_worker.first != nullptr)
         free(OWNER_OF(list_take(&(*channel)->for_worker), struct to_worker, link));
-    while ((*channel)->for_loop.first != NULL)
+    while ((*channel)->for_loop.first != nullptr)
         free(OWNER_OF(list_take(&(*channel)->for_loop), struct to_loop, link));
     (void)close((*channel)->fd);
     free(*channel);
-    *channel = NULL;
+    *channel = nullptr;
 }
 
 int channel_fd(const struct channel *channel)
@@ -93,7 +93,7 @@ void channel_to_loop(struct channel *channel, const struct to_loop *message)
     struct to_loop *copy = to_loop_copy(message);
 
     pthread_mutex_lock(&channel->mutex);
-    if (channel->for_loop.first == NULL)
+    if (channel->for_loop.first == nullptr)
         (void)eventfd_write(channel->fd, 1);
     list_append(&channel->for_loop, &copy->link);
     pthread_mutex_unlock(&channel->mutex);
@@ -130,7 +130,7 @@ bool channel_wait(struct channel *channel, uint64_t ms)
     const struct timespec until = after(ms);
 
     pthread_mutex_lock(&channel->mutex);
-    if (ms > 0 && channel->for_worker.first == NULL && !channel->is_closed)
+    if (ms > 0 && channel->for_worker.first == nullptr && !channel->is_closed)
         (void)pthread_cond_clockwait(&channel->sent, &channel->mutex, CLOCK_MONOTONIC, &until);
     const bool is_open = !channel->is_closed;
     pthread_mutex_unlock(&channel->mutex);

@@ -11,7 +11,7 @@
 
 struct channel;
 
-/* Returns NULL if the process has no descriptor left. */
+/* Returns nullptr if the process has no descriptor left. */
 struct channel *channel_new(void);
 void channel_destroy(struct channel **channel);
 

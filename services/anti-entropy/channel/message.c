@@ -5,13 +5,13 @@
 
 /* The bytes behind a copy. Only the first thing in them is aligned for a struct. */
 struct tail {
-    uint8_t *bytes; /* NULL while they are only measured */
+    uint8_t *bytes; /* nullptr while they are only measured */
     size_t size;
 };
 
 static const void *move(struct tail *tail, const void *data, size_t size)
 {
-    if (tail->bytes != NULL && size > 0)
+    if (tail->bytes != nullptr && size > 0)
         data = memcpy(tail->bytes + tail->size, data, size);
     tail->size += size;
     return data;
@@ -54,13 +54,13 @@ static void move_to_worker(struct tail *tail, struct to_worker *message)
 struct to_worker *to_worker_copy(const struct to_worker *message)
 {
     struct to_worker moved = *message;
-    struct tail measured = {NULL, 0};
+    struct tail measured = {nullptr, 0};
 
     move_to_worker(&measured, &moved);
     struct to_worker *copy = mem_new(1, sizeof(*copy) + measured.size);
     move_to_worker(&(struct tail){(uint8_t *)(copy + 1), 0}, &moved);
     *copy = moved;
-    copy->link = (struct list_link){.list = NULL};
+    copy->link = (struct list_link){.list = nullptr};
     return copy;
 }
 
@@ -114,13 +114,13 @@ static void move_to_loop(struct tail *tail, struct to_loop *message)
 struct to_loop *to_loop_copy(const struct to_loop *message)
 {
     struct to_loop moved = *message;
-    struct tail measured = {NULL, 0};
+    struct tail measured = {nullptr, 0};
 
     move_to_loop(&measured, &moved);
     struct to_loop *copy = mem_new(1, sizeof(*copy) + measured.size);
     move_to_loop(&(struct tail){(uint8_t *)(copy + 1), 0}, &moved);
     *copy = moved;
-    copy->link = (struct list_link){.list = NULL};
+    copy->link = (struct list_link){.list = nullptr};
     return copy;
 }
 

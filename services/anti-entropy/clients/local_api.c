@@ -51,7 +51,7 @@ static void page_destroy(struct page *page)
 
 void local_api_release(struct local_api *api)
 {
-    while (api->pages.first != NULL)
+    while (api->pages.first != nullptr)
         page_destroy(OWNER_OF(list_take(&api->pages), struct page, link));
 }
 

@@ -12,7 +12,7 @@
 /* Of an endorsement, for which nobody waits. */
 #define NO_TICKET RELAYED_MAX
 /* About what a record has beside its report. */
-#define RECORD_BYTES 256u
+constexpr unsigned RECORD_BYTES = 256;
 
 struct relayed_request {
     struct asker asker; /* without a route: `request` is a ticket of admin.h */
@@ -43,7 +43,7 @@ static void refuse(struct relayed *relayed, const struct relayed_request *reques
     struct buf body;
 
     buf_init(&body, 2u * KIB);
-    admin_error_body(&body, text, NULL);
+    admin_error_body(&body, text, nullptr);
     answer(relayed, request, err, buf_span(&body));
     buf_release(&body);
 }
@@ -51,15 +51,15 @@ static void refuse(struct relayed *relayed, const struct relayed_request *reques
 static void end(struct relayed *relayed, uint64_t ticket)
 {
     free(relayed->requests[ticket]);
-    relayed->requests[ticket] = NULL;
-    while (relayed->n_used > 0 && relayed->requests[relayed->n_used - 1] == NULL)
+    relayed->requests[ticket] = nullptr;
+    while (relayed->n_used > 0 && relayed->requests[relayed->n_used - 1] == nullptr)
         relayed->n_used--;
 }
 
 void relayed_refuse_all(struct relayed *relayed)
 {
     for (uint32_t i = 0; i < relayed->n_used; i++)
-        if (relayed->requests[i] != NULL && relayed->requests[i]->message.route.size > 0)
+        if (relayed->requests[i] != nullptr && relayed->requests[i]->message.route.size > 0)
             refuse(relayed, relayed->requests[i], APM_ERR_UNREACHABLE,
                    "apm2-anti-entropy is stopping there");
 }
@@ -80,8 +80,8 @@ static uint32_t find_room(const struct relayed *relayed, const struct relayed_re
 
     for (uint32_t i = relayed->n_used; i-- > 0;) {
         const struct relayed_request *other = relayed->requests[i];
-        ticket = other == NULL ? i : ticket;
-        if (other == NULL)
+        ticket = other == nullptr ? i : ticket;
+        if (other == nullptr)
             continue;
         const size_t weight = other->message.tenant == message->tenant ? 2 : 1;
         n += weight;
@@ -123,7 +123,7 @@ void relayed_take(struct relayed *relayed, const struct asker *asker, struct spa
 void relayed_query(struct relayed *relayed, uint64_t ticket, struct span args)
 {
     if (args.size > READ_ARGS_BYTES_MAX)
-        admin_answer(relayed->env->admin, ticket, APM_ERR_TOO_LARGE, span_of(NULL, 0));
+        admin_answer(relayed->env->admin, ticket, APM_ERR_TOO_LARGE, span_of(nullptr, 0));
     else
         relayed_take(relayed, &(struct asker){.request = ticket},
                      data_peers_encode(relayed->peers, WIRE_observe_relay,
@@ -251,7 +251,7 @@ void relayed_endorse(struct relayed *relayed, struct span space, struct span cla
 {
     if (feed_share_of(space) == SHARE_TELEMETRY)
         write_record(relayed, &(struct asker){.request = NO_TICKET, .is_relayed = true}, space,
-                     claim, span_of(NULL, 0));
+                     claim, span_of(nullptr, 0));
 }
 
 void relayed_write(struct relayed *relayed, const struct admitted_report *admitted)
@@ -267,7 +267,7 @@ void relayed_write(struct relayed *relayed, const struct admitted_report *admitt
         .request = admitted->ticket, .is_relayed = true, .makes_room = only_removes(&report)};
     /* Consensus has checked the namespace of a tenant's report, and learns of new ones first. */
     if (request->message.tenant != 0 && feed_share_of(report.space) == SHARE_TELEMETRY &&
-        ledger_find(relayed->roster->ledgers, report.space) == NULL)
+        ledger_find(relayed->roster->ledgers, report.space) == nullptr)
         relayed_settle(relayed, admitted->ticket, APM_ERR_BUSY,
                        &(struct wire_observe_put_reply){
                            .detail = log_text("this node is still setting up the new namespace")});

@@ -5,7 +5,7 @@
 static bool is_at_rest(struct feed *feed, uint64_t size)
 {
     feed->is_own = false;
-    feed->is_frozen = feed->moving != NULL || feed->is_asked ||
+    feed->is_frozen = feed->moving != nullptr || feed->is_asked ||
                       feed->edge.tree.n != feed->durable.size ||
                       (feed->durable.size != size && !feed->is_damaged);
     return !feed->is_frozen;
@@ -42,17 +42,17 @@ static struct feed *follow_anchor(struct exchange *exchange, const struct alignm
     const struct feed_name name = feed_head_name(&anchored->head);
     struct feed *feed = feeds_insert(feeds, &name);
 
-    if (feed == NULL)
-        return NULL;
+    if (feed == nullptr)
+        return nullptr;
     feed->is_oldest = (anchored->flags & ANCHORED_OLDEST) != 0;
     feed->closed_at = (anchored->flags & ANCHORED_CLOSED) != 0 ? anchored->edge.tree.n + 1 : 0;
     feed->is_own &= feed->closed_at == 0 && alignment->move == ALIGN_KEEP;
     if (alignment->move == ALIGN_KEEP)
-        return keep(feeds, feed, anchored, alignment->size) ? feed : NULL;
+        return keep(feeds, feed, anchored, alignment->size) ? feed : nullptr;
     exchange->due_ms = 0;
     feed->is_frozen = false;
     if (alignment->move == ALIGN_AWAIT || !is_at_rest(feed, alignment->size))
-        return NULL;
+        return nullptr;
     if (alignment->move == ALIGN_JUMP) {
         feed_set_back(feeds, feed, &anchored->edge, anchored->head_bytes);
         feed->floor = anchored->edge;
@@ -71,13 +71,13 @@ struct feed *exchange_align(struct exchange *exchange, const struct alignment *a
     struct anchored anchored;
 
     if (alignment->move == ALIGN_RETIRE)
-        return feed != NULL && is_at_rest(feed, alignment->size) ? feed : NULL;
+        return feed != nullptr && is_at_rest(feed, alignment->size) ? feed : nullptr;
     if (alignment->move != ALIGN_FORKED)
         return anchored_decode(alignment->anchored, &anchored)
                    ? follow_anchor(exchange, alignment, &anchored)
-                   : NULL;
-    if (feed == NULL || feed->durable.fork_at != 0 || feed->durable.size < alignment->size)
-        return NULL;
+                   : nullptr;
+    if (feed == nullptr || feed->durable.fork_at != 0 || feed->durable.size < alignment->size)
+        return nullptr;
     feed_mark_fork(&exchange->feeds, feed, alignment->size);
     return feed;
 }

@@ -84,8 +84,9 @@ static bool is_dropped(const struct exchange *exchange, const struct wire_feed_r
 {
     const struct feed *feed = feeds_find(&exchange->feeds, &run->feed);
 
-    return exchange->config.has_reports && (feed == NULL || run->from_seq <= feed->floor.tree.n ||
-                                            run->from_seq > feed->durable.size);
+    return exchange->config.has_reports &&
+           (feed == nullptr || run->from_seq <= feed->floor.tree.n ||
+            run->from_seq > feed->durable.size);
 }
 
 static void serve_next(struct exchange *exchange, uint32_t to)

@@ -3,10 +3,10 @@
 
 #include "common/pure/base/must.h"
 
-#define ANSWER_MS 2000u
+constexpr unsigned ANSWER_MS = 2000;
 /* A request for records must be served completely within this time: a byte a second is no
  * service. */
-#define FETCH_MS 5000u
+constexpr unsigned FETCH_MS = 5000;
 #define ADVERTISED "records that it had advertised"
 
 /* ---- one exchange ---- */
@@ -29,7 +29,7 @@ static void stop(struct exchange *exchange, uint32_t peer)
     pull->is_waiting = false;
     pull->is_useful = false;
     pull->n_theirs = 0;
-    pull->dispute.feed = NULL;
+    pull->dispute.feed = nullptr;
 }
 
 static void give_up(struct exchange *exchange, uint32_t peer, enum strike_reason reason,
@@ -113,7 +113,7 @@ static uint32_t choose_runs(struct exchange *exchange, uint32_t peer, struct wir
 
     for (uint32_t i = 0; i < pull->n_theirs; i++) {
         struct feed *feed = feeds_find(&exchange->feeds, &pull->theirs[i].feed);
-        if (feed == NULL || feed->is_own || (feed->is_asked && feed->asked_of != peer) ||
+        if (feed == nullptr || feed->is_own || (feed->is_asked && feed->asked_of != peer) ||
             (pull->theirs[i].size > feed->edge.tree.n && believe_is_share_full(exchange, feed)))
             continue;
         if (feed->is_frozen)
@@ -207,7 +207,7 @@ static enum strike_reason note_head(struct exchange *exchange, struct pull *pull
     struct feed *feed;
     enum strike_reason reason = believe_head(exchange, bytes, &head, &feed);
 
-    if (reason != STRIKE_NONE || feed == NULL || feed->is_damaged)
+    if (reason != STRIKE_NONE || feed == nullptr || feed->is_damaged)
         return reason;
     const struct feed_position position = {.feed = feed->id, .size = head.size, .root = head.root};
     if (pull->n_theirs > 0 &&
@@ -304,7 +304,7 @@ static bool take_disputed(struct exchange *exchange, uint32_t from, const struct
     case DISPUTE_OPEN:
         return true;
     case DISPUTE_FORK:
-        pull->dispute.feed = NULL;
+        pull->dispute.feed = nullptr;
         fetch(exchange, from);
         return false;
     case DISPUTE_UNDECIDED:
@@ -322,7 +322,7 @@ static bool is_wanted(const struct exchange *exchange, const struct feed *feed,
 {
     uint32_t from = exchange->input->from;
 
-    return feed != NULL && feed->is_asked && feed->asked_of == from &&
+    return feed != nullptr && feed->is_asked && feed->asked_of == from &&
            chunk->from_seq == feed->edge.tree.n + 1 &&
            exchange->pulls[from].received <= EXCHANGE_CREDIT + CHUNK_ROOM_BYTES;
 }
@@ -361,7 +361,7 @@ static void on_last(struct exchange *exchange, uint32_t from, bool is_unreadable
         turn_away(exchange, from);
     } else if (pull->received == 0) {
         give_up(exchange, from, STRIKE_WITHHELD, ADVERTISED);
-    } else if (pull->dispute.feed != NULL) {
+    } else if (pull->dispute.feed != nullptr) {
         want_from_the_first(exchange, from);
     } else {
         strikes_forgive(&exchange->strikes, from);
@@ -376,7 +376,7 @@ void ask_on_chunk(struct exchange *exchange, const struct wire_chunk *chunk)
 
     if (pull->state != PULL_FETCHING || pull->is_waiting || chunk->request != pull->request)
         return; /* of a request that was given up */
-    bool is_disputed = pull->dispute.feed != NULL;
+    bool is_disputed = pull->dispute.feed != nullptr;
     if (chunk->records.size > 0 && !(is_disputed ? take_disputed : take)(exchange, from, chunk))
         return;
     if (chunk->is_last != CHUNK_GOES_ON)

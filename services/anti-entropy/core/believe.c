@@ -2,7 +2,7 @@
 #include "services/anti-entropy/core/exchange_state.h"
 
 /* An author's entries in the state, which holds those of its evidence and governance too. */
-#define STATE_SHARES_MAX 4u
+constexpr unsigned STATE_SHARES_MAX = 4;
 
 /* ---- heads ---- */
 
@@ -54,13 +54,13 @@ static const struct exchange_author *find_author(const struct exchange *exchange
     for (uint32_t i = 0; i < exchange->config.n; i++)
         if (span_eq(exchange->config.authors[i].name, name))
             return &exchange->config.authors[i];
-    return NULL;
+    return nullptr;
 }
 
 static bool is_by(const struct exchange *exchange, const struct exchange_author *author,
                   struct span head)
 {
-    return author != NULL && head.size > 0 &&
+    return author != nullptr && head.size > 0 &&
            feed_head_verify(&exchange->config.chain, &author->key, head) == FEED_OK;
 }
 
@@ -78,18 +78,18 @@ static bool is_by_former_key(const struct exchange *exchange, const struct feed 
     const struct feed_keys *ever = exchange->config.ever;
     const struct exchange_author *present = find_author(exchange, name);
 
-    for (uint32_t i = 0; ever != NULL && i < ever->n; i++) {
+    for (uint32_t i = 0; ever != nullptr && i < ever->n; i++) {
         const char *id = ever->list[i].author;
         const struct exchange_author former = {span_of(id, strlen(id)), ever->list[i].key};
         if (span_eq(former.name, name) && is_by(exchange, &former, head))
-            return feed == NULL || !is_by(exchange, present, newest_head(feed));
+            return feed == nullptr || !is_by(exchange, present, newest_head(feed));
     }
     return false;
 }
 
 static bool is_news(const struct feed *feed, const struct wire_feed_head *head)
 {
-    return feed == NULL || head->size > feed->durable.size || is_other_history(feed, head);
+    return feed == nullptr || head->size > feed->durable.size || is_other_history(feed, head);
 }
 
 enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
@@ -97,7 +97,7 @@ enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
 {
     const struct exchange_config *config = &exchange->config;
 
-    *ret_feed = NULL;
+    *ret_feed = nullptr;
     if (feed_head_decode(bytes, ret_head) != FEED_OK)
         return STRIKE_MALFORMED;
     const struct exchange_author *author = find_author(exchange, ret_head->author);
@@ -106,15 +106,15 @@ enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
     const struct feed_name name = feed_head_name(ret_head);
     struct hash id = feed_id(&name);
     struct feed *feed = feeds_find(&exchange->feeds, &id);
-    if (feed == NULL && !feeds_have_room(&exchange->feeds, ret_head->author))
+    if (feed == nullptr && !feeds_have_room(&exchange->feeds, ret_head->author))
         return STRIKE_NONE; /* it would be news, and cost a check, however often it came */
-    if (feed != NULL ? feed->closed_at != 0 && ret_head->size >= feed->closed_at
-                     : feeds_is_retired(&exchange->feeds, &name))
+    if (feed != nullptr ? feed->closed_at != 0 && ret_head->size >= feed->closed_at
+                        : feeds_is_retired(&exchange->feeds, &name))
         return STRIKE_NONE; /* the peer has yet to learn of an anchor */
     if (is_news(feed, ret_head)) {
         if (!is_by(exchange, author, bytes) &&
             !is_by_former_key(exchange, feed, ret_head->author, bytes))
-            return author == NULL || ret_head->key_epoch < config->epoch
+            return author == nullptr || ret_head->key_epoch < config->epoch
                        ? STRIKE_NONE /* this node may have yet to learn of the key */
                        : STRIKE_BAD_SIGNATURE;
         feed = feeds_add(&exchange->feeds, &name);
@@ -189,7 +189,7 @@ struct chunk_finding believe_chunk(struct exchange *exchange, struct feed *feed,
     uint32_t n;
 
     finding.reason = believe_head(exchange, chunk->head, &head, &of_head);
-    if (finding.reason == STRIKE_NONE && of_head == NULL)
+    if (finding.reason == STRIKE_NONE && of_head == nullptr)
         return (struct chunk_finding){.is_unjudged = true};
     if (finding.reason == STRIKE_NONE && of_head != feed)
         finding.reason = STRIKE_MALFORMED;
@@ -223,7 +223,7 @@ void believe_import(struct exchange *exchange, const struct wire_chunk *chunk)
     struct span known;
     size_t cursor = 0;
 
-    if (believe_head(exchange, chunk->head, &head, &feed) != STRIKE_NONE || feed == NULL ||
+    if (believe_head(exchange, chunk->head, &head, &feed) != STRIKE_NONE || feed == nullptr ||
         feed->is_own || feed->is_asked || feed->is_damaged || head.size <= feed->edge.tree.n)
         return;
     while (rest.from_seq <= feed->edge.tree.n && feed_records_next(chunk->records, &cursor, &known))

@@ -2,9 +2,9 @@
 
 #include "services/anti-entropy/core/range_check.h"
 
-#define POLL_MS 250u
-#define POLL_IDLE_MS 500u /* while nothing is missing */
-#define REPLY_MS 30000u
+constexpr unsigned POLL_MS = 250;
+constexpr unsigned POLL_IDLE_MS = 500; /* while nothing is missing */
+constexpr unsigned REPLY_MS = 30000;
 
 struct catch_up_news catch_up_take_range(struct catch_up *run, uint32_t from,
                                          const struct wire_range *range)
@@ -12,7 +12,7 @@ struct catch_up_news catch_up_take_range(struct catch_up *run, uint32_t from,
     struct range_slot *slot = block_fetch_take(&run->fetch, from, range);
     struct catch_up_news news = {.peer = from};
 
-    if (slot == NULL)
+    if (slot == nullptr)
         return news;
     if (range->blocks.n == 0) {
         block_fetch_settle(&run->fetch, slot, RANGE_USELESS);
@@ -38,7 +38,7 @@ bool catch_up_ask(struct catch_up *run)
     if (run->is_asking && now_ms < run->asked_ms + REPLY_MS)
         return false;
     run->offered = block_fetch_next_ready(&run->fetch, run->committed);
-    run->is_asking = run->offered != NULL || now_ms >= run->poll_ms;
+    run->is_asking = run->offered != nullptr || now_ms >= run->poll_ms;
     if (!run->is_asking)
         return false;
     run->question++;
@@ -66,7 +66,7 @@ static struct catch_up_news settle_offer(struct catch_up *run, const struct catc
 {
     struct range_slot *slot = run->offered;
 
-    if (slot == NULL || slot->state != RANGE_READY || reply->is_busy)
+    if (slot == nullptr || slot->state != RANGE_READY || reply->is_busy)
         return (struct catch_up_news){.reason = STRIKE_NONE};
     if (reply->committed < slot->last && reply->is_refused) {
         block_fetch_refuse(&run->fetch, slot, STRIKE_BAD_BLOCKS);

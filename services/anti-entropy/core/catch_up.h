@@ -24,7 +24,7 @@ struct catch_up {
     uint64_t question; /* the number of the last question */
     uint64_t asked_ms;
     uint64_t poll_ms;           /* when the next question is due */
-    struct range_slot *offered; /* with the last question; NULL: it only asks for the height */
+    struct range_slot *offered; /* with the last question; nullptr: it only asks for the height */
     uint64_t committed;
     uint64_t bytes; /* of the run */
     struct catch_up_last {
@@ -34,7 +34,7 @@ struct catch_up {
 
 /* What the caller has to do about a range or a reply. */
 struct catch_up_news {
-    const struct range_slot *kept; /* keep the range for this slot, unless it is NULL */
+    const struct range_slot *kept; /* keep the range for this slot, unless it is nullptr */
     bool has_begun_or_ended;
     enum strike_reason reason; /* unless it is STRIKE_NONE, `peer` got a strike for `what` */
     uint32_t peer;

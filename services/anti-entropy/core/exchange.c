@@ -3,7 +3,7 @@
 
 #include "common/pure/base/must.h"
 
-#define HURRY_MS 50u
+constexpr unsigned HURRY_MS = 50;
 #define NEVER UINT64_MAX
 /* At the end of the list stay places for what a step must do. */
 #define ACTIONS_ABOUT_FEEDS_MAX (EXCHANGE_ACTIONS_MAX - 3u * VALIDATORS_MAX)
@@ -137,7 +137,7 @@ bool exchange_may_forget(const struct exchange *exchange, const struct feed *fee
                     (feed->durable.fork_at == 0 || feed->is_damaged);
     bool is_elsewhere = exchange->converged_ms > since_ms || is_shown;
 
-    return is_elsewhere && feed->moving == NULL && !feed->is_asked &&
+    return is_elsewhere && feed->moving == nullptr && !feed->is_asked &&
            feed->edge.tree.n == feed->durable.size;
 }
 
@@ -157,7 +157,7 @@ void exchange_forget(struct exchange *exchange, struct feed *feed)
     struct feed_edge none;
 
     feed_edge_init(&none);
-    exchange_refetch(exchange, feed, &none, span_of(NULL, 0));
+    exchange_refetch(exchange, feed, &none, span_of(nullptr, 0));
 }
 
 /* ---- the step ---- */
@@ -242,6 +242,6 @@ void exchange_step(struct exchange *exchange, const struct exchange_input *input
         exchange_hurry(exchange);
         break;
     }
-    exchange->input = NULL;
-    exchange->actions = NULL;
+    exchange->input = nullptr;
+    exchange->actions = nullptr;
 }

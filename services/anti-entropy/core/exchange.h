@@ -124,7 +124,7 @@ enum pull_state { PULL_IDLE, PULL_ASKED, PULL_FETCHING };
  * author signed two histories, or the peer lies. The peer's records from the first one on show
  * which. */
 struct dispute {
-    struct feed *feed; /* NULL: none */
+    struct feed *feed; /* nullptr: none */
     uint64_t size;     /* where this node stands */
     struct hash root;
     struct feed_edge edge; /* of the peer's records so far */
@@ -176,7 +176,7 @@ struct exchange_config {
     uint32_t self; /* may stand behind the others: not a validator */
     uint32_t n;
     struct exchange_author authors[VALIDATORS_MAX];
-    const struct feed_keys *ever; /* borrowed; NULL: nobody had another key */
+    const struct feed_keys *ever; /* borrowed; nullptr: nobody had another key */
     uint64_t seed;
     bool has_reports; /* the rules 4 are in force */
 };

@@ -35,7 +35,7 @@ void ask_on_chunk(struct exchange *exchange, const struct wire_chunk *chunk);
 
 /* ---- believe.c ---- */
 
-/* A peer's head: whose it is and that it is signed. Its feed is known or new; NULL: it is not
+/* A peer's head: whose it is and that it is signed. Its feed is known or new; nullptr: it is not
  * followed. */
 enum strike_reason believe_head(struct exchange *exchange, struct span bytes,
                                 struct wire_feed_head *ret_head, struct feed **ret_feed);

@@ -3,7 +3,7 @@
 #include "common/pure/base/must.h"
 
 /* In PostgreSQL, for each record and each head, beside their bytes. */
-#define ROW_ROOM_BYTES 512u
+constexpr unsigned ROW_ROOM_BYTES = 512;
 
 /* The place of the id, or where it would be inserted. */
 static uint32_t place_of(const struct feeds *feeds, const struct hash *id)
@@ -26,7 +26,7 @@ struct feed *feeds_find(const struct feeds *feeds, const struct hash *id)
     uint32_t at = place_of(feeds, id);
     bool is_there = at < feeds->n && hash_eq(&feeds->by_id[at]->id, id);
 
-    return is_there ? feeds->by_id[at] : NULL;
+    return is_there ? feeds->by_id[at] : nullptr;
 }
 
 uint32_t feeds_of(const struct feeds *feeds, struct span author)
@@ -78,7 +78,7 @@ struct feed *feeds_insert(struct feeds *feeds, const struct feed_name *name)
     struct hash id = feed_id(name);
     struct feed *feed = feeds_find(feeds, &id);
 
-    if (feed != NULL || feeds->n == FEEDS_MAX)
+    if (feed != nullptr || feeds->n == FEEDS_MAX)
         return feed;
     feed = feeds->slots;
     while (feed->author[0] != 0)
@@ -102,7 +102,7 @@ struct feed *feeds_own(const struct feeds *feeds, struct span space)
     for (uint32_t i = 0; i < feeds->n; i++)
         if (feeds->by_id[i]->is_own && span_is_text(space, feeds->by_id[i]->space))
             return feeds->by_id[i];
-    return NULL;
+    return nullptr;
 }
 
 /* Only the newest of its namespace is continued, and only if it is sound. */
@@ -113,7 +113,7 @@ static void choose_own(struct feeds *feeds, struct feed *feed)
 
     if (feeds_next_incarnation(feeds, &name) != feed->incarnation + 1)
         return;
-    if (older != NULL)
+    if (older != nullptr)
         older->is_own = false;
     feed->is_own = !feed->is_damaged && feed->durable.fork_at == 0 && feed->closed_at == 0;
 }
@@ -123,8 +123,8 @@ struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, s
     struct feed *feed = feeds_insert(feeds, &stored->name);
     struct wire_feed_head head;
 
-    if (feed == NULL)
-        return NULL;
+    if (feed == nullptr)
+        return nullptr;
     bool has_head = feed_head_decode(stored->head, &head) == FEED_OK;
     feed->edge = stored->edge;
     feed_settle(feeds, feed, &stored->edge, stored->head);
@@ -206,7 +206,7 @@ void feed_settle(struct feeds *feeds, struct feed *feed, const struct feed_edge 
     feed->durable_hlc = edge->hlc_max;
     if (feed->is_own && feed->resumed_hlc == 0)
         feed->resumed_hlc = edge->hlc_max;
-    if (head.data != NULL)
+    if (head.data != nullptr)
         memcpy(feed->head, head.data, head.size);
     feed->head_size = head.size;
     feeds->are_positions_stale = true;
@@ -235,7 +235,7 @@ void feed_set_back(struct feeds *feeds, struct feed *feed, const struct feed_edg
 void feed_forget(struct feeds *feeds, struct feed *feed)
 {
     feed_edge_init(&feed->floor);
-    feed_set_back(feeds, feed, &feed->floor, span_of(NULL, 0));
+    feed_set_back(feeds, feed, &feed->floor, span_of(nullptr, 0));
     feed->bytes = 0;
 }
 

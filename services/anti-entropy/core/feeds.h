@@ -79,17 +79,17 @@ struct stored_feed {
     bool is_closed;
 };
 
-/* At the start, in any order. `self` is this node's name. NULL: more than the limits allow. */
+/* At the start, in any order. `self` is this node's name. nullptr: more than the limits allow. */
 struct feed *feeds_load(struct feeds *feeds, const struct stored_feed *stored, struct span self);
 
 struct feed *feeds_find(const struct feeds *feeds, const struct hash *id);
 /* For one more feed of this author. */
 bool feeds_have_room(const struct feeds *feeds, struct span author);
-/* The feed of that name: known, or new and empty. NULL: too many, or no room. */
+/* The feed of that name: known, or new and empty. nullptr: too many, or no room. */
 struct feed *feeds_add(struct feeds *feeds, const struct feed_name *name);
 /* The same beyond its author's limit, for one that is stored or anchored. */
 struct feed *feeds_insert(struct feeds *feeds, const struct feed_name *name);
-/* This node's own feed of a namespace; NULL: none yet. */
+/* This node's own feed of a namespace; nullptr: none yet. */
 struct feed *feeds_own(const struct feeds *feeds, struct span space);
 struct feed_name feed_name_of(const struct feed *feed);
 

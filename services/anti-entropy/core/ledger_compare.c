@@ -4,7 +4,7 @@
 #include "common/pure/base/must.h"
 
 /* Each node has one, and may raise it meanwhile. A liar could name a higher one for ever. */
-#define FLOORS_MAX 4u
+constexpr unsigned FLOORS_MAX = 4;
 
 const char *compare_fault_text(enum compare_fault fault)
 {

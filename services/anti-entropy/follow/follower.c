@@ -7,15 +7,15 @@
 #include "services/anti-entropy/merged/base.h"
 #include "services/anti-entropy/merged/draft.h"
 
-#define QUERY_MS 1000u
-#define QUERY_BUSY_MS 100u
-#define FRESH_MS 5000u
-#define SURVEY_MS 1000u
-#define PROBE_MS 2000u
-#define PROBE_AT_START_MS 250u
-#define ENTRIES_MS 10000u
+constexpr unsigned QUERY_MS = 1000;
+constexpr unsigned QUERY_BUSY_MS = 100;
+constexpr unsigned FRESH_MS = 5000;
+constexpr unsigned SURVEY_MS = 1000;
+constexpr unsigned PROBE_MS = 2000;
+constexpr unsigned PROBE_AT_START_MS = 250;
+constexpr unsigned ENTRIES_MS = 10000;
 /* After so long, a state that no validator has counts as lost. */
-#define LOST_MS 20000u
+constexpr unsigned LOST_MS = 20000;
 /* An honest page is full, unless it is the last. */
 #define PAGE_BYTES_MIN (16u * KIB)
 
@@ -443,7 +443,7 @@ void follower_turn(struct follower *follower, bool is_anchor_near)
     } else if (follower_is_behind(follower)) {
         if (!reproduce(follower))
             follower_survey(follower);
-    } else if (memchr(state->damaged, true, sizeof(state->damaged)) != NULL) {
+    } else if (memchr(state->damaged, true, sizeof(state->damaged)) != nullptr) {
         LOG_WARN("anchored_state_damaged",
                  F_STR("meaning", "the damaged parts are fetched from a peer"));
         begin_fetch(follower, buf_span(&state->base.bytes));
@@ -476,7 +476,7 @@ const char *follower_hindrance(const struct follower *follower)
     const struct fetch *fetch = &follower->fetch;
 
     if (!state->config.has_anchors)
-        return NULL;
+        return nullptr;
     if (is_fetching(follower) &&
         (fetch->target.is.number > state->base.is.number ||
          fetch->deadline_ms > merged_now_ms(state) || follower->is_importing))
@@ -487,7 +487,7 @@ const char *follower_hindrance(const struct follower *follower)
     if (follower->start.verdict == START_UNSURE)
         return "this node has not heard from its peers since its start, and may lack observations: "
                "ask another node";
-    return NULL;
+    return nullptr;
 }
 
 void follower_reset(struct follower *follower)

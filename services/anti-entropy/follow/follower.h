@@ -44,7 +44,7 @@ struct follower {
 /* The state has been loaded again, so a fetch has to begin anew. */
 void follower_reset(struct follower *follower);
 void follower_release(struct follower *follower);
-/* Returns why clients must not read the merged state now, or NULL. */
+/* Returns why clients must not read the merged state now, or nullptr. */
 const char *follower_hindrance(const struct follower *follower);
 /* True if its next turn should come soon. */
 bool follower_is_busy(const struct follower *follower);

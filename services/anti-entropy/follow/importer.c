@@ -2,10 +2,10 @@
 
 #include "common/platform/os/log.h"
 
-#define LOOK_MS 5000u
-#define RETRY_MS 200u
+constexpr unsigned LOOK_MS = 5000;
+constexpr unsigned RETRY_MS = 200;
 /* For the feeds to follow the backup's anchor. */
-#define PATIENCE_MS 30000u
+constexpr unsigned PATIENCE_MS = 30000;
 
 static void finish_up_to(struct importer *importer, uint64_t number)
 {

@@ -17,7 +17,7 @@ static uint64_t restore(const struct merged_state *state, struct anchor_copy *an
         const struct merged_feed *feed = merged_find(state, &sealed.id);
         uint8_t bytes[CUT_FEED_BYTES_MAX];
         const size_t size =
-            feed != NULL ? sealed_restore(&sealed, log_text(feed->space_name), bytes) : 0;
+            feed != nullptr ? sealed_restore(&sealed, log_text(feed->space_name), bytes) : 0;
         if (size == 0)
             return mark_of(sealed.head.author);
         writer_bin(&list, span_of(bytes, size));

@@ -9,14 +9,14 @@
 #include "common/pure/event/approval.h"
 #include "common/pure/governance/rules.h"
 
-#define CONFIG_MS 500u
+constexpr unsigned CONFIG_MS = 500;
 /* Neither heartbeats nor turns are further apart, unless their thread stands still. */
-#define SILENCE_MAX_MS 3000u
+constexpr unsigned SILENCE_MAX_MS = 3000;
 /* Of an anchor's event beside the feeds of its cut, and for each validator. */
-#define ANCHOR_BYTES 512u
+constexpr unsigned ANCHOR_BYTES = 512;
 #define SIGNER_BYTES (APPROVAL_BYTES + sizeof(uint64_t))
 
-_Static_assert(GENESIS_SCHEMAS_MAX <= WORKER_SCHEMAS_MAX, "the worker knows all of them");
+static_assert(GENESIS_SCHEMAS_MAX <= WORKER_SCHEMAS_MAX, "the worker knows all of them");
 
 /* ---- to the worker ---- */
 
@@ -133,7 +133,7 @@ static void align(struct worker_link *link, struct alignment alignment, struct s
 {
     struct feed *feed = exchange_align(&link->replicator->exchange, &alignment);
 
-    if (feed == NULL)
+    if (feed == nullptr)
         return;
     if (alignment.move == ALIGN_FORKED) {
         replicator_report_fork(link->replicator, feed, other_head);
@@ -145,7 +145,7 @@ static void align(struct worker_link *link, struct alignment alignment, struct s
     feed_audit_leave(link->audit, feed);
     feed->is_frozen = alignment.move == ALIGN_RETIRE;
     if (alignment.move == ALIGN_JUMP)
-        replicator_amend(link->replicator, BATCH_GAP, NULL);
+        replicator_amend(link->replicator, BATCH_GAP, nullptr);
     replicator_amend(link->replicator, alignment.move == ALIGN_RETIRE ? BATCH_RETIRE : BATCH_RESET,
                      feed);
 }
@@ -156,7 +156,7 @@ static void take_floor(struct worker_link *link, const struct raised_floor *floo
     struct wire_feed_head head;
 
     feed_store_note_dropped(link->store, floor->arrival);
-    if (feed != NULL && feed_head_decode(floor->head, &head) == FEED_OK &&
+    if (feed != nullptr && feed_head_decode(floor->head, &head) == FEED_OK &&
         head.size > feed->floor.tree.n)
         (void)feed_edge_decode(head.size, head.hlc_max, floor->edge, &feed->floor);
 }
@@ -165,7 +165,7 @@ static void take_freed(struct worker_link *link, const struct freed_history *fre
 {
     struct feed *feed = feeds_find(&link->replicator->exchange.feeds, &freed->feed);
 
-    if (feed == NULL)
+    if (feed == nullptr)
         return;
     relayed_forgive(link->relayed, feed, freed->bytes);
     feed->bytes -= freed->bytes < feed->bytes ? freed->bytes : feed->bytes;
@@ -191,7 +191,7 @@ static void import(struct worker_link *link, struct span chunks)
         if (wire_decode_as(WIRE_chunk, reader_bin(&reader, FRAME_BYTES_MAX), &chunk) != WIRE_OK)
             continue;
         const struct feed *feed = feeds_find(&link->replicator->exchange.feeds, &chunk.feed);
-        if (feed != NULL && (feed->is_asked || feed->is_frozen)) {
+        if (feed != nullptr && (feed->is_asked || feed->is_frozen)) {
             channel_to_worker(link->channel, &(struct to_worker){.kind = TO_WORKER_IMPORTED,
                                                                  .is_imported = false});
             return;
@@ -199,7 +199,7 @@ static void import(struct worker_link *link, struct span chunks)
         replicator_take(link->replicator,
                         &(struct exchange_input){.kind = EXCHANGE_IMPORT, .chunk = &chunk});
     }
-    replicator_amend(link->replicator, BATCH_BARRIER, NULL);
+    replicator_amend(link->replicator, BATCH_BARRIER, nullptr);
 }
 
 static void send_to_peer(struct worker_link *link, const struct peer_frame *to)
@@ -226,7 +226,7 @@ static void take(struct worker_link *link, const struct to_loop *message)
         replicator_take(link->replicator, &(struct exchange_input){.kind = EXCHANGE_HURRY});
         break;
     case TO_LOOP_GAP:
-        replicator_amend(link->replicator, BATCH_GAP, NULL);
+        replicator_amend(link->replicator, BATCH_GAP, nullptr);
         break;
     case TO_LOOP_STRIKE:
         data_peers_strike(link->peers, message->strike.peer, STRIKE_BAD_RECORDS,
@@ -264,14 +264,13 @@ static void take(struct worker_link *link, const struct to_loop *message)
     }
 }
 
-static bool on_messages(void *context, short revents)
+static bool on_messages(void *context, short)
 {
     struct worker_link *link = context;
-    struct list messages = {NULL, NULL};
+    struct list messages = {nullptr, nullptr};
 
-    (void)revents;
     channel_take_for_loop(link->channel, &messages);
-    while (messages.first != NULL) {
+    while (messages.first != nullptr) {
         struct to_loop *at = OWNER_OF(list_take(&messages), struct to_loop, link);
         take(link, at);
         free(at);
@@ -304,7 +303,7 @@ enum apm_err worker_link_start(struct worker_link *link)
 
 void worker_link_stop(struct worker_link *link)
 {
-    if (link->consensus != NULL)
+    if (link->consensus != nullptr)
         loop_remove_fd(link->env->loop, channel_fd(link->channel));
     sibling_close(&link->consensus);
     free(link->status_json);

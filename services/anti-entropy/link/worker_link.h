@@ -27,10 +27,10 @@ struct worker_link {
     struct worker_status status;
     struct worker_delays delays; /* of the last heartbeat */
     uint64_t silent_ms;          /* since then, while this loop and the database were running */
-    char *status_json;           /* NULL: none yet */
+    char *status_json;           /* nullptr: none yet */
 };
 
-WARN_UNUSED enum apm_err worker_link_start(struct worker_link *link);
+[[nodiscard]] enum apm_err worker_link_start(struct worker_link *link);
 void worker_link_stop(struct worker_link *link);
 /* Once the store is loaded. */
 void worker_link_turn(struct worker_link *link, uint64_t now_ms);

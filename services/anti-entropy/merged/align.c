@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#define ALIGN_MS 1000u
+constexpr unsigned ALIGN_MS = 1000;
 /* A peer that sends old history slowly does not keep this node from the present for longer. */
-#define HISTORY_WAIT_MAX_MS 300000u
+constexpr unsigned HISTORY_WAIT_MAX_MS = 300000;
 
 static void order(struct merged_state *state, const struct merged_feed *feed, enum align_move move)
 {

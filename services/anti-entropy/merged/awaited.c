@@ -3,11 +3,11 @@
 #include "services/anti-entropy/merged/align.h"
 #include "services/anti-entropy/merged/live.h"
 
-#define PASSING_MS 1000u
+constexpr unsigned PASSING_MS = 1000;
 /* A slice's queries, however little it merges. */
-#define QUERIES_WORK 32u
+constexpr unsigned QUERIES_WORK = 32;
 /* More than admission lets into one queue. */
-#define ITEMS_COMPARED_MAX 12000u
+constexpr unsigned ITEMS_COMPARED_MAX = 12000;
 
 bool awaited_read(struct merged_state *state, const struct awaited *awaited)
 {
@@ -44,7 +44,7 @@ static bool is_awaited(const struct merged_state *state, const struct merge_queu
     if (!state->slicer.merge.is_lawful && queue->progress.sweep.up_to != 0 && serial > 1 &&
         backlog_job_touches(backlog_first(queue), &awaited->ids, &n_items_left))
         return true;
-    for (const struct merge_job *job = backlog_first(queue); job != NULL && job->serial < serial;
+    for (const struct merge_job *job = backlog_first(queue); job != nullptr && job->serial < serial;
          job = backlog_next(job))
         if ((awaited->tenant != 0 && job->tenant == awaited->tenant) ||
             backlog_job_touches(job, &awaited->ids, &n_items_left))
@@ -58,7 +58,7 @@ static struct merge_queue *find_queue(struct merged_state *state, const struct m
     const uint64_t now_ms = merged_now_ms(state);
     const bool is_own = feed->author == merged_own_mark(state);
 
-    for (struct merge_queue *queue = backlog_queue_of(feed->jobs.queues.first); queue != NULL;
+    for (struct merge_queue *queue = backlog_queue_of(feed->jobs.queues.first); queue != nullptr;
          queue = backlog_queue_of(queue->in_feed.next)) {
         const bool lags = !is_own && now_ms > backlog_first(queue)->came_ms + PASSING_MS;
         const bool takes_long = queue->began_ms != 0 && now_ms > queue->began_ms + PASSING_MS;
@@ -69,20 +69,20 @@ static struct merge_queue *find_queue(struct merged_state *state, const struct m
             return queue;
         state->has_shown_too_little = true;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The earliest record goes first, so that the copies of a removal share their writes. */
 static struct merge_queue *find_earliest(struct merged_state *state, const struct awaited *awaited)
 {
     const uint64_t space = mark_of(awaited->space);
-    struct merge_queue *earliest = NULL;
+    struct merge_queue *earliest = nullptr;
 
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         struct merge_queue *queue =
-            state->feeds[i]->space == space ? find_queue(state, state->feeds[i], awaited) : NULL;
-        if (queue != NULL &&
-            (earliest == NULL || backlog_first(queue)->hlc < backlog_first(earliest)->hlc))
+            state->feeds[i]->space == space ? find_queue(state, state->feeds[i], awaited) : nullptr;
+        if (queue != nullptr &&
+            (earliest == nullptr || backlog_first(queue)->hlc < backlog_first(earliest)->hlc))
             earliest = queue;
     }
     return earliest;
@@ -94,7 +94,7 @@ bool awaited_merge(struct merged_state *state, const struct awaited *awaited)
 
     if (!awaited_read(state, awaited))
         return false;
-    for (struct merge_queue *queue; (queue = find_earliest(state, awaited)) != NULL;) {
+    for (struct merge_queue *queue; (queue = find_earliest(state, awaited)) != nullptr;) {
         if (work >= SLICE_WORK)
             return false;
         work += QUERIES_WORK + live_merge_queue(state, queue);
@@ -108,20 +108,20 @@ struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct
                                         uint64_t tenant)
 {
     const uint64_t mark = mark_of(space);
-    struct tenant_backlog sum = {0, 0, NULL, NULL};
+    struct tenant_backlog sum = {0, 0, nullptr, nullptr};
 
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         const struct merged_feed *feed = state->feeds[i];
         for (struct merge_queue *queue =
-                 feed->space == mark ? backlog_queue_of(feed->jobs.queues.first) : NULL;
-             queue != NULL; queue = backlog_queue_of(queue->in_feed.next)) {
+                 feed->space == mark ? backlog_queue_of(feed->jobs.queues.first) : nullptr;
+             queue != nullptr; queue = backlog_queue_of(queue->in_feed.next)) {
             if (queue->tenant != tenant)
                 continue;
             sum.n_items += queue->n_items;
             sum.n_bytes += queue->n_bytes;
             if (feed->author == merged_own_mark(state))
                 sum.accepted_here = queue;
-            if (sum.earliest == NULL ||
+            if (sum.earliest == nullptr ||
                 backlog_first(queue)->hlc < backlog_first(sum.earliest)->hlc)
                 sum.earliest = queue;
         }

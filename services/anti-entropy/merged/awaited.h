@@ -27,8 +27,8 @@ bool awaited_read(struct merged_state *state, const struct awaited *awaited);
 /* What one tenant has in the backlog of a namespace. */
 struct tenant_backlog {
     uint64_t n_items, n_bytes;
-    struct merge_queue *accepted_here; /* NULL: nothing that this node has accepted */
-    struct merge_queue *earliest;      /* by its first record; NULL: there is none */
+    struct merge_queue *accepted_here; /* nullptr: nothing that this node has accepted */
+    struct merge_queue *earliest;      /* by its first record; nullptr: there is none */
 };
 struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct span space,
                                         uint64_t tenant);

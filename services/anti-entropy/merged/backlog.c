@@ -8,10 +8,10 @@
 #define HELD_BYTES_MAX (16u * MIB)
 #define SMALL_RECORD_BYTES (2u * KIB)
 /* Further tenants of a feed share one queue. */
-#define FEED_QUEUES_MAX 1024u
+constexpr unsigned FEED_QUEUES_MAX = 1024;
 #define OTHER_TENANTS UINT64_MAX
-#define FEED_BEHIND_MAX 4096u
-#define BEHIND_MAX 32768u
+constexpr unsigned FEED_BEHIND_MAX = 4096;
+constexpr unsigned BEHIND_MAX = 32768;
 
 static struct merge_job *feed_job(const struct list_link *link)
 {
@@ -22,7 +22,7 @@ static struct merge_queue *find_queue(const struct feed_jobs *feed, uint64_t ten
 {
     struct merge_queue *queue = backlog_queue_of(feed->queues.first);
 
-    while (queue != NULL && queue->tenant != tenant)
+    while (queue != nullptr && queue->tenant != tenant)
         queue = backlog_queue_of(queue->in_feed.next);
     return queue;
 }
@@ -30,7 +30,7 @@ static struct merge_queue *find_queue(const struct feed_jobs *feed, uint64_t ten
 /* Its jobs stay with their feed. */
 static void free_queue(struct merge_queue *queue)
 {
-    while (queue->jobs.first != NULL)
+    while (queue->jobs.first != nullptr)
         (void)list_take(&queue->jobs);
     list_remove(&queue->in_turn);
     list_remove(&queue->in_feed);
@@ -41,11 +41,11 @@ static void free_queue(struct merge_queue *queue)
 static void enqueue(struct backlog *backlog, struct feed_jobs *feed, struct merge_job *job)
 {
     const bool has_room = feed->n_queues < FEED_QUEUES_MAX || job->tenant == BACKLOG_OWN_RECORDS ||
-                          find_queue(feed, job->tenant) != NULL;
+                          find_queue(feed, job->tenant) != nullptr;
     const uint64_t tenant = has_room ? job->tenant : OTHER_TENANTS;
     struct merge_queue *queue = find_queue(feed, tenant);
 
-    if (queue == NULL) {
+    if (queue == nullptr) {
         queue = mem_new(1, sizeof(*queue));
         queue->feed = feed;
         queue->tenant = tenant;
@@ -60,23 +60,23 @@ static void enqueue(struct backlog *backlog, struct feed_jobs *feed, struct merg
 
 void backlog_hold(struct backlog *backlog, struct merge_job *job, struct decoded_record *decoded)
 {
-    backlog->n_bytes -= job->decoded != NULL ? job->size : 0;
+    backlog->n_bytes -= job->decoded != nullptr ? job->size : 0;
     free(job->decoded);
     job->decoded = decoded;
-    backlog->n_bytes += decoded != NULL ? job->size : 0;
+    backlog->n_bytes += decoded != nullptr ? job->size : 0;
 }
 
 static void free_first_job(struct backlog *backlog, struct feed_jobs *feed)
 {
     struct merge_job *job = feed_job(list_take(&feed->all));
 
-    backlog_hold(backlog, job, NULL);
+    backlog_hold(backlog, job, nullptr);
     free(job);
 }
 
 static void pass_done_jobs(struct backlog *backlog, struct feed_jobs *feed)
 {
-    while (feed->first_undone != NULL && feed->first_undone->is_done) {
+    while (feed->first_undone != nullptr && feed->first_undone->is_done) {
         feed->first_undone = feed_job(feed->first_undone->in_feed.next);
         feed->n_ahead--;
         if (feed->n_behind == FEED_BEHIND_MAX || backlog->n_behind == BEHIND_MAX) {
@@ -94,7 +94,7 @@ void backlog_add(struct backlog *backlog, struct feed_jobs *feed, const struct m
     const bool is_report = decoded->kind == DECODED_REPORT;
     const struct span first = is_report ? decoded->carried.summary.first_id : decoded->record.key;
     const struct span last = is_report ? decoded->carried.summary.last_id : first;
-    struct merge_job *added = mem_resize(NULL, sizeof(*added) + first.size + last.size);
+    struct merge_job *added = mem_resize(nullptr, sizeof(*added) + first.size + last.size);
 
     *added = *job;
     added->hlc = decoded->record.hlc;
@@ -127,10 +127,10 @@ void backlog_end_turn(struct backlog *backlog, struct merge_queue *queue, uint32
         queue->n_items -= job->n_items;
         queue->n_bytes -= job->size;
         queue->began_ms = 0;
-        backlog_hold(backlog, job, NULL);
+        backlog_hold(backlog, job, nullptr);
     }
     pass_done_jobs(backlog, queue->feed);
-    if (queue->jobs.first == NULL)
+    if (queue->jobs.first == nullptr)
         free_queue(queue);
     else
         list_append(&backlog->queues, &queue->in_turn);
@@ -138,17 +138,18 @@ void backlog_end_turn(struct backlog *backlog, struct merge_queue *queue, uint32
 
 bool backlog_restart(struct backlog *backlog, struct feed_jobs *feed, uint64_t after)
 {
-    const bool has_all = feed->all.first != NULL && feed_job(feed->all.first)->seq - 1 <= after &&
+    const bool has_all = feed->all.first != nullptr &&
+                         feed_job(feed->all.first)->seq - 1 <= after &&
                          feed_job(feed->all.last)->seq >= after;
 
-    while (feed->queues.first != NULL)
+    while (feed->queues.first != nullptr)
         free_queue(backlog_queue_of(list_take(&feed->queues)));
-    while (feed->all.first != NULL && (!has_all || feed_job(feed->all.first)->seq <= after))
+    while (feed->all.first != nullptr && (!has_all || feed_job(feed->all.first)->seq <= after))
         free_first_job(backlog, feed);
     backlog->n_behind -= feed->n_behind;
     feed->n_behind = feed->n_ahead = 0;
     feed->first_undone = feed_job(feed->all.first);
-    for (struct merge_job *job = feed->first_undone; job != NULL;
+    for (struct merge_job *job = feed->first_undone; job != nullptr;
          job = feed_job(job->in_feed.next)) {
         job->serial = job->is_done ? 0 : job->serial;
         job->is_done = false;
@@ -178,7 +179,7 @@ bool backlog_job_touches(const struct merge_job *job, const struct id_range *ids
 
     if (!overlap(first, span_of(job->ids + first.size, job->last_id_size), ids))
         return false;
-    if (job->decoded == NULL || job->n_items < 2 || job->n_items > *n_items_left)
+    if (job->decoded == nullptr || job->n_items < 2 || job->n_items > *n_items_left)
         return true;
     *n_items_left -= job->n_items;
     for (size_t cursor = 0; report_next(&job->decoded->carried.report, &cursor, &item);)

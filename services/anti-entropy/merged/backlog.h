@@ -19,7 +19,7 @@
 
 struct merge_job {
     struct list_link in_queue, in_feed;
-    struct decoded_record *decoded; /* NULL: it has to be read again */
+    struct decoded_record *decoded; /* nullptr: it has to be read again */
     uint64_t seq, tenant, came_ms;
     uint64_t serial; /* grows with each job; 0 if the live state may have shown the record before */
     uint64_t hlc;    /* of its record */
@@ -58,7 +58,7 @@ struct backlog {
     uint32_t n_behind;
 };
 
-/* The jobs of a queue, in their order. NULL: there is no further one. */
+/* The jobs of a queue, in their order. nullptr: there is no further one. */
 static inline struct merge_job *backlog_first(const struct merge_queue *queue)
 {
     return OWNER_OF(queue->jobs.first, struct merge_job, in_queue);

@@ -9,11 +9,11 @@
 #include "services/anti-entropy/merged/live.h"
 #include "common/pure/observe/merge_upkeep.h"
 
-#define SCRUB_MS 3600000u
-#define SCRUB_FIRST_MS 3000u
-#define BUCKETS_AT_ONCE 32u
-#define LEAVES_AT_ONCE 2000u
-#define EXPIRY_SAMPLE 256u
+constexpr unsigned SCRUB_MS = 3600000;
+constexpr unsigned SCRUB_FIRST_MS = 3000;
+constexpr unsigned BUCKETS_AT_ONCE = 32;
+constexpr unsigned LEAVES_AT_ONCE = 2000;
+constexpr unsigned EXPIRY_SAMPLE = 256;
 
 /* ---- the manifest ---- */
 
@@ -21,7 +21,7 @@ static void set_empty(struct merged_state *state)
 {
     const struct worker_config *config = &state->config;
     struct hash *roots = mem_new(ENTRY_BUCKETS, sizeof(*roots) + sizeof(uint64_t));
-    const struct hash none = merkle_root_of_hashes(NULL, 0);
+    const struct hash none = merkle_root_of_hashes(nullptr, 0);
     const struct wire_feed_manifest empty = {
         .validators = span_of(config->founders, config->n_founders * sizeof(uint64_t)),
         .roots = span_of(roots, ENTRY_BUCKETS * sizeof(*roots)),
@@ -48,7 +48,7 @@ static void read_feeds(struct merged_state *state, bool was_computed)
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         struct merged_feed *feed = state->feeds[i];
         awaits_history |= feed->is_telemetry && feed->size < feed->anchored_size;
-        feed->anchored = span_of(NULL, 0);
+        feed->anchored = span_of(nullptr, 0);
         feed->anchored_size = feed->flags = 0;
         feed->is_matched &= was_computed;
         feed->is_aligned = feed->is_retired = false;
@@ -56,7 +56,7 @@ static void read_feeds(struct merged_state *state, bool was_computed)
     for (size_t cursor = 0; blobs_next(&state->base.is.feeds, &cursor, &bytes);) {
         MUST(anchored_decode(bytes, &anchored));
         struct merged_feed *feed = merged_feed(state, &anchored.head);
-        if (feed == NULL)
+        if (feed == nullptr)
             continue;
         feed->anchored = bytes;
         feed->anchored_size = anchored.edge.tree.n;
@@ -128,7 +128,7 @@ static bool retires_more(const struct merged_state *state, const struct manifest
     for (size_t cursor = 0; anchored_next(&next->is.feeds, &cursor, &anchored);) {
         const struct merged_feed *feed = merged_find(state, &anchored.id);
         if ((anchored.flags & ANCHORED_OLDEST) != 0 &&
-            (feed == NULL || (feed->flags & ANCHORED_OLDEST) == 0))
+            (feed == nullptr || (feed->flags & ANCHORED_OLDEST) == 0))
             return true;
     }
     return false;
@@ -143,7 +143,7 @@ static bool merge_up_to(struct merged_state *state, const struct manifest *next)
     state->merge_ms = 1;
     for (size_t cursor = 0; anchored_next(&next->is.feeds, &cursor, &anchored);) {
         const struct merged_feed *feed;
-        while ((feed = merged_find(state, &anchored.id)) != NULL &&
+        while ((feed = merged_find(state, &anchored.id)) != nullptr &&
                feed->merged < anchored.edge.tree.n) {
             if (!live_step(state) || merged_now_ms(state) > until_ms)
                 return false;
@@ -176,7 +176,7 @@ static void renew_live(struct merged_state *state, bool keeps_feeds, bool is_as_
     if (is_as_shown && span_eq(space_set_span(&joint), space_set_span(&state->slicer.merge.joint)))
         tell_finals(state);
     else
-        state->host.changed(state->host.context, span_of(NULL, 0));
+        state->host.changed(state->host.context, span_of(nullptr, 0));
 }
 
 /* Clients are served from the new state while its rows move, unless the feeds have to be compared

@@ -9,12 +9,12 @@
 /* The live layer is written at once, with its positions. A draft can pause between its batches. */
 #define LIVE_BYTES_MAX (2u * MIB)
 #define DRAFT_BYTES_MAX (6u * MIB)
-#define BATCH_ROWS 1024u
+constexpr unsigned BATCH_ROWS = 1024;
 /* For a read that no plan has foreseen. */
-#define QUERY_WORK 8
-#define SEARCH_PAGES_MAX 3
+constexpr int QUERY_WORK = 8;
+constexpr int SEARCH_PAGES_MAX = 3;
 /* So many looks at an index cost as much as a query. */
-#define KEYS_FOR_ONE_QUERY 64u
+constexpr unsigned KEYS_FOR_ONE_QUERY = 64;
 
 struct cache_cell {
     struct hash_link link; /* by the seeded hash of its key */
@@ -33,7 +33,7 @@ void buf_wire(struct buf *buf, enum wire_id id, const void *message)
     const size_t max = wire_encoded_max(id, message);
     uint8_t *out = buf_reserve(buf, max);
 
-    MUST(out != NULL);
+    MUST(out != nullptr);
     const size_t size = wire_encode(id, message, out, max);
     MUST(size > 0);
     buf_grow(buf, size);
@@ -51,7 +51,7 @@ static struct span key_of(const struct cache_cell *cell)
 
 static struct prefix_index *index_of(struct cache *cache)
 {
-    if (cache->index == NULL) {
+    if (cache->index == nullptr) {
         cache->index = mem_new(1, sizeof(*cache->index));
         randombytes_buf(cache->index->seed, sizeof(cache->index->seed));
         buf_init(&cache->replaced, SIZE_MAX / 8);
@@ -65,11 +65,11 @@ static struct cache_cell *find_in_table(struct cache *cache, struct span key)
     uint64_t hash = 0;
 
     (void)crypto_shorthash((uint8_t *)&hash, key.data, key.size, index_of(cache)->seed);
-    for (struct hash_link *at = hash_table_find(&cache->cells, hash); at != NULL;
+    for (struct hash_link *at = hash_table_find(&cache->cells, hash); at != nullptr;
          at = hash_table_next(at))
         if (span_eq(key_of(cell_of(at)), key))
             return cell_of(at);
-    struct cache_cell *cell = mem_resize(NULL, sizeof(*cell) + key.size);
+    struct cache_cell *cell = mem_resize(nullptr, sizeof(*cell) + key.size);
     *cell = (struct cache_cell){
         .link.key = hash, .next_expected = cache->expected, .key_size = key.size};
     memcpy(cell->key, key.data, key.size);
@@ -81,7 +81,7 @@ static struct cache_cell *find_in_table(struct cache *cache, struct span key)
 /* A merge reads an entry, and then writes it. */
 static struct cache_cell *find(struct cache *cache, struct span key)
 {
-    if (cache->last_found == NULL || !span_eq(key_of(cache->last_found), key))
+    if (cache->last_found == nullptr || !span_eq(key_of(cache->last_found), key))
         cache->last_found = find_in_table(cache, key);
     return cache->last_found;
 }
@@ -105,7 +105,7 @@ static void fill(struct cache *cache, struct cache_cell *cell, const struct tabl
     if (!is_intact(cache, row) || row->bytes.size == 0)
         return;
     cell->size = row->bytes.size;
-    cell->bytes = memcpy(mem_resize(NULL, cell->size), row->bytes.data, cell->size);
+    cell->bytes = memcpy(mem_resize(nullptr, cell->size), row->bytes.data, cell->size);
     cache->n_bytes += cell->size;
 }
 
@@ -124,22 +124,22 @@ static struct cache_cell *keep_row(struct cache *cache, const struct table_row *
 
 static void read_ahead(struct cache *cache)
 {
-    if (cache->read_ahead != NULL)
+    if (cache->read_ahead != nullptr)
         cache->read_ahead(cache->reader);
-    cache->read_ahead = NULL;
+    cache->read_ahead = nullptr;
 }
 
 static void read_expected(struct cache *cache)
 {
-    if (cache->expected != NULL)
+    if (cache->expected != nullptr)
         read_ahead(cache);
-    while (cache->expected != NULL) {
+    while (cache->expected != nullptr) {
         UNCLEARED struct span keys[BATCH_ROWS];
         uint32_t n = 0;
-        for (; cache->expected != NULL && n < BATCH_ROWS;
+        for (; cache->expected != nullptr && n < BATCH_ROWS;
              cache->expected = cache->expected->next_expected)
             keys[n++] = key_of(cache->expected);
-        if (cache->budget != NULL && n < KEYS_FOR_ONE_QUERY)
+        if (cache->budget != nullptr && n < KEYS_FOR_ONE_QUERY)
             *cache->budget -= QUERY_WORK;
         struct table_rows rows = tables_get(cache->tables, cache->layer, keys, n);
         for (uint32_t i = 0; i < rows.n; i++)
@@ -191,16 +191,16 @@ void cache_put(void *cache, struct span key, const struct wire_state_entry *entr
 {
     struct cache *self = cache;
     struct cache_cell *cell = find(self, key);
-    const size_t max = entry != NULL ? wire_encoded_max(WIRE_state_entry, entry) : 0;
+    const size_t max = entry != nullptr ? wire_encoded_max(WIRE_state_entry, entry) : 0;
 
     read_expected(self);
     MUST(buf_append(&self->replaced, (const void *)&cell->bytes, sizeof(cell->bytes)));
     self->n_bytes -= cell->size;
-    cell->bytes = entry != NULL ? mem_resize(NULL, max) : NULL;
-    cell->size = entry != NULL ? wire_encode(WIRE_state_entry, entry, cell->bytes, max) : 0;
+    cell->bytes = entry != nullptr ? mem_resize(nullptr, max) : nullptr;
+    cell->size = entry != nullptr ? wire_encode(WIRE_state_entry, entry, cell->bytes, max) : 0;
     self->n_bytes += cell->size;
     note_in_index(self, cell);
-    if (entry != NULL && !self->has_unwritten_match)
+    if (entry != nullptr && !self->has_unwritten_match)
         self->has_unwritten_match = merge_prefixes(key, (size_t[3]){0}) > 0;
     if (!cell->is_dirty) {
         cell->is_dirty = true;
@@ -220,7 +220,7 @@ static void count_new_rows(struct cache *cache)
     static const uint8_t census[] = {RANGE_POSITION};
     const uint64_t n_before = cache->n_rows;
 
-    for (const struct cache_cell *cell = cache->dirty; cell != NULL; cell = cell->next_dirty)
+    for (const struct cache_cell *cell = cache->dirty; cell != nullptr; cell = cell->next_dirty)
         cache->n_rows += !cell->is_in_layer;
     if (cache->layer == LAYER_LIVE && cache->n_rows != n_before)
         cache_put(cache, span_of(census, 1), &(struct wire_state_entry){.count = cache->n_rows});
@@ -229,7 +229,7 @@ static void count_new_rows(struct cache *cache)
 /* An entry that has come and gone since the last flush, like most pending reports, needs no row. */
 static void skip_transient(struct cache *cache)
 {
-    for (struct cache_cell **link = &cache->dirty, *cell; (cell = *link) != NULL;) {
+    for (struct cache_cell **link = &cache->dirty, *cell; (cell = *link) != nullptr;) {
         cell->is_dirty = cell->size > 0 || cell->is_stored;
         if (cell->is_dirty)
             link = &cell->next_dirty;
@@ -244,10 +244,10 @@ void cache_flush(struct cache *cache)
     count_new_rows(cache);
     cache->has_unwritten_match = false;
     cache->n_dirty = 0;
-    while (cache->dirty != NULL) {
+    while (cache->dirty != nullptr) {
         UNCLEARED struct table_row rows[BATCH_ROWS];
         uint32_t n = 0;
-        for (size_t size = 0; cache->dirty != NULL && n < BATCH_ROWS && size < MIB / 2;
+        for (size_t size = 0; cache->dirty != nullptr && n < BATCH_ROWS && size < MIB / 2;
              cache->dirty = cache->dirty->next_dirty) {
             struct cache_cell *cell = cache->dirty;
             const struct span bytes = span_of(cell->bytes, cell->size);
@@ -263,7 +263,7 @@ void cache_flush(struct cache *cache)
             cell->is_dirty = false;
         }
         tables_put(cache->tables, cache->layer, rows, n);
-        if (cache->layer == LAYER_DRAFT && cache->dirty != NULL)
+        if (cache->layer == LAYER_DRAFT && cache->dirty != nullptr)
             cache->pause(cache->pauser);
     }
 }
@@ -284,20 +284,20 @@ static void free_cell(struct hash_link *link)
 static void free_cells(struct cache *cache)
 {
     hash_table_release(&cache->cells, free_cell);
-    cache->dirty = cache->expected = cache->last_found = NULL;
+    cache->dirty = cache->expected = cache->last_found = nullptr;
     cache->n_bytes = cache->n_dirty = 0;
 }
 
 void cache_forget(struct cache *cache)
 {
-    if (cache->index == NULL)
+    if (cache->index == nullptr)
         return;
     free_replaced(cache);
     buf_release(&cache->replaced);
     free_cells(cache);
     prefix_index_release(cache->index);
     free(cache->index);
-    cache->index = NULL;
+    cache->index = nullptr;
 }
 
 static void bound_memory(struct cache *cache)
@@ -344,7 +344,7 @@ static void scan_pages(struct cache *cache, struct span from, struct span to, pa
         goes_on = visit(cache, &rows, context) && rows.has_more &&
                   set_above(&next, rows.at[rows.n - 1].key);
         table_rows_release(&rows);
-        if (goes_on && cache->pause != NULL)
+        if (goes_on && cache->pause != nullptr)
             cache->pause(cache->pauser);
     }
 }
@@ -414,20 +414,20 @@ static struct table_prefix unread_part(const struct indexed_prefix *prefix)
 {
     const struct span bytes = span_of(prefix->bytes, prefix->size);
 
-    return (struct table_prefix){bytes,
-                                 prefix->unread != NULL ? entry_key_span(prefix->unread) : bytes};
+    return (struct table_prefix){bytes, prefix->unread != nullptr ? entry_key_span(prefix->unread)
+                                                                  : bytes};
 }
 
 /* Most values keep nothing for removals. One look at the keys between the lowest and the highest of
  * the expected prefixes of RANGE_KEPT then spares a look at each. */
 static void skip_empty_kept(struct cache *cache)
 {
-    struct span lowest = {NULL, 0};
+    struct span lowest = {nullptr, 0};
     struct entry_key end = {.size = 0};
     UNCLEARED struct entry_key above;
     uint32_t n = 0;
 
-    for (struct indexed_prefix *at = prefix_index_expected(cache->index, NULL); at != NULL;
+    for (struct indexed_prefix *at = prefix_index_expected(cache->index, nullptr); at != nullptr;
          at = prefix_index_expected(cache->index, at)) {
         const struct span prefix = span_of(at->bytes, at->size);
         if (at->bytes[0] != RANGE_KEPT)
@@ -442,8 +442,8 @@ static void skip_empty_kept(struct cache *cache)
     if (n < KEYS_FOR_ONE_QUERY)
         return;
     struct table_rows rows = tables_scan(cache->tables, cache->layer, lowest, entry_key_span(&end));
-    for (struct indexed_prefix *at = prefix_index_expected(cache->index, NULL);
-         rows.n == 0 && at != NULL; at = prefix_index_expected(cache->index, at))
+    for (struct indexed_prefix *at = prefix_index_expected(cache->index, nullptr);
+         rows.n == 0 && at != nullptr; at = prefix_index_expected(cache->index, at))
         at->is_complete |= at->bytes[0] == RANGE_KEPT;
     table_rows_release(&rows);
 }
@@ -458,7 +458,7 @@ static void read_prefixes(struct cache *cache, struct indexed_prefix *wanted)
     read_ahead(cache);
     read_expected(cache);
     for (struct cache_cell *cell = cache->dirty;
-         cache->index->has_new && cache->has_unwritten_match && cell != NULL;
+         cache->index->has_new && cache->has_unwritten_match && cell != nullptr;
          cell = cell->next_dirty)
         if (cell->size > 0)
             note_in_index(cache, cell);
@@ -466,9 +466,9 @@ static void read_prefixes(struct cache *cache, struct indexed_prefix *wanted)
         skip_empty_kept(cache);
     cache->index->has_new = false;
     prefixes[0] = wanted;
-    for (struct indexed_prefix *at = prefix_index_expected(cache->index, NULL);
-         at != NULL && n < BATCH_ROWS; at = prefix_index_expected(cache->index, at))
-        if (at != wanted && !at->is_complete && at->unread == NULL)
+    for (struct indexed_prefix *at = prefix_index_expected(cache->index, nullptr);
+         at != nullptr && n < BATCH_ROWS; at = prefix_index_expected(cache->index, at))
+        if (at != wanted && !at->is_complete && at->unread == nullptr)
             prefixes[n++] = at;
     for (uint32_t i = 0; i < n; i++)
         parts[i] = unread_part(prefixes[i]);

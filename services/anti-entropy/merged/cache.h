@@ -22,13 +22,13 @@ struct cache {
     bool is_lawful;                                  /* as in struct merge */
     void (*changed)(void *context, struct span key); /* for values; once in a slice */
     void *context;
-    void (*pause)(void *pauser); /* between the pages of a scan or a walk; may be NULL */
+    void (*pause)(void *pauser); /* between the pages of a scan or a walk; may be nullptr */
     void *pauser;
 
     /* Called once, before the next read of the database, so that it can name more keys. */
     void (*read_ahead)(void *reader);
     void *reader;
-    int64_t *budget; /* of the slice under way, which pays for each query; NULL: there is none */
+    int64_t *budget; /* of the slice under way, which pays for each query; nullptr: there is none */
     int32_t n_search_pages; /* read in this slice; lower it to allow more */
     bool is_quiet;          /* `changed` is not called */
     uint32_t n_dirty;       /* cells that the next flush writes */

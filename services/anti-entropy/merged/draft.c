@@ -30,9 +30,9 @@ uint64_t draft_lacks(const struct merged_state *state, const struct wire_feed_cu
     for (size_t cursor = 0; anchored_next(&cut->feeds, &cursor, &listed);) {
         const struct merged_feed *feed = merged_find(state, &listed.id);
         if ((listed.flags & ANCHORED_UNMOVED) != 0 ||
-            (feed != NULL && feed->is_matched && feed->size >= listed.head.size))
+            (feed != nullptr && feed->is_matched && feed->size >= listed.head.size))
             continue;
-        *ret_may_come = feed == NULL || (feed->fork_at == 0 && !feed->is_retired);
+        *ret_may_come = feed == nullptr || (feed->fork_at == 0 && !feed->is_retired);
         return mark_of(listed.head.author);
     }
     return 0;
@@ -69,13 +69,13 @@ static bool list_feed(struct drafting *self, const struct anchored *feed)
     return true;
 }
 
-/* `old` is NULL for a feed that no anchor has named. */
+/* `old` is nullptr for a feed that no anchor has named. */
 static bool advance(struct drafting *self, const struct anchored *old,
                     const struct anchored *listed, const struct feed_edge *edge)
 {
-    struct anchored next = old != NULL ? *old : *listed;
+    struct anchored next = old != nullptr ? *old : *listed;
 
-    if (old == NULL)
+    if (old == nullptr)
         feed_edge_init(&next.edge);
     next.flags |= listed->flags;
     if ((listed->flags & ANCHORED_UNMOVED) != 0)
@@ -101,7 +101,7 @@ static uint64_t list_feeds(struct drafting *self)
     while (has_old || has_new) {
         const int order = has_old && has_new ? feed_id_cmp(&old.id, &listed.id) : has_new - has_old;
         if (order < 0 ? !list_feed(self, &old)
-                      : !advance(self, order == 0 ? &old : NULL, &listed, edge++))
+                      : !advance(self, order == 0 ? &old : nullptr, &listed, edge++))
             return mark_of(order < 0 ? old.head.author : listed.head.author);
         if (order <= 0)
             has_old = anchored_next(base, &in_base, &old);

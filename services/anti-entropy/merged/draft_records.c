@@ -5,7 +5,7 @@
 #include "common/platform/os/mem.h"
 
 /* Each holds a page of records. This number is part of the rules. */
-#define INTERLEAVED_MAX 32u
+constexpr unsigned INTERLEAVED_MAX = 32;
 #define RUN_BYTES_MAX (256u * KIB)
 
 struct feed_reader {
@@ -13,12 +13,12 @@ struct feed_reader {
     struct feed_edge *edge;
     struct table_rows page;
     uint32_t at;
-    struct decoded_record *next; /* NULL: it has ended */
+    struct decoded_record *next; /* nullptr: it has ended */
 };
 
 static void read_next(struct merged_state *state, struct feed_reader *reader)
 {
-    reader->next = NULL;
+    reader->next = nullptr;
     if (reader->at == reader->page.n) {
         table_rows_release(&reader->page);
         reader->at = 0;
@@ -36,14 +36,14 @@ static void read_next(struct merged_state *state, struct feed_reader *reader)
 static struct decoded_record *take_earliest(struct merged_state *state, struct feed_reader *readers,
                                             uint32_t n)
 {
-    struct feed_reader *best = NULL;
+    struct feed_reader *best = nullptr;
 
     for (struct feed_reader *reader = readers; reader < readers + n; reader++)
-        if (reader->next != NULL &&
-            (best == NULL || reader->next->record.hlc < best->next->record.hlc))
+        if (reader->next != nullptr &&
+            (best == nullptr || reader->next->record.hlc < best->next->record.hlc))
             best = reader;
-    if (best == NULL)
-        return NULL;
+    if (best == nullptr)
+        return nullptr;
     struct decoded_record *taken = best->next;
     read_next(state, best);
     return taken;
@@ -65,7 +65,7 @@ static bool merge_run(struct merged_state *state, struct slicer *slicer,
     uint32_t n = 0;
 
     for (size_t size = 0; n < SLICE_WORK && size < RUN_BYTES_MAX &&
-                          (records[n] = take_earliest(state, readers, n_readers)) != NULL;
+                          (records[n] = take_earliest(state, readers, n_readers)) != nullptr;
          n++)
         size += records[n]->size;
     for (uint32_t at = 0; at < n; end_slice(state))
@@ -107,7 +107,7 @@ static void find_anchored_edge(const struct merged_state *state, const struct ha
     const struct merged_feed *feed = merged_find(state, id);
     struct anchored old;
 
-    if (feed != NULL && anchored_decode(feed->anchored, &old))
+    if (feed != nullptr && anchored_decode(feed->anchored, &old))
         *ret_edge = old.edge;
     else
         feed_edge_init(ret_edge);

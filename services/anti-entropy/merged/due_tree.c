@@ -32,7 +32,7 @@ static void refresh(struct treap_node *node)
 
     due->lowest_stamp = due->stamp;
     for (size_t i = 0; i < 2; i++)
-        if (node->children[i] != NULL &&
+        if (node->children[i] != nullptr &&
             due_of(node->children[i])->lowest_stamp < due->lowest_stamp)
             due->lowest_stamp = due_of(node->children[i])->lowest_stamp;
 }
@@ -41,7 +41,7 @@ static const struct treap_rules rules = {compare, refresh};
 
 void due_tree_set(struct treap_node **tree, struct span key, uint64_t stamp, uint64_t priority)
 {
-    struct due_key *due = mem_resize(NULL, sizeof(*due) + key.size);
+    struct due_key *due = mem_resize(nullptr, sizeof(*due) + key.size);
 
     *due = (struct due_key){.node.priority = priority, .stamp = stamp, .key_size = key.size};
     memcpy(due->key, key.data, key.size);
@@ -55,7 +55,7 @@ void due_tree_remove(struct treap_node **tree, struct span key)
 
 struct span due_tree_next(const struct treap_node *tree, struct span after, uint64_t stamp)
 {
-    for (; tree != NULL && due_of(tree)->lowest_stamp <= stamp; tree = tree->children[1]) {
+    for (; tree != nullptr && due_of(tree)->lowest_stamp <= stamp; tree = tree->children[1]) {
         if (entry_key_cmp(key_of(tree), after) <= 0)
             continue;
         const struct span lower = due_tree_next(tree->children[0], after, stamp);
@@ -64,15 +64,15 @@ struct span due_tree_next(const struct treap_node *tree, struct span after, uint
         if (due_of(tree)->stamp <= stamp)
             return key_of(tree);
     }
-    return span_of(NULL, 0);
+    return span_of(nullptr, 0);
 }
 
 void due_tree_destroy(struct treap_node **tree)
 {
-    if (*tree == NULL)
+    if (*tree == nullptr)
         return;
     due_tree_destroy(&(*tree)->children[0]);
     due_tree_destroy(&(*tree)->children[1]);
     free(due_of(*tree));
-    *tree = NULL;
+    *tree = nullptr;
 }

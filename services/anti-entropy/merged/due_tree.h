@@ -2,7 +2,7 @@
  * due_tree - an ordered set of keys, each with a stamp, that finds the next key whose stamp is at
  * most a given one in logarithmic time.
  *
- * It is a treap in which each node knows the lowest stamp below it. NULL is the empty tree.
+ * It is a treap in which each node knows the lowest stamp below it. nullptr is the empty tree.
  */
 #ifndef APM2_MERGED_DUE_TREE_H
 #define APM2_MERGED_DUE_TREE_H

@@ -4,25 +4,25 @@
 #include "common/pure/observe/witness.h"
 
 /* These limit what a liar's claims can make this node write. */
-#define CLAIMS_PER_STEP 8u
-#define STEP_MS 100u
+constexpr unsigned CLAIMS_PER_STEP = 8;
+constexpr unsigned STEP_MS = 100;
 /* The client's second copy usually arrives within this time. */
-#define FIRST_PAUSE_MS 250u
-#define PAUSE_MAX_MS 16000u
+constexpr unsigned FIRST_PAUSE_MS = 250;
+constexpr unsigned PAUSE_MAX_MS = 16000;
 /* A block with the key's rotation may still be on its way. */
-#define UNKNOWN_KEY_MS 3000u
+constexpr unsigned UNKNOWN_KEY_MS = 3000;
 
 /* These limit the work that a liar's reports can cause here and in consensus. */
-#define REPORTS_PER_STEP 64u
-#define ROWS_PER_STEP 256u
+constexpr unsigned REPORTS_PER_STEP = 64;
+constexpr unsigned ROWS_PER_STEP = 256;
 #define BYTES_PER_STEP (128u * KIB)
-#define REPORT_STEP_MS 20u
+constexpr unsigned REPORT_STEP_MS = 20;
 #define BYTES_PER_MS (4u * KIB)
 /* A report is tried first when it has waited so long for the client's other copies. */
-#define YOUNG_GAP_MS 1000u
-#define OVERDUE_GAP_MS 4000u
-#define OLD_GAP_MS 60000u
-#define YOUNG_PAUSE_MS (YOUNG_GAP_MS / 2)
+constexpr unsigned YOUNG_GAP_MS = 1000;
+constexpr unsigned OVERDUE_GAP_MS = 4000;
+constexpr unsigned OLD_GAP_MS = 60000;
+constexpr unsigned YOUNG_PAUSE_MS = YOUNG_GAP_MS / 2;
 
 /* ---- reports ---- */
 

@@ -1,11 +1,11 @@
 #include "services/anti-entropy/merged/feed_pruner.h"
 
-#define BUSY_MS 1000u
-#define IDLE_MS 30000u
+constexpr unsigned BUSY_MS = 1000;
+constexpr unsigned IDLE_MS = 30000;
 /* After an anchor, peers and collectors that are a moment behind still get its records. */
-#define GRACE_MS 3000u
+constexpr unsigned GRACE_MS = 3000;
 /* The event loop has learnt of a floor before the records below it go. */
-#define STEP_MS 50u
+constexpr unsigned STEP_MS = 50;
 #define VACUUM_AFTER_BYTES (1u * MIB)
 
 /* The time that a quorum gave the last anchor, plus how long this process has known that anchor. A

@@ -11,11 +11,11 @@
 #include "services/anti-entropy/merged/conflicts.h"
 
 /* Changes of the same rows within this time are written once. A read writes them at once. */
-#define WRITE_DELAY_MS 500u
+constexpr unsigned WRITE_DELAY_MS = 500;
 /* A write cannot pause. While others may be waiting, it is therefore due after so many rows. */
-#define SHARED_WRITE_ROWS 512u
-#define STUCK_MS 1000u
-#define FEED_JOBS_MAX 65536u
+constexpr unsigned SHARED_WRITE_ROWS = 512;
+constexpr unsigned STUCK_MS = 1000;
+constexpr unsigned FEED_JOBS_MAX = 65536;
 #define SLICE_BYTES_MAX (256u * KIB)
 
 /* ---- tenants ---- */
@@ -63,7 +63,8 @@ static void put_position(struct merged_state *state, struct merged_feed *feed)
 {
     UNCLEARED struct entry_key key;
 
-    feed->merged = feed->jobs.first_undone != NULL ? feed->jobs.first_undone->seq - 1 : feed->read;
+    feed->merged =
+        feed->jobs.first_undone != nullptr ? feed->jobs.first_undone->seq - 1 : feed->read;
     key_of_position(&key, feed);
     cache_put(&state->live, entry_key_span(&key),
               &(struct wire_state_entry){
@@ -81,7 +82,7 @@ static void add_job(struct merged_state *state, struct merged_feed *feed,
 {
     struct decoded_record *decoded = slice_decode(row);
     const bool is_own = decoded->kind == DECODED_OWN;
-    struct span claim = {NULL, 0};
+    struct span claim = {nullptr, 0};
     size_t cursor = 0;
 
     (void)blobs_next(&decoded->carried.claims, &cursor, &claim);
@@ -103,8 +104,8 @@ void live_read_page(struct merged_state *state, struct merged_feed *feed)
     struct entry_key key;
 
     key_of_position(&key, feed);
-    if (feed->jobs.all.first == NULL && cache_get(&state->live, entry_key_span(&key), &position) &&
-        position.total >= feed->read)
+    if (feed->jobs.all.first == nullptr &&
+        cache_get(&state->live, entry_key_span(&key), &position) && position.total >= feed->read)
         take_position(feed, &position); /* its head may have been unreadable at the start */
     struct table_rows rows = merged_records(state, &feed->id, feed->read, feed->size);
     if (rows.n == 0 && feed->read < feed->size)
@@ -112,7 +113,7 @@ void live_read_page(struct merged_state *state, struct merged_feed *feed)
     for (uint32_t i = 0; i < rows.n; i++, feed->read++)
         add_job(state, feed, &rows.at[i]);
     table_rows_release(&rows);
-    if (feed->jobs.first_undone == NULL && feed->merged < feed->read)
+    if (feed->jobs.first_undone == nullptr && feed->merged < feed->read)
         put_position(state, feed);
 }
 
@@ -149,7 +150,7 @@ static struct merge *begin_slice(struct merged_state *state, bool is_told)
     merge->now_ms = merged_wall_ms(state);
     merge->validators[1] = merged_validators(state);
     merge->self = merged_own_mark(state);
-    merge->displaced = is_told ? NULL : conflicts_displaced;
+    merge->displaced = is_told ? nullptr : conflicts_displaced;
     merge->n_late = 0;
     state->live.is_quiet = is_told && !state->has_shown_too_little;
     return merge;
@@ -158,7 +159,7 @@ static struct merge *begin_slice(struct merged_state *state, bool is_told)
 static void end_slice(struct merged_state *state)
 {
     if (state->slicer.merge.n_late > 0 && state->live.is_quiet)
-        state->host.changed(state->host.context, span_of(NULL, 0));
+        state->host.changed(state->host.context, span_of(nullptr, 0));
     conflicts_flush(state);
     if (state->live.n_dirty >= SHARED_WRITE_ROWS && merged_now_ms(state) < state->shared_until_ms)
         cache_flush(&state->live);
@@ -172,12 +173,12 @@ static void reload(struct merged_state *state, const struct merged_feed *feed,
 {
     const struct merge_job *last = job;
 
-    for (const struct merge_job *next; (next = backlog_next(last)) != NULL &&
+    for (const struct merge_job *next; (next = backlog_next(last)) != nullptr &&
                                        next->seq == last->seq + 1 &&
                                        last->seq - job->seq < SLICE_WORK;)
         last = next;
     struct table_rows rows = merged_records(state, &feed->id, job->seq - 1, last->seq);
-    for (uint32_t i = 0; i < rows.n && job != NULL; i++, job = backlog_next(job))
+    for (uint32_t i = 0; i < rows.n && job != nullptr; i++, job = backlog_next(job))
         backlog_hold(&state->backlog, job, slice_decode(&rows.at[i]));
     table_rows_release(&rows);
 }
@@ -189,14 +190,14 @@ static uint32_t gather(struct merged_state *state, const struct merged_feed *fee
     size_t n_bytes = 0;
 
     for (struct merge_job *job = backlog_first(queue);
-         job != NULL && n < SLICE_WORK && n_bytes < SLICE_BYTES_MAX &&
+         job != nullptr && n < SLICE_WORK && n_bytes < SLICE_BYTES_MAX &&
          job->is_told == backlog_first(queue)->is_told;
          job = backlog_next(job)) {
-        if (job->decoded == NULL) {
+        if (job->decoded == nullptr) {
             reload(state, feed, job);
             n_bytes += SLICE_BYTES_MAX / 16;
         }
-        if (job->decoded == NULL)
+        if (job->decoded == nullptr)
             break;
         ret_records[n++] = job->decoded;
         n_bytes += job->size;
@@ -272,7 +273,7 @@ void live_release(struct merged_state *state)
 bool live_step(struct merged_state *state)
 {
     const uint64_t now_ms = merged_now_ms(state);
-    struct merge_queue *next = NULL;
+    struct merge_queue *next = nullptr;
 
     if (state->is_changing || !tables_are_good(state->tables))
         return false;
@@ -280,17 +281,17 @@ bool live_step(struct merged_state *state)
     if (state->merge_ms != 0 && now_ms >= state->merge_ms)
         read_next_feed(state, now_ms);
     state->lag_ms = 0;
-    for (struct list_link *at = state->backlog.queues.first; at != NULL; at = at->next) {
+    for (struct list_link *at = state->backlog.queues.first; at != nullptr; at = at->next) {
         struct merge_queue *queue = OWNER_OF(at, struct merge_queue, in_turn);
         const struct merge_job *first = backlog_first(queue);
         if (now_ms > first->came_ms + state->lag_ms && !first->is_told)
             state->lag_ms = now_ms - first->came_ms;
-        if (next == NULL && now_ms >= queue->stuck_until_ms)
+        if (next == nullptr && now_ms >= queue->stuck_until_ms)
             next = queue;
     }
-    if (next != NULL)
+    if (next != nullptr)
         (void)live_merge_queue(state, next);
-    if (next != NULL || state->released.size > 0 || state->is_restoring ||
+    if (next != nullptr || state->released.size > 0 || state->is_restoring ||
         (state->merge_ms != 0 && now_ms >= state->merge_ms))
         return true;
     if (now_ms >= state->written_ms + WRITE_DELAY_MS)
@@ -306,11 +307,11 @@ static bool load_position(void *context, const struct table_row *row,
     struct merged_state *state = context;
     struct merged_feed *feed = row->key.size == 1 + sizeof(struct hash)
                                    ? merged_find(state, (const void *)(row->key.data + 1))
-                                   : NULL;
+                                   : nullptr;
 
     if (row->key.size == 1)
         state->live.n_rows = entry->count; /* the census of cache.h */
-    if (feed != NULL) {
+    if (feed != nullptr) {
         take_position(feed, entry);
         feed->is_matched = feed->size >= feed->anchored_size;
     }
@@ -390,7 +391,7 @@ void live_rebuild(struct merged_state *state)
         state->feeds[i]->told = state->feeds[i]->merged;
     tables_hide_live(state->tables);
     live_load(state, false);
-    state->host.changed(state->host.context, span_of(NULL, 0));
+    state->host.changed(state->host.context, span_of(nullptr, 0));
     merged_clear(state, LAYER_LIVE);
     tables_commit(state->tables);
 }

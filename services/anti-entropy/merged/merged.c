@@ -7,7 +7,7 @@
 #include "common/pure/observe/merge_upkeep.h"
 
 /* Records that wait so long share their writes. A read does not wait. */
-#define MERGE_DELAY_MS 500u
+constexpr unsigned MERGE_DELAY_MS = 500;
 
 uint64_t merged_now_ms(const struct merged_state *state)
 {
@@ -112,7 +112,7 @@ struct merged_feed *merged_find(const struct merged_state *state, const struct h
 {
     const uint32_t at = place_of(state, id);
 
-    return at < state->n_feeds && hash_eq(&state->feeds[at]->id, id) ? state->feeds[at] : NULL;
+    return at < state->n_feeds && hash_eq(&state->feeds[at]->id, id) ? state->feeds[at] : nullptr;
 }
 
 /* Otherwise a liar could anchor values in a joint namespace before that is created. */
@@ -137,7 +137,7 @@ struct merged_feed *merged_feed(struct merged_state *state, const struct wire_fe
     const uint32_t at = place_of(state, &id);
     struct merged_feed *feed = merged_find(state, &id);
 
-    if (feed != NULL || state->n_feeds == N_ELEMENTS(state->feeds))
+    if (feed != nullptr || state->n_feeds == N_ELEMENTS(state->feeds))
         return feed;
     feed = mem_new(1, sizeof(*feed));
     *feed = (struct merged_feed){.id = id,
@@ -162,7 +162,7 @@ void merged_take_feed(struct merged_state *state, const struct durable_feed *dur
     struct merged_feed *feed =
         has_head ? merged_feed(state, &head) : merged_find(state, &durable->id);
 
-    if (feed == NULL)
+    if (feed == nullptr)
         return;
     if (feed->size < feed->anchored_size && head.size > feed->size)
         state->progress_ms = now_ms;

@@ -132,7 +132,7 @@ void merged_emit(struct merged_state *state, struct to_loop message);
 void merged_send(struct merged_state *state, uint32_t to, enum wire_id id, const void *message);
 void merged_strike(struct merged_state *state, uint32_t peer, const char *what);
 struct merged_feed *merged_find(const struct merged_state *state, const struct hash *id);
-/* Known or new. NULL: there are too many. */
+/* Known or new. nullptr: there are too many. */
 struct merged_feed *merged_feed(struct merged_state *state, const struct wire_feed_head *head);
 void merged_take_config(struct merged_state *state, const struct worker_config *config);
 void merged_take_feed(struct merged_state *state, const struct durable_feed *durable);

@@ -6,9 +6,9 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/observe/merge.h"
 
-#define CHEAP_ROWS_MAX 16u
-#define READ_AHEAD_SLICES_MAX 8u
-#define UNUSED_SLICES_MAX 512u
+constexpr unsigned CHEAP_ROWS_MAX = 16;
+constexpr unsigned READ_AHEAD_SLICES_MAX = 8;
+constexpr unsigned UNUSED_SLICES_MAX = 512;
 
 static uint64_t hash_of(const struct prefix_index *index, struct span prefix)
 {
@@ -21,13 +21,13 @@ static uint64_t hash_of(const struct prefix_index *index, struct span prefix)
 static struct indexed_prefix *look_up(const struct prefix_index *index, struct span prefix,
                                       uint64_t hash)
 {
-    for (struct hash_link *at = hash_table_find(&index->table, hash); at != NULL;
+    for (struct hash_link *at = hash_table_find(&index->table, hash); at != nullptr;
          at = hash_table_next(at)) {
         struct indexed_prefix *found = OWNER_OF(at, struct indexed_prefix, link);
         if (span_eq(span_of(found->bytes, found->size), prefix))
             return found;
     }
-    return NULL;
+    return nullptr;
 }
 
 struct indexed_prefix *prefix_index_find(struct prefix_index *index, struct span prefix)
@@ -35,8 +35,8 @@ struct indexed_prefix *prefix_index_find(struct prefix_index *index, struct span
     const uint64_t hash = hash_of(index, prefix);
     struct indexed_prefix *found = look_up(index, prefix, hash);
 
-    if (found == NULL) {
-        found = mem_resize(NULL, sizeof(*found) + prefix.size);
+    if (found == nullptr) {
+        found = mem_resize(nullptr, sizeof(*found) + prefix.size);
         *found = (struct indexed_prefix){.link.key = hash, .size = prefix.size};
         memcpy(found->bytes, prefix.data, prefix.size);
         hash_table_add(&index->table, &found->link);
@@ -51,7 +51,7 @@ struct indexed_prefix *prefix_index_find(struct prefix_index *index, struct span
 struct indexed_prefix *prefix_index_expected(const struct prefix_index *index,
                                              const struct indexed_prefix *after)
 {
-    return OWNER_OF(after != NULL ? after->in_expected.next : index->expected.first,
+    return OWNER_OF(after != nullptr ? after->in_expected.next : index->expected.first,
                     struct indexed_prefix, in_expected);
 }
 
@@ -63,7 +63,7 @@ size_t prefix_index_holders(struct prefix_index *index, struct span key,
     for (size_t i = index->table.n > 0 ? merge_prefixes(key, sizes) : 0; i-- > 0;) {
         const struct span prefix = span_of(key.data, sizes[i]);
         ret_holders[n] = look_up(index, prefix, hash_of(index, prefix));
-        n += ret_holders[n] != NULL;
+        n += ret_holders[n] != nullptr;
     }
     return n;
 }
@@ -82,7 +82,7 @@ static void free_prefix(struct hash_link *link)
 /* What was read ahead waits for the next turn of its report. */
 static uint64_t slices_kept(const struct indexed_prefix *prefix)
 {
-    if (prefix->n_rows_read > CHEAP_ROWS_MAX || prefix->unread != NULL)
+    if (prefix->n_rows_read > CHEAP_ROWS_MAX || prefix->unread != nullptr)
         return UNUSED_SLICES_MAX;
     return prefix->is_complete && !prefix->was_searched ? READ_AHEAD_SLICES_MAX : 0;
 }
@@ -90,7 +90,7 @@ static uint64_t slices_kept(const struct indexed_prefix *prefix)
 void prefix_index_end_slice(struct prefix_index *index)
 {
     index->slice++;
-    for (struct list_link *at = index->all.first, *next; at != NULL; at = next) {
+    for (struct list_link *at = index->all.first, *next; at != nullptr; at = next) {
         struct indexed_prefix *prefix = OWNER_OF(at, struct indexed_prefix, in_all);
         next = at->next;
         list_remove(&prefix->in_expected);

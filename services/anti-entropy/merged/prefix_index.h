@@ -17,7 +17,7 @@ struct indexed_prefix {
     struct list_link in_all, in_expected;
     struct treap_node *keys; /* a due_tree */
     bool is_complete, was_searched;
-    struct entry_key *unread; /* where reading goes on; NULL: at the prefix */
+    struct entry_key *unread; /* where reading goes on; nullptr: at the prefix */
     uint64_t n_rows_read, used_in_slice;
     size_t size;
     uint8_t bytes[];
@@ -35,7 +35,8 @@ struct prefix_index {
 
 /* Known, or new and unread. */
 struct indexed_prefix *prefix_index_find(struct prefix_index *index, struct span prefix);
-/* The prefix in `expected` after that one, or the first after NULL. NULL: there is no further one.
+/* The prefix in `expected` after that one, or the first after nullptr. nullptr: there is no further
+ * one.
  */
 struct indexed_prefix *prefix_index_expected(const struct prefix_index *index,
                                              const struct indexed_prefix *after);

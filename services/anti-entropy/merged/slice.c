@@ -4,11 +4,11 @@
 #include "common/pure/observe/witness.h"
 
 /* For a report's signature and claim. */
-#define REPORT_WORK 2
+constexpr int REPORT_WORK = 2;
 
 struct decoded_record *slice_decode(const struct table_row *row)
 {
-    struct decoded_record *decoded = mem_resize(NULL, sizeof(*decoded) + row->bytes.size);
+    struct decoded_record *decoded = mem_resize(nullptr, sizeof(*decoded) + row->bytes.size);
 
     *decoded =
         (struct decoded_record){.kind = DECODED_FORGED, .leaf = row->leaf, .size = row->bytes.size};
@@ -145,7 +145,7 @@ uint32_t slice_merge(struct slicer *slicer, struct decoded_record *const *record
         progress->cursor = progress->index = 0;
         progress->has_waiting = false;
     }
-    cache->read_ahead = NULL;
-    cache->reader = cache->budget = NULL;
+    cache->read_ahead = nullptr;
+    cache->reader = cache->budget = nullptr;
     return slice.at;
 }

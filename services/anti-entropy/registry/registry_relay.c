@@ -8,8 +8,8 @@
 #include "common/platform/service/admin_json.h"
 
 /* A registry first asks its consensus for what is new. */
-#define REGISTRY_ANSWER_MS 3000u
-#define PEER_ANSWER_MS 4000u
+constexpr unsigned REGISTRY_ANSWER_MS = 3000;
+constexpr unsigned PEER_ANSWER_MS = 4000;
 
 /* ---- this node's questions ---- */
 
@@ -18,7 +18,7 @@ static void refuse(struct registry_relay *relay, uint64_t ticket, enum apm_err e
     struct buf text;
 
     buf_init(&text, KIB);
-    admin_error_body(&text, why, NULL);
+    admin_error_body(&text, why, nullptr);
     admin_answer(relay->env->admin, ticket, err, buf_span(&text));
     buf_release(&text);
 }
@@ -54,7 +54,7 @@ void registry_relay_begin(struct registry_relay *relay, uint64_t ticket, struct 
     char name[ID_BYTES_MAX + 1] = "";
     json_t *json = admin_args(args);
     char *inner = json_dumps(json_object_get(json, "args"), JSON_COMPACT);
-    bool is_complete = json_field_text(json, "peer", name, sizeof(name)) && inner != NULL &&
+    bool is_complete = json_field_text(json, "peer", name, sizeof(name)) && inner != nullptr &&
                        strlen(inner) <= REGISTRY_ARGS_BYTES_MAX;
     uint32_t peer = feed_roster_index_of(relay->roster, log_text(name));
 
@@ -103,7 +103,7 @@ static void on_offered(void *arg, enum apm_err err, const json_t *body)
 {
     struct registry_relay *relay = arg;
     struct relay_waiting *waiting = &relay->waiting[relay->served];
-    char *text = err == APM_OK ? json_dumps(body, JSON_COMPACT) : NULL;
+    char *text = err == APM_OK ? json_dumps(body, JSON_COMPACT) : nullptr;
     struct wire_registry_answer answer = {waiting->request, log_text(text)};
 
     if (answer.body.size > JSON_BYTES_MAX)

@@ -38,7 +38,7 @@ struct registry_relay {
     } waiting[VALIDATORS_MAX];
 };
 
-WARN_UNUSED enum apm_err registry_relay_start(struct registry_relay *relay);
+[[nodiscard]] enum apm_err registry_relay_start(struct registry_relay *relay);
 void registry_relay_stop(struct registry_relay *relay);
 /* The query "registry" of the local socket: {"peer", "args"}. The answer is that of the peer's
  * registry, or {"unreachable": why}. */

@@ -8,8 +8,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/fold/fold.h"
 
-#define STILL_MS 2000u
-#define UNCOUNTED_MAX_MS 30000u
+constexpr unsigned STILL_MS = 2000;
+constexpr unsigned UNCOUNTED_MAX_MS = 30000;
 
 static char *conflicts_path(const struct conflict_tally *tally)
 {

@@ -61,7 +61,7 @@ static void heal(struct feed_audit *audit, uint64_t now_ms)
     replicator_tell_feed(audit->replicator, audit->damaged);
     if (audit->damaged == &audit->replicator->exchange.feeds.slots[audit->at])
         next_feed(audit);
-    audit->damaged = NULL;
+    audit->damaged = nullptr;
 }
 
 static enum feed_held why_held(void *audit, const struct wire_feed_record *record)
@@ -111,7 +111,7 @@ static struct feed *damaged_at_load(const struct feeds *feeds)
     for (uint32_t i = 0; i < feeds->n; i++)
         if (feeds->by_id[i]->is_damaged)
             return feeds->by_id[i];
-    return NULL;
+    return nullptr;
 }
 
 void feed_audit_turn(struct feed_audit *audit, uint64_t now_ms)
@@ -119,9 +119,9 @@ void feed_audit_turn(struct feed_audit *audit, uint64_t now_ms)
     if (audit->is_reading || now_ms < audit->due_ms || !feed_store_is_up(audit->store))
         return;
     struct feed *found = damaged_at_load(&audit->replicator->exchange.feeds);
-    if (audit->damaged != NULL)
+    if (audit->damaged != nullptr)
         heal(audit, now_ms);
-    else if (found != NULL)
+    else if (found != nullptr)
         note_damage(audit, found, 0);
     else
         read_on(audit, now_ms);
@@ -136,12 +136,12 @@ uint64_t feed_audit_deadline_ms(const struct feed_audit *audit)
 
 uint64_t feed_audit_wait_ms(const struct feed_audit *audit, uint64_t now_ms)
 {
-    return audit->damaged != NULL && now_ms > audit->found_ms ? now_ms - audit->found_ms : 0;
+    return audit->damaged != nullptr && now_ms > audit->found_ms ? now_ms - audit->found_ms : 0;
 }
 
 void feed_audit_leave(struct feed_audit *audit, const struct feed *feed)
 {
     audit->is_stale = true;
     if (audit->damaged == feed)
-        audit->damaged = NULL;
+        audit->damaged = nullptr;
 }

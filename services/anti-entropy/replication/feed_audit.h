@@ -30,7 +30,7 @@ struct feed_audit {
     bool is_stale;                     /* the feed was set back during the read */
     bool is_reading;
     uint64_t due_ms;
-    struct feed *damaged; /* waits until it may be fetched anew; NULL: none */
+    struct feed *damaged; /* waits until it may be fetched anew; nullptr: none */
     uint64_t found_ms;
     uint64_t n_damaged; /* since the start */
 };

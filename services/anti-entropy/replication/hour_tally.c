@@ -1,6 +1,6 @@
 #include "services/anti-entropy/replication/hour_tally.h"
 
-#define MINUTE_MS 60000u
+constexpr unsigned MINUTE_MS = 60000;
 
 void hour_tally_add(struct hour_tally *tally, uint64_t n, uint64_t wall_ms)
 {

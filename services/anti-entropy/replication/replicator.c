@@ -68,7 +68,8 @@ static void on_read(void *context, enum apm_err err, const struct store_chunk *c
 
 static bool read_records(struct replicator *replicator, const struct exchange_action *action)
 {
-    const struct store_chunk_reader reader = {&replicator->servings[action->peer], on_read, NULL};
+    const struct store_chunk_reader reader = {&replicator->servings[action->peer], on_read,
+                                              nullptr};
 
     return feed_store_read_chunk(replicator->store, &action->read.id, action->read.from_seq,
                                  &reader) == APM_OK;

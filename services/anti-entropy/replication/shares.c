@@ -2,7 +2,7 @@
 
 #include "common/platform/os/log.h"
 
-#define SHARES_PERIOD_MS 1000u
+constexpr unsigned SHARES_PERIOD_MS = 1000;
 
 uint64_t shares_used(const struct shares *shares, uint32_t validator, enum feed_share share)
 {

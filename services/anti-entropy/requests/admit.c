@@ -12,20 +12,20 @@
 
 /* A tenant is slowed down once it has so much room, or work of this age, waiting at this node. */
 #define AHEAD_BYTES_MAX (4u * MIB)
-#define AHEAD_MS_MAX 1000u
+constexpr unsigned AHEAD_MS_MAX = 1000;
 /* The records of all tenants share the feeds, where a large one cannot be sliced. */
 #define CONTENDED_AHEAD_BYTES_MAX (900u * KIB)
-#define CONTENDED_MS 2000u
+constexpr unsigned CONTENDED_MS = 2000;
 /* All nodes then need about so many times as long for a large report as this one took to write it.
  */
-#define REST_FACTOR 8u
-#define REST_MS_MAX 500u
+constexpr unsigned REST_FACTOR = 8;
+constexpr unsigned REST_MS_MAX = 500;
 #define LARGE_BYTES (256u * KIB)
-#define PATIENCE_MS 2000u
+constexpr unsigned PATIENCE_MS = 2000;
 /* A report that is older on its arrival probably comes from a slow clock. */
-#define EARLY_STAMP_MS 100u
+constexpr unsigned EARLY_STAMP_MS = 100;
 /* The room of an item beside its bytes, at most. */
-#define ITEM_ROOM_MAX 800u
+constexpr unsigned ITEM_ROOM_MAX = 800;
 
 struct admission {
     struct admitter *admitter;
@@ -80,7 +80,7 @@ static enum apm_err check_report(struct admission *self)
     const struct span bytes = self->request->relay.report;
     const char *flaw = report_summarise(bytes, &checked->report, &checked->summary);
 
-    if (flaw != NULL)
+    if (flaw != nullptr)
         return explain(&self->detail, APM_ERR_BAD_INPUT, "%s", flaw);
     checked->id = report_id(bytes);
     if (!slice_verify(&self->state->verified, &self->state->config.chain, &checked->id,
@@ -130,7 +130,7 @@ static enum apm_err check_once(struct admission *self)
 
 static uint64_t room_of_queue(const struct merge_queue *queue)
 {
-    return queue != NULL ? queue->n_bytes + queue->n_items * ITEM_ROOM_MAX : 0;
+    return queue != nullptr ? queue->n_bytes + queue->n_items * ITEM_ROOM_MAX : 0;
 }
 
 static bool is_large(const struct admission *self)
@@ -178,7 +178,7 @@ static enum apm_err keep_pace(struct admission *self)
     const struct tenant_backlog queued =
         awaited_of_tenant(self->state, self->report->space, self->awaited.tenant);
     struct merge_queue *queue = queued.accepted_here;
-    if (queue != NULL && clock_mono_ms() >= queue->stuck_until_ms &&
+    if (queue != nullptr && clock_mono_ms() >= queue->stuck_until_ms &&
         (room_of_queue(queue) > ahead_max ||
          clock_mono_ms() > backlog_first(queue)->came_ms + AHEAD_MS_MAX)) {
         /* Other nodes' copies must not fall behind, or each removal is written twice. */
@@ -320,7 +320,7 @@ static enum apm_err admit_with(struct admission *self, struct span payer)
 static enum apm_err admit(struct admission *self)
 {
     const struct blobs *payers = &self->request->payers;
-    struct span payer = {NULL, 0};
+    struct span payer = {nullptr, 0};
     size_t cursor = 0;
 
     if (self->state->is_changing || (payers->n > 0 && !self->state->slicer.merge.is_lawful))

@@ -6,7 +6,7 @@
 #include "common/platform/proof/proof.h"
 #include "common/pure/base/must.h"
 
-_Static_assert((ENTRY_BUCKETS & (ENTRY_BUCKETS - 1)) == 0, "the buckets form a full binary tree");
+static_assert((ENTRY_BUCKETS & (ENTRY_BUCKETS - 1)) == 0, "the buckets form a full binary tree");
 
 json_t *entry_paths_add(struct entry_paths *batch, const struct table_row *row)
 {

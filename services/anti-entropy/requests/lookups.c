@@ -9,7 +9,7 @@
 #include "common/platform/os/log.h"
 
 #define SIDES_BYTES_MAX (64u * KIB)
-#define CONFLICTS_AT_ONCE 256u
+constexpr unsigned CONFLICTS_AT_ONCE = 256;
 #define FILE_PIECE_BYTES (384u * KIB)
 
 /* ---- conflicts ---- */
@@ -20,11 +20,11 @@ static void add_conflict(struct reading *reading, struct span object, uint64_t s
     json_t *winner = values_of(reading, object), *sides = json_array();
     struct wire_state_entry lost = {.op = 0};
 
-    for (size_t i = 0, size = 0; winner != NULL && i < rows.n && size < SIDES_BYTES_MAX; i++) {
+    for (size_t i = 0, size = 0; winner != nullptr && i < rows.n && size < SIDES_BYTES_MAX; i++) {
         if (wire_decode_as(WIRE_state_entry, rows.at[i].bytes, &lost) != WIRE_OK)
             continue;
         json_t *side = entry_side_json(&lost);
-        size += json_dumpb(side, NULL, 0, JSON_COMPACT);
+        size += json_dumpb(side, nullptr, 0, JSON_COMPACT);
         /* An anchor may have chosen the value that had lost here. */
         if (json_u64(side, "time_ms") != json_u64(winner, "time_ms") ||
             !json_equal(json_object_get(side, "value"), json_object_get(winner, "value")))
@@ -108,8 +108,7 @@ enum apm_err lookup_late(struct reading *reading)
 
 /* ---- files ---- */
 
-static bool add_piece(void *context, const struct table_row *row,
-                      const struct wire_state_entry *entry)
+static bool add_piece(void *context, const struct table_row *, const struct wire_state_entry *entry)
 {
     struct reading *reading = context;
     const uint64_t offset = json_u64(reading->args, "offset");
@@ -117,7 +116,6 @@ static bool add_piece(void *context, const struct table_row *row,
     struct entry_key key;
     struct hash digest;
 
-    (void)row;
     if (!json_field_hex(reading->args, "sha256", sizeof(digest), &digest) ||
         !span_eq(entry->file, hash_span(&digest)))
         return true;

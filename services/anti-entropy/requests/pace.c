@@ -1,11 +1,11 @@
 #include "services/anti-entropy/requests/pace.h"
 
-#define ANCHOR_WORK 1000000u
-#define SLOWING_WORK 1500000u
+constexpr unsigned ANCHOR_WORK = 1000000;
+constexpr unsigned SLOWING_WORK = 1500000;
 /* A tenant with less has not caused the delay. */
-#define TENANT_WORK_MIN 50000u
-#define MS_PER_WORK 1u
-#define BURST_MS 100u
+constexpr unsigned TENANT_WORK_MIN = 50000;
+constexpr unsigned MS_PER_WORK = 1;
+constexpr unsigned BURST_MS = 100;
 
 bool pace_allows(const struct tenant_pace *pace, uint64_t now_ms)
 {

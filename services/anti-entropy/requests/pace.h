@@ -8,7 +8,6 @@
 #ifndef APM2_REQUESTS_PACE_H
 #define APM2_REQUESTS_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct pace_facts {

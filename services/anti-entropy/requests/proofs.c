@@ -5,19 +5,19 @@
 #include "common/platform/os/mem.h"
 #include "services/anti-entropy/requests/entry_paths.h"
 
-#define ANCHOR_WAIT_MS 20000u
-#define PROOF_WAIT_MS 8000u
+constexpr unsigned ANCHOR_WAIT_MS = 20000;
+constexpr unsigned PROOF_WAIT_MS = 8000;
 /* Clients that want proofs cause an anchor at most this often. */
-#define PROOF_GAP_MS 4000u
+constexpr unsigned PROOF_GAP_MS = 4000;
 /* A proof is made in slices, between which other requests are served. A slice reads about so many
  * leaves and so many rows. */
-#define SLICE_LEAVES 2048u
-#define SLICE_ROWS 512u
-#define FIRST_BATCH 4u
-#define PAGE_SLICES 8u
+constexpr unsigned SLICE_LEAVES = 2048;
+constexpr unsigned SLICE_ROWS = 512;
+constexpr unsigned FIRST_BATCH = 4;
+constexpr unsigned PAGE_SLICES = 8;
 #define PAGE_BYTES (512u * KIB)
 /* No file has room for so many entries, so the search for unanchored ones ends there. */
-#define LOOKED_ROWS_MAX 32768u
+constexpr unsigned LOOKED_ROWS_MAX = 32768;
 
 struct proof_progress {
     enum { PHASE_LOOK, PHASE_AWAIT_ANCHOR, PHASE_PROVE } phase;
@@ -175,7 +175,7 @@ static void prove_slice(struct reading *reading, struct proof_progress *progress
     progress->batch_max = n_affordable < ENTRY_PATHS_MAX ? n_affordable : ENTRY_PATHS_MAX;
     progress->n_slices += slice.batch.n > 0;
     for (uint32_t i = 0; i < slice.batch.n; i++)
-        progress->n_bytes += json_dumpb(slice.batch.entries[i], NULL, 0, JSON_COMPACT);
+        progress->n_bytes += json_dumpb(slice.batch.entries[i], nullptr, 0, JSON_COMPACT);
     if (!tables_are_good(reading->state->tables))
         progress->anchor = 0; /* the slice is incomplete, so the next try begins again */
 }
@@ -202,7 +202,7 @@ static enum apm_err refuse_absent(struct reading *reading)
         return explain(&reading->detail, APM_ERR_NOT_CURRENT,
                        "no anchor holds this observation yet: that needs a quorum");
     return explain(&reading->detail, APM_ERR_NOT_FOUND, "nobody has observed %s%s",
-                   json_object_get(reading->args, "slot") != NULL ? "this member of " : "",
+                   json_object_get(reading->args, "slot") != nullptr ? "this member of " : "",
                    json_text(reading->args, "id"));
 }
 
@@ -243,7 +243,7 @@ static bool select_member(struct reading *reading)
 {
     struct hash slot;
 
-    if (json_object_get(reading->args, "slot") == NULL)
+    if (json_object_get(reading->args, "slot") == nullptr)
         return true;
     if (fold_rule_of(reading->kind) != FOLD_SET ||
         !json_field_hex(reading->args, "slot", sizeof(slot), &slot))
@@ -270,7 +270,7 @@ enum apm_err lookup_proof(struct reading *reading)
     reading->waits = reading->state->is_adopting;
     if (reading->waits)
         return APM_OK;
-    if (request->proof == NULL) {
+    if (request->proof == nullptr) {
         request->proven = json_array();
         request->proof = mem_new(1, sizeof(*request->proof));
         *request->proof = (struct proof_progress){

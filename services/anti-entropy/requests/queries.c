@@ -13,9 +13,9 @@
 #include "services/anti-entropy/requests/usage.h"
 #include "services/anti-entropy/requests/values.h"
 
-#define PAGE_VALUES_MAX 1000u
+constexpr unsigned PAGE_VALUES_MAX = 1000;
 /* So long a query waits for a state that is being loaded, merged or fetched. */
-#define PATIENCE_MS 3000u
+constexpr unsigned PATIENCE_MS = 3000;
 
 static const struct operation {
     const char *name;
@@ -27,8 +27,8 @@ static const struct operation {
     {"conflicts", lookup_conflicts, "conflicts"},
     {"late", lookup_late, "late"},
     {"usage", usage_list, "usage"},
-    {"file", lookup_file, NULL},
-    {"anchor", lookup_anchor, NULL},
+    {"file", lookup_file, nullptr},
+    {"anchor", lookup_anchor, nullptr},
     {"proof", lookup_proof, "entries"},
 };
 
@@ -69,7 +69,7 @@ static enum apm_err read_state(struct reading *reading)
         if (++operation == operations + N_ELEMENTS(operations))
             return explain(&reading->detail, APM_ERR_BAD_INPUT,
                            REFUSAL_UNKNOWN_OP_TEXT "this node knows no such query");
-    if (operation->list != NULL)
+    if (operation->list != nullptr)
         json_object_set(reading->answer, operation->list, reading->list);
     enum apm_err err = select_keys(reading);
     if (err == APM_OK)
@@ -81,7 +81,7 @@ static enum apm_err read_state(struct reading *reading)
     return err;
 }
 
-/* Returns why the state cannot be read now, or NULL. */
+/* Returns why the state cannot be read now, or nullptr. */
 static const char *find_hindrance(const struct queries *queries)
 {
     const struct merged_state *state = queries->state;
@@ -113,7 +113,7 @@ enum request_step queries_answer(struct queries *queries, struct request *reques
     struct merged_state *state = queries->state;
 
     state->shared_until_ms = merged_now_ms(state) + MERGED_SHARED_MS;
-    if (request->args == NULL)
+    if (request->args == nullptr)
         request->args = admin_args(request->relay.args);
     struct reading reading = {.state = state,
                               .follower = queries->follower,
@@ -124,16 +124,16 @@ enum request_step queries_answer(struct queries *queries, struct request *reques
                               .answer = json_object(),
                               .list = json_array()};
     const char *hindrance = find_hindrance(queries);
-    const bool is_merging = hindrance == NULL && !merge_awaited(state, request);
+    const bool is_merging = hindrance == nullptr && !merge_awaited(state, request);
     if (is_merging)
         hindrance = "this node is still merging its stored observations: see apm2 sync status";
     const bool was_damaged = state->live.is_damaged;
     state->live.is_damaged = false;
-    enum apm_err err = hindrance == NULL ? read_state(&reading) : APM_OK;
-    if (hindrance == NULL && (state->live.is_damaged || !tables_are_good(state->tables)))
+    enum apm_err err = hindrance == nullptr ? read_state(&reading) : APM_OK;
+    if (hindrance == nullptr && (state->live.is_damaged || !tables_are_good(state->tables)))
         hindrance = "this node cannot read its stored observations just now";
     state->live.is_damaged |= was_damaged;
-    if (hindrance != NULL) {
+    if (hindrance != nullptr) {
         err = explain(&reading.detail,
                       tables_are_good(state->tables) ? APM_ERR_BUSY : APM_ERR_DB_UNREACHABLE, "%s",
                       hindrance);
@@ -142,8 +142,9 @@ enum request_step queries_answer(struct queries *queries, struct request *reques
         request->tried_ms = clock_mono_ms();
     }
     /* Pages are measured in this form. Clients escape hidden characters when they show them. */
-    char *text = err == APM_OK && !reading.waits ? json_dumps(reading.answer, JSON_COMPACT) : NULL;
-    if (text != NULL && strlen(text) > JSON_BYTES_MAX)
+    char *text =
+        err == APM_OK && !reading.waits ? json_dumps(reading.answer, JSON_COMPACT) : nullptr;
+    if (text != nullptr && strlen(text) > JSON_BYTES_MAX)
         err = explain(
             &reading.detail, APM_ERR_TOO_LARGE,
             "the answer has more than 1 MiB: a proof of that size needs a client newer than 0.3.0");

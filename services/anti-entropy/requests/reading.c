@@ -4,7 +4,7 @@
 
 void reading_add(struct reading *reading, json_t *item)
 {
-    reading->n_bytes += json_dumpb(item, NULL, 0, JSON_COMPACT);
+    reading->n_bytes += json_dumpb(item, nullptr, 0, JSON_COMPACT);
     json_array_append_new(reading->list, item);
 }
 

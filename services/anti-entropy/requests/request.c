@@ -40,7 +40,7 @@ void request_reply_error(const struct merged_host *host, const struct request *r
     struct buf body;
 
     buf_init(&body, 4u * KIB);
-    admin_error_body(&body, text, NULL);
+    admin_error_body(&body, text, nullptr);
     request_reply(host, request, err, buf_span(&body));
     buf_release(&body);
 }

@@ -5,10 +5,10 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 
-#define SERVING_MS 2u
-#define RUNNING_MAX 8u
+constexpr unsigned SERVING_MS = 2;
+constexpr unsigned RUNNING_MAX = 8;
 /* A turn with more pauses than this is a long read. */
-#define SHORT_TURN_PAUSES_MAX 8u
+constexpr unsigned SHORT_TURN_PAUSES_MAX = 8;
 
 struct tenant_requests {
     struct list_link link;
@@ -43,10 +43,10 @@ void requests_add(struct requests *requests, const struct client_request *messag
     struct request *request = request_new(message);
     struct tenant_requests *own = tenant_of(requests->tenants.first);
 
-    while (own != NULL && own->tenant != request->relay.tenant)
+    while (own != nullptr && own->tenant != request->relay.tenant)
         own = tenant_of(own->link.next);
     admit_note_tenant(requests->admitter, request->relay.tenant);
-    if (own == NULL) {
+    if (own == nullptr) {
         own = mem_new(1, sizeof(*own));
         own->tenant = request->relay.tenant;
         list_prepend(&requests->tenants, &own->link);
@@ -58,11 +58,12 @@ static bool is_ready(struct tenant_requests *own, uint64_t now_ms)
 {
     if (own->is_running || now_ms < own->rests_until_ms)
         return false;
-    if (own->woken.first == NULL && own->parked.first != NULL && now_ms >= own->wake_ms) {
+    if (own->woken.first == nullptr && own->parked.first != nullptr && now_ms >= own->wake_ms) {
         list_append_all(&own->woken, &own->parked);
         own->woken_ms = now_ms;
     }
-    return own->fresh.first != NULL || own->unfinished.first != NULL || own->woken.first != NULL;
+    return own->fresh.first != nullptr || own->unfinished.first != nullptr ||
+           own->woken.first != nullptr;
 }
 
 /* Whatever has paused for a long read, such as an anchor, cannot go on until that has ended. Its
@@ -83,7 +84,7 @@ static enum request_step attempt(struct requests *requests, struct tenant_reques
     requests->n_running--;
     own->is_running = false;
     const uint64_t ended_ms = clock_mono_ms(), took_ms = ended_ms - began_ms;
-    if (outer != NULL)
+    if (outer != nullptr)
         outer->others_ms += took_ms;
     if (turn.n_pauses > SHORT_TURN_PAUSES_MAX)
         own->rests_until_ms = ended_ms + took_ms - turn.others_ms;
@@ -96,7 +97,7 @@ static void take_turn(struct requests *requests, struct tenant_requests *own)
 
     do
         list = lists[own->next_list++ % N_ELEMENTS(lists)];
-    while (list->first == NULL);
+    while (list->first == nullptr);
     struct request *request = take_first(list);
     const enum request_step step = attempt(requests, own, request);
     if (step == REQUEST_ENDED)
@@ -117,11 +118,11 @@ static uint32_t survey(struct requests *requests, struct tenant_requests **ret_f
     uint32_t n = 0;
 
     requests->has_parked = false;
-    for (struct tenant_requests *at = tenant_of(requests->tenants.first), *next; at != NULL;
+    for (struct tenant_requests *at = tenant_of(requests->tenants.first), *next; at != nullptr;
          at = next) {
         next = tenant_of(at->link.next);
         const bool is_due = is_ready(at, now_ms);
-        const bool waits = at->parked.first != NULL || now_ms < at->rests_until_ms;
+        const bool waits = at->parked.first != nullptr || now_ms < at->rests_until_ms;
         if (is_due && n++ == 0)
             *ret_first = at;
         requests->has_parked |= waits;
@@ -138,10 +139,10 @@ static uint32_t survey(struct requests *requests, struct tenant_requests **ret_f
 void requests_serve(struct requests *requests)
 {
     const uint64_t until_ms = clock_mono_ms() + SERVING_MS;
-    struct tenant_requests *first = NULL;
+    struct tenant_requests *first = nullptr;
     const uint32_t n_ready = survey(requests, &first);
 
-    if (requests->turn != NULL)
+    if (requests->turn != nullptr)
         requests->turn->n_pauses++;
     for (uint32_t n = 0; requests->n_running < RUNNING_MAX && survey(requests, &first) > 0 &&
                          (n < n_ready || clock_mono_ms() < until_ms);
@@ -151,11 +152,11 @@ void requests_serve(struct requests *requests)
 
 void requests_release(struct requests *requests)
 {
-    while (requests->tenants.first != NULL) {
+    while (requests->tenants.first != nullptr) {
         struct tenant_requests *own = tenant_of(list_take(&requests->tenants));
         struct list *const lists[] = {&own->fresh, &own->unfinished, &own->woken, &own->parked};
         for (size_t i = 0; i < N_ELEMENTS(lists); i++)
-            while (lists[i]->first != NULL)
+            while (lists[i]->first != nullptr)
                 request_destroy(take_first(lists[i]));
         free(own);
     }

@@ -19,7 +19,7 @@ struct requests {
     struct queries *queries;
 
     struct list tenants;        /* in turn */
-    struct request_turn *turn;  /* the innermost one; NULL: none */
+    struct request_turn *turn;  /* the innermost one; nullptr: none */
     uint32_t n_running;         /* more than one between the pages of a long read */
     bool has_ready, has_parked; /* after requests_serve */
 };

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 
 /* Enough for a full report of removals, with a dozen rows each. */
-#define EXTRA_SEARCH_PAGES 24
+constexpr int EXTRA_SEARCH_PAGES = 24;
 /* Repeats may take this part of a quota beyond it. */
-#define REPEATS_PART 8u
+constexpr unsigned REPEATS_PART = 8;
 
 static struct wire_state_entry row_at(struct merged_state *state, const struct entry_key *key)
 {
@@ -192,7 +192,7 @@ static bool fits_share(struct merged_state *state, struct span space,
     uint64_t taken = usage_of_account(state, space, payer, 0).of_share;
 
     entry_key_usage(&key, span_of(state->config.name, strlen(state->config.name)),
-                    span_of(NULL, 0));
+                    span_of(nullptr, 0));
     const uint64_t carried = row_at(state, &key).total;
     if (claim_n_accounts(&payer->claim) == 0 && room.of_share > room.of_quota && carried > taken)
         taken = carried;

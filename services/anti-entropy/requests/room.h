@@ -29,9 +29,9 @@ struct room room_at_most(const struct wire_signed_report *report);
 struct room room_needed(struct merged_state *state, const struct wire_signed_report *report,
                         const struct room_payer *payer);
 /* QUOTA, or BUSY for the share. */
-WARN_UNUSED enum apm_err room_check(struct merged_state *state, struct span space,
-                                    const struct room_payer *payer, struct room room,
-                                    struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err room_check(struct merged_state *state, struct span space,
+                                      const struct room_payer *payer, struct room room,
+                                      struct error_detail *ret_detail);
 /* The row of RANGE_USAGE, or zeros. */
 struct wire_state_entry room_usage_of(struct merged_state *state, struct span space,
                                       const struct key *key);

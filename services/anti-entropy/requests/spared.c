@@ -1,6 +1,6 @@
 #include "services/anti-entropy/requests/spared.h"
 
-#define ROWS_MAX 1000u
+constexpr unsigned ROWS_MAX = 1000;
 
 struct search {
     uint64_t stamp, writer; /* of the removal */
@@ -9,12 +9,10 @@ struct search {
 };
 
 /* A program's own later write may overtake its removal, and is meant to stay. */
-static bool look_at(void *context, const struct table_row *row,
-                    const struct wire_state_entry *entry)
+static bool look_at(void *context, const struct table_row *, const struct wire_state_entry *entry)
 {
     struct search *search = context;
 
-    (void)row;
     search->is_found |=
         entry_newest_stamp(entry) > search->stamp && entry->writer != search->writer;
     return !search->is_found && ++search->n_rows < ROWS_MAX;

@@ -4,7 +4,7 @@
 #include "common/pure/observe/claim.h"
 
 /* Each row may take two more reads of the database, during which other requests wait. */
-#define PAGE_ROWS_MAX 64u
+constexpr unsigned PAGE_ROWS_MAX = 64;
 
 struct usage_scan {
     struct reading *reading;

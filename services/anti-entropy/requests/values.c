@@ -6,7 +6,7 @@
 #include "common/pure/base/must.h"
 
 /* A page that finds nothing of its kind still ends after so many entries. */
-#define SCANNED_MAX 20000u
+constexpr unsigned SCANNED_MAX = 20000;
 #define DEFECTS_BYTES_MAX (64u * KIB)
 
 struct kept_entry {
@@ -56,7 +56,7 @@ static bool replaces_shown(const struct tally *tally, const struct wire_state_en
 
 static json_t *measured(struct tally *tally, json_t *json)
 {
-    tally->n_bytes += json_dumpb(json, NULL, 0, JSON_COMPACT | JSON_ENCODE_ANY) + 1;
+    tally->n_bytes += json_dumpb(json, nullptr, 0, JSON_COMPACT | JSON_ENCODE_ANY) + 1;
     return json;
 }
 
@@ -85,9 +85,9 @@ static void end_slot(struct tally *tally)
         json_array_append_new(tally->members, measured(tally, entry_value_json(best)));
     if (tally->rule == FOLD_ONCE && !is_first && tally->n_bytes < DEFECTS_BYTES_MAX)
         json_object_set_new(tally->defects, name.text, measured(tally, entry_side_json(best)));
-    if (tally->versions != NULL &&
+    if (tally->versions != nullptr &&
         (tally->rule == FOLD_SET || tally->n_bytes < READING_PAGE_BYTES) &&
-        json_object_get(tally->versions, name.text) == NULL)
+        json_object_get(tally->versions, name.text) == nullptr)
         json_object_set_new(tally->versions, name.text,
                             measured(tally, json_of_hex(best->source.b, sizeof(best->source.b))));
     buf_clear(&tally->best.bytes);
@@ -113,7 +113,7 @@ static json_t *describe(const struct tally *tally)
                                                 "decreases", (json_int_t)tally->decreases));
     json_object_set_new(value, "updated_ms",
                         json_integer((json_int_t)feed_hlc_ms(tally->newest_stamp)));
-    for (void *at = json_object_iter(tally->defects); at != NULL;
+    for (void *at = json_object_iter(tally->defects); at != nullptr;
          at = json_object_iter_next(tally->defects, at)) {
         const struct hash own = entry_slot(shown);
         if (strcmp(json_object_iter_key(at), hash_to_text(&own).text) != 0)
@@ -131,7 +131,7 @@ static json_t *describe(const struct tally *tally)
                                       json_of_hex(file->file.data, file->file.size), "size",
                                       (json_int_t)file->file_size, "time_ms",
                                       (json_int_t)feed_hlc_ms(file->stamp)));
-    if (tally->versions != NULL)
+    if (tally->versions != nullptr)
         json_object_set(value, "versions", tally->versions);
     return value;
 }
@@ -139,17 +139,17 @@ static json_t *describe(const struct tally *tally)
 static void end_object(struct tally *tally, bool is_partial)
 {
     end_slot(tally);
-    json_t *value = tally->shown.bytes.size > 0 ? describe(tally) : NULL;
+    json_t *value = tally->shown.bytes.size > 0 ? describe(tally) : nullptr;
     if (is_partial)
         json_object_set_new(value, "partial", json_true());
-    if (value != NULL && tally->is_single)
+    if (value != nullptr && tally->is_single)
         tally->single = value;
-    else if (value != NULL)
+    else if (value != nullptr)
         reading_add(tally->reading, value);
     json_decref(tally->members);
     json_decref(tally->defects);
     json_decref(tally->versions);
-    tally->members = tally->defects = tally->versions = NULL;
+    tally->members = tally->defects = tally->versions = nullptr;
     buf_release(&tally->best.bytes);
     buf_release(&tally->shown.bytes);
     buf_release(&tally->with_file.bytes);
@@ -181,9 +181,9 @@ static bool take_entry(void *context, const struct table_row *row,
             return stop_at(tally, object);
         entry_key_set(&tally->object, object);
         tally->rule = fold_rule_of(entry->kind);
-        tally->members = tally->rule == FOLD_SET ? json_array() : NULL;
-        tally->defects = tally->rule == FOLD_ONCE ? json_object() : NULL;
-        tally->versions = json_flag(tally->reading->args, "versions") ? json_object() : NULL;
+        tally->members = tally->rule == FOLD_SET ? json_array() : nullptr;
+        tally->defects = tally->rule == FOLD_ONCE ? json_object() : nullptr;
+        tally->versions = json_flag(tally->reading->args, "versions") ? json_object() : nullptr;
     }
     tally->n_scanned++;
     if (!reading_wants(tally->reading, object))
@@ -206,13 +206,12 @@ static bool take_entry(void *context, const struct table_row *row,
     return true;
 }
 
-static bool count_held(void *context, const struct table_row *row,
+static bool count_held(void *context, const struct table_row *,
                        const struct wire_state_entry *entry)
 {
     struct tally *tally = context;
     struct entry_key key;
 
-    (void)row;
     entry_key_object(&key, RANGE_VALUE, entry);
     const bool is_wanted = reading_wants(tally->reading, entry_key_span(&key));
     tally->n_records += is_wanted;

@@ -7,7 +7,7 @@
 #include "services/anti-entropy/requests/reading.h"
 
 enum apm_err values_list(struct reading *reading);
-/* A new reference; NULL: the object of this key has no value. */
+/* A new reference; nullptr: the object of this key has no value. */
 json_t *values_of(struct reading *reading, struct span object);
 
 #endif

@@ -10,7 +10,7 @@
 #include "common/platform/proof/entry_json.h"
 #include "services/anti-entropy/requests/values.h"
 
-#define HOLD_MAX_MS 10000u
+constexpr unsigned HOLD_MAX_MS = 10000;
 
 void watch_changed(struct changes *changes, struct span key)
 {
@@ -29,7 +29,7 @@ void watch_changed(struct changes *changes, struct span key)
 static bool read_cursor(struct reading *reading, uint64_t *ret_at, bool *ret_is_listing)
 {
     const struct changes *changes = reading->changes;
-    char *end = NULL;
+    char *end = nullptr;
 
     if (strtoull(json_text(reading->args, "cursor"), &end, 16) != changes->era || *end != '.')
         return false;
@@ -64,7 +64,7 @@ static uint64_t read_changes(struct reading *reading, uint64_t at)
     for (const uint64_t end = changes->n; at < end && changes->n - at <= WATCH_CHANGES; at++) {
         struct span object = buf_span(&changes->objects[at % WATCH_CHANGES]);
         if (!reading_wants(reading, object) ||
-            json_object_getn(told, (const char *)object.data, object.size) != NULL)
+            json_object_getn(told, (const char *)object.data, object.size) != nullptr)
             continue;
         if (reading_is_full(reading))
             break;
@@ -72,7 +72,7 @@ static uint64_t read_changes(struct reading *reading, uint64_t at)
         entry_key_set(&copy, object);
         object = entry_key_span(&copy);
         json_t *value = values_of(reading, object);
-        reading_add(reading, value != NULL ? value : removal_of(object));
+        reading_add(reading, value != nullptr ? value : removal_of(object));
         json_object_setn_new_nocheck(told, (const char *)object.data, object.size, json_true());
     }
     json_decref(told);

@@ -15,10 +15,10 @@ struct batch *batch_new(struct feed *feed)
 
 struct batch *batch_of_change(enum batch_kind kind, struct feed *feed)
 {
-    struct batch *batch = feed != NULL ? batch_new(feed) : mem_new(1, sizeof(*batch));
+    struct batch *batch = feed != nullptr ? batch_new(feed) : mem_new(1, sizeof(*batch));
 
     batch->kind = kind;
-    if (feed != NULL) {
+    if (feed != nullptr) {
         memcpy(batch->head, feed->head, feed->head_size);
         batch->head_size = feed->head_size;
     }
@@ -27,11 +27,11 @@ struct batch *batch_of_change(enum batch_kind kind, struct feed *feed)
 
 void batch_destroy(struct batch **batch)
 {
-    if (*batch == NULL)
+    if (*batch == nullptr)
         return;
     buf_release(&(*batch)->records);
     free(*batch);
-    *batch = NULL;
+    *batch = nullptr;
 }
 
 struct span batch_head(const struct batch *batch)

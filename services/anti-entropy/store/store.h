@@ -87,15 +87,15 @@ struct store_filter {
     struct span space, kind, key;
 };
 
-WARN_UNUSED enum apm_err feed_store_list(struct feed_store *store,
-                                         const struct store_filter *filter,
-                                         const struct store_reader *reader);
-WARN_UNUSED enum apm_err feed_store_get(struct feed_store *store, const struct hash *feed,
-                                        uint64_t seq, const struct store_reader *reader);
+[[nodiscard]] enum apm_err feed_store_list(struct feed_store *store,
+                                           const struct store_filter *filter,
+                                           const struct store_reader *reader);
+[[nodiscard]] enum apm_err feed_store_get(struct feed_store *store, const struct hash *feed,
+                                          uint64_t seq, const struct store_reader *reader);
 /* The newest of a feed under this kind and key. */
-WARN_UNUSED enum apm_err feed_store_find_newest(struct feed_store *store, const struct hash *feed,
-                                                const struct store_filter *filter,
-                                                const struct store_reader *reader);
+[[nodiscard]] enum apm_err feed_store_find_newest(struct feed_store *store, const struct hash *feed,
+                                                  const struct store_filter *filter,
+                                                  const struct store_reader *reader);
 /* The last record or report of each object, and of once: its value: zeros if there is none. */
 struct store_winner {
     struct hash id;
@@ -104,13 +104,14 @@ struct store_winner {
 };
 struct store_winner_reader {
     void *context;
-    /* `winners` is NULL unless `err` is OK. */
+    /* `winners` is nullptr unless `err` is OK. */
     void (*winners)(void *context, enum apm_err err, const struct store_winner *winners,
                     uint32_t n);
 };
-WARN_UNUSED enum apm_err feed_store_find_winners(struct feed_store *store,
-                                                 const struct wire_feed_record *records, uint32_t n,
-                                                 const struct store_winner_reader *reader);
+[[nodiscard]] enum apm_err feed_store_find_winners(struct feed_store *store,
+                                                   const struct wire_feed_record *records,
+                                                   uint32_t n,
+                                                   const struct store_winner_reader *reader);
 /* Every record up to this arrival is durable. */
 uint64_t feed_store_arrived(const struct feed_store *store);
 /* Records of telemetry up to this arrival may have been dropped or skipped. */
@@ -119,8 +120,8 @@ void feed_store_note_dropped(struct feed_store *store, uint64_t arrival);
 /* Arrivals leap at random with each start. A cursor from before a restore, or of another node, is
  * therefore the arrival of no record. False: feed_store_find_arrival has to tell. */
 bool feed_store_knows_cursor(const struct feed_store *store, uint64_t cursor);
-WARN_UNUSED enum apm_err feed_store_find_arrival(struct feed_store *store, uint64_t arrival,
-                                                 const struct store_reader *reader);
+[[nodiscard]] enum apm_err feed_store_find_arrival(struct feed_store *store, uint64_t arrival,
+                                                   const struct store_reader *reader);
 
 /* Records from `from_seq` on, to the furthest head that max_bytes allow, or the next one.
  * `chunk` comes once: OK with records and head, NOT_FOUND, or DB_UNREACHABLE. */
@@ -137,9 +138,9 @@ struct store_chunk_reader {
      * column beside a record is not what follows from the record. */
     enum feed_held (*held)(void *context, const struct wire_feed_record *record);
 };
-WARN_UNUSED enum apm_err feed_store_read_chunk(struct feed_store *store, const struct hash *feed,
-                                               uint64_t from_seq,
-                                               const struct store_chunk_reader *reader);
+[[nodiscard]] enum apm_err feed_store_read_chunk(struct feed_store *store, const struct hash *feed,
+                                                 uint64_t from_seq,
+                                                 const struct store_chunk_reader *reader);
 
 /* ---- committed blocks (block_v1) ---- */
 
@@ -153,13 +154,13 @@ struct store_range {
     uint64_t max_blocks;
     uint64_t max_bytes; /* the first always comes */
 };
-WARN_UNUSED enum apm_err feed_store_read_range(struct feed_store *store,
-                                               const struct store_range *range,
-                                               const struct store_block_reader *reader);
+[[nodiscard]] enum apm_err feed_store_read_range(struct feed_store *store,
+                                                 const struct store_range *range,
+                                                 const struct store_block_reader *reader);
 
 /* ---- the ledger (ledger_view.h) ---- */
 
-/* One of them is called, once; its second argument is NULL unless `err` is OK. */
+/* One of them is called, once; its second argument is nullptr unless `err` is OK. */
 struct store_ledger_reader {
     void *context;
     void (*points)(void *context, enum apm_err err, const struct ledger_view_points *points);
@@ -170,23 +171,23 @@ struct store_ledger_reader {
     void (*floor)(void *context, enum apm_err err, const uint64_t *height);
 };
 /* The height up to which the ledger is pruned. */
-WARN_UNUSED enum apm_err feed_store_read_floor(struct feed_store *store,
-                                               const struct store_ledger_reader *reader);
+[[nodiscard]] enum apm_err feed_store_read_floor(struct feed_store *store,
+                                                 const struct store_ledger_reader *reader);
 /* As a ledger_query asks: 1..LEDGER_POINTS_MAX points. */
-WARN_UNUSED enum apm_err feed_store_read_points(struct feed_store *store,
-                                                const struct wire_ledger_query *query,
-                                                const struct store_ledger_reader *reader);
-WARN_UNUSED enum apm_err feed_store_read_proven(struct feed_store *store, uint64_t height,
-                                                const struct store_ledger_reader *reader);
+[[nodiscard]] enum apm_err feed_store_read_points(struct feed_store *store,
+                                                  const struct wire_ledger_query *query,
+                                                  const struct store_ledger_reader *reader);
+[[nodiscard]] enum apm_err feed_store_read_proven(struct feed_store *store, uint64_t height,
+                                                  const struct store_ledger_reader *reader);
 /* Of all namespaces of `names`, after this height. The names are borrowed until the callback. */
-WARN_UNUSED enum apm_err feed_store_read_heads(struct feed_store *store, const struct ledger *names,
-                                               uint64_t height,
-                                               const struct store_ledger_reader *reader);
-WARN_UNUSED enum apm_err feed_store_read_block_records(struct feed_store *store, struct span space,
-                                                       uint64_t height,
-                                                       const struct store_ledger_reader *reader);
+[[nodiscard]] enum apm_err feed_store_read_heads(struct feed_store *store,
+                                                 const struct ledger *names, uint64_t height,
+                                                 const struct store_ledger_reader *reader);
+[[nodiscard]] enum apm_err feed_store_read_block_records(struct feed_store *store,
+                                                         struct span space, uint64_t height,
+                                                         const struct store_ledger_reader *reader);
 /* Are the blocks up to this height stored? */
-WARN_UNUSED enum apm_err feed_store_read_bodies(struct feed_store *store, uint64_t height,
-                                                const struct store_ledger_reader *reader);
+[[nodiscard]] enum apm_err feed_store_read_bodies(struct feed_store *store, uint64_t height,
+                                                  const struct store_ledger_reader *reader);
 
 #endif

@@ -28,7 +28,7 @@ static void on_points(void *context, enum apm_err err, const struct db_rows *row
 
     if (err == APM_OK)
         points = ledger_view_points_of(rows);
-    slot.ledger.points(slot.ledger.context, err, err == APM_OK ? &points : NULL);
+    slot.ledger.points(slot.ledger.context, err, err == APM_OK ? &points : nullptr);
 }
 
 enum apm_err feed_store_read_points(struct feed_store *store, const struct wire_ledger_query *query,
@@ -45,7 +45,7 @@ static void on_proven(void *context, enum apm_err err, const struct db_rows *row
 
     if (err == APM_OK)
         proven = ledger_view_proven_of(rows);
-    slot.ledger.proven(slot.ledger.context, err, err == APM_OK ? &proven : NULL);
+    slot.ledger.proven(slot.ledger.context, err, err == APM_OK ? &proven : nullptr);
 }
 
 enum apm_err feed_store_read_proven(struct feed_store *store, uint64_t height,
@@ -62,7 +62,7 @@ static void on_heads(void *context, enum apm_err err, const struct db_rows *rows
 
     if (err == APM_OK)
         ledger_view_heads_of(rows, slot.names, &heads);
-    slot.ledger.heads(slot.ledger.context, err, err == APM_OK ? &heads : NULL);
+    slot.ledger.heads(slot.ledger.context, err, err == APM_OK ? &heads : nullptr);
 }
 
 enum apm_err feed_store_read_heads(struct feed_store *store, const struct ledger *names,
@@ -84,7 +84,7 @@ static void on_records(void *context, enum apm_err err, const struct db_rows *ro
 
     if (err == APM_OK)
         records = ledger_view_records_of(rows);
-    slot.ledger.records(slot.ledger.context, err, err == APM_OK ? &records : NULL);
+    slot.ledger.records(slot.ledger.context, err, err == APM_OK ? &records : nullptr);
 }
 
 enum apm_err feed_store_read_block_records(struct feed_store *store, struct span space,
@@ -102,7 +102,7 @@ static void on_bodies(void *context, enum apm_err err, const struct db_rows *row
 
     if (err == APM_OK)
         bodies = ledger_view_bodies_of(rows);
-    slot.ledger.bodies(slot.ledger.context, err, err == APM_OK ? &bodies : NULL);
+    slot.ledger.bodies(slot.ledger.context, err, err == APM_OK ? &bodies : nullptr);
 }
 
 enum apm_err feed_store_read_bodies(struct feed_store *store, uint64_t height,
@@ -117,7 +117,7 @@ static void on_floor(void *context, enum apm_err err, const struct db_rows *rows
     struct read_slot slot = feed_store_end_read(context);
     const uint64_t height = err == APM_OK ? ledger_floor_height_of(rows) : 0;
 
-    slot.ledger.floor(slot.ledger.context, err, err == APM_OK ? &height : NULL);
+    slot.ledger.floor(slot.ledger.context, err, err == APM_OK ? &height : nullptr);
 }
 
 enum apm_err feed_store_read_floor(struct feed_store *store,

@@ -5,9 +5,9 @@
 #include "common/platform/os/mem.h"
 
 #define FENCE "apm2-anti-entropy"
-#define SCHEMA_MIN 16u
+constexpr unsigned SCHEMA_MIN = 16;
 /* Half a million starts keep the arrivals below 2^53, which every reader of JSON holds exactly. */
-#define LEAP_MAX (UINT64_C(1) << 35)
+constexpr uint64_t LEAP_MAX = UINT64_C(1) << 35;
 
 #define IF_FENCED DB_IF_FENCED(FENCE)
 #define RECORD_COLUMNS "arrival, feed, seq, held, hlc, record"
@@ -205,16 +205,15 @@ static void on_writer_up(void *context)
     }
     store->is_loading = true;
     db_send(store->writer, ledger_read_chain(), on_chain, store);
-    db_run(store->writer, &(struct db_call){STORE_GET_FEEDS, 0, NULL, on_feeds, store});
-    db_run(store->writer, &(struct db_call){STORE_GET_ARRIVED, 0, NULL, on_arrived, store});
+    db_run(store->writer, &(struct db_call){STORE_GET_FEEDS, 0, nullptr, on_feeds, store});
+    db_run(store->writer, &(struct db_call){STORE_GET_ARRIVED, 0, nullptr, on_arrived, store});
     db_flush(store->writer);
 }
 
-static void on_writer_down(void *context, enum apm_err err)
+static void on_writer_down(void *context, enum apm_err)
 {
     struct feed_store *store = context;
 
-    (void)err;
     store->n_sent = 0; /* all of it again */
 }
 
@@ -256,12 +255,12 @@ struct feed_store *feed_store_new(const struct store_config *config,
 
 void feed_store_destroy(struct feed_store **store)
 {
-    if (*store == NULL)
+    if (*store == nullptr)
         return;
     db_group_release(&(*store)->group);
     write_release(*store);
     free(*store);
-    *store = NULL;
+    *store = nullptr;
 }
 
 bool feed_store_is_loaded(const struct feed_store *store)

@@ -9,7 +9,7 @@ static struct read_slot *free_slot(struct feed_store *store)
     for (uint32_t i = 0; i < STORE_READS_MAX; i++)
         if (!store->reads[i].is_active)
             return &store->reads[i];
-    return NULL;
+    return nullptr;
 }
 
 enum apm_err feed_store_start_read(struct feed_store *store, const struct read_slot *wanted,
@@ -19,7 +19,7 @@ enum apm_err feed_store_start_read(struct feed_store *store, const struct read_s
 
     if (!feed_store_is_up(store))
         return APM_ERR_DB_UNREACHABLE;
-    if (slot == NULL)
+    if (slot == nullptr)
         return APM_ERR_BUSY;
     *slot = *wanted;
     slot->is_active = true;
@@ -121,7 +121,7 @@ static void on_winners(void *context, enum apm_err err, const struct db_rows *ro
     MUST(n <= CHUNK_RECORDS_MAX);
     for (uint32_t i = 0; i < n; i++)
         winners[i] = winner_of(rows, i);
-    slot.winners.winners(slot.winners.context, err, err == APM_OK ? winners : NULL, n);
+    slot.winners.winners(slot.winners.context, err, err == APM_OK ? winners : nullptr, n);
 }
 
 enum apm_err feed_store_find_winners(struct feed_store *store,
@@ -196,12 +196,12 @@ static void on_chunk(void *context, enum apm_err err, const struct db_rows *rows
     struct buf records;
 
     if (n == 0) {
-        slot.chunk.chunk(slot.chunk.context, err == APM_OK ? APM_ERR_NOT_FOUND : err, NULL);
+        slot.chunk.chunk(slot.chunk.context, err == APM_OK ? APM_ERR_NOT_FOUND : err, nullptr);
         return;
     }
-    for (uint32_t i = 0; slot.chunk.held != NULL && i < n; i++)
+    for (uint32_t i = 0; slot.chunk.held != nullptr && i < n; i++)
         if (!follows_from_record(&slot.chunk, rows, i)) {
-            slot.chunk.chunk(slot.chunk.context, APM_ERR_CORRUPT, NULL);
+            slot.chunk.chunk(slot.chunk.context, APM_ERR_CORRUPT, nullptr);
             return;
         }
     buf_init(&records, CHUNK_ROOM_BYTES);
@@ -222,7 +222,7 @@ static void on_chunk(void *context, enum apm_err err, const struct db_rows *rows
 enum apm_err feed_store_read_chunk(struct feed_store *store, const struct hash *feed,
                                    uint64_t from_seq, const struct store_chunk_reader *reader)
 {
-    enum store_statement statement = reader->held != NULL ? STORE_AUDIT_CHUNK : STORE_GET_CHUNK;
+    enum store_statement statement = reader->held != nullptr ? STORE_AUDIT_CHUNK : STORE_GET_CHUNK;
     const struct db_query query =
         DB_QUERY(&feed_store_statements[statement], db_hash(feed), db_u64(from_seq),
                  db_u64(CHUNK_RECORDS_MAX), db_u64(CHUNK_BYTES_MAX));

@@ -78,9 +78,9 @@ struct store_marks {
 struct store_marks feed_store_marks_of(const struct wire_feed_record *record, struct span bytes);
 
 /* Sends a read, or says why not. `wanted` becomes the slot, which is the context of `done`. */
-WARN_UNUSED enum apm_err feed_store_start_read(struct feed_store *store,
-                                               const struct read_slot *wanted,
-                                               struct db_query query, db_done *done);
+[[nodiscard]] enum apm_err feed_store_start_read(struct feed_store *store,
+                                                 const struct read_slot *wanted,
+                                                 struct db_query query, db_done *done);
 /* What was wanted. The slot is free then, so that the callbacks may ask for more. */
 struct read_slot feed_store_end_read(void *context);
 

@@ -10,7 +10,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/fold/fold.h"
 
-#define BATCHES_PER_WRITE 16u
+constexpr unsigned BATCHES_PER_WRITE = 16;
 
 void write_init(struct feed_store *store)
 {
@@ -50,7 +50,7 @@ static struct batch *take_first(struct feed_store *store)
 
 void write_release(struct feed_store *store)
 {
-    while (store->queue.first != NULL) {
+    while (store->queue.first != nullptr) {
         struct batch *batch = take_first(store);
         batch_destroy(&batch);
     }
@@ -110,7 +110,7 @@ static void add_record(struct feed_store *store, const struct batch *batch, uint
 static void run(struct feed_store *store, enum store_statement statement,
                 const struct db_param *params, uint32_t n)
 {
-    db_run(store->writer, &(struct db_call){statement, n, params, NULL, NULL});
+    db_run(store->writer, &(struct db_call){statement, n, params, nullptr, nullptr});
 }
 
 static void put_records(struct feed_store *store, const struct batch *batch, struct db_param epoch)
@@ -178,12 +178,11 @@ static void on_fence(void *context, enum apm_err err, const struct db_rows *rows
     store->is_fence_held = err == APM_OK && db_rows_n(rows) == 1;
 }
 
-static void on_commit(void *context, enum apm_err err, const struct db_rows *rows)
+static void on_commit(void *context, enum apm_err err, const struct db_rows *)
 {
     struct feed_store *store = context;
     uint32_t n = store->n_sent;
 
-    (void)rows;
     if (err != APM_OK)
         return; /* unknown: on_writer_down lets all of it run again */
     if (!store->is_fence_held) {
@@ -209,7 +208,7 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
 
 static void change(struct feed_store *store, struct db_query query)
 {
-    db_send(store->writer, query, NULL, NULL);
+    db_send(store->writer, query, nullptr, nullptr);
 }
 
 static void put_batch(struct feed_store *store, struct batch *batch, struct db_param epoch)
@@ -249,7 +248,7 @@ static void put_batch(struct feed_store *store, struct batch *batch, struct db_p
 
 void write_resume(struct feed_store *store)
 {
-    if (store->queue.first == NULL || store->n_sent > 0 || store->group.failure != APM_OK ||
+    if (store->queue.first == nullptr || store->n_sent > 0 || store->group.failure != APM_OK ||
         !store->is_loaded || !db_is_up(store->writer))
         return;
     struct db_param epoch = db_u64(db_fence_epoch(store->writer));
@@ -257,7 +256,7 @@ void write_resume(struct feed_store *store)
     store->is_fence_held = false;
     db_begin(store->writer);
     db_run(store->writer, &(struct db_call){STORE_HOLD_FENCE, 1, &epoch, on_fence, store});
-    for (struct list_link *at = store->queue.first; at != NULL && n < BATCHES_PER_WRITE;
+    for (struct list_link *at = store->queue.first; at != nullptr && n < BATCHES_PER_WRITE;
          at = at->next, n++)
         put_batch(store, OWNER_OF(at, struct batch, link), epoch);
     store->n_sent = n;
@@ -271,7 +270,7 @@ bool feed_store_has_room(const struct feed_store *store)
 
 bool feed_store_is_idle(const struct feed_store *store)
 {
-    return store->queue.first == NULL;
+    return store->queue.first == nullptr;
 }
 
 void feed_store_put(struct feed_store *store, struct batch *batch)

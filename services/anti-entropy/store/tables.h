@@ -32,7 +32,7 @@ struct table_rows {
 };
 void table_rows_release(struct table_rows *rows);
 
-/* Never returns NULL: tables that could not connect have failed. Borrows the arguments. */
+/* Never returns nullptr: tables that could not connect have failed. Borrows the arguments. */
 struct tables *tables_open(const char *conninfo, const char *program, const uint64_t *fence);
 void tables_close(struct tables **tables);
 void tables_fail(struct tables *tables, const char *why);

@@ -3,7 +3,7 @@
 
 #include "services/anti-entropy/core/feeds.h"
 
-#define RECORDS_AT_ONCE 2000u
+constexpr unsigned RECORDS_AT_ONCE = 2000;
 #define TELEMETRY "namespace NOT IN ('" FEEDS_EVIDENCE "', '" FEEDS_GOVERNANCE "')"
 
 /* The time of that head becomes 0, which lets the records up to it go. */

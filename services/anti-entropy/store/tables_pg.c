@@ -71,10 +71,10 @@ struct tables *tables_open(const char *conninfo, const char *program, const uint
 
 void tables_close(struct tables **tables)
 {
-    if (*tables != NULL)
+    if (*tables != nullptr)
         db_console_close(&(*tables)->console);
     free(*tables);
-    *tables = NULL;
+    *tables = nullptr;
 }
 
 void tables_fail(struct tables *tables, const char *why)
@@ -105,7 +105,7 @@ void table_rows_release(struct table_rows *rows)
 
 struct table_rows tables_read(struct tables *tables, struct db_query query)
 {
-    struct db_rows *got = NULL;
+    struct db_rows *got = nullptr;
 
     tables->has_failed = tables->has_failed ||
                          db_console_query(tables->console, &query, &got, &tables->detail) != APM_OK;

@@ -4,8 +4,8 @@
 #include "services/anti-entropy/merged/base.h"
 #include "services/anti-entropy/merged/live.h"
 
-#define BUSY_TURN_MS 50u
-#define IDLE_TURN_MS 1000u
+constexpr unsigned BUSY_TURN_MS = 50;
+constexpr unsigned IDLE_TURN_MS = 1000;
 
 void merger_init(struct merger *merger, struct merged_host host)
 {
@@ -30,7 +30,7 @@ void merger_load(struct merger *merger)
     if (state->config.has_anchors && tables_are_good(state->tables) &&
         !span_eq(merged_validators(state), state->base.is.validators))
         live_rebuild(state);
-    state->host.changed(state->host.context, span_of(NULL, 0));
+    state->host.changed(state->host.context, span_of(nullptr, 0));
     state->is_loaded = tables_are_good(state->tables);
 }
 
@@ -96,7 +96,7 @@ static void take_retired(struct merged_state *state, const struct hash *id)
 {
     struct merged_feed *feed = merged_find(state, id);
 
-    if (feed != NULL)
+    if (feed != nullptr)
         feed->has_left = true;
 }
 
@@ -151,7 +151,7 @@ uint64_t merger_turn(struct merger *merger)
     }
     if (!is_merged)
         return 0;
-    const bool is_busy = state->merge_ms != 0 || state->live.dirty != NULL || is_endorsing ||
+    const bool is_busy = state->merge_ms != 0 || state->live.dirty != nullptr || is_endorsing ||
                          anchorer_is_agreeing(&merger->anchorer) ||
                          follower_is_busy(&merger->follower);
     return is_busy ? BUSY_TURN_MS : IDLE_TURN_MS;

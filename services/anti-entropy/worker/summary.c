@@ -8,8 +8,8 @@
 #include "common/platform/proof/entry_json.h"
 #include "common/platform/proof/proof.h"
 
-#define BEAT_MS 1000u
-#define BUSY_MS 1000u
+constexpr unsigned BEAT_MS = 1000;
+constexpr unsigned BUSY_MS = 1000;
 
 static void read_loads(struct merged_state *state, struct worker_status *status)
 {
@@ -21,7 +21,7 @@ static void read_loads(struct merged_state *state, struct worker_status *status)
         struct entry_key key;
         if (!span_to_text(rows.at[i].key, load->author, sizeof(load->author)))
             continue;
-        entry_key_usage(&key, rows.at[i].key, span_of(NULL, 0));
+        entry_key_usage(&key, rows.at[i].key, span_of(nullptr, 0));
         (void)cache_get(&state->live, entry_key_span(&key), &usage);
         load->retired_bytes = rows.at[i].number;
         load->state_bytes = state->config.has_anchors ? usage.total : 0;
@@ -44,7 +44,7 @@ static json_t *read_forks(struct merged_state *state)
                 forks,
                 json_pack("{s:o, s:o, s:I, s:b, s:[o, o]}", "author", json_of_span(head.author),
                           "namespace", json_of_span(head.space), "found_ms",
-                          (json_int_t)row->number, "settled", feed == NULL || feed->fork_at == 0,
+                          (json_int_t)row->number, "settled", feed == nullptr || feed->fork_at == 0,
                           "heads", proof_base64_json(row->key), proof_base64_json(row->bytes)));
     }
     table_rows_release(&rows);

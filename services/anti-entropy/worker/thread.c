@@ -7,7 +7,7 @@
 #include "common/platform/os/thread.h"
 #include "services/anti-entropy/worker/worker.h"
 
-#define STOP_S 2
+constexpr int STOP_S = 2;
 
 struct worker_thread {
     pthread_t id;
@@ -20,7 +20,7 @@ static void *run(void *argument)
 
     for (uint64_t wait_ms = 0; channel_wait(worker->channel, wait_ms);)
         wait_ms = worker_turn(worker);
-    return NULL;
+    return nullptr;
 }
 
 struct worker_thread *worker_thread_start(struct channel *channel, const char *conninfo,
@@ -33,22 +33,23 @@ struct worker_thread *worker_thread_start(struct channel *channel, const char *c
         return thread;
     worker_destroy(&thread->worker);
     free(thread);
-    return NULL;
+    return nullptr;
 }
 
 bool worker_thread_stop(struct worker_thread **thread)
 {
     struct timespec until;
 
-    if (*thread == NULL)
+    if (*thread == nullptr)
         return true;
     channel_close((*thread)->worker->channel);
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += STOP_S;
-    const bool has_ended = pthread_clockjoin_np((*thread)->id, NULL, CLOCK_MONOTONIC, &until) == 0;
+    const bool has_ended =
+        pthread_clockjoin_np((*thread)->id, nullptr, CLOCK_MONOTONIC, &until) == 0;
     if (has_ended)
         worker_destroy(&(*thread)->worker);
     free(*thread);
-    *thread = NULL;
+    *thread = nullptr;
     return has_ended;
 }

@@ -8,7 +8,7 @@
 
 struct worker_thread;
 
-/* Returns NULL if the system has no thread to give. */
+/* Returns nullptr if the system has no thread to give. */
 struct worker_thread *worker_thread_start(struct channel *channel, const char *conninfo,
                                           const char *node);
 /* Returns false if the thread still waits for a stuck database. It then ends with the process, and

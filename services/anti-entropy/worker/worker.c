@@ -7,7 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "services/anti-entropy/merged/live.h"
 
-#define RECONNECT_MS 300u
+constexpr unsigned RECONNECT_MS = 300;
 
 /* ---- messages ---- */
 
@@ -53,10 +53,10 @@ static struct to_worker *next_message(struct list *messages)
 
 static void take_urgent(struct worker *worker)
 {
-    struct list messages = {NULL, NULL};
+    struct list messages = {nullptr, nullptr};
 
     channel_take_for_worker(worker->channel, &messages);
-    for (struct to_worker *at; (at = next_message(&messages)) != NULL;) {
+    for (struct to_worker *at; (at = next_message(&messages)) != nullptr;) {
         if (is_urgent(at->kind))
             take(worker, at);
         else
@@ -67,10 +67,10 @@ static void take_urgent(struct worker *worker)
 /* What is deferred meanwhile waits for the next turn. */
 static void take_deferred(struct worker *worker)
 {
-    struct list messages = {NULL, NULL};
+    struct list messages = {nullptr, nullptr};
 
     list_append_all(&messages, &worker->deferred);
-    while (messages.first != NULL)
+    while (messages.first != nullptr)
         take(worker, next_message(&messages));
 }
 
@@ -81,15 +81,13 @@ static void emit(void *worker, const struct to_loop *message)
     channel_to_loop(((struct worker *)worker)->channel, message);
 }
 
-static uint64_t now_ms(void *context)
+static uint64_t now_ms(void *)
 {
-    (void)context;
     return clock_mono_ms();
 }
 
-static uint64_t wall_ms(void *context)
+static uint64_t wall_ms(void *)
 {
-    (void)context;
     return clock_wall_ms();
 }
 
@@ -142,14 +140,14 @@ static uint64_t next_turn_ms(const struct worker *worker, uint64_t wait_ms)
     const bool is_pruning = worker->pruner.due_ms < clock_mono_ms() + wait_ms &&
                             worker->pruner.pruned_ms + 1000 > clock_mono_ms();
 
-    if (worker->requests.has_ready || worker->deferred.first != NULL ||
+    if (worker->requests.has_ready || worker->deferred.first != nullptr ||
         (state->is_loaded && state->merge_ms == 1))
         return 0;
     if (wait_ms <= REQUESTS_PARKED_MS)
         return wait_ms;
     if (worker->requests.has_parked)
-        return state->merge_ms != 0 || state->live.dirty != NULL ? REQUESTS_PARKED_MS
-                                                                 : 4 * REQUESTS_PARKED_MS;
+        return state->merge_ms != 0 || state->live.dirty != nullptr ? REQUESTS_PARKED_MS
+                                                                    : 4 * REQUESTS_PARKED_MS;
     return state->is_loaded && (worker->merger.follower.is_importing || is_pruning)
                ? REQUESTS_PARKED_MS
                : wait_ms;
@@ -160,7 +158,7 @@ uint64_t worker_turn(struct worker *worker)
     struct merged_state *state = &worker->merger.state;
     uint64_t wait_ms = RECONNECT_MS;
 
-    if (state->tables == NULL || !tables_are_good(state->tables))
+    if (state->tables == nullptr || !tables_are_good(state->tables))
         reconnect(worker);
     take_urgent(worker);
     take_deferred(worker);
@@ -211,7 +209,7 @@ void worker_destroy(struct worker **worker)
 {
     struct worker *self = *worker;
 
-    while (self->deferred.first != NULL)
+    while (self->deferred.first != nullptr)
         channel_done(self->channel, next_message(&self->deferred));
     requests_release(&self->requests);
     watch_release(&self->queries.changes);
@@ -220,5 +218,5 @@ void worker_destroy(struct worker **worker)
     free(self->conninfo);
     free(self->program);
     free(self);
-    *worker = NULL;
+    *worker = nullptr;
 }

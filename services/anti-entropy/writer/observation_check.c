@@ -18,13 +18,13 @@ static const char *fault_of(const struct wire_observe_put *put, bool has_reports
         return "payload: a counter takes whole numbers from 0 on, up to 9223372036854775807";
     if (feed_share_of(put->space) == SHARE_GOVERNANCE && !notice_is_kind(put->kind))
         return "namespace: " FEEDS_GOVERNANCE " is reserved for proposals and approvals";
-    return put->payload.size == 0 ? "payload: is empty" : NULL;
+    return put->payload.size == 0 ? "payload: is empty" : nullptr;
 }
 
 static bool is_namespace(const struct observation_writer *writer, struct span space)
 {
     return feed_share_of(space) != SHARE_TELEMETRY ||
-           ledger_find(writer->roster->ledgers, space) != NULL;
+           ledger_find(writer->roster->ledgers, space) != nullptr;
 }
 
 static bool has_left(const struct observation_writer *writer)
@@ -59,9 +59,9 @@ enum apm_err observation_check(const struct observation_writer *writer, const st
                                struct error_detail *ret_detail)
 {
     const char *fault =
-        asker->is_relayed ? NULL : fault_of(what, feed_roster_has_reports(writer->roster));
+        asker->is_relayed ? nullptr : fault_of(what, feed_roster_has_reports(writer->roster));
 
-    if (fault != NULL)
+    if (fault != nullptr)
         return explain(ret_detail, APM_ERR_BAD_INPUT, "%s", fault);
     if (!is_namespace(writer, what->space))
         return explain(ret_detail, APM_ERR_NOT_FOUND,

@@ -12,7 +12,7 @@
 #include "services/anti-entropy/writer/own_feed.h"
 
 /* A record's author, numbers and hashes. */
-#define RECORD_FIELDS_BYTES_MAX 192u
+constexpr unsigned RECORD_FIELDS_BYTES_MAX = 192;
 
 static struct put *put_of(const struct list_link *link)
 {
@@ -21,7 +21,7 @@ static struct put *put_of(const struct list_link *link)
 
 void observation_writer_release(struct observation_writer *writer)
 {
-    while (writer->queue.first != NULL)
+    while (writer->queue.first != nullptr)
         free(put_of(list_take(&writer->queue)));
 }
 
@@ -119,12 +119,13 @@ struct look {
 
 static struct put *find_looking(struct observation_writer *writer, const struct asker *asker)
 {
-    for (struct put *put = put_of(writer->queue.first); put != NULL; put = put_of(put->link.next))
+    for (struct put *put = put_of(writer->queue.first); put != nullptr;
+         put = put_of(put->link.next))
         if (put->is_looking && put->asker.request == asker->request &&
             span_eq(span_of(put->asker.route, put->asker.route_size),
                     span_of(asker->route, asker->route_size)))
             return put;
-    return NULL;
+    return nullptr;
 }
 
 static void on_found(void *context, const struct store_record *row)
@@ -133,7 +134,7 @@ static void on_found(void *context, const struct store_record *row)
     const struct put *put = find_looking(look->writer, &look->asker);
     struct wire_feed_record record;
 
-    if (put == NULL || wire_decode_as(WIRE_feed_record, row->record, &record) != WIRE_OK)
+    if (put == nullptr || wire_decode_as(WIRE_feed_record, row->record, &record) != WIRE_OK)
         return;
     const struct wire_observe_put *what = &put->what;
     if (span_eq(record.payload, what->payload) && hash_eq(&record.schema, &what->schema)) {
@@ -142,16 +143,15 @@ static void on_found(void *context, const struct store_record *row)
     }
 }
 
-static void on_looked(void *context, enum apm_err err, uint32_t n)
+static void on_looked(void *context, enum apm_err err, uint32_t)
 {
     struct look *look = context;
     struct observation_writer *writer = look->writer;
     struct put *put = find_looking(writer, &look->asker);
 
-    (void)n;
-    if (put != NULL && err == APM_OK && look->seq == 0) {
+    if (put != nullptr && err == APM_OK && look->seq == 0) {
         put->is_looking = false; /* the store does not have it: it is written like any other */
-    } else if (put != NULL) {
+    } else if (put != nullptr) {
         dequeue(writer, put);
         unreserve(writer, put);
         if (err == APM_OK)
@@ -170,7 +170,7 @@ static enum apm_err look_up(struct observation_writer *writer, struct put *put)
     struct store_filter filter = {
         .space = put->what.space, .kind = put->what.kind, .key = put->what.key};
 
-    if (own == NULL || put->what.key.size == 0)
+    if (own == nullptr || put->what.key.size == 0)
         return APM_OK;
     struct look *look = mem_new(1, sizeof(*look));
     *look = (struct look){.writer = writer, .asker = put->asker};
@@ -184,7 +184,7 @@ static enum apm_err look_up(struct observation_writer *writer, struct put *put)
 
 static bool is_among(const struct list *puts, const struct wire_observe_put *what)
 {
-    for (const struct put *put = put_of(puts->first); put != NULL; put = put_of(put->link.next))
+    for (const struct put *put = put_of(puts->first); put != nullptr; put = put_of(put->link.next))
         if (span_eq(put->what.key, what->key) && span_eq(put->what.kind, what->kind) &&
             span_eq(put->what.space, what->space))
             return true;
@@ -198,7 +198,7 @@ static bool is_under_way(const struct observation_writer *writer,
     const struct feed *own = feeds_own(&writer->replicator->exchange.feeds, what->space);
 
     return is_among(&writer->queue, what) ||
-           (own != NULL && own->moving != NULL && is_among(&own->moving->puts, what));
+           (own != nullptr && own->moving != nullptr && is_among(&own->moving->puts, what));
 }
 
 /* ---- taking ---- */
@@ -217,8 +217,8 @@ void observation_writer_take(struct observation_writer *writer, const struct ask
     bool is_full = load->n >= OBSERVATION_WRITER_MAX ||
                    load->bytes + what->payload.size > OBSERVATION_WRITER_BYTES_MAX;
     bool is_twice = what->once != 0 && is_under_way(writer, what);
-    struct put *put = is_full || is_twice ? NULL : put_new(asker, what);
-    if (put == NULL || (what->once != 0 && look_up(writer, put) != APM_OK)) {
+    struct put *put = is_full || is_twice ? nullptr : put_new(asker, what);
+    if (put == nullptr || (what->once != 0 && look_up(writer, put) != APM_OK)) {
         free(put);
         refuse(writer, asker, APM_ERR_BUSY,
                is_twice ? "an observation of this key is being written"
@@ -259,7 +259,7 @@ static bool has_rival(const struct put *put)
 /* The newest one before it in its batch that is about the same object. */
 static const struct put *predecessor(const struct batch *batch, const struct put *put)
 {
-    const struct put *found = NULL;
+    const struct put *found = nullptr;
 
     for (const struct put *other = put_of(batch->puts.first); other != put;
          other = put_of(other->link.next))
@@ -304,7 +304,7 @@ static void add_record(struct observation_writer *writer, struct batch *batch, s
     record.prev = replaced->id;
     record.place = fold_place_after(replaced->place, record.hlc);
     uint8_t *out = buf_reserve(&batch->records, max);
-    MUST(out != NULL);
+    MUST(out != nullptr);
     size_t size = wire_encode(WIRE_feed_record, &record, out, max);
     MUST(size > 0);
     put->id = merkle_leaf(span_of(out, size));
@@ -335,7 +335,8 @@ static void sign_head(struct observation_writer *writer, struct batch *batch)
     MUST(batch->head_size > 0);
     size_t size =
         feed_head_statement(&writer->roster->genesis->chain, batch_head(batch), statement);
-    MUST(crypto_sign_detached(sig.b, NULL, statement, size, writer->roster->feed_key.secret) == 0);
+    MUST(crypto_sign_detached(sig.b, nullptr, statement, size, writer->roster->feed_key.secret) ==
+         0);
     feed_head_seal(batch->head, batch->head_size, &sig);
 }
 
@@ -348,7 +349,7 @@ static void gather(struct observation_writer *writer, struct batch *batch)
     size_t size = 0;
 
     for (struct put *put = put_of(writer->queue.first), *next;
-         put != NULL && batch->n_puts < CHUNK_RECORDS_MAX; put = next) {
+         put != nullptr && batch->n_puts < CHUNK_RECORDS_MAX; put = next) {
         next = put_of(put->link.next);
         if (put->is_looking || !span_eq(put->what.space, name.space))
             continue;
@@ -364,7 +365,7 @@ static void gather(struct observation_writer *writer, struct batch *batch)
 
 static void answer_all(struct observation_writer *writer, struct batch *batch)
 {
-    while (batch->puts.first != NULL) {
+    while (batch->puts.first != nullptr) {
         struct put *put = put_of(list_take(&batch->puts));
         reply(writer, &put->asker, APM_OK,
               &(struct wire_observe_put_reply){.feed = batch->feed->id, .seq = put->seq});
@@ -377,7 +378,7 @@ static void on_done(void *context, struct batch *batch)
     struct observation_writer *writer = context;
 
     replicator_written(writer->replicator, batch);
-    batch->feed->moving = NULL;
+    batch->feed->moving = nullptr;
     answer_all(writer, batch);
     batch_destroy(&batch);
 }
@@ -385,9 +386,9 @@ static void on_done(void *context, struct batch *batch)
 /* Meanwhile the feed was sealed or found forked (core/believe.c): they go into the next one. */
 static void give_back(struct observation_writer *writer, struct batch *batch)
 {
-    while (batch->puts.first != NULL)
+    while (batch->puts.first != nullptr)
         enqueue(writer, put_of(list_take(&batch->puts)));
-    batch->feed->moving = NULL;
+    batch->feed->moving = nullptr;
     batch_destroy(&batch);
 }
 
@@ -401,14 +402,14 @@ static void finish(struct observation_writer *writer, struct batch *batch,
         give_back(writer, batch);
         return;
     }
-    for (struct put *put = put_of(batch->puts.first), *next; put != NULL; put = next) {
+    for (struct put *put = put_of(batch->puts.first), *next; put != nullptr; put = next) {
         next = put_of(put->link.next);
-        const struct put *before = is_replacing(put) ? predecessor(batch, put) : NULL;
+        const struct put *before = is_replacing(put) ? predecessor(batch, put) : nullptr;
         const struct store_winner none = {.place = 0};
         const bool is_rivalled = has_rival(put);
-        MUST(winners != NULL || !is_rivalled); /* one for each */
+        MUST(winners != nullptr || !is_rivalled); /* one for each */
         struct store_winner rival = is_rivalled ? *winners++ : none;
-        if (before != NULL)
+        if (before != nullptr)
             rival = (struct store_winner){.id = before->id, .place = before->place};
         unreserve(writer, put);
         /* With a slow clock, a second value of once: would pass for the first. */
@@ -434,12 +435,11 @@ static void finish(struct observation_writer *writer, struct batch *batch,
 }
 
 static void on_winners(void *context, enum apm_err err, const struct store_winner *winners,
-                       uint32_t n)
+                       uint32_t)
 {
     struct batch *batch = context;
     struct observation_writer *writer = batch->context;
 
-    (void)n;
     if (err != APM_OK) {
         batch->is_unasked = true;
         writer->n_unasked++;
@@ -456,13 +456,13 @@ static void look(struct observation_writer *writer, struct batch *batch)
     UNCLEARED struct wire_feed_record records[CHUNK_RECORDS_MAX];
     uint32_t n = 0;
 
-    for (const struct put *put = put_of(batch->puts.first); put != NULL;
+    for (const struct put *put = put_of(batch->puts.first); put != nullptr;
          put = put_of(put->link.next))
         if (has_rival(put))
             records[n++] = draft(&name, put);
     if (n == 0) {
         writer->n_looking--;
-        finish(writer, batch, NULL);
+        finish(writer, batch, nullptr);
         return;
     }
     batch->is_unasked = feed_store_find_winners(writer->store, records, n, &reader) != APM_OK;
@@ -489,7 +489,7 @@ static void look_again(struct observation_writer *writer)
         return;
     for (uint32_t i = 0; i < writer->replicator->exchange.feeds.n; i++) {
         struct batch *batch = writer->replicator->exchange.feeds.by_id[i]->moving;
-        if (batch == NULL || !batch->is_unasked)
+        if (batch == nullptr || !batch->is_unasked)
             continue;
         batch->is_unasked = false;
         writer->n_unasked--;
@@ -503,19 +503,19 @@ void observation_writer_turn(struct observation_writer *writer)
     struct put *put = put_of(writer->queue.first);
 
     look_again(writer);
-    while (put != NULL && feed_store_has_room(writer->store) &&
+    while (put != nullptr && feed_store_has_room(writer->store) &&
            exchange_may_write(&writer->replicator->exchange)) {
-        struct feed *feed = put->is_looking ? NULL
+        struct feed *feed = put->is_looking ? nullptr
                                             : own_feed(&writer->replicator->exchange.feeds,
                                                        writer->roster, put->what.space);
-        if (!put->is_looking && feed == NULL) {
+        if (!put->is_looking && feed == nullptr) {
             dequeue(writer, put);
             unreserve(writer, put);
             refuse(writer, &put->asker, APM_ERR_TOO_LARGE, "this node has too many namespaces");
             free(put);
             /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): dequeue has taken it off this list. */
             put = put_of(writer->queue.first);
-        } else if (feed != NULL && feed->moving == NULL) {
+        } else if (feed != nullptr && feed->moving == nullptr) {
             start_batch(writer, feed);
             put = put_of(writer->queue.first); /* the queue has changed */
         } else {

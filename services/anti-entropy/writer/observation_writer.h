@@ -75,9 +75,9 @@ void observation_writer_take(struct observation_writer *writer, const struct ask
 void observation_writer_turn(struct observation_writer *writer);
 
 /* observation_check.c. `room` is what the observation takes of its share. */
-WARN_UNUSED enum apm_err observation_check(const struct observation_writer *writer,
-                                           const struct asker *asker,
-                                           const struct wire_observe_put *what, uint64_t room,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err observation_check(const struct observation_writer *writer,
+                                             const struct asker *asker,
+                                             const struct wire_observe_put *what, uint64_t room,
+                                             struct error_detail *ret_detail);
 
 #endif

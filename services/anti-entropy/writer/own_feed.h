@@ -7,7 +7,7 @@
 #include "services/anti-entropy/core/feeds.h"
 #include "services/anti-entropy/peers/roster.h"
 
-/* Begins a new feed if there is none, or if the clock was set back. NULL: there are too many. */
+/* Begins a new feed if there is none, or if the clock was set back. nullptr: there are too many. */
 struct feed *own_feed(struct feeds *feeds, const struct feed_roster *roster, struct span space);
 
 #endif

@@ -11,16 +11,16 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/output_json.h"
 
-#define READ_TIMEOUT_MS 10000u
-#define HISTORY_TIMEOUT_MS 120000u
-#define PROGRESS_MS 3000u
+constexpr unsigned READ_TIMEOUT_MS = 10000;
+constexpr unsigned HISTORY_TIMEOUT_MS = 120000;
+constexpr unsigned PROGRESS_MS = 3000;
 
 static enum apm_err explain_failure(const struct apm2_approval_task *task,
                                     const struct apm2_error_detail *why,
                                     struct command_error *error)
 {
-    const char *flag = task->space != NULL ? " --namespace " : "";
-    const char *space = task->space != NULL ? task->space : "";
+    const char *flag = task->space != nullptr ? " --namespace " : "";
+    const char *space = task->space != nullptr ? task->space : "";
     uint8_t code = OUTCOME_APPLIED;
 
     if (outcome_named(log_text(why->error), &code))
@@ -28,7 +28,7 @@ static enum apm_err explain_failure(const struct apm2_approval_task *task,
                            "%s: %s", why->error, why->text);
     else
         (void)command_fail_detail(error, why);
-    if (code == OUTCOME_NO_RIGHT && task->policy != NULL)
+    if (code == OUTCOME_NO_RIGHT && task->policy != nullptr)
         command_hint(error, "have this key named with: apm2 approval policy %s --requester KEY%s%s",
                      task->policy, flag, space);
     else if (task->verb == APM2_APPROVAL_WITHDRAW &&
@@ -46,11 +46,11 @@ static enum apm_err explain_failure(const struct apm2_approval_task *task,
         command_hint(error, "add --key with a key that `apm2 approval show %s%s%s` lists", task->id,
                      flag, space);
     else if (error->err == APM_ERR_NOT_FOUND)
-        command_hint(error, "apm2 approval %s%s%s", task->id != NULL ? "list --history" : "policy",
-                     flag, space);
+        command_hint(error, "apm2 approval %s%s%s",
+                     task->id != nullptr ? "list --history" : "policy", flag, space);
     else if (error->err == APM_ERR_DENIED && code == OUTCOME_APPLIED)
         command_hint(error, READ_SESSION_DENIED_HINT);
-    else if (task->id != NULL)
+    else if (task->id != nullptr)
         command_hint(error, "apm2 approval show %s%s%s", task->id, flag, space);
     return error->err;
 }
@@ -62,17 +62,17 @@ enum apm_err approval_result(const struct apm2_approval_task *task, const struct
 
     if (!apm2_call_result(call, &why))
         return explain_failure(task, &why, ret_error);
-    *ret_json = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, NULL);
-    return *ret_json != NULL ? APM_OK
-                             : command_fail(ret_error, APM_ERR_CORRUPT,
-                                            "the request holds a name that cannot be shown");
+    *ret_json = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, nullptr);
+    return *ret_json != nullptr ? APM_OK
+                                : command_fail(ret_error, APM_ERR_CORRUPT,
+                                               "the request holds a name that cannot be shown");
 }
 
 enum apm_err approval_call_in(struct apm2_session *session, const struct apm2_approval_task *task,
                               json_t **ret_json, struct command_error *error)
 {
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (!apm2_call_approval(session, task, &call, &why))
         return explain_failure(task, &why, error);
@@ -97,7 +97,7 @@ enum apm_err approval_call(const struct object_writer *writer, struct apm2_appro
 enum apm_err approval_read(const struct invocation *invocation, struct apm2_approval_task task,
                            json_t **ret_json, struct command_error *ret_error)
 {
-    struct read_session reading = {.session = NULL};
+    struct read_session reading = {.session = nullptr};
     struct cluster cluster = {.n = 0};
 
     task.space = invocation->option[OPTION_namespace];
@@ -106,11 +106,11 @@ enum apm_err approval_read(const struct invocation *invocation, struct apm2_appr
         cluster_open(invocation, &cluster, ret_error) == APM_OK &&
         (has_option(invocation, OPTION_trust_node)
              ? read_session_open_as_asked(invocation, &cluster, &reading, ret_error)
-             : read_session_open(invocation, &cluster, NULL, &reading, ret_error)) == APM_OK)
+             : read_session_open(invocation, &cluster, nullptr, &reading, ret_error)) == APM_OK)
         ret_error->err = approval_call_in(reading.session, &task, ret_json, ret_error);
     /* Without nodes, it is the cluster's own files that were denied. */
     if (ret_error->err == APM_ERR_DENIED && cluster.n > 0 &&
-        (reading.session != NULL || cluster.actor_key[0] == 0))
+        (reading.session != nullptr || cluster.actor_key[0] == 0))
         read_session_hint_denial(invocation, ret_error);
     read_session_close(&reading);
     return ret_error->err;
@@ -120,7 +120,7 @@ int approval_read_command(const struct invocation *invocation, struct apm2_appro
                           void (*print)(const json_t *json))
 {
     struct command_error error = {0};
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     if (approval_read(invocation, task, &json, &error) == APM_OK) {
         output_keep_state(json, "approvals", invocation->option[OPTION_state]);
@@ -163,7 +163,7 @@ static enum apm_err vote(const struct object_writer *writer, enum apm2_approval_
     const struct invocation *invocation = writer->invocation;
     struct apm2_approval_task task = {.verb = APM2_APPROVAL_GET, .id = invocation->args[0]};
     struct hash_text digest = {""};
-    json_t *shown = NULL, *after = NULL;
+    json_t *shown = nullptr, *after = nullptr;
     enum apm_err err =
         has_option(invocation, OPTION_digest)
             ? parse_hash(invocation->option[OPTION_digest], "--digest", &digest, error)
@@ -183,7 +183,7 @@ static enum apm_err vote(const struct object_writer *writer, enum apm2_approval_
     if (err == APM_OK)
         err = approval_call(writer, task, &after, error);
     const bool was_a_no = verb == APM2_APPROVAL_CANCEL && err == APM_OK &&
-                          json_object_get(after, "cancelled_by") == NULL &&
+                          json_object_get(after, "cancelled_by") == nullptr &&
                           json_is_false(json_object_get(after, "veto"));
     if (err == APM_OK && say_is_json(invocation))
         output_json(after);

@@ -7,14 +7,14 @@
 #include "services/cli/object/object_write.h"
 
 /* The result of a call that is done, as a new reference, or its failure with a next step. */
-WARN_UNUSED enum apm_err approval_result(const struct apm2_approval_task *task,
-                                         const struct apm2_call *call, json_t **ret_json,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err approval_result(const struct apm2_approval_task *task,
+                                           const struct apm2_call *call, json_t **ret_json,
+                                           struct command_error *ret_error);
 
 /* Fills in the task's namespace and timeout from the writer, and waits. */
-WARN_UNUSED enum apm_err approval_call(const struct object_writer *writer,
-                                       struct apm2_approval_task task, json_t **ret_json,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err approval_call(const struct object_writer *writer,
+                                         struct apm2_approval_task task, json_t **ret_json,
+                                         struct command_error *ret_error);
 
 /* Whole commands, which return the exit code. */
 int approval_read_command(const struct invocation *invocation, struct apm2_approval_task task,
@@ -22,11 +22,11 @@ int approval_read_command(const struct invocation *invocation, struct apm2_appro
 int approval_vote_command(const struct invocation *invocation, enum apm2_approval_verb verb);
 
 /* One call in the caller's session, or in one that is opened for it. */
-WARN_UNUSED enum apm_err approval_call_in(struct apm2_session *session,
-                                          const struct apm2_approval_task *task, json_t **ret_json,
-                                          struct command_error *error);
-WARN_UNUSED enum apm_err approval_read(const struct invocation *invocation,
-                                       struct apm2_approval_task task, json_t **ret_json,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err approval_call_in(struct apm2_session *session,
+                                            const struct apm2_approval_task *task,
+                                            json_t **ret_json, struct command_error *error);
+[[nodiscard]] enum apm_err approval_read(const struct invocation *invocation,
+                                         struct apm2_approval_task task, json_t **ret_json,
+                                         struct command_error *ret_error);
 
 #endif

@@ -15,7 +15,7 @@
 
 /* Enough for 4,096 values, each with a path of 32 KiB that is all escapes. */
 #define TEXT_BYTES_MAX (1024u * (size_t)MIB)
-#define NAME_COLUMNS 18
+constexpr int NAME_COLUMNS = 18;
 
 #define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
 
@@ -24,7 +24,7 @@
 static bool consists_of(struct span word, const char *characters)
 {
     for (size_t i = 0; i < word.size; i++)
-        if (word.data[i] == 0 || strchr(characters, word.data[i]) == NULL)
+        if (word.data[i] == 0 || strchr(characters, word.data[i]) == nullptr)
             return false;
     return word.size > 0;
 }
@@ -94,9 +94,9 @@ json_t *approval_command_json(char *const *argv)
 {
     json_t *command = json_array();
 
-    for (; *argv != NULL; argv++) {
+    for (; *argv != nullptr; argv++) {
         json_t *word = json_string(*argv);
-        if (word == NULL) {
+        if (word == nullptr) {
             char *hex = mem_new(2 * strlen(*argv) + 1, 1);
             hex_encode(*argv, strlen(*argv), hex);
             word = json_pack("{s:s}", "hex", hex);
@@ -122,7 +122,7 @@ static bool put_argument(const json_t *word, struct buf *text)
     char *bytes = mem_new(size + 1, 1);
     bool is_read = hex_decode(json_string_value(hex), size, bytes);
     json_t *as_text = json_stringn(bytes, size);
-    bool is_argument = is_read && as_text == NULL;
+    bool is_argument = is_read && as_text == nullptr;
 
     if (is_argument)
         put_word(span_of(bytes, size), text);
@@ -158,9 +158,9 @@ struct walk {
 
 static void put_scalar(const json_t *value, struct buf *text)
 {
-    char *dumped = json_is_string(value) ? NULL : json_show(value, 0);
+    char *dumped = json_is_string(value) ? nullptr : json_show(value, 0);
 
-    if (dumped != NULL)
+    if (dumped != nullptr)
         (void)buf_text(text, dumped);
     else
         put_quoted(json_span(value), text);
@@ -200,7 +200,7 @@ static void put_value(struct walk *walk, json_t *value)
     if (json_array_size(value) == 0 && json_object_size(value) == 0)
         put_scalar(value, &shown);
     else if (strcmp(buf_str(&walk->path), "action.command") == 0 && put_command(value, &shown))
-        value = NULL;
+        value = nullptr;
     if (shown.size > 0)
         put_line(walk, buf_span(&shown));
     buf_release(&shown);
@@ -228,7 +228,7 @@ static void put_request(const json_t *request, bool is_one_line, struct buf *tex
     json_t *copy = json_deep_copy(request); /* jansson iterates only over what may change */
 
     buf_init(&walk.path, TEXT_BYTES_MAX);
-    if (copy != NULL)
+    if (copy != nullptr)
         put_value(&walk, copy);
     buf_release(&walk.path);
     json_decref(copy);
@@ -277,11 +277,11 @@ static void print_person(const char *lead, const json_t *person)
     struct buf quoted;
 
     buf_init(&quoted, TEXT_BYTES_MAX);
-    if (reason != NULL)
+    if (reason != nullptr)
         put_quoted(json_span(reason), &quoted);
     (void)printf("%-10s %s%s%s%s%s%s%s%s\n", lead, group, group[0] != 0 ? ": " : "",
                  key_label_of(person).text, json_flag(person, "revoked") ? " [revoked]" : "",
-                 vote[0] != 0 ? " " : "", vote, reason != NULL ? ": " : "", buf_str(&quoted));
+                 vote[0] != 0 ? " " : "", vote, reason != nullptr ? ": " : "", buf_str(&quoted));
     buf_release(&quoted);
 }
 
@@ -291,7 +291,7 @@ static void print_exact_command(const json_t *request)
     const json_t *command = json_object_get(json_object_get(request, "action"), "command");
     char *shown = json_show(command, 0), *exact = json_show(command, JSON_ENSURE_ASCII);
 
-    if (shown != NULL && exact != NULL && strcmp(shown, exact) != 0)
+    if (shown != nullptr && exact != nullptr && strcmp(shown, exact) != 0)
         (void)printf("the command has letters beyond ASCII: %s\n", exact);
     free(shown);
     free(exact);
@@ -320,7 +320,7 @@ void approval_print(const json_t *approval)
         (void)printf("ended      %s; this is read from its history\n", when);
     for (size_t i = 0; i < json_array_size(approvers); i++)
         print_person(i == 0 ? "approvers" : "", json_array_get(approvers, i));
-    if (json_object_get(approval, "cancelled_by") != NULL)
+    if (json_object_get(approval, "cancelled_by") != nullptr)
         print_person("cancelled", json_object_get(approval, "cancelled_by"));
     if (json_flag(approval, "approvers_missing"))
         (void)printf("approvers  (that version of the policy was dropped; `apm2 object history` "

@@ -17,13 +17,13 @@
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
 
-#define TICK_MS 500u
+constexpr unsigned TICK_MS = 500;
 /* The request is read again this often, even if its watch tells nothing. */
-#define LOOK_MS 10000u
+constexpr unsigned LOOK_MS = 10000;
 /* A call that takes longer is reported as an outage. */
-#define SILENCE_MS 5000u
+constexpr unsigned SILENCE_MS = 5000;
 /* After an interruption: for the call under way, and again for the withdrawal. */
-#define PARTING_MS 4000u
+constexpr unsigned PARTING_MS = 4000;
 
 struct waiter {
     const struct invocation *invocation;
@@ -113,16 +113,16 @@ static void hold_signals(struct waiter *waiter)
     sigset_t held;
 
     (void)sigemptyset(&held);
-    (void)sigprocmask(SIG_BLOCK, NULL, &waiter->mask_before);
+    (void)sigprocmask(SIG_BLOCK, nullptr, &waiter->mask_before);
     for (size_t i = 0; i < N_ELEMENTS(ending); i++) {
         struct sigaction action;
-        if (sigaction(ending[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN &&
+        if (sigaction(ending[i], nullptr, &action) == 0 && action.sa_handler != SIG_IGN &&
             sigismember(&waiter->mask_before, ending[i]) == 0)
             (void)sigaddset(&held, ending[i]);
     }
     waiter->signals = signalfd(-1, &held, SFD_NONBLOCK | SFD_CLOEXEC);
     if (waiter->signals >= 0)
-        (void)sigprocmask(SIG_BLOCK, &held, NULL);
+        (void)sigprocmask(SIG_BLOCK, &held, nullptr);
 }
 
 /* A second signal ends the parting at once. */
@@ -166,8 +166,8 @@ static enum apm_err call_once(struct waiter *waiter, const struct apm2_approval_
 {
     const uint64_t began_ms = clock_boot_ms();
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
-    json_t *approval = NULL;
+    struct apm2_call *call = nullptr;
+    json_t *approval = nullptr;
 
     *error = (struct command_error){0};
     if (!apm2_call_approval(waiter->writer.session, task, &call, &why))
@@ -228,13 +228,13 @@ static bool is_at(const struct waiter *waiter, const char *stage)
 /* The watch only says when to read again. One that has failed is begun anew by the next look. */
 static bool has_news(struct waiter *waiter)
 {
-    const struct apm2_item *item = NULL;
+    const struct apm2_item *item = nullptr;
     bool has_item = false;
 
-    while (waiter->watch != NULL) {
-        if (!apm2_watch_next(waiter->watch, 0, &item, NULL))
+    while (waiter->watch != nullptr) {
+        if (!apm2_watch_next(waiter->watch, 0, &item, nullptr))
             apm2_watch_close(&waiter->watch);
-        else if (item == NULL)
+        else if (item == nullptr)
             break;
         else
             has_item = true;
@@ -250,13 +250,13 @@ static void await_news(struct waiter *waiter)
                                                .resource = json_text(waiter->approval, "id")};
     const uint64_t look_ms = clock_boot_ms() + LOOK_MS;
 
-    if (waiter->watch == NULL)
-        (void)apm2_watch_objects(waiter->writer.session, &options, &waiter->watch, NULL);
+    if (waiter->watch == nullptr)
+        (void)apm2_watch_objects(waiter->writer.session, &options, &waiter->watch, nullptr);
     while (!has_news(waiter) && !waiter->is_parting && clock_boot_ms() < look_ms) {
-        struct apm2_call *ready = NULL;
+        struct apm2_call *ready = nullptr;
         say_standing(waiter);
-        if (waiter->watch != NULL)
-            (void)apm2_call_watch(waiter->watch, &ready, NULL);
+        if (waiter->watch != nullptr)
+            (void)apm2_call_watch(waiter->watch, &ready, nullptr);
         pause_briefly(waiter);
         apm2_call_close(&ready);
     }
@@ -332,9 +332,9 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
     if (waiter->until_ms != 0)
         waiter->until_ms =
             clock_boot_ms() + PARTING_MS + apm2_session_delay_ms(waiter->writer.session);
-    if (waiter->approval != NULL && is_at(waiter, "ended"))
+    if (waiter->approval != nullptr && is_at(waiter, "ended"))
         fate = "the request has ended";
-    else if (waiter->approval != NULL)
+    else if (waiter->approval != nullptr)
         fate = call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_WITHDRAW},
                     &ignored) == APM_OK
                    ? "the request is withdrawn"
@@ -342,9 +342,9 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
     if (waiter->heard != 0)
         return command_fail(error, APM_ERR_FAILED, "interrupted: %s is not run; %s", program, fate);
     return command_fail(
-        error, waiter->approval != NULL ? APM_ERR_APPROVAL_EXPIRED : APM_ERR_UNREACHABLE,
+        error, waiter->approval != nullptr ? APM_ERR_APPROVAL_EXPIRED : APM_ERR_UNREACHABLE,
         "no %s within --timeout: %s is not run; %s",
-        waiter->approval != NULL ? "decision" : "answer from the cluster", program, fate);
+        waiter->approval != nullptr ? "decision" : "answer from the cluster", program, fate);
 }
 
 /* ---- the course of things ---- */
@@ -412,7 +412,7 @@ enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
     }
     if (waiter.signals >= 0) {
         (void)close(waiter.signals);
-        (void)sigprocmask(SIG_SETMASK, &waiter.mask_before, NULL);
+        (void)sigprocmask(SIG_SETMASK, &waiter.mask_before, nullptr);
     }
     if (waiter.heard != 0) /* process 1 does not die of its own signals */
         _exit(128 + waiter.heard);

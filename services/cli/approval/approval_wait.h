@@ -13,7 +13,7 @@
 
 /* Consumes the payload. On success this process alone has used the approval, which is a new
  * reference. After one of those signals the process dies of it. */
-WARN_UNUSED enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
-                                       json_t **ret_approval, struct command_error *ret_error);
+[[nodiscard]] enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
+                                         json_t **ret_approval, struct command_error *ret_error);
 
 #endif

@@ -72,15 +72,15 @@ enum apm_err policy_change_open(const struct invocation *invocation, struct poli
         return err;
     /* Approvers who type the keys in another order mean the same version. */
     flags.options.sorts_approvers = true;
-    return change->present == NULL ? make_first(change, &flags.options, ret_error)
-                                   : make_next(change, &flags.options, ret_error);
+    return change->present == nullptr ? make_first(change, &flags.options, ret_error)
+                                      : make_next(change, &flags.options, ret_error);
 }
 
 enum apm_err policy_change_open_existing(const struct invocation *invocation,
                                          struct policy_change *policy,
                                          struct command_error *ret_error)
 {
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     struct schema_row row;
 
     policy->change = (struct schema_change){.writer = {.invocation = invocation}};
@@ -92,7 +92,7 @@ enum apm_err policy_change_open_existing(const struct invocation *invocation,
     const enum apm_err err =
         schema_change_open(invocation, row.version > 0 ? invocation->args[0] : policy->prefix,
                            &policy->change, ret_error);
-    if (err != APM_OK || policy->change.present != NULL)
+    if (err != APM_OK || policy->change.present != nullptr)
         return err;
     (void)command_fail(ret_error, APM_ERR_NOT_FOUND, "no type or policy has the prefix %s",
                        invocation->args[0]);
@@ -103,7 +103,7 @@ enum apm_err policy_change_open_existing(const struct invocation *invocation,
 enum apm_err policy_standing(const struct schema_change *change, json_t **ret_policy,
                              struct command_error *ret_error)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
     const enum apm_err err = approval_call(
         &change->writer,
         (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES, .policy = change->prefix},

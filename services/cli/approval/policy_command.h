@@ -13,24 +13,24 @@ struct policy_change {
 };
 
 /* The name with a final slash. */
-WARN_UNUSED enum apm_err policy_prefix(const char *name, char ret_prefix[EVENT_RESOURCE_MAX + 2],
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err policy_prefix(const char *name, char ret_prefix[EVENT_RESOURCE_MAX + 2],
+                                         struct command_error *ret_error);
 
 /* In place. The wanted version is the one in force, or else the shipped `adjudication`, with
  * --approver, --need and --expires filled in. End with schema_change_close, also after a failure.
  */
-WARN_UNUSED enum apm_err policy_change_open(const struct invocation *invocation,
-                                            struct policy_change *policy,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err policy_change_open(const struct invocation *invocation,
+                                              struct policy_change *policy,
+                                              struct command_error *ret_error);
 
 /* The same without a wanted version, for the type at the prefix that the argument names with or
  * without its final slash. NOT_FOUND: there is none. */
-WARN_UNUSED enum apm_err policy_change_open_existing(const struct invocation *invocation,
-                                                     struct policy_change *policy,
-                                                     struct command_error *ret_error);
+[[nodiscard]] enum apm_err policy_change_open_existing(const struct invocation *invocation,
+                                                       struct policy_change *policy,
+                                                       struct command_error *ret_error);
 
 /* The policy with its voters and pending changes, as a new reference. */
-WARN_UNUSED enum apm_err policy_standing(const struct schema_change *change, json_t **ret_policy,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err policy_standing(const struct schema_change *change, json_t **ret_policy,
+                                           struct command_error *ret_error);
 
 #endif

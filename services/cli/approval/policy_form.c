@@ -9,7 +9,7 @@ enum apm_err policy_form_build(const struct policy_form *form, struct definition
     const struct definition_options options = {
         .approvers = form->keys,
         .n_approvers = form->n,
-        .groups = policy_form_has_groups(form) ? form->groups : NULL,
+        .groups = policy_form_has_groups(form) ? form->groups : nullptr,
         .need = form->need,
         .expires_ms = form->expires_ms,
         .sorts_approvers = true,
@@ -27,7 +27,7 @@ bool policy_form_of(const struct definition *definition, struct policy_form *ret
                                .bars_veto = approvers.bars_veto,
                                .bars_own_member = approvers.bars_own_member,
                                .n = approvers.n_keys};
-    struct definition *rebuilt = NULL;
+    struct definition *rebuilt = nullptr;
 
     if (approvers.need == 0)
         return false;

@@ -24,9 +24,9 @@ static inline bool policy_form_has_groups(const struct policy_form *form)
 }
 
 /* The definition that `apm2 approval policy` makes of the same values. */
-WARN_UNUSED enum apm_err policy_form_build(const struct policy_form *form,
-                                           struct definition **ret_definition,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err policy_form_build(const struct policy_form *form,
+                                             struct definition **ret_definition,
+                                             struct error_detail *ret_detail);
 /* False if the definition differs from such a policy in anything but being retired. */
 bool policy_form_of(const struct definition *definition, struct policy_form *ret_form);
 /* The exact expiry, as in "90m". */

@@ -42,7 +42,7 @@ static json_t *requester_rights(const struct definition *definition)
         const char *right = (const char *)step.right.data;
         bool is_theirs = step.is_creator_only || (step.from & DEFINITION_BIT(DEFINITION_NONE)) != 0;
         if (!is_theirs || step.needs_approval ||
-            json_object_getn(seen, right, step.right.size) != NULL)
+            json_object_getn(seen, right, step.right.size) != nullptr)
             continue;
         (void)json_object_setn_new(seen, right, step.right.size, json_true());
         (void)json_array_append_new(rights, json_stringn(right, step.right.size));
@@ -65,7 +65,7 @@ static bool find_grantee(const struct invocation *invocation, const struct key *
         const enum option option = invocation->repeats[i].option;
         if ((option == OPTION_approver || option == OPTION_requester ||
              option == OPTION_reinstate) &&
-            actor_key_read_all(named_key_text(invocation->repeats[i].value), NULL, ret_grantee,
+            actor_key_read_all(named_key_text(invocation->repeats[i].value), nullptr, ret_grantee,
                                &(struct command_error){0}) == APM_OK &&
             key_eq(&ret_grantee->pair.public_key, key))
             return true;
@@ -95,14 +95,14 @@ static enum apm_err send_grant(struct object_writer *writer, const struct granto
  * grants nothing twice. */
 static void reserve_id(const struct grantor *grantor, struct policy_capability_id *id)
 {
-    const struct joint_name own = grantor_find_member(grantor, NULL);
-    json_t *answer = NULL;
+    const struct joint_name own = grantor_find_member(grantor, nullptr);
+    json_t *answer = nullptr;
 
     if (!joint_name_is_set(&own))
         return;
     json_t *args = json_pack("{s:s, s:s}", "namespace", grantor->space, "id", id->text);
     const struct reading reading = {
-        grantor->invocation, {NULL, "capabilities", args}, .key = grantor->session->plan.key};
+        grantor->invocation, {nullptr, "capabilities", args}, .key = grantor->session->plan.key};
     const bool is_read = read_quietly(reading, &answer, &(struct command_error){0}) == APM_OK;
     const json_t *taken = json_array_get(json_object_get(answer, "capabilities"), 0);
     if (!is_read || strcmp(json_text(taken, "member"), own.text) != 0 ||
@@ -118,7 +118,7 @@ static enum apm_err grant(struct schema_change *change, const struct role *role,
     struct object_writer *writer = &change->writer;
     const char *space = writer->invocation->option[OPTION_namespace];
     const struct grantor grantor = {writer->invocation, &writer->submit,
-                                    .space = space != NULL ? space : NAMESPACE_KERNEL};
+                                    .space = space != nullptr ? space : NAMESPACE_KERNEL};
     struct policy_capability_id id =
         policy_capability_id(role->name, key, log_text(change->prefix));
     char subject[ACTOR_KEY_TEXT];
@@ -161,7 +161,7 @@ static struct key holder_of(const json_t *voter)
     return key;
 }
 
-/* The first one that has this listed or current key. NULL: there is none. */
+/* The first one that has this listed or current key. nullptr: there is none. */
 static const json_t *find_voter(const json_t *voters, const struct key *key)
 {
     char hex[ACTOR_KEY_TEXT];
@@ -173,7 +173,7 @@ static const json_t *find_voter(const json_t *voters, const struct key *key)
             strcmp(policy_current_key(voter), hex) == 0)
             return voter;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The id of a policy's capability is derived from a key, so after a rotation a repeated grant would
@@ -207,7 +207,7 @@ static enum apm_err reinstate(struct schema_change *change, const struct role *r
         if (actor_key_read(invocation->repeats[i].value, "--reinstate", &key, error) != APM_OK)
             return error->err;
         const json_t *voter = find_voter(voters, &key);
-        if (voter == NULL)
+        if (voter == nullptr)
             return command_fail(
                 error, APM_ERR_USAGE,
                 "--reinstate: the policy does not list this key; a new approver needs --approver");
@@ -248,7 +248,7 @@ typedef enum apm_err voters_fn(struct schema_change *change, const struct role *
 static enum apm_err with_voters(struct schema_change *change, const struct role *role,
                                 voters_fn *act, struct command_error *error)
 {
-    json_t *policy = NULL;
+    json_t *policy = nullptr;
     enum apm_err err = policy_standing(change, &policy, error);
 
     if (err == APM_OK)

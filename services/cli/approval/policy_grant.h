@@ -17,14 +17,14 @@ struct policy_requesters {
 };
 
 /* From --requester. */
-WARN_UNUSED enum apm_err policy_requesters_read(const struct invocation *invocation,
-                                                struct policy_requesters *ret_requesters,
-                                                struct command_error *ret_error);
+[[nodiscard]] enum apm_err policy_requesters_read(const struct invocation *invocation,
+                                                  struct policy_requesters *ret_requesters,
+                                                  struct command_error *ret_error);
 
 /* For the wanted version, which is in force. Appends {"capability", "subject", "role"} to `granted`
  * for each new capability. */
-WARN_UNUSED enum apm_err policy_grant(struct schema_change *change,
-                                      const struct policy_requesters *requesters, json_t *granted,
-                                      struct command_error *ret_error);
+[[nodiscard]] enum apm_err policy_grant(struct schema_change *change,
+                                        const struct policy_requesters *requesters, json_t *granted,
+                                        struct command_error *ret_error);
 
 #endif

@@ -11,7 +11,8 @@
 
 const char *policy_current_key(const json_t *voter)
 {
-    return json_text(voter, json_object_get(voter, "current_key") != NULL ? "current_key" : "key");
+    return json_text(voter,
+                     json_object_get(voter, "current_key") != nullptr ? "current_key" : "key");
 }
 
 size_t policy_count_groups(const json_t *voters)
@@ -20,7 +21,7 @@ size_t policy_count_groups(const json_t *voters)
 
     for (size_t i = 0; i < json_array_size(voters); i++) {
         const json_t *voter = json_array_get(voters, i);
-        const bool has_group = json_object_get(voter, "group") != NULL;
+        const bool has_group = json_object_get(voter, "group") != nullptr;
         (void)json_object_set_new(
             seen, has_group ? json_text(voter, "group") : policy_current_key(voter), json_true());
     }
@@ -37,14 +38,14 @@ void policy_print_change(const json_t *policy, const json_t *change)
 
     (void)printf("pending change %s: %zu of %llu consents\n", json_text(change, "digest"),
                  policy_count_groups(consents), (unsigned long long)json_u64(policy, "need"));
-    if (json_object_get(change, "proposer") != NULL)
+    if (json_object_get(change, "proposer") != nullptr)
         (void)printf("proposed by %s\n", key_label_of(json_object_get(change, "proposer")).text);
     for (size_t i = 0; i < json_array_size(consents); i++)
         (void)printf("consent of %s\n", key_label_of(json_array_get(consents, i)).text);
     buf_init(&text, 64 * MIB);
     definition_diff_text(json_object_get(change, "changes"), &text);
-    (void)fputs(breaks != NULL ? buf_str(&text)
-                               : "its content is shown once somebody asks for this change\n",
+    (void)fputs(breaks != nullptr ? buf_str(&text)
+                                  : "its content is shown once somebody asks for this change\n",
                 stdout);
     buf_release(&text);
     for (size_t i = 0; i < json_array_size(breaks); i++)
@@ -53,14 +54,14 @@ void policy_print_change(const json_t *policy, const json_t *change)
 
 static void print_if_given(const char *lead, const json_t *voter, const char *member)
 {
-    if (json_object_get(voter, member) != NULL)
+    if (json_object_get(voter, member) != nullptr)
         (void)printf("%s%s", lead, json_text(voter, member));
 }
 
-/* `voter` is NULL if only the definition could be read. */
+/* `voter` is nullptr if only the definition could be read. */
 static void print_voter(const char *key, const json_t *voter)
 {
-    (void)printf("  %s%s", voter != NULL ? key_label_of(voter).text : key,
+    (void)printf("  %s%s", voter != nullptr ? key_label_of(voter).text : key,
                  json_flag(voter, "revoked") ? " [revoked]" : "");
     print_if_given(", group ", voter, "group");
     if (strcmp(policy_current_key(voter), key) != 0)

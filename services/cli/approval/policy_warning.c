@@ -12,18 +12,18 @@
 #include "services/cli/cluster/reading.h"
 #include "services/cli/line/confirm.h"
 
-#define ANCESTORS_MAX 17u
+constexpr unsigned ANCESTORS_MAX = 17;
 
 struct revocation {
     const struct invocation *invocation;
     const char *id;
     json_t *rows;          /* of the capabilities that were read, by id */
-    const json_t *amended; /* as policy_warn_of_amendment gets it; NULL for a revocation */
+    const json_t *amended; /* as policy_warn_of_amendment gets it; nullptr for a revocation */
 };
 
 static const json_t *row_of(const struct revocation *revocation, const char *id)
 {
-    if (json_object_get(revocation->rows, id) == NULL)
+    if (json_object_get(revocation->rows, id) == nullptr)
         (void)json_object_set_new(revocation->rows, id,
                                   capability_row(revocation->invocation,
                                                  revocation->invocation->option[OPTION_namespace],
@@ -33,11 +33,11 @@ static const json_t *row_of(const struct revocation *revocation, const char *id)
 
 static bool ends(const struct revocation *revocation, const json_t *policy, const char *id)
 {
-    if (revocation->amended != NULL) {
+    if (revocation->amended != nullptr) {
         const json_t *prefix = json_object_get(revocation->amended, id);
         char name[EVENT_RESOURCE_MAX + 2];
         (void)snprintf(name, sizeof(name), "%s/", json_text(policy, "policy"));
-        return prefix != NULL &&
+        return prefix != nullptr &&
                (json_is_null(prefix) ||
                 !span_begins_with(span_of_text(name), span_of_text(json_string_value(prefix))));
     }
@@ -53,21 +53,21 @@ static bool is_of_root(const struct revocation *revocation)
 {
     const json_t *row = row_of(revocation, revocation->id);
 
-    return row != NULL && json_u64(row, "depth") == 0;
+    return row != nullptr && json_u64(row, "depth") == 0;
 }
 
 /* Where a vote rests on no single capability, this revocation need not end it. */
 static void warn_if_unbound(const struct revocation *revocation, const json_t *policy,
                             const json_t *voter)
 {
-    if (revocation->amended == NULL && json_object_get(voter, "capability") == NULL &&
+    if (revocation->amended == nullptr && json_object_get(voter, "capability") == nullptr &&
         strcmp(json_text(row_of(revocation, revocation->id), "subject"),
                policy_current_key(voter)) == 0)
         (void)fprintf(stderr,
                       "apm2: warning: %s can vote in the policy %s while it has any other "
                       "capability%s; remove it from the approvers\n",
                       key_label_of(voter).text, json_text(policy, "policy"),
-                      json_object_get(voter, "revoked") == NULL
+                      json_object_get(voter, "revoked") == nullptr
                           ? ", since version 4 of the rules is not in force"
                           : "");
 }
@@ -100,7 +100,7 @@ static bool leaves_too_few(const struct revocation *revocation, const json_t *po
         "apm2: warning: the policy %s needs %llu of its %s, and only %llu will remain; it "
         "can then approve neither requests nor changes until one is reinstated\n",
         json_text(policy, "policy"), need,
-        json_object_get(policy, "groups") != NULL ? "groups" : "approvers", n_left);
+        json_object_get(policy, "groups") != nullptr ? "groups" : "approvers", n_left);
     return true;
 }
 
@@ -109,7 +109,7 @@ static bool warn_of_ending_votes(struct revocation revocation)
 {
     const struct invocation *invocation = revocation.invocation;
     struct command_error unread = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
     bool is_doubtful = false;
 
     if (approval_read(invocation, (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES},
@@ -136,7 +136,7 @@ void policy_warn_of_amendment(const struct invocation *invocation, const json_t 
 enum apm_err policy_warn_of_revocation(const struct invocation *invocation, const char *id,
                                        struct command_error *ret_error)
 {
-    return warn_of_ending_votes((struct revocation){invocation, id, json_object(), NULL}) &&
+    return warn_of_ending_votes((struct revocation){invocation, id, json_object(), nullptr}) &&
                    confirm_has_person(invocation)
                ? confirm(invocation, "It is safer to change the policy's approvers first",
                          ret_error)
@@ -178,7 +178,7 @@ static void check_namespace(struct rotation_check *check, const struct object_wr
 {
     const struct apm2_approval_task task = {APM2_APPROVAL_POLICIES, space,
                                             .timeout_ms = writer->submit.plan.timeout_ms};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     check->is_incomplete |=
         approval_call_in(writer->session, &task, &body, &(struct command_error){0}) != APM_OK;
@@ -187,18 +187,18 @@ static void check_namespace(struct rotation_check *check, const struct object_wr
     json_decref(body);
 }
 
-/* NULL: it cannot be read. */
+/* nullptr: it cannot be read. */
 static json_t *read_about(const struct object_writer *writer, const char *verb)
 {
     const struct invocation *invocation = writer->invocation;
     json_t *args = json_pack("{s:s*}", "namespace", invocation->option[OPTION_namespace]),
-           *body = NULL;
+           *body = nullptr;
     const struct reading reading = {
-        .invocation = invocation, .request = {NULL, verb, args}, .key = writer->submit.plan.key};
+        .invocation = invocation, .request = {nullptr, verb, args}, .key = writer->submit.plan.key};
     const enum apm_err err = read_quietly(reading, &body, &(struct command_error){0});
 
     json_decref(args);
-    return err == APM_OK ? body : NULL;
+    return err == APM_OK ? body : nullptr;
 }
 
 enum apm_err policy_warn_of_rotation(const struct object_writer *writer, const char *key,
@@ -213,8 +213,8 @@ enum apm_err policy_warn_of_rotation(const struct object_writer *writer, const c
         return APM_OK;
     body = read_about(writer, "namespaces");
     const json_t *spaces = json_object_get(body, "namespaces");
-    struct rotation_check check = {key, is_own, .is_incomplete = spaces == NULL};
-    if (spaces == NULL)
+    struct rotation_check check = {key, is_own, .is_incomplete = spaces == nullptr};
+    if (spaces == nullptr)
         check_namespace(&check, writer, invocation->option[OPTION_namespace]);
     for (size_t i = 0; i < json_array_size(spaces); i++)
         check_namespace(&check, writer, json_text(json_array_get(spaces, i), "name"));

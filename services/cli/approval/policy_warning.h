@@ -9,8 +9,9 @@
 
 /* Says whose votes end, and warns if fewer than k approvers remain. It fails only if somebody at a
  * terminal then declines: nothing else may keep a capability from being revoked. */
-WARN_UNUSED enum apm_err policy_warn_of_revocation(const struct invocation *invocation,
-                                                   const char *id, struct command_error *ret_error);
+[[nodiscard]] enum apm_err policy_warn_of_revocation(const struct invocation *invocation,
+                                                     const char *id,
+                                                     struct command_error *ret_error);
 
 /* Gives the same warnings for an amendment, without asking. `voting` has the capabilities for
  * voting that it narrows, by id: each with the prefix below which it can still vote, or with null.
@@ -19,8 +20,8 @@ void policy_warn_of_amendment(const struct invocation *invocation, const json_t 
 
 /* The same for a rotation of `key`, in hex, and for all namespaces that the signer may read. A vote
  * ends with any rotation before rules 5, and under all rules with one that another key imposes. */
-WARN_UNUSED enum apm_err policy_warn_of_rotation(const struct object_writer *writer,
-                                                 const char *key, bool is_own,
-                                                 struct command_error *ret_error);
+[[nodiscard]] enum apm_err policy_warn_of_rotation(const struct object_writer *writer,
+                                                   const char *key, bool is_own,
+                                                   struct command_error *ret_error);
 
 #endif

@@ -14,32 +14,32 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define ASK_TIMEOUT_MS 5000u
+constexpr unsigned ASK_TIMEOUT_MS = 5000;
 /* Where several may answer, the next is asked after this long. A node needs 2 s to find that it
  * reaches no quorum, and has to be heard saying so. */
-#define NEXT_AFTER_MS 2500u
+constexpr unsigned NEXT_AFTER_MS = 2500;
 /* A service that begins anew is there again after this long. */
-#define ANEW_MS 5000u
+constexpr unsigned ANEW_MS = 5000;
 /* Each node is tried, even if a silent one has used up the time. */
-#define LAST_TRY_MS 250u
-#define PAUSE_MS 100u
+constexpr unsigned LAST_TRY_MS = 250;
+constexpr unsigned PAUSE_MS = 100;
 /* One that loads many blocks is waited for so long. */
-#define LOADING_MS 10000u
+constexpr unsigned LOADING_MS = 10000;
 
 static const char *service_of(const struct question *question)
 {
-    return question->service != NULL ? question->service : "consensus";
+    return question->service != nullptr ? question->service : "consensus";
 }
 
-/* What its apm2d knows of it: a new reference. NULL if that is silent, too. */
+/* What its apm2d knows of it: a new reference. nullptr if that is silent, too. */
 static json_t *watched(const struct cluster_node *node, const char *service)
 {
     char dir[CLUSTER_PATH_MAX];
     struct command_error ignored = {0};
-    json_t *state = NULL, *args = json_object(), *entry = NULL;
+    json_t *state = nullptr, *args = json_object(), *entry = nullptr;
 
     (void)snprintf(dir, sizeof(dir), "%s", node->dir[0] != 0 ? node->dir : node->run_dir);
-    if (node->dir[0] != 0 && strrchr(dir, '/') != NULL)
+    if (node->dir[0] != 0 && strrchr(dir, '/') != nullptr)
         *strrchr(dir, '/') = 0; /* the node's directory is in the cluster's */
     if (watcher_request(dir, "status", args, &state, &ignored) == APM_OK)
         entry = json_deep_copy(watcher_service(state, node->name, service));
@@ -55,7 +55,7 @@ static void why_down(const struct cluster_node *node, const char *service, char 
     const char *last = json_text(entry, "last_exit");
 
     ret_why[0] = 0;
-    if (entry != NULL)
+    if (entry != nullptr)
         (void)snprintf(ret_why, 256, " (%s%s%s)", json_text(entry, "state"),
                        last[0] != 0 ? ", " : "", last);
     json_decref(entry);
@@ -143,7 +143,7 @@ static enum apm_err explain_absence(const struct cluster_node *node, const char 
 enum apm_err ask_take(const char *node, enum apm_err err, json_t *body, json_t **ret_body,
                       struct command_error *ret_error)
 {
-    if (err == APM_OK && body != NULL) {
+    if (err == APM_OK && body != nullptr) {
         *ret_body = body;
         return APM_OK;
     }
@@ -153,8 +153,8 @@ enum apm_err ask_take(const char *node, enum apm_err err, json_t *body, json_t *
         (void)command_fail(ret_error, APM_ERR_FAILED, "%s: the reply is not JSON", node);
     else
         (void)command_fail(ret_error, err, "%s: %s", node,
-                           message != NULL ? message : apm_err_text(err));
-    if (hint != NULL)
+                           message != nullptr ? message : apm_err_text(err));
+    if (hint != nullptr)
         command_hint(ret_error, "%s", hint);
     json_decref(body);
     return ret_error->err;
@@ -168,7 +168,8 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
 
     struct buf text;
     char service[ID_BYTES_MAX];
-    char *args_text = question->args != NULL ? json_dumps(question->args, JSON_COMPACT) : NULL;
+    char *args_text =
+        question->args != nullptr ? json_dumps(question->args, JSON_COMPACT) : nullptr;
     struct admin_question on_wire = {
         .run_dir = node->run_dir,
         .service = service,
@@ -188,10 +189,10 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
         buf_clear(&text);
         err = admin_ask(&on_wire, &text);
     }
-    json_t *body = json_loadb(buf_str(&text), text.size, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    json_t *body = json_loadb(buf_str(&text), text.size, JSON_DECODE_ANY | JSON_ALLOW_NUL, nullptr);
     free(args_text);
     buf_release(&text);
-    if (err == APM_ERR_TIMED_OUT && body == NULL)
+    if (err == APM_ERR_TIMED_OUT && body == nullptr)
         return explain_silence(node, service_of(question), question->timeout_ms, ret_error);
     if (err == APM_ERR_UNREACHABLE) {
         json_decref(body);
@@ -203,7 +204,7 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
 enum apm_err ask(const struct invocation *invocation, const char *verb, const json_t *args,
                  json_t **ret_body, struct command_error *ret_error)
 {
-    return ask_service(invocation, &(struct request){NULL, verb, args}, ret_body, ret_error);
+    return ask_service(invocation, &(struct request){nullptr, verb, args}, ret_body, ret_error);
 }
 
 enum apm_err ask_when_loaded(const struct invocation *invocation, const char *verb,
@@ -334,7 +335,7 @@ enum apm_err ask_page(const struct invocation *invocation, const struct request 
     struct question question = {request->verb, request->args, timeout_ms, request->service,
                                 &cluster};
     const char *name = invocation->option[OPTION_node];
-    if (name != NULL) {
+    if (name != nullptr) {
         uint32_t i = cluster_index_of(&cluster, name);
         if (i == cluster.n)
             return cluster_no_node(&cluster, name, ret_error);
@@ -351,7 +352,7 @@ int ask_and_print(const struct invocation *invocation, const struct request *req
                   answer_printer *print_text)
 {
     struct command_error error = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (ask_service(invocation, request, &body, &error) != APM_OK)
         return say_error(invocation, &error);
@@ -367,7 +368,7 @@ void say_age(const struct invocation *invocation, const json_t *body)
 {
     const json_t *age_ms = json_object_get(body, "age_ms");
 
-    if (age_ms == NULL || say_is_json(invocation))
+    if (age_ms == nullptr || say_is_json(invocation))
         return;
     (void)fflush(stdout);
     (void)fprintf(stderr, "apm2: what one node knew %.1f s ago: others may know more\n",
@@ -380,7 +381,7 @@ void ask_same_node(struct invocation *invocation, const json_t *status)
     struct command_error ignored = {0};
     struct cluster cluster;
 
-    if (node != NULL && cluster_open(invocation, &cluster, &ignored) == APM_OK &&
+    if (node != nullptr && cluster_open(invocation, &cluster, &ignored) == APM_OK &&
         cluster_index_of(&cluster, node) < cluster.n)
         invocation->option[OPTION_node] = node;
 }

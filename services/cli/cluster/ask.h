@@ -14,31 +14,31 @@
 
 struct question {
     const char *verb;
-    const json_t *args;            /* NULL = none */
+    const json_t *args;            /* nullptr = none */
     uint64_t timeout_ms;           /* grows with the round trip to another host */
-    const char *service;           /* "schema-registry"; NULL = "consensus" */
+    const char *service;           /* "schema-registry"; nullptr = "consensus" */
     const struct cluster *cluster; /* whose node it is; needed for one on another host */
 };
 
 /* One node: over its local socket, or over its client port if it runs elsewhere. ret_body: a new
  * reference. */
-WARN_UNUSED enum apm_err ask_one(const struct cluster_node *node, const struct question *question,
-                                 json_t **ret_body, struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask_one(const struct cluster_node *node, const struct question *question,
+                                   json_t **ret_body, struct command_error *ret_error);
 
 /* The node of --node, or the first that answers. Opens the cluster itself; the
  * timeout is --timeout or 5 s. */
-WARN_UNUSED enum apm_err ask(const struct invocation *invocation, const char *verb,
-                             const json_t *args, json_t **ret_body,
-                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask(const struct invocation *invocation, const char *verb,
+                               const json_t *args, json_t **ret_body,
+                               struct command_error *ret_error);
 
 /* The same for whoever derives a change from the answer: a node that is still loading its blocks
  * knows an old state, and is waited for. No arguments. */
-WARN_UNUSED enum apm_err ask_when_loaded(const struct invocation *invocation, const char *verb,
-                                         json_t **ret_body, struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask_when_loaded(const struct invocation *invocation, const char *verb,
+                                           json_t **ret_body, struct command_error *ret_error);
 
 /* What a node answered: its body, consumed, or what it says is wrong. */
-WARN_UNUSED enum apm_err ask_take(const char *node, enum apm_err err, json_t *body,
-                                  json_t **ret_body, struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask_take(const char *node, enum apm_err err, json_t *body,
+                                    json_t **ret_body, struct command_error *ret_error);
 
 /* From now on the node that gave this status is asked, not the first of the cluster: that one may
  * stand still. The name is borrowed from the status. */
@@ -48,17 +48,17 @@ void ask_same_node(struct invocation *invocation, const json_t *status);
 struct request {
     const char *service; /* "schema-registry" */
     const char *verb;
-    const json_t *args; /* NULL = none */
+    const json_t *args; /* nullptr = none */
 };
-WARN_UNUSED enum apm_err ask_service(const struct invocation *invocation,
-                                     const struct request *request, json_t **ret_body,
-                                     struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask_service(const struct invocation *invocation,
+                                       const struct request *request, json_t **ret_body,
+                                       struct command_error *ret_error);
 
 /* The same for each page of a list, so that a node that stands still is waited for only once.
  * `at`: 0 for the first page; then the index of the node that answered, which is asked first. */
-WARN_UNUSED enum apm_err ask_page(const struct invocation *invocation,
-                                  const struct request *request, uint32_t *at, json_t **ret_body,
-                                  struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask_page(const struct invocation *invocation,
+                                    const struct request *request, uint32_t *at, json_t **ret_body,
+                                    struct command_error *ret_error);
 
 /* A whole command: asks, and prints the answer as JSON or by `print_text`. Returns the exit code.
  */

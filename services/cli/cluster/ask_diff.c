@@ -4,8 +4,8 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-#define CONNECT_MS 5000u
-#define PAUSE_MS 250u
+constexpr unsigned CONNECT_MS = 5000;
+constexpr unsigned PAUSE_MS = 250;
 
 enum apm_err ask_diff(const struct invocation *invocation, const char *peer, const char *space,
                       json_t **ret_body, struct command_error *ret_error)
@@ -18,7 +18,7 @@ enum apm_err ask_diff(const struct invocation *invocation, const char *peer, con
     while (err == APM_OK && strcmp(json_text(*ret_body, "result"), "unreachable") == 0 &&
            clock_mono_ms() < deadline_ms) {
         json_decref(*ret_body);
-        *ret_body = NULL;
+        *ret_body = nullptr;
         clock_sleep_ms(PAUSE_MS);
         err = ask_service(invocation, &request, ret_body, ret_error);
     }

@@ -10,8 +10,8 @@
 
 /* A node that has just started has no connections yet: it is asked again for some seconds before
  * its peer counts as unreachable. ret_body: a new reference. */
-WARN_UNUSED enum apm_err ask_diff(const struct invocation *invocation, const char *peer,
-                                  const char *space, json_t **ret_body,
-                                  struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask_diff(const struct invocation *invocation, const char *peer,
+                                    const char *space, json_t **ret_body,
+                                    struct command_error *ret_error);
 
 #endif

@@ -51,14 +51,14 @@ static bool open_chain(const struct cluster *cluster, struct apm2_cluster **ret_
 enum apm_err ask_elsewhere(const struct cluster_node *node, const struct question *question,
                            uint64_t end_ms, json_t **ret_body, struct command_error *ret_error)
 {
-    struct apm2_setup setup = {.cluster = NULL};
+    struct apm2_setup setup = {.cluster = nullptr};
     struct apm2_error_detail why = {"OK", ""};
-    struct apm2_key *key = NULL;
-    char *reply = NULL;
+    struct apm2_key *key = nullptr;
+    char *reply = nullptr;
 
-    if (question->cluster == NULL || question->service != NULL)
+    if (question->cluster == nullptr || question->service != nullptr)
         return only_there(node, ret_error);
-    char *args = question->args != NULL ? json_dumps(question->args, JSON_COMPACT) : NULL;
+    char *args = question->args != nullptr ? json_dumps(question->args, JSON_COMPACT) : nullptr;
     if (open_chain(question->cluster, &setup.cluster, &key, &why)) {
         uint64_t due_ms = clock_mono_ms() + question->timeout_ms;
         setup.stretch_max_ms = end_ms > due_ms ? end_ms - due_ms : 0;
@@ -69,9 +69,10 @@ enum apm_err ask_elsewhere(const struct cluster_node *node, const struct questio
                               &reply, &why);
     }
     enum apm_err err = apm_err_named(why.error);
-    if (reply != NULL)
-        err = ask_take(node->name, err, json_loads(reply, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL),
-                       ret_body, ret_error);
+    if (reply != nullptr)
+        err =
+            ask_take(node->name, err, json_loads(reply, JSON_DECODE_ANY | JSON_ALLOW_NUL, nullptr),
+                     ret_body, ret_error);
     else if (err == APM_ERR_UNREACHABLE)
         err = explain_silence(node, question->cluster->genesis, why.text, ret_error);
     else

@@ -9,8 +9,8 @@
 #include "services/cli/cluster/ask.h"
 
 /* `end_ms` is the user's deadline by clock_mono_ms, or CLOCK_NEVER. */
-WARN_UNUSED enum apm_err ask_elsewhere(const struct cluster_node *node,
-                                       const struct question *question, uint64_t end_ms,
-                                       json_t **ret_body, struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask_elsewhere(const struct cluster_node *node,
+                                         const struct question *question, uint64_t end_ms,
+                                         json_t **ret_body, struct command_error *ret_error);
 
 #endif

@@ -5,10 +5,10 @@
 json_t *capability_row(const struct invocation *invocation, const char *space, const char *id,
                        struct command_error *error)
 {
-    json_t *args = json_pack("{s:s*, s:s}", "namespace", space, "id", id), *body = NULL,
-           *row = NULL;
+    json_t *args = json_pack("{s:s*, s:s}", "namespace", space, "id", id), *body = nullptr,
+           *row = nullptr;
     const struct reading reading = {.invocation = invocation,
-                                    .request = {NULL, "capabilities", args}};
+                                    .request = {nullptr, "capabilities", args}};
 
     if (read_quietly(reading, &body, error) == APM_OK)
         row = json_incref(json_array_get(json_object_get(body, "capabilities"), 0));

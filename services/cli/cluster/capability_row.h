@@ -8,8 +8,8 @@
 
 #include "services/cli/line/say.h"
 
-/* A new reference. NULL: the cluster has no such capability, or `error` is set. A `space` of NULL
- * means the kernel. */
+/* A new reference. nullptr: the cluster has no such capability, or `error` is set. A `space` of
+ * nullptr means the kernel. */
 json_t *capability_row(const struct invocation *invocation, const char *space, const char *id,
                        struct command_error *error);
 

@@ -17,7 +17,7 @@
 
 static bool copy_text(char *out, size_t capacity, const char *text)
 {
-    return text != NULL && snprintf(out, capacity, "%s", text) < (int)capacity;
+    return text != nullptr && snprintf(out, capacity, "%s", text) < (int)capacity;
 }
 
 enum apm_err cluster_read(const char *dir, struct cluster *ret_cluster,
@@ -58,7 +58,8 @@ enum apm_err cluster_write(const struct cluster *cluster, struct command_error *
         (void)json_object_set_new(file, "postgres_user", json_string(cluster->postgres_user));
 
     char *text = json_dumps(file, JSON_INDENT(2));
-    enum apm_err err = text != NULL ? file_replace(path, span_of(text, strlen(text))) : APM_ERR_IO;
+    enum apm_err err =
+        text != nullptr ? file_replace(path, span_of(text, strlen(text))) : APM_ERR_IO;
     free(text);
     json_decref(file);
     if (err != APM_OK)
@@ -144,7 +145,7 @@ void cluster_forget_host(void)
 static enum apm_err open_known(const struct cluster *here, struct cluster *ret_cluster,
                                struct command_error *error)
 {
-    struct known_members *known = NULL;
+    struct known_members *known = nullptr;
 
     enum apm_err err = known_members_read(here, &known, error);
     if (err != APM_OK)
@@ -177,7 +178,7 @@ static enum apm_err open_genesis(const char *path, struct cluster *ret_cluster,
 enum apm_err cluster_others(const struct cluster *cluster, struct cluster *ret_others,
                             struct command_error *ret_error)
 {
-    MUST(cluster != NULL);
+    MUST(cluster != nullptr);
     enum apm_err err = open_known(cluster, ret_others, ret_error);
     if (err != APM_OK)
         return err;
@@ -209,7 +210,7 @@ static const char *asked_for(const struct invocation *invocation)
     if (has_option(invocation, OPTION_cluster))
         return invocation->option[OPTION_cluster];
     const char *name = getenv("APM2_CLUSTER");
-    return name != NULL && name[0] != 0 ? name : NULL;
+    return name != nullptr && name[0] != 0 ? name : nullptr;
 }
 
 static enum apm_err find_dir(const char *asked, char ret_dir[CLUSTER_PATH_MAX],
@@ -220,8 +221,8 @@ static enum apm_err find_dir(const char *asked, char ret_dir[CLUSTER_PATH_MAX],
     if (!is_path && cluster_files_find(asked, ret_dir))
         return APM_OK;
     if (is_path || is_file(asked) || is_development(asked)) {
-        char *absolute = realpath(asked, NULL);
-        bool fits = copy_text(ret_dir, CLUSTER_PATH_MAX, absolute != NULL ? absolute : asked);
+        char *absolute = realpath(asked, nullptr);
+        bool fits = copy_text(ret_dir, CLUSTER_PATH_MAX, absolute != nullptr ? absolute : asked);
         free(absolute);
         return fits ? APM_OK : command_fail(error, APM_ERR_USAGE, "%s: path too long", asked);
     }
@@ -243,7 +244,7 @@ static enum apm_err find_dev_dir(const char *asked, char ret_dir[CLUSTER_PATH_MA
     if (err != APM_OK || !is_file(ret_dir))
         return err;
     char *slash = strrchr(ret_dir, '/');
-    if (slash != NULL && strcmp(slash, "/genesis.json") == 0) {
+    if (slash != nullptr && strcmp(slash, "/genesis.json") == 0) {
         *slash = 0;
         if (is_development(ret_dir))
             return APM_OK;
@@ -271,18 +272,18 @@ enum apm_err cluster_dev_dir(const struct invocation *invocation, char ret_dir[C
 {
     const char *dir = invocation->option[OPTION_dir];
     const char *asked = asked_for(invocation);
-    if (dir == NULL && asked != NULL)
+    if (dir == nullptr && asked != nullptr)
         return find_dev_dir(asked, ret_dir, ret_error);
-    if (dir == NULL)
+    if (dir == nullptr)
         return default_dir(ret_dir, ret_error);
 
-    char *absolute = realpath(dir, NULL);
-    char *here = getcwd(NULL, 0);
+    char *absolute = realpath(dir, nullptr);
+    char *here = getcwd(nullptr, 0);
     int n = 0;
-    if (absolute != NULL || dir[0] == '/')
-        n = snprintf(ret_dir, CLUSTER_PATH_MAX, "%s", absolute != NULL ? absolute : dir);
+    if (absolute != nullptr || dir[0] == '/')
+        n = snprintf(ret_dir, CLUSTER_PATH_MAX, "%s", absolute != nullptr ? absolute : dir);
     else
-        n = snprintf(ret_dir, CLUSTER_PATH_MAX, "%s/%s", here != NULL ? here : "", dir);
+        n = snprintf(ret_dir, CLUSTER_PATH_MAX, "%s/%s", here != nullptr ? here : "", dir);
     free(absolute);
     free(here);
     if (n >= (int)CLUSTER_PATH_MAX)
@@ -302,7 +303,7 @@ enum apm_err cluster_dev_current(const struct invocation *invocation,
                                  char ret_dir[CLUSTER_PATH_MAX], struct command_error *ret_error)
 {
     struct cluster cluster;
-    bool is_named = invocation->option[OPTION_dir] != NULL || asked_for(invocation) != NULL;
+    bool is_named = invocation->option[OPTION_dir] != nullptr || asked_for(invocation) != nullptr;
 
     if (!is_named && open_current(ret_dir, &cluster))
         return APM_OK;
@@ -327,9 +328,9 @@ static enum apm_err find_cluster(const struct invocation *invocation, struct clu
     char dir[CLUSTER_PATH_MAX] = "";
     struct command_error ignored = {0};
     const char *asked = asked_for(invocation);
-    if (asked != NULL && strcmp(asked, CLUSTER_HOST) == 0)
+    if (asked != nullptr && strcmp(asked, CLUSTER_HOST) == 0)
         return open_host(ret_cluster, ret_error);
-    if (asked != NULL)
+    if (asked != nullptr)
         return open_asked(asked, ret_cluster, ret_error);
     if (open_current(dir, ret_cluster))
         return APM_OK;
@@ -356,16 +357,16 @@ enum apm_err cluster_open(const struct invocation *invocation, struct cluster *r
     const char *key = invocation->option[OPTION_key], *named = getenv("APM2_KEY");
     enum apm_err err = find_cluster(invocation, ret_cluster, ret_error);
 
-    if (err == APM_OK && key == NULL && key_source_has_variable()) {
-        if (named != NULL && named[0] != 0)
+    if (err == APM_OK && key == nullptr && key_source_has_variable()) {
+        if (named != nullptr && named[0] != 0)
             return command_fail(ret_error, APM_ERR_USAGE,
                                 "both APM2_KEY and " KEY_SOURCE_VARIABLE
                                 " are set; unset one of them, or choose with --key");
         key = KEY_SOURCE_VARIABLE_NAME;
     }
-    if (err == APM_OK && key == NULL && ret_cluster->actor_key[0] == 0)
+    if (err == APM_OK && key == nullptr && ret_cluster->actor_key[0] == 0)
         key = named;
-    if (err == APM_OK && key != NULL &&
+    if (err == APM_OK && key != nullptr &&
         !copy_text(ret_cluster->actor_key, sizeof(ret_cluster->actor_key), key))
         return command_fail(ret_error, APM_ERR_USAGE, "%s: the key's path is too long",
                             file_name_shown(key));

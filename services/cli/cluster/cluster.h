@@ -27,28 +27,29 @@
 #define CLUSTER_DIR_MAX 66u
 
 /* The cluster this invocation means. NOT_FOUND with what to type. */
-WARN_UNUSED enum apm_err cluster_open(const struct invocation *invocation,
-                                      struct cluster *ret_cluster, struct command_error *ret_error);
-
-/* The other nodes of the installed node's cluster, as a host without a node sees them. */
-WARN_UNUSED enum apm_err cluster_others(const struct cluster *cluster, struct cluster *ret_others,
+[[nodiscard]] enum apm_err cluster_open(const struct invocation *invocation,
+                                        struct cluster *ret_cluster,
                                         struct command_error *ret_error);
 
+/* The other nodes of the installed node's cluster, as a host without a node sees them. */
+[[nodiscard]] enum apm_err cluster_others(const struct cluster *cluster, struct cluster *ret_others,
+                                          struct command_error *ret_error);
+
 /* The directory that `apm2 dev up` means: --dir, --cluster, APM2_CLUSTER or the default. */
-WARN_UNUSED enum apm_err cluster_dev_dir(const struct invocation *invocation,
-                                         char ret_dir[CLUSTER_PATH_MAX],
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err cluster_dev_dir(const struct invocation *invocation,
+                                           char ret_dir[CLUSTER_PATH_MAX],
+                                           struct command_error *ret_error);
 
 /* The one that the other dev commands mean: before the default, the current context. */
-WARN_UNUSED enum apm_err cluster_dev_current(const struct invocation *invocation,
-                                             char ret_dir[CLUSTER_PATH_MAX],
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err cluster_dev_current(const struct invocation *invocation,
+                                               char ret_dir[CLUSTER_PATH_MAX],
+                                               struct command_error *ret_error);
 
 /* NOT_FOUND when the directory holds none. */
-WARN_UNUSED enum apm_err cluster_read(const char *dir, struct cluster *ret_cluster,
-                                      struct command_error *ret_error);
-WARN_UNUSED enum apm_err cluster_write(const struct cluster *cluster,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err cluster_read(const char *dir, struct cluster *ret_cluster,
+                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err cluster_write(const struct cluster *cluster,
+                                         struct command_error *ret_error);
 
 /* Notes it in the contexts file. True if commands now mean it by default. */
 bool cluster_note_context(const struct cluster *cluster);

@@ -12,8 +12,8 @@
 #include "common/platform/os/lock.h"
 #include "common/platform/os/new_file.h"
 
-#define LOCK_PAUSE_MS 20u
-#define LOCK_TRIES 250u
+constexpr unsigned LOCK_PAUSE_MS = 20;
+constexpr unsigned LOCK_TRIES = 250;
 
 const char *contexts_path(void)
 {
@@ -22,15 +22,15 @@ const char *contexts_path(void)
 
 static json_t *load(void)
 {
-    json_t *file = NULL;
+    json_t *file = nullptr;
 
-    return cluster_files_read_contexts(&file, NULL) == APM_OK ? file : NULL;
+    return cluster_files_read_contexts(&file, nullptr) == APM_OK ? file : nullptr;
 }
 
 enum apm_err contexts_check(struct command_error *ret_error)
 {
     struct error_detail detail = {""};
-    json_t *file = NULL;
+    json_t *file = nullptr;
     enum apm_err err = cluster_files_read_contexts(&file, &detail);
 
     json_decref(file);
@@ -45,7 +45,7 @@ bool contexts_current(char ret_dir[CLUSTER_PATH_MAX])
 {
     json_t *file = load();
     const char *name = json_string_value(json_object_get(file, "current"));
-    bool found = name != NULL && cluster_files_find(name, ret_dir);
+    bool found = name != nullptr && cluster_files_find(name, ret_dir);
     json_decref(file);
     return found;
 }
@@ -98,10 +98,10 @@ static bool lock_file(struct lock *ret_lock)
     if (!cluster_files_contexts_dir(folder) || file_make_dirs(folder) != APM_OK)
         return false;
     (void)snprintf(path, sizeof(path), "%s/contexts.lock", folder);
-    enum apm_err err = lock_take(path, ret_lock, NULL);
+    enum apm_err err = lock_take(path, ret_lock, nullptr);
     for (uint32_t i = 0; i < LOCK_TRIES && err == APM_ERR_FENCED; i++) {
         clock_sleep_ms(LOCK_PAUSE_MS);
-        err = lock_take(path, ret_lock, NULL);
+        err = lock_take(path, ret_lock, nullptr);
     }
     return err == APM_OK;
 }
@@ -119,7 +119,7 @@ static bool write_entry(const char *name, const char *dir, bool make_current)
         (void)json_object_set_new(file, "current", json_string(name));
     char *text = json_dumps(file, JSON_INDENT(2));
     json_decref(file);
-    bool is_written = text != NULL && cluster_files_contexts_path(path) &&
+    bool is_written = text != nullptr && cluster_files_contexts_path(path) &&
                       new_file_target(path, target) == APM_OK &&
                       file_replace(target, span_of(text, strlen(text))) == APM_OK;
     free(text);

@@ -11,7 +11,7 @@ const char *contexts_path(void);
 
 /* NOT_FOUND with the cause if the file exists but cannot be read. Such a file names no clusters,
  * and is never overwritten. */
-WARN_UNUSED enum apm_err contexts_check(struct command_error *ret_error);
+[[nodiscard]] enum apm_err contexts_check(struct command_error *ret_error);
 
 /* Notes the name for a cluster that is about to be made in `dir`. False: it is another living
  * cluster's. True, too, where no contexts file can be written. */

@@ -11,7 +11,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 
-#define EVIDENCE_FILE_VERSION 1u
+constexpr unsigned EVIDENCE_FILE_VERSION = 1;
 
 enum apm_err evidence_add_epochs(const struct invocation *invocation, uint64_t epoch, json_t *body,
                                  struct command_error *ret_error)
@@ -20,8 +20,8 @@ enum apm_err evidence_add_epochs(const struct invocation *invocation, uint64_t e
     enum apm_err err = APM_OK;
 
     for (size_t n = SUCCESSION_PROOFS_MAX; n == SUCCESSION_PROOFS_MAX;) {
-        json_t *page = NULL, *args = json_pack("{s:I, s:I}", "epoch", (json_int_t)epoch, "skip",
-                                               (json_int_t)json_array_size(all));
+        json_t *page = nullptr, *args = json_pack("{s:I, s:I}", "epoch", (json_int_t)epoch, "skip",
+                                                  (json_int_t)json_array_size(all));
         const struct request request = {"byzantine-monitor", "evidence_epochs", args};
         err = ask_service(invocation, &request, &page, ret_error);
         n = json_array_size(json_object_get(page, "proofs"));
@@ -43,7 +43,7 @@ static void print(const struct evidence_file *file, const json_t *epochs, struct
                EVIDENCE_FILE_VERSION, evidence_is_attributable(evidence->kind) ? "true" : "false");
     buf_hex(text, span_of(evidence->chain.b, sizeof(evidence->chain.b)));
     buf_printf(text, "\",\"epoch\":%" PRIu64 ",\"fault_type\":\"%s\",\"id\":\"", evidence->epoch,
-               kind != NULL ? kind : "unknown");
+               kind != nullptr ? kind : "unknown");
     buf_hex(text, span_of(id.b, sizeof(id.b)));
     buf_printf(text,
                "\",\"round\":%" PRIu64 ",\"seq\":%" PRIu64 ",\"validator_id\":", evidence->term,
@@ -87,7 +87,7 @@ static enum evidence_verdict check_record(const json_t *row, const struct lineag
     if (!read_row(row, file))
         return EVIDENCE_MALFORMED;
     const struct lineage_epoch *epoch = lineage_find(lineage, file->evidence.epoch);
-    if (epoch == NULL)
+    if (epoch == nullptr)
         epoch = &lineage->epochs[0]; /* genesis tells whether the chain or the epoch is wrong */
     if (!lineage_is_named(epoch, file->evidence.validator, file->validator_id))
         file->validator_id[0] = 0;
@@ -117,14 +117,14 @@ static bool is_same_member(const char *name, const json_t *given, const json_t *
 static bool is_intact(const json_t *given, const struct lineage *lineage,
                       const struct evidence_file *file)
 {
-    json_t *epochs = lineage_proofs(lineage, file->evidence.epoch, 0), *member = NULL;
-    const char *name = NULL;
+    json_t *epochs = lineage_proofs(lineage, file->evidence.epoch, 0), *member = nullptr;
+    const char *name = nullptr;
     struct buf anew;
 
     buf_init(&anew, EVIDENCE_FILE_BYTES_MAX);
     print(file, epochs, &anew);
-    json_t *expected = json_loadb(buf_str(&anew), anew.size, 0, NULL);
-    bool is_same = expected != NULL && json_object_size(given) == json_object_size(expected);
+    json_t *expected = json_loadb(buf_str(&anew), anew.size, 0, nullptr);
+    bool is_same = expected != nullptr && json_object_size(given) == json_object_size(expected);
     json_object_foreach(expected, name, member)
     {
         is_same = is_same && is_same_member(name, json_object_get(given, name), member);
@@ -152,7 +152,7 @@ static bool says(const json_t *row, const char *name, const char *value)
 {
     const char *said = json_string_value(json_object_get(row, name));
 
-    return said != NULL && value != NULL && strcmp(said, value) == 0;
+    return said != nullptr && value != nullptr && strcmp(said, value) == 0;
 }
 
 /* A row is as good as the file that `export` would make of its record. */
@@ -166,7 +166,7 @@ static enum evidence_verdict check_row(const json_t *row, const struct lineage *
     struct hash id = evidence_id(&file->evidence);
     struct hash_text id_text = hash_to_text(&id);
     const char *given_id = json_string_value(json_object_get(row, "id"));
-    *ret_is_honest = given_id != NULL && strcasecmp(given_id, id_text.text) == 0 &&
+    *ret_is_honest = given_id != nullptr && strcasecmp(given_id, id_text.text) == 0 &&
                      says(row, "fault_type", evidence_kind_text(file->evidence.kind)) &&
                      file->validator_id[0] != 0;
     return verdict;
@@ -175,9 +175,9 @@ static enum evidence_verdict check_row(const json_t *row, const struct lineage *
 bool evidence_list_check(const json_t *list, const struct genesis *genesis,
                          struct evidence_list *ret_list)
 {
-    const json_t *rows = json_object_get(list, "evidence"), *row = NULL;
+    const json_t *rows = json_object_get(list, "evidence"), *row = nullptr;
     struct evidence_list result = {.n = (uint32_t)json_array_size(rows)};
-    struct evidence_file *file = NULL;
+    struct evidence_file *file = nullptr;
     struct lineage lineage;
     size_t i = 0;
 
@@ -194,7 +194,7 @@ bool evidence_list_check(const json_t *list, const struct genesis *genesis,
             result.n_proven++;
         } else if (verdict == EVIDENCE_NOT_ATTRIBUTABLE && is_honest) {
             result.n_sighted++;
-        } else if (result.bad_why == NULL) {
+        } else if (result.bad_why == nullptr) {
             result.bad_id = json_string_value(json_object_get(row, "id"));
             result.bad_why = verdict == EVIDENCE_PROVEN ? "the row does not match its signed record"
                                                         : evidence_verdict_text(verdict);

@@ -19,8 +19,8 @@
 #define EVIDENCE_FILE_BYTES_MAX (256u * MIB)
 
 /* Asks the node for the proofs that lead to an epoch, and adds them to `body` as "epochs". */
-WARN_UNUSED enum apm_err evidence_add_epochs(const struct invocation *invocation, uint64_t epoch,
-                                             json_t *body, struct command_error *ret_error);
+[[nodiscard]] enum apm_err evidence_add_epochs(const struct invocation *invocation, uint64_t epoch,
+                                               json_t *body, struct command_error *ret_error);
 
 /* From a row with its "record" and "epochs". False: the record is none. `text` is initialised by
  * the caller. */

@@ -12,25 +12,25 @@
 #include "common/pure/event/outcome.h"
 #include "common/platform/os/mem.h"
 
-/* Consumes the arguments. NULL: there is no answer. */
+/* Consumes the arguments. nullptr: there is no answer. */
 static json_t *read_answer(const struct invocation *invocation, const char *verb, json_t *args)
 {
-    const struct reading reading = {.invocation = invocation, .request = {NULL, verb, args}};
+    const struct reading reading = {.invocation = invocation, .request = {nullptr, verb, args}};
     struct command_error ignored = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     (void)json_object_update_new(
         args, json_pack("{s:s*, s:o*}", "namespace", invocation->option[OPTION_namespace], "stale",
-                        has_option(invocation, OPTION_stale) ? json_true() : NULL));
+                        has_option(invocation, OPTION_stale) ? json_true() : nullptr));
     if (read_quietly(reading, &body, &ignored) != APM_OK) {
         json_decref(body);
-        body = NULL;
+        body = nullptr;
     }
     json_decref(args);
     return body;
 }
 
-/* Consumes the answer, which may be NULL. */
+/* Consumes the answer, which may be nullptr. */
 static json_t *names_in(json_t *answer)
 {
     json_t *names = policy_names_of(answer);
@@ -55,7 +55,7 @@ static json_t *ask_in(struct key_namer *namer, const char *space, const char *ve
         asked.option[OPTION_timeout] = "1s";
     }
     json_t *answer = read_answer(&asked, verb, args);
-    namer->has_failed |= answer == NULL;
+    namer->has_failed |= answer == nullptr;
     return answer;
 }
 
@@ -67,9 +67,9 @@ static json_t *read_space(struct key_namer *namer, const char *space, json_t *lo
 
 static const char *space_or_default(const struct key_namer *namer, const char *space)
 {
-    if (space == NULL)
+    if (space == nullptr)
         space = namer->invocation->option[OPTION_namespace];
-    return space != NULL ? space : NAMESPACE_KERNEL;
+    return space != nullptr ? space : NAMESPACE_KERNEL;
 }
 
 /* Adds a key to `unknown` when it is first met without a name. It then has the name null. */
@@ -77,12 +77,12 @@ static void note_key(struct key_namer *namer, const char *space, const char *key
 {
     if (strspn(key, "0123456789abcdef") != 2 * sizeof(struct key))
         return;
-    if (namer->by_space == NULL)
+    if (namer->by_space == nullptr)
         namer->by_space = json_object();
-    if (json_object_get(namer->by_space, space) == NULL)
-        (void)json_object_set_new(namer->by_space, space, read_space(namer, space, NULL));
+    if (json_object_get(namer->by_space, space) == nullptr)
+        (void)json_object_set_new(namer->by_space, space, read_space(namer, space, nullptr));
     json_t *names = json_object_get(namer->by_space, space);
-    if (json_object_get(names, key) != NULL)
+    if (json_object_get(names, key) != nullptr)
         return;
     (void)json_object_set_new(names, key, json_null());
     (void)json_array_append_new(unknown, json_string(key));
@@ -98,7 +98,7 @@ static void look_up_logins(struct key_namer *namer, const char *space, json_t *u
 
 void key_namer_prepare(struct key_namer *namer, const json_t *objects, const char *field)
 {
-    const char *space = space_or_default(namer, NULL);
+    const char *space = space_or_default(namer, nullptr);
     json_t *unknown = json_array();
 
     for (size_t i = 0; i < json_array_size(objects); i++) {
@@ -142,17 +142,17 @@ static const json_t *tenure_for(struct key_namer *namer, const char *space, cons
 {
     char *id = mem_printf("%s %s", space, key);
 
-    if (namer->tenures == NULL)
+    if (namer->tenures == nullptr)
         namer->tenures = json_object();
     const json_t *known = json_object_get(namer->tenures, id);
-    if (!namer->has_failed && (known == NULL || (json_object_get(known, "tenure") != NULL &&
-                                                 json_u64(known, "height") < height)))
+    if (!namer->has_failed && (known == nullptr || (json_object_get(known, "tenure") != nullptr &&
+                                                    json_u64(known, "height") < height)))
         (void)json_object_set_new(
             namer->tenures, id,
             ask_in(namer, space, "key_member", json_pack("{s:s, s:b}", "key", key, "tenure", 1)));
     known = json_object_get(namer->tenures, id);
     free(id);
-    return json_u64(known, "height") >= height ? json_object_get(known, "tenure") : NULL;
+    return json_u64(known, "height") >= height ? json_object_get(known, "tenure") : nullptr;
 }
 
 void key_namer_add_party(struct key_namer *namer, json_t *record)
@@ -162,14 +162,14 @@ void key_namer_add_party(struct key_namer *namer, json_t *record)
     const uint64_t height = json_u64(record, "height");
     struct key key;
 
-    if (json_object_get(record, "party") != NULL ||
+    if (json_object_get(record, "party") != nullptr ||
         !json_hex(json_object_get(record, "actor"), sizeof(key.b), key.b))
         return;
     /* The successor of such a key may have gone on to another member. */
     const bool is_former =
         error_code_of(json_text(record, "outcome")).outcome == OUTCOME_KEY_ROTATED_AWAY;
     const struct key_tenure tenure = tenure_of_json(
-        is_former ? NULL : tenure_for(namer, space, json_text(record, "actor"), height));
+        is_former ? nullptr : tenure_for(namer, space, json_text(record, "actor"), height));
     const struct party party = party_of_tenure(&key, &tenure, height);
     (void)json_object_set_new(record, "party", party_json(&party));
 }
@@ -178,14 +178,14 @@ void key_namer_release(struct key_namer *namer)
 {
     json_decref(namer->by_space);
     json_decref(namer->tenures);
-    namer->by_space = namer->tenures = NULL;
+    namer->by_space = namer->tenures = nullptr;
     namer->has_failed = false;
 }
 
 /* ---- labels ---- */
 
 struct shown_name {
-    const json_t *name;  /* NULL: none */
+    const json_t *name;  /* nullptr: none */
     const char *chooser; /* the member that gave it; "": none, or that of the party */
 };
 
@@ -200,7 +200,7 @@ static struct shown_name name_in(const json_t *object, const char *prefix, const
     const char *text = json_text(object, field);
     if (!json_is_string(name) || (login[0] != 0 && (strncmp(text, login, strlen(login)) != 0 ||
                                                     strncmp(text + strlen(login), " (", 2) != 0)))
-        return (struct shown_name){NULL, ""};
+        return (struct shown_name){nullptr, ""};
     (void)snprintf(field, sizeof(field), "%sname_member", prefix);
     const char *chooser = json_text(object, field);
     return (struct shown_name){name,
@@ -217,10 +217,10 @@ static struct shown_name name_of_field(const json_t *object, const char *field, 
 
 static struct key_label suffix_of(struct shown_name shown)
 {
-    char *quoted = json_is_string(shown.name) ? json_show(shown.name, 0) : NULL;
+    char *quoted = json_is_string(shown.name) ? json_show(shown.name, 0) : nullptr;
     struct key_label label = {""};
 
-    if (quoted != NULL)
+    if (quoted != nullptr)
         (void)snprintf(label.text, sizeof(label.text), ", named %s%s%.32s", quoted,
                        shown.chooser[0] != 0 ? " by member " : "", shown.chooser);
     free(quoted);
@@ -234,7 +234,7 @@ struct key_label key_label_suffix(const json_t *object, const char *field, const
 
 struct key_label key_label_given(const json_t *named)
 {
-    return suffix_of(name_in(named, "", NULL));
+    return suffix_of(name_in(named, "", nullptr));
 }
 
 /* Names and subjects have no parentheses, so they cannot imitate what follows them. */
@@ -242,13 +242,14 @@ static struct key_label label_of(const char *key, struct shown_name shown, const
                                  int n_digits)
 {
     const char *member = json_text(party, "member"), *colon = member[0] != 0 ? ": " : "";
-    char *quoted = json_show(shown.name != NULL ? shown.name : json_object_get(party, "login"), 0);
+    char *quoted =
+        json_show(shown.name != nullptr ? shown.name : json_object_get(party, "login"), 0);
     struct key_label label;
 
-    if (quoted != NULL)
+    if (quoted != nullptr)
         (void)snprintf(label.text, sizeof(label.text), "%.32s%s%.*s (%s%.12s%s%.32s)", member,
                        colon, (int)strlen(quoted) - 2, quoted + 1,
-                       shown.name == NULL ? "login " : "", key,
+                       shown.name == nullptr ? "login " : "", key,
                        shown.chooser[0] != 0 ? ", named by " : "", shown.chooser);
     else
         (void)snprintf(label.text, sizeof(label.text), "%.32s%s%.*s", member, colon,

@@ -41,15 +41,15 @@ struct key_label {
 };
 /* A party in short: "bolt: Ann Lee (3fa94c0e71b2)". Without a name the key is whole, or has
  * `n_digits` if that is not 0. `field` is the key's member in the object, with the names of
- * key_namer_add beside it. `party` may be NULL. */
+ * key_namer_add beside it. `party` may be nullptr. */
 struct key_label key_label(const json_t *object, const char *field, const json_t *party,
                            int n_digits);
 /* Of {"key", "name", "name_member", "party"}. */
 struct key_label key_label_of(const json_t *person);
 /* `, named "Ann Lee" by member bolt`, or nothing. It follows a key that is shown whole. The member
- * is left out if it is the party's, which may be NULL. */
+ * is left out if it is the party's, which may be nullptr. */
 struct key_label key_label_suffix(const json_t *object, const char *field, const json_t *party);
-/* The same for {"name", "name_member"}, or NULL. */
+/* The same for {"name", "name_member"}, or nullptr. */
 struct key_label key_label_given(const json_t *named);
 
 #endif

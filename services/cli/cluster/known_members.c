@@ -22,7 +22,7 @@ enum apm_err known_members_read(const struct cluster *cluster, struct known_memb
                                 struct command_error *ret_error)
 {
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     char path[CLUSTER_PATH_MAX];
 
     enum apm_err err = genesis_read_as_client(cluster->genesis, &genesis, &detail);
@@ -44,8 +44,8 @@ enum apm_err known_members_read(const struct cluster *cluster, struct known_memb
 
 void known_members_destroy(struct known_members **known)
 {
-    if (*known != NULL)
+    if (*known != nullptr)
         genesis_destroy(&(*known)->genesis);
     free(*known);
-    *known = NULL;
+    *known = nullptr;
 }

@@ -14,9 +14,9 @@ struct known_members {
 };
 
 /* Fails if genesis cannot be read. */
-WARN_UNUSED enum apm_err known_members_read(const struct cluster *cluster,
-                                            struct known_members **ret_known,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err known_members_read(const struct cluster *cluster,
+                                              struct known_members **ret_known,
+                                              struct command_error *ret_error);
 void known_members_destroy(struct known_members **known);
 
 #endif

@@ -4,18 +4,18 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-#define NAMES_BYTES_MAX 600u
+constexpr unsigned NAMES_BYTES_MAX = 600;
 
 enum apm_err known_namespace_check(const struct invocation *invocation,
                                    struct command_error *ret_error)
 {
     const char *space = invocation->option[OPTION_namespace];
     struct command_error ignored = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
     struct buf names;
     bool is_known = false;
 
-    if (space == NULL || space[0] == 0 ||
+    if (space == nullptr || space[0] == 0 ||
         ask_when_loaded(invocation, "namespaces", &body, &ignored) != APM_OK)
         return APM_OK;
     const json_t *rows = json_object_get(body, "namespaces");

@@ -8,7 +8,7 @@
 
 /* NOT_FOUND, with the namespaces that exist, only if a node answers that --namespace is not among
  * them. */
-WARN_UNUSED enum apm_err known_namespace_check(const struct invocation *invocation,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err known_namespace_check(const struct invocation *invocation,
+                                                 struct command_error *ret_error);
 
 #endif

@@ -17,12 +17,12 @@
 #include "common/pure/base/quantity.h"
 
 /* A shorter list shows no progress. */
-#define QUIET_PAGES 20u
+constexpr unsigned QUIET_PAGES = 20;
 
 static void cell_text(const json_t *value, char out[SCALAR_BYTES])
 {
     size_t i = 0, size = 0;
-    json_t *item = NULL;
+    json_t *item = nullptr;
     if (!json_is_array(value)) {
         scalar_text(value, out);
         return;
@@ -61,7 +61,7 @@ static void time_text(const json_t *value, char out[SCALAR_BYTES])
     time_t seconds = (time_t)(json_integer_value(value) / 1000);
     if (seconds == 0)
         (void)snprintf(out, SCALAR_BYTES, "never");
-    else if (gmtime_r(&seconds, &parts) == NULL ||
+    else if (gmtime_r(&seconds, &parts) == nullptr ||
              strftime(out, SCALAR_BYTES, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0)
         scalar_text(value, out);
 }
@@ -77,14 +77,14 @@ static void header_text(const char *column, char out[SCALAR_BYTES])
 
 /* An object as it will be printed. */
 struct row {
-    char *key;  /* NULL: the list is not sorted */
+    char *key;  /* nullptr: the list is not sorted */
     char *text; /* JSON, or the cells one behind the other, each ending with a zero byte */
     size_t arrival;
 };
 
 struct rows {
     const struct object_list *list;
-    struct key_namer *namer; /* NULL: the objects have their names already */
+    struct key_namer *namer; /* nullptr: the objects have their names already */
     uint32_t filled_columns; /* a bit for each optional one that an object has */
     bool is_json, has_names;
     struct row *all;
@@ -113,7 +113,7 @@ static char *cells_of(const struct object_list *list, const json_t *object, cons
     for (uint32_t i = 0; i < list->n_columns; i++) {
         const json_t *value = json_object_get(object, list->columns[i]);
         (is_time(list->columns[i]) ? time_text : cell_text)(value, cells + size);
-        if (value != NULL && strcmp(list->columns[i], "lease_ttl_max_ms") == 0)
+        if (value != nullptr && strcmp(list->columns[i], "lease_ttl_max_ms") == 0)
             (void)snprintf(cells + size, SCALAR_BYTES, "%s",
                            duration_exactly(json_u64(object, list->columns[i])).text);
         if (is_joint_root(list->columns[i], value))
@@ -131,9 +131,9 @@ static const json_t *name_of(const struct rows *rows, json_t *object)
 {
     char member[SCALAR_BYTES];
 
-    if (rows->list->named == NULL)
-        return NULL;
-    if (rows->namer != NULL)
+    if (rows->list->named == nullptr)
+        return nullptr;
+    if (rows->namer != nullptr)
         return key_namer_add(rows->namer, object, rows->list->named);
     (void)snprintf(member, sizeof(member), "%s_name", rows->list->named);
     return json_object_get(object, member);
@@ -142,27 +142,28 @@ static const json_t *name_of(const struct rows *rows, json_t *object)
 static void rows_add(struct rows *rows, const json_t *objects)
 {
     const struct object_list *list = rows->list;
-    const bool is_sorted = list->sort_key != NULL && (list->sorts_json || !rows->is_json);
+    const bool is_sorted = list->sort_key != nullptr && (list->sorts_json || !rows->is_json);
 
-    if (list->named != NULL && rows->namer != NULL)
+    if (list->named != nullptr && rows->namer != nullptr)
         key_namer_prepare(rows->namer, objects, list->named);
-    if (rows->all == NULL || rows->n + json_array_size(objects) > rows->capacity) {
+    if (rows->all == nullptr || rows->n + json_array_size(objects) > rows->capacity) {
         rows->capacity = 2 * (rows->n + json_array_size(objects)) + 1;
         rows->all = mem_resize(rows->all, rows->capacity * sizeof(*rows->all));
     }
     for (size_t i = 0; i < json_array_size(objects); i++) {
         json_t *object = json_array_get(objects, i);
-        if (list->keeps != NULL && !list->keeps(list->context, object))
+        if (list->keeps != nullptr && !list->keeps(list->context, object))
             continue;
         const json_t *name = name_of(rows, object);
-        rows->has_names |= name != NULL;
+        rows->has_names |= name != nullptr;
         char *text =
             rows->is_json ? json_show(object, JSON_INDENT(2)) : cells_of(list, object, name);
-        MUST(text != NULL);
-        rows->all[rows->n] = (struct row){is_sorted ? list->sort_key(object) : NULL, text, rows->n};
+        MUST(text != nullptr);
+        rows->all[rows->n] =
+            (struct row){is_sorted ? list->sort_key(object) : nullptr, text, rows->n};
         rows->n++;
         for (uint32_t j = list->n_columns - list->n_optional; j < list->n_columns; j++)
-            rows->filled_columns |= (uint32_t)(json_object_get(object, list->columns[j]) != NULL)
+            rows->filled_columns |= (uint32_t)(json_object_get(object, list->columns[j]) != nullptr)
                                     << j;
     }
 }
@@ -177,7 +178,7 @@ static int by_key(const void *a, const void *b)
 
 static void rows_sort(struct rows *rows)
 {
-    if (rows->n > 0 && rows->all[0].key != NULL)
+    if (rows->n > 0 && rows->all[0].key != nullptr)
         qsort(rows->all, rows->n, sizeof(*rows->all), by_key);
 }
 
@@ -270,14 +271,14 @@ static enum apm_err ask_all(struct reading *reading, struct rows *rows, json_t *
     uint32_t n_pages = 0;
 
     for (;;) {
-        json_t *page = NULL;
+        json_t *page = nullptr;
         err = reading_next(reading, &page, error);
         if (err != APM_OK)
             break;
-        rows->namer->takes_one_node = reading->shortfall != NULL;
+        rows->namer->takes_one_node = reading->shortfall != nullptr;
         rows_add(rows, json_object_get(page, list->verb));
         json_t *next = json_object_get(page, "next");
-        if (next == NULL) {
+        if (next == nullptr) {
             *ret_body = page;
             break;
         }
@@ -294,13 +295,13 @@ static enum apm_err ask_all(struct reading *reading, struct rows *rows, json_t *
 static json_t *args_of(const struct invocation *invocation, const struct object_list *list)
 {
     const char *space = invocation->option[OPTION_namespace];
-    json_t *args = json_pack("{s:s}", "namespace", space != NULL ? space : "kernel");
+    json_t *args = json_pack("{s:s}", "namespace", space != nullptr ? space : "kernel");
 
-    if (list->filter != NULL)
+    if (list->filter != nullptr)
         (void)json_object_set_new(args, list->filter_name, json_string(list->filter));
-    if (list->prefix != NULL && strlen(list->prefix) <= EVENT_RESOURCE_MAX)
+    if (list->prefix != nullptr && strlen(list->prefix) <= EVENT_RESOURCE_MAX)
         (void)json_object_set_new(args, "prefix", json_string(list->prefix));
-    if (list->flag != NULL)
+    if (list->flag != nullptr)
         (void)json_object_set_new(args, list->flag, json_true());
     if (has_option(invocation, OPTION_stale))
         (void)json_object_set_new(args, "stale", json_true());
@@ -314,13 +315,13 @@ static void print_rows(struct rows *rows, json_t *body)
         print_json(rows, body);
     else
         print_table(rows);
-    if (!rows->is_json && rows->list->print_more != NULL)
+    if (!rows->is_json && rows->list->print_more != nullptr)
         rows->list->print_more(body);
 }
 
 static void note_absence(const struct object_list *list, struct command_error *error)
 {
-    if (list->absence != NULL)
+    if (list->absence != nullptr)
         (void)command_fail(error, APM_ERR_NOT_FOUND, "\"%s\" %s", list->filter, list->absence);
     else
         (void)command_fail(error, APM_ERR_NOT_FOUND, "no %s \"%s\"", list->filter_name,
@@ -332,13 +333,13 @@ int list_objects(const struct invocation *invocation, const struct object_list *
     struct command_error error = {0};
     struct key_namer namer = {.invocation = invocation};
     struct rows rows = {.list = list, .namer = &namer, .is_json = say_is_json(invocation)};
-    json_t *args = args_of(invocation, list), *body = NULL;
+    json_t *args = args_of(invocation, list), *body = nullptr;
     struct reading reading = {.invocation = invocation,
                               .request = {list->service, list->verb, args}};
 
     if (ask_all(&reading, &rows, args, &body, &error) == APM_OK) {
         error.err = APM_OK;
-        if (list->filter != NULL && rows.n == 0)
+        if (list->filter != nullptr && rows.n == 0)
             note_absence(list, &error);
         else
             print_rows(&rows, body);

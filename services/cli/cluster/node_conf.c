@@ -10,7 +10,7 @@ static enum apm_err find_node(const struct invocation *invocation, struct cluste
                               struct command_error *error)
 {
     const char *given = invocation->option[OPTION_config];
-    if (given != NULL) {
+    if (given != nullptr) {
         *ret_node = (struct cluster_node){.name = ""};
         if (snprintf(ret_node->config, CLUSTER_PATH_MAX, "%s", given) >= (int)CLUSTER_PATH_MAX)
             return command_fail(error, APM_ERR_USAGE, "%s: path too long", given);
@@ -21,7 +21,7 @@ static enum apm_err find_node(const struct invocation *invocation, struct cluste
     if (err != APM_OK)
         return err;
     const char *name = invocation->option[OPTION_node];
-    uint32_t i = name != NULL ? cluster_index_of(&cluster, name) : 0;
+    uint32_t i = name != nullptr ? cluster_index_of(&cluster, name) : 0;
     if (i == cluster.n)
         return cluster_no_node(&cluster, name, error);
     if (cluster.nodes[i].config[0] == 0) {

@@ -10,22 +10,22 @@
 #include "services/cli/cluster/cluster.h"
 
 /* --config, else the configuration of the node that --node (or the first) names. */
-WARN_UNUSED enum apm_err node_conf_read(const struct invocation *invocation, struct conf **ret_conf,
-                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err node_conf_read(const struct invocation *invocation,
+                                          struct conf **ret_conf, struct command_error *ret_error);
 
 /* The same, and the node: with --config, only its name, its files and its run directory. */
-WARN_UNUSED enum apm_err node_conf_open(const struct invocation *invocation,
-                                        struct cluster_node *ret_node, struct conf **ret_conf,
-                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err node_conf_open(const struct invocation *invocation,
+                                          struct cluster_node *ret_node, struct conf **ret_conf,
+                                          struct command_error *ret_error);
 
 /* The node's genesis. */
-WARN_UNUSED enum apm_err node_conf_genesis(const struct conf *conf, struct genesis **ret_genesis,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err node_conf_genesis(const struct conf *conf, struct genesis **ret_genesis,
+                                             struct command_error *ret_error);
 
 /* How `program` reaches the node's database, no longer than --timeout says. Borrows from both. */
-WARN_UNUSED enum apm_err node_conf_database(const struct invocation *invocation,
-                                            const struct conf *conf, const char *program,
-                                            struct db_console_setup *ret_setup,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err node_conf_database(const struct invocation *invocation,
+                                              const struct conf *conf, const char *program,
+                                              struct db_console_setup *ret_setup,
+                                              struct command_error *ret_error);
 
 #endif

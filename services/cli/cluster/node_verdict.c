@@ -6,22 +6,22 @@
 #include "common/platform/service/program.h"
 #include "common/platform/service/verdict_json.h"
 
-#define WAIT_MS 500u
+constexpr unsigned WAIT_MS = 500;
 /* The exporter may first wait for consensus. */
-#define OVERVIEW_WAIT_MS 1000u
+constexpr unsigned OVERVIEW_WAIT_MS = 1000;
 
-/* NULL: it does not answer. Unlike ask_one, this does not wait for a service that starts. */
+/* nullptr: it does not answer. Unlike ask_one, this does not wait for a service that starts. */
 static json_t *ask_briefly(const struct cluster_node *node, enum node_service service,
                            const char *verb, uint64_t timeout_ms)
 {
-    const struct admin_question question = {node->run_dir, node_service_name(service), verb, NULL,
-                                            timeout_ms};
+    const struct admin_question question = {node->run_dir, node_service_name(service), verb,
+                                            nullptr, timeout_ms};
     struct buf text;
 
     buf_init(&text, JSON_BYTES_MAX);
     json_t *body = node->run_dir[0] != 0 && admin_ask(&question, &text) == APM_OK
-                       ? json_loadb(buf_str(&text), text.size, 0, NULL)
-                       : NULL;
+                       ? json_loadb(buf_str(&text), text.size, 0, nullptr)
+                       : nullptr;
     buf_release(&text);
     return body;
 }
@@ -31,7 +31,7 @@ static void collect_reports(const struct cluster_node *node, enum node_service s
 {
     json_t *body = ask_briefly(node, service, "service", WAIT_MS);
 
-    if (body == NULL)
+    if (body == nullptr)
         return;
     struct metrics *mirror = metrics_new(
         &(struct metric_owner){.sets = ~UINT32_C(0), .node = node->name, .service = ""});

@@ -12,11 +12,11 @@
 #include "services/cli/line/parse_value.h"
 #include "common/platform/json/json_field.h"
 
-#define ASK_TIMEOUT_MS 10000u
+constexpr unsigned ASK_TIMEOUT_MS = 10000;
 /* When the validators change, anti-entropy begins anew on all nodes at once. */
-#define ANEW_MS 4000u
-#define TRIES_MAX 4u
-#define PAUSE_MS 100u
+constexpr unsigned ANEW_MS = 4000;
+constexpr unsigned TRIES_MAX = 4;
+constexpr unsigned PAUSE_MS = 100;
 
 static enum apm_err exchange(const struct cluster_node *node, struct admin_exchange *what,
                              struct buf *ret_frame, struct command_error *error)
@@ -52,7 +52,7 @@ static enum apm_err exchange_any(const struct invocation *invocation, const stru
     const char *name = invocation->option[OPTION_node];
     enum apm_err err = APM_ERR_UNREACHABLE;
 
-    if (name != NULL) {
+    if (name != nullptr) {
         uint32_t i = cluster_index_of(cluster, name);
         return i == cluster->n ? cluster_no_node(cluster, name, error)
                                : exchange(&cluster->nodes[i], what, ret_frame, error);
@@ -131,7 +131,7 @@ static enum apm_err exchange_across_restarts(const struct invocation *invocation
 static void tell_node(const struct cluster *cluster, const struct admin_exchange *what,
                       char *ret_node)
 {
-    for (uint32_t i = 0; i < cluster->n && ret_node != NULL; i++)
+    for (uint32_t i = 0; i < cluster->n && ret_node != nullptr; i++)
         if (what->run_dir == cluster->nodes[i].run_dir)
             (void)snprintf(ret_node, ID_BYTES_MAX + 1, "%s", cluster->nodes[i].name);
 }
@@ -184,21 +184,21 @@ json_t *observation_ask_json(const struct invocation *invocation,
 {
     struct buf frame = {.max = FRAME_BYTES_MAX};
     struct wire_message reply;
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (observation_ask(invocation, question, &frame, ret_error) == APM_OK &&
         wire_decode(buf_span(&frame), &reply) == WIRE_OK) {
         const struct span text =
             reply.id == WIRE_answer ? reply.answer.body : reply.observe_answer.body;
-        body = json_loadb((const char *)text.data, text.size, JSON_ALLOW_NUL, NULL);
+        body = json_loadb((const char *)text.data, text.size, JSON_ALLOW_NUL, nullptr);
         if (observation_error(reply.id == WIRE_answer ? reply.answer.error
                                                       : reply.observe_answer.error,
                               log_text(json_text(body, "message")), ret_error) != APM_OK) {
             json_decref(body);
-            body = NULL;
+            body = nullptr;
         }
     }
-    if (body == NULL && ret_error->err == APM_OK)
+    if (body == nullptr && ret_error->err == APM_OK)
         (void)command_fail(ret_error, APM_ERR_FAILED, "anti-entropy sent an unreadable reply");
     buf_release(&frame);
     return body;
@@ -209,15 +209,15 @@ json_t *observation_query(const struct invocation *invocation, json_t *args, cha
 {
     char *text = json_dumps(args, JSON_COMPACT);
     const struct wire_query query = {1, log_text("observations"), log_text(text)};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
-    if (text == NULL)
+    if (text == nullptr)
         (void)command_fail(ret_error, APM_ERR_BAD_INPUT, "an id or a kind is not UTF-8");
     else
         body = observation_ask_json(
             invocation, &(struct observation_question){WIRE_query, &query, WIRE_answer, ret_node},
             ret_error);
-    if (body == NULL && ret_error->refusal == REFUSAL_UNKNOWN_VERB)
+    if (body == nullptr && ret_error->refusal == REFUSAL_UNKNOWN_VERB)
         (void)command_fail(ret_error, APM_ERR_PROGRAM_TOO_OLD,
                            "apm2-anti-entropy still runs an older version: restart it");
     free(text);
@@ -231,9 +231,9 @@ static enum apm_err check_dropped(const struct wire_observe_page *page, uint64_t
 {
     char text[24];
     const uint64_t dropped =
-        span_to_text(page->detail, text, sizeof(text)) ? strtoull(text, NULL, 10) : 0;
+        span_to_text(page->detail, text, sizeof(text)) ? strtoull(text, nullptr, 10) : 0;
 
-    if (known == NULL)
+    if (known == nullptr)
         return APM_OK;
     if (after != 0 && after < dropped && dropped != *known)
         return command_fail(error, APM_ERR_HISTORY_CUT,
@@ -312,23 +312,22 @@ enum apm_err observation_each(const struct invocation *invocation, struct wire_o
         same.option[OPTION_node] = node; /* a cursor is a place in one node's list */
         if (err == APM_OK)
             err = take_page(buf_span(&frame), visitor, list, &is_end, ret_error);
-        if (err != APM_OK && visitor->wait != NULL && has_begun) {
+        if (err != APM_OK && visitor->wait != nullptr && has_begun) {
             is_end = outlast(list, ret_error, &told);
             err = ret_error->err;
         } else if (err == APM_OK) {
             has_begun = true;
             told = APM_OK;
         }
-        if (err == APM_OK && is_end && list->limit > 0 && visitor->wait != NULL)
+        if (err == APM_OK && is_end && list->limit > 0 && visitor->wait != nullptr)
             is_end = !visitor->wait(visitor->context);
     }
     buf_release(&frame);
     return err;
 }
 
-static void append(void *context, const struct observation_record *observed, struct span bytes)
+static void append(void *context, const struct observation_record *observed, struct span)
 {
-    (void)bytes;
     (void)json_array_append_new(context, observation_to_json(observed));
 }
 
@@ -372,12 +371,11 @@ static enum apm_err send_put(const struct invocation *invocation, struct writing
     return err;
 }
 
-static void recognise(void *context, const struct observation_record *observed, struct span bytes)
+static void recognise(void *context, const struct observation_record *observed, struct span)
 {
     struct writing *writing = context;
     const struct wire_feed_record *record = &observed->record;
 
-    (void)bytes;
     if (feed_hlc_ms(record->hlc) < writing->began_ms ||
         !span_eq(record->author, log_text(writing->node)) ||
         !span_eq(record->key, writing->put->key) ||

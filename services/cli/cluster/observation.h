@@ -17,42 +17,42 @@ struct observation_question {
     enum wire_id id;
     const void *message;
     enum wire_id reply;
-    char *ret_node; /* room for the name of the node that answered; NULL: not wanted */
+    char *ret_node; /* room for the name of the node that answered; nullptr: not wanted */
 };
-WARN_UNUSED enum apm_err observation_ask(const struct invocation *invocation,
-                                         const struct observation_question *question,
-                                         struct buf *ret_frame, struct command_error *ret_error);
+[[nodiscard]] enum apm_err observation_ask(const struct invocation *invocation,
+                                           const struct observation_question *question,
+                                           struct buf *ret_frame, struct command_error *ret_error);
 
 /* Which record it became. It is written once, also if the service restarts meanwhile. */
-WARN_UNUSED enum apm_err observation_put(const struct invocation *invocation,
-                                         const struct wire_observe_put *put,
-                                         struct observation_place *ret_place,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err observation_put(const struct invocation *invocation,
+                                           const struct wire_observe_put *put,
+                                           struct observation_place *ret_place,
+                                           struct command_error *ret_error);
 
 /* What the service said in its reply's `error` and `detail`. */
-WARN_UNUSED enum apm_err observation_error(struct span error, struct span detail,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err observation_error(struct span error, struct span detail,
+                                             struct command_error *ret_error);
 
 /* Appends what the list asks for to the array, as observation_to_json gives it. list->after and
  * list->limit move on. */
-WARN_UNUSED enum apm_err observation_list(const struct invocation *invocation,
-                                          struct wire_observe_list *list, json_t *all,
-                                          struct command_error *ret_error);
+[[nodiscard]] enum apm_err observation_list(const struct invocation *invocation,
+                                            struct wire_observe_list *list, json_t *all,
+                                            struct command_error *ret_error);
 
 /* The same, one by one. `bytes` is the record as its author signed it; both borrow for the call. */
 struct observation_visitor {
     void *context;
     void (*visit)(void *context, const struct observation_record *observed, struct span bytes);
-    /* After the newest one: true, to wait for more. NULL: that is the end. */
+    /* After the newest one: true, to wait for more. nullptr: that is the end. */
     bool (*wait)(void *context);
     uint64_t *dropped; /* at first 0. With it, records that were dropped unseen are an error */
 };
-WARN_UNUSED enum apm_err observation_each(const struct invocation *invocation,
-                                          struct wire_observe_list *list,
-                                          const struct observation_visitor *visitor,
-                                          struct command_error *ret_error);
+[[nodiscard]] enum apm_err observation_each(const struct invocation *invocation,
+                                            struct wire_observe_list *list,
+                                            const struct observation_visitor *visitor,
+                                            struct command_error *ret_error);
 
-/* The body of an `answer` or an `observe_answer`, as a new reference. NULL: an error. */
+/* The body of an `answer` or an `observe_answer`, as a new reference. nullptr: an error. */
 json_t *observation_ask_json(const struct invocation *invocation,
                              const struct observation_question *question,
                              struct command_error *ret_error);

@@ -15,9 +15,9 @@ struct observed_state {
 };
 
 /* `list` selects the records, and its cursor moves on. */
-WARN_UNUSED enum apm_err observed_state_read(const struct invocation *invocation,
-                                             struct wire_observe_list *list,
-                                             struct observed_state *state,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err observed_state_read(const struct invocation *invocation,
+                                               struct wire_observe_list *list,
+                                               struct observed_state *state,
+                                               struct command_error *ret_error);
 
 #endif

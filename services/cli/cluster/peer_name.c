@@ -6,7 +6,7 @@
 #include "common/platform/net/name_lookup.h"
 #include "services/cli/cluster/known_members.h"
 
-#define LOOKUP_MS 2000
+constexpr int LOOKUP_MS = 2000;
 
 bool peer_address_parse(const char *text, struct peer_address *ret_address)
 {
@@ -14,11 +14,11 @@ bool peer_address_parse(const char *text, struct peer_address *ret_address)
     const char *host = text + is_bracketed;
     const char *end = strchr(text, is_bracketed ? ']' : ':');
     /* More than one colon without brackets: an IPv6 address without a port. */
-    if (end == NULL || (!is_bracketed && strchr(end + 1, ':') != NULL))
+    if (end == nullptr || (!is_bracketed && strchr(end + 1, ':') != nullptr))
         end = text + strlen(text);
     size_t size = (size_t)(end - host);
     const char *port = end + (is_bracketed && *end == ']');
-    char *rest = NULL;
+    char *rest = nullptr;
 
     if (size == 0 || size >= sizeof(ret_address->host) || (*port != 0 && *port != ':'))
         return false;
@@ -108,7 +108,7 @@ static enum apm_err say_who(const struct membership *members, const char *text,
 static enum apm_err peer_name_find(const struct cluster *cluster, const char *text,
                                    char ret_id[ID_BYTES_MAX + 1], struct command_error *ret_error)
 {
-    struct known_members *known = NULL;
+    struct known_members *known = nullptr;
 
     enum apm_err err = known_members_read(cluster, &known, ret_error);
     if (err != APM_OK)
@@ -131,7 +131,7 @@ enum apm_err peer_name_choose(struct invocation *invocation, struct cluster *ret
     if (err == APM_OK)
         err = peer_name_find(ret_cluster, invocation->option[OPTION_peer], ret_peer, ret_error);
     for (uint32_t i = 0; err == APM_OK && i < ret_cluster->n; i++)
-        if (invocation->option[OPTION_node] == NULL &&
+        if (invocation->option[OPTION_node] == nullptr &&
             strcmp(ret_cluster->nodes[i].name, ret_peer) != 0)
             invocation->option[OPTION_node] = ret_cluster->nodes[i].name;
     return err;

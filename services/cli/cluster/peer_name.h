@@ -18,9 +18,9 @@ bool peer_address_parse(const char *text, struct peer_address *ret_address);
 /* Whom --peer names. If --node does not say who compares itself with it, the first other node of
  * the cluster does, and --node names it from now on: borrowed from the cluster, which is opened
  * here. */
-WARN_UNUSED enum apm_err peer_name_choose(struct invocation *invocation,
-                                          struct cluster *ret_cluster,
-                                          char ret_peer[ID_BYTES_MAX + 1],
-                                          struct command_error *ret_error);
+[[nodiscard]] enum apm_err peer_name_choose(struct invocation *invocation,
+                                            struct cluster *ret_cluster,
+                                            char ret_peer[ID_BYTES_MAX + 1],
+                                            struct command_error *ret_error);
 
 #endif

@@ -14,15 +14,15 @@
 
 static int become(const char *user)
 {
-    if (user == NULL || user[0] == 0)
+    if (user == nullptr || user[0] == 0)
         return 0;
     struct passwd *entry = getpwnam(user);
-    if (entry == NULL || initgroups(user, entry->pw_gid) != 0)
+    if (entry == nullptr || initgroups(user, entry->pw_gid) != 0)
         return -1;
     return setgid(entry->pw_gid) != 0 ? -1 : setuid(entry->pw_uid);
 }
 
-_Noreturn static void run(const struct process *process, int input)
+[[noreturn]] static void run(const struct process *process, int input)
 {
     int log = open(process->log_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (log < 0 || dup2(input, STDIN_FILENO) < 0 || dup2(log, STDOUT_FILENO) < 0 ||
@@ -47,10 +47,10 @@ pid_t process_start(const struct process *process)
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0)
         return -1;
-    size_t n = process->input != NULL ? strlen(process->input) : 0;
+    size_t n = process->input != nullptr ? strlen(process->input) : 0;
     bool ok = n == 0 || write(ends[1], process->input, n) == (ssize_t)n;
     (void)close(ends[1]);
-    (void)fflush(NULL);
+    (void)fflush(nullptr);
     pid_t pid = ok ? fork() : -1;
     if (pid == 0)
         run(process, ends[0]);

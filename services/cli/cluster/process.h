@@ -10,9 +10,9 @@
 #include <sys/types.h>
 
 struct process {
-    const char *const *argv; /* argv[0] is the path; ends with NULL */
-    const char *user;        /* NULL or "" = as we are */
-    const char *input;       /* NULL = none; at most a pipe's 64 KiB */
+    const char *const *argv; /* argv[0] is the path; ends with nullptr */
+    const char *user;        /* nullptr or "" = as we are */
+    const char *input;       /* nullptr = none; at most a pipe's 64 KiB */
     const char *log_path;    /* output is appended here */
 };
 

@@ -41,13 +41,13 @@ static unsigned long stored_version(const struct cluster *cluster)
 {
     unsigned long version = 0;
 
-    for (uint32_t i = 0; cluster != NULL && i < cluster->n && version == 0; i++) {
+    for (uint32_t i = 0; cluster != nullptr && i < cluster->n && version == 0; i++) {
         char path[CLUSTER_PATH_MAX + sizeof("/pg/PG_VERSION")];
         struct buf text;
         (void)snprintf(path, sizeof(path), "%s/pg/PG_VERSION", cluster->nodes[i].dir);
         if (file_read(path, 16, &text) != APM_OK)
             continue;
-        version = strtoul(buf_str(&text), NULL, 10);
+        version = strtoul(buf_str(&text), nullptr, 10);
         buf_release(&text);
     }
     return version;
@@ -56,7 +56,7 @@ static unsigned long stored_version(const struct cluster *cluster)
 static bool in_path(struct programs *programs)
 {
     const char *path = getenv("PATH");
-    while (path != NULL && *path != 0) {
+    while (path != nullptr && *path != 0) {
         char dir[CLUSTER_PATH_MAX];
         size_t n = strcspn(path, ":");
         (void)snprintf(dir, sizeof(dir), "%.*s", (int)n, path);
@@ -83,7 +83,7 @@ static enum apm_err find_postgres(unsigned long version, struct programs *progra
                                   struct command_error *error)
 {
     const char *given = getenv("APM2_POSTGRES_BIN");
-    if (given != NULL && given[0] != 0) {
+    if (given != nullptr && given[0] != 0) {
         if (in_dir(given, programs))
             return APM_OK;
         return command_fail(error, APM_ERR_CONFIG,

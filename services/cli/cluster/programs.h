@@ -19,10 +19,10 @@ struct programs {
     char initdb[CLUSTER_PATH_MAX];
 };
 
-/* `existing` is NULL for a new cluster. */
-WARN_UNUSED enum apm_err programs_find(const struct cluster *existing,
-                                       struct programs *ret_programs,
-                                       struct command_error *ret_error);
+/* `existing` is nullptr for a new cluster. */
+[[nodiscard]] enum apm_err programs_find(const struct cluster *existing,
+                                         struct programs *ret_programs,
+                                         struct command_error *ret_error);
 
 #define PROGRAMS_INSTALL_HINT                                                                      \
     "install the package apm2, which has the services; in a clone, run scripts/build"
@@ -30,6 +30,6 @@ WARN_UNUSED enum apm_err programs_find(const struct cluster *existing,
 /* Does this host have more than the command? */
 bool programs_are_installed(void);
 /* CONFIG if a server's file or folder is missing because this host has only the command. */
-WARN_UNUSED enum apm_err programs_check_path(const char *path, struct command_error *ret_error);
+[[nodiscard]] enum apm_err programs_check_path(const char *path, struct command_error *ret_error);
 
 #endif

@@ -27,12 +27,12 @@ static enum apm_err probe(const struct cluster_node *node, char ret_path[ADMIN_P
                : APM_ERR_UNREACHABLE;
 }
 
-/* NULL: the node runs elsewhere, or this user may not ask it there. */
+/* nullptr: the node runs elsewhere, or this user may not ask it there. */
 static char *find_local_socket(const struct cluster_node *node)
 {
     char path[ADMIN_PATH_MAX + 1];
 
-    return probe(node, path) == APM_OK ? mem_strdup(path) : NULL;
+    return probe(node, path) == APM_OK ? mem_strdup(path) : nullptr;
 }
 
 /* Only a development cluster has a default key. */
@@ -61,27 +61,27 @@ static enum apm_err open_as(const struct invocation *invocation, const struct cl
                             struct command_error *ret_error)
 {
     const char *name = invocation->option[OPTION_node];
-    uint32_t node = name != NULL ? cluster_index_of(cluster, name) : 0;
-    struct read_session self = {NULL, NULL, NULL};
-    struct apm2_key *own_key = NULL;
+    uint32_t node = name != nullptr ? cluster_index_of(cluster, name) : 0;
+    struct read_session self = {nullptr, nullptr, nullptr};
+    struct apm2_key *own_key = nullptr;
     struct apm2_error_detail why;
 
     if (node == cluster->n)
-        return cluster_no_node(cluster, name != NULL ? name : "", ret_error);
+        return cluster_no_node(cluster, name != nullptr ? name : "", ret_error);
     if (setup.trusts_node && !has_option(invocation, OPTION_key))
         setup.local_socket = self.local_socket = find_local_socket(&cluster->nodes[node]);
-    if (setup.key == NULL && self.local_socket == NULL && cluster->actor_key[0] == 0)
+    if (setup.key == nullptr && self.local_socket == nullptr && cluster->actor_key[0] == 0)
         return fail_without_key(&cluster->nodes[node], setup.trusts_node, ret_error);
-    setup.is_only_node |= self.local_socket != NULL;
+    setup.is_only_node |= self.local_socket != nullptr;
     if (apm2_cluster_open(cluster->genesis, &self.chain, &why) &&
-        (setup.key != NULL || self.local_socket != NULL ||
+        (setup.key != nullptr || self.local_socket != nullptr ||
          session_key_read(cluster, &own_key, &why))) {
         setup.cluster = self.chain;
         setup.stretch_max_ms = has_option(invocation, OPTION_timeout) ? 0 : APM2_FOREVER;
-        setup.key = setup.key != NULL ? setup.key : own_key;
-        setup.key_path = own_key != NULL ? cluster->actor_key : NULL;
+        setup.key = setup.key != nullptr ? setup.key : own_key;
+        setup.key_path = own_key != nullptr ? cluster->actor_key : nullptr;
         setup.first_node = choose_first(&cluster->nodes[node], self.chain);
-        if (setup.trusts_node && name != NULL && self.local_socket == NULL &&
+        if (setup.trusts_node && name != nullptr && self.local_socket == nullptr &&
             strcmp(apm2_cluster_node(self.chain, setup.first_node), name) != 0)
             why = (struct apm2_error_detail){"UNREACHABLE", "that node is no validator, and does "
                                                             "not answer on this host"};
@@ -89,7 +89,7 @@ static enum apm_err open_as(const struct invocation *invocation, const struct cl
             (void)apm2_session_adopt(&setup, &self.session, &why);
     }
     apm2_key_close(&own_key);
-    if (self.session == NULL) {
+    if (self.session == nullptr) {
         read_session_close(&self);
         return command_fail(ret_error, admin_err_named(log_text(why.error)), "%s", why.text);
     }
@@ -145,7 +145,7 @@ enum apm_err read_session_open_as_asked(const struct invocation *invocation,
         return APM_ERR_DENIED;
     }
     return wants_one ? open_trusting(invocation, cluster, ret_session, ret_error)
-                     : read_session_open(invocation, cluster, NULL, ret_session, ret_error);
+                     : read_session_open(invocation, cluster, nullptr, ret_session, ret_error);
 }
 
 static bool may_trust_own_node(const struct invocation *invocation)
@@ -178,7 +178,7 @@ void read_session_hint_denial(const struct invocation *invocation, struct comman
 void read_session_close(struct read_session *session)
 {
     apm2_session_close(&session->session);
-    for (uint32_t i = 0; session->chain != NULL && i < apm2_cluster_n_nodes(session->chain); i++)
+    for (uint32_t i = 0; session->chain != nullptr && i < apm2_cluster_n_nodes(session->chain); i++)
         if (apm2_cluster_doubts(session->chain, i))
             (void)fprintf(stderr,
                           "apm2: %s contradicts the other validators: it lies, or its state is "
@@ -186,5 +186,5 @@ void read_session_close(struct read_session *session)
                           apm2_cluster_node(session->chain, i));
     apm2_cluster_close(&session->chain);
     free(session->local_socket);
-    session->local_socket = NULL;
+    session->local_socket = nullptr;
 }

@@ -12,26 +12,27 @@
 
 struct read_session {
     struct apm2_cluster *chain;
-    struct apm2_session *session; /* NULL: it is not open */
+    struct apm2_session *session; /* nullptr: it is not open */
     char *local_socket;
 };
 
 /* Do the options ask for one node's word? USAGE: they contradict each other. */
-WARN_UNUSED enum apm_err read_wants_one_node(const struct invocation *invocation,
-                                             bool *ret_wants_one, struct command_error *ret_error);
+[[nodiscard]] enum apm_err read_wants_one_node(const struct invocation *invocation,
+                                               bool *ret_wants_one,
+                                               struct command_error *ret_error);
 
-/* It begins with the node of --node. `key` NULL: the cluster's actor key is read. */
-WARN_UNUSED enum apm_err read_session_open(const struct invocation *invocation,
-                                           const struct cluster *cluster,
-                                           const struct apm2_key *key,
-                                           struct read_session *ret_session,
-                                           struct command_error *ret_error);
+/* It begins with the node of --node. `key` nullptr: the cluster's actor key is read. */
+[[nodiscard]] enum apm_err read_session_open(const struct invocation *invocation,
+                                             const struct cluster *cluster,
+                                             const struct apm2_key *key,
+                                             struct read_session *ret_session,
+                                             struct command_error *ret_error);
 /* The same, but with --node, --stale or --trust-node the session takes one node's word. A node on
  * this host then needs no key. */
-WARN_UNUSED enum apm_err read_session_open_as_asked(const struct invocation *invocation,
-                                                    const struct cluster *cluster,
-                                                    struct read_session *ret_session,
-                                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err read_session_open_as_asked(const struct invocation *invocation,
+                                                      const struct cluster *cluster,
+                                                      struct read_session *ret_session,
+                                                      struct command_error *ret_error);
 /* Gives a read that has ended with DENIED the hint that fits its cause and the command. */
 void read_session_hint_denial(const struct invocation *invocation, struct command_error *error);
 /* Names the nodes that have contradicted the others. One that is not open is fine. */

@@ -12,8 +12,8 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define READ_TIMEOUT_MS 5000u
-#define PROGRESS_MS 500u
+constexpr unsigned READ_TIMEOUT_MS = 5000;
+constexpr unsigned PROGRESS_MS = 500;
 
 #define TOO_FEW "too few validators can be reached"
 #define TOO_OLD "too few validators run a version that can confirm it"
@@ -31,7 +31,7 @@ static enum apm_err ask_one_node(struct reading *reading, json_t **ret_page,
     *error = (struct command_error){0};
     enum apm_err err =
         ask_page(reading->invocation, &reading->request, &reading->at, ret_page, error);
-    if (err == APM_OK && reading->request.service == NULL)
+    if (err == APM_OK && reading->request.service == nullptr)
         (void)json_object_set_new(*ret_page, "confirmed", json_false());
     return err;
 }
@@ -48,7 +48,7 @@ static enum apm_err take_page(struct reading *reading, json_t **ret_page,
 {
     bool is_last;
     char *text = apm2_call_next_page(reading->call, &is_last);
-    json_t *page = json_loads(text, JSON_ALLOW_NUL, NULL);
+    json_t *page = json_loads(text, JSON_ALLOW_NUL, nullptr);
 
     free(text);
     if (!is_last)
@@ -81,7 +81,7 @@ static enum apm2_read_end confirm(struct reading *reading, uint64_t timeout_ms,
                                   struct command_error *error)
 {
     const json_t *args = reading->request.args;
-    char *text = args != NULL ? json_dumps(args, JSON_COMPACT) : NULL;
+    char *text = args != nullptr ? json_dumps(args, JSON_COMPACT) : nullptr;
     const struct apm2_question question = {reading->request.verb, text, timeout_ms};
     struct apm2_read_state state = {.end = APM2_READ_OPEN};
     struct apm2_error_detail why;
@@ -90,10 +90,10 @@ static enum apm2_read_end confirm(struct reading *reading, uint64_t timeout_ms,
     if (apm2_call_confirm(reading->session.session, &question, &reading->call, &why))
         await(reading, &state);
     free(text);
-    if (reading->call != NULL && apm2_call_result(reading->call, &why))
+    if (reading->call != nullptr && apm2_call_result(reading->call, &why))
         return APM2_READ_CONFIRMED;
 
-    json_t *refusal = state.refusal != NULL ? json_loads(state.refusal, 0, NULL) : NULL;
+    json_t *refusal = state.refusal != nullptr ? json_loads(state.refusal, 0, nullptr) : nullptr;
     enum apm_err err = admin_err_named(log_text(why.error));
     (void)command_fail(error, err, "%s", why.text);
     if (json_text(refusal, "hint")[0] != 0)
@@ -123,7 +123,7 @@ static bool needs_no_quorum(const struct reading *reading)
 static enum apm_err read_unanswered(struct reading *reading, uint64_t timeout_ms, json_t **ret_page,
                                     struct command_error *error)
 {
-    json_t *page = NULL;
+    json_t *page = nullptr;
 
     if (ask_one_node(reading, &page, error) != APM_OK)
         return error->err;
@@ -134,13 +134,13 @@ static enum apm_err read_unanswered(struct reading *reading, uint64_t timeout_ms
         reading->shortfall = TOO_OLD;
     else if (end == APM2_READ_NOT_CURRENT && needs_no_quorum(reading))
         reading->shortfall = NO_QUORUM;
-    if (reading->shortfall != NULL) {
+    if (reading->shortfall != nullptr) {
         *error = (struct command_error){0};
         *ret_page = page;
         return APM_OK;
     }
     json_decref(page);
-    return reading->call != NULL ? take_page(reading, ret_page, error) : error->err;
+    return reading->call != nullptr ? take_page(reading, ret_page, error) : error->err;
 }
 
 /* The library has told what it saw of each node on another host. As when they are asked one by one,
@@ -166,7 +166,7 @@ static enum apm_err read_confirmed(struct reading *reading, const struct cluster
     if (parse_timeout(reading->invocation, READ_TIMEOUT_MS, &timeout_ms, error) != APM_OK)
         return error->err;
     enum apm2_read_end end = confirm(reading, timeout_ms, error);
-    if (reading->call != NULL)
+    if (reading->call != nullptr)
         return take_page(reading, ret_page, error);
     if (is_strict(reading))
         return error->err;
@@ -186,8 +186,8 @@ static bool has_key(const struct reading *reading, const struct cluster *cluster
 {
     const char *path = cluster->actor_key;
 
-    if (reading->key != NULL || path[0] == 0)
-        return reading->key != NULL;
+    if (reading->key != nullptr || path[0] == 0)
+        return reading->key != nullptr;
     return !is_node_here || is_strict(reading) || passphrase_is_given() ||
            key_file_protection(path) != KEYFILE_ENCRYPTED;
 }
@@ -200,7 +200,7 @@ static enum apm_err begin(struct reading *reading, json_t **ret_page, struct com
 
     if (read_wants_one_node(invocation, &wants_one, error) != APM_OK)
         return error->err;
-    if (wants_one || reading->request.service != NULL)
+    if (wants_one || reading->request.service != nullptr)
         return ask_one_node(reading, ret_page, error);
     if (cluster_open(invocation, &cluster, error) != APM_OK)
         return error->err;
@@ -224,8 +224,8 @@ enum apm_err reading_next(struct reading *reading, json_t **ret_page,
     reading->has_begun = true;
     if (!has_begun)
         return begin(reading, ret_page, ret_error);
-    return reading->call != NULL ? take_page(reading, ret_page, ret_error)
-                                 : ask_one_node(reading, ret_page, ret_error);
+    return reading->call != nullptr ? take_page(reading, ret_page, ret_error)
+                                    : ask_one_node(reading, ret_page, ret_error);
 }
 
 /* With --json, an error is all that stderr holds. */
@@ -234,7 +234,7 @@ void reading_end(struct reading *reading, struct command_error *error)
     (void)fflush(stdout);
     apm2_call_close(&reading->call);
     read_session_close(&reading->session);
-    if (reading->shortfall == NULL || error == NULL ||
+    if (reading->shortfall == nullptr || error == nullptr ||
         (error->err != APM_OK && error->err != APM_ERR_NOT_FOUND))
         return;
     if (error->err == APM_OK || !say_is_json(reading->invocation))
@@ -249,7 +249,7 @@ enum apm_err read_quietly(struct reading reading, json_t **ret_body,
 {
     enum apm_err err = reading_next(&reading, ret_body, ret_error);
 
-    reading_end(&reading, NULL);
+    reading_end(&reading, nullptr);
     return err;
 }
 
@@ -258,7 +258,7 @@ int read_and_print(const struct invocation *invocation, const struct request *re
 {
     struct reading reading = {.invocation = invocation, .request = *request};
     struct command_error error = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (reading_next(&reading, &body, &error) == APM_OK && say_is_json(invocation))
         output_json(body);

@@ -15,26 +15,26 @@
 struct reading {
     const struct invocation *invocation;
     struct request request;     /* a question to another service is always one node's word */
-    const struct apm2_key *key; /* NULL: the cluster's actor key is read */
+    const struct apm2_key *key; /* nullptr: the cluster's actor key is read */
 
     bool has_begun;
     struct read_session session;
-    struct apm2_call *call; /* has the confirmed answer; NULL: one node is asked */
+    struct apm2_call *call; /* has the confirmed answer; nullptr: one node is asked */
     uint32_t at;            /* as for ask_page */
-    const char *shortfall;  /* why one node is asked against the user's wish; NULL: it is not */
+    const char *shortfall;  /* why one node is asked against the user's wish; nullptr: it is not */
 };
 
 /* The answer, or the next page of it. While a page has `next`, put that into the request's
  * arguments as `cursor`, and ask for another. */
-WARN_UNUSED enum apm_err reading_next(struct reading *reading, json_t **ret_page,
-                                      struct command_error *ret_error);
+[[nodiscard]] enum apm_err reading_next(struct reading *reading, json_t **ret_page,
+                                        struct command_error *ret_error);
 /* After the command's output. Tells the user if the answer is one node's word: in a note, or in the
- * hint of `error` if the command reports an absence. With `error` NULL there is no note. */
+ * hint of `error` if the command reports an absence. With `error` nullptr there is no note. */
 void reading_end(struct reading *reading, struct command_error *error);
 
 /* One answer that a command needs on its way; no note. */
-WARN_UNUSED enum apm_err read_quietly(struct reading reading, json_t **ret_body,
-                                      struct command_error *ret_error);
+[[nodiscard]] enum apm_err read_quietly(struct reading reading, json_t **ret_body,
+                                        struct command_error *ret_error);
 /* A whole command: reads, and prints the answer as JSON or by `print_text`. Returns the exit code.
  */
 int read_and_print(const struct invocation *invocation, const struct request *request,

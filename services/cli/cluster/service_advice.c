@@ -5,7 +5,7 @@
 #include "services/cli/output/output_text.h"
 
 /* More would be read by nobody. */
-#define ADVICE_MAX 4u
+constexpr unsigned ADVICE_MAX = 4;
 
 static bool is_state(const json_t *service, const char *state)
 {
@@ -22,7 +22,7 @@ static bool is_down(const json_t *service)
 static bool is_node_stopped(const json_t *node)
 {
     size_t i = 0;
-    const json_t *service = NULL;
+    const json_t *service = nullptr;
     json_array_foreach(json_object_get(node, "services"), i, service)
     {
         if (!is_state(service, "stopped") && !is_state(service, "done"))
@@ -34,12 +34,12 @@ static bool is_node_stopped(const json_t *node)
 bool service_found_damage(const char *service, const char *last_exit)
 {
     return strcmp(service, "consensus") == 0 &&
-           strstr(last_exit, apm_err_text(APM_ERR_CORRUPT)) != NULL;
+           strstr(last_exit, apm_err_text(APM_ERR_CORRUPT)) != nullptr;
 }
 
 bool service_is_too_old(const char *last_exit)
 {
-    return strstr(last_exit, apm_err_text(APM_ERR_PROGRAM_TOO_OLD)) != NULL;
+    return strstr(last_exit, apm_err_text(APM_ERR_PROGRAM_TOO_OLD)) != nullptr;
 }
 
 struct command_text service_remedy(enum host_kind host, const char *service, const char *node,
@@ -74,12 +74,12 @@ void service_advise(const struct invocation *invocation, const struct cluster *c
 {
     uint32_t n = 0;
     size_t i = 0, j = 0;
-    const json_t *node = NULL, *service = NULL;
+    const json_t *node = nullptr, *service = nullptr;
     (void)fflush(stdout);
     json_array_foreach(json_object_get(state, "nodes"), i, node)
     {
         uint32_t at = cluster_index_of(cluster, json_text(node, "name"));
-        if (at == cluster->n || (only != NULL && strcmp(only, cluster->nodes[at].name) != 0))
+        if (at == cluster->n || (only != nullptr && strcmp(only, cluster->nodes[at].name) != 0))
             continue;
         if (is_node_stopped(node)) {
             advise(invocation, cluster_remedy(&cluster->nodes[at], REMEDY_RESTART).text, &n);

@@ -19,7 +19,7 @@ bool service_is_too_old(const char *last_exit);
 struct command_text service_remedy(enum host_kind host, const char *service, const char *node,
                                    const char *last_exit);
 
-/* On stderr, below the table. `state` as apm2d gives it; only: one node's name, or NULL. */
+/* On stderr, below the table. `state` as apm2d gives it; only: one node's name, or nullptr. */
 void service_advise(const struct invocation *invocation, const struct cluster *cluster,
                     const json_t *state, const char *only);
 

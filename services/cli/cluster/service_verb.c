@@ -10,11 +10,11 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define VERB_TIMEOUT_MS 30000u
-#define PAUSE_MS 20u
-#define STAYS_UP_MS 1000u
+constexpr unsigned VERB_TIMEOUT_MS = 30000;
+constexpr unsigned PAUSE_MS = 20;
+constexpr unsigned STAYS_UP_MS = 1000;
 
-_Static_assert(NODE_SERVICES_MAX == NODE_SERVICE_END, "commands.def knows how many there are");
+static_assert(NODE_SERVICES_MAX == NODE_SERVICE_END, "commands.def knows how many there are");
 
 /* The request, and the services that it concerns. */
 struct task {
@@ -84,7 +84,7 @@ static enum apm_err request(const struct cluster *cluster, const char *verb, con
 enum apm_err service_state(const struct cluster *cluster, json_t **ret_state,
                            struct command_error *ret_error)
 {
-    return request(cluster, "status", NULL, ret_state, ret_error);
+    return request(cluster, "status", nullptr, ret_state, ret_error);
 }
 
 /* ---- the line that was typed ---- */
@@ -123,9 +123,9 @@ static enum apm_err choose_node(const struct invocation *invocation, struct task
 {
     const struct cluster *cluster = &task->cluster;
     const char *name = invocation->option[OPTION_node];
-    if (name != NULL && cluster_index_of(cluster, name) == cluster->n)
+    if (name != nullptr && cluster_index_of(cluster, name) == cluster->n)
         return cluster_no_node(cluster, name, error);
-    if (name == NULL && cluster->n > 1) {
+    if (name == nullptr && cluster->n > 1) {
         (void)command_fail(error, APM_ERR_USAGE, "cluster %s has %u nodes: name one with --node",
                            cluster->name, cluster->n);
         command_hint(error, "apm2 service %s%s%s --node %s", verb_text(task->verb),
@@ -133,7 +133,7 @@ static enum apm_err choose_node(const struct invocation *invocation, struct task
                      invocation->n_args > 0 ? invocation->args[0] : "", cluster->nodes[0].name);
         return APM_ERR_USAGE;
     }
-    task->node = name != NULL ? name : cluster->nodes[0].name;
+    task->node = name != nullptr ? name : cluster->nodes[0].name;
     return APM_OK;
 }
 
@@ -157,7 +157,7 @@ static json_int_t pid_of(const json_t *entry)
 
 static enum apm_err ask_for_it(struct task *task, struct command_error *error)
 {
-    json_t *state = NULL, *names = json_array();
+    json_t *state = nullptr, *names = json_array();
     enum apm_err err = service_state(&task->cluster, &state, error);
     for (uint32_t i = 0; i < task->n && err == APM_OK; i++) {
         const char *name = task->services[i].name;
@@ -167,7 +167,7 @@ static enum apm_err ask_for_it(struct task *task, struct command_error *error)
     json_decref(state);
     json_t *args = json_pack("{s:[s], s:o}", "nodes", task->node, "services", names);
     if (err == APM_OK)
-        err = request(&task->cluster, verb_text(task->verb), args, NULL, error);
+        err = request(&task->cluster, verb_text(task->verb), args, nullptr, error);
     json_decref(args);
     if (err == APM_ERR_REJECTED && task->cluster.dir[0] != 0)
         command_hint(error, "apm2 dev restart %s", task->node);
@@ -204,7 +204,7 @@ static bool is_done(const struct task *task, uint32_t i, const json_t *entry)
 /* True: all services have reached the requested state. */
 static enum apm_err look(struct task *task, bool *ret_all, struct command_error *error)
 {
-    json_t *state = NULL;
+    json_t *state = nullptr;
     bool all = true;
     enum apm_err err = service_state(&task->cluster, &state, error);
     for (uint32_t i = 0; i < task->n && err == APM_OK; i++) {

@@ -17,11 +17,11 @@ enum service_verb { SERVICE_START, SERVICE_STOP, SERVICE_RESTART };
 int service_verb_run(const struct invocation *invocation, enum service_verb verb);
 
 /* The same without a word, for another command. */
-WARN_UNUSED enum apm_err service_verb_do(const struct invocation *invocation,
-                                         enum service_verb verb, struct command_error *ret_error);
+[[nodiscard]] enum apm_err service_verb_do(const struct invocation *invocation,
+                                           enum service_verb verb, struct command_error *ret_error);
 
 /* What apm2d knows of this cluster's services: a new reference, as in apm2d/control.h. */
-WARN_UNUSED enum apm_err service_state(const struct cluster *cluster, json_t **ret_state,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err service_state(const struct cluster *cluster, json_t **ret_state,
+                                         struct command_error *ret_error);
 
 #endif

@@ -23,7 +23,7 @@ static void forget(void)
 
 static void keep(const struct cluster *cluster, const struct apm2_key *key)
 {
-    if (kept.key == NULL)
+    if (kept.key == nullptr)
         (void)atexit(forget);
     forget();
     kept.key = apm2_key_copy(key);
@@ -33,7 +33,7 @@ static void keep(const struct cluster *cluster, const struct apm2_key *key)
 
 static bool fail(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text)
 {
-    if (ret_detail == NULL)
+    if (ret_detail == nullptr)
         return false;
     (void)snprintf(ret_detail->error, sizeof(ret_detail->error), "%s",
                    apm_err_name(descriptors_are_free(1) ? err : APM_ERR_NO_DESCRIPTORS));
@@ -59,7 +59,7 @@ static bool sign_by_agent(const uint8_t *public_key, const uint8_t *statement, s
 static bool open_agent_key(const char *genesis, const struct key *key, struct apm2_key **ret_key,
                            struct apm2_error_detail *ret_detail)
 {
-    struct apm2_cluster *chain = NULL;
+    struct apm2_cluster *chain = nullptr;
     const bool is_open = apm2_cluster_open(genesis, &chain, ret_detail) &&
                          apm2_key_of_signer(chain, key->b, sign_by_agent, ret_key, ret_detail);
 
@@ -73,7 +73,7 @@ bool session_key_read(const struct cluster *cluster, struct apm2_key **ret_key,
     struct error_detail detail = {""};
     struct sign_pair pair;
 
-    if (kept.key != NULL && strcmp(kept.name, cluster->actor_key) == 0 &&
+    if (kept.key != nullptr && strcmp(kept.name, cluster->actor_key) == 0 &&
         strcmp(kept.genesis, cluster->genesis) == 0) {
         *ret_key = apm2_key_copy(kept.key);
         return true;

@@ -21,9 +21,9 @@
 #include "common/platform/service/program.h"
 
 #define ANSWER_BYTES_MAX (192u * KIB)
-#define ANSWER_TIMEOUT_S 5
-#define LAUNCH_TRIES 50u
-#define LAUNCH_PAUSE_MS 100u
+constexpr int ANSWER_TIMEOUT_S = 5;
+constexpr unsigned LAUNCH_TRIES = 50;
+constexpr unsigned LAUNCH_PAUSE_MS = 100;
 
 static int dial(const char *dir)
 {
@@ -53,7 +53,7 @@ bool watcher_is_running(const char *dir)
 static json_t *args_of(const struct invocation *names)
 {
     json_t *list = json_array();
-    for (uint32_t i = 0; names != NULL && i < names->n_args; i++)
+    for (uint32_t i = 0; names != nullptr && i < names->n_args; i++)
         (void)json_array_append_new(list, json_string(names->args[i]));
     return json_pack("{s:o}", "nodes", list);
 }
@@ -65,7 +65,7 @@ static bool send_query(int fd, const char *verb, const json_t *args)
     struct wire_query query = {
         .request = 1,
         .verb = span_of(verb, strlen(verb)),
-        .args = span_of(text, text != NULL ? strlen(text) : 0),
+        .args = span_of(text, text != nullptr ? strlen(text) : 0),
     };
     size_t size = wire_encode(WIRE_query, &query, bytes, sizeof(bytes));
     free(text);
@@ -87,8 +87,8 @@ static enum apm_err receive_answer(int fd, uint8_t *bytes, json_t **ret_state,
     if (err != APM_OK)
         return command_fail(error, APM_ERR_FAILED, "apm2d refused: %.*s", (int)answer.error.size,
                             (const char *)answer.error.data);
-    if (ret_state != NULL)
-        *ret_state = json_loadb((const char *)answer.body.data, answer.body.size, 0, NULL);
+    if (ret_state != nullptr)
+        *ret_state = json_loadb((const char *)answer.body.data, answer.body.size, 0, nullptr);
     return APM_OK;
 }
 
@@ -99,7 +99,7 @@ static const json_t *find_by(const json_t *list, const char *key, const char *na
         if (strcmp(json_text(entry, key), name) == 0)
             return entry;
     }
-    return NULL;
+    return nullptr;
 }
 
 const json_t *watcher_service(const json_t *state, const char *node, const char *service)
@@ -114,7 +114,7 @@ static enum apm_err check_names(const char *dir, const struct invocation *names,
 {
     struct cluster cluster;
     struct command_error ignored = {0};
-    if (names == NULL || names->n_args == 0 || cluster_read(dir, &cluster, &ignored) != APM_OK)
+    if (names == nullptr || names->n_args == 0 || cluster_read(dir, &cluster, &ignored) != APM_OK)
         return APM_OK;
     for (uint32_t i = 0; i < names->n_args; i++) {
         if (cluster_index_of(&cluster, names->args[i]) == cluster.n)
@@ -162,7 +162,7 @@ static enum apm_err command_each(const char *dir, const char *verb, const json_t
         const char *name = json_string_value(json_array_get(names, i));
         char *own = mem_printf(SUPERVISOR_SERVICE_DIR, dir, name);
         json_t *one = json_pack("{s:[s]}", "services", name);
-        err = request_one(own, verb, one, NULL, error);
+        err = request_one(own, verb, one, nullptr, error);
         if (err == APM_ERR_UNREACHABLE)
             (void)command_fail(error, err, "the container of %s does not run", name);
         json_decref(one);
@@ -179,13 +179,13 @@ static json_t *first_node(const json_t *state)
 /* The state that one apm2d of the whole node would report. */
 static enum apm_err gather(const char *dir, json_t **ret_state, struct command_error *error)
 {
-    json_t *whole = NULL, *services = json_array();
+    json_t *whole = nullptr, *services = json_array();
 
     for (enum node_service i = 0; i < NODE_SERVICE_END; i++) {
         char *own = mem_printf(SUPERVISOR_SERVICE_DIR, dir, node_service_name(i));
         struct command_error ignored = {0};
-        json_t *part = NULL;
-        if (request_one(own, "status", NULL, &part, &ignored) == APM_OK) {
+        json_t *part = nullptr;
+        if (request_one(own, "status", nullptr, &part, &ignored) == APM_OK) {
             (void)json_array_extend(services, json_object_get(first_node(part), "services"));
             json_decref(whole);
             whole = part;
@@ -215,7 +215,7 @@ enum apm_err watcher_request(const char *dir, const char *verb, const json_t *ar
     if (!is_split(dir))
         return request_one(dir, verb, args, ret_state, ret_error);
     enum apm_err err = command_each(dir, verb, args, ret_error);
-    return err == APM_OK && ret_state != NULL ? gather(dir, ret_state, ret_error) : err;
+    return err == APM_OK && ret_state != nullptr ? gather(dir, ret_state, ret_error) : err;
 }
 
 enum apm_err watcher_ask(const char *dir, const char *verb, const struct invocation *names,
@@ -235,8 +235,8 @@ enum apm_err watcher_ask(const char *dir, const char *verb, const struct invocat
 }
 
 /* Second fork: the watcher belongs to init, not to us. */
-_Noreturn static void become_watcher(const struct cluster *cluster, const struct programs *programs,
-                                     int log)
+[[noreturn]] static void become_watcher(const struct cluster *cluster,
+                                        const struct programs *programs, int log)
 {
     int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
     if (setsid() < 0 || null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(log, STDOUT_FILENO) < 0 ||
@@ -250,7 +250,7 @@ _Noreturn static void become_watcher(const struct cluster *cluster, const struct
     cluster_forget_host();
     (void)unsetenv("APM2_CLUSTER"); /* the command line's choice */
     (void)execl(programs->apm2d, programs->apm2d, "--dir", cluster->dir, "--postgres",
-                programs->postgres, NULL);
+                programs->postgres, nullptr);
     _exit(127);
 }
 
@@ -272,7 +272,7 @@ enum apm_err watcher_launch(const struct cluster *cluster, const struct programs
     int log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     if (log < 0)
         return command_fail(ret_error, APM_ERR_IO, "cannot write %s: %m", path);
-    (void)fflush(NULL);
+    (void)fflush(nullptr);
     pid_t pid = fork();
     if (pid == 0)
         become_watcher(cluster, programs, log);

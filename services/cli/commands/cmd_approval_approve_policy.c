@@ -16,7 +16,7 @@ static enum apm_err consent(struct schema_change *change, const json_t *policy, 
     const json_t *proposed = json_array_get(json_object_get(policy, "pending"), 0);
 
     if (strcmp(json_text(proposed, "digest"), digest) != 0 ||
-        json_object_get(proposed, "changes") == NULL) {
+        json_object_get(proposed, "changes") == nullptr) {
         (void)command_fail(error, APM_ERR_NOT_FOUND,
                            "the change that was last proposed for %s does not have this digest",
                            change->prefix);
@@ -47,7 +47,7 @@ static int approve_by_digest(const struct invocation *invocation)
     struct command_error error = {0};
     struct policy_change policy;
     struct hash_text digest;
-    json_t *standing = NULL;
+    json_t *standing = nullptr;
 
     if (definition_flags_are_given(invocation))
         return say_usage(invocation, "name the change either by --digest or by its options");

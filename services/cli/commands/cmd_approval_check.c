@@ -20,17 +20,17 @@ struct survey {
     json_t *voting; /* by namespace: its live capabilities to vote */
     json_t *found;
     bool is_partial;    /* the key reads only some prefixes of a namespace */
-    const char *hiding; /* one in which it cannot see an approver's capabilities; NULL: none */
+    const char *hiding; /* one in which it cannot see an approver's capabilities; nullptr: none */
     struct command_error error;
 };
 
 static const json_t *voting_in(struct survey *survey, const char *space)
 {
-    if (json_object_get(survey->voting, space) != NULL)
+    if (json_object_get(survey->voting, space) != nullptr)
         return json_object_get(survey->voting, space);
-    json_t *args = json_pack("{s:s}", "namespace", space), *voting = json_array(), *page = NULL;
+    json_t *args = json_pack("{s:s}", "namespace", space), *voting = json_array(), *page = nullptr;
     struct reading reading = {.invocation = survey->source.invocation,
-                              .request = {NULL, "capabilities", args}};
+                              .request = {nullptr, "capabilities", args}};
 
     for (bool has_more = true;
          has_more && reading_next(&reading, &page, &survey->error) == APM_OK;) {
@@ -44,7 +44,7 @@ static const json_t *voting_in(struct survey *survey, const char *space)
         has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
         json_decref(page);
     }
-    reading_end(&reading, NULL);
+    reading_end(&reading, nullptr);
     json_decref(args);
     (void)json_object_set_new(survey->voting, space, voting);
     return voting;
@@ -61,14 +61,14 @@ static bool has_capability(const json_t *voting, const char *key, const char *pr
     return false;
 }
 
-/* The approvers as the validators see them now, as a new reference. NULL before rules 4. */
+/* The approvers as the validators see them now, as a new reference. nullptr before rules 4. */
 static json_t *read_seats(struct survey *survey, const struct schema_row *row)
 {
     json_t *args = json_pack("{s:s, s:s, s:s, s:b}", "namespace", row->space, "resource",
                              row->prefix, "digest", hash_to_text(&row->digest).text, "standing", 1);
     const struct reading reading = {.invocation = survey->source.invocation,
-                                    .request = {NULL, "definitions", args}};
-    json_t *body = NULL;
+                                    .request = {nullptr, "definitions", args}};
+    json_t *body = nullptr;
 
     survey->error.err = read_quietly(reading, &body, &survey->error);
     const json_t *version = json_array_get(json_object_get(body, "definitions"), 0);
@@ -82,9 +82,9 @@ static json_t *read_seats(struct survey *survey, const struct schema_row *row)
  */
 static bool sees_approvers(struct survey *survey, const struct schema_row *row)
 {
-    json_t *args = json_pack("{s:s}", "namespace", row->space), *body = NULL;
+    json_t *args = json_pack("{s:s}", "namespace", row->space), *body = nullptr;
     const struct reading reading = {.invocation = survey->source.invocation,
-                                    .request = {NULL, "members", args}};
+                                    .request = {nullptr, "members", args}};
     struct command_error error = {0};
     const enum apm_err err = read_quietly(reading, &body, &error);
 
@@ -101,17 +101,17 @@ static bool sees_approvers(struct survey *survey, const struct schema_row *row)
 
 static void check_type(struct survey *survey, const struct schema_row *row)
 {
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     char key[ACTOR_KEY_TEXT];
 
     if (schema_source_definition(&survey->source, row, &definition, &survey->error) != APM_OK)
         return;
     const struct definition_approvers approvers = definition_approvers(definition);
-    json_t *seats = approvers.n_keys > 0 ? read_seats(survey, row) : NULL;
+    json_t *seats = approvers.n_keys > 0 ? read_seats(survey, row) : nullptr;
     const bool sees_all = approvers.n_keys == 0 || sees_approvers(survey, row);
     for (uint32_t i = 0; i < approvers.n_keys && survey->error.err == APM_OK; i++) {
         actor_key_text(&approvers.keys[i], key);
-        const char *current = seats != NULL ? policy_current_key(json_array_get(seats, i)) : key;
+        const char *current = seats != nullptr ? policy_current_key(json_array_get(seats, i)) : key;
         if (has_capability(voting_in(survey, row->space), current, row->prefix))
             continue;
         if (!sees_all)
@@ -159,7 +159,7 @@ static void report(struct survey *survey)
                      survey->is_partial ? " of the policies that this key can read" : "");
     json_decref(body);
     (void)fflush(stdout);
-    if (survey->hiding != NULL && !say_is_json(invocation))
+    if (survey->hiding != nullptr && !say_is_json(invocation))
         (void)fprintf(stderr, "apm2: note: this key cannot check all approvers in %s\n",
                       survey->hiding);
     if (json_array_size(found) == 0)
@@ -182,7 +182,8 @@ int cmd_approval_check(const struct invocation *invocation)
             schema_is_in_scope(invocation, &listed->row))
             check_type(&survey, &listed->row);
     }
-    if (survey.error.err == APM_OK && survey.hiding != NULL && json_array_size(survey.found) == 0)
+    if (survey.error.err == APM_OK && survey.hiding != nullptr &&
+        json_array_size(survey.found) == 0)
         refuse_hidden(&survey);
     else if (survey.error.err == APM_OK)
         report(&survey);

@@ -7,7 +7,7 @@
 #include "services/cli/output/output_text.h"
 #include "common/pure/base/utf8.h"
 
-#define SUMMARY_COLUMNS 60u
+constexpr unsigned SUMMARY_COLUMNS = 60;
 
 static struct key_label requester_of(const json_t *approval)
 {

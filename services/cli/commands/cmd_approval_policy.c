@@ -23,10 +23,10 @@ static enum apm_err collect(struct schema_source *source, const char *prefix, js
 
     for (size_t i = 0; i < source->n; i++) {
         const struct schema_row *row = &source->list[i].row;
-        struct definition *definition = NULL;
+        struct definition *definition = nullptr;
         if (!row->is_registered || !source->list[i].is_newest || row->is_retired ||
-            strcmp(row->space, space != NULL ? space : NAMESPACE_KERNEL) != 0 ||
-            (prefix != NULL && strcmp(row->prefix, prefix) != 0))
+            strcmp(row->space, space != nullptr ? space : NAMESPACE_KERNEL) != 0 ||
+            (prefix != nullptr && strcmp(row->prefix, prefix) != 0))
             continue;
         if (schema_source_definition(source, row, &definition, error) != APM_OK)
             return error->err;
@@ -34,7 +34,7 @@ static enum apm_err collect(struct schema_source *source, const char *prefix, js
             (void)json_array_append_new(policies, policy_json(row->prefix, row, definition));
         definition_free(definition);
     }
-    if (prefix == NULL || json_array_size(policies) > 0)
+    if (prefix == nullptr || json_array_size(policies) > 0)
         return APM_OK;
     (void)command_fail(error, APM_ERR_NOT_FOUND, "there is no policy %s",
                        source->invocation->args[0]);
@@ -46,12 +46,12 @@ static enum apm_err collect(struct schema_source *source, const char *prefix, js
 static enum apm_err read_policies(const struct invocation *invocation, json_t **ret_body,
                                   struct command_error *error)
 {
-    const char *name = invocation->n_args > 0 ? invocation->args[0] : NULL;
+    const char *name = invocation->n_args > 0 ? invocation->args[0] : nullptr;
     char prefix[EVENT_RESOURCE_MAX + 2];
     struct command_error unread = {0};
     struct schema_source source = {.n = 0};
 
-    if (name != NULL && policy_prefix(name, prefix, error) != APM_OK)
+    if (name != nullptr && policy_prefix(name, prefix, error) != APM_OK)
         return error->err;
     if (approval_read(invocation,
                       (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES, .policy = name},
@@ -60,8 +60,8 @@ static enum apm_err read_policies(const struct invocation *invocation, json_t **
     *ret_body = json_pack("{s:[]}", "policies");
     enum apm_err err = schema_source_read(invocation, &source, error);
     if (err == APM_OK)
-        err = collect(&source, name != NULL ? prefix : NULL, json_object_get(*ret_body, "policies"),
-                      error);
+        err = collect(&source, name != nullptr ? prefix : nullptr,
+                      json_object_get(*ret_body, "policies"), error);
     if (err == APM_OK && !say_is_json(invocation))
         (void)fprintf(stderr,
                       "apm2: note: names, revocations and pending changes are not shown: %s\n",
@@ -73,7 +73,7 @@ static enum apm_err read_policies(const struct invocation *invocation, json_t **
 static int show(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (read_policies(invocation, &body, &error) == APM_OK) {
         const json_t *policies = json_object_get(body, "policies");
@@ -129,7 +129,7 @@ static void report(const struct schema_change *change, json_t *granted)
 {
     json_t *json = policy_json(change->prefix, &change->row, change->wanted);
     struct command_error ignored = {0};
-    json_t *standing = NULL;
+    json_t *standing = nullptr;
 
     if (policy_standing(change, &standing, &ignored) == APM_OK)
         (void)json_object_update_missing_new(json, standing);
@@ -148,7 +148,7 @@ static void report(const struct schema_change *change, json_t *granted)
          i++) {
         const json_t *grant = json_array_get(granted, i);
         (void)printf("granted the capability %s to %s%s\n", json_text(grant, "capability"),
-                     json_text(grant, "subject"), key_label_suffix(grant, "subject", NULL).text);
+                     json_text(grant, "subject"), key_label_suffix(grant, "subject", nullptr).text);
     }
     caller_votes_warn_of_policy(change->writer.invocation, json);
     json_decref(json);

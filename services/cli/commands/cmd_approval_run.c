@@ -10,8 +10,8 @@
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
 
-#define EXIT_NOT_RUN 126
-#define EXIT_NOT_FOUND 127
+constexpr int EXIT_NOT_RUN = 126;
+constexpr int EXIT_NOT_FOUND = 127;
 
 static int say_not_run(const char *program, int why)
 {
@@ -25,9 +25,9 @@ static int check_program(const char *program)
     const char *path = getenv("PATH");
     int why = ENOENT;
 
-    if (strchr(program, '/') != NULL)
+    if (strchr(program, '/') != nullptr)
         return access(program, X_OK) == 0 ? 0 : errno;
-    if (path == NULL)
+    if (path == nullptr)
         return 0;
     for (const char *dir = path;; dir += strcspn(dir, ":") + 1) {
         const int size = (int)strcspn(dir, ":");
@@ -45,7 +45,7 @@ static int check_program(const char *program)
 
 static void set_text(json_t *action, const char *name, char *text)
 {
-    char *const one[] = {text, NULL};
+    char *const one[] = {text, nullptr};
     json_t *words = approval_command_json(one);
 
     (void)json_object_set(action, name, json_array_get(words, 0));
@@ -58,11 +58,11 @@ static json_t *payload_of(const struct invocation *invocation)
     const struct passwd *user = getpwuid(geteuid());
     char host[HOST_NAME_MAX + 1] = "", directory[PATH_MAX];
 
-    if (getcwd(directory, sizeof(directory)) != NULL)
+    if (getcwd(directory, sizeof(directory)) != nullptr)
         set_text(action, "directory", directory);
     if (gethostname(host, sizeof(host) - 1) == 0)
         set_text(action, "host", host);
-    if (user != NULL)
+    if (user != nullptr)
         set_text(action, "user", user->pw_name);
     else
         (void)json_object_set_new(action, "user", json_integer(geteuid()));
@@ -74,7 +74,7 @@ static void announce(const struct invocation *invocation, const json_t *approval
     const char *id = json_text(approval, "id");
     char command[sizeof(struct next_command)], seq[24] = "";
 
-    if (json_object_get(approval, "seq") != NULL)
+    if (json_object_get(approval, "seq") != nullptr)
         (void)snprintf(seq, sizeof(seq), "%llu", (unsigned long long)json_u64(approval, "seq"));
     (void)setenv("APM2_APPROVAL_ID", id, 1);
     (void)setenv("APM2_APPROVAL_NAMESPACE", json_text(approval, "namespace"), 1);
@@ -95,7 +95,7 @@ int cmd_approval_run(const struct invocation *invocation)
 {
     char *const *program = invocation->program;
     struct command_error error = {0};
-    json_t *approval = NULL;
+    json_t *approval = nullptr;
     int why = check_program(program[0]);
 
     if (why != 0)
@@ -104,7 +104,7 @@ int cmd_approval_run(const struct invocation *invocation)
         return say_error(invocation, &error);
     announce(invocation, approval);
     json_decref(approval);
-    (void)fflush(NULL);
+    (void)fflush(nullptr);
     (void)execvp(program[0], program);
     return say_not_run(program[0], errno);
 }

@@ -12,13 +12,13 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
-#define TICK_MS 250
-#define TIMEOUT_MS 30000u
+constexpr int TICK_MS = 250;
+constexpr unsigned TIMEOUT_MS = 30000;
 /* Everything is read again this often, also without news. */
-#define LOOK_MS 30000u
-#define RETRY_MS 2000u
+constexpr unsigned LOOK_MS = 30000;
+constexpr unsigned RETRY_MS = 2000;
 /* One for each policy that a namespace can have, and one for the changes of policies. */
-#define WATCHES_MAX 257u
+constexpr unsigned WATCHES_MAX = 257;
 
 /* The watches only say when to read the list again, so one that fails loses nothing. */
 struct watcher {
@@ -45,10 +45,10 @@ static bool add_watch(struct watcher *watcher, const char *prefix, const char *t
     const struct apm2_watch_options options = {
         .size = sizeof(options), .space = watcher->task.space, .prefix = prefix, .types = types};
 
-    if (json_object_get(watcher->watched, prefix) != NULL || watcher->n_watches == WATCHES_MAX)
+    if (json_object_get(watcher->watched, prefix) != nullptr || watcher->n_watches == WATCHES_MAX)
         return false;
     if (apm2_watch_records(watcher->reading.session, &options,
-                           &watcher->watches[watcher->n_watches], NULL)) {
+                           &watcher->watches[watcher->n_watches], nullptr)) {
         watcher->n_watches++;
         (void)json_object_set_new(watcher->watched, prefix, json_true());
     }
@@ -58,7 +58,7 @@ static bool add_watch(struct watcher *watcher, const char *prefix, const char *t
 static void tell(const struct watcher *watcher, json_t *listed)
 {
     struct apm2_approval_task task = watcher->task;
-    json_t *approval = NULL;
+    json_t *approval = nullptr;
     struct buf summary;
 
     task.verb = APM2_APPROVAL_GET; /* only this has the reasons */
@@ -85,7 +85,7 @@ static void tell(const struct watcher *watcher, json_t *listed)
 
 static enum apm_err tell_new(struct watcher *watcher, struct command_error *error)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (approval_call_in(watcher->reading.session, &watcher->task, &body, error) != APM_OK)
         return error->err;
@@ -108,7 +108,7 @@ static enum apm_err tell_new(struct watcher *watcher, struct command_error *erro
 static bool watch_policies(struct watcher *watcher)
 {
     struct apm2_approval_task task = watcher->task;
-    json_t *body = NULL;
+    json_t *body = nullptr;
     bool is_whole = !add_watch(
         watcher, "", "SchemaRegistered,SchemaDefined,CapabilityRevoked,CapabilityAmended");
 
@@ -117,22 +117,22 @@ static bool watch_policies(struct watcher *watcher)
                                  &(struct command_error){0}) == APM_OK;
     const json_t *policies = json_object_get(body, "policies");
     for (size_t i = 0; i < json_array_size(policies); i++)
-        is_whole &= !add_watch(watcher, json_text(json_array_get(policies, i), "prefix"), NULL);
+        is_whole &= !add_watch(watcher, json_text(json_array_get(policies, i), "prefix"), nullptr);
     json_decref(body);
     return is_whole;
 }
 
 static bool has_news(struct watcher *watcher)
 {
-    const struct apm2_item *item = NULL;
+    const struct apm2_item *item = nullptr;
     bool has_item = false;
 
-    for (uint32_t i = 0; i < watcher->n_watches; i += item == NULL) {
-        if (!apm2_watch_next(watcher->watches[i], 0, &item, NULL)) {
+    for (uint32_t i = 0; i < watcher->n_watches; i += item == nullptr) {
+        if (!apm2_watch_next(watcher->watches[i], 0, &item, nullptr)) {
             close_watches(watcher);
             return true;
         }
-        has_item |= item != NULL;
+        has_item |= item != nullptr;
     }
     return has_item;
 }
@@ -180,7 +180,7 @@ int cmd_approval_watch(const struct invocation *invocation)
 
     if (parse_timeout(invocation, TIMEOUT_MS, &watcher.task.timeout_ms, &error) == APM_OK &&
         cluster_open(invocation, &cluster, &error) == APM_OK &&
-        read_session_open(invocation, &cluster, NULL, &watcher.reading, &error) == APM_OK &&
+        read_session_open(invocation, &cluster, nullptr, &watcher.reading, &error) == APM_OK &&
         tell_new(&watcher, &error) == APM_OK && !has_option(invocation, OPTION_once))
         follow(&watcher, &error);
     close_watches(&watcher);

@@ -10,7 +10,7 @@ int cmd_approval_withdraw(const struct invocation *invocation)
                                             .id = invocation->args[0]};
     struct command_error error = {0};
     struct object_writer writer;
-    json_t *approval = NULL;
+    json_t *approval = nullptr;
 
     if (object_writer_open(invocation, &writer, &error) == APM_OK &&
         approval_call(&writer, task, &approval, &error) == APM_OK) {

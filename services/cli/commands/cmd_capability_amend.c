@@ -18,7 +18,7 @@
 #include "common/pure/base/quantity.h"
 
 /* The descendants that an amendment pays for at least, so that new logins do not make it fail. */
-#define DESCENDANTS_PAID_MIN 256u
+constexpr unsigned DESCENDANTS_PAID_MIN = 256;
 
 static const struct resettable {
     const char *word, *field; /* of --reset, and of the payload */
@@ -36,7 +36,7 @@ static const struct resettable *find_term(const char *word)
     for (size_t i = 0; i < N_ELEMENTS(terms); i++)
         if (text_eq(terms[i].word, word))
             return &terms[i];
-    return NULL;
+    return nullptr;
 }
 
 static enum apm_err read_resets(const struct invocation *invocation, json_t *payload,
@@ -46,7 +46,7 @@ static enum apm_err read_resets(const struct invocation *invocation, json_t *pay
         const struct resettable *term = find_term(invocation->repeats[i].value);
         if (invocation->repeats[i].option != OPTION_reset)
             continue;
-        if (term == NULL)
+        if (term == nullptr)
             return command_fail(
                 error, APM_ERR_USAGE,
                 "--reset %s: expected prefix, ttl, leases-max, actors-max or lease-ttl-max",
@@ -99,7 +99,7 @@ static json_t *list_voting(const struct forecast *forecast)
 static void note_earlier_ends(const struct forecast *forecast, const struct held *amended)
 {
     const uint64_t end_ms = forecast_of(forecast, amended)->terms.expires_at_ms;
-    const struct held *example = NULL;
+    const struct held *example = nullptr;
     size_t n = 0;
 
     if (amended->expires_ms == 0 || (end_ms != 0 && end_ms <= amended->expires_ms))
@@ -110,7 +110,7 @@ static void note_earlier_ends(const struct forecast *forecast, const struct held
             held->expires_ms == amended->expires_ms && n++ == 0)
             example = held;
     }
-    if (example != NULL)
+    if (example != nullptr)
         (void)fprintf(
             stderr,
             "apm2: note: children that keep the old end: %zu. Extend each before then, "
@@ -125,7 +125,7 @@ static enum apm_err show(const struct invocation *invocation, const struct forec
     const bool is_dry = has_option(invocation, OPTION_dry_run);
     json_t *report = json_object(), *voting = list_voting(forecast);
 
-    effects_add(report, forecast, NULL);
+    effects_add(report, forecast, nullptr);
     const size_t n = say_is_json(invocation) ? 0 : effects_print(report);
     if (is_dry && say_is_json(invocation))
         output_json(report);
@@ -160,7 +160,7 @@ static enum apm_err predict(struct forecast *forecast,
 {
     const struct held *parent = snapshot_find(forecast->snapshot, held->parent);
 
-    if (parent == NULL)
+    if (parent == nullptr)
         return command_fail(error, APM_ERR_REJECTED,
                             "CAPABILITY_NOT_OWNER: %s is a root, which cannot be amended",
                             held->id);
@@ -236,8 +236,8 @@ static enum apm_err prepare(const struct invocation *invocation, const struct sn
                      RULES_AMENDMENTS);
         return APM_ERR_REJECTED;
     }
-    if (held == NULL || !held->is_live)
-        return held == NULL
+    if (held == nullptr || !held->is_live)
+        return held == nullptr
                    ? refuse(OUTCOME_CAPABILITY_NOT_FOUND, invocation->args[0], error)
                    : command_fail(error, APM_ERR_REJECTED,
                                   "%s has ended, and cannot be amended; grant it again", held->id);
@@ -260,10 +260,10 @@ int cmd_capability_amend(const struct invocation *invocation)
     const char *space = invocation->option[OPTION_namespace];
     struct command_error error = {0};
     struct snapshot snapshot = {0};
-    json_t *payload = NULL;
+    json_t *payload = nullptr;
 
     if (read_payload(invocation, &payload, &error) == APM_OK &&
-        snapshot_read(invocation, space != NULL ? space : NAMESPACE_KERNEL, SNAPSHOT_WORK,
+        snapshot_read(invocation, space != nullptr ? space : NAMESPACE_KERNEL, SNAPSHOT_WORK,
                       &snapshot, &error) == APM_OK)
         (void)prepare(invocation, &snapshot, payload, &error);
     snapshot_release(&snapshot);

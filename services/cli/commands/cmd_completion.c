@@ -22,7 +22,7 @@ static void print_options(option_set options, const char *before, const char *be
 static int print_nodes(const struct invocation *invocation)
 {
     struct command_error ignored = {0};
-    struct known_members *known = NULL;
+    struct known_members *known = nullptr;
     struct cluster *cluster = mem_new(1, sizeof(*cluster));
 
     if (cluster_open(invocation, cluster, &ignored) != APM_OK)
@@ -87,7 +87,7 @@ static void print_fish_description(const char *text)
     (void)fputs("'\n", stdout);
 }
 
-/* `command` is NULL for the options of all commands. */
+/* `command` is nullptr for the options of all commands. */
 static void print_fish_options(const struct command *command, option_set options)
 {
     for (uint32_t i = 0; i < OPTION_END; i++) {
@@ -96,7 +96,7 @@ static void print_fish_options(const struct command *command, option_set options
         char name[OPTION_NAME_BYTES];
         option_spell((enum option)i, name);
         (void)printf("complete -c apm2 -l '%s'", name);
-        if (command != NULL)
+        if (command != nullptr)
             (void)printf(" -n '__apm2_typed \"* %s *\"'", command->words);
         print_fish_description(command_option_help(command, (enum option)i));
     }
@@ -127,7 +127,7 @@ static void print_fish(void)
         print_fish_words(&command_table[i]);
         print_fish_options(&command_table[i], command_table[i].options);
     }
-    print_fish_options(NULL, option_is_common);
+    print_fish_options(nullptr, option_is_common);
     (void)fputs("complete -c apm2 -x -l node -a '(apm2 completion nodes 2>/dev/null)'\n"
                 "complete -c apm2 -x -l to -a '(apm2 completion nodes 2>/dev/null)'\n",
                 stdout);

@@ -5,7 +5,7 @@
 int cmd_config_show(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     if (node_conf_read(invocation, &conf, &error) != APM_OK)
         return say_error(invocation, &error);
 

@@ -4,7 +4,7 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define ASK_MS 5000u
+constexpr unsigned ASK_MS = 5000;
 
 static void print_answer(const json_t *answer)
 {
@@ -28,12 +28,12 @@ static enum apm_err tell_all(const struct invocation *invocation, const struct c
 
     if (result != APM_OK)
         return result;
-    if (only != NULL && cluster_index_of(cluster, only) == cluster->n)
+    if (only != nullptr && cluster_index_of(cluster, only) == cluster->n)
         return cluster_no_node(cluster, only, error);
     for (uint32_t i = 0; i < cluster->n; i++) {
         const struct cluster_node *node = &cluster->nodes[i];
-        json_t *answer = NULL;
-        if (node->run_dir[0] == 0 || (only != NULL && strcmp(only, node->name) != 0))
+        json_t *answer = nullptr;
+        if (node->run_dir[0] == 0 || (only != nullptr && strcmp(only, node->name) != 0))
             continue;
         enum apm_err err = ask_one(node, &question, &answer, error);
         if (err == APM_OK)

@@ -26,7 +26,7 @@ int cmd_consensus_add_validator(const struct invocation *invocation)
     const struct card_wish wish = {.id = invocation->option[OPTION_id],
                                    .address = invocation->option[OPTION_address]};
     struct card card;
-    json_t *rows = NULL;
+    json_t *rows = nullptr;
     bool is_made;
 
     enum apm_err err = new_card_read(invocation->option[OPTION_key_file], &wish, &card, &error);
@@ -35,7 +35,7 @@ int cmd_consensus_add_validator(const struct invocation *invocation)
     if (err == APM_OK)
         err = validator_rows_read(invocation, &rows, &error);
     if (err == APM_OK)
-        err = validator_rows_refuse_known(rows, &card, NULL, &error);
+        err = validator_rows_refuse_known(rows, &card, nullptr, &error);
     if (err == APM_OK)
         err = new_card_refuse_promised(invocation, &card, &error);
     if (err == APM_OK)

@@ -8,9 +8,9 @@ int cmd_consensus_byzantine_evidence_ack(const struct invocation *invocation)
 {
     struct command_error error = {0};
     const char *reason = invocation->option[OPTION_reason];
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
-    if (reason == NULL || reason[0] == '\0')
+    if (reason == nullptr || reason[0] == '\0')
         return say_usage(invocation, "--reason TEXT is needed: why this evidence is dealt with");
     json_t *args = json_pack("{s:s, s:s}", "id", invocation->args[0], "reason", reason);
     enum apm_err err = ask_service(

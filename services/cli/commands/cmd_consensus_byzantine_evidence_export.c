@@ -7,7 +7,7 @@
 
 static enum apm_err deliver(const char *path, const struct buf *text, struct command_error *error)
 {
-    if (path == NULL) {
+    if (path == nullptr) {
         (void)fwrite(text->data, 1, text->size, stdout);
         return APM_OK;
     }
@@ -22,7 +22,7 @@ int cmd_consensus_byzantine_evidence_export(const struct invocation *invocation)
 {
     struct command_error error = {0};
     json_t *args = json_pack("{s:s}", "id", invocation->args[0]);
-    json_t *body = NULL;
+    json_t *body = nullptr;
     struct buf text;
 
     enum apm_err err = ask_service(

@@ -7,9 +7,9 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define PAGE_ROWS 500u
-#define TERMINAL_ROWS 100u
-#define ROWS_MAX 1000000u
+constexpr unsigned PAGE_ROWS = 500;
+constexpr unsigned TERMINAL_ROWS = 100;
+constexpr unsigned ROWS_MAX = 1000000;
 
 /* Into a file goes everything, as JSON: the runbook saves it before anything else. */
 static bool is_saved(void)
@@ -22,9 +22,9 @@ static json_t *page_args(const struct invocation *invocation, uint64_t room, con
     json_t *args = json_pack("{s:I}", "limit", (json_int_t)(room < PAGE_ROWS ? room : PAGE_ROWS));
     const char *fault_type = invocation->option[OPTION_fault_type];
 
-    if (fault_type != NULL)
+    if (fault_type != nullptr)
         (void)json_object_set_new(args, "fault_type", json_string(fault_type));
-    if (next != NULL)
+    if (next != nullptr)
         (void)json_object_set_new(args, "before", json_integer(json_integer_value(next)));
     return args;
 }
@@ -34,7 +34,7 @@ static enum apm_err ask_all(const struct invocation *invocation, uint64_t limit,
                             struct command_error *error)
 {
     json_t *all = json_array();
-    json_t *page = NULL;
+    json_t *page = nullptr;
     uint32_t at = 0;
 
     for (;;) {
@@ -42,7 +42,7 @@ static enum apm_err ask_all(const struct invocation *invocation, uint64_t limit,
             page_args(invocation, limit - json_array_size(all), json_object_get(page, "next"));
         const struct request request = {"byzantine-monitor", "evidence_list", args};
         json_decref(page);
-        page = NULL;
+        page = nullptr;
         enum apm_err err = ask_page(invocation, &request, &at, &page, error);
         json_decref(args);
         if (err != APM_OK) {
@@ -50,7 +50,7 @@ static enum apm_err ask_all(const struct invocation *invocation, uint64_t limit,
             return err;
         }
         (void)json_array_extend(all, json_object_get(page, "evidence"));
-        if (json_object_get(page, "next") == NULL || json_array_size(all) >= limit)
+        if (json_object_get(page, "next") == nullptr || json_array_size(all) >= limit)
             break;
     }
     (void)json_object_set_new(page, "evidence", all);
@@ -66,7 +66,7 @@ static enum apm_err ask_all(const struct invocation *invocation, uint64_t limit,
 static enum apm_err add_records(const struct invocation *invocation, json_t *body,
                                 struct command_error *error)
 {
-    json_t *row = NULL;
+    json_t *row = nullptr;
     uint64_t newest = 0;
     size_t i = 0;
 
@@ -74,7 +74,7 @@ static enum apm_err add_records(const struct invocation *invocation, json_t *bod
     {
         json_t *args = json_pack("{s:s}", "id", json_text(row, "id"));
         const struct request request = {"byzantine-monitor", "evidence_get", args};
-        json_t *whole = NULL;
+        json_t *whole = nullptr;
         enum apm_err err = ask_service(invocation, &request, &whole, error);
         json_decref(args);
         if (err != APM_OK)
@@ -106,7 +106,7 @@ static void print_text(const json_t *body)
                                           "TERM", "COUNT", "PROVEN",     "ACKNOWLEDGED"};
     struct table table;
     size_t i = 0;
-    json_t *row = NULL;
+    json_t *row = nullptr;
 
     table_init(&table, headers, N_ELEMENTS(headers));
     json_array_foreach(json_object_get(body, "evidence"), i, row) add_row(&table, row);
@@ -120,7 +120,7 @@ static void print_text(const json_t *body)
 /* Whoever is proven to have broken the rules may be taken out, once the proof is safe. */
 static void print_next(const struct invocation *invocation, const json_t *body)
 {
-    const json_t *row = NULL;
+    const json_t *row = nullptr;
     size_t i = 0;
     char removal[128];
 
@@ -143,7 +143,7 @@ int cmd_consensus_byzantine_evidence_list(const struct invocation *invocation)
 {
     struct command_error error = {0};
     uint64_t limit = is_saved() ? ROWS_MAX : TERMINAL_ROWS;
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     enum apm_err err =
         parse_u64(invocation, OPTION_limit, (struct bounds){1, ROWS_MAX}, &limit, &error);

@@ -13,7 +13,7 @@ int cmd_consensus_byzantine_evidence_show(const struct invocation *invocation)
 {
     struct command_error error = {0};
     json_t *args = json_pack("{s:s}", "id", invocation->args[0]);
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     enum apm_err err = ask_service(
         invocation, &(struct request){"byzantine-monitor", "evidence_get", args}, &body, &error);
@@ -29,7 +29,7 @@ int cmd_consensus_byzantine_evidence_show(const struct invocation *invocation)
             scalar_text(value, text);
             if (json_is_string(value))
                 print_field(fields[i], "%s", json_string_value(value));
-            else if (value != NULL)
+            else if (value != nullptr)
                 print_field(fields[i], "%s", text);
         }
     }

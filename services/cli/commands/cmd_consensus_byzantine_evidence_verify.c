@@ -12,23 +12,23 @@ static enum apm_err read_genesis(const struct invocation *invocation, struct gen
                                  struct command_error *error)
 {
     const char *path = invocation->option[OPTION_genesis];
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct error_detail detail = {""};
-    enum apm_err err = path != NULL ? APM_OK : node_conf_read(invocation, &conf, error);
+    enum apm_err err = path != nullptr ? APM_OK : node_conf_read(invocation, &conf, error);
 
     if (err != APM_OK) {
         command_hint(error, "or name the genesis file of the cluster: --genesis FILE");
         return err;
     }
-    err = genesis_read_as_client(path != NULL ? path : conf_str(conf, SETTING_genesis), ret_genesis,
-                                 &detail);
+    err = genesis_read_as_client(path != nullptr ? path : conf_str(conf, SETTING_genesis),
+                                 ret_genesis, &detail);
     if (err != APM_OK)
         (void)command_fail(error, err, "%s", detail.text);
     conf_destroy(&conf);
     return err;
 }
 
-/* `flaw`: why the file could not be parsed, or NULL. */
+/* `flaw`: why the file could not be parsed, or nullptr. */
 static void print(const struct invocation *invocation, enum evidence_verdict verdict,
                   const struct evidence_file *file, const char *flaw)
 {
@@ -37,13 +37,13 @@ static void print(const struct invocation *invocation, enum evidence_verdict ver
     const char *detail = is_record && !file->is_intact && verdict != EVIDENCE_WRONG_CHAIN
                              ? "tampered with: the file's fields do not match its signed record"
                              : evidence_verdict_text(verdict);
-    const char *kind = is_record ? evidence_kind_text(file->evidence.kind) : NULL;
+    const char *kind = is_record ? evidence_kind_text(file->evidence.kind) : nullptr;
 
     if (say_is_json(invocation)) {
         json_t *json =
             json_pack("{s:b, s:s, s:b, s:s*, s:s*, s:s*}", "valid", is_valid, "verdict", detail,
                       "attributable", is_valid, "fault_type", kind, "validator_id",
-                      is_record ? file->validator_id : NULL, "cause", flaw);
+                      is_record ? file->validator_id : nullptr, "cause", flaw);
         output_json(json);
         json_decref(json);
     } else if (is_valid) {
@@ -52,13 +52,13 @@ static void print(const struct invocation *invocation, enum evidence_verdict ver
                      (unsigned long long)file->evidence.seq,
                      (unsigned long long)file->evidence.epoch);
     } else {
-        (void)printf("not valid: %s\n", flaw != NULL ? flaw : detail);
+        (void)printf("not valid: %s\n", flaw != nullptr ? flaw : detail);
     }
 }
 
 static int report_list(const struct invocation *invocation, const struct evidence_list *list)
 {
-    bool is_valid = list->bad_why == NULL && list->n_proven > 0;
+    bool is_valid = list->bad_why == nullptr && list->n_proven > 0;
 
     if (say_is_json(invocation)) {
         json_t *json =
@@ -69,8 +69,8 @@ static int report_list(const struct invocation *invocation, const struct evidenc
         json_decref(json);
         return is_valid ? 0 : apm_err_exit(APM_ERR_FAILED);
     }
-    if (list->bad_why != NULL)
-        (void)printf("not valid: %s: %s\n", list->bad_id != NULL ? list->bad_id : "a row",
+    if (list->bad_why != nullptr)
+        (void)printf("not valid: %s: %s\n", list->bad_id != nullptr ? list->bad_id : "a row",
                      list->bad_why);
     else
         (void)printf("%s: %u of %u rows prove misbehaviour; %u only say what a node saw\n",
@@ -79,7 +79,7 @@ static int report_list(const struct invocation *invocation, const struct evidenc
     return is_valid ? 0 : apm_err_exit(APM_ERR_FAILED);
 }
 
-/* `json` is NULL for a file that is not JSON. */
+/* `json` is nullptr for a file that is not JSON. */
 static int verify(const struct invocation *invocation, const json_t *json,
                   const struct genesis *genesis, const char *flaw)
 {
@@ -89,7 +89,7 @@ static int verify(const struct invocation *invocation, const json_t *json,
         return report_list(invocation, &list);
     struct evidence_file *file = mem_new(1, sizeof(*file));
     enum evidence_verdict verdict = evidence_file_check(json, genesis, file);
-    print(invocation, verdict, file, json == NULL ? flaw : NULL);
+    print(invocation, verdict, file, json == nullptr ? flaw : nullptr);
     bool is_valid = verdict == EVIDENCE_PROVEN && file->is_intact;
     free(file);
     return is_valid ? 0 : apm_err_exit(APM_ERR_FAILED);
@@ -99,8 +99,8 @@ int cmd_consensus_byzantine_evidence_verify(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
-    json_t *json = NULL;
+    struct genesis *genesis = nullptr;
+    json_t *json = nullptr;
 
     enum apm_err err = json_input_file(invocation->args[0], EVIDENCE_FILE_BYTES_MAX,
                                        JSON_INPUT_DENSE, &json, &detail);

@@ -6,7 +6,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 
-#define TIMEOUT_MS 10000u
+constexpr unsigned TIMEOUT_MS = 10000;
 
 static void report(const struct invocation *invocation, const struct finder *finder)
 {
@@ -57,7 +57,7 @@ static enum apm_err find(const struct invocation *invocation, const struct clust
 int cmd_consensus_find(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct known_members *known = NULL;
+    struct known_members *known = nullptr;
     struct cluster cluster;
 
     enum apm_err err = cluster_open(invocation, &cluster, &error);

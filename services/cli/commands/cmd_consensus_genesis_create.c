@@ -43,7 +43,7 @@ int cmd_consensus_genesis_create(const struct invocation *invocation)
     struct genesis_choices parameters;
     struct genesis_files files = {
         .parameters = &parameters,
-        .name = name != NULL ? name : "apm2",
+        .name = name != nullptr ? name : "apm2",
         .actor_key = invocation->option[OPTION_actor_key],
         .output = invocation->option[OPTION_output],
     };

@@ -61,8 +61,8 @@ int cmd_consensus_genesis_sign(const struct invocation *invocation)
     const char *path = invocation->args[0];
     struct command_error error = {0};
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
-    json_t *json = NULL;
+    struct genesis *genesis = nullptr;
+    json_t *json = nullptr;
 
     enum apm_err err = genesis_read_unsigned(path, &json, &genesis, &detail);
     if (err != APM_OK)

@@ -7,7 +7,7 @@ static enum apm_err check(const struct invocation *invocation, const char *path,
                           struct command_error *error)
 {
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     enum apm_err err = genesis_read(path, &genesis, &detail);
     if (err == APM_OK)
         err = kernel_schema_check(genesis, &detail);

@@ -5,7 +5,7 @@
 #include "services/cli/governance/token.h"
 #include "services/cli/line/parse_value.h"
 
-#define LIFE_MS 86400000u /* a day: also the most that a node allows */
+constexpr unsigned LIFE_MS = 86400000; /* a day: also the most that a node allows */
 
 static enum apm_err take_token(const json_t *answer, const char *id, struct token *ret_token,
                                struct command_error *error)
@@ -30,7 +30,7 @@ static enum apm_err ask_for(const struct invocation *invocation, json_t **ret_an
     const char *role = invocation->option[OPTION_role];
     uint64_t ttl_ms = LIFE_MS;
 
-    if (role != NULL && strcmp(role, ROLE_VALIDATOR) != 0)
+    if (role != nullptr && strcmp(role, ROLE_VALIDATOR) != 0)
         return command_fail(error, APM_ERR_USAGE, "--role %s: the only role is " ROLE_VALIDATOR,
                             role);
     enum apm_err err = parse_ms(invocation, OPTION_ttl, &ttl_ms, error);
@@ -45,7 +45,7 @@ static enum apm_err ask_for(const struct invocation *invocation, json_t **ret_an
 
 static void warn_of_earlier(const char *id, const json_t *earlier)
 {
-    const json_t *places = json_object_get(earlier, "asked_from"), *place = NULL;
+    const json_t *places = json_object_get(earlier, "asked_from"), *place = nullptr;
     size_t i = 0;
 
     if (json_flag(earlier, "is_replaced"))
@@ -83,7 +83,7 @@ int cmd_consensus_invite(const struct invocation *invocation)
 {
     const char *id = invocation->option[OPTION_id];
     struct command_error error = {0};
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
     struct token token;
 
     enum apm_err err = ask_for(invocation, &answer, &error);

@@ -11,18 +11,18 @@
 static void name_of(const char *path, char out[ID_BYTES_MAX + 1])
 {
     const char *slash = strrchr(path, '/');
-    const char *base = slash != NULL ? slash + 1 : path;
+    const char *base = slash != nullptr ? slash + 1 : path;
     size_t n = strcspn(base, ".");
     (void)snprintf(out, ID_BYTES_MAX + 1, "%.*s", (int)n, base);
 }
 
-/* The flags come first, then the settings that --config names. `conf` may be NULL. */
+/* The flags come first, then the settings that --config names. `conf` may be nullptr. */
 static struct keygen_options describe(const struct invocation *invocation, const struct conf *conf,
                                       const char *name)
 {
     struct keygen_options options = {.id = name, .address = "127.0.0.1"};
 
-    if (conf != NULL)
+    if (conf != nullptr)
         options = (struct keygen_options){.id = conf_str(conf, SETTING_node),
                                           .address = conf_str(conf, SETTING_address),
                                           .ports = port_plan_advertised(conf)};
@@ -45,7 +45,7 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
 
     name_of(output, name);
     struct keygen_options options = describe(invocation, conf, name);
-    options.signer = has_option(invocation, OPTION_signer) ? &signer.for_keygen : NULL;
+    options.signer = has_option(invocation, OPTION_signer) ? &signer.for_keygen : nullptr;
     enum apm_err err = key_file_choose(invocation, &room, &options.passphrase, error);
     if (err != APM_OK)
         return err;
@@ -62,7 +62,7 @@ int cmd_consensus_keygen(const struct invocation *invocation)
 {
     const bool has_settings = has_option(invocation, OPTION_config);
     struct command_error error = {0};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct card card;
 
     enum apm_err err = has_settings ? node_conf_read(invocation, &conf, &error) : APM_OK;

@@ -5,45 +5,45 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define PERIOD_MAX_S 86400u
-#define NAME_COLUMNS 36
-#define SERIES_BYTES 160u
+constexpr unsigned PERIOD_MAX_S = 86400;
+constexpr int NAME_COLUMNS = 36;
+constexpr unsigned SERIES_BYTES = 160;
 
 /* A leader's silence has to be longer than a few ways there and back. */
-#define TIMEOUT_ROUND_TRIPS 10u
+constexpr unsigned TIMEOUT_ROUND_TRIPS = 10;
 
 enum unit { UNIT_COUNT, UNIT_SECONDS, UNIT_BYTES };
 
 /* What a reader looks for together. Names are those of schemas/metrics.def. */
 static const struct figure {
-    const char *group; /* NULL: that of the one before */
+    const char *group; /* nullptr: that of the one before */
     const char *name;
     enum unit unit;
 } figures[] = {
     {"blocks", "proposals_total", UNIT_COUNT},
-    {NULL, "finalization_latency", UNIT_SECONDS},
-    {NULL, "block_bytes", UNIT_BYTES},
-    {NULL, "block_bundles", UNIT_COUNT},
-    {NULL, "height", UNIT_COUNT},
-    {NULL, "executed_height", UNIT_COUNT},
+    {nullptr, "finalization_latency", UNIT_SECONDS},
+    {nullptr, "block_bytes", UNIT_BYTES},
+    {nullptr, "block_bundles", UNIT_COUNT},
+    {nullptr, "height", UNIT_COUNT},
+    {nullptr, "executed_height", UNIT_COUNT},
     {"events", "events_total", UNIT_COUNT},
-    {NULL, "finality", UNIT_SECONDS},
-    {NULL, "pending_transactions", UNIT_COUNT},
-    {NULL, "mempool_bytes", UNIT_BYTES},
-    {NULL, "busy_total", UNIT_COUNT},
-    {NULL, "client_refused_total", UNIT_COUNT},
+    {nullptr, "finality", UNIT_SECONDS},
+    {nullptr, "pending_transactions", UNIT_COUNT},
+    {nullptr, "mempool_bytes", UNIT_BYTES},
+    {nullptr, "busy_total", UNIT_COUNT},
+    {nullptr, "client_refused_total", UNIT_COUNT},
     {"leaders", "leader_elections_total", UNIT_COUNT},
-    {NULL, "round_current", UNIT_COUNT},
+    {nullptr, "round_current", UNIT_COUNT},
     {"disks and signer", "persist", UNIT_SECONDS},
-    {NULL, "sign", UNIT_SECONDS},
-    {NULL, "execute", UNIT_SECONDS},
-    {NULL, "signatures_total", UNIT_COUNT},
+    {nullptr, "sign", UNIT_SECONDS},
+    {nullptr, "execute", UNIT_SECONDS},
+    {nullptr, "signatures_total", UNIT_COUNT},
     {"data between nodes", "conflicts_last_hour", UNIT_COUNT},
-    {NULL, "conflicts_total", UNIT_COUNT},
-    {NULL, "sync_events_total", UNIT_COUNT},
-    {NULL, "sync_bytes_total", UNIT_BYTES},
+    {nullptr, "conflicts_total", UNIT_COUNT},
+    {nullptr, "sync_events_total", UNIT_COUNT},
+    {nullptr, "sync_bytes_total", UNIT_BYTES},
     {"misbehaviour", "evidence_total", UNIT_COUNT},
-    {NULL, "peer_refused_total", UNIT_COUNT},
+    {nullptr, "peer_refused_total", UNIT_COUNT},
 };
 
 static void value_text(const json_t *value, enum unit unit, char out[32])
@@ -62,11 +62,11 @@ static void value_text(const json_t *value, enum unit unit, char out[32])
 
 static void print_figure(const struct figure *figure, const json_t *value)
 {
-    const char *label = NULL;
-    json_t *series = NULL;
+    const char *label = nullptr;
+    json_t *series = nullptr;
     char text[32], p99[32], max[32];
 
-    if (json_object_get(value, "p50") != NULL) {
+    if (json_object_get(value, "p50") != nullptr) {
         const char *about = json_flag(value, "estimated") ? "~" : "";
         value_text(json_object_get(value, "p50"), figure->unit, text);
         value_text(json_object_get(value, "p99"), figure->unit, p99);
@@ -93,7 +93,7 @@ static void print_figure(const struct figure *figure, const json_t *value)
 /* Is round_timeout long enough for this network? */
 static void print_timeouts(const json_t *status)
 {
-    const json_t *timeouts = json_object_get(status, "timeouts"), *peer = NULL;
+    const json_t *timeouts = json_object_get(status, "timeouts"), *peer = nullptr;
     uint64_t round_ms = json_u64(timeouts, "round_timeout_ms"), slowest_ms = 0;
     size_t i = 0;
 
@@ -138,9 +138,9 @@ static void print_text(const json_t *status, const json_t *body, uint64_t wanted
                  (unsigned long long)period_s, period_s < wanted_s ? ": it remembers no more" : "");
     for (size_t i = 0; i < N_ELEMENTS(figures); i++) {
         const json_t *value = json_object_get(body, figures[i].name);
-        if (figures[i].group != NULL)
+        if (figures[i].group != nullptr)
             (void)printf("\n%s\n", figures[i].group);
-        if (value != NULL)
+        if (value != nullptr)
             print_figure(&figures[i], value);
         else
             (void)printf("%-*s its service does not answer\n", NAME_COLUMNS, figures[i].name);
@@ -159,7 +159,7 @@ static enum apm_err gather(const struct invocation *invocation, uint64_t period_
 
     for (size_t i = 0; err == APM_OK && i < N_ELEMENTS(others); i++) {
         struct command_error ignored = {0};
-        json_t *more = NULL;
+        json_t *more = nullptr;
         if (ask_service(invocation, &(struct request){others[i], "metrics", args}, &more,
                         &ignored) == APM_OK)
             (void)json_object_update_missing(*ret_body, more);
@@ -174,7 +174,7 @@ int cmd_consensus_metrics(const struct invocation *given)
     struct invocation invocation = *given;
     struct command_error error = {0};
     uint64_t period_s = 60;
-    json_t *status = NULL, *body = NULL, *verbose = json_pack("{s:b}", "verbose", 1);
+    json_t *status = nullptr, *body = nullptr, *verbose = json_pack("{s:b}", "verbose", 1);
 
     enum apm_err err =
         parse_u64(&invocation, OPTION_period, (struct bounds){1, PERIOD_MAX_S}, &period_s, &error);

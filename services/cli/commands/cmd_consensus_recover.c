@@ -51,7 +51,7 @@ static enum apm_err recover_at_once(const struct invocation *invocation, struct 
 int cmd_consensus_recover(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct recovery_plan *plan = NULL;
+    struct recovery_plan *plan = nullptr;
 
     enum apm_err err = recovery_check_args(invocation, &error);
     if (err == APM_OK)

@@ -13,7 +13,7 @@ static enum apm_err make_record(const struct invocation *given, const char *id,
                                 struct card *ret_card, struct command_error *error)
 {
     struct invocation invocation = *given;
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
 
     invocation.option[OPTION_node] = id;
     enum apm_err err = node_conf_read(&invocation, &conf, error);
@@ -27,8 +27,8 @@ static enum apm_err make_record(const struct invocation *given, const char *id,
 int cmd_consensus_reinstate(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    const json_t *row = NULL;
-    json_t *rows = NULL;
+    const json_t *row = nullptr;
+    json_t *rows = nullptr;
     struct card card;
     bool is_made = false;
     int code = 0;
@@ -41,7 +41,7 @@ int cmd_consensus_reinstate(const struct invocation *invocation)
     if (err == APM_OK)
         is_made = strcmp(json_text(row, "instance"), hash_to_text(&card.instance).text) == 0;
     if (err == APM_OK && is_made)
-        err = take_up_now(invocation, card.id, NULL, &error);
+        err = take_up_now(invocation, card.id, nullptr, &error);
     else if (err == APM_OK)
         code = decide_propose(invocation, "ValidatorReinstated",
                               json_pack("{s:o, s:s}", "card", new_card_json(&card), "replaces",

@@ -45,15 +45,15 @@ static json_t *removal_of(const json_t *row)
                      json_text(row, "instance"));
 }
 
-/* One that was approved and never came: the validators stay as they are. NULL: no such one. */
+/* One that was approved and never came: the validators stay as they are. nullptr: no such one. */
 static enum apm_err take_back(const struct invocation *invocation, const char *id,
                               json_t **ret_payload, struct command_error *error)
 {
-    json_t *rows = NULL;
+    json_t *rows = nullptr;
     enum apm_err err = validator_rows_read_candidates(invocation, &rows, error);
     const json_t *row = validator_rows_with_id(rows, id);
 
-    if (row != NULL)
+    if (row != nullptr)
         *ret_payload = removal_of(row);
     json_decref(rows);
     return err;
@@ -62,8 +62,8 @@ static enum apm_err take_back(const struct invocation *invocation, const char *i
 static enum apm_err remove_validator(const struct invocation *invocation, const char *id,
                                      json_t **ret_payload, struct command_error *error)
 {
-    const json_t *row = NULL;
-    json_t *rows = NULL;
+    const json_t *row = nullptr;
+    json_t *rows = nullptr;
 
     enum apm_err err = validator_rows_read(invocation, &rows, error);
     if (err == APM_OK)
@@ -82,11 +82,11 @@ int cmd_consensus_remove_validator(const struct invocation *invocation)
 {
     struct command_error error = {0};
     const char *id = invocation->option[OPTION_id];
-    json_t *payload = NULL;
+    json_t *payload = nullptr;
     bool is_made;
 
     enum apm_err err = take_back(invocation, id, &payload, &error);
-    if (err == APM_OK && payload == NULL)
+    if (err == APM_OK && payload == nullptr)
         err = remove_validator(invocation, id, &payload, &error);
     return err == APM_OK ? decide_propose(invocation, "ValidatorRemoved", payload, &is_made)
                          : say_error(invocation, &error);

@@ -19,7 +19,7 @@ static enum apm_err read_card(const struct invocation *invocation, const json_t 
 {
     struct invocation there = *invocation;
     struct command_error ignored = {0};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
 
     there.option[OPTION_node] = json_text(row, "id");
     const bool is_here = node_conf_read(&there, &conf, &ignored) == APM_OK &&
@@ -27,7 +27,7 @@ static enum apm_err read_card(const struct invocation *invocation, const json_t 
     const struct card_wish wish = {.id = json_text(row, "id"),
                                    .address = json_text(row, "address"),
                                    .ports = validator_rows_ports(row),
-                                   .conf = is_here ? conf : NULL};
+                                   .conf = is_here ? conf : nullptr};
     const enum apm_err err =
         new_card_read(invocation->option[OPTION_key_file], &wish, ret_card, error);
     conf_destroy(&conf);
@@ -37,7 +37,7 @@ static enum apm_err read_card(const struct invocation *invocation, const json_t 
 static enum apm_err plan_rotation(const struct invocation *invocation, const json_t *rows,
                                   struct rotation_plan *plan, struct command_error *error)
 {
-    const json_t *row = NULL;
+    const json_t *row = nullptr;
     struct card card;
     enum apm_err err = validator_rows_find(rows, invocation->option[OPTION_id], &row, error);
     if (err != APM_OK)
@@ -65,7 +65,7 @@ int cmd_consensus_rotate_key(const struct invocation *invocation)
     const char *key_file = invocation->option[OPTION_key_file];
     struct command_error error = {0};
     struct rotation_plan plan = {0};
-    json_t *rows = NULL;
+    json_t *rows = nullptr;
     bool is_made;
 
     enum apm_err err = validator_rows_read(invocation, &rows, &error);

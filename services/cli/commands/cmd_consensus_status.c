@@ -11,13 +11,13 @@
 #include "services/cli/output/output_text.h"
 
 /* Enough of a digest to compare by eye; --json has all of it. */
-#define DIGEST_SHOWN 16
+constexpr int DIGEST_SHOWN = 16;
 
 /* Each has a text, and a command to type next. */
 static void print_remarks(const struct invocation *invocation, const json_t *status,
                           const char *name)
 {
-    const json_t *remark = NULL;
+    const json_t *remark = nullptr;
     size_t i = 0;
 
     json_array_foreach(json_object_get(status, name), i, remark)
@@ -63,7 +63,7 @@ static bool is_judged(const json_t *status)
 {
     return json_flag(status, "quorum_met") ||
            (strcmp(json_text(status, "health"), "critical") == 0 &&
-            json_object_get(status, "state_fetch") == NULL);
+            json_object_get(status, "state_fetch") == nullptr);
 }
 
 /* Once a newer version is known to somebody, who is awaited? */
@@ -184,7 +184,7 @@ static void print_position(const json_t *status)
     print_field("height", "%llu, executed %llu", (unsigned long long)json_u64(status, "height"),
                 (unsigned long long)json_u64(status, "executed_height"));
     print_history(json_object_get(status, "history"));
-    if (json_object_get(status, "recovered_height") != NULL)
+    if (json_object_get(status, "recovered_height") != nullptr)
         print_field("recovered", "by T0 at height %llu",
                     (unsigned long long)json_u64(status, "recovered_height"));
     print_field("last_committed_hash", "%.*s", DIGEST_SHOWN,
@@ -224,7 +224,7 @@ static void print_peers(const json_t *peers)
 {
     static const char *const headers[] = {"PEER",   "WORKS", "HEARD", "REJOINED",
                                           "HEIGHT", "RTT",   "CLOCK"};
-    const json_t *peer = NULL;
+    const json_t *peer = nullptr;
     struct table table;
     size_t i = 0;
 
@@ -279,9 +279,9 @@ static bool find_node(const struct invocation *invocation, const char *name,
 {
     struct cluster *cluster = mem_new(1, sizeof(*cluster));
     bool is_found = cluster_open(invocation, cluster, &(struct command_error){0}) == APM_OK;
-    const uint32_t at = name != NULL ? cluster_index_of(cluster, name) : 0;
+    const uint32_t at = name != nullptr ? cluster_index_of(cluster, name) : 0;
 
-    is_found = is_found && at < cluster->n && (name != NULL || cluster->n == 1);
+    is_found = is_found && at < cluster->n && (name != nullptr || cluster->n == 1);
     if (is_found)
         *ret_node = cluster->nodes[at];
     free(cluster);
@@ -292,10 +292,10 @@ static bool find_node(const struct invocation *invocation, const char *name,
 static void add_causes(const struct invocation *invocation, struct command_error *error)
 {
     struct cluster_node node;
-    const json_t *reason = NULL;
+    const json_t *reason = nullptr;
     size_t i = 0;
 
-    if (error->err != APM_ERR_UNREACHABLE || error->causes != NULL ||
+    if (error->err != APM_ERR_UNREACHABLE || error->causes != nullptr ||
         !find_node(invocation, invocation->option[OPTION_node], &node))
         return;
     json_t *verdict = node_verdict_without_consensus(&node);
@@ -303,7 +303,7 @@ static void add_causes(const struct invocation *invocation, struct command_error
     {
         if (strcmp(json_text(reason, "level"), "unknown") == 0)
             continue; /* the error says that */
-        if (error->causes == NULL)
+        if (error->causes == nullptr)
             error->causes = json_array();
         json_array_append_new(error->causes,
                               json_sprintf("%s (runbook.md#%s) -> %s", json_text(reason, "text"),
@@ -318,7 +318,7 @@ int cmd_consensus_status(const struct invocation *invocation)
     struct command_error error = {0};
     bool is_verbose = has_option(invocation, OPTION_verbose);
     json_t *args = json_pack("{s:b}", "verbose", is_verbose);
-    json_t *status = NULL;
+    json_t *status = nullptr;
     struct cluster_node node;
 
     enum apm_err err = ask(invocation, "status", args, &status, &error);

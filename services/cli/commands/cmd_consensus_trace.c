@@ -8,7 +8,7 @@
 #include "services/cli/output/output_text.h"
 
 /* For each node, unless --timeout says otherwise. */
-#define ASK_MS 2000u
+constexpr unsigned ASK_MS = 2000;
 
 /* In the order of a block's way (status/trace.h). */
 static const char *const stages[] = {"proposed", "whole",     "voted",   "certified",
@@ -33,14 +33,14 @@ static uint64_t began_us(const json_t *answer)
 /* Where the block appeared first. */
 static const json_t *first_of(const json_t *answers)
 {
-    const json_t *first = NULL;
+    const json_t *first = nullptr;
     size_t i = 0;
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
 
     json_array_foreach((json_t *)(uintptr_t)answers, i, answer)
     {
         uint64_t at_us = began_us(answer);
-        if (at_us != 0 && (first == NULL || at_us < began_us(first)))
+        if (at_us != 0 && (first == nullptr || at_us < began_us(first)))
             first = answer;
     }
     return first;
@@ -70,7 +70,7 @@ struct wait {
 static void keep_longest_wait(const json_t *answer, struct wait *longest)
 {
     uint64_t last_us = began_us(answer);
-    const char *from = NULL;
+    const char *from = nullptr;
 
     for (size_t i = 0; i < N_ELEMENTS(stages); i++) {
         uint64_t at_us = stage_us(answer, i);
@@ -100,7 +100,7 @@ static void print_text(const json_t *answers)
     const json_t *first = first_of(answers);
     struct table table;
     size_t i = 0;
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
 
     (void)printf("block %llu, %.16s; milliseconds since it appeared, by the clocks of the "
                  "hosts\n",
@@ -121,7 +121,7 @@ static void print_text(const json_t *answers)
 static enum apm_err ask_node(const struct cluster_node *node, const struct question *question,
                              json_t *answers, struct command_error *error)
 {
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
     enum apm_err err = ask_one(node, question, &answer, error);
 
     if (err == APM_OK && began_us(answer) != 0) {
@@ -163,7 +163,7 @@ static enum apm_err ask_nodes(const struct question *question, const char *only,
     bool has_answer = false;
 
     for (uint32_t i = 0; i < cluster->n; i++) {
-        if (only != NULL && strcmp(only, cluster->nodes[i].name) != 0)
+        if (only != nullptr && strcmp(only, cluster->nodes[i].name) != 0)
             continue;
         *error = (struct command_error){0};
         enum apm_err err = ask_node(&cluster->nodes[i], question, answers, error);
@@ -171,7 +171,7 @@ static enum apm_err ask_nodes(const struct question *question, const char *only,
         if (err == APM_OK)
             json_object_set(args, "height", json_object_get(first_of(answers), "height"));
     }
-    if (first_of(answers) != NULL)
+    if (first_of(answers) != nullptr)
         return APM_OK;
     return has_answer ? explain_no_trace(json_u64(args, "height") != 0, error) : error->err;
 }
@@ -188,11 +188,11 @@ static enum apm_err gather(const struct invocation *invocation, uint64_t height,
         err = cluster_open(invocation, &cluster, error);
     if (err != APM_OK)
         return err;
-    if (only != NULL && cluster_index_of(&cluster, only) == cluster.n)
+    if (only != nullptr && cluster_index_of(&cluster, only) == cluster.n)
         return cluster_no_node(&cluster, only, error);
 
     json_t *args = json_pack("{s:I}", "height", (json_int_t)height);
-    const struct question question = {"trace", args, timeout_ms, NULL, &cluster};
+    const struct question question = {"trace", args, timeout_ms, nullptr, &cluster};
     err = ask_nodes(&question, only, args, answers, error);
     json_decref(args);
     return err;

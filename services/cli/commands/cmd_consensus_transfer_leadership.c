@@ -5,14 +5,14 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
-#define TRANSFER_TIMEOUT_MS 10000u
-#define ASK_AGAIN_MS 1000u
+constexpr unsigned TRANSFER_TIMEOUT_MS = 10000;
+constexpr unsigned ASK_AGAIN_MS = 1000;
 #define LEADER_TIMEOUT "1s"
-#define PAUSE_MS 10u
+constexpr unsigned PAUSE_MS = 10;
 
 struct transfer {
     struct invocation invocation;
-    const char *to; /* NULL: anyone */
+    const char *to; /* nullptr: anyone */
     uint64_t old_term;
     bool is_node_named; /* by who typed the command */
 };
@@ -23,8 +23,8 @@ static bool has_moved(const struct transfer *transfer, const json_t *status)
     const char *leader = json_text(status, "leader_id"), *to = transfer->to;
     uint64_t term = json_u64(status, "term");
     if (term <= transfer->old_term || leader[0] == 0)
-        return to != NULL && strcmp(leader, to) == 0 && term == transfer->old_term;
-    return to == NULL || strcmp(leader, to) == 0;
+        return to != nullptr && strcmp(leader, to) == 0 && term == transfer->old_term;
+    return to == nullptr || strcmp(leader, to) == 0;
 }
 
 /* The old leader can hand off to a node that has just frozen. An older node does not say. */
@@ -46,8 +46,8 @@ static enum apm_err explain_silence(const struct transfer *transfer, const json_
 static enum apm_err ask_node(const struct invocation *invocation, const char *to,
                              struct command_error *error)
 {
-    json_t *args = to != NULL ? json_pack("{s:s}", "to", to) : json_object();
-    json_t *answer = NULL;
+    json_t *args = to != nullptr ? json_pack("{s:s}", "to", to) : json_object();
+    json_t *answer = nullptr;
     enum apm_err err = ask(invocation, "transfer", args, &answer, error);
 
     json_decref(answer);
@@ -84,7 +84,7 @@ static enum apm_err give_up(const struct transfer *transfer, const json_t *statu
     }
     (void)command_fail(error, APM_ERR_TIMED_OUT, "leadership did not move in time");
     command_hint(error, "on the leader: apm2 --node %s consensus transfer-leadership%s%s", leader,
-                 to != NULL ? " --to " : "", to != NULL ? to : "");
+                 to != nullptr ? " --to " : "", to != nullptr ? to : "");
     return error->err;
 }
 
@@ -109,15 +109,15 @@ static enum apm_err await_leader(const struct transfer *transfer, json_t **ret_s
     uint64_t deadline_ms = asked_ms + timeout_ms, term = transfer->old_term;
     bool was_handed = false;
     while (err == APM_OK) {
-        json_t *status = NULL;
+        json_t *status = nullptr;
         uint64_t now_ms = clock_mono_ms();
-        err = ask(&transfer->invocation, "status", NULL, &status, error);
+        err = ask(&transfer->invocation, "status", nullptr, &status, error);
         bool is_handed = err == APM_OK && has_moved(transfer, status);
         if (is_handed && !is_leader_silent(status)) {
             *ret_status = status;
             return APM_OK;
         }
-        if (err == APM_OK && was_handed && !is_handed && transfer->to != NULL)
+        if (err == APM_OK && was_handed && !is_handed && transfer->to != nullptr)
             err = explain_silence(transfer, status, error);
         was_handed = is_handed;
         if (err == APM_OK && json_u64(status, "term") > term && is_going_round(transfer, status)) {
@@ -151,12 +151,12 @@ int cmd_consensus_transfer_leadership(const struct invocation *invocation)
 {
     struct transfer transfer = {.invocation = *invocation,
                                 .to = invocation->option[OPTION_to],
-                                .is_node_named = invocation->option[OPTION_node] != NULL};
+                                .is_node_named = invocation->option[OPTION_node] != nullptr};
     struct command_error error = {0};
-    json_t *before = NULL, *status = NULL;
+    json_t *before = nullptr, *status = nullptr;
     uint64_t began_ms = clock_mono_ms();
 
-    enum apm_err err = ask(invocation, "status", NULL, &before, &error);
+    enum apm_err err = ask(invocation, "status", nullptr, &before, &error);
     if (err == APM_OK) {
         transfer.old_term = json_u64(before, "term");
         ask_same_node(&transfer.invocation, before);

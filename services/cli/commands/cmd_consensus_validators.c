@@ -50,7 +50,7 @@ static void print_text(const json_t *body)
                                           "LAST SEEN", "HEIGHT", "MISSED",   "PUBLIC KEY"};
     struct table table;
     size_t i = 0;
-    json_t *validator = NULL;
+    json_t *validator = nullptr;
     table_init(&table, headers, N_ELEMENTS(headers));
     json_array_foreach(json_object_get(body, "validators"), i, validator)
         add_row(&table, validator);
@@ -65,8 +65,8 @@ static void print_text(const json_t *body)
 int cmd_consensus_validators(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    json_t *body = NULL;
-    if (ask(invocation, "validators", NULL, &body, &error) != APM_OK)
+    json_t *body = nullptr;
+    if (ask(invocation, "validators", nullptr, &body, &error) != APM_OK)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_active_only))
         keep_active(body);

@@ -35,7 +35,7 @@ static void print_block(const json_t *block)
 }
 
 /* With so many waiting, the busiest key is named even if it is one of many. */
-#define FLOOD_BUNDLES 50u
+constexpr unsigned FLOOD_BUNDLES = 50;
 
 static void print_pending(const json_t *why)
 {
@@ -87,9 +87,9 @@ static void print_text(const struct invocation *invocation, const json_t *why)
 int cmd_consensus_why(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    json_t *why = NULL;
+    json_t *why = nullptr;
 
-    if (ask(invocation, "why", NULL, &why, &error) != APM_OK)
+    if (ask(invocation, "why", nullptr, &why, &error) != APM_OK)
         return say_error(invocation, &error);
     if (say_is_json(invocation))
         output_json(why);

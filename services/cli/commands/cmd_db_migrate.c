@@ -7,7 +7,7 @@
 #include "services/cli/ledger/ledger_arrival.h"
 #include "services/cli/line/parse_value.h"
 
-#define RETRY_MS 200u
+constexpr unsigned RETRY_MS = 200;
 
 static void on_applied(void *context, const struct migration *migration)
 {
@@ -25,7 +25,7 @@ static enum apm_err migrate(const struct invocation *invocation,
         void *context = (void *)(uintptr_t)invocation;
         enum apm_err err = db_migrate_by(setup, on_applied, context, ret_report);
         if (err != APM_ERR_DB_UNREACHABLE || clock_mono_ms() + RETRY_MS > deadline_ms ||
-            conninfo_check(setup->conninfo, NULL) != APM_OK)
+            conninfo_check(setup->conninfo, nullptr) != APM_OK)
             return err;
         clock_sleep_ms(RETRY_MS);
     }
@@ -54,17 +54,17 @@ static int report(const struct invocation *invocation, const struct migrate_repo
 int cmd_db_migrate(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct migrate_report done = {0};
     struct ledger_arrival arrival = {0};
     struct db_console_setup setup = {
         .conninfo = invocation->option[OPTION_db], .program = "apm2-migrate", .is_patient = true};
 
     enum apm_err err = parse_timeout(invocation, 5000, &setup.timeout_ms, &error);
-    if (err == APM_OK && setup.conninfo == NULL) {
+    if (err == APM_OK && setup.conninfo == nullptr) {
         err = node_conf_read(invocation, &conf, &error);
-        setup.conninfo = err == APM_OK ? conf_str(conf, SETTING_database) : NULL;
-        setup.owned_by = err == APM_OK ? conf_str(conf, SETTING_data_dir) : NULL;
+        setup.conninfo = err == APM_OK ? conf_str(conf, SETTING_database) : nullptr;
+        setup.owned_by = err == APM_OK ? conf_str(conf, SETTING_data_dir) : nullptr;
     }
     if (err == APM_OK) {
         err = migrate(invocation, &setup, &done);
@@ -74,7 +74,7 @@ int cmd_db_migrate(const struct invocation *invocation)
         }
     }
     /* The node has to start even if what lies there is of no use. */
-    if (err == APM_OK && conf != NULL)
+    if (err == APM_OK && conf != nullptr)
         arrival = ledger_arrival_take(conf, &setup);
     conf_destroy(&conf);
     return err == APM_OK ? report(invocation, &done, &arrival) : say_error(invocation, &error);

@@ -7,7 +7,7 @@
 #include "services/cli/gateway/dev_gateway.h"
 #include "services/cli/line/parse_value.h"
 
-#define CLAIM_TIMEOUT_MS 60000u
+constexpr unsigned CLAIM_TIMEOUT_MS = 60000;
 
 static enum apm_err add(const char *dir, struct cluster *cluster, struct command_error *error)
 {
@@ -20,7 +20,7 @@ static enum apm_err add(const char *dir, struct cluster *cluster, struct command
     if (err == APM_OK && dev_gateway_is_on(cluster))
         err = dev_gateway_configure(cluster, error);
     if (err == APM_OK && watcher_is_running(dir))
-        err = watcher_request(dir, "add", NULL, NULL, error);
+        err = watcher_request(dir, "add", nullptr, nullptr, error);
     return err;
 }
 

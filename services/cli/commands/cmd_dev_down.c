@@ -4,7 +4,7 @@
 #include "services/cli/dev/dev_wait.h"
 #include "services/cli/line/parse_value.h"
 
-#define DOWN_TIMEOUT_MS 60000u
+constexpr unsigned DOWN_TIMEOUT_MS = 60000;
 
 int cmd_dev_down(const struct invocation *invocation)
 {
@@ -17,7 +17,7 @@ int cmd_dev_down(const struct invocation *invocation)
     if (err == APM_OK)
         err = parse_timeout(invocation, DOWN_TIMEOUT_MS, &timeout_ms, &error);
     if (err == APM_OK)
-        err = watcher_ask(dir, is_all ? "down" : "stop", invocation, NULL, &error);
+        err = watcher_ask(dir, is_all ? "down" : "stop", invocation, nullptr, &error);
     if (err == APM_OK)
         err = dev_wait_down(dir, invocation, timeout_ms, &error);
     if (err != APM_OK)

@@ -12,7 +12,7 @@
 #include "services/cli/cluster/process.h"
 #include "services/cli/line/parse_value.h"
 
-#define FOLLOW_PAUSE_MS 200u
+constexpr unsigned FOLLOW_PAUSE_MS = 200;
 #define CHUNK_BYTES (64u * KIB)
 #define LOG_NAMES (NODE_SERVICE_END + 3u)
 #define LOGS_MAX (LOG_NAMES * VALIDATORS_MAX)

@@ -6,7 +6,7 @@
 #include "services/cli/dev/dev_wait.h"
 #include "services/cli/line/parse_value.h"
 
-#define HEALTHY_TIMEOUT_MS 60000u
+constexpr unsigned HEALTHY_TIMEOUT_MS = 60000;
 
 int cmd_dev_restart(const struct invocation *invocation)
 {
@@ -21,7 +21,7 @@ int cmd_dev_restart(const struct invocation *invocation)
     if (err == APM_OK)
         err = cluster_read(dir, &cluster, &error);
     if (err == APM_OK)
-        err = watcher_ask(dir, "restart", invocation, NULL, &error);
+        err = watcher_ask(dir, "restart", invocation, nullptr, &error);
     if (err == APM_OK)
         err = dev_wait_healthy(&cluster, timeout_ms, &error);
     if (err != APM_OK)

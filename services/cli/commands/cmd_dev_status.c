@@ -6,7 +6,7 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define STATUS_TIMEOUT_MS 1000u
+constexpr unsigned STATUS_TIMEOUT_MS = 1000;
 
 /* Adds "consensus": the node's own status, or null. */
 static void add_heights(const struct cluster *cluster, json_t *state)
@@ -15,7 +15,7 @@ static void add_heights(const struct cluster *cluster, json_t *state)
     json_t *nodes = json_object_get(state, "nodes");
     for (uint32_t i = 0; i < cluster->n; i++) {
         struct command_error ignored = {0};
-        json_t *status = NULL;
+        json_t *status = nullptr;
         if (ask_one(&cluster->nodes[i], &question, &status, &ignored) != APM_OK)
             status = json_null();
         (void)json_object_set_new(json_array_get(nodes, i), "consensus", status);
@@ -47,7 +47,7 @@ static void print_text(const json_t *state)
                                           "RESTARTS", "LAST EXIT", "HEALTH", "HEIGHT"};
     struct table table;
     size_t i = 0, j = 0;
-    json_t *node = NULL, *service = NULL;
+    json_t *node = nullptr, *service = nullptr;
     table_init(&table, headers, N_ELEMENTS(headers));
     json_array_foreach(json_object_get(state, "nodes"), i, node)
     {
@@ -65,13 +65,13 @@ int cmd_dev_status(const struct invocation *invocation)
     struct command_error error = {0};
     struct cluster cluster;
     char dir[CLUSTER_PATH_MAX];
-    json_t *state = NULL;
+    json_t *state = nullptr;
 
     enum apm_err err = cluster_dev_current(invocation, dir, &error);
     if (err == APM_OK)
         err = cluster_read(dir, &cluster, &error);
     if (err == APM_OK)
-        err = watcher_ask(dir, "status", NULL, &state, &error);
+        err = watcher_ask(dir, "status", nullptr, &state, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
 
@@ -81,7 +81,7 @@ int cmd_dev_status(const struct invocation *invocation)
     else
         print_text(state);
     if (!say_is_json(invocation))
-        service_advise(invocation, &cluster, state, NULL);
+        service_advise(invocation, &cluster, state, nullptr);
     json_decref(state);
     return 0;
 }

@@ -12,11 +12,11 @@
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 
-#define HEALTHY_TIMEOUT_MS 60000u
-#define DRAIN_TIMEOUT_MS 15000u
+constexpr unsigned HEALTHY_TIMEOUT_MS = 60000;
+constexpr unsigned DRAIN_TIMEOUT_MS = 15000;
 
 /* metrics_port's default: dev_create leaves it alone. */
-#define STATUS_PAGE_PORT 9470u
+constexpr unsigned STATUS_PAGE_PORT = 9470;
 
 struct dev_up {
     char dir[CLUSTER_PATH_MAX];
@@ -45,7 +45,7 @@ static enum apm_err read_options(const struct invocation *invocation, struct dev
     const char *net = invocation->option[OPTION_net];
     up->plan = (struct dev_plan){
         .dir = up->dir,
-        .net = net != NULL ? net : "127.0.10",
+        .net = net != nullptr ? net : "127.0.10",
         .domain = invocation->option[OPTION_domain],
         .n_nodes = (uint32_t)n_nodes,
         .is_joint = has_option(invocation, OPTION_joint),
@@ -97,10 +97,10 @@ static enum apm_err join_running(const struct invocation *invocation, struct dev
     if (err == APM_OK && has_option(invocation, OPTION_gateway)) {
         err = dev_gateway_configure(&up->cluster, error);
         if (err == APM_OK)
-            err = watcher_ask(up->dir, "add", NULL, NULL, error);
+            err = watcher_ask(up->dir, "add", nullptr, nullptr, error);
     }
     if (err == APM_OK)
-        err = watcher_ask(up->dir, "start", NULL, NULL, error);
+        err = watcher_ask(up->dir, "start", nullptr, nullptr, error);
     if (err == APM_OK && !say_is_json(invocation))
         say_progress("the cluster in %s is running already", up->dir);
     return err;
@@ -125,7 +125,7 @@ static enum apm_err start(const struct invocation *invocation, struct dev_up *up
     if (found != APM_OK && found != APM_ERR_NOT_FOUND && !has_option(invocation, OPTION_fresh))
         return found;
     up->is_new = found != APM_OK || has_option(invocation, OPTION_fresh);
-    enum apm_err err = programs_find(up->is_new ? NULL : &up->cluster, &up->programs, error);
+    enum apm_err err = programs_find(up->is_new ? nullptr : &up->cluster, &up->programs, error);
     if (err != APM_OK)
         return err;
     err = up->is_new ? confirm_loss(invocation, up, error) : check_shape(invocation, up, error);
@@ -190,7 +190,7 @@ static void report(const struct invocation *invocation, const struct dev_up *up,
     if (n_gateways > 0 && cluster->actor_key[0] == 0)
         (void)printf("both need a token, which a member makes after the first plan: apm2 gateway "
                      "add NAME --prefix PREFIX --key PEM\n");
-    bool is_plain = strpbrk(cluster->dir, " $&;|<>()*?[]{}#!~`%") == NULL;
+    bool is_plain = strpbrk(cluster->dir, " $&;|<>()*?[]{}#!~`%") == nullptr;
     const char *quote = is_plain ? "" : "'"; /* dev_claim lets no directory have one in its name */
     if (!up->is_current)
         (void)printf("next: export APM2_CLUSTER=%s%s%s\n", quote, cluster->dir, quote);

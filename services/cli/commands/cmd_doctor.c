@@ -28,7 +28,7 @@ int cmd_doctor(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct cluster_node node;
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     if (node_conf_open(invocation, &node, &conf, &error) != APM_OK)
         return say_error(invocation, &error);
 

@@ -74,7 +74,7 @@ static void report(const struct move *move, enum advice advice)
 {
     json_t *json = move_report(move);
 
-    if (json != NULL) {
+    if (json != nullptr) {
         json_set_u64(json, "bump_revision", advice == ADVICE_BUMP ? bump_of(move) : 0);
         json_set_u64(json, "compact_revision",
                      advice == ADVICE_COMPACT ? move->target.revision : 0);

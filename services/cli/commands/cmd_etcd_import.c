@@ -16,7 +16,7 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/submitter.h"
 
-#define MARGIN_MS 60000u
+constexpr unsigned MARGIN_MS = 60000;
 
 struct import {
     struct move move;
@@ -83,7 +83,7 @@ static int propose_raise(const struct import *import)
     int out = dup(STDOUT_FILENO);
 
     move_progress_clear();
-    plain.option[OPTION_prefix] = plain.option[OPTION_ttl] = plain.option[OPTION_json] = NULL;
+    plain.option[OPTION_prefix] = plain.option[OPTION_ttl] = plain.option[OPTION_json] = nullptr;
     (void)dup2(STDERR_FILENO, STDOUT_FILENO);
     int code = decide_parameter(&plain, raise_for(import, ahead_of_proposal(import)).text);
     (void)fflush(stdout);
@@ -163,7 +163,7 @@ static void report(const struct import *import)
     const struct move *move = &import->move;
     json_t *json = move_report(move);
 
-    if (json != NULL) {
+    if (json != nullptr) {
         report_in_json(import, json);
     } else if (!move->is_dry) {
         (void)printf("both sides are equal, and ours is at revision %llu; start the clients at the "

@@ -28,7 +28,7 @@ static enum apm_err make_args(const struct invocation *invocation, json_t **ret_
     enum apm_err err = parse_u64(invocation, is_token ? OPTION_token : OPTION_seq,
                                  (struct bounds){0, INT64_MAX}, &seq, error);
     if (err == APM_OK)
-        *ret_args = json_pack("{s:s, s:I}", "namespace", space != NULL ? space : "kernel",
+        *ret_args = json_pack("{s:s, s:I}", "namespace", space != nullptr ? space : "kernel",
                               is_token ? "token" : "seq", (json_int_t)seq);
     return err;
 }
@@ -37,8 +37,8 @@ static void print_event(size_t i, const json_t *event)
 {
     char *payload = json_show(json_object_get(event, "payload"), JSON_COMPACT);
     (void)printf("event %zu: %s %s %s%s\n", i + 1, json_text(event, "type"),
-                 json_text(event, "outcome"), payload != NULL ? payload : "",
-                 json_object_get(event, "acts_for") != NULL ? ", by T0" : "");
+                 json_text(event, "outcome"), payload != nullptr ? payload : "",
+                 json_object_get(event, "acts_for") != nullptr ? ", by T0" : "");
     free(payload);
 }
 
@@ -55,8 +55,8 @@ static void print_party(const json_t *party)
 
 static void print_text(const json_t *body)
 {
-    const char *name = NULL;
-    json_t *value = NULL, *event = NULL;
+    const char *name = nullptr;
+    json_t *value = nullptr, *event = nullptr;
     size_t i = 0;
     json_object_foreach((json_t *)(uintptr_t)body, name, value)
     {
@@ -69,10 +69,10 @@ static void print_text(const json_t *body)
     print_party(json_object_get(body, "party"));
     json_array_foreach(json_object_get(body, "events"), i, event) print_event(i, event);
     json_t *record = json_object_get(body, "event");
-    if (record == NULL)
+    if (record == nullptr)
         return;
     char *payload = json_show(json_object_get(record, "payload"), JSON_COMPACT);
-    print_field("payload", "%s", payload != NULL ? payload : "");
+    print_field("payload", "%s", payload != nullptr ? payload : "");
     free(payload);
 }
 
@@ -91,7 +91,7 @@ static void add_party_of_bundle(struct key_namer *namer, json_t *bundle)
 
 static void add_party(struct key_namer *namer, json_t *body)
 {
-    if (json_object_get(body, "seq") != NULL)
+    if (json_object_get(body, "seq") != nullptr)
         key_namer_add_party(namer, body);
     else
         add_party_of_bundle(namer, body);
@@ -108,15 +108,15 @@ static int print_from_archive(const struct invocation *invocation)
     struct key_namer namer = {.invocation = invocation, .has_failed = true};
     add_party(&namer, record.json);
     key_namer_release(&namer);
-    const bool is_refused = record.proof == NULL && has_option(invocation, OPTION_confirmed);
-    json_object_set_new(record.json, "confirmed", json_boolean(record.proof != NULL));
+    const bool is_refused = record.proof == nullptr && has_option(invocation, OPTION_confirmed);
+    json_object_set_new(record.json, "confirmed", json_boolean(record.proof != nullptr));
     if (is_refused)
         (void)command_fail(&error, APM_ERR_NOT_FOUND, ARCHIVE_RECORD_UNPROVEN);
     else if (say_is_json(invocation))
         output_json(record.json);
     else
         print_text(record.json);
-    if (record.proof == NULL && !is_refused)
+    if (record.proof == nullptr && !is_refused)
         (void)fprintf(stderr, "note: " ARCHIVE_RECORD_UNPROVEN "\n");
     archive_record_release(&record);
     return is_refused ? say_error(invocation, &error) : 0;
@@ -124,13 +124,13 @@ static int print_from_archive(const struct invocation *invocation)
 
 static int print_from_cluster(const struct invocation *invocation, const json_t *args)
 {
-    struct reading reading = {.invocation = invocation, .request = {NULL, "event_get", args}};
+    struct reading reading = {.invocation = invocation, .request = {nullptr, "event_get", args}};
     struct command_error error = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (reading_next(&reading, &body, &error) == APM_OK) {
         struct key_namer namer = {.invocation = invocation,
-                                  .takes_one_node = reading.shortfall != NULL};
+                                  .takes_one_node = reading.shortfall != nullptr};
         key_namer_add_to_record(&namer, body);
         add_party(&namer, body);
         key_namer_release(&namer);
@@ -144,7 +144,7 @@ static int print_from_cluster(const struct invocation *invocation, const json_t 
 int cmd_event_get(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    json_t *args = NULL;
+    json_t *args = nullptr;
 
     if (has_option(invocation, OPTION_archive))
         return print_from_archive(invocation);

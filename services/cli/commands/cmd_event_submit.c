@@ -9,7 +9,7 @@ static void say_room(const struct invocation *invocation, const struct submit_se
 {
     const struct room_refusal refusal = {code, apm2_event_type(event->event),
                                          apm2_key_public(session->plan.key),
-                                         apm2_event_namespace(event->event), NULL};
+                                         apm2_event_namespace(event->event), nullptr};
     struct command_error error = {.err = APM_ERR_REJECTED};
 
     full_room_explain(invocation, &refusal, &error);

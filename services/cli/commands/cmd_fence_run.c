@@ -9,15 +9,15 @@
 #include "common/pure/base/quantity.h"
 #include "services/cli/lease/file_fence.h"
 
-#define EXIT_NOT_RUN 126
-#define EXIT_NOT_FOUND 127
+constexpr int EXIT_NOT_RUN = 126;
+constexpr int EXIT_NOT_FOUND = 127;
 
 static bool read_token(const struct invocation *invocation, uint64_t *ret_token)
 {
     const char *text = invocation->option[OPTION_token];
 
-    text = text != NULL ? text : getenv("APM2_LEASE_TOKEN");
-    return text != NULL && quantity_read(text, no_units, ret_token);
+    text = text != nullptr ? text : getenv("APM2_LEASE_TOKEN");
+    return text != nullptr && quantity_read(text, no_units, ret_token);
 }
 
 /* The lock is held here and by the program, until all that it started has ended: children that
@@ -48,9 +48,9 @@ static void watch_signals(sigset_t *ret_watched)
     (void)sigaddset(ret_watched, SIGQUIT);
 }
 
-_Noreturn static void run(char *const *program, const sigset_t *before)
+[[noreturn]] static void run(char *const *program, const sigset_t *before)
 {
-    (void)sigprocmask(SIG_SETMASK, before, NULL);
+    (void)sigprocmask(SIG_SETMASK, before, nullptr);
     (void)execvp(program[0], program);
     (void)dprintf(STDERR_FILENO, "apm2: cannot run %s: %s\n", program[0], strerrordesc_np(errno));
     _exit(errno == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN);

@@ -26,12 +26,12 @@ static enum apm_err read_scope(const struct invocation *invocation, struct calle
 
     if (caller_check_name(name, error) != APM_OK)
         return error->err;
-    if (space != NULL && (space[0] == 0 || strlen(space) >= sizeof(file->space)))
+    if (space != nullptr && (space[0] == 0 || strlen(space) >= sizeof(file->space)))
         return command_fail(error, APM_ERR_USAGE, "--namespace: a name has 1 to %u bytes",
                             ID_BYTES_MAX);
     (void)snprintf(file->name, sizeof(file->name), "%s", name);
     (void)snprintf(file->space, sizeof(file->space), "%s",
-                   space != NULL ? space : NAMESPACE_KERNEL);
+                   space != nullptr ? space : NAMESPACE_KERNEL);
     (void)snprintf(own_prefix, sizeof(own_prefix), "%s/", name);
     for (uint32_t i = 0; i < invocation->n_repeats; i++)
         if (invocation->repeats[i].option == OPTION_prefix ||
@@ -69,7 +69,7 @@ static enum apm_err check_voter(const struct invocation *invocation, struct comm
 {
     const char *path = invocation->option[OPTION_voter];
 
-    if (path == NULL)
+    if (path == nullptr)
         return APM_OK;
     if (has_option(invocation, OPTION_login))
         return command_fail(error, APM_ERR_USAGE,
@@ -88,7 +88,7 @@ static int write_voter(const struct caller_folder *folder, const char *name)
     const char *path = folder->invocation->option[OPTION_voter];
     struct command_error error = {0};
     char pem[PEM_SHORT_BYTES_MAX];
-    struct apm2_key *pair = NULL;
+    struct apm2_key *pair = nullptr;
     struct key key;
 
     if (caller_folder_read_key(folder, name, &pair, &error) != APM_OK)
@@ -139,7 +139,7 @@ int cmd_gateway_add(const struct invocation *invocation)
                                .allows_login = has_option(invocation, OPTION_login)};
     struct grant_plan plan;
     char token[CALLER_TOKEN_BYTES];
-    json_t *terms = NULL;
+    json_t *terms = nullptr;
 
     if (has_option(invocation, OPTION_read_only) && has_option(invocation, OPTION_right))
         return say_usage(invocation, "give --read-only or --right, not both");

@@ -15,9 +15,9 @@
 static void add_public_key(const struct caller_folder *folder, const char *name, json_t *row)
 {
     char *path = caller_path(folder->dir, name, CALLER_KEY);
-    struct apm2_key *key = NULL;
+    struct apm2_key *key = nullptr;
 
-    if (apm2_key_read(path, &key, NULL))
+    if (apm2_key_read(path, &key, nullptr))
         (void)json_object_set_new(row, "public_key",
                                   json_of_hex(apm2_key_public(key), APM2_HASH_BYTES));
     apm2_key_close(&key);
@@ -67,7 +67,7 @@ static void print_key_rights(const json_t *row, const char *field, const char *v
 {
     char *list = json_dumps(json_object_get(row, field), 0);
 
-    if (list != NULL)
+    if (list != nullptr)
         (void)printf("%s may %s the etcd keys below %s\n", json_text(row, "name"), verb, list);
     free(list);
 }
@@ -77,7 +77,7 @@ static void print_issuer(const json_t *row)
     const json_t *rule = json_object_get(row, "oidc");
     char *claims = json_dumps(json_object_get(rule, "claims"), 0);
 
-    if (claims != NULL)
+    if (claims != nullptr)
         (void)printf("%s takes tokens of %s for %s with %s%s\n", json_text(row, "name"),
                      json_text(rule, "issuer"), json_text(rule, "audience"), claims,
                      json_flag(row, "login") ? ", also for logins" : "");
@@ -130,13 +130,13 @@ int cmd_gateway_list(const struct invocation *invocation)
     if (caller_folder_find(invocation, &folder, &error) != APM_OK)
         return say_error(invocation, &error);
     DIR *dir = opendir(folder.dir);
-    if (dir == NULL && errno != ENOENT) {
+    if (dir == nullptr && errno != ENOENT) {
         (void)command_fail(&error, file_err(errno), "cannot read %s: %m", folder.dir);
         command_hint(&error, "run this as root or as the gateway's user");
         return say_error(invocation, &error);
     }
     json_t *rows = json_array(), *list = json_pack("{s:o}", "callers", rows);
-    if (dir != NULL) {
+    if (dir != nullptr) {
         collect(&folder, dir, rows);
         (void)closedir(dir);
     }
@@ -146,7 +146,7 @@ int cmd_gateway_list(const struct invocation *invocation)
         print_text(&folder, rows);
     json_decref(list);
     if (!say_is_json(invocation))
-        caller_rivals_note(&folder, NULL);
+        caller_rivals_note(&folder, nullptr);
     caller_votes_warn(&folder);
     return 0;
 }

@@ -26,9 +26,9 @@ struct trial {
 static enum jwt_verdict prove(void *state, const struct token_fit *fit)
 {
     struct trial *trial = state;
-    json_t *keys = NULL;
+    json_t *keys = nullptr;
 
-    if (trial->source != NULL &&
+    if (trial->source != nullptr &&
         memcmp(trial->source, &fit->rule->keys, sizeof(*trial->source)) == 0)
         return trial->signature;
     trial->source = &fit->rule->keys;
@@ -48,7 +48,7 @@ static void judge(struct trial *trial, const char *token, const struct oidc_call
     trial->choice.verdict = jwt_read(span_of_text(token), now_ms, &trial->jwt);
     trial->fits.claims = trial->jwt.claims;
     for (uint32_t i = 0; i < callers->n && json_is_object(trial->jwt.claims); i++)
-        token_fits_add(&trial->fits, callers->list[i], NULL, now_ms);
+        token_fits_add(&trial->fits, callers->list[i], nullptr, now_ms);
     if (trial->choice.verdict == JWT_GOOD)
         trial->choice =
             token_choose(&trial->fits, trial->named, (struct token_prover){prove, trial});
@@ -62,7 +62,7 @@ static json_t *report_of(const struct trial *trial)
 
     for (uint32_t i = 0; i < fits->n && token_fit_matches(&fits->list[i]); i++) {
         const char *name = fits->list[i].file->name;
-        if (json_object_get(seen, name) == NULL)
+        if (json_object_get(seen, name) == nullptr)
             (void)json_array_append_new(matches, json_string(name));
         json_set(seen, name, json_true());
     }
@@ -70,14 +70,14 @@ static json_t *report_of(const struct trial *trial)
     return json_pack(
         "{s:O*, s:O*, s:s?, s:s*, s:o, s:o}", "subject", json_object_get(fits->claims, "sub"),
         "issuer", json_object_get(fits->claims, "iss"), "caller",
-        is_good ? trial->choice.fit->file->name : NULL, "refusal",
-        is_good ? NULL : jwt_verdict_text(trial->choice.verdict), "matches", matches, "explanation",
-        fits->n > 0 ? token_fits_explain(fits, trial->named) : json_array());
+        is_good ? trial->choice.fit->file->name : nullptr, "refusal",
+        is_good ? nullptr : jwt_verdict_text(trial->choice.verdict), "matches", matches,
+        "explanation", fits->n > 0 ? token_fits_explain(fits, trial->named) : json_array());
 }
 
 static void print_claim(const json_t *report, const char *name)
 {
-    if (json_object_get(report, name) == NULL)
+    if (json_object_get(report, name) == nullptr)
         return;
     char *shown = json_show(json_object_get(report, name), 0);
     print_field(name, "%s", shown);
@@ -110,7 +110,8 @@ static void refuse(enum jwt_verdict verdict, struct command_error *error)
     else if (verdict == JWT_OTHER_CALLER)
         command_hint(error, "name a caller that matches, or leave out --caller and APM2_CALLER");
     else
-        command_hint(error, "%s", advice != NULL ? advice + 2 : "get a new token from its issuer");
+        command_hint(error, "%s",
+                     advice != nullptr ? advice + 2 : "get a new token from its issuer");
 }
 
 /* Returns the exit code. */
@@ -135,17 +136,17 @@ int cmd_gateway_match(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct oidc_callers callers = {.n = 0};
-    struct trial trial = {.named = NULL};
+    struct trial trial = {.named = nullptr};
     struct caller_folder folder;
     bool is_passing = false;
-    char *token = NULL;
+    char *token = nullptr;
 
     const bool is_read = id_token_caller(invocation, &trial.named, &error) == APM_OK &&
                          id_token_find(&(struct id_token_need){.invocation = invocation}, &token,
                                        &is_passing, &error) == APM_OK &&
                          caller_folder_find(invocation, &folder, &error) == APM_OK &&
                          oidc_callers_read(&folder, &callers, &error) == APM_OK;
-    trial.named = trial.named != NULL ? trial.named : "";
+    trial.named = trial.named != nullptr ? trial.named : "";
     if (is_read)
         judge(&trial, token, &callers);
     const int code = is_read ? tell(invocation, &trial) : say_error(invocation, &error);

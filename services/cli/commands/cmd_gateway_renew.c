@@ -15,7 +15,7 @@
 #include "services/cli/submit/capability_payload.h"
 
 /* The logins that an amendment pays for at least, because an earlier end narrows them. */
-#define LOGINS_PAID_MIN 256u
+constexpr unsigned LOGINS_PAID_MIN = 256;
 
 /* Keeps those that a revocation still has to end, or whose leases it may have to release. */
 static enum apm_err prune_former(const struct invocation *invocation, struct caller_file *file,
@@ -25,8 +25,8 @@ static enum apm_err prune_former(const struct invocation *invocation, struct cal
 
     for (uint32_t i = 0; i < file->n_former && error->err == APM_OK; i++) {
         json_t *row = capability_row(invocation, file->space, file->former[i], error);
-        if (row != NULL && (strcmp(json_text(row, "state"), "live") == 0 ||
-                            json_integer_value(json_object_get(row, "leases")) > 0))
+        if (row != nullptr && (strcmp(json_text(row, "state"), "live") == 0 ||
+                               json_integer_value(json_object_get(row, "leases")) > 0))
             memmove(file->former[n++], file->former[i], sizeof(file->former[i]));
         json_decref(row);
     }
@@ -46,7 +46,7 @@ static enum apm_err read_capability(const struct caller_folder *folder,
                                     const struct caller_grant *grant, json_t **ret_row,
                                     struct command_error *error)
 {
-    struct apm2_key *key = NULL;
+    struct apm2_key *key = nullptr;
     struct key subject;
 
     if (caller_folder_read_key(folder, file->name, &key, error) != APM_OK)
@@ -62,7 +62,7 @@ static enum apm_err read_capability(const struct caller_folder *folder,
                        "the cluster has no capability %s for this key and prefix any more; revoke "
                        "the caller, and add it again",
                        grant->capability);
-    if (*ret_row == NULL)
+    if (*ret_row == nullptr)
         command_hint(error, "if the namespace limits reads by prefix, it may only be hidden: first "
                             "try the --key that added the caller");
     return error->err;
@@ -70,7 +70,7 @@ static enum apm_err read_capability(const struct caller_folder *folder,
 
 static void copy_unless_given(json_t *grant, const char *name, json_t *value)
 {
-    if (json_object_get(grant, name) == NULL &&
+    if (json_object_get(grant, name) == nullptr &&
         (json_is_integer(value) || json_string_length(value) > 0))
         (void)json_object_set(grant, name, value);
 }
@@ -95,7 +95,7 @@ static int replace(const struct caller_folder *folder, struct caller_file *file,
 {
     const struct invocation *invocation = folder->invocation;
     struct command_error error = {0};
-    json_t *grant = NULL;
+    json_t *grant = nullptr;
 
     if (capability_terms(invocation, &grant, &error) != APM_OK ||
         prune_former(invocation, file, &error) != APM_OK) {
@@ -126,7 +126,7 @@ static int amend(const struct caller_folder *folder, const struct caller_file *f
 {
     struct command_error error = {0};
     const char *id = json_text(row, "id");
-    json_t *amendment = NULL;
+    json_t *amendment = nullptr;
 
     if (capability_amendment(folder->invocation, id, &amendment, &error) != APM_OK)
         return say_error(folder->invocation, &error);
@@ -153,9 +153,9 @@ static int renew(const struct caller_folder *folder, struct caller_file *file, u
 {
     const struct invocation *invocation = folder->invocation;
     const char *parent = invocation->option[OPTION_parent];
-    json_t *args = json_pack("{s:s}", "namespace", file->space), *body = NULL;
+    json_t *args = json_pack("{s:s}", "namespace", file->space), *body = nullptr;
     const struct reading reading = {.invocation = invocation,
-                                    .request = {NULL, "parameters", args}};
+                                    .request = {nullptr, "parameters", args}};
     struct command_error error = {0};
     const enum apm_err err = read_quietly(reading, &body, &error);
     const json_t *parameters = json_object_get(body, "parameters");
@@ -165,7 +165,7 @@ static int renew(const struct caller_folder *folder, struct caller_file *file, u
         code = say_error(invocation, &error);
     else if (json_u64(parameters, "rules_version") >= RULES_AMENDMENTS &&
              text_eq(json_text(row, "state"), "live") &&
-             (parent == NULL || text_eq(parent, json_text(row, "parent"))))
+             (parent == nullptr || text_eq(parent, json_text(row, "parent"))))
         code = amend(folder, file, row, parameters);
     else if (text_eq(json_text(row, "state"), "expired") && !has_option(invocation, OPTION_ttl))
         code = refuse_expired(invocation, file->name);
@@ -179,7 +179,7 @@ static int renew(const struct caller_folder *folder, struct caller_file *file, u
 /* Nothing changes unless all capabilities are found. Returns the exit code. */
 static int renew_all(const struct caller_folder *folder, struct caller_file *file)
 {
-    json_t *rows[CALLER_GRANTS_MAX] = {NULL};
+    json_t *rows[CALLER_GRANTS_MAX] = {nullptr};
     struct command_error error = {0};
     uint64_t end_ms = 0;
 

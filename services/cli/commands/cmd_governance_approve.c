@@ -11,7 +11,7 @@ static enum apm_err sign_here(const struct invocation *invocation, struct propos
 {
     struct error_detail detail = {""};
     struct approval approval;
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
 
     enum apm_err err = proposal_check_time(proposal, electors_now_ms(&proposal->electors), &detail);
     if (err != APM_OK)
@@ -50,8 +50,8 @@ static void note_if_t0_decides(const struct invocation *invocation, const struct
 int cmd_governance_approve(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct board *board = NULL;
-    const struct notice *notice = NULL;
+    struct board *board = nullptr;
+    const struct notice *notice = nullptr;
 
     enum apm_err err = board_read(invocation, &board, &error);
     if (err == APM_OK)

@@ -24,7 +24,7 @@ static void print_json(const struct board *board)
         (void)json_array_append_new(all, one);
     }
     json_t *body = json_pack("{s:o}", "proposals", all);
-    if (board->voids != NULL)
+    if (board->voids != nullptr)
         (void)json_object_set(body, "voided", json_object_get(board->voids, "proposals"));
     output_json(body);
     json_decref(body);
@@ -37,7 +37,8 @@ static void print_unknown_voids(struct board *board)
     struct hash id;
 
     for (size_t i = 0; i < json_array_size(ids); i++)
-        if (json_hex(json_array_get(ids, i), sizeof(id), id.b) && board_notice(board, &id) == NULL)
+        if (json_hex(json_array_get(ids, i), sizeof(id), id.b) &&
+            board_notice(board, &id) == nullptr)
             (void)printf("%.12s is void: %s\n", hash_to_text(&id).text,
                          outcome_text(OUTCOME_PROPOSAL_VOID));
 }
@@ -85,7 +86,7 @@ static int list_past(const struct invocation *invocation)
 int cmd_governance_list(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct board *board = NULL;
+    struct board *board = nullptr;
 
     if (has_option(invocation, OPTION_past))
         return list_past(invocation);

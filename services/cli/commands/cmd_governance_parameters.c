@@ -18,8 +18,8 @@ static void print_text(const json_t *body)
 {
     static const char *const headers[] = {"PARAMETER", "VALUE", "MAY CHANGE"};
     struct table table;
-    const char *name = NULL;
-    json_t *value = NULL;
+    const char *name = nullptr;
+    json_t *value = nullptr;
 
     table_init(&table, headers, N_ELEMENTS(headers));
     json_object_foreach(json_object_get(body, "parameters"), name, value)
@@ -38,5 +38,6 @@ static void print_text(const json_t *body)
 
 int cmd_governance_parameters(const struct invocation *invocation)
 {
-    return read_and_print(invocation, &(struct request){NULL, "parameters", NULL}, print_text);
+    return read_and_print(invocation, &(struct request){nullptr, "parameters", nullptr},
+                          print_text);
 }

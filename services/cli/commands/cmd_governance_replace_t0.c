@@ -31,7 +31,7 @@ static bool is_encrypted_old_key(const struct invocation *invocation, const char
            key_file_protection(file) == KEYFILE_ENCRYPTED;
 }
 
-/* One of the approving keys that is replaced, and encrypted. NULL: there is none. */
+/* One of the approving keys that is replaced, and encrypted. nullptr: there is none. */
 static const char *find_encrypted(const struct invocation *invocation)
 {
     for (uint32_t i = 0; i < invocation->n_repeats; i++)
@@ -41,20 +41,20 @@ static const char *find_encrypted(const struct invocation *invocation)
     for (uint32_t i = 0; i < invocation->n_args; i++)
         if (is_encrypted_old_key(invocation, invocation->args[i]))
             return invocation->args[i];
-    return NULL;
+    return nullptr;
 }
 
 /* Each T0 key has a holder and a passphrase of its own, so a new key cannot inherit one. */
 static enum apm_err check_protection(const struct invocation *invocation,
                                      struct command_error *error)
 {
-    const char *old = has_option(invocation, OPTION_plain) ? NULL : find_encrypted(invocation);
+    const char *old = has_option(invocation, OPTION_plain) ? nullptr : find_encrypted(invocation);
 
     for (uint32_t i = 0; i < invocation->n_repeats; i++) {
         const char *file = invocation->repeats[i].value;
         if (invocation->repeats[i].option != OPTION_t0_key)
             continue;
-        if (old != NULL && keyfile_protection_of(file) == KEYFILE_PLAIN) {
+        if (old != nullptr && keyfile_protection_of(file) == KEYFILE_PLAIN) {
             (void)command_fail(error, APM_ERR_USAGE,
                                "the old T0 key %s is encrypted, but the new key %s is not", old,
                                file);
@@ -81,8 +81,8 @@ int cmd_governance_replace_t0(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct t0_set next = {.n = 0};
-    struct board *board = NULL;
-    json_t *payload = NULL;
+    struct board *board = nullptr;
+    json_t *payload = nullptr;
     bool is_made;
 
     enum apm_err err = read_keys(invocation, &next, &error);

@@ -11,7 +11,7 @@ static void ask_if_void(const struct invocation *given, struct proposal *proposa
 {
     struct invocation invocation = *given;
     struct command_error ignored = {0};
-    struct board *board = NULL;
+    struct board *board = nullptr;
 
     if (!has_option(given, OPTION_timeout))
         invocation.option[OPTION_timeout] = "2s";
@@ -26,7 +26,7 @@ static int show_file(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct error_detail detail = {""};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
 
     if (recovery_is_file(invocation->args[0]))
         return recovery_show_file(invocation, invocation->args[0]);
@@ -46,7 +46,7 @@ static bool show_past(const struct invocation *invocation)
 {
     json_t *change = past_changes_find(invocation, invocation->args[0]);
 
-    if (change == NULL)
+    if (change == nullptr)
         return false;
     if (say_is_json(invocation))
         output_json(change);
@@ -59,21 +59,21 @@ static bool show_past(const struct invocation *invocation)
 int cmd_governance_show(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct board *board = NULL;
-    const struct notice *notice = NULL;
+    struct board *board = nullptr;
+    const struct notice *notice = nullptr;
     const char *output = invocation->option[OPTION_output];
 
-    if (output == NULL && access(invocation->args[0], F_OK) == 0)
+    if (output == nullptr && access(invocation->args[0], F_OK) == 0)
         return show_file(invocation);
     enum apm_err err = board_read(invocation, &board, &error);
     if (err == APM_OK)
         err = board_find(board, invocation->args[0], &notice, &error);
     if ((err == APM_ERR_NOT_FOUND || !board_is_here(invocation)) && err != APM_OK &&
-        output == NULL && show_past(invocation)) {
+        output == nullptr && show_past(invocation)) {
         board_destroy(&board);
         return 0;
     }
-    if (err == APM_OK && output != NULL)
+    if (err == APM_OK && output != nullptr)
         err = proposal_save(notice->proposal, output, &error);
     if (err == APM_OK)
         proposal_report_notice(invocation, board, notice, output);

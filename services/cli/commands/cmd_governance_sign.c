@@ -71,7 +71,7 @@ int cmd_governance_sign(const struct invocation *invocation)
     const char *path = invocation->args[0];
     struct command_error error = {0};
     struct error_detail detail = {""};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
 
     if (recovery_is_file(path))
         return recovery_sign_file(invocation, path);

@@ -38,7 +38,7 @@ static enum apm_err put_together(const struct board *board, const struct proposa
 static enum apm_err check_chain(const struct invocation *invocation, const struct proposal *file,
                                 struct command_error *error)
 {
-    struct known_members *known = NULL;
+    struct known_members *known = nullptr;
     struct cluster cluster;
     enum apm_err err = cluster_open(invocation, &cluster, error);
 
@@ -78,7 +78,7 @@ static enum apm_err merge_copy(const char *path, struct proposal *first,
                                struct command_error *error)
 {
     struct error_detail detail = {""};
-    struct proposal *copy = NULL;
+    struct proposal *copy = nullptr;
     enum apm_err err = proposal_read(path, &copy, &detail);
 
     if (err != APM_OK)
@@ -98,8 +98,8 @@ static int submit_file(const struct invocation *invocation, const char *path)
 {
     struct command_error error = {0};
     struct error_detail detail = {""};
-    struct board *board = NULL;
-    struct proposal *file = NULL, *whole = NULL;
+    struct board *board = nullptr;
+    struct proposal *file = nullptr, *whole = nullptr;
 
     enum apm_err err = proposal_read(path, &file, &detail);
     if (err != APM_OK)
@@ -128,8 +128,8 @@ static int submit_file(const struct invocation *invocation, const char *path)
 static int submit_known(const struct invocation *invocation, const char *id)
 {
     struct command_error error = {0};
-    struct board *board = NULL;
-    const struct notice *notice = NULL;
+    struct board *board = nullptr;
+    const struct notice *notice = nullptr;
 
     enum apm_err err = board_read(invocation, &board, &error);
     if (err == APM_OK)

@@ -11,7 +11,7 @@ static enum apm_err find(const struct board *board, const char *what,
                          const struct notice **ret_notice, struct command_error *error)
 {
     struct error_detail detail = {""};
-    struct proposal *file = NULL;
+    struct proposal *file = nullptr;
 
     if (access(what, F_OK) != 0)
         return board_find(board, what, ret_notice, error);
@@ -41,8 +41,8 @@ static enum apm_err withdraw(const struct invocation *given, const struct notice
 int cmd_governance_withdraw(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct board *board = NULL;
-    const struct notice *notice = NULL;
+    struct board *board = nullptr;
+    const struct notice *notice = nullptr;
 
     if (has_option(invocation, OPTION_approve_with) || has_option(invocation, OPTION_output))
         return voiding_propose(invocation);

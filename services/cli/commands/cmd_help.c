@@ -12,7 +12,7 @@ int cmd_help(const struct invocation *invocation)
         return help_print_overview(stdout, has_option(invocation, OPTION_all));
 
     const struct command *command = command_find(words);
-    if (command != NULL)
+    if (command != nullptr)
         return help_print(stdout, command);
 
     /* A group, or a typo: the parser knows what was meant. */
@@ -23,6 +23,6 @@ int cmd_help(const struct invocation *invocation)
         typed[i] = (char *)(uintptr_t)invocation->args[i];
     if (command_parse((int)invocation->n_args, typed, &meant, message) == PARSE_GROUP)
         return help_print_group(stdout, message);
-    meant.command = NULL;
+    meant.command = nullptr;
     return say_usage(&meant, "%s", message[0] != 0 ? message : "no such command");
 }

@@ -22,7 +22,7 @@ static void print(const struct invocation *invocation, const struct key *key, co
     char hex[ACTOR_KEY_TEXT];
 
     actor_key_text(key, hex);
-    json_t *json = json_pack("{s:s, s:s?}", "key", hex, "name", name[0] != 0 ? name : NULL);
+    json_t *json = json_pack("{s:s, s:s?}", "key", hex, "name", name[0] != 0 ? name : nullptr);
     if (say_is_json(invocation))
         output_json(json);
     else
@@ -41,7 +41,7 @@ int cmd_key_name(const struct invocation *invocation)
     if (invocation->n_args == 1)
         return say_usage(invocation,
                          "give the key and its name, as in `apm2 key name ann.pub \"Ann Lee\"`");
-    if (actor_key_read(invocation->args[0], NULL, &key, &error) != APM_OK)
+    if (actor_key_read(invocation->args[0], nullptr, &key, &error) != APM_OK)
         return say_error(invocation, &error);
     if (object_writer_open(invocation, &writer, &error) == APM_OK &&
         key_naming_give(&writer, &key, log_text(invocation->args[1]), &error) == APM_OK)

@@ -15,7 +15,7 @@ static enum apm_err sign_consent(const struct invocation *invocation, struct gra
 {
     const struct joint_name member = joint_name_of(log_text(invocation->option[OPTION_member]));
     const char *space = invocation->option[OPTION_namespace];
-    struct apm2_cluster *genesis = NULL;
+    struct apm2_cluster *genesis = nullptr;
     struct apm2_error_detail why;
     struct error_detail detail = {""};
     struct cluster cluster;
@@ -35,7 +35,7 @@ static enum apm_err sign_consent(const struct invocation *invocation, struct gra
     apm2_cluster_close(&genesis);
     grantee->consent.member = member;
     const enum apm_err err =
-        consent_give(&grantee->pair, &chain, space != NULL ? space : NAMESPACE_KERNEL,
+        consent_give(&grantee->pair, &chain, space != nullptr ? space : NAMESPACE_KERNEL,
                      &grantee->consent, &detail);
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
 }
@@ -55,8 +55,8 @@ static void print(const struct invocation *invocation, const struct key *key,
     }
     json_t *json =
         json_pack("{s:o, s:s, s:s*, s:o*}", "public_key", json_of_hex(key->b, sizeof(key->b)),
-                  "pem", pem, "member", consents ? consent->member.text : NULL, "consent",
-                  consents ? json_of_hex(consent->signature.b, sizeof(struct sig)) : NULL);
+                  "pem", pem, "member", consents ? consent->member.text : nullptr, "consent",
+                  consents ? json_of_hex(consent->signature.b, sizeof(struct sig)) : nullptr);
     output_json(json);
     json_decref(json);
 }
@@ -68,7 +68,7 @@ int cmd_key_public(const struct invocation *invocation)
 
     if (has_option(invocation, OPTION_namespace) && !has_option(invocation, OPTION_member))
         return say_usage(invocation, "--namespace has a meaning only with --member");
-    enum apm_err err = actor_key_read_all(invocation->args[0], NULL, &grantee, &error);
+    enum apm_err err = actor_key_read_all(invocation->args[0], nullptr, &grantee, &error);
     if (err == APM_OK && has_option(invocation, OPTION_member))
         err = sign_consent(invocation, &grantee, &error);
     if (err == APM_OK)

@@ -21,7 +21,7 @@ struct change {
 
 static enum apm_err read_chain(struct change *change, struct command_error *error)
 {
-    struct apm2_cluster *chain = NULL;
+    struct apm2_cluster *chain = nullptr;
     struct apm2_error_detail detail;
     if (!apm2_cluster_open(change->cluster.genesis, &chain, &detail))
         return command_fail_detail(error, &detail);
@@ -37,14 +37,14 @@ static enum apm_err read_old(const struct invocation *invocation, struct change 
     const char *actor = invocation->option[OPTION_actor];
     const char *key = invocation->option[OPTION_key];
 
-    change->signer = key != NULL ? key : change->cluster.actor_key;
-    change->is_own = actor == NULL;
+    change->signer = key != nullptr ? key : change->cluster.actor_key;
+    change->is_own = actor == nullptr;
     if (change->signer[0] == 0)
         return command_fail(
             error, APM_ERR_USAGE,
             "no key given, and this cluster has no default operator: use --key PEM");
-    return actor_key_read(actor != NULL ? actor : change->signer,
-                          actor != NULL ? "--actor" : "--key", &change->rotation.old_key, error);
+    return actor_key_read(actor != nullptr ? actor : change->signer,
+                          actor != nullptr ? "--actor" : "--key", &change->rotation.old_key, error);
 }
 
 static enum apm_err warn_of_votes(const struct object_writer *writer, const struct change *change,
@@ -100,8 +100,8 @@ static bool adopt(const struct change *change, const char *output)
         strcmp(change->signer, stored.actor_key) != 0)
         return false;
 
-    char *absolute = realpath(output, NULL);
-    bool fits = absolute != NULL && strlen(absolute) < sizeof(stored.actor_key);
+    char *absolute = realpath(output, nullptr);
+    bool fits = absolute != nullptr && strlen(absolute) < sizeof(stored.actor_key);
     if (fits)
         (void)snprintf(stored.actor_key, sizeof(stored.actor_key), "%s", absolute);
     free(absolute);
@@ -114,7 +114,7 @@ int cmd_key_rotate(const struct invocation *invocation)
     struct change change = {0};
     struct object_writer writer = {.invocation = invocation};
     const char *output = invocation->option[OPTION_output];
-    if (output == NULL)
+    if (output == nullptr)
         return say_usage(invocation, "--output FILE.pem is needed: where the new key is, or will "
                                      "be made");
 

@@ -9,7 +9,7 @@ int cmd_key_show(const struct invocation *invocation)
     struct command_error error = {0};
     char text[ACTOR_KEY_TEXT];
     struct key key;
-    if (actor_key_read(invocation->args[0], NULL, &key, &error) != APM_OK)
+    if (actor_key_read(invocation->args[0], nullptr, &key, &error) != APM_OK)
         return say_error(invocation, &error);
 
     actor_key_text(&key, text);

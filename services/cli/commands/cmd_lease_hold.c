@@ -6,7 +6,7 @@
 #include "common/pure/event/event.h"
 #include "services/cli/line/parse_value.h"
 
-#define TTL_DEFAULT_MS 30000u
+constexpr unsigned TTL_DEFAULT_MS = 30000;
 /* As good as for ever. */
 #define WAIT_DEFAULT_MS EVENT_TTL_MAX_MS
 
@@ -58,7 +58,7 @@ int cmd_lease_hold(const struct invocation *invocation)
     if (parse_check_lease_ttl(task.ttl_ms, &error) != APM_OK)
         return say_error(invocation, &error);
     default_holder(holder);
-    if (task.holder == NULL)
+    if (task.holder == nullptr)
         task.holder = holder;
     return hold(&task);
 }

@@ -10,10 +10,10 @@ int cmd_lease_issue(const struct invocation *invocation)
     struct hash_text session_id = {""};
     if (parse_ms(invocation, OPTION_ttl, &ttl_ms, &error) != APM_OK ||
         parse_check_lease_ttl(ttl_ms, &error) != APM_OK ||
-        (session != NULL && parse_hash(session, "--session", &session_id, &error) != APM_OK))
+        (session != nullptr && parse_hash(session, "--session", &session_id, &error) != APM_OK))
         return say_error(invocation, &error);
     json_t *payload = json_pack("{s:s, s:I}", "holder", holder, "ttl_ms", (json_int_t)ttl_ms);
-    if (session != NULL)
+    if (session != nullptr)
         (void)json_object_set_new(payload, "session", json_string(session_id.text));
     return lease_submit(invocation, EVENT_LeaseIssued, payload);
 }

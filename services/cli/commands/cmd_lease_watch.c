@@ -8,6 +8,6 @@ int cmd_lease_watch(const struct invocation *invocation)
                                      "--prefix '' watches all resources");
     return watch_command_run(
         invocation,
-        &(struct watch_command){.resource = invocation->n_args == 1 ? invocation->args[0] : NULL,
+        &(struct watch_command){.resource = invocation->n_args == 1 ? invocation->args[0] : nullptr,
                                 .prefix = parse_prefix(invocation)});
 }

@@ -23,7 +23,7 @@ static void name_copy(struct copying *copying)
     char when[24] = "";
     struct tm utc;
 
-    if (gmtime_r(&made_s, &utc) != NULL)
+    if (gmtime_r(&made_s, &utc) != nullptr)
         (void)strftime(when, sizeof(when), "%Y%m%dT%H%M%SZ", &utc);
     (void)snprintf(copying->name, sizeof(copying->name), "%s-%s.db",
                    conf_str(copying->conf, SETTING_node), when);
@@ -84,7 +84,7 @@ static enum apm_err note_result(struct copying *copying, enum apm_err result,
 static enum apm_err copy(struct copying *copying, struct command_error *error)
 {
     const char *path = conf_str(copying->conf, SETTING_backup);
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
 
     copying->note = copy_note_read(copying->conf);
     const enum apm_err err = node_conf_genesis(copying->conf, &genesis, error);
@@ -124,7 +124,7 @@ static void report(const struct invocation *invocation, const struct copying *co
 
     if (say_is_json(invocation)) {
         json_t *json =
-            json_pack("{s:b, s:s?}", "copied", is_done, "name", is_done ? copying->name : NULL);
+            json_pack("{s:b, s:s?}", "copied", is_done, "name", is_done ? copying->name : nullptr);
         output_json(json);
         json_decref(json);
     } else if (is_done) {

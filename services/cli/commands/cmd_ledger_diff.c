@@ -6,7 +6,7 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define STATUS_TIMEOUT_MS 2000u
+constexpr unsigned STATUS_TIMEOUT_MS = 2000;
 
 typedef unsigned long long ull;
 
@@ -15,11 +15,11 @@ static void print_side(const json_t *side)
     const json_t *record = json_object_get(side, "record");
     char *payload = json_dumps(json_object_get(record, "payload"), JSON_COMPACT | JSON_ENCODE_ANY);
 
-    if (record == NULL || json_is_null(record))
+    if (record == nullptr || json_is_null(record))
         print_field(json_text(side, "node"), "no record that it can show");
     else
         print_field(json_text(side, "node"), "%s, %s: %s", json_text(record, "type"),
-                    json_text(record, "outcome"), payload != NULL ? payload : "");
+                    json_text(record, "outcome"), payload != nullptr ? payload : "");
     free(payload);
 }
 
@@ -80,7 +80,7 @@ static bool has_consensus(const struct cluster *cluster, const char *name)
     const struct question question = {
         .verb = "status", .timeout_ms = STATUS_TIMEOUT_MS, .cluster = cluster};
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
     uint32_t i = cluster_index_of(cluster, name);
 
     bool is_there =
@@ -146,12 +146,12 @@ int cmd_ledger_diff(const struct invocation *invocation)
     struct cluster cluster;
     struct command_error error = {0};
     char peer[ID_BYTES_MAX + 1];
-    json_t *body = NULL;
+    json_t *body = nullptr;
     const char *space = invocation->option[OPTION_namespace];
 
     if (peer_name_choose(&chosen, &cluster, peer, &error) != APM_OK)
         return say_error(invocation, &error);
-    enum apm_err err = ask_diff(&chosen, peer, space != NULL ? space : "kernel", &body, &error);
+    enum apm_err err = ask_diff(&chosen, peer, space != nullptr ? space : "kernel", &body, &error);
     if (err == APM_OK)
         json_object_set_new(body, "consensus",
                             json_boolean(has_consensus(&cluster, chosen.option[OPTION_node])));

@@ -11,7 +11,7 @@
 #include "services/cli/ledger/local_refill.h"
 #include "services/cli/ledger/verify_height.h"
 
-#define PROGRESS_BLOCKS 500u
+constexpr unsigned PROGRESS_BLOCKS = 500;
 
 static void show(uint64_t height, uint64_t tip)
 {
@@ -104,7 +104,7 @@ static bool is_floor_unwanted(struct local_refill look)
 {
     struct ledger_error ignored = {0};
 
-    return local_refill_run(&look, NULL, &ignored) == APM_OK && look.is_floor_unwanted;
+    return local_refill_run(&look, nullptr, &ignored) == APM_OK && look.is_floor_unwanted;
 }
 
 static enum apm_err write_file(const struct cluster_node *node, const struct local_refill *own,
@@ -140,8 +140,8 @@ int cmd_ledger_export(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct cluster_node node;
-    struct conf *conf = NULL;
-    struct genesis *genesis = NULL;
+    struct conf *conf = nullptr;
+    struct genesis *genesis = nullptr;
     struct db_console_setup database;
     struct card card;
     struct sign_pair feed_key = {0};

@@ -7,7 +7,7 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define PAUSE_MS 100u
+constexpr unsigned PAUSE_MS = 100;
 
 typedef unsigned long long ull;
 
@@ -29,10 +29,10 @@ static enum apm_err await_result(const struct invocation *invocation, const json
     enum apm_err err;
 
     while ((err = ask(invocation, "prune", pass, ret_answer, error)) == APM_OK &&
-           json_object_get(*ret_answer, "result") == NULL) {
+           json_object_get(*ret_answer, "result") == nullptr) {
         show(json_object_get(*ret_answer, "progress"));
         json_decref(*ret_answer);
-        *ret_answer = NULL;
+        *ret_answer = nullptr;
         clock_sleep_ms(PAUSE_MS);
     }
     if (say_has_progress())
@@ -116,9 +116,9 @@ int cmd_ledger_prune(const struct invocation *invocation)
     struct command_error error = {0};
     struct invocation chosen = *invocation;
     struct cluster_node node;
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     const bool is_compacting = has_option(invocation, OPTION_compact);
-    json_t *args = json_pack("{s:b}", "compact", is_compacting), *pass = NULL, *answer = NULL;
+    json_t *args = json_pack("{s:b}", "compact", is_compacting), *pass = nullptr, *answer = nullptr;
 
     enum apm_err err = node_conf_open(invocation, &node, &conf, &error);
     chosen.option[OPTION_node] = node.name;

@@ -10,7 +10,7 @@
 #include "services/cli/ledger/local_refill.h"
 #include "services/cli/output/output_text.h"
 
-#define PAUSE_MS 100u
+constexpr unsigned PAUSE_MS = 100;
 
 typedef unsigned long long ull;
 
@@ -18,7 +18,7 @@ typedef unsigned long long ull;
 static enum apm_err await_node(const struct invocation *invocation, uint64_t *ret_n_blocks,
                                struct ledger_error *ret_trouble, struct command_error *error)
 {
-    json_t *args = json_pack("{s:b}", "start", 1), *answer = NULL;
+    json_t *args = json_pack("{s:b}", "start", 1), *answer = nullptr;
     enum apm_err err = ask(invocation, "refill", args, &answer, error);
     const uint64_t before = json_u64(answer, "blocks");
 
@@ -27,9 +27,9 @@ static enum apm_err await_node(const struct invocation *invocation, uint64_t *re
             say_progress("%llu blocks are back; the floor is %llu", (ull)*ret_n_blocks,
                          (ull)json_u64(answer, "floor"));
         json_decref(answer);
-        answer = NULL;
+        answer = nullptr;
         clock_sleep_ms(PAUSE_MS);
-        err = ask(invocation, "refill", NULL, &answer, error);
+        err = ask(invocation, "refill", nullptr, &answer, error);
         if (json_u64(answer, "blocks") > before)
             *ret_n_blocks = json_u64(answer, "blocks") - before;
     }
@@ -64,16 +64,16 @@ static enum apm_err refuse(const struct local_refill *job, const char *source,
 static enum apm_err refill(const struct invocation *invocation, struct local_refill *job,
                            struct command_error *error)
 {
-    const char *path = invocation->n_args > 0 ? invocation->args[0] : NULL;
+    const char *path = invocation->n_args > 0 ? invocation->args[0] : nullptr;
     struct ledger_error why = {0};
     uint64_t n_fetched = 0;
     enum apm_err err = verify_rules_at(job->genesis, job->database, &why);
 
     if (err != APM_OK)
         return ledger_advise(err, &why, error);
-    if (path != NULL && access(path, R_OK) != 0)
+    if (path != nullptr && access(path, R_OK) != 0)
         return command_fail(error, err_of_errno(errno), "%s: %s", path, strerror(errno));
-    if (path == NULL && await_node(invocation, &n_fetched, &why, error) != APM_OK)
+    if (path == nullptr && await_node(invocation, &n_fetched, &why, error) != APM_OK)
         return error->err;
     err = local_refill_run(job, path, &why);
     job->n_blocks += n_fetched;
@@ -83,7 +83,7 @@ static enum apm_err refill(const struct invocation *invocation, struct local_ref
         (void)ledger_fail(&why, APM_ERR_NOT_FOUND,
                           "consensus has restarted, has not reloaded its settings, or has pruned "
                           "them as too large");
-    return refuse(job, path != NULL ? path : "", &why, error);
+    return refuse(job, path != nullptr ? path : "", &why, error);
 }
 
 int cmd_ledger_refill(const struct invocation *invocation)
@@ -91,8 +91,8 @@ int cmd_ledger_refill(const struct invocation *invocation)
     struct command_error error = {0};
     struct invocation chosen = *invocation;
     struct cluster_node node;
-    struct conf *conf = NULL;
-    struct genesis *genesis = NULL;
+    struct conf *conf = nullptr;
+    struct genesis *genesis = nullptr;
     struct db_console_setup database;
 
     enum apm_err err = node_conf_open(invocation, &node, &conf, &error);

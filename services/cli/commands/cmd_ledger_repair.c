@@ -20,13 +20,13 @@
 #include "services/cli/output/output_text.h"
 
 /* The server notices a little later that consensus has gone. */
-#define RELEASE_MS 5000u
-#define BY_HAND_MS 120000u
-#define LAST_COPIES_MS 3000u
-#define FETCH_MS 30000u
-#define PAUSE_MS 200u
+constexpr unsigned RELEASE_MS = 5000;
+constexpr unsigned BY_HAND_MS = 120000;
+constexpr unsigned LAST_COPIES_MS = 3000;
+constexpr unsigned FETCH_MS = 30000;
+constexpr unsigned PAUSE_MS = 200;
 /* A damaged base, damage below it, and damage above it that the others have pruned. */
-#define ROUNDS_MAX 6u
+constexpr unsigned ROUNDS_MAX = 6;
 
 /* Found while the node works. */
 struct damage {
@@ -67,7 +67,7 @@ static enum apm_err walk(const struct ledger_import *plan, struct ledger_scan *s
     if (err != APM_ERR_CORRUPT)
         return err;
     ret_damage->is_there = true;
-    if (finding.table != NULL)
+    if (finding.table != nullptr)
         tell(&finding);
     ret_damage->finding = finding;
     err = verify_intact_height(scan, &finding, &ret_damage->intact, error);
@@ -96,7 +96,7 @@ static enum apm_err look_at_end(struct job *job, struct command_error *error)
 static enum apm_err look(struct job *job, struct command_error *error)
 {
     const struct ledger_import *plan = &job->plan;
-    struct ledger_scan *scan = NULL;
+    struct ledger_scan *scan = nullptr;
     struct ledger_error why = {0};
     enum apm_err err = ledger_pages_check(plan->database, &why);
     if (err == APM_OK)
@@ -166,7 +166,7 @@ static enum apm_err repair_stopped(struct job *job, const struct ledger_import *
     if (err == APM_OK)
         err = repair(plan, RELEASE_MS, &job->repaired, error);
     enum apm_err started = service_verb_do(&consensus, SERVICE_START, &start_error);
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    (void)sigprocmask(SIG_SETMASK, &before, nullptr);
     if (job->is_by_hand)
         return repair_without_apm2d(plan, &job->repaired, error);
     if (err != APM_OK || started == APM_OK)
@@ -253,7 +253,7 @@ static enum apm_err replace(struct job *job, struct command_error *error)
 static enum apm_err look_at_branch(struct job *job, struct command_error *error)
 {
     struct command_error ignored = {0};
-    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
     bool has_answered = ask(&job->invocation, "status", args, &status, &ignored) == APM_OK;
     bool is_left_out = has_answered && json_flag(status, "left_out");
 
@@ -288,7 +288,7 @@ static bool is_below_base(const struct damage *damage)
     const bool is_pruned = damage->floor > 0 || (damage->base > 0 && damage->finding.height == 1) ||
                            verify_finding_is_of(&damage->finding, VERIFY_TABLE_FLOOR);
 
-    return damage->finding.table != NULL && is_pruned &&
+    return damage->finding.table != nullptr && is_pruned &&
            (damage->base == 0 || damage->intact < damage->base);
 }
 
@@ -296,7 +296,7 @@ static bool is_below_base(const struct damage *damage)
 static enum apm_err begin_anew(struct job *job, struct command_error *error)
 {
     const uint64_t tip = job->damage.tip;
-    struct db_console *withheld = NULL;
+    struct db_console *withheld = nullptr;
     struct ledger_error why = {0};
     struct ledger_import plan = job->plan;
     (void)fprintf(stderr, "%s\n", error->message);
@@ -428,8 +428,8 @@ int cmd_ledger_repair(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct job job = {.invocation = *invocation};
-    struct conf *conf = NULL;
-    struct genesis *genesis = NULL;
+    struct conf *conf = nullptr;
+    struct genesis *genesis = nullptr;
     struct db_console_setup setup;
 
     enum apm_err err = node_conf_open(invocation, &job.node, &conf, &error);

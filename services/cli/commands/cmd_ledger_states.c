@@ -52,5 +52,5 @@ static void print_text(const json_t *body)
 
 int cmd_ledger_states(const struct invocation *invocation)
 {
-    return ask_and_print(invocation, &(struct request){NULL, "states", NULL}, print_text);
+    return ask_and_print(invocation, &(struct request){nullptr, "states", nullptr}, print_text);
 }

@@ -1,8 +1,8 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/watch/watch_command.h"
 
-#define LINES_DEFAULT 20u
-#define LINES_MAX 100000u
+constexpr unsigned LINES_DEFAULT = 20;
+constexpr unsigned LINES_MAX = 100000;
 
 int cmd_ledger_tail(const struct invocation *invocation)
 {

@@ -14,7 +14,7 @@
 #include "services/cli/ledger/verify_height.h"
 #include "services/cli/ledger/verify_note.h"
 
-#define PROGRESS_BLOCKS 500u
+constexpr unsigned PROGRESS_BLOCKS = 500;
 
 typedef unsigned long long ull;
 
@@ -38,8 +38,8 @@ static void print_json(const struct verified *verified)
 {
     const struct verify_totals *totals = &verified->totals;
     json_t *archive =
-        verified->archive.faults != NULL ? archive_report_json(&verified->archive) : NULL;
-    char *text = archive != NULL ? json_dumps(archive, 0) : NULL;
+        verified->archive.faults != nullptr ? archive_report_json(&verified->archive) : nullptr;
+    char *text = archive != nullptr ? json_dumps(archive, 0) : nullptr;
 
     (void)printf("{\"ok\": %s, \"blocks\": %llu, \"bundles\": %llu, \"records\": %llu, "
                  "\"last_committed_hash\": \"%s\", \"state_root\": \"%s\", "
@@ -52,8 +52,8 @@ static void print_json(const struct verified *verified)
                  (ull)totals->recovered_height, (ull)totals->first_height,
                  (double)verified->elapsed_ms / 1e3, verified->source,
                  verified->executed > 0 ? "true" : "false", (ull)verified->floor,
-                 (ull)totals->height, text != NULL ? ", \"archive\": " : "",
-                 text != NULL ? text : "");
+                 (ull)totals->height, text != nullptr ? ", \"archive\": " : "",
+                 text != nullptr ? text : "");
     free(text);
     json_decref(archive);
 }
@@ -74,7 +74,7 @@ static void print_text(const struct verified *verified)
     if (totals->n_recoveries > 0)
         (void)printf("recovered by T0 at height %llu: from there on it vouches for the chain\n",
                      (ull)totals->recovered_height);
-    if (verified->archive.faults != NULL)
+    if (verified->archive.faults != nullptr)
         archive_report_print(&verified->archive);
     else if (verified->floor > 0)
         (void)printf("not checked: the blocks up to %llu, which are pruned. --archive DIR checks "
@@ -100,7 +100,7 @@ static int report_finding(const struct invocation *invocation, const char *sourc
     else
         (void)printf("BAD: table %s, height %llu%s: %s\nread from %s\n", finding->table,
                      (unsigned long long)finding->height, record, finding->text, source);
-    if (!say_is_json(invocation) && invocation->option[OPTION_from_db] == NULL)
+    if (!say_is_json(invocation) && invocation->option[OPTION_from_db] == nullptr)
         (void)printf("next: %s\n", say_next(invocation, "apm2 ledger repair").text);
     return apm_err_exit(APM_ERR_CORRUPT);
 }
@@ -109,9 +109,9 @@ static enum apm_err choose_database(const struct invocation *invocation, const s
                                     struct db_console_setup *ret_setup, struct command_error *error)
 {
     enum apm_err err = node_conf_database(invocation, conf, "apm2-verify-chain", ret_setup, error);
-    if (invocation->option[OPTION_from_db] != NULL) {
+    if (invocation->option[OPTION_from_db] != nullptr) {
         ret_setup->conninfo = invocation->option[OPTION_from_db];
-        ret_setup->owned_by = NULL;
+        ret_setup->owned_by = nullptr;
     }
     return err;
 }
@@ -132,8 +132,8 @@ static int check_file(const struct invocation *invocation, const char *path)
 {
     struct command_error error = {0};
     struct ledger_error fault = {0};
-    struct conf *conf = NULL;
-    struct genesis *genesis = NULL;
+    struct conf *conf = nullptr;
+    struct genesis *genesis = nullptr;
     struct db_console_setup setup;
     struct ledger_import_report found = {0};
 
@@ -175,10 +175,11 @@ static void note_result(const struct invocation *invocation, const struct cluste
                         enum apm_err err, uint64_t height)
 {
     bool is_whole =
-        invocation->option[OPTION_namespace] == NULL && !has_option(invocation, OPTION_new);
+        invocation->option[OPTION_namespace] == nullptr && !has_option(invocation, OPTION_new);
     bool is_damaged = err == APM_ERR_CORRUPT || err == APM_ERR_DB_DAMAGED;
 
-    if (invocation->option[OPTION_from_db] == NULL && (is_damaged || (err == APM_OK && is_whole)))
+    if (invocation->option[OPTION_from_db] == nullptr &&
+        (is_damaged || (err == APM_OK && is_whole)))
         verify_note(node, is_damaged, height);
 }
 
@@ -188,31 +189,31 @@ static enum apm_err check_chain(const struct invocation *invocation, const struc
 {
     const char *folder = invocation->option[OPTION_archive];
     /* A part of the records, or somebody else's database, is checked from the beginning. */
-    bool is_whole =
-        invocation->option[OPTION_namespace] == NULL && invocation->option[OPTION_from_db] == NULL;
-    struct verify_archive archive = {plan->genesis, folder, plan->scan, show, NULL, NULL};
+    bool is_whole = invocation->option[OPTION_namespace] == nullptr &&
+                    invocation->option[OPTION_from_db] == nullptr;
+    struct verify_archive archive = {plan->genesis, folder, plan->scan, show, nullptr, nullptr};
     struct verify_keep keep;
 
     open_keep(&keep, &plan->genesis->chain, conf_str(conf, SETTING_node),
               has_option(invocation, OPTION_new));
-    plan->keep = is_whole ? &keep : NULL;
+    plan->keep = is_whole ? &keep : nullptr;
     enum apm_err err = ledger_scan_floor_height(plan->scan, &verified->floor, why);
     if (err == APM_OK)
         err = verify_chain(plan, &verified->totals, &verified->finding, why);
-    if (err == APM_OK && folder != NULL)
+    if (err == APM_OK && folder != nullptr)
         err = archive_report_make(&archive, &verified->archive, why);
     if (say_has_progress())
         say_progress("%s", "");
-    plan->keep = NULL;
+    plan->keep = nullptr;
     return err;
 }
 
 static enum apm_err check_database(const struct invocation *invocation, struct verified *verified,
                                    struct command_error *error)
 {
-    const bool is_own = invocation->option[OPTION_from_db] == NULL;
-    struct conf *conf = NULL;
-    struct genesis *genesis = NULL;
+    const bool is_own = invocation->option[OPTION_from_db] == nullptr;
+    struct conf *conf = nullptr;
+    struct genesis *genesis = nullptr;
     struct cluster_node node;
     struct db_console_setup setup;
     struct ledger_error why = {0};
@@ -237,10 +238,10 @@ static enum apm_err check_database(const struct invocation *invocation, struct v
     err = ledger_advise(err, &why, error);
     if (err == APM_OK && is_own)
         err = verify_height(&node, &setup, &verified->finding, &verified->executed, error);
-    if (genesis != NULL)
+    if (genesis != nullptr)
         note_result(invocation, &node, err,
                     err == APM_OK ? verified->totals.height : verified->finding.height);
-    if (conf != NULL && is_own)
+    if (conf != nullptr && is_own)
         (void)snprintf(verified->source, sizeof(verified->source), "%s",
                        conf_str(conf, SETTING_node));
     genesis_destroy(&genesis);
@@ -263,7 +264,7 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
     int code = verified.archive.totals.n_faults > 0 ? apm_err_exit(APM_ERR_CORRUPT) : 0;
 
     verified.elapsed_ms = clock_mono_ms() - began_ms;
-    if (err == APM_ERR_CORRUPT && verified.finding.table != NULL)
+    if (err == APM_ERR_CORRUPT && verified.finding.table != nullptr)
         code = report_finding(invocation, verified.source, &verified.finding);
     else if (err != APM_OK)
         code = say_error(invocation, &error);

@@ -17,7 +17,7 @@
 #include "services/cli/login/login_run.h"
 #include "services/cli/output/output_json.h"
 
-#define TIMEOUT_MS 30000u
+constexpr unsigned TIMEOUT_MS = 30000;
 
 static void add_urls(const char *list, json_t *urls)
 {
@@ -36,7 +36,7 @@ static enum apm_err read_urls(const struct invocation *invocation, json_t *urls,
 
     for (uint32_t i = 0; i < invocation->n_args; i++)
         add_urls(invocation->args[i], urls);
-    if (invocation->n_args == 0 && listed != NULL)
+    if (invocation->n_args == 0 && listed != nullptr)
         add_urls(listed, urls);
     if (json_array_size(urls) == 0)
         return command_fail(error, APM_ERR_USAGE, "give a gateway's URL, or set APM2_GATEWAY");
@@ -67,7 +67,7 @@ static bool names_cluster(const struct invocation *invocation)
     const char *named = getenv("APM2_CLUSTER");
 
     return has_option(invocation, OPTION_cluster) ||
-           (named != NULL && named[0] != 0 && !login_folder_is_gone(named));
+           (named != nullptr && named[0] != 0 && !login_folder_is_gone(named));
 }
 
 static enum apm_err read_wish(const struct invocation *invocation, struct login_wish *wish,
@@ -80,7 +80,7 @@ static enum apm_err read_wish(const struct invocation *invocation, struct login_
     if (read_urls(invocation, wish->urls, error) != APM_OK ||
         parse_timeout(invocation, TIMEOUT_MS, &wish->timeout_ms, error) != APM_OK ||
         parse_ms(invocation, OPTION_ttl, &wish->ttl_ms, error) != APM_OK ||
-        (authority != NULL && read_text(authority, &wish->authority, error) != APM_OK))
+        (authority != nullptr && read_text(authority, &wish->authority, error) != APM_OK))
         return error->err;
     if (has_option(invocation, OPTION_ttl) &&
         (wish->ttl_ms == 0 || wish->ttl_ms > EVENT_TTL_MAX_MS))
@@ -90,7 +90,8 @@ static enum apm_err read_wish(const struct invocation *invocation, struct login_
                                       known_members_read(&cluster, &wish->known, error) != APM_OK ||
                                       read_text(cluster.genesis, &wish->genesis, error) != APM_OK))
         return error->err;
-    wish->audience = audience != NULL ? audience : json_string_value(json_array_get(wish->urls, 0));
+    wish->audience =
+        audience != nullptr ? audience : json_string_value(json_array_get(wish->urls, 0));
     return id_token_caller(invocation, &wish->caller, error);
 }
 
@@ -111,7 +112,7 @@ static void print_prefixes(const json_t *login)
     (void)fprintf(stderr, ", with the prefix%s", n > 1 ? "es" : "");
     for (size_t i = 0; i < max_u64(n, 1); i++) {
         const json_t *prefix = json_object_get(n > 0 ? json_array_get(grants, i) : login, "prefix");
-        char *shown = json_show(prefix != NULL ? prefix : json_null(), 0);
+        char *shown = json_show(prefix != nullptr ? prefix : json_null(), 0);
         (void)fprintf(stderr, "%s %s", i > 0 ? "," : "", shown);
         free(shown);
     }
@@ -141,9 +142,9 @@ static int hand_over(struct login_wish *wish, const struct login_folder *folder,
     (void)json_object_set_new(login, "environment", login_environment(folder, login));
     if (!say_is_json(invocation))
         announce(login);
-    else if (invocation->program != NULL)
+    else if (invocation->program != nullptr)
         json_show_line(login, stderr, JSON_COMPACT);
-    if (invocation->program != NULL)
+    if (invocation->program != nullptr)
         return login_run(wish, folder, login);
     if (say_is_json(invocation))
         output_json(login);
@@ -157,14 +158,14 @@ int cmd_login(const struct invocation *invocation)
     struct login_wish wish = {invocation, .urls = json_array()};
     struct command_error error = {0};
     struct login_folder folder;
-    json_t *login = NULL;
+    json_t *login = nullptr;
 
     if (read_wish(invocation, &wish, &error) == APM_OK &&
         login_folder_make(&folder, &error) == APM_OK &&
         login_exchange(&wish, &folder, &login, &error) != APM_OK)
         login_folder_remove(&folder);
     const int code =
-        login != NULL ? hand_over(&wish, &folder, login) : say_error(invocation, &error);
+        login != nullptr ? hand_over(&wish, &folder, login) : say_error(invocation, &error);
     json_decref(wish.urls);
     free(wish.token);
     free(wish.authority);
@@ -172,7 +173,7 @@ int cmd_login(const struct invocation *invocation)
     known_members_destroy(&wish.known);
     json_decref(login);
     /* `eval "$(apm2 login)"` would otherwise succeed, and the job would go on with another key. */
-    if (error.err != APM_OK && invocation->program == NULL && !say_is_json(invocation) &&
+    if (error.err != APM_OK && invocation->program == nullptr && !say_is_json(invocation) &&
         isatty(STDOUT_FILENO) == 0)
         (void)printf("(exit %d)\n", code);
     return code;

@@ -44,9 +44,8 @@ static void print_options(const struct command *command, option_set options)
     }
 }
 
-int cmd_man(const struct invocation *invocation)
+int cmd_man(const struct invocation *)
 {
-    (void)invocation;
     (void)fputs(".TH APM2 1 \"\" \"apm2 " APM2_VERSION "\"\n"
                 ".SH NAME\napm2 \\- use and operate an APM2 cluster\n"
                 ".SH SYNOPSIS\n.B apm2\n.I COMMAND\n[options]\n",
@@ -67,7 +66,7 @@ int cmd_man(const struct invocation *invocation)
         print_options(command, command->options);
     }
     (void)fputs(".SH OPTIONS\nWith every command:\n", stdout);
-    print_options(NULL, option_is_common);
+    print_options(nullptr, option_is_common);
     (void)fputs(".SH EXIT STATUS\n" HELP_EXIT_CODES ".\n", stdout);
     return 0;
 }

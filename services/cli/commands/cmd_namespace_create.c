@@ -12,7 +12,7 @@ static enum apm_err read_owner(const struct invocation *invocation, struct key *
     const char *text = invocation->option[OPTION_grantee];
     struct cluster cluster;
 
-    if (text != NULL)
+    if (text != nullptr)
         return new_root_read_grantee(invocation, ret_owner, error);
     enum apm_err err = cluster_open(invocation, &cluster, error);
     if (err != APM_OK)
@@ -27,7 +27,7 @@ static enum apm_err read_owner(const struct invocation *invocation, struct key *
 static enum apm_err check_name(const struct invocation *invocation, const char *name,
                                struct command_error *error)
 {
-    struct board *board = NULL;
+    struct board *board = nullptr;
 
     if (!card_id_is_valid(name))
         return command_fail(error, APM_ERR_USAGE,

@@ -24,5 +24,6 @@ static void print_text(const json_t *body)
 
 int cmd_namespace_list(const struct invocation *invocation)
 {
-    return read_and_print(invocation, &(struct request){NULL, "namespaces", NULL}, print_text);
+    return read_and_print(invocation, &(struct request){nullptr, "namespaces", nullptr},
+                          print_text);
 }

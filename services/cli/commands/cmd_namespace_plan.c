@@ -16,8 +16,8 @@
 
 /* What the bundle's frame and its approval by all T0 keys take at most. */
 #define APPROVAL_ROOM_BYTES (3u * KIB)
-#define APPROVAL_COST 1000u
-#define EVENT_FRAME_BYTES 3u
+constexpr unsigned APPROVAL_COST = 1000;
+constexpr unsigned EVENT_FRAME_BYTES = 3;
 
 static struct plan_list list_of(const struct invocation *invocation, enum option option)
 {
@@ -61,16 +61,16 @@ static enum apm_err check_size(const struct acts *acts, struct bundle_limits lim
 /* A plan that is repeated within a minute would get the id of the one that was just withdrawn. */
 static void add_withdrawn(const struct invocation *invocation, struct board *board)
 {
-    struct board *known = NULL;
+    struct board *known = nullptr;
 
-    if (board->voids == NULL || !has_option(invocation, OPTION_approve_with) ||
+    if (board->voids == nullptr || !has_option(invocation, OPTION_approve_with) ||
         has_option(invocation, OPTION_output) || !board_is_here(invocation) ||
         board_read(invocation, &known, &(struct command_error){0}) != APM_OK)
         return;
     for (uint32_t i = 0; i < known->n; i++) {
         if (known->list[i].is_withdrawn) {
             board->list[board->n++] = known->list[i];
-            known->list[i].proposal = NULL;
+            known->list[i].proposal = nullptr;
         }
     }
     board_destroy(&known);
@@ -104,7 +104,7 @@ static enum apm_err make_proposal(const struct invocation *invocation, const str
 static enum apm_err propose(const struct invocation *invocation, const struct plan *plan,
                             struct proposal **ret_proposal, struct command_error *error)
 {
-    struct known_members *known = NULL;
+    struct known_members *known = nullptr;
     struct cluster cluster;
     enum apm_err err = cluster_open(invocation, &cluster, error);
 
@@ -120,24 +120,24 @@ static enum apm_err propose(const struct invocation *invocation, const struct pl
     return err;
 }
 
-/* `proposal` is NULL if there is nothing to change. Returns the exit code. */
+/* `proposal` is nullptr if there is nothing to change. Returns the exit code. */
 static int report(const struct invocation *invocation, const struct plan *plan,
                   struct proposal *proposal)
 {
-    const char *file = proposal != NULL ? invocation->option[OPTION_output] : NULL;
+    const char *file = proposal != nullptr ? invocation->option[OPTION_output] : nullptr;
 
     if (!say_is_json(invocation))
         plan_print(plan);
-    if (proposal != NULL && file == NULL && proposal->approvals.n > 0)
+    if (proposal != nullptr && file == nullptr && proposal->approvals.n > 0)
         return decide_go_on(invocation, proposal);
     if (say_is_json(invocation)) {
         json_t *json = plan_json(plan);
-        if (file != NULL)
+        if (file != nullptr)
             (void)json_object_set_new(json, "id",
                                       json_string(hash_to_text(&proposal->content).text));
         output_json(json);
         json_decref(json);
-    } else if (file != NULL) {
+    } else if (file != nullptr) {
         print_field("proposal", "%s", hash_to_text(&proposal->content).text);
         proposal_report_next(proposal, file);
     } else if (!plan->snapshot->is_joint) {
@@ -145,7 +145,7 @@ static int report(const struct invocation *invocation, const struct plan *plan,
             "this is a preview, because the namespace still has a root key; next:\n    " HAND_OVER
             "\n",
             plan->charter->space);
-    } else if (proposal != NULL) {
+    } else if (proposal != nullptr) {
         (void)printf("nothing is proposed yet; next, repeat this with --output FILE\n");
     }
     return 0;
@@ -153,7 +153,7 @@ static int report(const struct invocation *invocation, const struct plan *plan,
 
 static int run(const struct invocation *invocation, struct plan *plan)
 {
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
 
     if (!plan->snapshot->is_joint &&
         (has_option(invocation, OPTION_output) || has_option(invocation, OPTION_approve_with))) {
@@ -211,7 +211,7 @@ int cmd_namespace_plan(const struct invocation *invocation)
         .allows_breaking = has_option(invocation, OPTION_breaking),
     };
     struct command_error error = {0};
-    struct charter *charter = NULL;
+    struct charter *charter = nullptr;
     struct snapshot snapshot;
 
     if (invocation->n_args > 1 && !has_option(invocation, OPTION_approve_with))

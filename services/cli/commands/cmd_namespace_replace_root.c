@@ -9,7 +9,7 @@
 static enum apm_err read_number(const struct invocation *invocation, const char *name,
                                 uint64_t *ret_number, struct command_error *error)
 {
-    struct board *board = NULL;
+    struct board *board = nullptr;
     enum apm_err err = board_open(invocation, &board, error);
 
     if (err == APM_OK && !board_has_space(board, log_text(name))) {

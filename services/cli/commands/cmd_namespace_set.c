@@ -6,16 +6,16 @@
 
 static bool is_either(const char *value, const char *one, const char *other)
 {
-    return value != NULL && (strcmp(value, one) == 0 || strcmp(value, other) == 0);
+    return value != nullptr && (strcmp(value, one) == 0 || strcmp(value, other) == 0);
 }
 
 static enum apm_err check(const struct invocation *invocation, const char *name,
                           struct command_error *error)
 {
     const char *clock = invocation->option[OPTION_clock], *reads = invocation->option[OPTION_reads];
-    struct board *board = NULL;
+    struct board *board = nullptr;
 
-    if (clock != NULL && reads != NULL)
+    if (clock != nullptr && reads != nullptr)
         return command_fail(error, APM_ERR_USAGE, "give --clock or --reads, not both");
     if (!is_either(clock, "hlc", "wall") && !is_either(reads, READS_BY_PREFIX, READS_OF_ALL))
         return command_fail(error, APM_ERR_USAGE,
@@ -38,7 +38,7 @@ int cmd_namespace_set(const struct invocation *invocation)
 
     if (check(invocation, name, &error) != APM_OK)
         return say_error(invocation, &error);
-    (void)snprintf(assignment, sizeof(assignment), "%s.%s=%s", clock != NULL ? "clock" : "reads",
-                   name, clock != NULL ? clock : invocation->option[OPTION_reads]);
+    (void)snprintf(assignment, sizeof(assignment), "%s.%s=%s", clock != nullptr ? "clock" : "reads",
+                   name, clock != nullptr ? clock : invocation->option[OPTION_reads]);
     return decide_parameter(invocation, assignment);
 }

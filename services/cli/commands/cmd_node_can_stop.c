@@ -39,7 +39,7 @@ static struct census count(const json_t *before, const json_t *after)
 static enum apm_err watch(const struct invocation *invocation, uint64_t wait_ms,
                           struct census *ret_census, struct command_error *error)
 {
-    json_t *before = NULL, *after = NULL;
+    json_t *before = nullptr, *after = nullptr;
     enum apm_err err = validator_rows_read(invocation, &before, error);
 
     if (err == APM_OK) {
@@ -83,7 +83,7 @@ int cmd_node_can_stop(const struct invocation *invocation)
     struct invocation same = *invocation;
     struct command_error error = {0};
     struct census census = {0};
-    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
     enum apm_err err = ask(invocation, "status", args, &status, &error);
 
     if (err == APM_OK) {

@@ -56,10 +56,10 @@ int cmd_node_init(const struct invocation *invocation)
     enum finding_level worst = FINDING_OK;
     struct command_error error = {0};
     struct cluster_node node;
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct card card;
 
-    enum apm_err err = host_setup(&host, NULL, &card, &error);
+    enum apm_err err = host_setup(&host, nullptr, &card, &error);
     if (err == APM_OK)
         err = node_conf_open(&host, &node, &conf, &error);
     if (err == APM_OK) {

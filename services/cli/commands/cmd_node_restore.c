@@ -21,14 +21,14 @@
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
 
-#define ANSWER_MS 2000u
+constexpr unsigned ANSWER_MS = 2000;
 #define GENESIS_FILE_BYTES_MAX (1u * MIB)
 
 struct restore {
     struct invocation host;
     struct genesis *genesis;
     struct cluster_node node;
-    struct conf *conf; /* NULL: the host has no settings yet */
+    struct conf *conf; /* nullptr: the host has no settings yet */
     struct card card;
     struct ledger_import plan;
     struct ledger_import_report report;
@@ -53,7 +53,7 @@ static enum apm_err check_files(struct restore *restore)
     if (err != APM_OK)
         return command_fail(restore->error, err, "%s", detail.text);
     restore->plan.genesis = restore->genesis;
-    if (restore->plan.path == NULL)
+    if (restore->plan.path == nullptr)
         return APM_OK;
     return ledger_read_through(&restore->plan, &why) == APM_OK ? APM_OK
                                                                : refuse_backup(restore, &why);
@@ -62,7 +62,7 @@ static enum apm_err check_files(struct restore *restore)
 static enum apm_err check_chain(struct restore *restore)
 {
     const char *path = conf_str(restore->conf, SETTING_genesis);
-    struct genesis *own = NULL;
+    struct genesis *own = nullptr;
 
     if (access(path, F_OK) != 0)
         return APM_OK;
@@ -78,7 +78,7 @@ static enum apm_err check_stopped(struct restore *restore)
 {
     const struct question question = {.verb = "status", .timeout_ms = ANSWER_MS};
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
 
     if (ask_one(&restore->node, &question, &status, &ignored) != APM_OK)
         return APM_OK;
@@ -95,7 +95,7 @@ static enum apm_err check_host(struct restore *restore)
 {
     const char *config = restore->host.option[OPTION_config];
 
-    if (config != NULL && access(config, F_OK) != 0)
+    if (config != nullptr && access(config, F_OK) != 0)
         return APM_OK;
     enum apm_err err =
         node_conf_open(&restore->host, &restore->node, &restore->conf, restore->error);
@@ -110,7 +110,7 @@ static bool is_set_up(const struct restore *restore)
 {
     const struct invocation *host = &restore->host;
 
-    return restore->conf != NULL && node_card_exists(restore->conf) &&
+    return restore->conf != nullptr && node_card_exists(restore->conf) &&
            !has_option(host, OPTION_id) && !has_option(host, OPTION_address) &&
            !has_option(host, OPTION_db);
 }
@@ -126,7 +126,7 @@ static enum apm_err set_up(struct restore *restore)
         return err == APM_OK ? host_database_make(restore->conf, restore->error) : err;
     }
     conf_destroy(&restore->conf);
-    err = host_setup(&restore->host, NULL, &restore->card, restore->error);
+    err = host_setup(&restore->host, nullptr, &restore->card, restore->error);
     return err == APM_OK
                ? node_conf_open(&restore->host, &restore->node, &restore->conf, restore->error)
                : err;
@@ -162,7 +162,7 @@ static enum apm_err import(struct restore *restore)
 
     if (err != APM_OK)
         return err;
-    if (plan.path == NULL)
+    if (plan.path == nullptr)
         return check_own(restore, &database);
     plan.database = &database;
     if (ledger_arrival_import(conf_str(restore->conf, SETTING_data_dir), &plan, &restore->report,
@@ -192,8 +192,8 @@ static enum apm_err renew_record(struct restore *restore)
     if (has_signer ? !card_signer_can_replace_record(&signer, &restore->card)
                    : keygen_has_record(own, &restore->card))
         return APM_OK;
-    enum apm_err err =
-        keygen_renew_in_place(own, has_signer ? &signer.for_keygen : NULL, &restore->card, &detail);
+    enum apm_err err = keygen_renew_in_place(own, has_signer ? &signer.for_keygen : nullptr,
+                                             &restore->card, &detail);
     if (err != APM_OK)
         return command_fail(restore->error, err, "%s", detail.text);
     (void)fprintf(stderr, "%s had no usable safety record: it has a new one, and a new card\n",
@@ -224,7 +224,7 @@ static enum apm_err finish(struct restore *restore)
 static void report(const struct restore *restore)
 {
     const struct ledger_source *source = &restore->report.source;
-    const bool has_backup = restore->plan.path != NULL;
+    const bool has_backup = restore->plan.path != nullptr;
     char card[PATH_MAX] = "", when[LEASE_TIME_BYTES], key[2 * sizeof(struct key) + 1];
 
     (void)keygen_sibling(conf_str(restore->conf, SETTING_key_file), "card.json", card,
@@ -256,7 +256,7 @@ int cmd_node_restore(const struct invocation *invocation)
     struct command_error error = {0};
     struct restore restore = {
         .host = has_option(invocation, OPTION_node) ? *invocation : host_invocation(invocation),
-        .plan.path = invocation->n_args > 0 ? invocation->args[0] : NULL,
+        .plan.path = invocation->n_args > 0 ? invocation->args[0] : nullptr,
         .error = &error,
     };
     enum apm_err err = APM_OK;

@@ -8,8 +8,8 @@
 #include "services/cli/host/host_upgrade.h"
 #include "services/cli/line/parse_value.h"
 
-#define RETURN_MS 120000u
-#define LOCK_MS 30000u
+constexpr unsigned RETURN_MS = 120000;
+constexpr unsigned LOCK_MS = 30000;
 
 /* Before the restart: the old programs bear the newer tables, and the node is away no longer than
  * it takes to start. */
@@ -23,7 +23,7 @@ static enum apm_err migrate(const struct conf *conf, struct command_error *error
         .is_patient = true,
     };
     struct migrate_report report;
-    enum apm_err err = db_migrate_by(&setup, NULL, NULL, &report);
+    enum apm_err err = db_migrate_by(&setup, nullptr, nullptr, &report);
 
     if (err != APM_OK) {
         (void)command_fail(error, err, "%s: the node goes on with its old version", report.detail);
@@ -59,7 +59,7 @@ int cmd_node_upgrade(const struct invocation *invocation)
     uint64_t n_working = 0, timeout_ms = 0;
     struct command_error error = {0};
     struct cluster_node node;
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     bool is_due = false;
 
     enum apm_err err = parse_timeout(invocation, RETURN_MS, &timeout_ms, &error);

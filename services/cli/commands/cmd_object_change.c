@@ -62,7 +62,7 @@ static enum apm_err read_deletes(const json_t *names, struct plan *plan,
 {
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = json_string_value(json_array_get(names, i));
-        if (name == NULL)
+        if (name == nullptr)
             return command_fail(error, APM_ERR_BAD_INPUT, "delete: must be a list of names");
         plan->changes[plan->transaction.n_changes++] =
             (struct apm2_change){.name = name, .is_delete = true};
@@ -115,7 +115,7 @@ int cmd_object_change(const struct invocation *invocation)
     struct plan plan = {
         .transaction = {.expectations = plan.expectations, .changes = plan.changes}};
     struct command_error error = {0};
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     bool is_read = write_terms_read(invocation, &plan.terms, &error) == APM_OK &&
                    read_json(invocation->args[0], &json, &error) == APM_OK &&

@@ -88,7 +88,7 @@ static int delete_prefix(const struct invocation *invocation)
                                        .space = invocation->option[OPTION_namespace],
                                        .prefix = parse_prefix(invocation),
                                        .omits_values = true};
-    struct apm2_objects *objects = NULL;
+    struct apm2_objects *objects = nullptr;
     struct command_error error = {0};
     struct apm2_error_detail why;
     struct object_writer writer;

@@ -22,13 +22,13 @@ static void print_fields(json_t *json)
         scalar_text(member, text);
         print_field(name, "%s", json_is_string(member) ? json_string_value(member) : text);
     }
-    print_field(json_object_get(json, "data") != NULL ? "data" : "value", "%s", value);
+    print_field(json_object_get(json, "data") != nullptr ? "data" : "value", "%s", value);
     free(value);
 }
 
 static bool is_plain_text(const struct apm2_object *object, const json_t *json)
 {
-    bool is_plain = json_object_get(json, "value") != NULL;
+    bool is_plain = json_object_get(json, "value") != nullptr;
 
     for (struct span rest = span_of(object->value, object->value_size);
          is_plain && rest.size > 0;) {
@@ -65,13 +65,13 @@ static void print(const struct invocation *invocation, const struct apm2_call *c
         command_hint(error, "apm2 object list%s", namespace_flag(invocation).text);
         return;
     }
-    json_t *answer = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, NULL);
+    json_t *answer = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, nullptr);
     json_t *json = json_array_get(json_object_get(answer, "objects"), 0);
     if (say_is_json(invocation)) {
         (void)json_object_set(json, "namespace", json_object_get(answer, "namespace"));
         (void)json_object_set(json, "confirmed", json_object_get(answer, "confirmed"));
         output_json(json);
-    } else if (objects->list[0]->type != NULL || has_option(invocation, OPTION_verbose)) {
+    } else if (objects->list[0]->type != nullptr || has_option(invocation, OPTION_verbose)) {
         print_fields(json);
     } else {
         print_value(objects->list[0], json);

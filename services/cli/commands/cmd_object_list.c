@@ -10,19 +10,19 @@
 #include "common/platform/json/json_show.h"
 #include "services/cli/output/output_json.h"
 
-#define TERMINAL_ROWS 100u
+constexpr unsigned TERMINAL_ROWS = 100;
 
 static void add_row(struct table *table, const struct apm2_object *object)
 {
     char *text = apm2_object_json(object);
-    json_t *json = json_loads(text, JSON_ALLOW_NUL, NULL);
+    json_t *json = json_loads(text, JSON_ALLOW_NUL, nullptr);
     char *value = value_text(json);
     char revision[24];
 
     (void)snprintf(revision, sizeof(revision), "%llu", (unsigned long long)object->revision);
     table_add(table, (const char *const[]){object->name, revision,
-                                           object->lease != NULL ? object->lease : "-",
-                                           object->state != NULL ? object->state : "-", value});
+                                           object->lease != nullptr ? object->lease : "-",
+                                           object->state != nullptr ? object->state : "-", value});
     free(value);
     json_decref(json);
     free(text);
@@ -38,11 +38,11 @@ static enum apm_err read_limit(const struct invocation *invocation, uint64_t *re
 
 static void print_json(const struct apm2_call *call, const char *state, uint64_t limit)
 {
-    if (state == NULL) {
+    if (state == nullptr) {
         (void)puts(apm2_call_json(call));
         return;
     }
-    json_t *answer = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, NULL);
+    json_t *answer = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, nullptr);
     output_keep_state(answer, "objects", state);
     json_t *kept = json_object_get(answer, "objects");
     (void)json_object_set_new(answer, "count", json_integer((json_int_t)json_array_size(kept)));
@@ -61,7 +61,7 @@ static void print_table(const struct apm2_objects *objects, const char *state, u
     table_init(&table, headers, N_ELEMENTS(headers));
     for (size_t i = 0; i < objects->n; i++) {
         const struct apm2_object *object = objects->list[i];
-        if (state != NULL && (object->state == NULL || strcmp(object->state, state) != 0)) {
+        if (state != nullptr && (object->state == nullptr || strcmp(object->state, state) != 0)) {
             count--;
         } else if (limit == 0 || n_shown < limit) {
             add_row(&table, object);

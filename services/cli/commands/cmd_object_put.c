@@ -26,19 +26,19 @@ static enum apm_err read_value(const char *path, struct buf *ret_value, struct c
 
 int cmd_object_put(const struct invocation *invocation)
 {
-    const char *typed = invocation->n_args > 1 ? invocation->args[1] : NULL;
+    const char *typed = invocation->n_args > 1 ? invocation->args[1] : nullptr;
     const char *path = invocation->option[OPTION_file];
     struct apm2_change change = {.name = invocation->args[0]};
     struct command_error error = {0};
     struct buf value = {0};
 
-    if ((typed != NULL) == (path != NULL))
+    if ((typed != nullptr) == (path != nullptr))
         return say_usage(invocation, "give the value once: as VALUE, with --file FILE, or as - for "
                                      "standard input");
-    if (typed != NULL && strcmp(typed, "-") != 0) {
+    if (typed != nullptr && strcmp(typed, "-") != 0) {
         change.value = typed;
         change.value_size = strlen(typed);
-    } else if (read_value(path != NULL ? path : typed, &value, &error) == APM_OK) {
+    } else if (read_value(path != nullptr ? path : typed, &value, &error) == APM_OK) {
         change.value = value.data;
         change.value_size = value.size;
     }

@@ -10,15 +10,15 @@
 /* The object's name or the data stand where the step's name belongs. */
 static bool is_out_of_order(const struct apm2_step *step)
 {
-    return strpbrk(step->event, "/{") != NULL ||
+    return strpbrk(step->event, "/{") != nullptr ||
            (!step_name_is_valid(span_of(step->event, strlen(step->event))) &&
-            strchr(step->name, '/') == NULL &&
+            strchr(step->name, '/') == nullptr &&
             step_name_is_valid(span_of(step->name, strlen(step->name))));
 }
 
 int cmd_object_step(const struct invocation *invocation)
 {
-    const char *typed = invocation->n_args > 2 ? invocation->args[2] : NULL;
+    const char *typed = invocation->n_args > 2 ? invocation->args[2] : nullptr;
     const char *path = invocation->option[OPTION_file];
     struct apm2_step step = {.name = invocation->args[0],
                              .event = invocation->args[1],
@@ -31,19 +31,19 @@ int cmd_object_step(const struct invocation *invocation)
     if (is_out_of_order(&step))
         return say_usage(invocation, "the second argument is no step's name: give the object, the "
                                      "step and then the data, as in orders/1 shop.Placed '{...}'");
-    if (typed != NULL && strchr("{[-", typed[0]) == NULL && access(typed, F_OK) == 0)
+    if (typed != nullptr && strchr("{[-", typed[0]) == nullptr && access(typed, F_OK) == 0)
         return say_usage(invocation, "the data is JSON; to read it from a file, use --file %s",
                          typed);
-    if (typed != NULL && path != NULL)
+    if (typed != nullptr && path != nullptr)
         return say_usage(invocation, "give the data once: as JSON, with --file FILE, or as - for "
                                      "standard input");
     if (parse_ms(invocation, OPTION_ttl, &step.ttl_ms, &error) != APM_OK)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_ttl) && step.ttl_ms == 0)
         return say_usage(invocation, "--ttl: must be longer than 0s");
-    if (typed != NULL && strcmp(typed, "-") == 0)
+    if (typed != nullptr && strcmp(typed, "-") == 0)
         path = typed;
-    if (path != NULL) {
+    if (path != nullptr) {
         enum apm_err err = strcmp(path, "-") == 0
                                ? text_file_read_stdin(FILE_BYTES_MAX, &text, &detail)
                                : text_file_read(path, FILE_BYTES_MAX, &text, &detail);

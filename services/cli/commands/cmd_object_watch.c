@@ -11,7 +11,7 @@ int cmd_object_watch(const struct invocation *invocation)
     return watch_command_run(
         invocation,
         &(struct watch_command){.subject = WATCH_OBJECTS,
-                                .resource = invocation->n_args == 1 ? invocation->args[0] : NULL,
+                                .resource = invocation->n_args == 1 ? invocation->args[0] : nullptr,
                                 .names_signers = has_option(invocation, OPTION_party),
                                 .prefix = parse_prefix(invocation)});
 }

@@ -6,8 +6,8 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/observe/observer.h"
 
-#define TIMEOUT_MS 30000u
-#define REPLY_MS 500u
+constexpr unsigned TIMEOUT_MS = 30000;
+constexpr unsigned REPLY_MS = 500;
 
 /* The node holds each request for at most 20 s, and ends the last one when the time is up. */
 static json_t *await_anchor(const struct invocation *invocation, uint64_t end_ms,
@@ -24,7 +24,7 @@ static json_t *await_anchor(const struct invocation *invocation, uint64_t end_ms
             observation_query(&each,
                               json_pack("{s:s, s:I, s:I}", "op", "anchor", "wait_ms",
                                         (json_int_t)left_ms, "awaited", (json_int_t)awaited),
-                              NULL, error);
+                              nullptr, error);
         awaited = json_u64(answer, "awaited");
         if (awaited == 0)
             return answer;
@@ -42,9 +42,9 @@ int cmd_observe_anchor(const struct invocation *invocation)
     if (parse_timeout(invocation, TIMEOUT_MS, &timeout_ms, &error) != APM_OK)
         return say_error(invocation, &error);
     json_t *made = await_anchor(invocation, clock_mono_ms() + timeout_ms, &error);
-    if (made != NULL && say_is_json(invocation))
+    if (made != nullptr && say_is_json(invocation))
         observer_print_json(made);
-    else if (made != NULL)
+    else if (made != nullptr)
         (void)printf("anchor %llu is record %llu of kernel\n",
                      (unsigned long long)json_u64(made, "anchor"),
                      (unsigned long long)json_u64(made, "seq"));

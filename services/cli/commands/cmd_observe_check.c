@@ -4,20 +4,20 @@
 #include "common/platform/os/file.h"
 #include "services/cli/observe/reporting.h"
 
-/* Returns the value that has a record of this file, or NULL. */
+/* Returns the value that has a record of this file, or nullptr. */
 static json_t *find(const json_t *values, const struct measured_file *file, size_t *ret_n_files)
 {
     for (size_t i = 0; i < json_array_size(values); i++) {
         const json_t *value = json_object_get(json_array_get(values, i), "value");
         for (size_t k = 0; k < (json_is_array(value) ? json_array_size(value) : 1); k++) {
             const json_t *record = json_is_array(value) ? json_array_get(value, k) : value;
-            *ret_n_files += json_object_get(record, "sha256") != NULL;
+            *ret_n_files += json_object_get(record, "sha256") != nullptr;
             if (strcmp(json_text(record, "sha256"), file->sha256) == 0 &&
                 json_u64(record, "size") == file->size)
                 return json_array_get(values, i);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void compare(struct observer *observer, const json_t *answer,
@@ -29,7 +29,7 @@ static void compare(struct observer *observer, const json_t *answer,
 
     if (n_files == 0) {
         (void)command_fail(&observer->error, APM_ERR_NOT_FOUND, "no file is recorded for %s", id);
-    } else if (found == NULL) {
+    } else if (found == nullptr) {
         (void)command_fail(
             &observer->error, APM_ERR_REJECTED,
             "%s differs from what is recorded for %s: it has %llu bytes and the SHA-256 %s", path,
@@ -53,9 +53,10 @@ int cmd_observe_check(const struct invocation *invocation)
     struct observer observer;
     json_t *answer = observer_open(invocation, APM2_OBSERVE_GET, true, &observer) == APM_OK
                          ? observer_read_id(&observer)
-                         : NULL;
+                         : nullptr;
 
-    if (answer != NULL && reporting_measure(invocation->args[1], &file, &observer.error) == APM_OK)
+    if (answer != nullptr &&
+        reporting_measure(invocation->args[1], &file, &observer.error) == APM_OK)
         compare(&observer, answer, &file);
     buf_release(&file.content);
     json_decref(answer);

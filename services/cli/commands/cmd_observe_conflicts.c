@@ -14,7 +14,7 @@ static void print_table(struct observer *observer, struct table *table, const js
     uint64_t now_ms = clock_wall_ms();
 
     size_t i = 0, j = 0;
-    json_t *conflict = NULL, *side = NULL;
+    json_t *conflict = nullptr, *side = nullptr;
 
     if (table->n_columns == 0)
         table_init(table, headers, N_ELEMENTS(headers));

@@ -46,7 +46,8 @@ static int get_record(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct wire_observe_get get = {.request = 1};
-    const struct observation_question question = {WIRE_observe_get, &get, WIRE_observe_page, NULL};
+    const struct observation_question question = {WIRE_observe_get, &get, WIRE_observe_page,
+                                                  nullptr};
     struct buf frame;
 
     buf_init(&frame, FRAME_BYTES_MAX);
@@ -62,7 +63,7 @@ static int get_record(const struct invocation *invocation)
 static void save_file(struct observer *observer, const char *path)
 {
     struct apm2_error_detail why;
-    void *bytes = NULL;
+    void *bytes = nullptr;
     size_t size = 0;
 
     if (!apm2_observe_file(observer->session.session, &observer->query, &bytes, &size, &why)) {
@@ -90,9 +91,9 @@ static void print_values(struct observer *observer)
 {
     json_t *answer = observer_read_id(observer);
 
-    if (answer != NULL && say_is_json(observer->invocation)) {
+    if (answer != nullptr && say_is_json(observer->invocation)) {
         observer_print_json(answer);
-    } else if (answer != NULL) {
+    } else if (answer != nullptr) {
         observer_print_values(observer, &(struct table){.n_columns = 0},
                               json_object_get(answer, "values"));
         observer_print_nodes(json_u64(answer, "nodes"));
@@ -106,11 +107,11 @@ int cmd_observe_get(const struct invocation *invocation)
     struct observer observer;
 
     if (invocation->n_args == 2)
-        return path == NULL ? get_record(invocation)
-                            : say_usage(invocation, "--output goes with an ID");
+        return path == nullptr ? get_record(invocation)
+                               : say_usage(invocation, "--output goes with an ID");
     if (observer_open(invocation, APM2_OBSERVE_GET, true, &observer) != APM_OK)
         return observer_close(&observer);
-    if (path != NULL)
+    if (path != nullptr)
         save_file(&observer, path);
     else
         print_values(&observer);

@@ -12,11 +12,11 @@
 #include "common/platform/keys/genesis.h"
 #include "common/platform/proof/entry_json.h"
 
-#define ROWS_MAX 1000000u
-#define AUTHOR_COLUMN 1
-#define ROWS_AT_ONCE 1000u
-#define RECENT_REPORTS 4096u
-#define FOLLOW_PAUSE_MS 200u
+constexpr unsigned ROWS_MAX = 1000000;
+constexpr int AUTHOR_COLUMN = 1;
+constexpr unsigned ROWS_AT_ONCE = 1000;
+constexpr unsigned RECENT_REPORTS = 4096;
+constexpr unsigned FOLLOW_PAUSE_MS = 200;
 
 static const char *const columns[] = {"cursor", "author", "seq",    "namespace",
                                       "kind",   "id",     "payload"};
@@ -36,7 +36,7 @@ static void print_table(struct listing *listing)
     char texts[N_ELEMENTS(columns)][SCALAR_BYTES];
     const char *cells[N_ELEMENTS(columns)];
     size_t i = 0;
-    json_t *row = NULL;
+    json_t *row = nullptr;
 
     json_array_foreach(listing->rows, i, row)
     {
@@ -60,8 +60,8 @@ static void print_json(struct listing *listing)
 {
     for (size_t i = 0; i < json_array_size(listing->rows); i++) {
         const json_t *row = json_array_get(listing->rows, i);
-        char *line = has_option(listing->invocation, OPTION_follow) ? observer_text(row) : NULL;
-        if (line != NULL)
+        char *line = has_option(listing->invocation, OPTION_follow) ? observer_text(row) : nullptr;
+        if (line != nullptr)
             (void)puts(line);
         else
             observer_stream("observations", row, listing->n_printed++);
@@ -93,7 +93,7 @@ static bool wait_for_more(void *context)
 static struct span filter(const struct invocation *invocation, enum option option)
 {
     const char *text = invocation->option[option];
-    return log_text(text != NULL ? text : "");
+    return log_text(text != nullptr ? text : "");
 }
 
 /* Several nodes carry a report. Copies that arrive far apart are both listed, under one "report".
@@ -132,12 +132,11 @@ static void add_report(struct listing *listing, const struct observation_record 
     }
 }
 
-static void add(void *context, const struct observation_record *observed, struct span bytes)
+static void add(void *context, const struct observation_record *observed, struct span)
 {
     struct listing *listing = context;
 
-    (void)bytes;
-    if (listing->genesis != NULL)
+    if (listing->genesis != nullptr)
         add_report(listing, observed);
     else
         json_array_append_new(listing->rows, observation_to_json(observed));
@@ -185,8 +184,8 @@ static int list_history(const struct invocation *invocation)
     struct listing listing = {
         .invocation = invocation, .authors.invocation = invocation, .rows = json_array()};
     bool is_following = has_option(invocation, OPTION_follow);
-    const struct observation_visitor visitor = {&listing, add, is_following ? wait_for_more : NULL,
-                                                &listing.dropped};
+    const struct observation_visitor visitor = {
+        &listing, add, is_following ? wait_for_more : nullptr, &listing.dropped};
 
     table_init(&listing.table, headers, N_ELEMENTS(headers));
     enum apm_err err = read_bounds(invocation, &list, &error);
@@ -199,7 +198,7 @@ static int list_history(const struct invocation *invocation)
     if (err == APM_OK)
         print_new(&listing);
     if (err == APM_OK && say_is_json(invocation) && !is_following) {
-        observer_stream("observations", NULL, listing.n_printed);
+        observer_stream("observations", nullptr, listing.n_printed);
         (void)printf(",\n  \"next\": %llu\n}\n", (unsigned long long)list.after);
     }
     genesis_destroy(&listing.genesis);

@@ -42,7 +42,7 @@ static struct span option_text(const struct invocation *invocation, enum option 
                                const char *otherwise)
 {
     const char *text = invocation->option[option];
-    return log_text(text != NULL ? text : otherwise);
+    return log_text(text != nullptr ? text : otherwise);
 }
 
 static void print(const struct invocation *invocation, const struct observation_place *place)
@@ -102,14 +102,14 @@ static enum apm_err describe_file(const struct invocation *invocation, struct me
         return command_fail(error, APM_ERR_USAGE, "beside --file, PAYLOAD must be a JSON object");
     if (reporting_measure(path, file, error) != APM_OK)
         return error->err;
-    if (strcmp(path, "-") != 0 && json_object_get(json, "name") == NULL)
-        json_object_set_new(json, "name", json_string(slash != NULL ? slash + 1 : path));
+    if (strcmp(path, "-") != 0 && json_object_get(json, "name") == nullptr)
+        json_object_set_new(json, "name", json_string(slash != nullptr ? slash + 1 : path));
     json_object_update_new(
         json, json_pack("{s:s, s:I}", "sha256", file->sha256, "size", (json_int_t)file->size));
-    if (location != NULL &&
+    if (location != nullptr &&
         (location[0] == 0 || json_object_set_new(json, "location", json_string(location)) != 0))
         return command_fail(error, APM_ERR_USAGE, "--location: must be a text in UTF-8");
-    if (location != NULL || !file->content.overflow)
+    if (location != nullptr || !file->content.overflow)
         return APM_OK;
     (void)command_fail(error, APM_ERR_TOO_LARGE,
                        "%s has more than 1 MiB, so only its hash and size can be recorded",
@@ -124,7 +124,7 @@ int cmd_observe_put(const struct invocation *invocation)
                is_carried = has_file && !has_option(invocation, OPTION_location);
     struct command_error error = {0};
     struct measured_file file = {.size = 0};
-    json_t *json = NULL;
+    json_t *json = nullptr;
     int code = 0;
 
     if (!has_file && (invocation->n_args == 0 || has_option(invocation, OPTION_location)))
@@ -138,7 +138,7 @@ int cmd_observe_put(const struct invocation *invocation)
                                               .id = invocation->option[OPTION_id],
                                               .kind = invocation->option[OPTION_kind],
                                               .json = text,
-                                              .file = is_carried ? buf_str(&file.content) : NULL,
+                                              .file = is_carried ? buf_str(&file.content) : nullptr,
                                               .file_size = file.content.size});
         free(text);
     } else {

@@ -6,8 +6,8 @@ int cmd_observe_remove(const struct invocation *invocation)
     const struct apm2_observation item = {.op = APM2_OBSERVE_REMOVE,
                                           .id = invocation->args[0],
                                           .kind = invocation->option[OPTION_kind],
-                                          .json =
-                                              invocation->n_args > 1 ? invocation->args[1] : NULL};
+                                          .json = invocation->n_args > 1 ? invocation->args[1]
+                                                                         : nullptr};
 
     if ((invocation->n_args > 0) + has_option(invocation, OPTION_prefix) +
             has_option(invocation, OPTION_all) !=

@@ -16,7 +16,7 @@ static void print_table(struct observer *observer, const json_t *all)
     static const char *const headers[] = {"ID", "KIND", "RULE", "AUTHOR", "DEFECTS", "VALUE"};
     struct table table;
     size_t i = 0;
-    json_t *object = NULL;
+    json_t *object = nullptr;
 
     table_init(&table, headers, N_ELEMENTS(headers));
     json_array_foreach((json_t *)(uintptr_t)all, i, object)
@@ -43,7 +43,7 @@ struct state {
 static void print(struct observer *observer, const struct state *state)
 {
     const struct hash_text text = hash_to_text(&state->digest);
-    const bool has_digest = observer->session.session == NULL;
+    const bool has_digest = observer->session.session == nullptr;
 
     if (say_is_json(observer->invocation)) {
         json_t *body = json_pack("{s:O}", "state", state->values);
@@ -69,7 +69,7 @@ static void read_stored(struct observer *observer, struct state *state)
     observer->wants_versions = true;
     do {
         json_t *page = observer_read(observer);
-        if (page == NULL)
+        if (page == nullptr)
             return;
         values_json_extend(state->values, json_object_get(page, "values"));
         state->n_records += json_u64(page, "observations");
@@ -77,8 +77,8 @@ static void read_stored(struct observer *observer, struct state *state)
         if (json_u64(page, "nodes") < state->n_nodes)
             state->n_nodes = json_u64(page, "nodes");
         json_decref(page);
-    } while (observer->after != NULL);
-    if (observer->session.session == NULL)
+    } while (observer->after != nullptr);
+    if (observer->session.session == nullptr)
         state->digest = values_digest(state->values);
 }
 

@@ -29,7 +29,7 @@ static void add_row(struct usage *usage, json_t *row)
     json_object_set_new(row, "bytes", json_integer((json_int_t)bytes));
     json_object_set(usage->rows, id, row);
     free(id);
-    if (json_object_get(usage->tenants, tenant) != NULL)
+    if (json_object_get(usage->tenants, tenant) != nullptr)
         json_object_set(row, "tenant_bytes", json_object_get(usage->tenants, tenant));
     else if (json_u64(row, "tenant") != 0)
         json_object_set(usage->tenants, tenant, json_object_get(row, "tenant_bytes"));
@@ -45,7 +45,7 @@ static enum apm_err read_pages(struct observer *observer, struct usage *usage)
         for (size_t i = 0; i < json_array_size(rows); i++)
             add_row(usage, json_array_get(rows, i));
         json_decref(page);
-    } while (observer->error.err == APM_OK && observer->after != NULL);
+    } while (observer->error.err == APM_OK && observer->after != nullptr);
     if (observer->error.refusal == REFUSAL_UNKNOWN_OP)
         return command_fail(&observer->error, APM_ERR_PROGRAM_TOO_OLD,
                             "the node's version cannot list usage: upgrade it");
@@ -77,7 +77,7 @@ static json_t *sorted_rows(json_t *by_id)
     json_t *sorted = json_array();
     size_t n = 0;
 
-    for (void *at = json_object_iter(by_id); at != NULL; at = json_object_iter_next(by_id, at))
+    for (void *at = json_object_iter(by_id); at != nullptr; at = json_object_iter_next(by_id, at))
         rows[n++] = json_object_iter_value(at);
     qsort((void *)rows, n, sizeof(json_t *), compare_rows);
     for (size_t i = 0; i < n; i++)

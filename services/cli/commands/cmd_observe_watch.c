@@ -8,7 +8,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/observe/observer.h"
 
-#define WAIT_MS 5000u
+constexpr unsigned WAIT_MS = 5000;
 
 /* When the list begins again, only what differs from the printed values is news. */
 struct watch {
@@ -75,7 +75,7 @@ static void follow(struct watch *watch)
     watch->observer.query.wait_ms = WAIT_MS;
     while (watch->n_left > 0 && fflush(stdout) == 0) {
         json_t *page = observer_read(&watch->observer);
-        if (page != NULL) {
+        if (page != nullptr) {
             take_page(watch, page);
             json_decref(page);
             continue;
@@ -84,7 +84,7 @@ static void follow(struct watch *watch)
                               error->err == APM_ERR_TIMED_OUT || error->err == APM_ERR_BUSY ||
                               error->err == APM_ERR_DB_UNREACHABLE ||
                               error->err == APM_ERR_NOT_CURRENT;
-        if (!may_pass || watch->observer.after == NULL)
+        if (!may_pass || watch->observer.after == nullptr)
             return;
         (void)fprintf(stderr, "apm2: %s; still trying\n", error->message);
         *error = (struct command_error){0};

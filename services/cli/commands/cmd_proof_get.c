@@ -14,7 +14,7 @@
 #include "services/cli/submit/submitter.h"
 #include "services/cli/observe/observer.h"
 
-#define PROOF_TIMEOUT_MS 10000u
+constexpr unsigned PROOF_TIMEOUT_MS = 10000;
 
 static enum apm_err read_options(const struct invocation *invocation,
                                  struct apm2_proof_options *options, struct command_error *error)
@@ -29,7 +29,7 @@ static enum apm_err read_options(const struct invocation *invocation,
         .resource = invocation->option[OPTION_lease],
         .object = invocation->option[OPTION_object],
         .nonce = invocation->option[OPTION_nonce],
-        .bundle = invocation->n_args > 0 ? invocation->args[0] : NULL,
+        .bundle = invocation->n_args > 0 ? invocation->args[0] : nullptr,
         .with_content = has_option(invocation, OPTION_content),
         .without_voters = has_option(invocation, OPTION_without_voters),
         .flags = has_option(invocation, OPTION_party) ? APM2_PROOF_PARTY : 0,
@@ -38,11 +38,11 @@ static enum apm_err read_options(const struct invocation *invocation,
         return command_fail(
             error, APM_ERR_USAGE,
             "name one thing to prove: a BUNDLE, --seq N, --lease RESOURCE or --object NAME");
-    if (options->bundle != NULL && !text_hex_read(options->bundle, sizeof(id.b), id.b))
+    if (options->bundle != nullptr && !text_hex_read(options->bundle, sizeof(id.b), id.b))
         return command_fail(error, APM_ERR_USAGE,
                             "a BUNDLE is 64 hex digits; name a record with --seq N, and a lease "
                             "with --lease RESOURCE");
-    if (!is_lease && !is_object && options->nonce != NULL)
+    if (!is_lease && !is_object && options->nonce != nullptr)
         return command_fail(
             error, APM_ERR_USAGE,
             "--nonce goes with --lease or --object: a record stays final, so its proof needs none");
@@ -59,13 +59,13 @@ static enum apm_err open_session(const struct invocation *invocation,
                                  struct read_session *ret_session, struct command_error *error)
 {
     const char *path = invocation->option[OPTION_key];
-    struct apm2_key *key = NULL;
+    struct apm2_key *key = nullptr;
     struct apm2_error_detail why;
     struct cluster cluster;
 
     if (cluster_open(invocation, &cluster, error) != APM_OK)
         return error->err;
-    if (path == NULL && cluster.actor_key[0] == 0) {
+    if (path == nullptr && cluster.actor_key[0] == 0) {
         (void)command_fail(error, APM_ERR_DENIED, "the validators sign only for an actor");
         command_hint(error, READ_SESSION_DENIED_HINT);
         return error->err;
@@ -83,9 +83,9 @@ static bool holds_proof(const char *path)
     struct buf text = {0};
     bool is_read = file_read(path, PROOF_FILE_BYTES_MAX, &text) == APM_OK;
     bool is_proof =
-        is_read && (text.size == 0 || strstr(buf_str(&text), "\"" PROOF_FORMAT "\"") != NULL ||
-                    strstr(buf_str(&text), "\"" PROOF_FORMAT_WITH_PARTY "\"") != NULL ||
-                    strstr(buf_str(&text), "\"" PROOF_FORMAT_WITH_PARTIES "\"") != NULL);
+        is_read && (text.size == 0 || strstr(buf_str(&text), "\"" PROOF_FORMAT "\"") != nullptr ||
+                    strstr(buf_str(&text), "\"" PROOF_FORMAT_WITH_PARTY "\"") != nullptr ||
+                    strstr(buf_str(&text), "\"" PROOF_FORMAT_WITH_PARTIES "\"") != nullptr);
 
     buf_release(&text);
     return is_proof;
@@ -113,7 +113,7 @@ static enum apm_err hand_over(const struct invocation *invocation, const char *t
 {
     const char *path = invocation->option[OPTION_output];
 
-    if (path == NULL || strcmp(path, "-") == 0) {
+    if (path == nullptr || strcmp(path, "-") == 0) {
         (void)fputs(text, stdout);
         return APM_OK;
     }
@@ -122,7 +122,7 @@ static enum apm_err hand_over(const struct invocation *invocation, const char *t
         output_json(report);
     else if (err == APM_OK)
         (void)printf("%s\n", json_text(report, "sentence"));
-    if (err == APM_OK && !say_is_json(invocation) && json_object_get(report, "warning") != NULL)
+    if (err == APM_OK && !say_is_json(invocation) && json_object_get(report, "warning") != nullptr)
         (void)printf("warning: %s\n", json_text(report, "warning"));
     return err;
 }
@@ -133,11 +133,11 @@ static enum apm_err deliver(const struct invocation *invocation, const struct ap
     const struct apm2_proof_check check = {
         .size = sizeof(check), .text = text, .text_size = strlen(text)};
     struct apm2_error_detail why;
-    char *result = NULL;
+    char *result = nullptr;
 
     if (!apm2_proof_verify(chain, &check, &result, &why))
         return command_fail_detail(error, &why);
-    json_t *json = json_loads(result, JSON_ALLOW_NUL, NULL);
+    json_t *json = json_loads(result, JSON_ALLOW_NUL, nullptr);
     enum apm_err err = hand_over(invocation, text, json, error);
     json_decref(json);
     free(result);
@@ -154,7 +154,7 @@ static int prove_from_archive(const struct invocation *invocation)
             invocation, "a bundle's proof from an archive reveals the whole bundle: add --content");
     if (archive_record_find(invocation, &record, &error) != APM_OK)
         return say_error(invocation, &error);
-    enum apm_err err = record.proof != NULL
+    enum apm_err err = record.proof != nullptr
                            ? hand_over(invocation, record.proof, record.report, &error)
                            : command_fail(&error, APM_ERR_NOT_FOUND, ARCHIVE_RECORD_UNPROVEN);
     archive_record_release(&record);
@@ -167,7 +167,7 @@ static int prove_observation(const struct invocation *invocation)
                                          OPTION_nonce, OPTION_content, OPTION_archive};
     struct apm2_error_detail why;
     struct observer observer;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     for (size_t i = 0; i < N_ELEMENTS(others); i++)
         if (has_option(invocation, others[i]) || invocation->n_args > 0 ||
@@ -196,9 +196,9 @@ int cmd_proof_get(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct apm2_proof_options options;
-    struct read_session session = {.session = NULL};
+    struct read_session session = {.session = nullptr};
     struct apm2_error_detail why;
-    char *text = NULL;
+    char *text = nullptr;
 
     if (has_option(invocation, OPTION_without_voters) && !has_option(invocation, OPTION_object))
         return say_usage(invocation, "--without-voters goes with --object");
@@ -221,7 +221,7 @@ int cmd_proof_get(const struct invocation *invocation)
     enum apm_err err = apm2_session_proof(session.session, &options, &text, &why)
                            ? deliver(invocation, session.chain, text, &error)
                            : command_fail_detail(&error, &why);
-    if (err == APM_ERR_DENIED && text == NULL)
+    if (err == APM_ERR_DENIED && text == nullptr)
         read_session_hint_denial(invocation, &error);
     free(text);
     read_session_close(&session);

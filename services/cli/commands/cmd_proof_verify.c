@@ -44,7 +44,7 @@ static int report(const struct invocation *invocation, json_t *result)
         output_json(result);
     else
         (void)printf("%s\n", json_text(result, "sentence"));
-    if (!say_is_json(invocation) && json_object_get(result, "warning") != NULL)
+    if (!say_is_json(invocation) && json_object_get(result, "warning") != nullptr)
         (void)printf("warning: %s\n", json_text(result, "warning"));
     json_decref(result);
     return is_valid ? 0 : apm_err_exit(APM_ERR_FAILED);
@@ -54,7 +54,7 @@ int cmd_proof_verify(const struct invocation *invocation)
 {
     struct proof_demands demands = {.nonce = invocation->option[OPTION_nonce]};
     struct command_error error = {0};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     struct buf text = {0};
 
     enum apm_err err = parse_u64(invocation, OPTION_min_epoch, (struct bounds){0, PROOF_NUMBER_MAX},

@@ -5,7 +5,7 @@
 int cmd_schema_approve(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct definition *wanted = NULL;
+    struct definition *wanted = nullptr;
     struct schema_change change;
 
     if (definition_flags_load(invocation, invocation->args[0], &wanted, &error) != APM_OK)

@@ -30,14 +30,14 @@ static enum apm_err load_older(struct check *check, struct definition **ret_olde
     const char *source = check->invocation->option[OPTION_against];
 
     if (strcmp(source, "-") != 0 && !has_option(check->invocation, OPTION_name) &&
-        definition_load(source, NULL, ret_older, NULL) == APM_OK)
+        definition_load(source, nullptr, ret_older, nullptr) == APM_OK)
         return APM_OK;
     return definition_flags_load(check->invocation, source, ret_older, &check->error);
 }
 
 static enum apm_err compare(struct check *check)
 {
-    struct definition *older = NULL;
+    struct definition *older = nullptr;
     struct schema_fault fault;
     enum apm_err err = load_older(check, &older);
 
@@ -80,7 +80,7 @@ static enum apm_err check_event(const struct definition *definition, const json_
     struct step_address address;
     struct buf bytes;
 
-    if (value_json_word(json_object_get(event, "type")) == NULL)
+    if (value_json_word(json_object_get(event, "type")) == nullptr)
         return explain(detail, APM_ERR_BAD_INPUT,
                        "an event is {\"type\": STEP, \"payload\": {\"resource\": OBJECT, "
                        "\"data\": {...}}}");
@@ -90,15 +90,16 @@ static enum apm_err check_event(const struct definition *definition, const json_
     buf_init(&bytes, EVENT_BYTES_MAX);
     err = step_json_envelope(event, definition, &bytes, detail);
     buf_release(&bytes);
-    return err == APM_OK && state != NULL ? check_target(definition, address.event, state, detail)
-                                          : err;
+    return err == APM_OK && state != nullptr
+               ? check_target(definition, address.event, state, detail)
+               : err;
 }
 
 /* REJECTED: the event is JSON, but does not fit. */
 static enum apm_err check_part(const struct check *check, const struct json_part *part,
                                struct error_detail *detail)
 {
-    json_t *event = NULL;
+    json_t *event = nullptr;
 
     if (part->text.size > MIB)
         return explain(detail, APM_ERR_TOO_LARGE, "the event is larger than 1 MiB");
@@ -130,7 +131,7 @@ static enum apm_err check_text(struct check *check, const char *name, struct spa
                      (unsigned long long)check->n_events, n_bad == 1 ? "is" : "are");
     if (n_bad > 0)
         return check->error.err;
-    if (split.flaw != NULL)
+    if (split.flaw != nullptr)
         return command_fail(&check->error, APM_ERR_BAD_INPUT, "%s, line %llu: not JSON: %s", name,
                             (unsigned long long)split.line, split.flaw);
     return check->n_events > 0
@@ -172,7 +173,7 @@ static void print_text(const json_t *result)
                      (unsigned long long)json_u64(result, "passes"));
     buf_init(&diff, DIFF_BYTES_MAX);
     definition_diff_text(changes, &diff);
-    if (changes != NULL)
+    if (changes != nullptr)
         (void)printf("it is %s the older version\n%s",
                      json_array_size(changes) == 0 ? "the same as" : "compatible with",
                      buf_str(&diff));

@@ -28,13 +28,13 @@ static enum apm_err read_listed(struct schema_source *source, const struct liste
 static enum apm_err read_named(struct schema_source *source, const char *name, struct side *side,
                                struct command_error *error)
 {
-    const struct listed_schema *listed = NULL;
+    const struct listed_schema *listed = nullptr;
     enum apm_err err = schema_choose(source, name, &listed, error);
 
     if (err == APM_OK)
         return read_listed(source, listed, side, error);
-    if (err != APM_ERR_NOT_FOUND ||
-        (access(name, F_OK) != 0 && strstr(name, ".json") == NULL && strstr(name, "#/") == NULL))
+    if (err != APM_ERR_NOT_FOUND || (access(name, F_OK) != 0 && strstr(name, ".json") == nullptr &&
+                                     strstr(name, "#/") == nullptr))
         return err;
     *error = (struct command_error){0};
     (void)snprintf(side->label, sizeof(side->label), "%s", name);
@@ -45,7 +45,7 @@ static enum apm_err read_named(struct schema_source *source, const char *name, s
 static enum apm_err read_last_change(struct schema_source *source, struct side sides[2],
                                      struct command_error *error)
 {
-    const struct listed_schema *listed = NULL;
+    const struct listed_schema *listed = nullptr;
     enum apm_err err = schema_choose(source, source->invocation->args[0], &listed, error);
 
     if (err == APM_OK)
@@ -56,7 +56,7 @@ static enum apm_err read_last_change(struct schema_source *source, struct side s
     before.version--;
     before.seq = UINT64_MAX;
     listed = schema_source_in_place_of(source, &before);
-    if (listed != NULL)
+    if (listed != nullptr)
         return read_listed(source, listed, &sides[0], error);
     if (before.version > 0)
         (void)command_fail(error, APM_ERR_NOT_FOUND,
@@ -80,7 +80,7 @@ static bool print(const struct invocation *invocation, const struct side sides[2
     json_t *changes = definition_diff(sides[0].definition, sides[1].definition);
     json_t *body = json_pack("{s:s, s:s, s:o, s:b, s:s*}", "old", sides[0].label, "new",
                              sides[1].label, "changes", changes, "compatible", is_compatible, "why",
-                             is_compatible ? NULL : why.text);
+                             is_compatible ? nullptr : why.text);
     struct buf text;
 
     buf_init(&text, JSON_BYTES_MAX);
@@ -101,7 +101,7 @@ static bool print(const struct invocation *invocation, const struct side sides[2
 int cmd_schema_diff(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct side sides[2] = {{.definition = NULL}, {.definition = NULL}};
+    struct side sides[2] = {{.definition = nullptr}, {.definition = nullptr}};
     struct schema_source source;
     enum apm_err err = schema_source_read(invocation, &source, &error);
 

@@ -9,14 +9,14 @@
 #include "services/cli/schema/schema_copy.h"
 
 /* A registry whose table was dropped ends, and comes back once the table is there again. */
-#define RENEW_MS 25000u
-#define PAUSE_MS 500u
+constexpr unsigned RENEW_MS = 25000;
+constexpr unsigned PAUSE_MS = 500;
 
-#define EXIT_DAMAGED 1
-#define EXIT_DIVERGENT 4
-#define EXIT_INCOMPATIBLE 5
-#define EXIT_UNCERTIFIED 6
-#define EXIT_PEER_DAMAGED 7
+constexpr int EXIT_DAMAGED = 1;
+constexpr int EXIT_DIVERGENT = 4;
+constexpr int EXIT_INCOMPATIBLE = 5;
+constexpr int EXIT_UNCERTIFIED = 6;
+constexpr int EXIT_PEER_DAMAGED = 7;
 
 struct handshake {
     struct invocation invocation; /* with --node */
@@ -57,9 +57,9 @@ static void conclude_agreement(struct handshake *handshake, const char *word)
 
 static enum apm_err renew(struct handshake *handshake, struct command_error *error)
 {
-    const struct request request = {"schema-registry", "renew", NULL};
+    const struct request request = {"schema-registry", "renew", nullptr};
     uint64_t deadline_ms = clock_mono_ms() + RENEW_MS;
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err;
 
     while ((err = ask_service(&handshake->invocation, &request, &body, error)) != APM_OK) {
@@ -121,7 +121,7 @@ static void judge_ledger(struct handshake *handshake, const json_t *diff, const 
 static enum apm_err compare_ledger(struct handshake *handshake, const char *space,
                                    struct command_error *error)
 {
-    json_t *diff = NULL;
+    json_t *diff = nullptr;
     enum apm_err err = ask_diff(&handshake->invocation, handshake->peer, space, &diff, error);
 
     if (err == APM_OK)
@@ -132,8 +132,8 @@ static enum apm_err compare_ledger(struct handshake *handshake, const char *spac
 
 static enum apm_err compare_ledgers(struct handshake *handshake, struct command_error *error)
 {
-    const struct request request = {"anti-entropy", "namespaces", NULL};
-    json_t *body = NULL;
+    const struct request request = {"anti-entropy", "namespaces", nullptr};
+    json_t *body = nullptr;
     enum apm_err err = compare_ledger(handshake, NAMESPACE_KERNEL, error);
 
     if (err == APM_OK && handshake->code == 0)
@@ -141,7 +141,7 @@ static enum apm_err compare_ledgers(struct handshake *handshake, struct command_
     const json_t *spaces = json_object_get(body, "namespaces");
     for (size_t i = 0; err == APM_OK && handshake->code == 0 && i < json_array_size(spaces); i++) {
         const char *space = json_string_value(json_array_get(spaces, i));
-        if (space != NULL && strcmp(space, NAMESPACE_KERNEL) != 0)
+        if (space != nullptr && strcmp(space, NAMESPACE_KERNEL) != 0)
             err = compare_ledger(handshake, space, error);
     }
     json_decref(body);
@@ -173,9 +173,9 @@ static const struct schema_row *first_missing(const struct schema_source *from,
                                               const struct schema_source *in)
 {
     for (size_t i = 0; i < from->n; i++)
-        if (schema_source_find(in, &from->list[i].row) == NULL)
+        if (schema_source_find(in, &from->list[i].row) == nullptr)
             return &from->list[i].row;
-    return NULL;
+    return nullptr;
 }
 
 static const struct schema_row *first_contradicted(const struct schema_source *theirs,
@@ -183,10 +183,11 @@ static const struct schema_row *first_contradicted(const struct schema_source *t
 {
     for (size_t i = 0; i < theirs->n; i++) {
         const struct schema_row *row = &theirs->list[i].row;
-        if (schema_source_find(own, row) == NULL && schema_source_in_place_of(own, row) != NULL)
+        if (schema_source_find(own, row) == nullptr &&
+            schema_source_in_place_of(own, row) != nullptr)
             return row;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void judge_registries(struct handshake *handshake, const struct schema_source *own,
@@ -196,12 +197,12 @@ static void judge_registries(struct handshake *handshake, const struct schema_so
     const struct schema_row *missing = first_missing(theirs, own);
     const char *peer = handshake->peer;
 
-    if (contradicted != NULL)
+    if (contradicted != nullptr)
         conclude(handshake, "divergent", EXIT_DIVERGENT,
                  "divergent: %s has another version %llu of %s in %s", peer,
                  (unsigned long long)contradicted->version, contradicted->type,
                  contradicted->space);
-    else if (missing != NULL)
+    else if (missing != nullptr)
         conclude(handshake, "uncertified", EXIT_UNCERTIFIED,
                  "uncertified: %s lists version %llu of %s in %s, which is not copied because too "
                  "few other validators confirm it",
@@ -210,14 +211,14 @@ static void judge_registries(struct handshake *handshake, const struct schema_so
         conclude(handshake, "peer_empty", EXIT_PEER_DAMAGED,
                  "peer_empty: %s stores %llu of its %zu schemas; run this command there, too", peer,
                  (unsigned long long)theirs->n_stored, theirs->n);
-    else if (first_missing(own, theirs) != NULL)
+    else if (first_missing(own, theirs) != nullptr)
         conclude_agreement(handshake, "behind");
 }
 
 static enum apm_err copy_missing(struct handshake *handshake, struct schema_source *own,
                                  struct schema_source *theirs, struct command_error *error)
 {
-    if (first_missing(theirs, own) == NULL || first_contradicted(theirs, own) != NULL)
+    if (first_missing(theirs, own) == nullptr || first_contradicted(theirs, own) != nullptr)
         return APM_OK;
     enum apm_err err = schema_copy(&handshake->cluster, own, theirs, &handshake->n_copied, error);
     const uint64_t n_new = handshake->n_new;
@@ -226,7 +227,7 @@ static enum apm_err copy_missing(struct handshake *handshake, struct schema_sour
         err = renew(handshake, error);
     handshake->n_new = n_new; /* copies are counted apart */
     schema_source_release(own);
-    return err == APM_OK ? schema_source_read_registry(&handshake->invocation, NULL, own, error)
+    return err == APM_OK ? schema_source_read_registry(&handshake->invocation, nullptr, own, error)
                          : err;
 }
 
@@ -254,7 +255,7 @@ static enum apm_err compare_registries(struct handshake *handshake, struct comma
         return APM_OK;
     }
     if (err == APM_OK)
-        err = schema_source_read_registry(invocation, NULL, &own, error);
+        err = schema_source_read_registry(invocation, nullptr, &own, error);
     if (err == APM_OK && are_comparable(handshake, &own, &theirs))
         err = copy_missing(handshake, &own, &theirs, error);
     if (err == APM_OK && handshake->code == 0)

@@ -67,9 +67,9 @@ static bool is_meant(const struct schema_source *source, const struct schema_row
 
 int cmd_schema_history(const struct invocation *invocation)
 {
-    const char *name = invocation->n_args > 0 ? invocation->args[0] : NULL;
+    const char *name = invocation->n_args > 0 ? invocation->args[0] : nullptr;
     struct command_error error = {0};
-    const struct listed_schema *listed = NULL;
+    const struct listed_schema *listed = nullptr;
     struct schema_source source;
     json_t *versions = json_array();
     enum apm_err err = schema_source_read(invocation, &source, &error);
@@ -77,10 +77,10 @@ int cmd_schema_history(const struct invocation *invocation)
     for (size_t i = 0; err == APM_OK && i < source.n; i++) {
         const struct schema_row *row = &source.list[i].row;
         if (row->is_registered && schema_is_in_scope(invocation, row) &&
-            (name == NULL || is_meant(&source, row, name)))
+            (name == nullptr || is_meant(&source, row, name)))
             (void)json_array_append_new(versions, listed_schema_json(&source.list[i]));
     }
-    if (err == APM_OK && (name == NULL || json_array_size(versions) > 0)) {
+    if (err == APM_OK && (name == nullptr || json_array_size(versions) > 0)) {
         print(invocation, versions);
     } else if (err == APM_OK && schema_choose(&source, name, &listed, &error) == APM_OK) {
         (void)command_fail(&error, APM_ERR_NOT_FOUND, "%s is built in, so nobody has registered it",

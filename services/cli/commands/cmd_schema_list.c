@@ -15,7 +15,7 @@ static uint64_t rank_of(const struct listed_schema *listed)
 {
     const struct kernel_schema *schema = kernel_schema_of(listed->row.type);
 
-    if (listed->row.is_registered || schema == NULL)
+    if (listed->row.is_registered || schema == nullptr)
         return UINT64_MAX;
     return kernel_schema_rules(schema) * n_kernel_schemas + (uint64_t)(schema - kernel_schemas);
 }

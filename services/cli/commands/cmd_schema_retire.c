@@ -24,7 +24,7 @@ static enum apm_err make_retired(struct schema_change *change, bool *ret_is_loos
 static void print(const struct schema_change *change, bool is_looser)
 {
     const struct invocation *invocation = change->writer.invocation;
-    const bool is_free = change->present == NULL;
+    const bool is_free = change->present == nullptr;
     json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:b, s:b}", "prefix", change->prefix,
                              "namespace", change->row.space, "type", change->row.type, "version",
                              (json_int_t)change->row.version, "changed", !change->is_unchanged,

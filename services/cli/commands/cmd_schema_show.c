@@ -5,9 +5,9 @@
 int cmd_schema_show(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    const struct listed_schema *listed = NULL;
+    const struct listed_schema *listed = nullptr;
     struct schema_source source;
-    json_t *schema = NULL;
+    json_t *schema = nullptr;
 
     if (schema_source_read(invocation, &source, &error) == APM_OK &&
         schema_choose(&source, invocation->args[0], &listed, &error) == APM_OK &&

@@ -11,7 +11,7 @@ static json_t *services_of(const json_t *node)
 {
     json_t *kept = json_array();
     size_t i = 0;
-    json_t *service = NULL;
+    json_t *service = nullptr;
     json_array_foreach(json_object_get(node, "services"), i, service)
     {
         if (node_service_find(json_text(service, "service")) != NODE_SERVICE_END)
@@ -24,10 +24,10 @@ static json_t *choose(const json_t *state, const char *only)
 {
     json_t *nodes = json_array();
     size_t i = 0;
-    json_t *node = NULL;
+    json_t *node = nullptr;
     json_array_foreach(json_object_get(state, "nodes"), i, node)
     {
-        if (only != NULL && strcmp(only, json_text(node, "name")) != 0)
+        if (only != nullptr && strcmp(only, json_text(node, "name")) != 0)
             continue;
         (void)json_array_append_new(
             nodes, json_pack("{s:s, s:s, s:o}", "name", json_text(node, "name"), "want",
@@ -56,7 +56,7 @@ static void print_text(const json_t *list)
                                           "UP",   "RESTARTS", "LAST EXIT", "STATUS"};
     struct table table;
     size_t i = 0, j = 0;
-    json_t *node = NULL, *service = NULL;
+    json_t *node = nullptr, *service = nullptr;
     table_init(&table, headers, N_ELEMENTS(headers));
     json_array_foreach(json_object_get(list, "nodes"), i, node)
     {
@@ -72,11 +72,11 @@ int cmd_service_list(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct cluster cluster;
-    json_t *state = NULL;
+    json_t *state = nullptr;
     const char *only = invocation->option[OPTION_node];
 
     enum apm_err err = cluster_open(invocation, &cluster, &error);
-    if (err == APM_OK && only != NULL && cluster_index_of(&cluster, only) == cluster.n)
+    if (err == APM_OK && only != nullptr && cluster_index_of(&cluster, only) == cluster.n)
         err = cluster_no_node(&cluster, only, &error);
     if (err == APM_OK)
         err = service_state(&cluster, &state, &error);

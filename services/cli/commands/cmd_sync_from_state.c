@@ -9,9 +9,9 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/state_progress.h"
 
-#define ASK_MS 5000u
-#define LOOK_MS 200u
-#define WAIT_MS 600000u
+constexpr unsigned ASK_MS = 5000;
+constexpr unsigned LOOK_MS = 200;
+constexpr unsigned WAIT_MS = 600000;
 
 static enum apm_err ask_node(const struct cluster_node *node, const char *verb, const char *flag,
                              json_t **ret_body, struct command_error *error)
@@ -29,7 +29,7 @@ static enum apm_err ask_node(const struct cluster_node *node, const char *verb, 
 static enum apm_err allow(const struct invocation *invocation, const struct cluster_node *node,
                           uint64_t *ret_goal, struct command_error *error)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
     char what[256];
     enum apm_err err = ask_node(node, "from_state", "is_trial", &body, error);
 
@@ -42,7 +42,7 @@ static enum apm_err allow(const struct invocation *invocation, const struct clus
                    "below the state",
                    (unsigned long long)json_u64(body, "blocks"), node->name);
     json_decref(body);
-    body = NULL;
+    body = nullptr;
     err = confirm(invocation, what, error);
     if (err == APM_OK)
         err = ask_node(node, "from_state", "is_meant", &body, error);
@@ -50,14 +50,14 @@ static enum apm_err allow(const struct invocation *invocation, const struct clus
     return err;
 }
 
-/* The node restarts on the way, and does not answer then. NULL: it has not caught up yet. */
+/* The node restarts on the way, and does not answer then. nullptr: it has not caught up yet. */
 static json_t *look(const struct cluster_node *node, uint64_t goal)
 {
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
 
     if (ask_node(node, "status", "verbose", &status, &ignored) != APM_OK)
-        return NULL;
+        return nullptr;
     const struct state_progress progress = state_progress_of(status);
     if (progress.text[0] != 0)
         say_progress("%s %s", node->name, progress.text);
@@ -65,19 +65,19 @@ static json_t *look(const struct cluster_node *node, uint64_t goal)
              !json_flag(status, "catching_up"))
         return status;
     json_decref(status);
-    return NULL;
+    return nullptr;
 }
 
 static enum apm_err follow(const struct cluster_node *node, uint64_t goal, uint64_t timeout_ms,
                            uint64_t *ret_height, struct command_error *error)
 {
     uint64_t end_ms = clock_mono_ms() + timeout_ms;
-    json_t *status = NULL;
+    json_t *status = nullptr;
 
-    while ((status = look(node, goal)) == NULL && clock_mono_ms() < end_ms)
+    while ((status = look(node, goal)) == nullptr && clock_mono_ms() < end_ms)
         clock_sleep_ms(LOOK_MS);
     say_progress_end();
-    if (status == NULL) {
+    if (status == nullptr) {
         (void)command_fail(error, APM_ERR_UNDECIDED, "%s has not caught up yet", node->name);
         command_hint(error, "it goes on by itself: apm2 consensus status shows how far it is");
         return APM_ERR_UNDECIDED;
@@ -91,7 +91,7 @@ int cmd_sync_from_state(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct cluster_node node;
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     uint64_t timeout_ms = 0, goal = 0, height = 0;
 
     enum apm_err err = parse_timeout(invocation, WAIT_MS, &timeout_ms, &error);

@@ -41,7 +41,7 @@ static void print_peers(const json_t *peers)
     const char *cells[N_ELEMENTS(columns)];
     struct table table;
     size_t i = 0;
-    json_t *row = NULL;
+    json_t *row = nullptr;
 
     table_init(&table, headers, N_ELEMENTS(headers));
     json_array_foreach((json_t *)(uintptr_t)peers, i, row)
@@ -181,15 +181,15 @@ static void ask_consensus(const struct invocation *invocation, json_t *body)
 {
     struct invocation same = *invocation;
     struct command_error ignored = {0};
-    json_t *status = NULL, *validators = NULL;
+    json_t *status = nullptr, *validators = nullptr;
 
     same.option[OPTION_node] = json_text(body, "node");
     same.option[OPTION_timeout] = CONSENSUS_TIMEOUT;
-    if (ask(&same, "status", NULL, &status, &ignored) != APM_OK)
+    if (ask(&same, "status", nullptr, &status, &ignored) != APM_OK)
         return;
-    if (json_object_get(status, "state_fetch") != NULL)
+    if (json_object_get(status, "state_fetch") != nullptr)
         json_object_set(body, "state_fetch", json_object_get(status, "state_fetch"));
-    if (ask(&same, "validators", NULL, &validators, &ignored) == APM_OK)
+    if (ask(&same, "validators", nullptr, &validators, &ignored) == APM_OK)
         add_probes(json_object_get(validators, "validators"), json_object_get(body, "peers"));
     json_decref(validators);
     json_decref(status);
@@ -197,9 +197,9 @@ static void ask_consensus(const struct invocation *invocation, json_t *body)
 
 int cmd_sync_status(const struct invocation *invocation)
 {
-    const struct request request = {"anti-entropy", "status", NULL};
+    const struct request request = {"anti-entropy", "status", nullptr};
     struct command_error error = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (ask_service(invocation, &request, &body, &error) != APM_OK)
         return say_error(invocation, &error);

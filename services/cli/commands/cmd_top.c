@@ -12,8 +12,8 @@
 #include "services/cli/output/top_text.h"
 
 #define SCREEN_BYTES_MAX (256u * KIB)
-#define COLUMNS_DEFAULT 110u
-#define PAUSE_S 2
+constexpr unsigned COLUMNS_DEFAULT = 110;
+constexpr int PAUSE_S = 2;
 
 static bool is_utf8(void)
 {
@@ -21,8 +21,8 @@ static bool is_utf8(void)
 
     for (size_t i = 0; i < N_ELEMENTS(names); i++) {
         const char *value = getenv(names[i]);
-        if (value != NULL && value[0] != 0)
-            return strstr(value, "UTF-8") != NULL || strstr(value, "utf8") != NULL;
+        if (value != nullptr && value[0] != 0)
+            return strstr(value, "UTF-8") != nullptr || strstr(value, "utf8") != nullptr;
     }
     return false;
 }
@@ -67,7 +67,7 @@ static void watch(const struct invocation *invocation)
 {
     for (;;) {
         struct command_error error = {0};
-        json_t *overview = NULL;
+        json_t *overview = nullptr;
         if (look(invocation, &overview, &error) == APM_OK)
             draw(invocation, overview, true);
         else
@@ -80,7 +80,7 @@ static void watch(const struct invocation *invocation)
 int cmd_top(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    json_t *overview = NULL;
+    json_t *overview = nullptr;
     bool is_json = say_is_json(invocation);
 
     if (!is_json && !has_option(invocation, OPTION_once) && isatty(STDOUT_FILENO) == 1)

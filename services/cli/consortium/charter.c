@@ -4,13 +4,13 @@
 
 void charter_destroy(struct charter **charter)
 {
-    if (*charter == NULL)
+    if (*charter == nullptr)
         return;
     for (uint32_t i = 0; i < (*charter)->n_types; i++)
         definition_free((*charter)->types[i].definition);
     json_decref((*charter)->kept);
     free(*charter);
-    *charter = NULL;
+    *charter = nullptr;
 }
 
 const struct charter_member *charter_member(const struct charter *charter, const char *name)
@@ -18,7 +18,7 @@ const struct charter_member *charter_member(const struct charter *charter, const
     for (uint32_t i = 0; i < charter->n_members; i++)
         if (text_eq(charter->members[i].name, name))
             return &charter->members[i];
-    return NULL;
+    return nullptr;
 }
 
 const struct charter_type *charter_type(const struct charter *charter, const char *prefix)
@@ -26,7 +26,7 @@ const struct charter_type *charter_type(const struct charter *charter, const cha
     for (uint32_t i = 0; i < charter->n_types; i++)
         if (text_eq(charter->types[i].prefix, prefix))
             return &charter->types[i];
-    return NULL;
+    return nullptr;
 }
 
 bool charter_refuse(const struct charter *charter, struct command_error *ret_error,

@@ -43,14 +43,14 @@ struct charter_grant {
 
 struct charter_type {
     const char *place, *prefix;
-    struct definition *definition; /* NULL: it is the policy */
+    struct definition *definition; /* nullptr: it is the policy */
     struct policy_form policy;
 };
 
 struct charter {
     const char *path, *space;
-    const char *reads; /* READS_BY_PREFIX or READS_OF_ALL; NULL: as the namespace has it now */
-    const char *private_key_place; /* one that names a private key's file; NULL: none does */
+    const char *reads; /* READS_BY_PREFIX or READS_OF_ALL; nullptr: as the namespace has it now */
+    const char *private_key_place; /* one that names a private key's file; nullptr: none does */
     uint32_t n_members, n_grants, n_types;
     struct charter_member members[CHARTER_MEMBERS_MAX];
     struct charter_grant grants[CHARTER_GRANTS_MAX];
@@ -58,15 +58,15 @@ struct charter {
     json_t *kept; /* owns the texts */
 };
 
-WARN_UNUSED enum apm_err charter_read(const char *path, struct charter **ret_charter,
-                                      struct command_error *ret_error);
+[[nodiscard]] enum apm_err charter_read(const char *path, struct charter **ret_charter,
+                                        struct command_error *ret_error);
 /* The same for the file's text. Other files are found relative to `path`, which is borrowed. */
-WARN_UNUSED enum apm_err charter_parse(const char *path, struct span text,
-                                       struct charter **ret_charter,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err charter_parse(const char *path, struct span text,
+                                         struct charter **ret_charter,
+                                         struct command_error *ret_error);
 void charter_destroy(struct charter **charter);
 
-/* NULL: the file has none. */
+/* nullptr: the file has none. */
 const struct charter_member *charter_member(const struct charter *charter, const char *name);
 const struct charter_type *charter_type(const struct charter *charter, const char *prefix);
 

@@ -5,7 +5,7 @@
 #include "common/pure/base/hash.h"
 
 /* Validators let one key hold so many of a root's grants. */
-#define GRANTS_OF_KEY_MAX 64u
+constexpr unsigned GRANTS_OF_KEY_MAX = 64;
 
 struct check {
     struct charter *charter;
@@ -13,15 +13,15 @@ struct check {
     struct command_error *error;
 };
 
-/* An owner may name the same thing again. NULL stands for a use that allows no other. */
+/* An owner may name the same thing again. nullptr stands for a use that allows no other. */
 static bool claim(const struct check *check, const char *what, const char *owner, const char *place)
 {
     const json_t *first = json_object_get(check->owners, what);
     const char *first_owner = json_string_value(json_array_get(first, 0));
 
-    if (first == NULL)
+    if (first == nullptr)
         (void)json_object_set_new(check->owners, what, json_pack("[s?, s]", owner, place));
-    else if (owner == NULL || first_owner == NULL || !text_eq(owner, first_owner))
+    else if (owner == nullptr || first_owner == nullptr || !text_eq(owner, first_owner))
         return charter_refuse(check->charter, check->error, place,
                               "%s is used twice, here and in %s", what,
                               json_string_value(json_array_get(first, 1)));
@@ -44,10 +44,10 @@ static bool check_member(const struct check *check, const struct charter_member 
     char what[ID_BYTES_MAX + 16];
 
     for (uint32_t i = 0; is_good && i < member->n_t0_keys; i++)
-        is_good = claim_key(check, &member->t0_keys[i], NULL, member->place);
+        is_good = claim_key(check, &member->t0_keys[i], nullptr, member->place);
     for (uint32_t i = 0; is_good && i < member->n_validators; i++) {
         (void)snprintf(what, sizeof(what), "the validator %s", member->validators[i]);
-        is_good = claim(check, what, NULL, member->place);
+        is_good = claim(check, what, nullptr, member->place);
     }
     return is_good;
 }

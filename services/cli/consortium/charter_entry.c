@@ -35,7 +35,7 @@ struct entry entry_field(struct entry node, const char *name)
 
 bool entry_is_empty(struct entry node)
 {
-    return node.json == NULL || json_is_null(node.json);
+    return node.json == nullptr || json_is_null(node.json);
 }
 
 size_t entry_n_items(struct entry list)
@@ -56,7 +56,7 @@ bool entry_read_mapping(struct entry mapping, bool (*read)(struct entry entry))
 {
     if (!entry_is_empty(mapping) && !json_is_object(mapping.json))
         return REFUSE(mapping, "must be a mapping, with an indented \"name: ...\" for each entry");
-    for (void *at = json_object_iter(mapping.json); at != NULL;
+    for (void *at = json_object_iter(mapping.json); at != nullptr;
          at = json_object_iter_next(mapping.json, at))
         if (!read(entry_field(mapping, json_object_iter_key(at))))
             return false;
@@ -67,16 +67,16 @@ bool entry_has_only(struct entry mapping, const char *const *known)
 {
     char all[192] = "";
 
-    MUST(known[0] != NULL);
-    for (size_t i = 0; known[i] != NULL; i++)
+    MUST(known[0] != nullptr);
+    for (size_t i = 0; known[i] != nullptr; i++)
         (void)snprintf(all + strlen(all), sizeof(all) - strlen(all), "%s%s", i > 0 ? ", " : "",
                        known[i]);
     if (!json_is_object(mapping.json))
         return REFUSE(mapping, "must be a mapping with the fields %s", all);
-    for (void *at = json_object_iter(mapping.json); at != NULL;
+    for (void *at = json_object_iter(mapping.json); at != nullptr;
          at = json_object_iter_next(mapping.json, at)) {
         const char *name = json_object_iter_key(at), *nearest = known[0];
-        for (size_t i = 1; known[i] != NULL; i++)
+        for (size_t i = 1; known[i] != nullptr; i++)
             nearest =
                 edit_distance(name, known[i]) < edit_distance(name, nearest) ? known[i] : nearest;
         if (text_eq(name, nearest))
@@ -94,11 +94,11 @@ bool entry_has_only(struct entry mapping, const char *const *known)
 bool entry_read_text(struct entry node, const char **ret_text)
 {
     *ret_text = value_json_word(node.json);
-    if (*ret_text != NULL &&
+    if (*ret_text != nullptr &&
         (prefix_covers("\u201c", *ret_text) || prefix_covers("\u2018", *ret_text) ||
          prefix_covers("\u201e", *ret_text)))
         return REFUSE(node, "has typographic quotes; write straight ones");
-    return *ret_text != NULL ||
+    return *ret_text != nullptr ||
            REFUSE(node, "%s",
                   entry_is_empty(node) ? "is missing" : "must be one text; put it in quotes");
 }
@@ -108,9 +108,9 @@ bool entry_read_number(struct entry node, uint64_t max, uint64_t *ret_number)
     const double real = json_number_value(node.json);
     uint64_t number = real >= 1 && real <= (double)max ? (uint64_t)real : 0;
 
-    if (node.json == NULL)
+    if (node.json == nullptr)
         return true;
-    if (value_json_word(node.json) != NULL)
+    if (value_json_word(node.json) != nullptr)
         (void)quantity_read(value_json_word(node.json), no_units, &number);
     if (number == 0 || number > max || real > (double)number)
         return REFUSE(node, "must be a whole number from 1 to %llu", (unsigned long long)max);
@@ -122,13 +122,13 @@ bool entry_read_flag(struct entry node, bool *ret_flag)
 {
     const char *word = value_json_word(node.json);
 
-    if (node.json == NULL)
+    if (node.json == nullptr)
         return true;
     if (json_is_boolean(node.json))
         *ret_flag = json_is_true(node.json);
-    else if (word != NULL && (strcasecmp(word, "yes") == 0 || strcasecmp(word, "true") == 0))
+    else if (word != nullptr && (strcasecmp(word, "yes") == 0 || strcasecmp(word, "true") == 0))
         *ret_flag = true;
-    else if (word != NULL && (strcasecmp(word, "no") == 0 || strcasecmp(word, "false") == 0))
+    else if (word != nullptr && (strcasecmp(word, "no") == 0 || strcasecmp(word, "false") == 0))
         *ret_flag = false;
     else
         return REFUSE(node, "must be true or false");
@@ -139,7 +139,7 @@ const char *entry_path_of(struct entry node, const char *name)
 {
     const char *file = node.charter->path, *slash = strrchr(file, '/');
 
-    return name[0] == '/' || slash == NULL
+    return name[0] == '/' || slash == nullptr
                ? name
                : entry_keep(node, mem_printf("%.*s/%s", (int)(slash - file), file, name));
 }
@@ -148,7 +148,7 @@ bool entry_is_inline_key(const char *text)
 {
     char digits[4 * sizeof(struct key)];
 
-    return strstr(text, "-----") != NULL || ssh_key_is_in(log_text(text)) ||
+    return strstr(text, "-----") != nullptr || ssh_key_is_in(log_text(text)) ||
            text_hex_digits(text, digits, sizeof(digits)) > sizeof(struct key);
 }
 
@@ -159,7 +159,7 @@ bool entry_parse_key(struct entry node, const char *text, struct key *ret_key)
 
     if (key_text_has_secret(log_text(text)))
         return REFUSE(node, "this is a private key; write what `apm2 key public` prints for it");
-    if (strstr(text, "-----") != NULL || ssh_key_is_in(log_text(text))) {
+    if (strstr(text, "-----") != nullptr || ssh_key_is_in(log_text(text))) {
         if (!key_text_read_public(log_text(text), ret_key))
             return REFUSE(node, "%s", key_text_flaw(log_text(text)));
     } else {
@@ -188,9 +188,9 @@ bool entry_check_prefix(struct entry node, const char *prefix)
         if (*at <= ' ' || *at > '~' || at - prefix >= EVENT_RESOURCE_MAX)
             return REFUSE(node, "a prefix has at most %u ASCII characters, without blanks",
                           EVENT_RESOURCE_MAX);
-    if (strchr(prefix, '*') != NULL)
+    if (strchr(prefix, '*') != nullptr)
         return REFUSE(node, "a prefix is no pattern: write locks/ without a star");
-    return strpbrk(prefix, "{}") == NULL ||
+    return strpbrk(prefix, "{}") == nullptr ||
            REFUSE(
                node,
                "only a grant's prefix can have a placeholder, which is one " CHARTER_MEMBER_MARK);

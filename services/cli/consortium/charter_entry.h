@@ -9,9 +9,9 @@
 
 #include "services/cli/consortium/charter.h"
 
-#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define NAMES(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
-/* A value of the file and its place. `json` is NULL if the value is absent. */
+/* A value of the file and its place. `json` is nullptr if the value is absent. */
 struct entry {
     struct charter *charter;
     struct command_error *error;

@@ -25,7 +25,7 @@ struct draft {
 /* The list at this name, which is made if it is missing. */
 static json_t *list_at(json_t *mapping, const char *name)
 {
-    if (json_object_get(mapping, name) == NULL)
+    if (json_object_get(mapping, name) == nullptr)
         (void)json_object_set_new(mapping, name, json_array());
     return json_object_get(mapping, name);
 }
@@ -49,7 +49,7 @@ static struct joint_name invent_name(const struct draft *draft, const struct hel
             key_eq(&draft->entries[i].branch->subject, &branch->subject))
             return draft->entries[i].member;
     if (!joint_name_is_set(&name) || text_eq(name.text, "all") ||
-        json_object_get(draft->members, name.text) != NULL)
+        json_object_get(draft->members, name.text) != nullptr)
         (void)snprintf(name.text, sizeof(name.text), CHARTER_PLACEHOLDER "%.12s",
                        key_hex(&branch->subject).text);
     return name;
@@ -76,7 +76,7 @@ static bool is_everybody(const struct draft *draft, const json_t *names)
 {
     size_t n_with_key = 0;
 
-    for (void *at = json_object_iter(draft->members); at != NULL;
+    for (void *at = json_object_iter(draft->members); at != nullptr;
          at = json_object_iter_next(draft->members, at))
         n_with_key += !text_eq(json_string_value(json_object_iter_value(at)), "none");
     return n_with_key > 1 && json_array_size(names) == n_with_key;
@@ -95,7 +95,7 @@ static const char *member_of_seat(const struct draft *draft, const char *prefix,
     const struct key holder = snapshot_holder(draft->snapshot, listed);
     const struct held *seat = snapshot_seat(draft->snapshot, prefix, &holder);
 
-    return seat != NULL ? seat->member : "";
+    return seat != nullptr ? seat->member : "";
 }
 
 static json_t *export_approvers(const struct draft *draft, const char *prefix,
@@ -108,7 +108,7 @@ static json_t *export_approvers(const struct draft *draft, const char *prefix,
                                  ? form->groups[i].text
                                  : member_of_seat(draft, prefix, &form->keys[i]);
         const char *name = snapshot_name(draft->snapshot, &form->keys[i]);
-        const bool has_name = name[0] != 0 && strchr(name, '=') == NULL;
+        const bool has_name = name[0] != 0 && strchr(name, '=') == nullptr;
         (void)json_array_append_new(member[0] != 0 ? list_at(by_member, member) : others,
                                     json_sprintf("%s%s%s", has_name ? name : "",
                                                  has_name ? "=" : "",
@@ -170,8 +170,8 @@ static void add_type(const struct draft *draft, const struct held_type *type)
     (void)json_object_set_new(
         draft->policies, type->prefix,
         json_pack("{s:I, s:o*, s:o*, s:s, s:o, s:[]}", "need", (json_int_t)form.need, "veto",
-                  form.bars_veto ? json_false() : NULL, "own_member",
-                  form.bars_own_member ? json_false() : NULL, "expires",
+                  form.bars_veto ? json_false() : nullptr, "own_member",
+                  form.bars_own_member ? json_false() : nullptr, "expires",
                   policy_form_expiry(&form).text,
                   policy_form_has_groups(&form) ? "groups" : "approvers",
                   export_approvers(draft, type->prefix, &form), "requesters"));
@@ -199,8 +199,8 @@ static bool may_be_private(const struct draft *draft, const struct listed *entry
     for (size_t i = 0; i < draft->snapshot->n_types; i++) {
         const char *of_type = draft->snapshot->types[i].prefix;
         if (prefixes_overlap(prefix, of_type) &&
-            (json_object_get(draft->types, of_type) != NULL ||
-             json_object_get(draft->policies, of_type) != NULL))
+            (json_object_get(draft->types, of_type) != nullptr ||
+             json_object_get(draft->policies, of_type) != nullptr))
             return false;
     }
     for (const struct listed *other = draft->entries; other < draft->entries + draft->n; other++)
@@ -261,7 +261,7 @@ static json_t *export_grants(const struct draft *draft, enum grant_kind kind)
             continue;
         json_t *row = export_terms(entry);
         char *terms = json_show(row, JSON_COMPACT);
-        if (json_object_get(by_terms, terms) == NULL) {
+        if (json_object_get(by_terms, terms) == nullptr) {
             (void)json_object_set(row, "members", list_at(by_terms, terms));
             (void)json_array_append(rows, row);
         }
@@ -285,7 +285,7 @@ static json_t *export_readers(const struct draft *draft)
         if (entry->kind != GRANT_READER)
             continue;
         const char *prefix = entry->branch->terms.prefix;
-        if (json_object_get(by_prefix, prefix) == NULL) {
+        if (json_object_get(by_prefix, prefix) == nullptr) {
             (void)json_object_set_new(by_prefix, prefix, json_pack("{s:s}", "prefix", prefix));
             (void)json_array_append(rows, json_object_get(by_prefix, prefix));
         }
@@ -353,7 +353,7 @@ json_t *charter_export(const struct snapshot *snapshot)
 
 /* ---- YAML ---- */
 
-#define LINE_BYTES_MAX 80u
+constexpr unsigned LINE_BYTES_MAX = 80;
 
 static void add_name(struct buf *text, const char *name)
 {
@@ -379,7 +379,7 @@ static void add_value(struct buf *text, json_t *value, int indent, bool follows_
         buf_printf(text, "\n%*s-", indent, "");
         add_value(text, json_array_get(value, i), indent + 2, true);
     }
-    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
+    for (void *at = json_object_iter(value); at != nullptr; at = json_object_iter_next(value, at)) {
         if (follows_dash && at == json_object_iter(value))
             buf_char(text, ' ');
         else

@@ -58,7 +58,7 @@ static bool find_member(struct entry node, const char *name,
                         const struct charter_member **ret_member)
 {
     *ret_member = charter_member(node.charter, name);
-    return *ret_member != NULL ||
+    return *ret_member != nullptr ||
            REFUSE(node, "%.64s is not among the members; to expel a member, remove it here too",
                   name);
 }
@@ -82,9 +82,9 @@ static bool grant_to(struct entry node, const struct charter_member *member,
 
     if (key_is_zero(&member->key))
         return REFUSE(node, "%s has no key that could get this", member->name);
-    if (strstr(prefix, "$" CHARTER_MEMBER_MARK) != NULL)
+    if (strstr(prefix, "$" CHARTER_MEMBER_MARK) != nullptr)
         return REFUSE(node, "write the placeholder " CHARTER_MEMBER_MARK " without a dollar sign");
-    if (mark != NULL)
+    if (mark != nullptr)
         grant.terms.prefix =
             entry_keep(node, mem_printf("%.*s%s%s", (int)(mark - prefix), prefix, member->name,
                                         mark + strlen(CHARTER_MEMBER_MARK)));
@@ -98,11 +98,11 @@ static bool grant_to_each(struct entry node, struct entry names, struct charter_
 {
     const struct charter_member *member = node.charter->members;
     const char *name =
-        entry_n_items(names) == 1 ? value_json_word(entry_item(names, 0).json) : NULL;
+        entry_n_items(names) == 1 ? value_json_word(entry_item(names, 0).json) : nullptr;
 
     if (json_is_null(names.json))
         return REFUSE(names, "is empty; write all, a list of members, or [] for nobody");
-    if (names.json == NULL || (name != NULL && text_eq(name, "all"))) {
+    if (names.json == nullptr || (name != nullptr && text_eq(name, "all"))) {
         for (uint32_t i = 0; i < node.charter->n_members; i++)
             if (!key_is_zero(&member[i].key) && !grant_to(node, &member[i], grant))
                 return false;
@@ -115,14 +115,14 @@ static bool grant_to_each(struct entry node, struct entry names, struct charter_
     return true;
 }
 
-_Static_assert(DEFINITION_LAPSE_MAX_MS == EVENT_TTL_MAX_MS, "all durations have one limit");
+static_assert(DEFINITION_LAPSE_MAX_MS == EVENT_TTL_MAX_MS, "all durations have one limit");
 
 static bool read_duration(struct entry node, uint64_t *ret_ms)
 {
     const char *text = value_json_word(node.json);
 
-    if (node.json == NULL || (text != NULL && quantity_read(text, duration_units, ret_ms) &&
-                              *ret_ms > 0 && *ret_ms <= DEFINITION_LAPSE_MAX_MS))
+    if (node.json == nullptr || (text != nullptr && quantity_read(text, duration_units, ret_ms) &&
+                                 *ret_ms > 0 && *ret_ms <= DEFINITION_LAPSE_MAX_MS))
         return true;
     return REFUSE(node, "must be a duration of at most 365d, such as " QUANTITY_DURATION_FORMS);
 }
@@ -159,7 +159,7 @@ static bool read_named_key(struct entry node, struct charter_grant *grant)
     if (!entry_read_text(node, &text))
         return false;
     const char *key = named_key_text(text),
-               *base = strrchr(key, '/') != NULL ? strrchr(key, '/') + 1 : key;
+               *base = strrchr(key, '/') != nullptr ? strrchr(key, '/') + 1 : key;
     grant->renames = key != text;
     const struct span name = grant->renames
                                  ? span_of(text, (size_t)(key - text) - 1)
@@ -194,9 +194,9 @@ static bool read_readers(struct entry list)
         if (!entry_has_only(row, NAMES("prefix", "keys", "members")) ||
             !entry_read_text(entry_field(row, "prefix"), &grant.terms.prefix))
             return false;
-        if (entry_is_empty(keys) && members.json == NULL)
+        if (entry_is_empty(keys) && members.json == nullptr)
             return REFUSE(row, "needs `keys: [audit.pub, ...]` or `members: [acme, ...]`");
-        if ((members.json != NULL && !grant_to_each(row, members, grant)) ||
+        if ((members.json != nullptr && !grant_to_each(row, members, grant)) ||
             !read_reader_keys(row, keys, grant))
             return false;
     }
@@ -207,8 +207,8 @@ static bool read_reads(struct entry node)
 {
     const char *word = value_json_word(node.json);
 
-    if (node.json != NULL &&
-        (word == NULL || (!text_eq(word, READS_BY_PREFIX) && !text_eq(word, READS_OF_ALL))))
+    if (node.json != nullptr &&
+        (word == nullptr || (!text_eq(word, READS_BY_PREFIX) && !text_eq(word, READS_OF_ALL))))
         return REFUSE(node, "must be " READS_BY_PREFIX " or " READS_OF_ALL
                             "; keys that only read are listed under `readers`");
     node.charter->reads = word;
@@ -251,7 +251,7 @@ static bool read_approvers_by_member(struct entry mapping, struct charter_type *
 
     if (!json_is_object(mapping.json))
         return REFUSE(mapping, "must give each member's approvers, as in {acme: [ann.pub]}");
-    for (void *at = json_object_iter(mapping.json); at != NULL;
+    for (void *at = json_object_iter(mapping.json); at != nullptr;
          at = json_object_iter_next(mapping.json, at)) {
         const struct entry keys = entry_field(mapping, json_object_iter_key(at));
         if (!find_member(keys, keys.name, &member))
@@ -271,11 +271,11 @@ static bool read_voters(struct entry policy, struct charter_type *type)
                        approvers = entry_field(policy, "approvers");
 
     if ((json_object_size(groups.json) == 0 && entry_n_items(approvers) == 0) ||
-        (groups.json != NULL && approvers.json != NULL))
+        (groups.json != nullptr && approvers.json != nullptr))
         return REFUSE(
             policy,
             "needs either `approvers: [ann.pub, ...]` or `groups: {acme: [ann.pub, ...], ...}`");
-    if (groups.json != NULL)
+    if (groups.json != nullptr)
         return read_approvers_by_member(groups, type);
     for (size_t i = 0; i < entry_n_items(approvers); i++) {
         const struct entry entry = entry_item(approvers, i);
@@ -326,11 +326,11 @@ static bool read_type(struct entry node)
 
     if (!add_type(node, node.name, &type))
         return false;
-    if (source != NULL && strpbrk(source, "/.") != NULL)
+    if (source != nullptr && strpbrk(source, "/.") != nullptr)
         source = entry_path_of(node, source);
-    const enum apm_err err = source != NULL
-                                 ? definition_load(source, NULL, &type->definition, &detail)
-                                 : definition_of_json(node.json, NULL, &type->definition, &detail);
+    const enum apm_err err =
+        source != nullptr ? definition_load(source, nullptr, &type->definition, &detail)
+                          : definition_of_json(node.json, nullptr, &type->definition, &detail);
     if (err != APM_OK)
         return REFUSE(node, "%s", detail.text);
     return !definition_is_retired(type->definition) ||
@@ -365,7 +365,7 @@ enum apm_err charter_parse(const char *path, struct span text, struct charter **
                            struct command_error *ret_error)
 {
     struct error_detail detail = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = schema_text_parse(path, text, &json, &detail);
 
     if (err == APM_OK && detail.text[0] != 0) {

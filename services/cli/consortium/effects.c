@@ -3,8 +3,8 @@
 #include "common/platform/json/json_field.h"
 #include "services/cli/output/output_text.h"
 
-#define ROWS_SHOWN_MAX 20u
-#define COLUMNS_MAX 4u
+constexpr unsigned ROWS_SHOWN_MAX = 20;
+constexpr unsigned COLUMNS_MAX = 4;
 
 #define OF_LEASES                                                                                  \
     {"resource", "member", "holder", "capability"}, {"RESOURCE", "MEMBER", "HOLDER", "CAPABILITY"}
@@ -48,8 +48,8 @@ json_t *effects_capability_row(const struct held *held, const char *member)
 json_t *effects_lease_row(const struct held_lease *lease)
 {
     return json_pack("{s:s, s:s, s:s, s:s}", "resource", lease->resource, "member",
-                     lease->payer != NULL ? lease->payer->member : "", "holder", lease->holder,
-                     "capability", lease->payer != NULL ? lease->payer->id : "");
+                     lease->payer != nullptr ? lease->payer->member : "", "holder", lease->holder,
+                     "capability", lease->payer != nullptr ? lease->payer->id : "");
 }
 
 static void add_row(json_t *report, const char *list, json_t *row)
@@ -94,7 +94,7 @@ void effects_add(json_t *report, const struct forecast *forecast, const bool *le
     const struct snapshot *snapshot = forecast->snapshot;
 
     for (size_t i = 0; i < N_ELEMENTS(lists); i++)
-        if (json_object_get(report, lists[i].name) == NULL)
+        if (json_object_get(report, lists[i].name) == nullptr)
             json_set(report, lists[i].name, json_array());
     for (const struct held *held = snapshot->held; held < snapshot->held + snapshot->n_held;
          held++) {
@@ -111,13 +111,13 @@ void effects_add(json_t *report, const struct forecast *forecast, const bool *le
                                        outlook->terms.actors_max});
     }
     for (size_t i = 0; i < snapshot->n_leases; i++)
-        if (forecast->lease_runs_out[i] && (lease_ends == NULL || !lease_ends[i]))
+        if (forecast->lease_runs_out[i] && (lease_ends == nullptr || !lease_ends[i]))
             add_row(report, "unrenewable_leases", effects_lease_row(&snapshot->leases[i]));
 }
 
 static void print_list(const struct list *list, const json_t *rows)
 {
-    const uint32_t n_columns = list->fields[COLUMNS_MAX - 1] != NULL ? COLUMNS_MAX : 3;
+    const uint32_t n_columns = list->fields[COLUMNS_MAX - 1] != nullptr ? COLUMNS_MAX : 3;
     const size_t n = json_array_size(rows);
     struct table table;
 

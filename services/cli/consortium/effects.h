@@ -13,7 +13,7 @@ json_t *effects_capability_row(const struct held *held, const char *member);
 json_t *effects_lease_row(const struct held_lease *lease);
 
 /* Adds what the forecast says to the lists of the report, and makes the lists that it lacks. Leaves
- * out the leases for which `lease_ends` is true; it may be NULL. */
+ * out the leases for which `lease_ends` is true; it may be nullptr. */
 void effects_add(json_t *report, const struct forecast *forecast, const bool *lease_ends);
 
 /* Returns how many rows the report has. */

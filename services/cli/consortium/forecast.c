@@ -8,7 +8,7 @@
 #include "common/pure/event/lease_id.h"
 
 /* What the rest of an amendment and its bundle cost at most. */
-#define OTHER_COST 600u
+constexpr unsigned OTHER_COST = 600;
 
 struct capability_terms forecast_terms(const struct terms *terms, uint64_t expires_ms)
 {
@@ -71,7 +71,7 @@ static void narrow_descendants(const struct forecast *forecast)
     for (size_t i = 0; i < snapshot->n_held; i++) {
         const struct held *parent = snapshot_find(snapshot, snapshot->held[i].parent);
         struct outlook *outlook = &forecast->outlooks[i];
-        if (!snapshot->held[i].is_live || parent == NULL)
+        if (!snapshot->held[i].is_live || parent == nullptr)
             continue;
         const struct outlook *above = forecast_of(forecast, parent);
         if (above->fit == TERMS_EMPTY || above->ends_all_below)
@@ -112,7 +112,7 @@ static bool loses_right(const struct forecast *forecast, const struct held_lease
     const struct snapshot *snapshot = forecast->snapshot;
     bool had_right = false;
 
-    if (lease->payer == NULL || allows_renewal(forecast, lease->payer, lease, true))
+    if (lease->payer == nullptr || allows_renewal(forecast, lease->payer, lease, true))
         return false;
     for (size_t i = 0; i < forecast->n_grants; i++)
         if (key_eq(&forecast->grants[i].holder, &lease->payer->subject) &&
@@ -134,7 +134,7 @@ static bool loses_right(const struct forecast *forecast, const struct held_lease
 }
 
 /* A session that has lost the right for its own name goes on while all its leases fit. `members`
- * lists them by their places in the snapshot, and may be NULL. */
+ * lists them by their places in the snapshot, and may be nullptr. */
 static bool keeps_session(const struct forecast *forecast, const struct held_lease *session,
                           const json_t *members)
 {
@@ -158,7 +158,7 @@ static json_t *group_by_session(const struct snapshot *snapshot)
         const struct hash_text id = hash_to_text(&snapshot->leases[i].session);
         if (hash_is_zero(&snapshot->leases[i].session))
             continue;
-        if (json_object_get(sessions, id.text) == NULL)
+        if (json_object_get(sessions, id.text) == nullptr)
             (void)json_object_set_new(sessions, id.text, json_array());
         (void)json_array_append_new(json_object_get(sessions, id.text),
                                     json_integer((json_int_t)i));

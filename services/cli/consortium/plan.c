@@ -6,7 +6,7 @@
 #include "services/cli/consortium/plan_steps.h"
 
 /* Each lease of a former root or an amended grant takes an act, so one plan ends only so many. */
-#define SINGLE_LEASES_ENDED_MAX 500u
+constexpr unsigned SINGLE_LEASES_ENDED_MAX = 500;
 
 void plan_say(json_t *set, const char *format, ...)
 {
@@ -37,7 +37,7 @@ bool plan_list_has(const struct plan_list *list, const char *item)
 
 bool plan_expels(const struct plan *plan, const char *member)
 {
-    return member[0] != 0 && charter_member(plan->charter, member) == NULL;
+    return member[0] != 0 && charter_member(plan->charter, member) == nullptr;
 }
 
 bool plan_distrusts(const struct plan *plan, const char *member)
@@ -50,16 +50,17 @@ bool plan_keeps_revoked(const struct plan *plan, const struct charter_grant *gra
 {
     const struct held_type *policy = snapshot_type(plan->snapshot, grant->terms.prefix);
 
-    if (grant->kind != GRANT_SEAT || policy == NULL || definition_is_retired(policy->definition) ||
+    if (grant->kind != GRANT_SEAT || policy == nullptr ||
+        definition_is_retired(policy->definition) ||
         definition_find_approver(policy->definition, &grant->key) == DEFINITION_UNKNOWN)
         return false;
     for (uint32_t i = 0; i < plan->options->n_reinstated; i++)
         if (key_eq(&plan->options->reinstated[i], &grant->key))
             return false;
     const struct held *seat = snapshot_seat(plan->snapshot, grant->terms.prefix, holder);
-    if (seat == NULL) /* its holder has rotated again since it ended, or is no actor any more */
+    if (seat == nullptr) /* its holder has rotated again since it ended, or is no actor any more */
         seat = snapshot_seat(plan->snapshot, grant->terms.prefix, &grant->key);
-    return seat != NULL && !seat->is_live;
+    return seat != nullptr && !seat->is_live;
 }
 
 /* ---- leases that end one by one ---- */
@@ -94,7 +95,7 @@ static bool plan_leases(struct plan *plan)
 
     for (size_t i = 0; i < snapshot->n_leases; i++) {
         const struct held_lease *lease = &snapshot->leases[i];
-        if (lease->payer == NULL)
+        if (lease->payer == nullptr)
             continue;
         plan->lease_ends[i] = plan_fate(plan, lease->payer)->loses_leases;
         const bool is_of_root = lease->payer->depth == 0;

@@ -69,12 +69,12 @@ void plan_amendments(struct plan *plan, const struct held *const *served_by)
 
     for (uint32_t i = 0; i < charter->n_grants; i++)
         n_narrowings +=
-            served_by[i] != NULL && could_narrow(served_by[i], &charter->grants[i].terms);
+            served_by[i] != nullptr && could_narrow(served_by[i], &charter->grants[i].terms);
     const uint64_t share = block_cost_max / 3 / COST_OF_DESCENDANT / max_u64(n_narrowings, 1);
     for (uint32_t i = 0; i < charter->n_grants; i++) {
         const struct held *branch = served_by[i];
         const struct terms *wanted = &charter->grants[i].terms;
-        if (branch == NULL || (branch->expires_ms == 0 && terms_eq(&branch->terms, wanted)))
+        if (branch == nullptr || (branch->expires_ms == 0 && terms_eq(&branch->terms, wanted)))
             continue;
         const uint64_t needed = narrows(branch, wanted) ? branch->n_below : 0;
         const uint64_t paid =

@@ -10,11 +10,11 @@
 #include "services/cli/consortium/plan_steps.h"
 
 /* So much of a prefix goes into a new capability's id. */
-#define ID_LABEL_MAX 18
+constexpr int ID_LABEL_MAX = 18;
 
 struct matching {
     struct plan *plan;
-    const struct held **served_by; /* by grant of the file; NULL: it has to be made */
+    const struct held **served_by; /* by grant of the file; nullptr: it has to be made */
     json_t *listed;                /* by key in hex: its member in the file */
     json_t *workers;               /* by key in hex: the id of a delegation that it keeps */
     json_t *new_ids, *named;       /* sets */
@@ -57,17 +57,17 @@ static void match(const struct matching *matching, uint32_t i, enum likeness lik
 {
     const struct plan *plan = matching->plan;
     const struct charter_grant *grant = &plan->charter->grants[i];
-    const struct held *best = NULL;
+    const struct held *best = nullptr;
 
     for (size_t k = 0; k < plan->snapshot->n_branches; k++) {
         const struct held *branch = &plan->snapshot->branches[k];
         if (may_serve(plan, branch, i) && (likeness == SAME || branch->member[0] != 0) &&
             compare_terms(branch, &grant->terms) == likeness &&
-            (best == NULL || branch->n_below > best->n_below))
+            (best == nullptr || branch->n_below > best->n_below))
             best = branch;
     }
     matching->served_by[i] = best;
-    if (best != NULL)
+    if (best != nullptr)
         *plan_fate(plan, best) = (struct fate){.member = grant->member, .is_wanted = true};
 }
 
@@ -108,7 +108,7 @@ static void match_all(const struct matching *matching)
                                       json_string(plan->charter->grants[i].member));
     for (enum likeness likeness = SAME; likeness >= least; likeness--)
         for (uint32_t i = 0; i < plan->charter->n_grants; i++)
-            if (matching->served_by[i] == NULL)
+            if (matching->served_by[i] == nullptr)
                 match(matching, i, likeness);
     for (size_t k = 0; least != SAME && k < plan->snapshot->n_branches; k++)
         keep_if_covered(matching, &plan->snapshot->branches[k]);
@@ -139,7 +139,7 @@ static void inherit_fate(const struct plan *plan, const struct held *held)
 {
     const struct held *parent = snapshot_find(plan->snapshot, held->parent);
 
-    if (parent != NULL)
+    if (parent != nullptr)
         *plan_fate(plan, held) = *plan_fate(plan, parent);
 }
 
@@ -163,7 +163,7 @@ static void settle_delegation(const struct matching *matching, const struct held
         plan_say(plan->warnings, "%s is revoked, because it gives %s power over a key of %s",
                  held->id, fate->member, listed);
         add_revocation(plan, held, plan->options->releases_leases);
-    } else if (other == NULL) {
+    } else if (other == nullptr) {
         (void)json_object_set_new(matching->workers, key.text, json_string(held->id));
     } else if (!text_eq(plan_fate(plan, other)->member, fate->member)) {
         plan_say(plan->warnings,
@@ -178,8 +178,8 @@ static const char *member_of_key(const struct matching *matching, const struct k
     const struct held *work =
         snapshot_find(matching->plan->snapshot, json_text(matching->workers, key_hex(key).text));
 
-    return work != NULL ? plan_fate(matching->plan, work)->member
-                        : json_text(matching->listed, key_hex(key).text);
+    return work != nullptr ? plan_fate(matching->plan, work)->member
+                           : json_text(matching->listed, key_hex(key).text);
 }
 
 static void end_branch(const struct matching *matching, const struct held *branch)
@@ -200,7 +200,7 @@ static void end_branch(const struct matching *matching, const struct held *branc
 
 static bool is_below_wanted(const struct plan *plan, const struct held *held)
 {
-    return held->branch != NULL && plan_fate(plan, held->branch)->is_wanted;
+    return held->branch != nullptr && plan_fate(plan, held->branch)->is_wanted;
 }
 
 /* Parents precede their children in the snapshot. */
@@ -238,7 +238,7 @@ static void choose_id(const struct matching *matching, const struct charter_gran
                                                : "");
 
     for (uint32_t n = 2;
-         snapshot_find(matching->plan->snapshot, id) != NULL || json_flag(matching->new_ids, id);
+         snapshot_find(matching->plan->snapshot, id) != nullptr || json_flag(matching->new_ids, id);
          n++)
         (void)snprintf(id + size, ID_BYTES_MAX + 1 - (size_t)size, ".%u", n);
     plan_say(matching->new_ids, "%s", id);
@@ -269,7 +269,7 @@ static void make_grant(const struct matching *matching, const struct charter_gra
                      .CapabilityAmended = {log_text(id),
                                            .lease_ttl_max_ms = grant->terms.lease_ttl_max_ms}});
     forecast_grant(&matching->plan->forecast, holder, &grant->terms);
-    if (grant->kind == GRANT_SEAT && policy != NULL &&
+    if (grant->kind == GRANT_SEAT && policy != nullptr &&
         definition_find_approver(policy->definition, &grant->key) != DEFINITION_UNKNOWN)
         plan_say(
             matching->plan->warnings,
@@ -301,7 +301,7 @@ static void provide(const struct matching *matching, uint32_t i)
                  grant->place, key_hex(&grant->key).text);
         return;
     }
-    if (branch == NULL)
+    if (branch == nullptr)
         make_grant(matching, grant, holder);
     else if (!text_eq(branch->member, grant->member) || !key_eq(&branch->subject, holder))
         assign(plan, branch, grant->member, holder);
@@ -336,7 +336,7 @@ static bool check_named_capabilities(struct plan *plan)
 
     for (uint32_t i = 0; i < ids->n; i++) {
         const struct held *held = snapshot_find(plan->snapshot, ids->items[i]);
-        if (held == NULL || !held->is_live)
+        if (held == nullptr || !held->is_live)
             return plan_refuse_option(plan, "--end-capability", ids->items[i],
                                       "no live capability has this id");
         if (held->depth < 2)

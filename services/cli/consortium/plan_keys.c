@@ -17,7 +17,7 @@ static bool is_replaced(const struct plan *plan, const char *member)
 static bool check_listed(struct plan *plan, const char *option, const struct plan_list *members)
 {
     for (uint32_t i = 0; i < members->n; i++) {
-        if (charter_member(plan->charter, members->items[i]) == NULL)
+        if (charter_member(plan->charter, members->items[i]) == nullptr)
             return plan_refuse_option(plan, option, members->items[i],
                                       "the file has no such member");
         if (members != &plan->options->stolen &&
@@ -31,7 +31,7 @@ static bool check_listed(struct plan *plan, const char *option, const struct pla
 static bool check_member(struct plan *plan, const struct charter_member *member)
 {
     const struct key holder = snapshot_holder(plan->snapshot, &member->key);
-    const struct held *other = NULL;
+    const struct held *other = nullptr;
 
     if (key_is_zero(&member->key))
         return true;
@@ -52,7 +52,7 @@ static bool check_member(struct plan *plan, const struct charter_member *member)
             return true;
         other = branch;
     }
-    if (other == NULL || is_replaced(plan, member->name))
+    if (other == nullptr || is_replaced(plan, member->name))
         return true;
     (void)PLAN_REFUSE(plan, member->place, "this is not the member's present key, which is %s",
                       key_hex(&other->subject).text);

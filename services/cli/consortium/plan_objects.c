@@ -10,8 +10,8 @@
 #include "services/cli/consortium/plan_steps.h"
 
 /* With the longest names, so many deletions fit into one act, and into one proposal. */
-#define OBJECTS_OF_ACT_MAX 64u
-#define OBJECTS_RELEASED_MAX 1000u
+constexpr unsigned OBJECTS_OF_ACT_MAX = 64;
+constexpr unsigned OBJECTS_RELEASED_MAX = 1000;
 
 /* The keys in hex that hold a capability after the plan, as a new set. */
 static json_t *remaining_keys(const struct plan *plan)
@@ -71,7 +71,7 @@ static void delete_objects(struct plan *plan)
         if (plan->object_fates[i] != OBJECT_ENDS)
             continue;
         const bool may_change =
-            (object->awaits_creator && charter_member(plan->charter, object->member) == NULL) ||
+            (object->awaits_creator && charter_member(plan->charter, object->member) == nullptr) ||
             plan_list_has(&plan->options->objects, object->name);
         edits->list[edits->n++] =
             (struct object_edit){.action = OBJECT_COMPARE,

@@ -49,7 +49,7 @@ bool plan_reads(struct plan *plan)
     const struct charter *charter = plan->charter;
     const bool was_by_prefix = plan->snapshot->reads_by_prefix;
     const bool is_by_prefix =
-        charter->reads != NULL ? text_eq(charter->reads, READS_BY_PREFIX) : was_by_prefix;
+        charter->reads != nullptr ? text_eq(charter->reads, READS_BY_PREFIX) : was_by_prefix;
 
     if (is_by_prefix && plan->snapshot->rules < RULES_PREFIX_READS) {
         (void)PLAN_REFUSE(plan, "reads", "reads by prefix need version %u of the rules",

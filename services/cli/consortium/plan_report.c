@@ -8,7 +8,7 @@ static json_t *list_of(json_t *set)
 {
     json_t *list = json_array();
 
-    for (void *at = json_object_iter(set); at != NULL; at = json_object_iter_next(set, at))
+    for (void *at = json_object_iter(set); at != nullptr; at = json_object_iter_next(set, at))
         (void)json_array_append_new(list, json_string(json_object_iter_key(at)));
     return list;
 }
@@ -29,8 +29,8 @@ static json_t *ending_capabilities(const struct plan *plan)
 /* Was the lease taken with a former root key, or below a grant that the file does not have? */
 static bool is_left_over(const struct plan *plan, const struct held *payer)
 {
-    return payer != NULL && (payer->depth == 0 || plan_fate(plan, payer)->is_revoked ||
-                             (payer->branch != NULL && !payer->branch->is_live));
+    return payer != nullptr && (payer->depth == 0 || plan_fate(plan, payer)->is_revoked ||
+                                (payer->branch != nullptr && !payer->branch->is_live));
 }
 
 static json_t *list_leases(const struct plan *plan, bool wants_ending)
@@ -84,7 +84,7 @@ json_t *plan_json(const struct plan *plan)
 
 static void print_set(FILE *file, const char *label, json_t *set)
 {
-    for (void *at = json_object_iter(set); at != NULL; at = json_object_iter_next(set, at))
+    for (void *at = json_object_iter(set); at != nullptr; at = json_object_iter_next(set, at))
         (void)fprintf(file, "%s%s\n", label, json_object_iter_key(at));
     (void)fflush(file);
 }

@@ -10,7 +10,7 @@
 
 bool plan_keys(struct plan *plan);
 bool plan_grants(struct plan *plan);
-/* A part of plan_grants. `served_by` has the branch for each grant of the file, or NULL. */
+/* A part of plan_grants. `served_by` has the branch for each grant of the file, or nullptr. */
 void plan_amendments(struct plan *plan, const struct held *const *served_by);
 bool plan_objects(struct plan *plan);
 bool plan_types(struct plan *plan);

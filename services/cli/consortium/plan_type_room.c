@@ -29,16 +29,16 @@ static struct load present_load(const struct plan *plan)
     return load;
 }
 
-/* Adds the version to the load. False: there is no room. `present` may be NULL. */
+/* Adds the version to the load. False: there is no room. `present` may be nullptr. */
 static bool add_version(const struct plan *plan, const struct definition *present,
                         const struct definition *next, struct load *load)
 {
     const bool retires = definition_is_retired(next);
-    const bool is_no_heavier = present != NULL && !definition_is_retired(present) &&
+    const bool is_no_heavier = present != nullptr && !definition_is_retired(present) &&
                                definition_weight(next) <= definition_weight(present) +
                                                               (retires ? TYPE_RETIREMENT_BYTES : 0);
 
-    if (are_endless(plan) && present != NULL) {
+    if (are_endless(plan) && present != nullptr) {
         load->n_versions--;
         load->n_bytes -= definition_weight(present);
     }
@@ -80,13 +80,13 @@ static bool check_version(struct plan *plan, const struct payload_SchemaRegister
                           struct load *load)
 {
     char prefix[EVENT_RESOURCE_MAX + 1];
-    struct definition *next = NULL;
+    struct definition *next = nullptr;
 
     MUST(span_to_text(asked->resource, prefix, sizeof(prefix)) &&
-         definition_of_bytes(asked->definition, &next, NULL) == APM_OK);
+         definition_of_bytes(asked->definition, &next, nullptr) == APM_OK);
     const struct held_type *present = snapshot_type(plan->snapshot, prefix);
     const bool has_room =
-        add_version(plan, present != NULL ? present->definition : NULL, next, load);
+        add_version(plan, present != nullptr ? present->definition : nullptr, next, load);
     definition_free(next);
     return has_room || refuse_version(plan, prefix, load);
 }

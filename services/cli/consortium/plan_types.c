@@ -6,13 +6,13 @@
 #include "common/platform/schema/definition_retire.h"
 
 /* A retirement takes a tenth of what a proposal may cost. */
-#define TYPES_RELEASED_MAX 6u
+constexpr unsigned TYPES_RELEASED_MAX = 6;
 
 static void add_version(struct plan *plan, const char *prefix, const struct definition *wanted,
                         bool is_breaking)
 {
     const struct held_type *present = snapshot_type(plan->snapshot, prefix);
-    const struct hash replaces = present != NULL
+    const struct hash replaces = present != nullptr
                                      ? definition_digest(definition_bytes(present->definition))
                                      : (struct hash){{0}};
 
@@ -30,7 +30,7 @@ static void add_version(struct plan *plan, const char *prefix, const struct defi
 static bool is_to_retire(const struct plan *plan, const struct held_type *type)
 {
     return !definition_is_retired(type->definition) &&
-           charter_type(plan->charter, type->prefix) == NULL &&
+           charter_type(plan->charter, type->prefix) == nullptr &&
            (type->is_of_t0 || plan_list_has(&plan->options->types, type->prefix));
 }
 
@@ -40,7 +40,7 @@ static bool is_left_behind(const struct plan *plan, const struct held_type *type
     bool is_found = false;
 
     if (!plan->options->releases_objects || definition_is_retired(type->definition) ||
-        charter_type(plan->charter, type->prefix) != NULL)
+        charter_type(plan->charter, type->prefix) != nullptr)
         return false;
     for (uint32_t i = 0; i < plan->charter->n_grants; i++)
         if (plan->charter->grants[i].member[0] != 0 &&
@@ -69,7 +69,7 @@ static bool retire(struct plan *plan, const struct held_type *type)
 static void warn_if_left_over(struct plan *plan, const struct held_type *type)
 {
     if (definition_is_retired(type->definition) ||
-        charter_type(plan->charter, type->prefix) != NULL)
+        charter_type(plan->charter, type->prefix) != nullptr)
         return;
     for (uint32_t i = 0; i < plan->charter->n_grants; i++) {
         const struct charter_grant *grant = &plan->charter->grants[i];
@@ -94,7 +94,7 @@ static struct key key_to_list(const struct plan *plan, const struct held_type *p
 {
     const struct key holder = snapshot_holder(plan->snapshot, key);
 
-    if (present == NULL || key_eq(&holder, key))
+    if (present == nullptr || key_eq(&holder, key))
         return holder;
     const struct definition_approvers listed = definition_approvers(present->definition);
     for (uint32_t i = 0; i < listed.n_keys; i++) {
@@ -111,7 +111,8 @@ static bool put_in_force(struct plan *plan, const struct charter_type *type,
     const struct held_type *present = snapshot_type(plan->snapshot, type->prefix);
     struct schema_fault fault;
 
-    if (present != NULL && span_eq(definition_bytes(present->definition), definition_bytes(wanted)))
+    if (present != nullptr &&
+        span_eq(definition_bytes(present->definition), definition_bytes(wanted)))
         return true;
     for (size_t i = 0; i < plan->snapshot->n_types; i++) {
         const struct held_type *other = &plan->snapshot->types[i];
@@ -123,7 +124,7 @@ static bool put_in_force(struct plan *plan, const struct charter_type *type,
                                other->prefix);
     }
     const bool is_breaking =
-        present != NULL && !definition_is_compatible(present->definition, wanted, &fault);
+        present != nullptr && !definition_is_compatible(present->definition, wanted, &fault);
     if (is_breaking && !plan->options->allows_breaking)
         return PLAN_REFUSE(
             plan, type->place,
@@ -137,7 +138,7 @@ static bool put_policy_in_force(struct plan *plan, const struct charter_type *ty
 {
     struct policy_form form = type->policy;
     struct error_detail detail = {""};
-    struct definition *wanted = NULL;
+    struct definition *wanted = nullptr;
 
     for (uint32_t i = 0; i < form.n; i++)
         form.keys[i] =
@@ -156,11 +157,11 @@ bool plan_types(struct plan *plan)
     bool is_good = true;
 
     for (uint32_t i = 0; i < named->n; i++) {
-        if (snapshot_type(plan->snapshot, named->items[i]) == NULL)
+        if (snapshot_type(plan->snapshot, named->items[i]) == nullptr)
             return plan_refuse_option(
                 plan, "--retire", named->items[i],
                 "no type has exactly this prefix; `apm2 schema list` shows them");
-        if (charter_type(plan->charter, named->items[i]) != NULL)
+        if (charter_type(plan->charter, named->items[i]) != nullptr)
             return plan_refuse_option(plan, "--retire", named->items[i],
                                       "remove it from the file too");
     }
@@ -177,8 +178,8 @@ bool plan_types(struct plan *plan)
     }
     for (uint32_t i = 0; is_good && i < plan->charter->n_types; i++) {
         const struct charter_type *type = &plan->charter->types[i];
-        is_good = type->definition != NULL ? put_in_force(plan, type, type->definition)
-                                           : put_policy_in_force(plan, type);
+        is_good = type->definition != nullptr ? put_in_force(plan, type, type->definition)
+                                              : put_policy_in_force(plan, type);
     }
     return is_good;
 }

@@ -36,8 +36,8 @@ static bool others_suffice(const struct policy_form *policy, uint32_t absent)
     return n_votes >= policy->need;
 }
 
-/* The first member without whose approvers, and those in `barred`, no request passes. NULL: there
- * is none, or it has all the approvers, so that the policy is meant to be its decision. */
+/* The first member without whose approvers, and those in `barred`, no request passes. nullptr:
+ * there is none, or it has all the approvers, so that the policy is meant to be its decision. */
 static const char *find_needed_member(const struct charter *charter,
                                       const struct charter_type *type, uint32_t barred)
 {
@@ -49,7 +49,7 @@ static const char *find_needed_member(const struct charter *charter,
         if (count_bits(own) < type->policy.n && !others_suffice(&type->policy, own | barred))
             return seat->member;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Without the requester's own votes, the remaining approvers may be too few. */
@@ -68,8 +68,8 @@ static void warn_of_exclusions(struct plan *plan, const struct charter_type *typ
                      "%s: no request of %s can be approved, because `own_member: false` leaves "
                      "fewer than %u votes",
                      type->place, asker->member, type->policy.need);
-        } else if (barred != 0 && !has_warned && find_needed_member(charter, type, 0) == NULL &&
-                   find_needed_member(charter, type, barred) != NULL) {
+        } else if (barred != 0 && !has_warned && find_needed_member(charter, type, 0) == nullptr &&
+                   find_needed_member(charter, type, barred) != nullptr) {
             plan_say(plan->warnings,
                      "%s: a request of %s needs the yes of %s, which therefore has a veto; lower "
                      "`need`, or add approvers",
@@ -83,7 +83,7 @@ static void warn_of_policy(struct plan *plan, const struct charter_type *type)
 {
     const char *needed = find_needed_member(plan->charter, type, 0);
 
-    if (needed != NULL)
+    if (needed != nullptr)
         plan_say(plan->warnings,
                  "%s: every request needs the yes of %s, which therefore has a veto; unless that "
                  "is intended, lower `need` or add approvers",
@@ -113,6 +113,6 @@ void plan_warn_of_vetoes(struct plan *plan)
 {
     for (uint32_t i = 0; i < plan->charter->n_types; i++) {
         const struct charter_type *type = &plan->charter->types[i];
-        (type->definition == NULL ? warn_of_policy : warn_of_type)(plan, type);
+        (type->definition == nullptr ? warn_of_policy : warn_of_type)(plan, type);
     }
 }

@@ -114,32 +114,32 @@ static void warn_of_cluster(struct plan *plan)
 
 static const struct {
     const char *right;
-    const char *harm; /* below a shared prefix; NULL: none */
+    const char *harm; /* below a shared prefix; nullptr: none */
 } known_rights[] = {
     {"object/write", "overwrite and delete the others' values that have no lease or type"},
     {"schema/register", "claim names with a type or policy of its own"},
     {"observe/remove", "remove the others' observations"},
-    {"observe/put", NULL},
-    {"observe/*", NULL},
-    {"object/*", NULL},
-    {"schema/*", NULL},
-    {"lease/issue", NULL},
-    {"lease/renew", NULL},
-    {"lease/release", NULL},
-    {"lease/*", NULL},
-    {"capability/grant", NULL},
-    {"capability/delegate", NULL},
-    {"capability/revoke", NULL},
-    {"capability/*", NULL},
-    {"key/rotate", NULL},
-    {"key/*", NULL},
-    {RIGHT_TO_READ, NULL},
+    {"observe/put", nullptr},
+    {"observe/*", nullptr},
+    {"object/*", nullptr},
+    {"schema/*", nullptr},
+    {"lease/issue", nullptr},
+    {"lease/renew", nullptr},
+    {"lease/release", nullptr},
+    {"lease/*", nullptr},
+    {"capability/grant", nullptr},
+    {"capability/delegate", nullptr},
+    {"capability/revoke", nullptr},
+    {"capability/*", nullptr},
+    {"key/rotate", nullptr},
+    {"key/*", nullptr},
+    {RIGHT_TO_READ, nullptr},
 };
 
 /* Types bring rights of their own, so an unknown one is no error. */
 static void warn_of_spelling(struct plan *plan, const char *place, struct right right)
 {
-    const char *meant = NULL;
+    const char *meant = nullptr;
     uint32_t least = UINT32_MAX;
     char text[ID_BYTES_MAX + 1];
 
@@ -160,7 +160,7 @@ static void warn_of_spelling(struct plan *plan, const char *place, struct right 
                  "%s: %s is no built-in right; every grant lets its key read its prefix, and keys "
                  "that only read are listed under `readers`",
                  place, text);
-    else if (meant != NULL)
+    else if (meant != nullptr)
         plan_say(plan->warnings, "%s: %s is no built-in right; did you mean %s?", place, text,
                  meant);
 }
@@ -176,7 +176,7 @@ static void warn_of_rights(struct plan *plan, const struct charter_grant *grant)
                  "%s: %s gets %s on ALL NAMES, so no member has a private prefix, and it can take "
                  "every free name",
                  grant->place, grant->member, grant->terms.rights);
-    for (size_t i = 0; grant->kind == GRANT_SHARED && known_rights[i].harm != NULL; i++)
+    for (size_t i = 0; grant->kind == GRANT_SHARED && known_rights[i].harm != nullptr; i++)
         if (terms_allow(&grant->terms, known_rights[i].right))
             plan_say(plan->warnings, "%s: with %s, a member can %s", grant->place,
                      known_rights[i].right, known_rights[i].harm);
@@ -225,7 +225,7 @@ static void note_admission(struct plan *plan, const struct charter_grant *grant)
 static void warn_of_return(struct plan *plan, const struct charter_grant *grant,
                            const struct key *holder)
 {
-    const struct held *ended = NULL;
+    const struct held *ended = nullptr;
 
     for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
         const struct held *branch = &plan->snapshot->branches[i];
@@ -236,7 +236,7 @@ static void warn_of_return(struct plan *plan, const struct charter_grant *grant,
             return;
         ended = branch;
     }
-    if (ended != NULL && !plan_keeps_revoked(plan, grant, holder))
+    if (ended != nullptr && !plan_keeps_revoked(plan, grant, holder))
         plan_say(
             plan->warnings,
             "the key %s was REVOKED before (%s), and gets rights again; is the file out of date?",
@@ -252,7 +252,7 @@ static void warn_of_members(struct plan *plan)
             note_admission(plan, &charter->grants[i]);
         warn_of_return(plan, &charter->grants[i], &plan->holders[i]);
     }
-    if (charter->private_key_place != NULL)
+    if (charter->private_key_place != nullptr)
         plan_say(plan->warnings,
                  "%s names a private key, which only its owner should have; `apm2 key public` "
                  "prints the public half",

@@ -5,7 +5,7 @@
 #include "common/platform/json/json_field.h"
 
 /* More than the former keys that a cluster remembers of one actor. */
-#define ROTATIONS_FOLLOWED_MAX 16u
+constexpr unsigned ROTATIONS_FOLLOWED_MAX = 16;
 
 void snapshot_release(struct snapshot *snapshot)
 {
@@ -42,7 +42,7 @@ void snapshot_link(struct snapshot *snapshot)
     for (size_t i = 0; i < snapshot->n_held; i++) {
         struct held *held = &snapshot->held[i];
         const struct held *parent = snapshot_find(snapshot, held->parent);
-        held->branch = parent != NULL ? parent->branch : NULL;
+        held->branch = parent != nullptr ? parent->branch : nullptr;
         if (held->depth == 1)
             held->branch = held;
         if (held->depth == 1 && snapshot->n_branches++ == 0)
@@ -55,7 +55,7 @@ const struct held *snapshot_find(const struct snapshot *snapshot, const char *id
 {
     const json_t *place = json_object_get(snapshot->index, id);
 
-    return place != NULL ? &snapshot->held[json_integer_value(place)] : NULL;
+    return place != nullptr ? &snapshot->held[json_integer_value(place)] : nullptr;
 }
 
 const struct held_type *snapshot_type(const struct snapshot *snapshot, const char *prefix)
@@ -63,15 +63,15 @@ const struct held_type *snapshot_type(const struct snapshot *snapshot, const cha
     for (size_t i = 0; i < snapshot->n_types; i++)
         if (text_eq(snapshot->types[i].prefix, prefix))
             return &snapshot->types[i];
-    return NULL;
+    return nullptr;
 }
 
 const struct held *snapshot_seat(const struct snapshot *snapshot, const char *prefix,
                                  const struct key *key)
 {
-    const struct held *seat = NULL;
+    const struct held *seat = nullptr;
 
-    for (size_t i = 0; i < snapshot->n_branches && (seat == NULL || !seat->is_live); i++) {
+    for (size_t i = 0; i < snapshot->n_branches && (seat == nullptr || !seat->is_live); i++) {
         const struct held *branch = &snapshot->branches[i];
         if ((key_eq(&branch->subject, key) || key_eq(&branch->approved_key, key)) &&
             !key_is_zero(key) && terms_are_seat(&branch->terms) &&
@@ -84,7 +84,7 @@ const struct held *snapshot_seat(const struct snapshot *snapshot, const char *pr
 const char *snapshot_member(const struct snapshot *snapshot, const struct key *key)
 {
     for (const struct held *held = snapshot->held; held < snapshot->held + snapshot->n_held; held++)
-        if (held->is_live && held->branch != NULL && held->branch->member[0] != 0 &&
+        if (held->is_live && held->branch != nullptr && held->branch->member[0] != 0 &&
             key_eq(&held->subject, key))
             return held->branch->member;
     return json_text(json_object_get(snapshot->key_members, key_hex(key).text), "member");
@@ -95,7 +95,7 @@ const char *snapshot_name(const struct snapshot *snapshot, const struct key *key
     return json_text(snapshot->names, key_hex(key).text);
 }
 
-/* The present holder of a live branch that has or had this key; NULL: there is none. */
+/* The present holder of a live branch that has or had this key; nullptr: there is none. */
 static const struct key *live_holder(const struct snapshot *snapshot, const struct key *key)
 {
     for (size_t i = 0; i < snapshot->n_branches; i++) {
@@ -104,7 +104,7 @@ static const struct key *live_holder(const struct snapshot *snapshot, const stru
             (key_eq(&branch->approved_key, key) || key_eq(&branch->subject, key)))
             return &branch->subject;
     }
-    return NULL;
+    return nullptr;
 }
 
 static const struct key *remembered_successor(const struct snapshot *snapshot,
@@ -113,7 +113,7 @@ static const struct key *remembered_successor(const struct snapshot *snapshot,
     for (size_t i = 0; i < snapshot->n_rotations; i++)
         if (key_eq(&snapshot->rotations[i].from, key))
             return &snapshot->rotations[i].to;
-    return NULL;
+    return nullptr;
 }
 
 /* An ended branch still tells of a rotation after the cluster has forgotten the actor. */
@@ -123,7 +123,7 @@ static const struct key *past_successor(const struct snapshot *snapshot, const s
         if (key_eq(&snapshot->branches[i].approved_key, key) &&
             !key_eq(&snapshot->branches[i].subject, key))
             return &snapshot->branches[i].subject;
-    return NULL;
+    return nullptr;
 }
 
 struct key snapshot_holder(const struct snapshot *snapshot, const struct key *key)
@@ -132,13 +132,13 @@ struct key snapshot_holder(const struct snapshot *snapshot, const struct key *ke
 
     for (uint32_t i = 0; i < ROTATIONS_FOLLOWED_MAX && !key_is_zero(key); i++) {
         const struct key *holder = live_holder(snapshot, key);
-        if (holder != NULL)
+        if (holder != nullptr)
             return *holder;
         const struct key *remembered = remembered_successor(snapshot, key);
-        const struct key *next = remembered != NULL ? remembered : past_successor(snapshot, key);
-        if (next == NULL)
+        const struct key *next = remembered != nullptr ? remembered : past_successor(snapshot, key);
+        if (next == nullptr)
             return is_current ? *key : (struct key){{0}};
-        is_current = remembered != NULL;
+        is_current = remembered != nullptr;
         key = next;
     }
     return (struct key){{0}};
@@ -154,5 +154,5 @@ bool snapshot_is_first_key(const struct snapshot *snapshot, const struct key *ke
             return false;
     for (size_t i = 0; i < snapshot->n_branches; i++)
         is_approved |= key_eq(&snapshot->branches[i].approved_key, key);
-    return is_approved && remembered_successor(snapshot, key) != NULL;
+    return is_approved && remembered_successor(snapshot, key) != nullptr;
 }

@@ -24,12 +24,12 @@ struct held {
     uint64_t n_leases, n_below; /* with all below it; released leases do not count */
     const char *member;         /* "": none */
     struct key approved_key;    /* of a branch: the key that T0 gave it to; zero: T0 did not */
-    const struct held *branch;  /* above it, or itself; NULL: none is known */
+    const struct held *branch;  /* above it, or itself; nullptr: none is known */
 };
 
 struct held_lease {
     const char *resource, *holder;
-    const struct held *payer; /* NULL: it was granted after the capabilities were read */
+    const struct held *payer; /* nullptr: it was granted after the capabilities were read */
     struct hash id, session;  /* zero: it has no session */
     struct key issuer;
     uint64_t ttl_ms; /* that it, or its session, got the last time */
@@ -99,19 +99,19 @@ enum snapshot_extent {
 
 /* f + 1 validators confirm the reads if an actor's key is at hand. Release the snapshot also after
  * a failure. */
-WARN_UNUSED enum apm_err snapshot_read(const struct invocation *invocation, const char *space,
-                                       enum snapshot_extent extent, struct snapshot *snapshot,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err snapshot_read(const struct invocation *invocation, const char *space,
+                                         enum snapshot_extent extent, struct snapshot *snapshot,
+                                         struct command_error *ret_error);
 /* Asks for which member the key works. A partial snapshot does not show that otherwise. */
-WARN_UNUSED enum apm_err snapshot_read_member(const struct invocation *invocation,
-                                              const struct key *key, struct snapshot *snapshot,
-                                              struct command_error *ret_error);
+[[nodiscard]] enum apm_err snapshot_read_member(const struct invocation *invocation,
+                                                const struct key *key, struct snapshot *snapshot,
+                                                struct command_error *ret_error);
 void snapshot_release(struct snapshot *snapshot);
 
 /* Sorts `held`, and finds the branches. */
 void snapshot_link(struct snapshot *snapshot);
 
-/* NULL: there is none. */
+/* nullptr: there is none. */
 const struct held *snapshot_find(const struct snapshot *snapshot, const char *id);
 const struct held_type *snapshot_type(const struct snapshot *snapshot, const char *prefix);
 /* The branch that gives the key a vote at this prefix, or else one that did. The key may be its

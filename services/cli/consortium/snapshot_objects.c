@@ -49,7 +49,7 @@ struct collection {
 
 static bool waits_for_creator(const struct snapshot *snapshot, const struct apm2_object *object)
 {
-    for (size_t i = 0; object->state != NULL && i < snapshot->n_types; i++)
+    for (size_t i = 0; object->state != nullptr && i < snapshot->n_types; i++)
         if (prefix_covers(snapshot->types[i].prefix, object->name))
             return awaits_creator(snapshot->types[i].definition, object->state);
     return false;
@@ -73,7 +73,7 @@ static void take(const struct collection *collection, const struct apm2_objects 
                                      .member = "",
                                      .payer = "",
                                      .revision = object->revision,
-                                     .has_lease = object->lease != NULL,
+                                     .has_lease = object->lease != nullptr,
                                      .created = object->created_revision,
                                      .awaits_creator = waits};
         memcpy(held->creator.b, object->creator, sizeof(held->creator.b));
@@ -84,7 +84,7 @@ static bool list(const struct collection *collection, struct apm2_selection sele
                  bool takes_all)
 {
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     selection.size = sizeof(selection);
     selection.space = collection->snapshot->space;
@@ -109,7 +109,7 @@ static bool list(const struct collection *collection, struct apm2_selection sele
 static bool read_members(const struct invocation *invocation, struct snapshot *snapshot,
                          size_t *next, struct command_error *error)
 {
-    json_t *names = json_array(), *answer = NULL;
+    json_t *names = json_array(), *answer = nullptr;
     const size_t first = *next;
 
     for (size_t size = 0; *next < snapshot->n_objects && size < NAMES_BYTES_MAX &&
@@ -120,7 +120,8 @@ static bool read_members(const struct invocation *invocation, struct snapshot *s
     }
     json_t *args = json_pack("{s:s, s:o, s:b}", "namespace", snapshot->space, "resources", names,
                              "payers", true);
-    const struct reading reading = {.invocation = invocation, .request = {NULL, "creator", args}};
+    const struct reading reading = {.invocation = invocation,
+                                    .request = {nullptr, "creator", args}};
     const bool is_read = read_quietly(reading, &answer, error) == APM_OK;
     for (size_t i = first; is_read && i < *next; i++) {
         struct held_object *object = &snapshot->objects[i];
@@ -136,7 +137,7 @@ static bool read_members(const struct invocation *invocation, struct snapshot *s
 
 static bool is_of_expelled(const struct charter *charter, const struct held *branch)
 {
-    return branch->member[0] != 0 && charter_member(charter, branch->member) == NULL;
+    return branch->member[0] != 0 && charter_member(charter, branch->member) == nullptr;
 }
 
 /* From RULES_MEMBER_OBJECTS on, a member's new key takes over its objects. */
@@ -182,7 +183,7 @@ enum apm_err snapshot_read_objects(const struct invocation *invocation,
                                    struct command_error *ret_error)
 {
     const bool wants_all = options->releases_objects || may_strand(charter, options, snapshot);
-    struct read_session reading = {.session = NULL};
+    struct read_session reading = {.session = nullptr};
     struct invocation asking = *invocation;
     struct cluster cluster;
 

@@ -10,10 +10,10 @@
 
 /* Reads the objects that the options name. If the plan may strand objects or is to release them, it
  * also reads those that wait for their creators. */
-WARN_UNUSED enum apm_err snapshot_read_objects(const struct invocation *invocation,
-                                               const struct charter *charter,
-                                               const struct plan_options *options,
-                                               struct snapshot *snapshot,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err snapshot_read_objects(const struct invocation *invocation,
+                                                 const struct charter *charter,
+                                                 const struct plan_options *options,
+                                                 struct snapshot *snapshot,
+                                                 struct command_error *ret_error);
 
 #endif

@@ -16,11 +16,11 @@
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/submit/submitter.h"
 
-#define IDS_PER_QUERY 64u
+constexpr unsigned IDS_PER_QUERY = 64;
 
 struct source {
     const struct invocation *invocation;
-    struct apm2_key *key; /* read once, so that a passphrase is typed once; may be NULL */
+    struct apm2_key *key; /* read once, so that a passphrase is typed once; may be nullptr */
     struct snapshot *snapshot;
     struct command_error *error;
     enum snapshot_extent extent;
@@ -34,21 +34,21 @@ static bool read_pages(const struct source *source, const char *verb, json_t *ar
                        page_taker *take)
 {
     struct reading reading = {
-        .invocation = source->invocation, .request = {NULL, verb, args}, .key = source->key};
+        .invocation = source->invocation, .request = {nullptr, verb, args}, .key = source->key};
     bool is_good = true;
 
     (void)json_object_set_new(args, "namespace", json_string(source->snapshot->space));
     for (bool has_more = true; is_good && has_more;) {
-        json_t *page = NULL;
+        json_t *page = nullptr;
         is_good = reading_next(&reading, &page, source->error) == APM_OK && take(source, page);
-        source->snapshot->is_confirmed &= page == NULL || json_flag(page, "confirmed");
+        source->snapshot->is_confirmed &= page == nullptr || json_flag(page, "confirmed");
         has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
         json_decref(page);
     }
     if (!is_good && source->error->err == APM_OK)
         (void)command_fail(source->error, APM_ERR_FAILED,
                            "the answer to the query `%s` is malformed", verb);
-    reading_end(&reading, NULL);
+    reading_end(&reading, nullptr);
     json_decref(args);
     return is_good;
 }
@@ -222,10 +222,11 @@ static bool take_definition(const struct source *source, json_t *page)
     struct schema_row row;
 
     if (!schema_row_of_version(snapshot->space, version, &row))
-        return version == NULL; /* the type has just left its prefix */
+        return version == nullptr; /* the type has just left its prefix */
     uint8_t *bytes = schema_row_take_definition(&row, version);
-    const bool is_read = bytes != NULL && definition_of_bytes(span_of(bytes, row.size),
-                                                              &type->definition, NULL) == APM_OK;
+    const bool is_read =
+        bytes != nullptr &&
+        definition_of_bytes(span_of(bytes, row.size), &type->definition, nullptr) == APM_OK;
     free(bytes);
     type->prefix = keep(snapshot, version, "prefix");
     type->is_of_t0 = key_eq(&row.registered_by, &joint_root_key);
@@ -327,7 +328,7 @@ enum apm_err snapshot_read(const struct invocation *invocation, const char *spac
                            enum snapshot_extent extent, struct snapshot *snapshot,
                            struct command_error *ret_error)
 {
-    struct source source = {invocation, NULL, snapshot, ret_error, extent};
+    struct source source = {invocation, nullptr, snapshot, ret_error, extent};
     struct apm2_error_detail why;
     struct cluster cluster;
 
@@ -359,8 +360,8 @@ enum apm_err snapshot_read_member(const struct invocation *invocation, const str
     const struct hash_text hex = key_hex(key);
     json_t *args = json_pack("{s:s, s:s}", "namespace", snapshot->space, "key", hex.text);
     const struct reading reading = {.invocation = invocation,
-                                    .request = {NULL, "key_member", args}};
-    json_t *answer = NULL;
+                                    .request = {nullptr, "key_member", args}};
+    json_t *answer = nullptr;
     const enum apm_err err = read_quietly(reading, &answer, ret_error);
 
     (void)json_object_set_new(snapshot->key_members, hex.text, answer);

@@ -64,7 +64,8 @@ static enum apm_err check_cluster(const struct snapshot *snapshot, const char *i
             "--lease-ttl-max needs version %u of the rules, but version %llu is in force",
             RULES_TTL_LIMITS, (unsigned long long)snapshot->rules);
         command_hint(error, "apm2 governance set-parameter rules_version=%u", RULES_TTL_LIMITS);
-    } else if (present != NULL && present->is_live && present->terms.lease_ttl_max_ms != limit_ms) {
+    } else if (present != nullptr && present->is_live &&
+               present->terms.lease_ttl_max_ms != limit_ms) {
         (void)command_fail(error, APM_ERR_REJECTED, "CAPABILITY_EXISTS: %s",
                            outcome_text(OUTCOME_CAPABILITY_EXISTS));
         command_hint(error, "choose another id, or: apm2 capability amend %s --lease-ttl-max %s",
@@ -84,8 +85,8 @@ enum apm_err ttl_check_grant(const struct invocation *invocation, const uint8_t 
 
     if (ttl_limit_read(invocation, &limit_ms, ret_error) != APM_OK || limit_ms == 0)
         return ret_error->err;
-    if (snapshot_read(invocation, space != NULL ? space : NAMESPACE_KERNEL, SNAPSHOT_CAPABILITIES,
-                      &snapshot, ret_error) == APM_OK &&
+    if (snapshot_read(invocation, space != nullptr ? space : NAMESPACE_KERNEL,
+                      SNAPSHOT_CAPABILITIES, &snapshot, ret_error) == APM_OK &&
         check_cluster(&snapshot, id, limit_ms, ret_error) == APM_OK &&
         check_signer(&snapshot, signer, grant, limit_ms, ret_error) == APM_OK)
         *ret_amendment =

@@ -9,21 +9,21 @@
 #include "common/platform/os/file.h"
 #include "services/cli/cluster/cluster.h"
 
-#define PAUSE_MS 100u
+constexpr unsigned PAUSE_MS = 100;
 
 /* A comma separates hosts for libpq, and cannot be escaped. The others would have to be escaped
  * differently in each of the files that name the directory. */
 static enum apm_err check_name(const char *dir, struct command_error *error)
 {
-    json_t *text = json_string(dir); /* NULL: not UTF-8 */
+    json_t *text = json_string(dir); /* nullptr: not UTF-8 */
     const char *odd = strpbrk(dir, ",'\"\\");
-    for (const char *at = dir; *at != 0 && odd == NULL; at++)
-        odd = (unsigned char)*at < ' ' || *at == 0x7f ? at : NULL;
-    bool is_fine = text != NULL && odd == NULL;
+    for (const char *at = dir; *at != 0 && odd == nullptr; at++)
+        odd = (unsigned char)*at < ' ' || *at == 0x7f ? at : nullptr;
+    bool is_fine = text != nullptr && odd == nullptr;
     json_decref(text);
     if (is_fine)
         return APM_OK;
-    if (odd != NULL && *odd > ' ' && *odd < 0x7f)
+    if (odd != nullptr && *odd > ' ' && *odd < 0x7f)
         (void)command_fail(
             error, APM_ERR_USAGE,
             "%s: PostgreSQL cannot have its socket in a directory with %c in its name", dir, *odd);
@@ -38,10 +38,10 @@ static enum apm_err check_name(const char *dir, struct command_error *error)
 static enum apm_err find_stranger(const char *dir, char ret_name[256], struct command_error *error)
 {
     DIR *open_dir = opendir(dir);
-    if (open_dir == NULL)
+    if (open_dir == nullptr)
         return command_fail(error, APM_ERR_DENIED, "cannot read %s: %m", dir);
     ret_name[0] = 0;
-    for (struct dirent *entry = readdir(open_dir); entry != NULL; entry = readdir(open_dir)) {
+    for (struct dirent *entry = readdir(open_dir); entry != nullptr; entry = readdir(open_dir)) {
         if (strcmp(entry->d_name, CLUSTER_MARK) == 0) {
             ret_name[0] = 0;
             break;

@@ -11,8 +11,8 @@
 #include "services/cli/dev/dev_postgres.h"
 #include "services/cli/dev/genesis_plan.h"
 
-#define T0_KEYS 5u
-#define T0_THRESHOLD 3u
+constexpr unsigned T0_KEYS = 5;
+constexpr unsigned T0_THRESHOLD = 3;
 #define PATH_BYTES (CLUSTER_PATH_MAX + 32u)
 
 /* `mode` 0711 lets PostgreSQL's user pass through without reading. */
@@ -116,12 +116,12 @@ static enum apm_err make_node(const struct cluster *cluster, const struct cluste
     struct error_detail detail = {""};
     char host[CARD_ADDRESS_MAX + 1];
     struct keygen_options options = {.id = node->name, .address = node->address};
-    if (domain != NULL) {
+    if (domain != nullptr) {
         (void)snprintf(host, sizeof(host), "%s.%s", node->name, domain);
         options.address = host;
     }
     (void)snprintf(path, sizeof(path), "%s/keys/%s.pem", node->dir, node->name);
-    err = keygen_write(path, &options, NULL, &detail);
+    err = keygen_write(path, &options, nullptr, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
     return write_config(cluster, node, options.address, error);
@@ -138,7 +138,7 @@ static enum apm_err make_t0(const struct cluster *cluster, struct genesis_paths 
     enum apm_err err = APM_OK;
     for (uint32_t i = 0; i < T0_KEYS && err == APM_OK; i++) {
         (void)snprintf(paths->t0[i], sizeof(paths->t0[i]), "%s/t0/t0-%u.pem", cluster->dir, i + 1);
-        err = key_new(paths->t0[i], NULL, NULL, detail);
+        err = key_new(paths->t0[i], nullptr, nullptr, detail);
     }
     return err;
 }
@@ -154,7 +154,7 @@ static enum apm_err make_genesis(const struct cluster *cluster, const struct dev
         .n_cards = cluster->n,
         .n_t0 = T0_KEYS,
         .threshold = T0_THRESHOLD,
-        .actor_key = plan->is_joint ? NULL : cluster->actor_key,
+        .actor_key = plan->is_joint ? nullptr : cluster->actor_key,
         .output = cluster->genesis,
         .parameters = &plan->parameters,
     };
@@ -165,7 +165,7 @@ static enum apm_err make_genesis(const struct cluster *cluster, const struct dev
         return err;
     err = make_t0(cluster, &paths, &detail);
     if (err == APM_OK && !plan->is_joint)
-        err = key_new(cluster->actor_key, NULL, NULL, &detail);
+        err = key_new(cluster->actor_key, nullptr, nullptr, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
 
@@ -223,7 +223,7 @@ enum apm_err dev_add_node(struct cluster *cluster, const struct programs *progra
     /* Left by an attempt that was interrupted: cluster.json does not name it. */
     enum apm_err err = dev_remove_node(&alone.nodes[0], ret_error);
     if (err == APM_OK)
-        err = make_node(&alone, &alone.nodes[0], NULL, ret_error);
+        err = make_node(&alone, &alone.nodes[0], nullptr, ret_error);
     if (err == APM_OK)
         err = dev_postgres_create(&alone, programs, ret_error);
     if (err != APM_OK)

@@ -19,26 +19,26 @@
 struct dev_plan {
     const char *dir;
     const char *net;    /* "127.0.10" */
-    const char *domain; /* of the names on the cards; NULL: they have the numbers */
+    const char *domain; /* of the names on the cards; nullptr: they have the numbers */
     uint32_t n_nodes;
     bool is_joint; /* kernel's root is T0's, so there is no operator.pem */
     struct genesis_choices parameters;
 };
 
-WARN_UNUSED enum apm_err dev_create(const struct dev_plan *plan, const struct programs *programs,
-                                    struct cluster *ret_cluster, struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_create(const struct dev_plan *plan, const struct programs *programs,
+                                      struct cluster *ret_cluster, struct command_error *ret_error);
 
 /* True when a cluster was finished there, or has run: what is lost by removing it. */
 bool dev_holds_data(const char *dir);
 
 /* Removes what dev_create makes, and nothing else, from a directory that dev_claim gave us.
  * Refuses one that holds something else besides. */
-WARN_UNUSED enum apm_err dev_remove(const char *dir, struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_remove(const char *dir, struct command_error *ret_error);
 
 /* The files of one more node, which is no validator yet; cluster.json then names it. */
-WARN_UNUSED enum apm_err dev_add_node(struct cluster *cluster, const struct programs *programs,
-                                      struct command_error *ret_error);
-WARN_UNUSED enum apm_err dev_remove_node(const struct cluster_node *node,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_add_node(struct cluster *cluster, const struct programs *programs,
+                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_remove_node(const struct cluster_node *node,
+                                           struct command_error *ret_error);
 
 #endif

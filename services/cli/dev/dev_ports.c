@@ -11,7 +11,7 @@
 
 #include "common/platform/os/clock.h"
 
-#define PAUSE_MS 200u
+constexpr unsigned PAUSE_MS = 200;
 
 bool dev_net_is_valid(const char *net)
 {

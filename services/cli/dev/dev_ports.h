@@ -19,16 +19,16 @@ struct dev_ports {
 };
 
 /* PORT_IN_USE, CONFIG (not an address of this host), with what to type. */
-WARN_UNUSED enum apm_err dev_ports_check(const struct dev_ports *ports,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_ports_check(const struct dev_ports *ports,
+                                           struct command_error *ret_error);
 
 /* The same for the gateway of one node. */
-WARN_UNUSED enum apm_err dev_ports_check_gateway(const char *address,
-                                                 struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_ports_check_gateway(const char *address,
+                                                   struct command_error *ret_error);
 
 /* One `apm2 dev up` at a time starts a cluster on a loopback block: the ports are free until its
  * services listen. Waits for the other one; to be released once the services run. TIMED_OUT. */
-WARN_UNUSED enum apm_err dev_net_claim(const char *net, uint64_t timeout_ms, struct lock *ret_lock,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_net_claim(const char *net, uint64_t timeout_ms,
+                                         struct lock *ret_lock, struct command_error *ret_error);
 
 #endif

@@ -16,7 +16,7 @@ enum apm_err dev_postgres_user(char ret_user[64], struct command_error *ret_erro
     ret_user[0] = 0;
     if (geteuid() != 0)
         return APM_OK;
-    if (getpwnam("postgres") == NULL) {
+    if (getpwnam("postgres") == nullptr) {
         (void)command_fail(ret_error, APM_ERR_CONFIG,
                            "PostgreSQL refuses to run as root and there is no user \"postgres\"");
         command_hint(ret_error, "run as another user, or adduser --system postgres");
@@ -41,8 +41,9 @@ static enum apm_err make_dir(const struct cluster *cluster, const char *path,
                              struct command_error *error)
 {
     const struct passwd *owner =
-        cluster->postgres_user[0] != 0 ? getpwnam(cluster->postgres_user) : NULL;
-    if (mkdir(path, 0700) != 0 || (owner != NULL && chown(path, owner->pw_uid, owner->pw_gid) != 0))
+        cluster->postgres_user[0] != 0 ? getpwnam(cluster->postgres_user) : nullptr;
+    if (mkdir(path, 0700) != 0 ||
+        (owner != nullptr && chown(path, owner->pw_uid, owner->pw_gid) != 0))
         return command_fail(error, APM_ERR_IO, "cannot create %s: %m", path);
     return APM_OK;
 }
@@ -64,7 +65,7 @@ static pid_t start_initdb(const struct cluster *cluster, const struct programs *
         "--auth=peer",
         "--auth-host=reject",
         "--data-checksums",
-        NULL,
+        nullptr,
     };
     return process_start(
         &(struct process){.argv = argv, .user = cluster->postgres_user, .log_path = log});
@@ -78,7 +79,7 @@ static pid_t start_bootstrap(const struct cluster *cluster, const struct program
     char data[PATH_BYTES], log[PATH_BYTES];
     (void)snprintf(data, sizeof(data), "%s/pg", node->dir);
     (void)snprintf(log, sizeof(log), "%s/log/postgresql.log", node->dir);
-    const char *const argv[] = {programs->postgres, "--single", "-D", data, "postgres", NULL};
+    const char *const argv[] = {programs->postgres, "--single", "-D", data, "postgres", nullptr};
     return process_start(&(struct process){.argv = argv,
                                            .user = cluster->postgres_user,
                                            .input = store_bootstrap_sql,
@@ -132,7 +133,7 @@ static enum apm_err admit(const struct cluster *cluster, const struct cluster_no
                           struct command_error *error)
 {
     const struct passwd *self = getpwuid(geteuid());
-    const char *user = self != NULL ? self->pw_name : "root";
+    const char *user = self != nullptr ? self->pw_name : "root";
     const char *owner = cluster->postgres_user[0] != 0 ? cluster->postgres_user : user;
     char map[512], path[PATH_BYTES];
     (void)snprintf(map, sizeof(map), "dev %s apm2\ndev %s postgres\n%s%s%s", user, user,

@@ -12,11 +12,11 @@
 #include "services/cli/cluster/programs.h"
 
 /* "" unless root; then the user PostgreSQL is to run as. CONFIG if there is none. */
-WARN_UNUSED enum apm_err dev_postgres_user(char ret_user[64], struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_postgres_user(char ret_user[64], struct command_error *ret_error);
 
 /* initdb, configuration, roles and database of every node, side by side. */
-WARN_UNUSED enum apm_err dev_postgres_create(const struct cluster *cluster,
-                                             const struct programs *programs,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_postgres_create(const struct cluster *cluster,
+                                               const struct programs *programs,
+                                               struct command_error *ret_error);
 
 #endif

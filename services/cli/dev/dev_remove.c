@@ -9,13 +9,10 @@
 
 #include "common/platform/keys/membership.h"
 
-#define OPEN_DIRS_MAX 16
+constexpr int OPEN_DIRS_MAX = 16;
 
-static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *where)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)info;
-    (void)kind;
-    (void)where;
     return remove(path);
 }
 
@@ -69,7 +66,7 @@ static void find_stranger(DIR *dir, char out[256])
 {
     out[0] = 0;
     rewinddir(dir);
-    for (struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+    for (struct dirent *entry = readdir(dir); entry != nullptr; entry = readdir(dir)) {
         if (is_dot(entry->d_name) || is_ours(entry->d_name))
             continue;
         (void)snprintf(out, 256, "%s", entry->d_name);
@@ -81,7 +78,7 @@ static void find_stranger(DIR *dir, char out[256])
 static enum apm_err remove_all(DIR *dir, const char *path, struct command_error *error)
 {
     rewinddir(dir);
-    for (struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+    for (struct dirent *entry = readdir(dir); entry != nullptr; entry = readdir(dir)) {
         char child[CLUSTER_PATH_MAX + 260];
         if (is_dot(entry->d_name) || strcmp(entry->d_name, CLUSTER_MARK) == 0)
             continue;
@@ -108,9 +105,9 @@ bool dev_holds_data(const char *dir)
 enum apm_err dev_remove(const char *dir, struct command_error *ret_error)
 {
     DIR *open_dir = opendir(dir);
-    if (open_dir == NULL && errno == ENOENT)
+    if (open_dir == nullptr && errno == ENOENT)
         return APM_OK;
-    if (open_dir == NULL)
+    if (open_dir == nullptr)
         return command_fail(ret_error, APM_ERR_DENIED, "cannot read %s: %m", dir);
 
     char stranger[256];

@@ -13,13 +13,13 @@
 #include "services/cli/cluster/service_advice.h"
 #include "services/cli/cluster/watcher_client.h"
 
-#define PAUSE_MS 100u
-#define STATUS_TIMEOUT_MS 1000u
+constexpr unsigned PAUSE_MS = 100;
+constexpr unsigned STATUS_TIMEOUT_MS = 1000;
 /* What one look and its pause count as waiting. A machine that was suspended in between has not let
  * the nodes run, either. */
-#define LOOK_MS_MAX 5000u
+constexpr unsigned LOOK_MS_MAX = 5000;
 /* Evidence or a slow minute spoils the verdict for longer than a start should wait. */
-#define VERDICT_PATIENCE_MS 3000u
+constexpr unsigned VERDICT_PATIENCE_MS = 3000;
 
 struct node_sight {
     bool is_wanted;
@@ -65,7 +65,7 @@ static enum apm_err look_at_processes(const struct cluster_node *node, const jso
                                       struct node_sight *sight, struct command_error *error)
 {
     size_t i = 0;
-    json_t *service = NULL;
+    json_t *service = nullptr;
     bool is_stopped = strcmp(json_text(entry, "want"), "down") == 0;
     *sight = (struct node_sight){
         .is_wanted = !is_stopped, .is_stopped = is_stopped, .are_others_up = true};
@@ -88,7 +88,7 @@ static bool has_text(const json_t *list, const char *text)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *item = json_string_value(json_array_get(list, i));
-        if (item != NULL && strcmp(item, text) == 0)
+        if (item != nullptr && strcmp(item, text) == 0)
             return true;
     }
     return false;
@@ -98,7 +98,7 @@ static bool has_text(const json_t *list, const char *text)
  * may be "healthy" only to turn "degraded". Consensus of 0.1 does not say what it has learned. */
 static bool are_services_judged(const json_t *entry, const json_t *status)
 {
-    const json_t *ready = json_object_get(status, "ready_services"), *service = NULL;
+    const json_t *ready = json_object_get(status, "ready_services"), *service = nullptr;
     bool has_exporter = false, are_ready = true;
     size_t i = 0;
 
@@ -113,7 +113,7 @@ static bool are_services_judged(const json_t *entry, const json_t *status)
         else if (which != NODE_SERVICE_CONSENSUS && which != NODE_SERVICE_END)
             are_ready = are_ready && has_text(ready, name);
     }
-    return are_ready || !has_exporter || ready == NULL;
+    return are_ready || !has_exporter || ready == nullptr;
 }
 
 /* What it says itself. */
@@ -122,7 +122,7 @@ static void look_at_health(const struct cluster_node *node, const json_t *entry,
 {
     const struct question question = {.verb = "status", .timeout_ms = STATUS_TIMEOUT_MS};
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
     if (!sight->is_up || ask_one(node, &question, &status, &ignored) != APM_OK)
         return;
     const char *health = json_text(status, "health");
@@ -143,7 +143,7 @@ static void look_at_health(const struct cluster_node *node, const json_t *entry,
 static bool is_listed(const json_t *validators, const char *id)
 {
     size_t i = 0;
-    json_t *row = NULL;
+    json_t *row = nullptr;
     json_array_foreach((json_t *)(uintptr_t)validators, i, row)
     {
         if (strcmp(json_text(row, "id"), id) == 0)
@@ -158,7 +158,7 @@ static void leave_out_others(const struct cluster *cluster, struct node_sight *s
 {
     const struct question question = {.verb = "validators", .timeout_ms = STATUS_TIMEOUT_MS};
     struct command_error ignored = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
     uint32_t newest = 0;
 
     for (uint32_t i = 0; i < cluster->n; i++)
@@ -254,8 +254,8 @@ static enum apm_err give_up(const struct cluster *cluster, const struct node_sig
 static enum apm_err look(const struct cluster *cluster, struct node_sight *sights,
                          struct command_error *error)
 {
-    json_t *state = NULL;
-    enum apm_err err = watcher_ask(cluster->dir, "status", NULL, &state, error);
+    json_t *state = nullptr;
+    enum apm_err err = watcher_ask(cluster->dir, "status", nullptr, &state, error);
     const json_t *nodes = json_object_get(state, "nodes");
     for (uint32_t i = 0; err == APM_OK && i < cluster->n; i++) {
         err = look_at_processes(&cluster->nodes[i], json_array_get(nodes, i), &sights[i], error);
@@ -271,14 +271,15 @@ static enum apm_err look(const struct cluster *cluster, struct node_sight *sight
 /* Ctrl-C ends the waiting, not the nodes: who presses it is told so. */
 static void pause_or_leave(const struct cluster *cluster, const sigset_t *interrupt)
 {
-    if (sigtimedwait(interrupt, NULL, &(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}) != SIGINT)
+    if (sigtimedwait(interrupt, nullptr, &(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}) !=
+        SIGINT)
         return;
     say_progress_end();
     (void)fprintf(stderr,
                   "the nodes go on without this command\n"
                   "next: apm2 --cluster '%s' dev status | apm2 --cluster '%s' dev down\n",
                   cluster->dir, cluster->dir);
-    (void)sigprocmask(SIG_UNBLOCK, interrupt, NULL);
+    (void)sigprocmask(SIG_UNBLOCK, interrupt, nullptr);
     (void)raise(SIGINT);
 }
 
@@ -324,7 +325,7 @@ enum apm_err dev_wait_healthy(const struct cluster *cluster, uint64_t timeout_ms
     (void)sigaddset(&interrupt, SIGINT);
     (void)sigprocmask(SIG_BLOCK, &interrupt, &before);
     enum apm_err err = wait_healthy(cluster, timeout_ms, &interrupt, ret_error);
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    (void)sigprocmask(SIG_SETMASK, &before, nullptr);
     return err;
 }
 
@@ -335,8 +336,8 @@ enum apm_err dev_wait_started(const struct cluster *cluster, uint32_t index, uin
     uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
 
     for (;;) {
-        json_t *state = NULL;
-        enum apm_err err = watcher_ask(cluster->dir, "status", NULL, &state, ret_error);
+        json_t *state = nullptr;
+        enum apm_err err = watcher_ask(cluster->dir, "status", nullptr, &state, ret_error);
         const json_t *entry = json_array_get(json_object_get(state, "nodes"), index);
         if (err == APM_OK)
             err = look_at_processes(&cluster->nodes[index], entry, sight, ret_error);
@@ -363,7 +364,7 @@ static bool is_named(const struct invocation *names, const char *name)
 static bool has_process(const json_t *node)
 {
     size_t i = 0;
-    json_t *service = NULL;
+    json_t *service = nullptr;
     json_array_foreach(json_object_get(node, "services"), i, service)
     {
         if (json_integer_value(json_object_get(service, "pid")) != 0)
@@ -375,12 +376,12 @@ static bool has_process(const json_t *node)
 static bool are_down(const char *dir, const struct invocation *names)
 {
     struct command_error ignored = {0};
-    json_t *state = NULL, *node = NULL;
+    json_t *state = nullptr, *node = nullptr;
     size_t i = 0;
     bool down = true;
     if (names->n_args == 0)
         return !watcher_is_running(dir);
-    if (watcher_ask(dir, "status", NULL, &state, &ignored) != APM_OK)
+    if (watcher_ask(dir, "status", nullptr, &state, &ignored) != APM_OK)
         return true;
     json_array_foreach(json_object_get(state, "nodes"), i, node)
     {

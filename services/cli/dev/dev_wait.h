@@ -8,16 +8,16 @@
 
 /* Until every node that should run is healthy and all have the same height. Gives up early when
  * the supervisor has given up on a process. */
-WARN_UNUSED enum apm_err dev_wait_healthy(const struct cluster *cluster, uint64_t timeout_ms,
-                                          struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_wait_healthy(const struct cluster *cluster, uint64_t timeout_ms,
+                                            struct command_error *ret_error);
 
 /* Until all services of one node are ready. It need not be a validator. */
-WARN_UNUSED enum apm_err dev_wait_started(const struct cluster *cluster, uint32_t index,
-                                          uint64_t timeout_ms, struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_wait_started(const struct cluster *cluster, uint32_t index,
+                                            uint64_t timeout_ms, struct command_error *ret_error);
 
 /* Until the named nodes (all when n_args is 0) have no process; with all, until the supervisor
  * has ended, too. */
-WARN_UNUSED enum apm_err dev_wait_down(const char *dir, const struct invocation *names,
-                                       uint64_t timeout_ms, struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_wait_down(const char *dir, const struct invocation *names,
+                                         uint64_t timeout_ms, struct command_error *ret_error);
 
 #endif

@@ -15,7 +15,7 @@
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
 
-/* What --parameter is named; NULL: nothing is. */
+/* What --parameter is named; nullptr: nothing is. */
 static uint64_t *find_parameter(struct genesis_choices *choices, const char *text,
                                 struct bounds *ret_bounds)
 {
@@ -29,7 +29,7 @@ static uint64_t *find_parameter(struct genesis_choices *choices, const char *tex
     GENESIS_PARAMETERS(FIND)
 #undef FIND
     *ret_bounds = (struct bounds){1, GENESIS_RULES_VERSION};
-    return span_eq(span_of(text, n), log_text("rules_version")) ? &choices->rules_version : NULL;
+    return span_eq(span_of(text, n), log_text("rules_version")) ? &choices->rules_version : nullptr;
 }
 
 static enum apm_err check_limits(const struct genesis_choices *choices, struct command_error *error)
@@ -56,7 +56,7 @@ static enum apm_err set_parameter(struct genesis_choices *parameters, const char
     const char *digits = text + strcspn(text, "=");
     uint64_t number = 0;
 
-    if (value == NULL)
+    if (value == nullptr)
         return command_fail(error, APM_ERR_USAGE,
                             "--parameter: genesis has no parameter \"%.*s\"; "
                             "docs/reference/settings.md lists them",
@@ -148,11 +148,11 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
 {
     (void)snprintf(plan->name, sizeof(plan->name), "%s", files->name);
     plan->created_ms = clock_wall_ms();
-    if (files->parameters != NULL) {
+    if (files->parameters != nullptr) {
         plan->parameters = files->parameters->parameters;
         plan->rules_version = files->parameters->rules_version;
     }
-    plan->is_compatible_form = files->parameters == NULL || !files->parameters->names_rules;
+    plan->is_compatible_form = files->parameters == nullptr || !files->parameters->names_rules;
     plan->t0_threshold = files->threshold;
     for (uint32_t i = 0; i < files->n_cards; i++) {
         enum apm_err err = card_read(files->cards[i], &plan->cards[i], detail);
@@ -169,7 +169,7 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
     plan->n_t0 = files->n_t0;
 
     struct sign_pair actor = {.public_key = joint_root_key};
-    const bool is_joint = files->actor_key == NULL || key_file_means_t0(files->actor_key);
+    const bool is_joint = files->actor_key == nullptr || key_file_means_t0(files->actor_key);
     if (is_joint && plan->rules_version < RULES_JOINT)
         return explain(detail, APM_ERR_USAGE,
                        "a joint namespace needs version %u of the rules; leave out "
@@ -187,7 +187,7 @@ static enum apm_err sign_and_write(const struct genesis *plan, const struct gene
                                    const struct sign_pair t0[GENESIS_T0_MAX],
                                    struct error_detail *detail)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = genesis_create(plan, &json, detail);
     for (uint32_t i = 0; err == APM_OK && i < files->n_t0; i++) {
         if (sign_pair_has_secret(&t0[i]))

@@ -21,19 +21,20 @@ struct genesis_files {
     const char *t0_keys[GENESIS_T0_MAX]; /* PEM files, or public keys in hex */
     uint32_t n_t0;
     uint32_t threshold;
-    const char *actor_key; /* PEM file or public key of kernel's root; "t0" or NULL: it is joint */
+    const char
+        *actor_key; /* PEM file or public key of kernel's root; "t0" or nullptr: it is joint */
     const char *output;
-    const struct genesis_choices *parameters; /* NULL: the defaults */
+    const struct genesis_choices *parameters; /* nullptr: the defaults */
 };
 
 /* The defaults, and what each --parameter says instead. */
-WARN_UNUSED enum apm_err genesis_parameters_read(const struct invocation *invocation,
-                                                 struct genesis_choices *ret_parameters,
-                                                 struct command_error *ret_error);
+[[nodiscard]] enum apm_err genesis_parameters_read(const struct invocation *invocation,
+                                                   struct genesis_choices *ret_parameters,
+                                                   struct command_error *ret_error);
 
 /* Creates, signs with every T0 key whose PEM file is here, and writes. Refuses to replace a file.
  */
-WARN_UNUSED enum apm_err genesis_from_files(const struct genesis_files *files,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err genesis_from_files(const struct genesis_files *files,
+                                              struct command_error *ret_error);
 
 #endif

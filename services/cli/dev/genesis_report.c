@@ -197,8 +197,8 @@ enum apm_err genesis_report(const struct invocation *invocation, const char *pat
                             struct command_error *ret_error)
 {
     struct error_detail detail = {""};
-    json_t *json = NULL;
-    struct genesis *genesis = NULL;
+    json_t *json = nullptr;
+    struct genesis *genesis = nullptr;
     enum apm_err err = genesis_read_unsigned(path, &json, &genesis, &detail);
     if (err != APM_OK)
         return command_fail(ret_error, err, "%s", detail.text);

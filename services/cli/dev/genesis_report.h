@@ -8,12 +8,12 @@
 #include "services/cli/line/say.h"
 
 /* Prints it, whether T0 signatures are missing or not; anything else that is wrong is an error. */
-WARN_UNUSED enum apm_err genesis_report(const struct invocation *invocation, const char *path,
-                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err genesis_report(const struct invocation *invocation, const char *path,
+                                          struct command_error *ret_error);
 
 /* REJECTED unless the file has exactly the card of each --card. */
-WARN_UNUSED enum apm_err genesis_check_cards(const struct invocation *invocation,
-                                             const struct genesis *genesis,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err genesis_check_cards(const struct invocation *invocation,
+                                               const struct genesis *genesis,
+                                               struct command_error *ret_error);
 
 #endif

@@ -10,7 +10,7 @@ __attribute__((format(printf, 1, 0))) static json_t *format_text(const char *for
     char text[1024];
     (void)vsnprintf(text, sizeof(text), format, args);
     json_t *value = json_string(text);
-    return value != NULL ? value : json_string("?"); /* not UTF-8 */
+    return value != nullptr ? value : json_string("?"); /* not UTF-8 */
 }
 
 void doctor_report(struct doctor *doctor, enum finding_level level, const char *subject,
@@ -39,7 +39,7 @@ void doctor_next(struct doctor *doctor, const char *format, ...)
 
 void doctor_print(const struct invocation *invocation, const json_t *findings)
 {
-    const json_t *finding = NULL;
+    const json_t *finding = nullptr;
     size_t i = 0;
     json_array_foreach(findings, i, finding)
     {

@@ -26,7 +26,7 @@ enum finding_level {
 struct doctor {
     const struct cluster_node *node;
     const struct conf *conf;
-    struct genesis *genesis;         /* NULL until doctor_keys could read it, as is `members` */
+    struct genesis *genesis;         /* nullptr until doctor_keys could read it, as is `members` */
     struct membership_view *members; /* the validators in force, as this node knew them last */
     uint32_t self;                   /* this node's index there; members.n: it is none of them */
     bool is_running;                 /* its consensus service answers */

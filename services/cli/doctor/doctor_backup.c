@@ -6,7 +6,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/service/copy_note.h"
 
-#define HOUR_MS (UINT64_C(3600) * 1000)
+constexpr uint64_t HOUR_MS = UINT64_C(3600) * 1000;
 
 static unsigned long long hours_since(uint64_t time_ms)
 {
@@ -28,9 +28,9 @@ static void report_age(struct doctor *doctor, const char *path, uint64_t made_ms
 static bool is_cut(const struct doctor *doctor, const struct ledger_source *backup,
                    struct epoch_step *ret_recovery)
 {
-    struct ledger_scan *scan = NULL;
+    struct ledger_scan *scan = nullptr;
     struct ledger_error ignored = {0};
-    const bool is_so = doctor->database.conninfo != NULL &&
+    const bool is_so = doctor->database.conninfo != nullptr &&
                        ledger_scan_open(&doctor->database, &scan, &ignored) == APM_OK &&
                        verify_is_cut(doctor->genesis, scan, backup, ret_recovery);
 
@@ -95,7 +95,7 @@ void doctor_backup(struct doctor *doctor)
     const char *path = conf_str(doctor->conf, SETTING_backup);
     struct ledger_watch watch = {0};
 
-    if (doctor->genesis == NULL)
+    if (doctor->genesis == nullptr)
         return;
     (void)ledger_watch_look(&watch, path, &doctor->genesis->chain, clock_mono_ms());
     ledger_watch_read(&watch, clock_mono_ms() + DOCTOR_WAIT_MS);

@@ -6,18 +6,18 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-/* NULL: it does not run, or has an older version. doctor_versions reports both. */
+/* nullptr: it does not run, or has an older version. doctor_versions reports both. */
 static json_t *confinement_of(const struct doctor *doctor, enum node_service service)
 {
     const struct question question = {
         .verb = "confinement", .timeout_ms = DOCTOR_WAIT_MS, .service = node_service_name(service)};
     struct command_error ignored = {0};
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
 
     return doctor->has_answered[service] &&
                    ask_one(doctor->node, &question, &answer, &ignored) == APM_OK
                ? answer
-               : NULL;
+               : nullptr;
 }
 
 static void report_readers(struct doctor *doctor, uint32_t n_readers, const char *one)
@@ -43,8 +43,8 @@ static void check_key(struct doctor *doctor)
     const char *reader = "";
 
     for (enum node_service i = 0; i < NODE_SERVICE_END; i++) {
-        json_t *answer = i != NODE_SERVICE_CONSENSUS ? confinement_of(doctor, i) : NULL;
-        n_answers += answer != NULL;
+        json_t *answer = i != NODE_SERVICE_CONSENSUS ? confinement_of(doctor, i) : nullptr;
+        n_answers += answer != nullptr;
         if (json_flag(answer, "reads_key") && n_readers++ == 0)
             reader = node_service_name(i);
         json_decref(answer);

@@ -10,7 +10,7 @@ void doctor_control(struct doctor *doctor)
 {
     const struct question question = {.verb = "namespaces", .timeout_ms = DOCTOR_WAIT_MS};
     struct command_error ignored = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
     bool has_joint = false;
 
     if (!doctor->is_running || ask_one(doctor->node, &question, &body, &ignored) != APM_OK)

@@ -14,7 +14,7 @@
 
 /* The services hold 8. The rest is for pruning, a backup, commands, and one for each service that
  * looks into a fault. */
-#define CONNECTIONS_NEEDED 16
+constexpr int CONNECTIONS_NEEDED = 16;
 
 /* On a new host, the role or the database may not have been made yet. */
 static void report_fault(struct doctor *doctor, const struct db_finding *finding)
@@ -24,11 +24,11 @@ static void report_fault(struct doctor *doctor, const struct db_finding *finding
 
     report_database(&reports, finding);
     doctor_report_faults(doctor, "database", &reports);
-    if (strstr(why, "role \"") != NULL && strstr(why, "does not exist") != NULL)
+    if (strstr(why, "role \"") != nullptr && strstr(why, "does not exist") != nullptr)
         doctor_next(doctor, "%s createuser apm2", as_admin);
-    else if (strstr(why, "database \"") != NULL && strstr(why, "does not exist") != NULL)
+    else if (strstr(why, "database \"") != nullptr && strstr(why, "does not exist") != nullptr)
         doctor_next(doctor, "%s createdb --owner apm2 apm2", as_admin);
-    else if (strstr(why, "not permitted to log in") != NULL)
+    else if (strstr(why, "not permitted to log in") != nullptr)
         doctor_next(doctor, "%s psql -c 'ALTER ROLE apm2 LOGIN'", as_admin);
 }
 
@@ -50,7 +50,7 @@ static void check_connections(struct doctor *doctor, struct db_console *console)
     PGresult *limits = db_console_run(console, sql);
 
     for (int i = 0; i < PQntuples(limits); i++) {
-        if (strtol(PQgetvalue(limits, i, 0), NULL, 10) >= CONNECTIONS_NEEDED)
+        if (strtol(PQgetvalue(limits, i, 0), nullptr, 10) >= CONNECTIONS_NEEDED)
             continue;
         doctor_report(doctor, FINDING_WARN, "database",
                       "%s has a limit of %s connections, and a node needs %d: backups, pruning or "
@@ -102,7 +102,7 @@ static void check_schema(struct doctor *doctor, struct db_console *console)
 {
     PGresult *found = db_console_run(console, "SELECT max(version) FROM schema_migration");
     bool is_there = PQresultStatus(found) == PGRES_TUPLES_OK && PQntuples(found) == 1;
-    uint64_t version = is_there ? strtoull(PQgetvalue(found, 0, 0), NULL, 10) : 0;
+    uint64_t version = is_there ? strtoull(PQgetvalue(found, 0, 0), nullptr, 10) : 0;
     uint64_t newest = migrations[n_migrations - 1].version;
     PQclear(found);
     if (version >= newest && version <= DB_SCHEMA_MAX) {
@@ -119,7 +119,7 @@ static void check_server(struct doctor *doctor, struct db_console *console)
 {
     PGresult *found = db_console_run(console, "SHOW server_version_num");
     unsigned long version =
-        PQntuples(found) == 1 ? strtoul(PQgetvalue(found, 0, 0), NULL, 10) / 10000 : 0;
+        PQntuples(found) == 1 ? strtoul(PQgetvalue(found, 0, 0), nullptr, 10) / 10000 : 0;
     PQclear(found);
     if (version >= POSTGRES_VERSION_MIN)
         return;
@@ -133,7 +133,7 @@ static void check_rules(struct doctor *doctor, const struct db_console_setup *se
 {
     struct ledger_error why = {0};
     enum apm_err err =
-        doctor->genesis != NULL ? verify_rules_at(doctor->genesis, setup, &why) : APM_OK;
+        doctor->genesis != nullptr ? verify_rules_at(doctor->genesis, setup, &why) : APM_OK;
 
     if (err == APM_ERR_GENESIS) {
         doctor_report(doctor, FINDING_BAD, "genesis", "%s", why.message);

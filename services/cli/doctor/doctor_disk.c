@@ -67,7 +67,7 @@ static enum disk_cause end_trial(struct place *place, uint64_t deadline_ms)
     const bool has_ended = poll(&answer, 1, now_ms < deadline_ms ? (int)(deadline_ms - now_ms) : 0);
     if (has_ended) {
         (void)!read(place->fd, &place->answer, sizeof(place->answer));
-        (void)waitpid(place->child, NULL, 0);
+        (void)waitpid(place->child, nullptr, 0);
     }
     (void)close(place->fd);
     return disk_diagnose(place->role, &place->answer.trial, has_ended ? 0 : DISK_HANGS_MS);

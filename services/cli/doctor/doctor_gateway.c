@@ -35,19 +35,19 @@ static void examine_rules(struct doctor *doctor, const struct caller_folder *fol
 {
     DIR *dir = opendir(folder->dir);
     char name[CALLER_NAME_MAX + 1];
-    json_t *approvers = NULL;
+    json_t *approvers = nullptr;
 
-    while (dir != NULL && caller_next_name(dir, CALLER_IN_FORCE, name)) {
+    while (dir != nullptr && caller_next_name(dir, CALLER_IN_FORCE, name)) {
         struct command_error ignored = {0};
         struct caller_file file;
         if (caller_folder_read(folder, name, CALLER_IN_FORCE, &file, &ignored) != APM_OK ||
             file.oidc.issuer[0] == 0)
             continue;
-        if (approvers == NULL && doctor->is_running)
+        if (approvers == nullptr && doctor->is_running)
             approvers = caller_votes_approvers(folder);
         report_risks(doctor, &file, json_flag(approvers, name));
     }
-    if (dir != NULL)
+    if (dir != nullptr)
         (void)closedir(dir);
     json_decref(approvers);
 }

@@ -14,13 +14,13 @@
 #include "services/cli/output/output_text.h"
 
 /* Blocks must not be dated further from the validators' clocks than this allows. */
-#define CLOCK_ERROR_WARN_US 100000
+constexpr int CLOCK_ERROR_WARN_US = 100000;
 
 /* Sockets of 64 peers, 512 clients and as many that are shaking hands, files and threads. */
-#define DESCRIPTORS_MIN 4096u
+constexpr unsigned DESCRIPTORS_MIN = 4096;
 
-#define SETTLED_MS 2000u
-#define SETTLING_POLL_MS 100u
+constexpr unsigned SETTLED_MS = 2000;
+constexpr unsigned SETTLING_POLL_MS = 100;
 
 void doctor_clock(struct doctor *doctor)
 {
@@ -53,21 +53,21 @@ static uint64_t descriptor_limit(const struct doctor *doctor)
     struct rlimit own;
     long pid = 0;
     (void)snprintf(path, sizeof(path), "%s/apm2-consensus.lock", doctor->node->run_dir);
-    FILE *file = doctor->is_running ? fopen(path, "re") : NULL;
-    if (file != NULL && fgets(line, sizeof(line), file) != NULL)
-        pid = strtol(line, NULL, 10);
-    if (file != NULL)
+    FILE *file = doctor->is_running ? fopen(path, "re") : nullptr;
+    if (file != nullptr && fgets(line, sizeof(line), file) != nullptr)
+        pid = strtol(line, nullptr, 10);
+    if (file != nullptr)
         (void)fclose(file);
     (void)snprintf(path, sizeof(path), "/proc/%ld/limits", pid);
-    file = pid > 0 ? fopen(path, "re") : NULL;
-    while (file != NULL && hard == 0 && fgets(line, sizeof(line), file) != NULL) {
-        char *at = NULL;
+    file = pid > 0 ? fopen(path, "re") : nullptr;
+    while (file != nullptr && hard == 0 && fgets(line, sizeof(line), file) != nullptr) {
+        char *at = nullptr;
         if (strncmp(line, "Max open files", 14) != 0)
             continue;
         soft = strtoull(line + 14, &at, 10);
-        hard = strtoull(at, NULL, 10);
+        hard = strtoull(at, nullptr, 10);
     }
-    if (file != NULL)
+    if (file != nullptr)
         (void)fclose(file);
     if (hard == 0 && getrlimit(RLIMIT_NOFILE, &own) == 0)
         return own.rlim_max;
@@ -88,7 +88,7 @@ void doctor_limits(struct doctor *doctor)
 static void say_down(struct doctor *doctor, enum node_service service, const char *why)
 {
     /* Somebody stopped it; any other state has a reason. */
-    bool was_stopped = strstr(why, "(stopped") != NULL;
+    bool was_stopped = strstr(why, "(stopped") != nullptr;
     struct command_text start = cluster_remedy(doctor->node, REMEDY_RESTART);
     struct command_text mend = service_remedy(cluster_host_of(doctor->node),
                                               node_service_name(service), doctor->node->name, why);
@@ -130,7 +130,7 @@ static enum apm_err ask_settled(const struct doctor *doctor, enum node_service s
             clock_mono_ms() >= until_ms)
             return err;
         json_decref(*ret_answer);
-        *ret_answer = NULL;
+        *ret_answer = nullptr;
     }
 }
 
@@ -139,7 +139,7 @@ void doctor_versions(struct doctor *doctor)
     uint32_t n_up = 0;
     for (enum node_service i = 0; i < NODE_SERVICE_END; i++) {
         struct command_error error = {0};
-        json_t *answer = NULL;
+        json_t *answer = nullptr;
         const enum apm_err err = ask_settled(doctor, i, &answer, &error);
         doctor->is_listening[i] = is_listening(doctor, i);
         if (err != APM_OK) {

@@ -8,7 +8,7 @@
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/mem.h"
 
-#define PATH_BYTES 1200u
+constexpr unsigned PATH_BYTES = 1200;
 
 /* The services run as the owner of the node's data. A volume of Kubernetes belongs to root, and is
  * open to their group. */
@@ -75,9 +75,9 @@ static void say_no_key(struct doctor *doctor, const char *key_file)
     const char *name = conf_str(doctor->conf, SETTING_node);
 
     doctor_report(doctor, FINDING_BAD, "keys", "key_file \"%s\": %m", key_file);
-    if (doctor->members != NULL)
+    if (doctor->members != nullptr)
         doctor->self = find_name(doctor);
-    if (doctor->members != NULL && doctor->self < doctor->members->members.n)
+    if (doctor->members != nullptr && doctor->self < doctor->members->members.n)
         doctor_next(doctor, "restore it from where this node's keys are kept; if it is lost: "
                             "apm2 help consensus rotate-key");
     else
@@ -221,6 +221,6 @@ static void compare_with_card(struct doctor *doctor, const struct card *card)
 
 void doctor_card(struct doctor *doctor)
 {
-    if (doctor->members != NULL && doctor->self < doctor->members->members.n)
+    if (doctor->members != nullptr && doctor->self < doctor->members->members.n)
         compare_with_card(doctor, &doctor->members->members.cards[doctor->self]);
 }

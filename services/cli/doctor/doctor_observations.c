@@ -4,7 +4,7 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-#define SHARE_NOTICED_PERCENT 80u
+constexpr unsigned SHARE_NOTICED_PERCENT = 80;
 
 static void check_stamps(struct doctor *doctor, const json_t *status)
 {
@@ -24,7 +24,7 @@ static void check_forks(struct doctor *doctor, const json_t *status)
 {
     const json_t *first = json_array_get(json_object_get(status, "forked"), 0);
 
-    if (first == NULL)
+    if (first == nullptr)
         return;
     doctor_report(doctor, FINDING_WARN, "observed",
                   "%s signed two histories of its observations in %s, so nodes may show different "
@@ -52,7 +52,7 @@ void doctor_observations(struct doctor *doctor)
     const struct question question = {
         .verb = "status", .timeout_ms = DOCTOR_WAIT_MS, .service = "anti-entropy"};
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
 
     if (!doctor->is_running || ask_one(doctor->node, &question, &status, &ignored) != APM_OK)
         return; /* doctor_versions names services that do not answer */

@@ -64,10 +64,10 @@ static bool has_only_ipv6(const char *host)
 {
     struct host_numbers numbers;
     if (host_is_number(host))
-        return strchr(host, ':') != NULL;
+        return strchr(host, ':') != nullptr;
     bool is_so = name_lookup_wait(host, DOCTOR_WAIT_MS, &numbers);
     for (uint32_t i = 0; is_so && i < numbers.n; i++)
-        is_so = strchr(numbers.text[i], ':') != NULL;
+        is_so = strchr(numbers.text[i], ':') != nullptr;
     return is_so;
 }
 
@@ -92,8 +92,8 @@ struct own_keys {
 
 static void read_own_keys(const struct doctor *doctor, struct own_keys *ret_keys)
 {
-    static const char *const suffixes[] = {
-        [PORT_CONSENSUS] = "consensus.pem", [PORT_ANTI_ENTROPY] = "anti-entropy.pem"};
+    static const char *const suffixes[] = {[PORT_CONSENSUS] = "consensus.pem",
+                                           [PORT_ANTI_ENTROPY] = "anti-entropy.pem"};
     struct error_detail ignored;
     char path[1200];
 
@@ -113,7 +113,7 @@ static struct port_probe plan_probe(const struct doctor *doctor, const struct ow
         kind == PORT_ANTI_ENTROPY ? NODE_SERVICE_ANTI_ENTROPY : NODE_SERVICE_CONSENSUS;
     struct port_probe probe = {
         .target = port_plan_target(doctor->conf, &doctor->members->members.cards[i], kind, is_own),
-        .own = !is_own && keys->is_read[kind] ? &keys->pairs[kind] : NULL};
+        .own = !is_own && keys->is_read[kind] ? &keys->pairs[kind] : nullptr};
 
     if (is_own && !doctor->has_answered[service])
         probe.target.port = 0;
@@ -194,11 +194,11 @@ static void check_names(struct doctor *doctor, struct port_survey *survey)
         struct surveyed_validator *self = &survey->validators[doctor->self];
         struct name_lookup *lookup = name_lookup_start(self->host);
         const struct host_numbers *numbers =
-            lookup != NULL ? name_lookup_await(lookup, clock_mono_ms() + PORT_PROBE_LOOKUP_MS)
-                           : NULL;
-        if (numbers == NULL || numbers->n == 0)
+            lookup != nullptr ? name_lookup_await(lookup, clock_mono_ms() + PORT_PROBE_LOOKUP_MS)
+                              : nullptr;
+        if (numbers == nullptr || numbers->n == 0)
             self->ports[PORT_CONSENSUS].cause =
-                numbers != NULL && numbers->is_unknown ? PORT_NO_NAME : PORT_NO_NAME_SERVER;
+                numbers != nullptr && numbers->is_unknown ? PORT_NO_NAME : PORT_NO_NAME_SERVER;
         name_lookup_end(&lookup);
     }
     for (uint32_t i = 0; i < survey->n; i++)
@@ -244,6 +244,6 @@ void doctor_ports(struct doctor *doctor)
     if (!doctor->is_running)
         check_own(doctor);
     check_family(doctor);
-    if (doctor->members != NULL)
+    if (doctor->members != nullptr)
         check_handshakes(doctor);
 }

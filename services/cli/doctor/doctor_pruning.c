@@ -49,7 +49,7 @@ static void report_floor(struct doctor *doctor, uint64_t floor, uint64_t base)
 void doctor_pruning(struct doctor *doctor, const struct db_console_setup *setup)
 {
     const char *folder = conf_str(doctor->conf, SETTING_ledger_archive);
-    struct ledger_scan *scan = NULL;
+    struct ledger_scan *scan = nullptr;
     struct ledger_error ignored = {0};
     uint64_t floor = 0, base = 0;
 

@@ -8,7 +8,7 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-#define PATH_BYTES 1200u
+constexpr unsigned PATH_BYTES = 1200;
 
 static void tell_way_back(struct doctor *doctor, const char *why)
 {
@@ -31,7 +31,7 @@ static void tell_way_back(struct doctor *doctor, const char *why)
 
 void doctor_record(struct doctor *doctor)
 {
-    json_t *args = json_pack("{s:b}", "verbose", 1), *status = NULL;
+    json_t *args = json_pack("{s:b}", "verbose", 1), *status = nullptr;
     const struct question question = {.verb = "status", .args = args, .timeout_ms = DOCTOR_WAIT_MS};
     struct command_error ignored = {0};
     if (doctor->is_running && ask_one(doctor->node, &question, &status, &ignored) == APM_OK &&

@@ -9,7 +9,7 @@ void doctor_revisions(struct doctor *doctor)
 {
     const struct question question = {.verb = "parameters", .timeout_ms = DOCTOR_WAIT_MS};
     struct command_error ignored = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (!doctor->is_running || ask_one(doctor->node, &question, &body, &ignored) != APM_OK)
         return;

@@ -8,9 +8,9 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-#define DAY_MS (UINT64_C(24) * 3600 * 1000)
+constexpr uint64_t DAY_MS = UINT64_C(24) * 3600 * 1000;
 /* As in the alert Apm2LedgerUnverified. */
-#define UNVERIFIED_DAYS 10u
+constexpr unsigned UNVERIFIED_DAYS = 10;
 
 static void check_states(struct doctor *doctor, const json_t *saved)
 {
@@ -62,12 +62,12 @@ void doctor_states(struct doctor *doctor)
 {
     const struct question question = {.verb = "status", .timeout_ms = DOCTOR_WAIT_MS};
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
 
     if (!doctor->is_running || ask_one(doctor->node, &question, &status, &ignored) != APM_OK)
         return; /* doctor_versions names services that do not answer */
     /* A consensus of version 0.1 has neither. */
-    if (json_object_get(status, "saved_states") != NULL) {
+    if (json_object_get(status, "saved_states") != nullptr) {
         check_states(doctor, json_object_get(status, "saved_states"));
         check_verified(doctor, json_object_get(status, "verified"));
     }

@@ -44,7 +44,7 @@ static json_t *find_text(const json_t *findings, const char *text)
     for (size_t i = 0; i < json_array_size(findings); i++)
         if (strcmp(json_text(json_array_get(findings, i), "text"), text) == 0)
             return json_array_get(findings, i);
-    return NULL;
+    return nullptr;
 }
 
 /* The doctor's own trial may have found the same fault, in the same words. */
@@ -57,7 +57,7 @@ static void report_reason(struct doctor *doctor, const json_t *reason)
     const struct command_text this_command_there =
         remedy_ask(cluster_host_of(doctor->node), "doctor", doctor->node->name);
 
-    if (find_text(doctor->findings, text) == NULL) {
+    if (find_text(doctor->findings, text) == nullptr) {
         doctor_report(doctor, placement.level, placement.subject, "%s", text);
         if (strcmp(command, this_command.text) == 0 ||
             strcmp(command, this_command_there.text) == 0)
@@ -73,8 +73,8 @@ void doctor_verdict(struct doctor *doctor)
 {
     const struct question question = {.verb = "status", .timeout_ms = DOCTOR_WAIT_MS};
     struct command_error ignored = {0};
-    json_t *status = NULL;
-    const json_t *remark = NULL;
+    json_t *status = nullptr;
+    const json_t *remark = nullptr;
     size_t i = 0;
 
     if (doctor->is_running && ask_one(doctor->node, &question, &status, &ignored) == APM_OK)

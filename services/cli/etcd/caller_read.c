@@ -10,9 +10,9 @@
 #include "services/cli/submit/submitter.h"
 
 #define MARK_NAME "!!importing"
-#define ASK_TIMEOUT_MS 30000u
-#define FIRST_PAGE_KEYS 16u
-#define PAGE_KEYS_MAX 10000u
+constexpr unsigned ASK_TIMEOUT_MS = 30000;
+constexpr unsigned FIRST_PAGE_KEYS = 16;
+constexpr unsigned PAGE_KEYS_MAX = 10000;
 #define PAGE_BYTES ((size_t)3 * MIB)
 #define PAGE_BYTES_MAX (4 * PAGE_BYTES)
 
@@ -20,7 +20,7 @@ struct caller_reading {
     struct move *move;
     struct move_snapshot *snapshot;
     struct command_error *error;
-    struct move_pages *pages; /* NULL: it is the only reader */
+    struct move_pages *pages; /* nullptr: it is the only reader */
 };
 
 struct etcd_name caller_read_mark_name(const struct move *move)
@@ -34,13 +34,13 @@ struct etcd_name caller_read_mark_name(const struct move *move)
 json_t *caller_read_ask(const struct move *move, const char *verb, json_t *args,
                         struct command_error *ret_error)
 {
-    char *question = json_dumps(args, JSON_COMPACT), *text = NULL;
+    char *question = json_dumps(args, JSON_COMPACT), *text = nullptr;
     struct apm2_error_detail why;
 
     if (!apm2_session_ask(move->reading.session,
                           &(struct apm2_question){verb, question, ASK_TIMEOUT_MS}, &text, &why))
         (void)command_fail_detail(ret_error, &why);
-    json_t *answer = text != NULL ? json_loads(text, 0, NULL) : NULL;
+    json_t *answer = text != nullptr ? json_loads(text, 0, nullptr) : nullptr;
     json_decref(args);
     free(question);
     free(text);
@@ -52,7 +52,7 @@ json_t *caller_read_ask(const struct move *move, const char *verb, json_t *args,
 /* A lease that was not granted through etcd's API gets the TTL 0. */
 static void add_leases(const struct caller_reading *reading, const char *page)
 {
-    json_t *answer = json_loads(page, 0, NULL);
+    json_t *answer = json_loads(page, 0, nullptr);
     const json_t *rows = json_object_get(answer, "leases");
 
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -69,7 +69,7 @@ static void add_leases(const struct caller_reading *reading, const char *page)
 static void read_leases(const struct caller_reading *reading)
 {
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     struct etcd_name prefix;
 
     if (reading->error->err != APM_OK || !etcd_name_of_leases(reading->move->prefix, &prefix))
@@ -91,25 +91,25 @@ static void read_leases(const struct caller_reading *reading)
 
 /* ---- keys ---- */
 
-/* NULL: it has failed, or had failed before. */
+/* nullptr: it has failed, or had failed before. */
 static struct apm2_objects *list(struct caller_reading *reading, struct apm2_selection selection)
 {
     struct move *move = reading->move;
-    struct apm2_objects *found = NULL;
+    struct apm2_objects *found = nullptr;
     struct apm2_error_detail why;
 
     selection.size = sizeof(selection);
     if (reading->error->err != APM_OK)
-        return NULL;
+        return nullptr;
     move_pages_pause(reading->pages);
     const bool is_listed = apm2_objects_list(move->reading.session, &selection, &found, &why);
     move_pages_resume(reading->pages);
     if (!is_listed) {
         (void)command_fail_detail(reading->error, &why);
-        return NULL;
+        return nullptr;
     }
     reading->snapshot->revision = max_u64(reading->snapshot->revision, found->revision);
-    if (move->way->between != NULL)
+    if (move->way->between != nullptr)
         move->way->between(move, reading->error);
     return found;
 }
@@ -124,7 +124,7 @@ static void add_object(struct caller_reading *reading, const struct apm2_object 
     const struct span pair[2] = {span_of(key, etcd_name_to_key(prefix, object->name, key)),
                                  span_of(object->value, object->value_size)};
 
-    if (object->lease != NULL && facts.lease == 0)
+    if (object->lease != nullptr && facts.lease == 0)
         facts.flaw = MOVE_FOREIGN_LEASE;
     move_snapshot_add_key(reading->snapshot, facts, prefix, pair);
 }
@@ -165,7 +165,7 @@ static size_t read_slice(struct caller_reading *reading, const struct named_rang
                                                   .to = next < names->n ? names->list[next]->name
                                                                         : range->end,
                                                   .bytes_max = PAGE_BYTES_MAX});
-        if (page != NULL) {
+        if (page != nullptr) {
             n_asked = add_page(reading, page, next - at);
             at = next;
         } else if (reading->error->err == APM_ERR_TOO_LARGE && n_asked > 1) {
@@ -201,12 +201,12 @@ static void read_range(struct caller_reading *reading, const struct move_range *
 
     if (range.kind != ETCD_RANGE_MANY)
         return;
-    const char *end = strcmp(range.to, ETCD_NAMES_END) != 0 ? range.to : NULL;
+    const char *end = strcmp(range.to, ETCD_NAMES_END) != 0 ? range.to : nullptr;
     struct apm2_objects *names =
         list(reading, (struct apm2_selection){.from = range.from, .to = end, .omits_values = true});
-    if (names != NULL && reading->snapshot->depth == MOVE_NAMES)
+    if (names != nullptr && reading->snapshot->depth == MOVE_NAMES)
         (void)add_page(reading, names, 0);
-    else if (names != NULL)
+    else if (names != nullptr)
         move_pages_read(names->n, read_values,
                         &(struct named_range){reading, names, end, reading->snapshot->n_keys},
                         reading->error);
@@ -218,7 +218,7 @@ static void read_mark(struct caller_reading *reading)
     const struct etcd_name name = caller_read_mark_name(reading->move);
     struct apm2_objects *found = list(reading, (struct apm2_selection){.name = name.text});
 
-    if (found != NULL && found->n > 0)
+    if (found != nullptr && found->n > 0)
         reading->snapshot->mark = (struct move_mark){
             found->list[0]->revision,
             hash_bytes(span_of(found->list[0]->value, found->list[0]->value_size))};
@@ -235,11 +235,11 @@ static void find_shared_leases(struct caller_reading *reading)
         list(reading, (struct apm2_selection){.prefix = move->prefix, .omits_values = true});
     uint8_t key[ETCD_NAME_MAX];
 
-    for (size_t i = 0; all != NULL && i < all->n; i++) {
+    for (size_t i = 0; all != nullptr && i < all->n; i++) {
         const struct apm2_object *object = all->list[i];
         struct move_lease *lease =
             move_snapshot_lease(reading->snapshot, etcd_name_to_lease(move->prefix, object->lease));
-        if (lease != NULL &&
+        if (lease != nullptr &&
             !move_scope_has(&move->scope,
                             span_of(key, etcd_name_to_key(move->prefix, object->name, key))))
             lease->is_shared = true;
@@ -256,10 +256,10 @@ static void select_leases(struct move_snapshot *snapshot, bool keeps_unused)
     for (size_t i = 0; i < snapshot->n_keys; i++) {
         struct move_key *key = &snapshot->keys[i];
         const struct move_lease *lease = move_snapshot_lease(snapshot, key->lease);
-        if (lease != NULL && lease->ttl_s == 0) {
+        if (lease != nullptr && lease->ttl_s == 0) {
             key->flaw = MOVE_FOREIGN_LEASE;
             key->lease = 0;
-        } else if (lease != NULL) {
+        } else if (lease != nullptr) {
             is_used[lease - snapshot->leases] = true;
         }
     }
@@ -277,15 +277,15 @@ enum apm_err caller_read(struct move *move, const struct move_snapshot *known,
 {
     struct caller_reading reading = {.move = move, .snapshot = snapshot, .error = ret_error};
 
-    if (known == NULL)
+    if (known == nullptr)
         read_leases(&reading);
     read_mark(&reading);
     for (size_t i = 0; i < move->scope.n; i++)
         read_range(&reading, &move->scope.ranges[i]);
-    if (known != NULL)
+    if (known != nullptr)
         read_leases(&reading);
-    select_leases(snapshot, known != NULL || move->scope.is_whole);
-    if (known == NULL && !move->scope.is_whole && snapshot->n_leases > 0)
+    select_leases(snapshot, known != nullptr || move->scope.is_whole);
+    if (known == nullptr && !move->scope.is_whole && snapshot->n_leases > 0)
         find_shared_leases(&reading);
     move_snapshot_complete(snapshot, move->prefix);
     return ret_error->err;

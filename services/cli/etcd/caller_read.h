@@ -8,14 +8,14 @@
 #include "services/cli/etcd/move.h"
 
 /* A move_reader. */
-WARN_UNUSED enum apm_err caller_read(struct move *move, const struct move_snapshot *known,
-                                     struct move_snapshot *snapshot,
-                                     struct command_error *ret_error);
+[[nodiscard]] enum apm_err caller_read(struct move *move, const struct move_snapshot *known,
+                                       struct move_snapshot *snapshot,
+                                       struct command_error *ret_error);
 
 /* The object that is an import's mark. Like the compacted revision, it sorts before all keys. */
 struct etcd_name caller_read_mark_name(const struct move *move);
 
-/* Asks the cluster as the caller, and consumes `args`. NULL: it has failed. */
+/* Asks the cluster as the caller, and consumes `args`. nullptr: it has failed. */
 json_t *caller_read_ask(const struct move *move, const char *verb, json_t *args,
                         struct command_error *ret_error);
 

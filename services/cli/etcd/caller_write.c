@@ -13,18 +13,18 @@
 #include "services/cli/etcd/caller_read.h"
 #include "services/cli/submit/submitter.h"
 
-#define LEASES_AT_ONCE 256u
+constexpr unsigned LEASES_AT_ONCE = 256;
 /* Leases are renewed when this part of their margin has passed. */
-#define RENEW_SHARE 3u
-#define BUNDLES_AT_ONCE 3u
-#define BUNDLE_TIMEOUT_MS 60000u
+constexpr unsigned RENEW_SHARE = 3;
+constexpr unsigned BUNDLES_AT_ONCE = 3;
+constexpr unsigned BUNDLE_TIMEOUT_MS = 60000;
 /* Room for a bundle's head and signature. */
 #define BUNDLE_OVERHEAD_BYTES KIB
 /* What the mark adds to an event at most, beside the caller's prefix. */
-#define MARK_BYTES 128u
-#define MARK_COST 100u
+constexpr unsigned MARK_BYTES = 128;
+constexpr unsigned MARK_COST = 100;
 /* What an event has at most beside its value, its lease, the mark, and twice its name. */
-#define EVENT_OVERHEAD_BYTES 256u
+constexpr unsigned EVENT_OVERHEAD_BYTES = 256;
 
 static struct etcd_name resource_of(const struct move *move, int64_t id)
 {
@@ -52,7 +52,7 @@ static struct apm2_call *start_lease(const struct move *move, const struct move_
                        JSON_COMPACT);
     const struct apm2_event_options options = {.size = sizeof(options), .json = text};
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (!apm2_call_event(move->reading.session, &options, &call, &why))
         (void)command_fail_detail(error, &why);
@@ -67,7 +67,7 @@ static bool finish_lease(struct apm2_call *call, struct move_lease *lease,
     struct apm2_error_detail why;
     struct apm2_receipt receipt;
 
-    if (call == NULL)
+    if (call == nullptr)
         return false;
     (void)apm2_call_wait(call, APM2_FOREVER);
     apm2_call_receipt(call, &receipt);
@@ -146,14 +146,14 @@ bool caller_write_takes(const struct move *move, const struct move_key *key)
 static struct apm2_event *event_of(const struct move *move, const struct move_step *step,
                                    bool writes_mark, struct command_error *error)
 {
-    const struct move_key *key = step->key != NULL ? step->key : step->copy;
+    const struct move_key *key = step->key != nullptr ? step->key : step->copy;
     const struct etcd_name lease = resource_of(move, key->lease),
                            mark = caller_read_mark_name(move);
     struct apm2_change changes[2] = {
-        {.name = key->name, .is_delete = step->key == NULL},
+        {.name = key->name, .is_delete = step->key == nullptr},
         {.name = mark.text, .value = move->mark.text, .value_size = strlen(move->mark.text)}};
     const struct apm2_expectation found = {key->name,
-                                           step->copy != NULL ? step->copy->modified : 0};
+                                           step->copy != nullptr ? step->copy->modified : 0};
     const struct apm2_transaction transaction = {.size = sizeof(transaction),
                                                  .changes = changes,
                                                  .n_changes = writes_mark ? 2 : 1,
@@ -161,14 +161,14 @@ static struct apm2_event *event_of(const struct move *move, const struct move_st
                                                  .n_expectations = 1};
     struct apm2_error_detail why;
 
-    if (step->key != NULL) {
+    if (step->key != nullptr) {
         const struct span value = move_spool_read(&move->source.spool, &key->value, error);
         changes[0].value = value.data;
         changes[0].value_size = value.size;
-        changes[0].lease = key->lease != 0 ? lease.text : NULL;
+        changes[0].lease = key->lease != 0 ? lease.text : nullptr;
     }
     struct apm2_event *event = apm2_transaction_event(move->reading.session, &transaction, &why);
-    if (event == NULL)
+    if (event == nullptr)
         (void)command_fail_detail(error, &why);
     return event;
 }
@@ -192,7 +192,7 @@ static void fill(const struct move *move, size_t first, size_t end, struct bundl
 
     while (bundle->n < min_u64(end - first, limits.bundle_events_max) && !is_large) {
         struct apm2_event *event = event_of(move, &steps[bundle->n], false, error);
-        if (event == NULL)
+        if (event == nullptr)
             return;
         is_large = apm2_event_size(event) + mark_bytes(move) > limits.event_bytes_max;
         bytes += apm2_event_size(event);

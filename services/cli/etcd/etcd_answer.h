@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-/* Gives what json_loads gives. NULL: it is not JSON. */
+/* Gives what json_loads gives. nullptr: it is not JSON. */
 json_t *etcd_answer_parse(const char *text);
 
 #endif

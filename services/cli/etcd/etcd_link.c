@@ -15,12 +15,12 @@
 #include "common/pure/base/limits.h"
 #include "services/cli/etcd/etcd_answer.h"
 
-#define CONNECT_TIMEOUT_S 10
-#define READ_TIMEOUT_S 60
+constexpr int CONNECT_TIMEOUT_S = 10;
+constexpr int READ_TIMEOUT_S = 60;
 #define ANSWER_BYTES_MAX (64u * MIB)
-#define REPEAT_FOR_MS 30000u
-#define REPEAT_AFTER_MS 250
-#define SIGN_INS_MAX 5u
+constexpr unsigned REPEAT_FOR_MS = 30000;
+constexpr int REPEAT_AFTER_MS = 250;
+constexpr unsigned SIGN_INS_MAX = 5;
 
 #define USER_HINT "set ETCDCTL_USER=NAME:PASSWORD to a user of that etcd"
 
@@ -56,7 +56,7 @@ int64_t etcd_link_number(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
 
-    return text != NULL ? strtoll(text, NULL, 10) : 0;
+    return text != nullptr ? strtoll(text, nullptr, 10) : 0;
 }
 
 uint64_t etcd_link_revision(const json_t *answer)
@@ -71,7 +71,7 @@ json_t *etcd_link_of_number(int64_t number)
 
 json_t *etcd_link_of_bytes(struct span bytes)
 {
-    uint8_t *text = mem_resize(NULL, (bytes.size + 2) / 3 * 4 + 1);
+    uint8_t *text = mem_resize(nullptr, (bytes.size + 2) / 3 * 4 + 1);
     const int size = EVP_EncodeBlock(text, bytes.data, (int)bytes.size);
     json_t *json = json_stringn_nocheck((const char *)text, (size_t)size);
 
@@ -88,8 +88,8 @@ struct span etcd_link_bytes(const json_t *object, const char *name, struct buf *
     buf_clear(room);
     if (length == 0)
         return buf_span(room);
-    uint8_t *bytes = length % 4 == 0 ? buf_reserve(room, size) : NULL;
-    if (bytes != NULL && EVP_DecodeBlock(bytes, (const uint8_t *)text, (int)length) == (int)size)
+    uint8_t *bytes = length % 4 == 0 ? buf_reserve(room, size) : nullptr;
+    if (bytes != nullptr && EVP_DecodeBlock(bytes, (const uint8_t *)text, (int)length) == (int)size)
         buf_grow(room, size - (text[length - 1] == '=') - (text[length - 2] == '='));
     else
         (void)command_fail(ret_error, APM_ERR_FAILED, "etcd has sent a %s that is not base64",
@@ -99,12 +99,12 @@ struct span etcd_link_bytes(const json_t *object, const char *name, struct buf *
 
 /* ---- one request ---- */
 
-/* NULL for NULL. */
+/* nullptr for nullptr. */
 static const char *text_in(BIO *memory)
 {
-    char *text = NULL;
+    char *text = nullptr;
 
-    if (memory != NULL)
+    if (memory != nullptr)
         (void)BIO_get_mem_data(memory, &text);
     return text;
 }
@@ -139,7 +139,7 @@ static void explain_refusal(struct etcd_link *link, const char *path, const char
 {
     (void)command_fail(error, APM_ERR_REJECTED, "etcd refuses %s: %.200s", path, words);
     for (size_t i = 0; i < N_ELEMENTS(known_refusals); i++) {
-        if (strstr(words, known_refusals[i].words) == NULL)
+        if (strstr(words, known_refusals[i].words) == nullptr)
             continue;
         link->refusal = known_refusals[i].refusal;
         command_hint(error, "%s", known_refusals[i].hint);
@@ -165,7 +165,7 @@ static void explain_silence(struct etcd_link *link, const char *path, const stru
                      link->is_tls && !has_answered
                          ? "check the URL; https may need --etcd-cacert, --etcd-cert and --etcd-key"
                          : "check the URL, and that etcd runs");
-    } else if (strstr(buf_str(&reply->text), "CommonName") != NULL) {
+    } else if (strstr(buf_str(&reply->text), "CommonName") != nullptr) {
         (void)command_fail(error, APM_ERR_REJECTED,
                            "an etcd with users takes no client certificate with a common name on "
                            "its JSON API, and --etcd-cert has one");
@@ -190,16 +190,16 @@ static json_t *post_once(struct etcd_link *link, const char *path, const char *b
                          struct command_error *error)
 {
     struct reply reply = fetch(link, "v3/", path, body);
-    json_t *whole = reply.err == APM_OK ? etcd_answer_parse(buf_str(&reply.text)) : NULL;
+    json_t *whole = reply.err == APM_OK ? etcd_answer_parse(buf_str(&reply.text)) : nullptr;
     json_t *answer = json_incref(unwrap(whole));
     const json_t *header = json_object_get(answer, "header");
     const char *words = json_string_value(json_object_get(answer, "message"));
 
     link->refusal = ETCD_REFUSAL_NONE;
-    if (words != NULL) {
+    if (words != nullptr) {
         link->refusal = reply.status == 503 ? ETCD_REFUSAL_FOR_NOW : ETCD_REFUSAL_NONE;
         explain_refusal(link, path, words, error);
-    } else if (header == NULL) {
+    } else if (header == nullptr) {
         explain_silence(link, path, &reply, error);
     } else if (link->cluster_id[0] == 0 &&
                !json_field_text(header, "cluster_id", link->cluster_id, sizeof(link->cluster_id))) {
@@ -210,7 +210,7 @@ static json_t *post_once(struct etcd_link *link, const char *path, const char *b
     if (error->err == APM_OK)
         return answer;
     json_decref(answer);
-    return NULL;
+    return nullptr;
 }
 
 bool etcd_link_excuse(const struct etcd_link *link, enum etcd_refusal refusal,
@@ -231,7 +231,7 @@ static json_t *post(struct etcd_link *link, const char *path, const char *body,
     const uint64_t end_ms = clock_mono_ms() + REPEAT_FOR_MS;
 
     while (clock_mono_ms() < end_ms && etcd_link_excuse(link, ETCD_REFUSAL_FOR_NOW, error)) {
-        (void)poll(NULL, 0, REPEAT_AFTER_MS);
+        (void)poll(nullptr, 0, REPEAT_AFTER_MS);
         answer = post_once(link, path, body, error);
     }
     return answer;
@@ -245,14 +245,15 @@ static enum apm_err sign_in(struct etcd_link *link, struct command_error *error)
         link->user[size] != 0 ? link->user + size + 1 : getenv("ETCDCTL_PASSWORD");
     json_t *request = json_pack("{s:s%, s:s*}", "name", link->user, size, "password", password);
 
-    if (request == NULL)
+    if (request == nullptr)
         return command_fail(error, APM_ERR_USAGE, "etcd's user and password must be UTF-8");
     char *body = json_into_text(request, JSON_COMPACT);
-    link->peer.authorization = NULL; /* etcd would refuse this request too for an old token */
+    link->peer.authorization = nullptr; /* etcd would refuse this request too for an old token */
     json_t *answer = post(link, "auth/authenticate", body, error);
     const char *token = json_string_value(json_object_get(answer, "token"));
     free(link->token);
-    link->token = token != NULL ? mem_printf("%.*s", (int)strcspn(token, "\r\n"), token) : NULL;
+    link->token =
+        token != nullptr ? mem_printf("%.*s", (int)strcspn(token, "\r\n"), token) : nullptr;
     link->peer.authorization = link->token;
     (void)etcd_link_excuse(link, ETCD_REFUSAL_NO_USERS, error);
     json_decref(answer);
@@ -266,8 +267,8 @@ json_t *etcd_link_call(struct etcd_link *link, const char *path, json_t *request
     char *body = json_into_text(request, JSON_COMPACT);
 
     link->refusal = ETCD_REFUSAL_NONE;
-    json_t *answer = ret_error->err == APM_OK ? post(link, path, body, ret_error) : NULL;
-    for (uint32_t n = 0; n < SIGN_INS_MAX && link->user != NULL &&
+    json_t *answer = ret_error->err == APM_OK ? post(link, path, body, ret_error) : nullptr;
+    for (uint32_t n = 0; n < SIGN_INS_MAX && link->user != nullptr &&
                          etcd_link_excuse(link, ETCD_REFUSAL_TOKEN, ret_error) &&
                          sign_in(link, ret_error) == APM_OK;
          n++)
@@ -283,12 +284,12 @@ static double metric_in(const struct buf *text, const char *line)
 {
     const char *found = strstr(buf_str(text), line);
 
-    return found != NULL ? strtod(found + strlen(line), NULL) : -1;
+    return found != nullptr ? strtod(found + strlen(line), nullptr) : -1;
 }
 
 uint64_t etcd_link_free_bytes(struct etcd_link *link)
 {
-    struct reply reply = fetch(link, "", "metrics", NULL);
+    struct reply reply = fetch(link, "", "metrics", nullptr);
     const double quota = metric_in(&reply.text, "\netcd_server_quota_backend_bytes "),
                  used = metric_in(&reply.text, "\netcd_mvcc_db_total_size_in_use_in_bytes ");
 
@@ -306,21 +307,21 @@ static const char *last_trouble(void)
     const char *reason =
         ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
 
-    return reason != NULL ? reason : "it cannot be read";
+    return reason != nullptr ? reason : "it cannot be read";
 }
 
-/* Copies the file, which may be a pipe, and returns its first certificate. NULL: it has none. */
+/* Copies the file, which may be a pipe, and returns its first certificate. nullptr: it has none. */
 static X509 *read_certificates(const char *path, BIO **ret_text)
 {
     BIO *file = BIO_new_file(path, "r"), *text = *ret_text = BIO_new(BIO_s_mem());
     char part[4 * KIB];
 
-    for (int n = 0; file != NULL && (n = BIO_read(file, part, sizeof(part))) > 0;)
+    for (int n = 0; file != nullptr && (n = BIO_read(file, part, sizeof(part))) > 0;)
         (void)BIO_write(text, part, n);
     BIO_free(file);
     (void)BIO_write(text, "", 1);
     BIO *reader = BIO_new_mem_buf(text_in(text), -1);
-    X509 *first = PEM_read_bio_X509_AUX(reader, NULL, NULL, NULL);
+    X509 *first = PEM_read_bio_X509_AUX(reader, nullptr, nullptr, nullptr);
     BIO_free(reader);
     return first;
 }
@@ -329,10 +330,12 @@ static X509 *read_certificates(const char *path, BIO **ret_text)
 static bool read_key(const char *path, const X509 *certificate, BIO **ret_text)
 {
     BIO *file = BIO_new_file(path, "r"), *text = *ret_text = BIO_new(BIO_s_mem());
-    EVP_PKEY *key = file != NULL ? PEM_read_bio_PrivateKey(file, NULL, NULL, NULL) : NULL;
-    const bool is_read = key != NULL && X509_check_private_key(certificate, key) == 1 &&
-                         PEM_write_bio_PrivateKey(text, key, NULL, NULL, 0, NULL, NULL) == 1 &&
-                         BIO_write(text, "", 1) == 1;
+    EVP_PKEY *key =
+        file != nullptr ? PEM_read_bio_PrivateKey(file, nullptr, nullptr, nullptr) : nullptr;
+    const bool is_read =
+        key != nullptr && X509_check_private_key(certificate, key) == 1 &&
+        PEM_write_bio_PrivateKey(text, key, nullptr, nullptr, 0, nullptr, nullptr) == 1 &&
+        BIO_write(text, "", 1) == 1;
 
     EVP_PKEY_free(key);
     BIO_free(file);
@@ -346,17 +349,17 @@ static enum apm_err open_tls(const struct invocation *invocation, struct etcd_li
     const char *authority = invocation->option[OPTION_etcd_cacert],
                *certificate = invocation->option[OPTION_etcd_cert],
                *key = invocation->option[OPTION_etcd_key];
-    X509 *first = NULL;
+    X509 *first = nullptr;
 
     ERR_clear_error();
-    if (authority != NULL && (first = read_certificates(authority, &link->authority)) == NULL)
+    if (authority != nullptr && (first = read_certificates(authority, &link->authority)) == nullptr)
         return command_fail(error, APM_ERR_BAD_INPUT, "--etcd-cacert: %s", last_trouble());
     X509_free(first);
-    if (certificate == NULL)
+    if (certificate == nullptr)
         return APM_OK;
-    if ((first = read_certificates(certificate, &link->certificate)) == NULL)
+    if ((first = read_certificates(certificate, &link->certificate)) == nullptr)
         return command_fail(error, APM_ERR_BAD_INPUT, "--etcd-cert: %s", last_trouble());
-    const bool has_key = read_key(key != NULL ? key : certificate, first, &link->key);
+    const bool has_key = read_key(key != nullptr ? key : certificate, first, &link->key);
     X509_free(first);
     if (!has_key)
         return command_fail(error, APM_ERR_BAD_INPUT,
@@ -372,9 +375,9 @@ enum apm_err etcd_link_open(const struct invocation *invocation, const char *url
     const char *user = getenv("ETCDCTL_USER");
     int is_tls = 0;
 
-    if (strpbrk(url, "@, \r\n") != NULL ||
-        OSSL_HTTP_parse_url(url, &is_tls, NULL, &link->host, &link->port, NULL, NULL, NULL, NULL) !=
-            1 ||
+    if (strpbrk(url, "@, \r\n") != nullptr ||
+        OSSL_HTTP_parse_url(url, &is_tls, nullptr, &link->host, &link->port, nullptr, nullptr,
+                            nullptr, nullptr) != 1 ||
         link->host[0] == 0)
         return command_fail(
             ret_error, APM_ERR_USAGE,
@@ -382,10 +385,10 @@ enum apm_err etcd_link_open(const struct invocation *invocation, const char *url
     (void)signal(SIGPIPE, SIG_IGN);
     link->is_tls = is_tls != 0;
     link->peer = (struct http_peer){.connect_s = CONNECT_TIMEOUT_S, .silence_s = READ_TIMEOUT_S};
-    link->user = user != NULL && user[0] != 0 ? user : NULL;
+    link->user = user != nullptr && user[0] != 0 ? user : nullptr;
     if (is_tls && open_tls(invocation, link, ret_error) != APM_OK)
         return ret_error->err;
-    return link->user != NULL ? sign_in(link, ret_error) : APM_OK;
+    return link->user != nullptr ? sign_in(link, ret_error) : APM_OK;
 }
 
 struct etcd_link etcd_link_another(const struct etcd_link *original)
@@ -393,8 +396,8 @@ struct etcd_link etcd_link_another(const struct etcd_link *original)
     struct etcd_link link = *original;
 
     link.is_another = true;
-    link.peer.handle = NULL;
-    link.peer.authorization = link.token = link.token != NULL ? mem_strdup(link.token) : NULL;
+    link.peer.handle = nullptr;
+    link.peer.authorization = link.token = link.token != nullptr ? mem_strdup(link.token) : nullptr;
     return link;
 }
 

@@ -34,8 +34,8 @@ struct etcd_link {
     char *host, *port;
     bool is_tls;
     bool is_another;                    /* it borrows the address and the certificates */
-    BIO *authority, *certificate, *key; /* the texts of the options --etcd-*; NULL: not given */
-    const char *user;                   /* as in ETCDCTL_USER; NULL: none signs in */
+    BIO *authority, *certificate, *key; /* the texts of the options --etcd-*; nullptr: not given */
+    const char *user;                   /* as in ETCDCTL_USER; nullptr: none signs in */
     char *token;
     struct http_peer peer;
     char cluster_id[24];       /* empty until etcd has answered */
@@ -43,13 +43,14 @@ struct etcd_link {
 };
 
 /* With the options --etcd-*, and ETCDCTL_USER. Close it in any case. */
-WARN_UNUSED enum apm_err etcd_link_open(const struct invocation *invocation, const char *url,
-                                        struct etcd_link *link, struct command_error *ret_error);
+[[nodiscard]] enum apm_err etcd_link_open(const struct invocation *invocation, const char *url,
+                                          struct etcd_link *link, struct command_error *ret_error);
 /* A further connection to the same etcd, for another thread. Close it before the original. */
 struct etcd_link etcd_link_another(const struct etcd_link *original);
 void etcd_link_close(struct etcd_link *link);
 
-/* Posts to /v3/PATH, and consumes the request. NULL: it has failed, or *ret_error was set before.
+/* Posts to /v3/PATH, and consumes the request. nullptr: it has failed, or *ret_error was set
+ * before.
  */
 json_t *etcd_link_call(struct etcd_link *link, const char *path, json_t *request,
                        struct command_error *ret_error);

@@ -6,12 +6,12 @@
 #include "common/platform/os/mem.h"
 #include "services/cli/etcd/move_pages.h"
 
-#define FIRST_PAGE_KEYS 16u
-#define PAGE_NAMES_MAX 20000u
-#define PAGE_VALUES_MAX 500u
+constexpr unsigned FIRST_PAGE_KEYS = 16;
+constexpr unsigned PAGE_NAMES_MAX = 20000;
+constexpr unsigned PAGE_VALUES_MAX = 500;
 #define PAGE_BYTES ((size_t)3 * MIB)
 /* What a key's numbers add to a page, roughly. */
-#define KEY_EXTRA_BYTES 32u
+constexpr unsigned KEY_EXTRA_BYTES = 32;
 /* No answer is larger. */
 #define DECODED_BYTES_MAX ((size_t)64 * MIB)
 #define MARK_KEY_ENDING "~apm2-export-unfinished"
@@ -21,7 +21,7 @@ struct etcd_reading {
     struct move_snapshot *snapshot;
     struct command_error *error;
     struct etcd_link *link;
-    struct move_pages *pages; /* NULL: it is the only reader */
+    struct move_pages *pages; /* nullptr: it is the only reader */
     json_t *mark_key;
     struct buf *key, *value; /* room to decode them */
 };
@@ -42,7 +42,7 @@ static json_t *call(const struct etcd_reading *reading, const char *path, json_t
     move_pages_pause(reading->pages);
     json_t *answer = etcd_link_call(reading->link, path, request, reading->error);
     move_pages_resume(reading->pages);
-    if (answer != NULL && move->way->between != NULL)
+    if (answer != nullptr && move->way->between != nullptr)
         move->way->between(move, reading->error);
     return answer;
 }
@@ -109,16 +109,16 @@ static void read_named_leases(struct etcd_reading *reading, const struct move_sn
 
     for (size_t i = 0; i < snapshot->n_keys; i++) {
         const int64_t id = snapshot->keys[i].lease;
-        if (id != 0 && move_snapshot_lease(snapshot, id) == NULL)
+        if (id != 0 && move_snapshot_lease(snapshot, id) == nullptr)
             move_snapshot_add_lease(&wanted, (struct move_lease){.id = id});
     }
-    for (size_t i = 0; known != NULL && i < known->n_leases; i++)
+    for (size_t i = 0; known != nullptr && i < known->n_leases; i++)
         move_snapshot_add_lease(&wanted, known->leases[i]);
     move_snapshot_sort_leases(&wanted);
     for (size_t i = 0; i < wanted.n_leases && reading->error->err == APM_OK; i++) {
         if (i == 0 || wanted.leases[i].id != wanted.leases[i - 1].id)
             read_lease(reading, wanted.leases[i].id,
-                       known == NULL && !reading->move->scope.is_whole);
+                       known == nullptr && !reading->move->scope.is_whole);
         move_progress_show(&reading->move->progress, i + 1, wanted.n_leases, "leases read");
     }
     move_snapshot_release(&wanted);
@@ -159,7 +159,7 @@ static json_t *key_after(struct etcd_reading *reading, const json_t *kv)
 
 /* A range that is read page by page. */
 struct pager {
-    json_t *from; /* NULL: the last page has been read */
+    json_t *from; /* nullptr: the last page has been read */
     json_t *end;
     bool omits_values;
     size_t n_asked; /* keys in the next request */
@@ -185,7 +185,7 @@ static void resize_page(struct pager *pager, const json_t *kvs)
 /* Asks for fewer keys until etcd can send them. */
 static json_t *next_page(struct etcd_reading *reading, struct pager *pager)
 {
-    json_t *page = NULL;
+    json_t *page = nullptr;
 
     for (;; pager->n_asked /= 2) {
         page = call(reading, "kv/range",
@@ -204,7 +204,7 @@ static json_t *next_page(struct etcd_reading *reading, struct pager *pager)
     json_decref(pager->from);
     pager->from = n > 0 && json_is_true(json_object_get(page, "more"))
                       ? key_after(reading, json_array_get(kvs, n - 1))
-                      : NULL;
+                      : nullptr;
     resize_page(pager, kvs);
     return page;
 }
@@ -212,7 +212,7 @@ static json_t *next_page(struct etcd_reading *reading, struct pager *pager)
 /* The names of a range, which are listed one page ahead of the values. */
 struct listing {
     struct pager pager;
-    json_t *page; /* NULL: none is left, or it has not been read yet */
+    json_t *page; /* nullptr: none is left, or it has not been read yet */
     bool is_due;
 };
 
@@ -237,7 +237,7 @@ static json_t *bound_at(const struct section *section, size_t at)
 {
     const json_t *kv = json_array_get(section->names, at);
 
-    return kv != NULL ? json_object_get(kv, "key") : section->end;
+    return kv != nullptr ? json_object_get(kv, "key") : section->end;
 }
 
 /* The names give each page its bounds, since etcd counts all keys up to a range's end. */
@@ -256,7 +256,7 @@ static void read_values(const void *context, struct move_pages *pages, struct co
     while (error->err == APM_OK && move_pages_take(pages, values.n_asked, &slice)) {
         values.from = json_copy(bound_at(section, slice.first));
         values.end = bound_at(section, slice.end);
-        while (values.from != NULL && error->err == APM_OK) {
+        while (values.from != nullptr && error->err == APM_OK) {
             json_t *page = next_page(&reading, &values);
             add_page(&reading, page);
             json_decref(page);
@@ -276,12 +276,12 @@ static void read_section(struct etcd_reading *reading, struct listing *listing)
     const struct section section = {
         .reading = reading,
         .names = json_object_get(page, "kvs"),
-        .end = json_copy(names->from != NULL ? names->from : names->end),
+        .end = json_copy(names->from != nullptr ? names->from : names->end),
         .n_all = snapshot->n_keys + (size_t)etcd_link_number(page, "count"),
         .listing = listing};
 
-    listing->page = NULL;
-    listing->is_due = names->from != NULL;
+    listing->page = nullptr;
+    listing->is_due = names->from != nullptr;
     if (snapshot->depth == MOVE_NAMES) {
         add_page(reading, page);
         move_progress_show(&reading->move->progress, snapshot->n_keys, section.n_all,
@@ -302,7 +302,7 @@ static void read_range(struct etcd_reading *reading, const struct move_range *ra
                               .is_due = true};
 
     list_ahead(reading, &listing);
-    while (listing.page != NULL && reading->error->err == APM_OK)
+    while (listing.page != nullptr && reading->error->err == APM_OK)
         read_section(reading, &listing);
     json_decref(listing.page);
     json_decref(listing.pager.from);
@@ -315,7 +315,7 @@ bool etcd_read_is_unchanged(struct move *move, struct command_error *ret_error)
         &move->link, "kv/range",
         json_pack("{s:o, s:b}", "key", etcd_read_mark_key(move), "count_only", true), ret_error);
     const bool is_unchanged =
-        answer != NULL && etcd_link_revision(answer) == move->source.first_revision;
+        answer != nullptr && etcd_link_revision(answer) == move->source.first_revision;
 
     json_decref(answer);
     return is_unchanged;
@@ -335,7 +335,7 @@ enum apm_err etcd_read(struct move *move, const struct move_snapshot *known,
 
     buf_init(&key, DECODED_BYTES_MAX);
     buf_init(&value, DECODED_BYTES_MAX);
-    if (known == NULL && move->scope.is_whole)
+    if (known == nullptr && move->scope.is_whole)
         read_all_leases(&reading);
     for (size_t i = 0; i < move->scope.n; i++)
         read_range(&reading, &move->scope.ranges[i]);

@@ -7,8 +7,9 @@
 #include "services/cli/etcd/move.h"
 
 /* A move_reader. */
-WARN_UNUSED enum apm_err etcd_read(struct move *move, const struct move_snapshot *known,
-                                   struct move_snapshot *snapshot, struct command_error *ret_error);
+[[nodiscard]] enum apm_err etcd_read(struct move *move, const struct move_snapshot *known,
+                                     struct move_snapshot *snapshot,
+                                     struct command_error *ret_error);
 
 /* The key of an export's mark. It lies in the scope, where etcd's user has its rights. */
 json_t *etcd_read_mark_key(const struct move *move);

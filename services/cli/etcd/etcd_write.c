@@ -11,9 +11,9 @@
 /* A transaction takes no further key beyond this. */
 #define BATCH_BYTES ((size_t)256 * KIB)
 /* What etcd's database needs at least for a key, beside its name and value. */
-#define STORED_KEY_BYTES 50u
+constexpr unsigned STORED_KEY_BYTES = 50;
 /* Its pages are seldom full, and each transaction leaves a revision of the mark. */
-#define ADVISED_SPACE_FACTOR 4u
+constexpr unsigned ADVISED_SPACE_FACTOR = 4;
 
 /* ---- operations ---- */
 
@@ -54,14 +54,14 @@ static void transact(struct move *move, json_t *request, struct command_error *e
 {
     json_t *answer = etcd_link_call(&move->link, "kv/txn", request, error);
 
-    if (answer != NULL)
+    if (answer != nullptr)
         move->target.revision = etcd_link_revision(answer);
     json_decref(answer);
 }
 
 static void flush(struct batch *batch, struct command_error *error)
 {
-    if (batch->operations == NULL)
+    if (batch->operations == nullptr)
         return;
     (void)json_array_append_new(batch->operations, put_of_mark(batch->move));
     transact(batch->move, json_pack("{s:o}", "success", batch->operations), error);
@@ -73,7 +73,7 @@ static void add(struct batch *batch, json_t *operation, size_t bytes, struct com
     if (json_array_size(batch->operations) + 1 == ETCD_TXN_OPS_MAX ||
         batch->bytes + bytes > BATCH_BYTES)
         flush(batch, error);
-    if (batch->operations == NULL)
+    if (batch->operations == nullptr)
         batch->operations = json_array();
     (void)json_array_append_new(batch->operations, operation);
     batch->bytes += bytes;
@@ -87,7 +87,7 @@ enum apm_err etcd_write(struct move *move, struct command_error *ret_error)
 
     for (size_t i = 0; i < plan->n_steps && ret_error->err == APM_OK; i++) {
         const struct move_key *key = plan->steps[i].key, *copy = plan->steps[i].copy;
-        if (key == NULL) {
+        if (key == nullptr) {
             add(&batch, delete_of(key_of(move, copy)), strlen(copy->name), ret_error);
             continue;
         }
@@ -107,7 +107,7 @@ enum apm_err etcd_write(struct move *move, struct command_error *ret_error)
 
 struct attachment {
     const struct move_lease *lease;
-    const struct move_key *key; /* NULL: it stands for the lease's grant */
+    const struct move_key *key; /* nullptr: it stands for the lease's grant */
 };
 
 /* The shortest leases come last, so that they lose least of their time. */
@@ -119,7 +119,8 @@ static int compare_attachments(const void *one, const void *other)
         return u64_cmp((uint64_t)b->lease->ttl_s, (uint64_t)a->lease->ttl_s);
     if (a->lease != b->lease)
         return u64_cmp((uint64_t)a->lease->id, (uint64_t)b->lease->id);
-    return u64_cmp(a->key != NULL ? a->key->created : 0, b->key != NULL ? b->key->created : 0);
+    return u64_cmp(a->key != nullptr ? a->key->created : 0,
+                   b->key != nullptr ? b->key->created : 0);
 }
 
 /* Each lease, followed by its keys. Free the list with free(). */
@@ -168,7 +169,7 @@ enum apm_err etcd_write_finish(struct move *move, struct command_error *ret_erro
     struct attachment *list = list_attachments(&move->source, &n);
 
     for (size_t i = 0; i < n && ret_error->err == APM_OK; i++) {
-        if (list[i].key == NULL) {
+        if (list[i].key == nullptr) {
             flush(&batch, ret_error);
             grant(move, list[i].lease, ret_error);
             move_progress_show(&move->progress, ++n_leases, move->source.n_leases,
@@ -218,15 +219,15 @@ static void check_rights(struct move *move, const struct move_range *range,
 
 static void check_largest(struct move *move, struct command_error *error)
 {
-    const struct move_key *largest = NULL;
+    const struct move_key *largest = nullptr;
 
     for (size_t i = 0; i < move->source.n_keys; i++) {
         const struct move_key *key = &move->source.keys[i];
-        if (largest == NULL ||
+        if (largest == nullptr ||
             strlen(key->name) + key->value.size > strlen(largest->name) + largest->value.size)
             largest = key;
     }
-    if (largest == NULL)
+    if (largest == nullptr)
         return;
     uint8_t *zeros = mem_new(largest->value.size + 1, 1);
     try_out(move,
@@ -306,7 +307,7 @@ void etcd_write_check(struct move *move)
         move_add_obstacle(move, &found);
     }
     for (size_t i = 0; i < move->target.n_leases; i++) {
-        if (move_snapshot_lease(&move->source, move->target.leases[i].id) != NULL)
+        if (move_snapshot_lease(&move->source, move->target.leases[i].id) != nullptr)
             check_lease(move, &move->target.leases[i], &found);
         move_add_obstacle(move, &found);
     }

@@ -13,8 +13,8 @@
  * changes no key. */
 void etcd_write_check(struct move *move);
 /* Keys share a revision only if their originals do. */
-WARN_UNUSED enum apm_err etcd_write(struct move *move, struct command_error *ret_error);
+[[nodiscard]] enum apm_err etcd_write(struct move *move, struct command_error *ret_error);
 /* Grants and attaches the leases, and removes the mark. */
-WARN_UNUSED enum apm_err etcd_write_finish(struct move *move, struct command_error *ret_error);
+[[nodiscard]] enum apm_err etcd_write_finish(struct move *move, struct command_error *ret_error);
 
 #endif

@@ -8,7 +8,7 @@
 #include "services/cli/etcd/caller_read.h"
 #include "services/cli/etcd/caller_write.h"
 
-#define SHOWN_MAX 10u
+constexpr unsigned SHOWN_MAX = 10;
 
 /* ---- the caller ---- */
 
@@ -91,7 +91,7 @@ static void check_caller(struct move *move, struct command_error *error)
                                      error);
     const json_t *capability = json_array_get(json_object_get(answer, "capabilities"), 0);
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     check_rights(move, capability);
     check_quota(move, capability);
@@ -104,7 +104,7 @@ static void check_caller(struct move *move, struct command_error *error)
 static void check_event_sizes(struct move *move)
 {
     struct command_error found = {0};
-    const char *first = NULL;
+    const char *first = nullptr;
     size_t n = 0;
 
     for (size_t i = 0; i < move->source.n_keys; i++) {
@@ -138,7 +138,7 @@ static struct move_snapshot still_needed(const struct move *move)
                                    .n_cells = less(source->n_cells, target->n_cells)};
 
     for (size_t i = 0; i < source->n_leases; i++)
-        needed.n_leases += move_snapshot_lease(target, source->leases[i].id) == NULL;
+        needed.n_leases += move_snapshot_lease(target, source->leases[i].id) == nullptr;
     return needed;
 }
 
@@ -154,7 +154,7 @@ static json_t *ask_what_is_left(const struct move *move, struct command_error *e
 static void check_room(struct move *move, const json_t *parameters, uint64_t rules,
                        struct command_error *error)
 {
-    json_t *left = rules >= RULES_ROOM ? ask_what_is_left(move, error) : NULL;
+    json_t *left = rules >= RULES_ROOM ? ask_what_is_left(move, error) : nullptr;
     const struct move_snapshot needed = still_needed(move);
     struct command_error found = {0};
 
@@ -179,9 +179,10 @@ enum apm_err import_check(struct move *move, uint64_t *ret_rules, struct import_
                           struct command_error *ret_error)
 {
     check_caller(move, ret_error);
-    json_t *parameters =
-        ret_error->err == APM_OK ? caller_read_ask(move, "parameters", NULL, ret_error) : NULL;
-    if (parameters == NULL)
+    json_t *parameters = ret_error->err == APM_OK
+                             ? caller_read_ask(move, "parameters", nullptr, ret_error)
+                             : nullptr;
+    if (parameters == nullptr)
         return ret_error->err;
     *ret_rules = json_u64(json_object_get(parameters, "parameters"), "rules_version");
     *ret_room = import_room_of(&move->source, parameters);

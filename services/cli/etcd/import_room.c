@@ -7,11 +7,11 @@
 #include "common/pure/governance/rules.h"
 
 /* docs/storage.md and docs/etcd.md explain the memory. */
-#define VALIDATOR_BASE_MIB 256u
+constexpr unsigned VALIDATOR_BASE_MIB = 256;
 #define VALIDATOR_CELL_BYTES (OBJECT_CELL_BYTES + 4u)
-#define VALIDATOR_ENTRY_BYTES 350u
-#define MIRROR_KEY_BYTES 450u
-#define MIRROR_HISTORY_MIB 256u
+constexpr unsigned VALIDATOR_ENTRY_BYTES = 350;
+constexpr unsigned MIRROR_KEY_BYTES = 450;
+constexpr unsigned MIRROR_HISTORY_MIB = 256;
 
 static uint64_t number_in(const json_t *answer, const char *part, enum limit limit)
 {
@@ -77,7 +77,7 @@ static uint64_t left_of(const json_t *parameters, const json_t *left, enum limit
 {
     const json_t *told = json_object_get(left, limit_info(limit)->name);
 
-    return told != NULL ? json_u64(told, "left") : free_of(parameters, limit) / 2;
+    return told != nullptr ? json_u64(told, "left") : free_of(parameters, limit) / 2;
 }
 
 static void hint_to_raise(const struct move_snapshot *snapshot, const json_t *parameters,

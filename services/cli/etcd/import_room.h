@@ -20,10 +20,10 @@ struct import_room {
 
 struct import_room import_room_of(const struct move_snapshot *snapshot, const json_t *parameters);
 
-/* REJECTED if the snapshot does not fit, with the command that makes room. `left` is NULL under
+/* REJECTED if the snapshot does not fit, with the command that makes room. `left` is nullptr under
  * rules whose validators may not tell it. */
-WARN_UNUSED enum apm_err import_room_check(const struct move_snapshot *snapshot,
-                                           const json_t *parameters, const json_t *left,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err import_room_check(const struct move_snapshot *snapshot,
+                                             const json_t *parameters, const json_t *left,
+                                             struct command_error *ret_error);
 
 #endif

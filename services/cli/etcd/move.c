@@ -9,8 +9,8 @@
 #include "services/cli/submit/submitter.h"
 
 /* A plan is written, and the next ones repair what arrived out of order. */
-#define ROUNDS_MAX 3u
-#define FLAWS_SHOWN_MAX 10u
+constexpr unsigned ROUNDS_MAX = 3;
+constexpr unsigned FLAWS_SHOWN_MAX = 10;
 #define MARK_TAG "apm2/etcd-move/1"
 
 static const char *source_name(const struct move *move)
@@ -32,7 +32,7 @@ void move_add_obstacle(struct move *move, struct command_error *found)
     if (found->err != APM_OK && all->err == APM_OK) {
         *all = *found;
     } else if (found->err != APM_OK) {
-        if (all->causes == NULL)
+        if (all->causes == nullptr)
             all->causes = json_array();
         (void)json_array_append_new(all->causes,
                                     json_sprintf("also: %s%s%s", found->message,
@@ -111,7 +111,7 @@ static void check_lease_ids(const struct move *move, struct command_error *error
     for (size_t i = 0; i < move->source.n_leases && error->err == APM_OK; i++) {
         const struct move_lease *lease = &move->source.leases[i],
                                 *other = move_snapshot_lease(&move->target, lease->id);
-        if (other == NULL || other->ttl_s == lease->ttl_s || move->plan.is_marked)
+        if (other == nullptr || other->ttl_s == lease->ttl_s || move->plan.is_marked)
             continue;
         (void)command_fail(
             error, APM_ERR_REJECTED, "%s has another lease with the id %llx, whose TTL is %lld s",
@@ -192,7 +192,7 @@ enum apm_err move_survey(struct move *move, struct command_error *ret_error)
     if (move_scope_parse(invocation, &move->scope, ret_error) != APM_OK ||
         open_caller(move, ret_error) != APM_OK ||
         etcd_link_open(invocation, invocation->args[1], &move->link, ret_error) != APM_OK ||
-        move->way->read_source(move, NULL, &move->source, ret_error) != APM_OK ||
+        move->way->read_source(move, nullptr, &move->source, ret_error) != APM_OK ||
         make_plan(move, ret_error) != APM_OK)
         return ret_error->err;
     move->n_kept = move->plan.n_kept;
@@ -210,13 +210,13 @@ enum apm_err move_survey(struct move *move, struct command_error *ret_error)
 static enum apm_err check_source(struct move *move, struct command_error *error)
 {
     struct move_snapshot now = {.depth = MOVE_NAMES};
-    const char *changed = NULL;
+    const char *changed = nullptr;
 
-    if (move->way->is_source_unchanged != NULL && move->way->is_source_unchanged(move, error))
+    if (move->way->is_source_unchanged != nullptr && move->way->is_source_unchanged(move, error))
         return APM_OK;
     if (move->way->read_source(move, &move->source, &now, error) == APM_OK)
         changed = move_snapshot_find_change(&move->source, &now);
-    if (changed != NULL) {
+    if (changed != nullptr) {
         (void)command_fail(error, APM_ERR_REJECTED,
                            "the key %.200s has changed in %s during the %s",
                            move_key_text(move, changed), source_name(move),
@@ -306,7 +306,7 @@ json_t *move_report(const struct move *move)
     for (size_t i = 0; i < move->scope.n && !move->scope.is_whole; i++)
         if (!has_key_in(move, &move->scope.ranges[i]))
             (void)printf("warning: no key begins with '%s'\n", move->scope.ranges[i].prefix);
-    return NULL;
+    return nullptr;
 }
 
 int move_close(struct move *move, struct command_error *error)

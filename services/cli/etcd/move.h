@@ -31,12 +31,12 @@ typedef enum apm_err move_reader(struct move *move, const struct move_snapshot *
 /* What differs between the two directions. */
 struct move_way {
     bool is_import;
-    /* True if it is certain without a listing that the source has not changed. May be NULL. */
+    /* True if it is certain without a listing that the source has not changed. May be nullptr. */
     bool (*is_source_unchanged)(struct move *move, struct command_error *ret_error);
     move_reader *read_source, *read_target;
     /* Carries out the plan. It may stop early without an error, and then gets a new plan. */
     enum apm_err (*write)(struct move *move, struct command_error *ret_error);
-    /* Runs after each request of a reader; may be NULL. */
+    /* Runs after each request of a reader; may be nullptr. */
     void (*between)(struct move *move, struct command_error *error);
     /* Says how to get rid of keys that are in the way. */
     void (*hint_to_empty)(const struct move *move, struct command_error *error);
@@ -74,12 +74,12 @@ struct move {
 
 /* Opens the caller and the etcd of the arguments, reads both, and makes the plan. What stands in
  * its way is in `obstacles`, and is no error. Close the move in any case. */
-WARN_UNUSED enum apm_err move_survey(struct move *move, struct command_error *ret_error);
+[[nodiscard]] enum apm_err move_survey(struct move *move, struct command_error *ret_error);
 /* Adds the error, if it is one, to the obstacles, and clears it. */
 void move_add_obstacle(struct move *move, struct command_error *found);
 /* Writes until the target is a copy of what was read, and checks that the source has not changed.
  * The target keeps the mark. */
-WARN_UNUSED enum apm_err move_copy(struct move *move, struct command_error *ret_error);
+[[nodiscard]] enum apm_err move_copy(struct move *move, struct command_error *ret_error);
 /* For an error that has come after the first write. */
 void move_hint_to_continue(struct command_error *error);
 

@@ -6,9 +6,9 @@
 #include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
 
-#define READERS_MAX 3u
+constexpr unsigned READERS_MAX = 3;
 /* A short list is not worth further threads and connections. */
-#define KEYS_PER_READER_MIN 16u
+constexpr unsigned KEYS_PER_READER_MIN = 16;
 
 struct move_pages {
     pthread_mutex_t lock;
@@ -20,12 +20,12 @@ struct move_pages {
 
 void move_pages_pause(struct move_pages *pages)
 {
-    MUST(pages == NULL || pthread_mutex_unlock(&pages->lock) == 0);
+    MUST(pages == nullptr || pthread_mutex_unlock(&pages->lock) == 0);
 }
 
 void move_pages_resume(struct move_pages *pages)
 {
-    MUST(pages == NULL || pthread_mutex_lock(&pages->lock) == 0);
+    MUST(pages == nullptr || pthread_mutex_lock(&pages->lock) == 0);
 }
 
 bool move_pages_take(struct move_pages *pages, size_t n_wanted, struct move_slice *ret_slice)
@@ -50,7 +50,7 @@ static void *run_reader(void *argument)
     else
         json_decref(error.causes);
     move_pages_pause(pages);
-    return NULL;
+    return nullptr;
 }
 
 void move_pages_read(size_t n_keys, move_pages_reader *reader, const void *context,
@@ -69,5 +69,5 @@ void move_pages_read(size_t n_keys, move_pages_reader *reader, const void *conte
         n++;
     (void)run_reader(&pages);
     while (n > 0)
-        MUST(pthread_join(others[--n], NULL) == 0);
+        MUST(pthread_join(others[--n], nullptr) == 0);
 }

@@ -28,7 +28,7 @@ void move_pages_read(size_t n_keys, move_pages_reader *reader, const void *conte
 /* The next slice, of at most `n_wanted` keys. False: all are taken, or a reader has failed. */
 bool move_pages_take(struct move_pages *pages, size_t n_wanted, struct move_slice *ret_slice);
 
-/* They enclose a request that touches nothing of the move. With NULL they do nothing. */
+/* They enclose a request that touches nothing of the move. With nullptr they do nothing. */
 void move_pages_pause(struct move_pages *pages);
 void move_pages_resume(struct move_pages *pages);
 

@@ -7,7 +7,7 @@
 
 static bool has_same_contents(struct move_step pair, const struct move_rules *rules)
 {
-    return pair.key != NULL && pair.copy->flaw == MOVE_NO_FLAW &&
+    return pair.key != nullptr && pair.copy->flaw == MOVE_NO_FLAW &&
            hash_eq(&pair.key->digest, &pair.copy->digest) &&
            (pair.copy->lease == pair.key->lease ||
             (rules->attaches_leases && pair.copy->lease == 0));
@@ -73,7 +73,7 @@ static bool is_in_order(const struct move_step *pairs, size_t i, const struct mo
 {
     const struct move_key *key = pairs[i].key, *copy = pairs[i].copy;
 
-    if (copy == NULL || (rules->is_above && copy->created <= key->created))
+    if (copy == nullptr || (rules->is_above && copy->created <= key->created))
         return false;
     return i == 0 || copy->created > pairs[i - 1].copy->created ||
            (copy->created == pairs[i - 1].copy->created &&
@@ -100,12 +100,12 @@ struct move_plan move_plan_of(const struct move_snapshot *source,
         n_ordered++;
     /* Behind the first gap, every key has to be created again. */
     for (size_t i = n_ordered; i < source->n_keys; i++) {
-        if (pairs[i].copy != NULL)
+        if (pairs[i].copy != nullptr)
             add_delete(&plan, pairs[i].copy);
-        pairs[i].copy = NULL;
+        pairs[i].copy = nullptr;
     }
     for (size_t i = 0; i < source->n_keys; i++) {
-        if (pairs[i].copy != NULL && is_current(pairs[i], rules))
+        if (pairs[i].copy != nullptr && is_current(pairs[i], rules))
             plan.n_kept++;
         else
             plan.steps[plan.n_steps++] = pairs[i];

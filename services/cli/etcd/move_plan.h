@@ -16,8 +16,8 @@ struct move_rules {
 };
 
 struct move_step {
-    const struct move_key *key;  /* of the source; NULL: `copy` is to be deleted */
-    const struct move_key *copy; /* of the target; NULL: `key` is to be created */
+    const struct move_key *key;  /* of the source; nullptr: `copy` is to be deleted */
+    const struct move_key *copy; /* of the target; nullptr: `key` is to be created */
 };
 
 /* It borrows from both snapshots. Zeroed, it is empty. */

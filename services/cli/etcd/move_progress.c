@@ -2,7 +2,7 @@
 
 #include "common/platform/os/clock.h"
 
-#define LINE_EVERY_MS 10000u
+constexpr unsigned LINE_EVERY_MS = 10000;
 
 struct move_progress move_progress_begin(const struct invocation *invocation)
 {

@@ -23,9 +23,9 @@ struct move_scope {
 };
 
 /* From the options --prefix, which it borrows. They have passed parse_check_names. */
-WARN_UNUSED enum apm_err move_scope_parse(const struct invocation *invocation,
-                                          struct move_scope *ret_scope,
-                                          struct command_error *ret_error);
+[[nodiscard]] enum apm_err move_scope_parse(const struct invocation *invocation,
+                                            struct move_scope *ret_scope,
+                                            struct command_error *ret_error);
 bool move_scope_has(const struct move_scope *scope, struct span key);
 
 #endif

@@ -21,7 +21,7 @@ void move_snapshot_add_key(struct move_snapshot *snapshot, struct move_key facts
 {
     const struct span value = pair[1];
     struct etcd_name room[2];
-    const struct etcd_range range = etcd_range_of(prefix, pair[0], span_of(NULL, 0), room);
+    const struct etcd_range range = etcd_range_of(prefix, pair[0], span_of(nullptr, 0), room);
 
     facts.name = mem_strdup(range.from);
     facts.value.size = value.size;
@@ -60,7 +60,7 @@ void move_snapshot_sort_leases(struct move_snapshot *snapshot)
 struct move_lease *move_snapshot_lease(const struct move_snapshot *snapshot, int64_t id)
 {
     if (snapshot->n_leases == 0)
-        return NULL;
+        return nullptr;
     return bsearch(&(struct move_lease){.id = id}, snapshot->leases, snapshot->n_leases,
                    sizeof(*snapshot->leases), compare_leases);
 }
@@ -96,7 +96,7 @@ void move_snapshot_complete(struct move_snapshot *snapshot, const char *prefix)
         qsort(keys, snapshot->n_keys, sizeof(*keys), compare_names);
     for (size_t i = 0; i < snapshot->n_keys; i++) {
         struct move_key key = keys[i];
-        if (key.lease != 0 && move_snapshot_lease(snapshot, key.lease) == NULL) {
+        if (key.lease != 0 && move_snapshot_lease(snapshot, key.lease) == nullptr) {
             release_key(&key);
             continue;
         }
@@ -130,8 +130,8 @@ const char *move_snapshot_find_change(const struct move_snapshot *before,
         if (order < 0)
             break;
         if (order == 0 ? after->keys[at++].modified != key->modified
-                       : key->lease == 0 || move_snapshot_lease(after, key->lease) != NULL)
+                       : key->lease == 0 || move_snapshot_lease(after, key->lease) != nullptr)
             return key->name;
     }
-    return at < after->n_keys ? after->keys[at].name : NULL;
+    return at < after->n_keys ? after->keys[at].name : nullptr;
 }

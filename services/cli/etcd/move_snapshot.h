@@ -70,10 +70,10 @@ void move_snapshot_complete(struct move_snapshot *snapshot, const char *prefix);
 /* Afterwards it is empty. */
 void move_snapshot_release(struct move_snapshot *snapshot);
 
-/* Of sorted leases. NULL: there is none with this id. */
+/* Of sorted leases. nullptr: there is none with this id. */
 struct move_lease *move_snapshot_lease(const struct move_snapshot *snapshot, int64_t id);
 
-/* The name of a key that a client has changed between the two. NULL: only leases have run out.
+/* The name of a key that a client has changed between the two. nullptr: only leases have run out.
  * `after` must have each lease of `before` that still exists. */
 const char *move_snapshot_find_change(const struct move_snapshot *before,
                                       const struct move_snapshot *after);

@@ -17,7 +17,7 @@ static const char *folder(void)
 {
     const char *given = getenv("TMPDIR");
 
-    return given != NULL && given[0] != 0 ? given : "/var/tmp";
+    return given != nullptr && given[0] != 0 ? given : "/var/tmp";
 }
 
 static bool open_file(struct move_spool *spool)
@@ -42,7 +42,7 @@ static bool append(struct move_spool *spool, const uint8_t *bytes, size_t size)
 {
     if (spool->has_failed)
         return false;
-    spool->has_failed = (spool->buffer == NULL && !open_file(spool)) || is_disk_full() ||
+    spool->has_failed = (spool->buffer == nullptr && !open_file(spool)) || is_disk_full() ||
                         pwrite(spool->fd, bytes, size, (off_t)spool->file_bytes) != (ssize_t)size;
     if (spool->has_failed)
         (void)fprintf(stderr,
@@ -62,7 +62,7 @@ struct spooled_value move_spool_add(struct move_spool *spool, struct span value)
         return kept;
     }
     spool->memory_bytes += value.size;
-    kept.bytes = mem_resize(NULL, value.size + 1);
+    kept.bytes = mem_resize(nullptr, value.size + 1);
     if (value.size > 0)
         memcpy(kept.bytes, value.data, value.size);
     return kept;
@@ -71,19 +71,19 @@ struct spooled_value move_spool_add(struct move_spool *spool, struct span value)
 struct span move_spool_read(const struct move_spool *spool, const struct spooled_value *value,
                             struct command_error *ret_error)
 {
-    if (value->bytes != NULL)
+    if (value->bytes != nullptr)
         return span_of(value->bytes, value->size);
     if (pread(spool->fd, spool->buffer, value->size, (off_t)value->offset) == (ssize_t)value->size)
         return span_of(spool->buffer, value->size);
     (void)command_fail(
         ret_error, APM_ERR_FAILED,
         "cannot read the temporary file in %s; set TMPDIR to a folder on another disk", folder());
-    return span_of(NULL, 0);
+    return span_of(nullptr, 0);
 }
 
 void move_spool_release(struct move_spool *spool)
 {
-    if (spool->buffer != NULL)
+    if (spool->buffer != nullptr)
         (void)close(spool->fd);
     free(spool->buffer);
 }

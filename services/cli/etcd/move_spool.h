@@ -12,13 +12,13 @@
 /* Zeroed, it is empty. */
 struct move_spool {
     uint64_t memory_bytes, file_bytes;
-    uint8_t *buffer; /* for one value of the file; NULL: there is no file */
+    uint8_t *buffer; /* for one value of the file; nullptr: there is no file */
     int fd;
     bool has_failed; /* the file takes no more */
 };
 
 struct spooled_value {
-    uint8_t *bytes; /* NULL: it is in the file. Its holder frees it with free(). */
+    uint8_t *bytes; /* nullptr: it is in the file. Its holder frees it with free(). */
     uint64_t offset;
     size_t size;
 };

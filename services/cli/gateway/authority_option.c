@@ -20,7 +20,7 @@ const char *authority_option_find_name(const struct invocation *invocation)
     for (size_t i = 0; i < N_ELEMENTS(name_options); i++)
         if (has_option(invocation, name_options[i].option))
             return name_options[i].text;
-    return NULL;
+    return nullptr;
 }
 
 static enum apm_err read_name(const struct invocation *invocation, struct caller_file *file,
@@ -31,10 +31,10 @@ static enum apm_err read_name(const struct invocation *invocation, struct caller
 
     for (enum client_name_kind kind = 0; kind < CLIENT_NAME_KINDS; kind++) {
         const char *given = invocation->option[name_options[kind].option];
-        const char *flaw = given != NULL ? client_name_read(kind, given, name) : NULL;
-        if (flaw != NULL)
+        const char *flaw = given != nullptr ? client_name_read(kind, given, name) : nullptr;
+        if (flaw != nullptr)
             return command_fail(error, APM_ERR_USAGE, "%s: %s", name_options[kind].text, flaw);
-        n_given += given != NULL;
+        n_given += given != nullptr;
     }
     if (n_given > 1)
         return command_fail(error, APM_ERR_USAGE,
@@ -42,20 +42,20 @@ static enum apm_err read_name(const struct invocation *invocation, struct caller
     if (n_given == 1 && strncmp(name->text + (name->text[0] == '/'), "CN=", 3) == 0)
         return command_fail(error, APM_ERR_USAGE, "--common-name: give only what follows CN=");
     if (n_given == 0 && file->authorities.n == 0)
-        MUST(client_name_read(CLIENT_COMMON_NAME, file->name, name) == NULL);
+        MUST(client_name_read(CLIENT_COMMON_NAME, file->name, name) == nullptr);
     return APM_OK;
 }
 
-/* Adds the text's first certificate, unless it has expired. Returns what is wrong, or NULL. */
+/* Adds the text's first certificate, unless it has expired. Returns what is wrong, or nullptr. */
 static const char *add_first(struct span text, struct client_authorities *authorities)
 {
     uint8_t der[CLIENT_AUTHORITIES_BYTES_MAX];
     const uint8_t *at = der;
     const size_t size = pem_decode(text, LABEL, der, sizeof(der));
-    X509 *certificate = d2i_X509(NULL, &at, (long)size);
-    const char *flaw = NULL;
+    X509 *certificate = d2i_X509(nullptr, &at, (long)size);
+    const char *flaw = nullptr;
 
-    if (certificate == NULL)
+    if (certificate == nullptr)
         flaw = "is damaged; copy the file again";
     else if (X509_check_ca(certificate) == 0)
         flaw = "is not that of an authority; give its issuer's, or use --certificate";
@@ -81,7 +81,7 @@ static enum apm_err add_all(const char *path, struct span text,
     authorities->n = 0;
     for (uint32_t i = 1; i <= n; i++, text = pem_skip(text, LABEL)) {
         const char *flaw = add_first(text, authorities);
-        if (flaw != NULL)
+        if (flaw != nullptr)
             return command_fail(error, APM_ERR_BAD_INPUT, "--authority: certificate %u in %s %s", i,
                                 path, flaw);
     }

@@ -28,9 +28,9 @@
 static enum apm_err find_on_host(struct caller_folder *folder, struct command_error *error)
 {
     const struct conf_sources sources = {
-        .file = access(GATEWAY_HOST_CONFIG, F_OK) == 0 ? GATEWAY_HOST_CONFIG : NULL,
+        .file = access(GATEWAY_HOST_CONFIG, F_OK) == 0 ? GATEWAY_HOST_CONFIG : nullptr,
         .environment = environ};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct buf message;
 
     buf_init(&message, 4096);
@@ -53,10 +53,10 @@ enum apm_err caller_folder_find(const struct invocation *invocation,
     struct cluster cluster;
 
     *ret_folder = (struct caller_folder){.invocation = invocation};
-    if (given != NULL && (given[0] == 0 || strlen(given) >= CLUSTER_PATH_MAX))
+    if (given != nullptr && (given[0] == 0 || strlen(given) >= CLUSTER_PATH_MAX))
         return command_fail(ret_error, APM_ERR_USAGE, "--callers: give a path of 1 to %u bytes",
                             CLUSTER_PATH_MAX - 1);
-    if (given != NULL) {
+    if (given != nullptr) {
         (void)snprintf(ret_folder->dir, sizeof(ret_folder->dir), "%s", given);
         return APM_OK;
     }
@@ -160,7 +160,7 @@ static enum apm_err check_room(const struct caller_folder *folder, const struct 
     struct caller_file other;
     enum apm_err err = APM_OK;
 
-    if (dir == NULL)
+    if (dir == nullptr)
         return fail_file(folder, file_err(errno), error);
     for (uint32_t n = 1; err == APM_OK && caller_next_name(dir, CALLER_IN_FORCE, name);) {
         if (strcmp(name, file->name) == 0)
@@ -236,7 +236,7 @@ struct submission {
     const char *type, *space;
     json_t *payload;    /* consumed */
     int exit_code;      /* of the failure, which has been reported */
-    const char *caller; /* the name of a grant's subject; otherwise NULL */
+    const char *caller; /* the name of a grant's subject; otherwise nullptr */
 };
 
 static enum apm_err send_event(const struct caller_folder *folder,
@@ -246,7 +246,7 @@ static enum apm_err send_event(const struct caller_folder *folder,
 {
     struct grantee grantee;
 
-    if (submission->caller == NULL) {
+    if (submission->caller == nullptr) {
         *batches = (struct batches){mem_new(1, sizeof(struct batch)), 1};
         return submit_events(session,
                              json_pack("[{s:s, s:s, s:O}]", "type", submission->type, "namespace",
@@ -254,7 +254,7 @@ static enum apm_err send_event(const struct caller_folder *folder,
                              batches->list, error);
     }
     char *path = caller_path(folder->dir, submission->caller, CALLER_KEY);
-    enum apm_err err = actor_key_read_all(path, NULL, &grantee, error);
+    enum apm_err err = actor_key_read_all(path, nullptr, &grantee, error);
     if (err == APM_OK)
         err = grantee_submit(
             &grantee, &(struct grantor){folder->invocation, session, .space = submission->space},
@@ -343,7 +343,7 @@ static struct joint_name find_member(const struct invocation *invocation, const 
     if (submit_session_open(invocation, &session, &(struct command_error){0}) != APM_OK)
         return (struct joint_name){""};
     const struct joint_name member =
-        grantor_find_member(&(struct grantor){invocation, &session, .space = space}, NULL);
+        grantor_find_member(&(struct grantor){invocation, &session, .space = space}, nullptr);
     submit_session_close(&session);
     return member;
 }
@@ -377,7 +377,7 @@ static enum apm_err write_new(const struct caller_folder *folder, const struct c
         return err == APM_ERR_BUSY ? fail_taken(folder, file->name, error)
                                    : fail_file(folder, err, error);
     char *path = caller_path(folder->dir, file->name, CALLER_KEY);
-    err = key_new(path, NULL, ret_key, &detail);
+    err = key_new(path, nullptr, ret_key, &detail);
     free(path);
     if (err == APM_OK)
         return APM_OK;
@@ -387,7 +387,8 @@ static enum apm_err write_new(const struct caller_folder *folder, const struct c
 
 static const char *grant_type(const json_t *payload)
 {
-    return json_object_get(payload, "from") != NULL ? "CapabilityDelegated" : "CapabilityGranted";
+    return json_object_get(payload, "from") != nullptr ? "CapabilityDelegated"
+                                                       : "CapabilityGranted";
 }
 
 static json_t *payload_of(const struct caller_file *file, const struct caller_grant *grant,
@@ -395,7 +396,7 @@ static json_t *payload_of(const struct caller_file *file, const struct caller_gr
 {
     json_t *payload = json_deep_copy(terms), *rights = json_words(grant->rights);
 
-    if (file->allows_login && strstr(grant->rights, GRANT_LOGIN_RIGHT) == NULL)
+    if (file->allows_login && strstr(grant->rights, GRANT_LOGIN_RIGHT) == nullptr)
         (void)json_array_append_new(rights, json_string(GRANT_LOGIN_RIGHT));
     json_set(payload, "rights", rights);
     json_set(payload, "capability_id", json_string(grant->capability));
@@ -460,7 +461,7 @@ enum apm_err caller_folder_learn(const struct caller_folder *folder, struct call
         json_t *row = capability_row(folder->invocation, file->space, grant->capability, ret_error);
         const char *inherited = grant->prefix[0] == 0 ? json_text(row, "resource_prefix") : "";
         const uint64_t end_ms = json_u64(row, "expires_ms");
-        if (row != NULL && strcmp(inherited, grant->inherited_prefix) != 0) {
+        if (row != nullptr && strcmp(inherited, grant->inherited_prefix) != 0) {
             (void)snprintf(grant->inherited_prefix, EVENT_RESOURCE_MAX + 1, "%s", inherited);
             has_news = true;
         }
@@ -481,7 +482,7 @@ enum apm_err caller_folder_learn(const struct caller_folder *folder, struct call
 static int revoke_capability(const struct caller_folder *folder, const char *space, const char *id)
 {
     struct submission submission = {"CapabilityRevoked", space,
-                                    json_pack("{s:s}", "capability_id", id), 0, NULL};
+                                    json_pack("{s:s}", "capability_id", id), 0, nullptr};
 
     if (has_option(folder->invocation, OPTION_release_leases))
         (void)json_object_set_new(submission.payload, "release_leases", json_integer(1));
@@ -491,7 +492,7 @@ static int revoke_capability(const struct caller_folder *folder, const char *spa
 int caller_folder_amend(const struct caller_folder *folder, const struct caller_file *file,
                         json_t *amendment)
 {
-    struct submission submission = {"CapabilityAmended", file->space, amendment, 0, NULL};
+    struct submission submission = {"CapabilityAmended", file->space, amendment, 0, nullptr};
 
     return submit(folder, &submission) == VERDICT_DONE ? 0 : submission.exit_code;
 }

@@ -21,27 +21,27 @@ struct caller_folder {
 };
 
 /* --callers, or that of the development cluster, or what this host's gateway is set to. */
-WARN_UNUSED enum apm_err caller_folder_find(const struct invocation *invocation,
-                                            struct caller_folder *ret_folder,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err caller_folder_find(const struct invocation *invocation,
+                                              struct caller_folder *ret_folder,
+                                              struct command_error *ret_error);
 
 /* USAGE: no caller can have this name. */
-WARN_UNUSED enum apm_err caller_check_name(const char *name, struct command_error *ret_error);
+[[nodiscard]] enum apm_err caller_check_name(const char *name, struct command_error *ret_error);
 
 bool caller_folder_has(const struct caller_folder *folder, const char *name, const char *ending);
 
 /* NOT_FOUND with what to type. */
-WARN_UNUSED enum apm_err caller_folder_read(const struct caller_folder *folder, const char *name,
-                                            const char *ending, struct caller_file *ret_file,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err caller_folder_read(const struct caller_folder *folder, const char *name,
+                                              const char *ending, struct caller_file *ret_file,
+                                              struct command_error *ret_error);
 struct apm2_key;
-WARN_UNUSED enum apm_err caller_folder_read_key(const struct caller_folder *folder,
-                                                const char *name, struct apm2_key **ret_key,
-                                                struct command_error *ret_error);
+[[nodiscard]] enum apm_err caller_folder_read_key(const struct caller_folder *folder,
+                                                  const char *name, struct apm2_key **ret_key,
+                                                  struct command_error *ret_error);
 /* In place of the file of a caller that is in force. */
-WARN_UNUSED enum apm_err caller_folder_replace(const struct caller_folder *folder,
-                                               const struct caller_file *file,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err caller_folder_replace(const struct caller_folder *folder,
+                                                 const struct caller_file *file,
+                                                 struct command_error *ret_error);
 
 /* `file` is complete except for the ids of its capabilities. `terms` has what their payloads have
  * in common: the parent, the expiry and the quotas. Reports a failure, and returns the exit code.
@@ -61,8 +61,8 @@ int caller_folder_revoke(const struct caller_folder *folder, const char *name);
 
 /* Asks the cluster what the caller's capabilities have inherited, and notes their prefixes in its
  * file. The result is when the first of them expires, or 0. */
-WARN_UNUSED enum apm_err caller_folder_learn(const struct caller_folder *folder,
-                                             struct caller_file *file, uint64_t *ret_end_ms,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err caller_folder_learn(const struct caller_folder *folder,
+                                               struct caller_file *file, uint64_t *ret_end_ms,
+                                               struct command_error *ret_error);
 
 #endif

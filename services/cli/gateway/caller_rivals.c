@@ -9,7 +9,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 
-#define NOTES_MAX 5u
+constexpr unsigned NOTES_MAX = 5;
 
 enum apm_err oidc_callers_read(const struct caller_folder *folder, struct oidc_callers *ret_callers,
                                struct command_error *ret_error)
@@ -18,7 +18,7 @@ enum apm_err oidc_callers_read(const struct caller_folder *folder, struct oidc_c
     char name[CALLER_NAME_MAX + 1];
 
     ret_callers->n = 0;
-    if (dir == NULL) {
+    if (dir == nullptr) {
         (void)command_fail(ret_error, file_err(errno), "cannot read %s: %m", folder->dir);
         command_hint(ret_error, "run this on the gateway's host, as root or as the gateway's user");
         return ret_error->err;
@@ -83,7 +83,7 @@ void caller_rivals_note(const struct caller_folder *folder, const char *name)
     for (uint32_t i = 0; i < callers.n; i++) {
         for (uint32_t k = i + 1; k < callers.n; k++) {
             const struct caller_file *a = callers.list[i], *b = callers.list[k];
-            if ((name == NULL || strcmp(a->name, name) == 0 || strcmp(b->name, name) == 0) &&
+            if ((name == nullptr || strcmp(a->name, name) == 0 || strcmp(b->name, name) == 0) &&
                 token_rules_overlap(&a->oidc, &b->oidc) && n_pairs++ < NOTES_MAX)
                 note_pair(a, b);
         }

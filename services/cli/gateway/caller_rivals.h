@@ -13,9 +13,9 @@ struct oidc_callers {
 
 /* Those in force. It passes over a file that cannot be read, as the gateway does. Release the
  * result after a failure too. */
-WARN_UNUSED enum apm_err oidc_callers_read(const struct caller_folder *folder,
-                                           struct oidc_callers *ret_callers,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err oidc_callers_read(const struct caller_folder *folder,
+                                             struct oidc_callers *ret_callers,
+                                             struct command_error *ret_error);
 void oidc_callers_release(struct oidc_callers *callers);
 
 /* The `added_ms` of a new caller. It is later than all others, whatever the clock says. */

@@ -16,16 +16,17 @@ static bool can_be_parent(const struct invocation *invocation, const struct call
     if (strcmp(json_text(row, "state"), "live") != 0 ||
         (file->allows_login && !rights_text_covers(rights, span_of_text(GRANT_LOGIN_RIGHT))))
         return false;
-    return parent != NULL ? strcmp(parent, json_text(row, "id")) == 0
-                          : rights_text_covers(rights, span_of_text("capability/grant"));
+    return parent != nullptr ? strcmp(parent, json_text(row, "id")) == 0
+                             : rights_text_covers(rights, span_of_text("capability/grant"));
 }
 
 static json_t *find_parents(const struct invocation *invocation, const struct caller_file *file,
                             const struct apm2_key *key)
 {
-    json_t *args = json_pack("{s:s}", "namespace", file->space), *held = json_array(), *page = NULL;
+    json_t *args = json_pack("{s:s}", "namespace", file->space), *held = json_array(),
+           *page = nullptr;
     json_t *signer = json_of_hex(apm2_key_public(key), sizeof(struct key));
-    struct reading reading = {invocation, {NULL, "capabilities", args}, .key = key};
+    struct reading reading = {invocation, {nullptr, "capabilities", args}, .key = key};
     struct command_error ignored = {0};
 
     for (bool has_more = true; has_more && reading_next(&reading, &page, &ignored) == APM_OK;) {
@@ -39,7 +40,7 @@ static json_t *find_parents(const struct invocation *invocation, const struct ca
         has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
         json_decref(page);
     }
-    reading_end(&reading, NULL);
+    reading_end(&reading, nullptr);
     json_decref(signer);
     json_decref(args);
     return held;

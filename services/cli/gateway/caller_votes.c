@@ -20,11 +20,11 @@ static json_t *read_callers(const struct caller_folder *folder, const char *only
     DIR *dir = opendir(folder->dir);
     char name[CALLER_NAME_MAX + 1], hex[ACTOR_KEY_TEXT];
 
-    while (dir != NULL && caller_next_name(dir, CALLER_IN_FORCE, name)) {
+    while (dir != nullptr && caller_next_name(dir, CALLER_IN_FORCE, name)) {
         struct command_error ignored = {0};
-        struct apm2_key *key = NULL;
+        struct apm2_key *key = nullptr;
         struct caller_file file;
-        if ((only != NULL && strcmp(name, only) != 0) ||
+        if ((only != nullptr && strcmp(name, only) != 0) ||
             caller_folder_read(folder, name, CALLER_IN_FORCE, &file, &ignored) != APM_OK ||
             caller_folder_read_key(folder, name, &key, &ignored) != APM_OK)
             continue;
@@ -33,7 +33,7 @@ static json_t *read_callers(const struct caller_folder *folder, const char *only
         (void)json_object_set_new(callers, hex,
                                   json_pack("{s:s, s:s}", "name", name, "namespace", file.space));
     }
-    if (dir != NULL)
+    if (dir != nullptr)
         (void)closedir(dir);
     return callers;
 }
@@ -46,11 +46,11 @@ static json_t *read_policies(const struct caller_folder *folder, json_t *callers
     enum apm_err err = APM_OK;
 
     for (void *at = json_object_iter(callers);
-         at != NULL && (err == APM_OK || err == APM_ERR_DENIED);
+         at != nullptr && (err == APM_OK || err == APM_ERR_DENIED);
          at = json_object_iter_next(callers, at)) {
         const json_t *caller = json_object_iter_value(at);
         const char *space = json_text(caller, "namespace");
-        if (json_object_get(done, space) != NULL)
+        if (json_object_get(done, space) != nullptr)
             continue;
         char *path = caller_path(folder->dir, json_text(caller, "name"), CALLER_KEY);
         const struct invocation as_caller = {
@@ -60,7 +60,7 @@ static json_t *read_policies(const struct caller_folder *folder, json_t *callers
                        [OPTION_namespace] = space,
                        [OPTION_timeout] = PATIENCE,
                        [OPTION_json] = ""}};
-        json_t *body = NULL;
+        json_t *body = nullptr;
         err = approval_read(&as_caller, (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES},
                             &body, &(struct command_error){0});
         (void)json_array_extend(policies, json_object_get(body, "policies"));
@@ -80,16 +80,16 @@ static json_t *voters_among(const json_t *policy, const json_t *callers)
     for (size_t i = 0; i < json_array_size(voters) && !json_flag(policy, "retired"); i++) {
         json_t *voter = json_array_get(voters, i);
         if (!json_flag(voter, "revoked") &&
-            json_object_get(callers, policy_current_key(voter)) != NULL)
+            json_object_get(callers, policy_current_key(voter)) != nullptr)
             (void)json_array_append(found, voter);
     }
     return found;
 }
 
-/* NULL: the callers do not suffice. */
+/* nullptr: the callers do not suffice. */
 static json_t *describe_power(const json_t *policy, const json_t *callers, const char *who)
 {
-    json_t *voters = voters_among(policy, callers), *sentence = NULL;
+    json_t *voters = voters_among(policy, callers), *sentence = nullptr;
     struct buf names;
 
     buf_init(&names, 4 * KIB);
@@ -109,7 +109,7 @@ static json_t *describe_power(const json_t *policy, const json_t *callers, const
 
 json_t *caller_votes_survey(const struct caller_folder *folder)
 {
-    json_t *callers = read_callers(folder, NULL), *policies = read_policies(folder, callers);
+    json_t *callers = read_callers(folder, nullptr), *policies = read_policies(folder, callers);
     json_t *sentences = json_array();
 
     for (size_t i = 0; i < json_array_size(policies); i++)
@@ -122,7 +122,7 @@ json_t *caller_votes_survey(const struct caller_folder *folder)
 
 json_t *caller_votes_approvers(const struct caller_folder *folder)
 {
-    json_t *callers = read_callers(folder, NULL), *policies = read_policies(folder, callers);
+    json_t *callers = read_callers(folder, nullptr), *policies = read_policies(folder, callers);
     json_t *names = json_object();
 
     for (size_t i = 0; i < json_array_size(policies); i++) {
@@ -138,10 +138,10 @@ json_t *caller_votes_approvers(const struct caller_folder *folder)
     return names;
 }
 
-/* Consumes the sentence, which may be NULL. */
+/* Consumes the sentence, which may be nullptr. */
 static void warn(json_t *sentence)
 {
-    if (sentence == NULL)
+    if (sentence == nullptr)
         return;
     (void)fflush(stdout);
     (void)fprintf(stderr, "apm2: warning: %s; " CALLER_VOTES_ADVICE "\n",
@@ -164,8 +164,8 @@ static void add_foreign_callers(const json_t *rows, const json_t *local, json_t 
         const json_t *row = json_array_get(rows, i);
         const char *id = json_text(row, "id"), *key = json_text(row, "subject");
         const char *mark = strstr(id, CAPABILITY_MARK);
-        if (mark != NULL && (mark == id || mark[-1] == '/') &&
-            strcmp(json_text(row, "state"), "live") == 0 && json_object_get(local, key) == NULL)
+        if (mark != nullptr && (mark == id || mark[-1] == '/') &&
+            strcmp(json_text(row, "state"), "live") == 0 && json_object_get(local, key) == nullptr)
             (void)json_object_set_new(callers, key, json_pack("{s:s}", "name", id));
     }
 }
@@ -174,9 +174,10 @@ static void add_foreign_callers(const json_t *rows, const json_t *local, json_t 
 static json_t *read_foreign_callers(const struct invocation *invocation, const char *space,
                                     const json_t *local)
 {
-    json_t *args = json_pack("{s:s}", "namespace", space), *callers = json_object(), *page = NULL;
+    json_t *args = json_pack("{s:s}", "namespace", space), *callers = json_object(),
+           *page = nullptr;
     struct invocation briefly = *invocation;
-    struct reading reading = {.invocation = &briefly, .request = {NULL, "capabilities", args}};
+    struct reading reading = {.invocation = &briefly, .request = {nullptr, "capabilities", args}};
 
     briefly.option[OPTION_timeout] = PATIENCE;
     briefly.option[OPTION_json] = "";
@@ -186,7 +187,7 @@ static json_t *read_foreign_callers(const struct invocation *invocation, const c
         has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
         json_decref(page);
     }
-    reading_end(&reading, NULL);
+    reading_end(&reading, nullptr);
     json_decref(args);
     return callers;
 }
@@ -195,11 +196,11 @@ void caller_votes_warn_of_policy(const struct invocation *invocation, const json
 {
     struct caller_folder folder;
 
-    if (json_object_get(policy, "voters") == NULL)
+    if (json_object_get(policy, "voters") == nullptr)
         return;
     const bool has_folder =
         caller_folder_find(invocation, &folder, &(struct command_error){0}) == APM_OK;
-    json_t *local = has_folder ? read_callers(&folder, NULL) : NULL;
+    json_t *local = has_folder ? read_callers(&folder, nullptr) : nullptr;
     json_t *foreign = read_foreign_callers(invocation, json_text(policy, "namespace"), local);
     warn(describe_power(policy, local, "one gateway"));
     warn(describe_power(policy, foreign, "if these callers share a gateway, it"));

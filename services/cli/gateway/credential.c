@@ -16,7 +16,7 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/gateway/issuer_options.h"
 
-/* The file may also hold the client's private key. NULL: it has no certificate. */
+/* The file may also hold the client's private key. nullptr: it has no certificate. */
 static X509 *first_certificate(struct private_file *file)
 {
     struct private_text room;
@@ -25,7 +25,7 @@ static X509 *first_certificate(struct private_file *file)
     size_t size = pem_decode(private_file_text(file, &room), "CERTIFICATE", der, sizeof(der));
 
     private_text_wipe(&room);
-    return size > 0 ? d2i_X509(NULL, &at, (long)size) : NULL;
+    return size > 0 ? d2i_X509(nullptr, &at, (long)size) : nullptr;
 }
 
 static enum apm_err read_fingerprint(const char *path, struct hash *ret_fingerprint,
@@ -35,11 +35,11 @@ static enum apm_err read_fingerprint(const char *path, struct hash *ret_fingerpr
     struct private_file file;
 
     enum apm_err err = private_file_read(path, PRIVATE_FILE_UNCHECKED, &file, &detail);
-    X509 *certificate = err == APM_OK ? first_certificate(&file) : NULL;
+    X509 *certificate = err == APM_OK ? first_certificate(&file) : nullptr;
     private_file_wipe(&file);
     if (err != APM_OK)
         return command_fail(error, err, "--certificate: %s", detail.text);
-    if (certificate == NULL) {
+    if (certificate == nullptr) {
         (void)command_fail(error, APM_ERR_BAD_INPUT, "--certificate: %s has no PEM certificate",
                            path);
         command_hint(error, "give the file with BEGIN CERTIFICATE; `openssl x509 -inform der` "
@@ -49,7 +49,7 @@ static enum apm_err read_fingerprint(const char *path, struct hash *ret_fingerpr
     if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0)
         err = command_fail(error, APM_ERR_BAD_INPUT, "--certificate: %s has expired", path);
     else
-        MUST(X509_digest(certificate, EVP_sha256(), ret_fingerprint->b, NULL) == 1);
+        MUST(X509_digest(certificate, EVP_sha256(), ret_fingerprint->b, nullptr) == 1);
     X509_free(certificate);
     return err;
 }
@@ -69,7 +69,7 @@ enum apm_err credential_new(const struct invocation *invocation, struct caller_f
         file->credential = (struct hash){{0}};
         return authority_option_read(invocation, file, ret_error);
     }
-    if (authority_option_find_name(invocation) != NULL)
+    if (authority_option_find_name(invocation) != nullptr)
         return command_fail(ret_error, APM_ERR_USAGE, "%s needs --authority",
                             authority_option_find_name(invocation));
     file->authorities.n = 0;

@@ -8,10 +8,10 @@
 #include "services/cli/line/say.h"
 
 /* Puts it into `file`. `ret_token` is "" with a certificate. */
-WARN_UNUSED enum apm_err credential_new(const struct invocation *invocation,
-                                        struct caller_file *file,
-                                        char ret_token[CALLER_TOKEN_BYTES],
-                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err credential_new(const struct invocation *invocation,
+                                          struct caller_file *file,
+                                          char ret_token[CALLER_TOKEN_BYTES],
+                                          struct command_error *ret_error);
 
 /* Never with a token's hash. A new reference. */
 json_t *credential_describe(const struct caller_file *file);

@@ -92,7 +92,7 @@ int dev_gateway_add_caller(const struct invocation *invocation, const struct clu
         .name = DEV_GATEWAY_CALLER, .space = NAMESPACE_KERNEL, .grants = {{{.rights = "*/*"}}, 1}};
 
     as_operator.option[OPTION_cluster] = cluster->dir;
-    as_operator.option[OPTION_node] = NULL;
+    as_operator.option[OPTION_node] = nullptr;
     (void)snprintf(folder.dir, sizeof(folder.dir), "%s/" DEV_CALLERS, cluster->dir);
     if (caller_folder_has(&folder, file.name, CALLER_IN_FORCE))
         return 0;

@@ -14,8 +14,8 @@
 bool dev_gateway_is_on(const struct cluster *cluster);
 
 /* Writes the settings of all nodes. PORT_IN_USE if a new gateway could not listen. */
-WARN_UNUSED enum apm_err dev_gateway_configure(const struct cluster *cluster,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err dev_gateway_configure(const struct cluster *cluster,
+                                                 struct command_error *ret_error);
 
 /* Adds the caller dev to the running cluster, unless it exists. Reports a failure, and returns the
  * exit code. */

@@ -75,7 +75,7 @@ static enum apm_err read_prefixes(const struct invocation *invocation, struct ca
 static enum apm_err add_right(struct grant_plan *plan, uint32_t first, uint32_t end,
                               const char *right, struct command_error *error)
 {
-    if (right[0] == 0 || strchr(right, ' ') != NULL)
+    if (right[0] == 0 || strchr(right, ' ') != nullptr)
         return command_fail(error, APM_ERR_USAGE,
                             "--right: give one right of the form family/verb, as in lease/issue");
     for (uint32_t i = first; i < end; i++)

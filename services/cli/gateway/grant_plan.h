@@ -27,10 +27,10 @@ struct grant_defaults {
     const char *rights; /* of a prefix without a --right */
 };
 
-WARN_UNUSED enum apm_err grant_plan_read(const struct invocation *invocation,
-                                         const struct grant_defaults *defaults,
-                                         struct grant_plan *ret_plan,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err grant_plan_read(const struct invocation *invocation,
+                                           const struct grant_defaults *defaults,
+                                           struct grant_plan *ret_plan,
+                                           struct command_error *ret_error);
 
 /* Moves to `left_out` the optional rights that the grantor cannot give. `held` is an array of the
  * capabilities that it may grant from, as `capability list` shows them. If a prefix would be left

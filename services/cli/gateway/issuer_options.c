@@ -19,13 +19,14 @@ static enum apm_err add_authority(const char *path, json_t *rule, struct command
 {
     struct error_detail detail = {""};
     struct buf text;
-    char *pem = NULL;
+    char *pem = nullptr;
 
     const enum apm_err err = text_file_read(path, AUTHORITY_FILE_BYTES_MAX, &text, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "--issuer-ca: %s", detail.text);
     BIO *in = BIO_new_mem_buf(buf_str(&text), -1), *out = BIO_new(BIO_s_mem());
-    for (X509 *one; (one = PEM_read_bio_X509(in, NULL, NULL, NULL)) != NULL; X509_free(one))
+    for (X509 *one; (one = PEM_read_bio_X509(in, nullptr, nullptr, nullptr)) != nullptr;
+         X509_free(one))
         MUST(PEM_write_bio_X509(out, one) == 1);
     const long size = BIO_get_mem_data(out, &pem);
     if (size > 0)
@@ -41,10 +42,10 @@ static enum apm_err add_authority(const char *path, json_t *rule, struct command
 /* A link stays a link, because a mounted file is replaced by a change of its target. */
 static json_t *location_of(const char *given)
 {
-    if (given[0] == '/' || strstr(given, "://") != NULL || strcmp(given, OIDC_KUBERNETES) == 0)
+    if (given[0] == '/' || strstr(given, "://") != nullptr || strcmp(given, OIDC_KUBERNETES) == 0)
         return json_string(given);
-    char *here = getcwd(NULL, 0);
-    json_t *path = here != NULL ? json_sprintf("%s/%s", here, given) : NULL;
+    char *here = getcwd(nullptr, 0);
+    json_t *path = here != nullptr ? json_sprintf("%s/%s", here, given) : nullptr;
     free(here);
     return path;
 }
@@ -58,7 +59,8 @@ static enum apm_err read_given(const struct invocation *invocation, struct oidc_
 
     (void)json_object_set_new(json, "issuer", json_string(issuer));
     (void)json_object_set_new(json, "audience", json_string(invocation->option[OPTION_audience]));
-    (void)json_object_set_new(json, "jwks", jwks != NULL ? location_of(jwks) : json_string(issuer));
+    (void)json_object_set_new(json, "jwks",
+                              jwks != nullptr ? location_of(jwks) : json_string(issuer));
     for (uint32_t i = 0; i < invocation->n_repeats; i++)
         if (invocation->repeats[i].option == OPTION_claim &&
             json_array_append_new(claims, json_string(invocation->repeats[i].value)) != 0)
@@ -72,14 +74,14 @@ static enum apm_err read_given(const struct invocation *invocation, struct oidc_
                            : APM_OK;
     const char *flaw = oidc_rule_read(json, rule);
     json_decref(json);
-    return err == APM_OK && flaw != NULL ? command_fail(error, APM_ERR_USAGE, "%s", flaw) : err;
+    return err == APM_OK && flaw != nullptr ? command_fail(error, APM_ERR_USAGE, "%s", flaw) : err;
 }
 
 static enum apm_err discover(struct oidc_rule *rule, struct command_error *error)
 {
     const bool is_kubernetes = strcmp(rule->issuer, OIDC_KUBERNETES) == 0;
     struct error_detail detail = {""};
-    json_t *found = NULL;
+    json_t *found = nullptr;
 
     enum apm_err err = issuer_fetch_discovery(&rule->keys, &found, &detail);
     const char *issuer = json_text(found, "issuer"), *keys = json_text(found, "jwks_uri");
@@ -98,7 +100,7 @@ static enum apm_err discover(struct oidc_rule *rule, struct command_error *error
         !json_field_text(found, is_kubernetes ? "issuer" : "jwks_uri", learnt, OIDC_TEXT_BYTES))
         err =
             command_fail(error, APM_ERR_BAD_INPUT, "--issuer: its discovery document is unusable");
-    if (err != APM_OK && found == NULL)
+    if (err != APM_OK && found == nullptr)
         command_hint(error,
                      "--issuer-ca names a private authority, and --jwks the keys' URL or file");
     json_decref(found);
@@ -109,7 +111,7 @@ static enum apm_err discover(struct oidc_rule *rule, struct command_error *error
 static enum apm_err try_keys(const struct key_source *source, struct command_error *error)
 {
     struct error_detail detail = {""};
-    json_t *keys = NULL;
+    json_t *keys = nullptr;
 
     enum apm_err err = issuer_fetch_keys(source, &keys, &detail);
     if (err == APM_OK && json_array_size(keys) == 0)

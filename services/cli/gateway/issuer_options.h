@@ -11,12 +11,13 @@
 #include "services/cli/line/say.h"
 
 /* Without --issuer, the rule is empty. */
-WARN_UNUSED enum apm_err issuer_options_read(const struct invocation *invocation,
-                                             struct oidc_rule *ret_rule,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err issuer_options_read(const struct invocation *invocation,
+                                               struct oidc_rule *ret_rule,
+                                               struct command_error *ret_error);
 
 /* Puts --login-max into the file, if it is given. */
-WARN_UNUSED enum apm_err login_max_read(const struct invocation *invocation,
-                                        struct caller_file *file, struct command_error *ret_error);
+[[nodiscard]] enum apm_err login_max_read(const struct invocation *invocation,
+                                          struct caller_file *file,
+                                          struct command_error *ret_error);
 
 #endif

@@ -1,6 +1,6 @@
 #include "services/cli/gateway/rule_risks.h"
 
-#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define NAMES(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 /* Anybody can get a token from these, with an audience of their choice. */
 static const struct public_issuer {
@@ -35,9 +35,9 @@ static const struct public_issuer {
 
 static bool is_named_any(const char *claim, const char *const *names)
 {
-    while (*names != NULL && !oidc_claim_is_named(claim, *names))
+    while (*names != nullptr && !oidc_claim_is_named(claim, *names))
         names++;
-    return *names != NULL;
+    return *names != nullptr;
 }
 
 static bool mentions(const struct oidc_rule *rule, const char *const *names)
@@ -55,7 +55,7 @@ static const char *value_of(const char *claim)
 
 static bool is_exact(const char *value)
 {
-    return strchr(value, '*') == NULL;
+    return strchr(value, '*') == nullptr;
 }
 
 static bool is_true(const char *value)
@@ -68,14 +68,14 @@ static bool names_owner(const char *value)
 {
     const char *colon = strchr(value, ':');
 
-    return is_exact(value) || strpbrk(colon != NULL ? colon + 1 : value, "/:") != NULL;
+    return is_exact(value) || strpbrk(colon != nullptr ? colon + 1 : value, "/:") != nullptr;
 }
 
 /* Whether the rule has one of these claims, and all of that claim's values pass the test. */
 static bool demands(const struct oidc_rule *rule, const char *const *names,
                     bool (*test)(const char *value))
 {
-    for (; *names != NULL; names++) {
+    for (; *names != nullptr; names++) {
         bool do_all_pass = mentions(rule, NAMES(*names));
         for (uint32_t i = 0; i < rule->n_claims; i++)
             if (oidc_claim_is_named(rule->claims[i], *names) && !test(value_of(rule->claims[i])))
@@ -88,9 +88,9 @@ static bool demands(const struct oidc_rule *rule, const char *const *names,
 
 static bool begins(const char *text, const char *const *beginnings)
 {
-    while (*beginnings != NULL && strncmp(text, *beginnings, strlen(*beginnings)) != 0)
+    while (*beginnings != nullptr && strncmp(text, *beginnings, strlen(*beginnings)) != 0)
         beginnings++;
-    return *beginnings != NULL;
+    return *beginnings != nullptr;
 }
 
 static bool has_beginning(const struct oidc_rule *rule, const char *const *beginnings)
@@ -103,13 +103,13 @@ static bool has_beginning(const struct oidc_rule *rule, const char *const *begin
 
 /* ---- the issuer ---- */
 
-/* NULL: it is not known to be public. */
+/* nullptr: it is not known to be public. */
 static const struct public_issuer *public_issuer_of(const struct oidc_rule *rule)
 {
     for (size_t i = 0; i < N_ELEMENTS(public_issuers); i++)
         if (strcmp(rule->issuer, public_issuers[i].url) == 0)
             return &public_issuers[i];
-    return NULL;
+    return nullptr;
 }
 
 static bool is_entra(const struct oidc_rule *rule)
@@ -123,7 +123,7 @@ static bool is_for_jobs(const struct oidc_rule *rule)
 {
     const struct public_issuer *issuer = public_issuer_of(rule);
 
-    return (issuer != NULL && issuer->is_for_jobs) ||
+    return (issuer != nullptr && issuer->is_for_jobs) ||
            strcmp(rule->keys.location, OIDC_KUBERNETES) == 0 ||
            has_beginning(rule, NAMES("sub=system:serviceaccount:", "sub=spiffe://",
                                      "sub=repo:", "sub=project_path:", "/kubernetes.io/",
@@ -132,12 +132,12 @@ static bool is_for_jobs(const struct oidc_rule *rule)
 
 static bool is_for_people(const struct oidc_rule *rule, enum rule_use use)
 {
-    return use != RULE_FOR_WRITER || strstr(rule->issuer, "/realms/") != NULL ||
+    return use != RULE_FOR_WRITER || strstr(rule->issuer, "/realms/") != nullptr ||
            has_beginning(rule, NAMES("/realm_access/", "/resource_access/")) ||
            mentions(rule, NAMES("email", "preferred_username", "upn", "groups", "roles"));
 }
 
-/* ---- the risks; each returns NULL if the rule does not run it ---- */
+/* ---- the risks; each returns nullptr if the rule does not run it ---- */
 
 /* It takes both references. */
 static json_t *risk_of(json_t *risk, json_t *cure)
@@ -167,21 +167,21 @@ static json_t *find_strangers(const struct oidc_rule *rule, enum rule_use use)
 {
     const struct public_issuer *issuer = public_issuer_of(rule);
 
-    if (issuer != NULL && !demands(rule, issuer->owners, names_owner))
+    if (issuer != nullptr && !demands(rule, issuer->owners, names_owner))
         return risk_of(json_sprintf("admits %s", issuer->strangers),
                        json_sprintf("require the claim %s", issuer->advice));
     if (!says_whose(rule, use))
         return risk_of(
             json_string("admits every account, project or repository of its issuer"),
             json_string("require a claim that says whose token it is, such as sub or project_id"));
-    return NULL;
+    return nullptr;
 }
 
 static json_t *find_other_branches(const struct oidc_rule *rule)
 {
     if (!mentions(rule, NAMES("environment")) || !is_for_jobs(rule) ||
         mentions(rule, NAMES("ref", "ref_path", "ref_protected", "environment_protected")))
-        return NULL;
+        return nullptr;
     return risk_of(json_string("admits a job on any branch, unless its environment is protected"),
                    json_string("require the claim ref too"));
 }
@@ -191,7 +191,7 @@ static json_t *find_other_applications(const struct oidc_rule *rule, enum rule_u
 {
     if (is_for_jobs(rule) || !is_for_people(rule, use) || is_entra(rule) ||
         demands(rule, NAMES("azp", "client_id", "appid", "cid"), is_exact))
-        return NULL;
+        return nullptr;
     return risk_of(
         json_string("admits tokens of other applications, if the issuer adds its audience to them"),
         json_sprintf("require --claim azp=CLIENT, where the client is usually %s", rule->audience));
@@ -202,7 +202,7 @@ static json_t *find_loose_address(const struct oidc_rule *rule)
     const char *id = is_entra(rule) ? "oid" : "sub";
 
     if (demands(rule, NAMES("sub", "oid"), is_exact))
-        return NULL;
+        return nullptr;
     if (mentions(rule, NAMES("email")) &&
         !demands(rule, NAMES("email_verified", "xms_edov"), is_true))
         return risk_of(
@@ -212,33 +212,34 @@ static json_t *find_loose_address(const struct oidc_rule *rule)
     if (mentions(rule, NAMES("preferred_username", "upn", "unique_name", "name", "nickname")))
         return risk_of(json_string("rests on a name or address that can pass to another account"),
                        json_sprintf("require the claim %s instead", id));
-    return NULL;
+    return nullptr;
 }
 
-/* NULL: it looks as intended. A value such as cn=ann,ou=staff has an = before its first comma. */
+/* nullptr: it looks as intended. A value such as cn=ann,ou=staff has an = before its first comma.
+ */
 static const char *cure_of_slip(const char *claim)
 {
     const char *value = value_of(claim), *comma = strchr(value, ',');
     const char before = value[-2], last = value[strlen(value) - 1];
 
-    if (strchr("!~<>", before) != NULL || value[0] == '=' || value[0] == '~')
+    if (strchr("!~<>", before) != nullptr || value[0] == '=' || value[0] == '~')
         return "list the values to accept, each as --claim NAME=VALUE, because there is no other "
                "comparison";
     if (claim[0] == ' ' || before == ' ' || value[0] == ' ' || last == ' ')
         return "write it as NAME=VALUE without blanks";
-    if (comma != NULL && strchr(value, '=') != NULL && strchr(value, '=') > comma)
+    if (comma != nullptr && strchr(value, '=') != nullptr && strchr(value, '=') > comma)
         return "give each claim its own --claim";
     if (value[0] == '"' || value[0] == '\'')
         return "write its value without quotation marks";
-    return NULL;
+    return nullptr;
 }
 
 static json_t *find_slip(const char *claim)
 {
     const char *cure = cure_of_slip(claim);
 
-    return cure == NULL
-               ? NULL
+    return cure == nullptr
+               ? nullptr
                : risk_of(json_sprintf("requires `%s` literally, which a token will hardly match",
                                       claim),
                          json_string(cure));
@@ -253,7 +254,7 @@ json_t *rule_risks_of(const struct oidc_rule *rule, enum rule_use use)
     json_t *found[] = {find_strangers(rule, use), find_other_branches(rule),
                        find_other_applications(rule, use), find_loose_address(rule)};
     for (size_t i = 0; i < N_ELEMENTS(found); i++)
-        (void)json_array_append_new(risks, found[i]); /* which skips NULL */
+        (void)json_array_append_new(risks, found[i]); /* which skips nullptr */
     for (uint32_t i = 0; i < rule->n_claims; i++)
         (void)json_array_append_new(risks, find_slip(rule->claims[i]));
     return risks;

@@ -16,8 +16,8 @@
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_session.h"
 
-#define OUTCOME_TIMEOUT_MS 30000u
-#define PAUSE_MS 50u
+constexpr unsigned OUTCOME_TIMEOUT_MS = 30000;
+constexpr unsigned PAUSE_MS = 50;
 /* In hex, a piece has to fit the arguments of one query. */
 #define PIECE_BYTES (24u * KIB)
 #define PLAN_AGAIN "`apm2 namespace plan FILE` shows what is left to do"
@@ -195,8 +195,8 @@ static enum apm_err send_pieces(const struct invocation *invocation, struct span
                    hex);
         json_t *args = json_pack("{s:s, s:I, s:I}", "events", hex, "offset", (json_int_t)at, "size",
                                  (json_int_t)bytes.size);
-        json_t *body = NULL;
-        err = ask_page(invocation, &(struct request){NULL, "replace_root", args}, &node, &body,
+        json_t *body = nullptr;
+        err = ask_page(invocation, &(struct request){nullptr, "replace_root", args}, &node, &body,
                        error);
         (void)json_field_text(body, "bundle", ret_bundle->text, sizeof(ret_bundle->text));
         json_decref(args);
@@ -208,7 +208,7 @@ static enum apm_err send_pieces(const struct invocation *invocation, struct span
 static bool look_up(const struct invocation *invocation, uint32_t n_events,
                     struct outcomes *outcomes)
 {
-    json_t *args = json_pack("{s:s}", "bundle", outcomes->bundle.text), *body = NULL;
+    json_t *args = json_pack("{s:s}", "bundle", outcomes->bundle.text), *body = nullptr;
     bool is_known = ask(invocation, "event_get", args, &body, &(struct command_error){0}) == APM_OK;
 
     for (uint32_t i = 0; is_known && i < n_events; i++) {

@@ -15,7 +15,7 @@
 
 #define TEXT_BYTES_MAX (16u * MIB)
 #define ALL_NAMES "\nprefix    none: it covers ALL NAMES, those of other members too"
-#define KEY_COLUMN 10
+constexpr int KEY_COLUMN = 10;
 #define KEY_DIGITS (2 * sizeof(struct key))
 /* Text fields of events are printable ASCII without blanks, so they need no escapes. */
 #define TEXT(span) (int)(span).size, (const char *)(span).data
@@ -37,7 +37,7 @@ static void add_json(struct buf *text, json_t *value)
 {
     char *shown = json_show(value, JSON_INDENT(2));
 
-    buf_text(text, shown != NULL ? shown : "(not UTF-8)");
+    buf_text(text, shown != nullptr ? shown : "(not UTF-8)");
     free(shown);
     json_decref(value);
 }
@@ -166,7 +166,7 @@ static void describe_policy(const struct policy_form *policy, struct buf *text)
 static void describe_type(const struct payload_SchemaDefined *defined, struct buf *text)
 {
     struct error_detail detail;
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     struct policy_form policy;
 
     if (definition_of_bytes(defined->definition, &definition, &detail) != APM_OK) {
@@ -282,9 +282,9 @@ json_t *acts_describe(const struct acts *acts, enum acts_origin origin)
  * hex. */
 static json_t *names_after(const struct acts *acts, const json_t *before, const json_t *members)
 {
-    json_t *names = json_object(), *known = json_deep_copy(before), *name = NULL;
+    json_t *names = json_object(), *known = json_deep_copy(before), *name = nullptr;
     char hex[KEY_DIGITS + 1];
-    const char *key = NULL;
+    const char *key = nullptr;
 
     json_object_foreach(known, key, name)
     {
@@ -312,7 +312,7 @@ static void print_line(const char *line, size_t size, const json_t *names)
 {
     const json_t *name = size >= KEY_COLUMN + KEY_DIGITS
                              ? json_object_getn(names, line + KEY_COLUMN, KEY_DIGITS)
-                             : NULL;
+                             : nullptr;
 
     (void)printf("%.*s%s\n", (int)size, line, key_label_given(name).text);
 }
@@ -326,11 +326,11 @@ void acts_print(const struct acts *acts, enum acts_origin origin, const json_t *
     for (uint32_t i = 0; i < acts->n; i++) {
         const char *line = json_text(json_array_get(rows, i), "text");
         (void)printf("%3u. ", i + 1);
-        for (const char *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        for (const char *end; (end = strchr(line, '\n')) != nullptr; line = end + 1) {
             print_line(line, (size_t)(end - line), names);
             (void)printf("      ");
         }
-        print_line(line, strlen(line), acts_at(acts, i).type != EVENT_KeyNamed ? names : NULL);
+        print_line(line, strlen(line), acts_at(acts, i).type != EVENT_KeyNamed ? names : nullptr);
     }
     json_decref(names);
     json_decref(rows);

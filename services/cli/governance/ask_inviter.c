@@ -7,7 +7,7 @@
 #include "services/cli/cluster/ask.h"
 #include "services/libapm2/apm2_command.h"
 
-#define TIMEOUT_MS 10000u
+constexpr unsigned TIMEOUT_MS = 10000;
 
 enum apm_err ask_host(const struct token *token, const char *verb, const json_t *args,
                       json_t **ret_body, struct error_detail *ret_detail)
@@ -16,12 +16,12 @@ enum apm_err ask_host(const struct token *token, const char *verb, const json_t 
         .cluster = apm2_cluster_of_host(token->address, token->client_port, token->curve.b),
         .stretch_max_ms = APM2_FOREVER};
     struct apm2_error_detail why = {"OK", ""};
-    char *text = json_dumps(args, JSON_COMPACT), *reply = NULL;
+    char *text = json_dumps(args, JSON_COMPACT), *reply = nullptr;
 
     (void)apm2_query_node(setup, &(struct apm2_question){verb, text, TIMEOUT_MS}, &reply, &why);
     enum apm_err err = apm_err_named(why.error);
-    if (reply != NULL)
-        *ret_body = json_loads(reply, JSON_DECODE_ANY, NULL);
+    if (reply != nullptr)
+        *ret_body = json_loads(reply, JSON_DECODE_ANY, nullptr);
     else if (err != APM_ERR_UNREACHABLE)
         err = explain(ret_detail, err, "%s", why.text);
     apm2_cluster_close(&setup.cluster);
@@ -34,7 +34,7 @@ enum apm_err ask_inviter(const struct token *token, const char *verb, json_t *ar
                          json_t **ret_body, struct command_error *ret_error)
 {
     char who[CARD_ADDRESS_MAX + 16];
-    json_t *body = NULL;
+    json_t *body = nullptr;
     struct error_detail local = {""};
 
     (void)snprintf(who, sizeof(who), "%s port %u", token->address, token->client_port);

@@ -12,12 +12,12 @@
 
 /* The token's secret goes with the arguments, which are consumed. ret_body: a new reference.
  * UNREACHABLE, or what the node says. */
-WARN_UNUSED enum apm_err ask_inviter(const struct token *token, const char *verb, json_t *args,
-                                     json_t **ret_body, struct command_error *ret_error);
+[[nodiscard]] enum apm_err ask_inviter(const struct token *token, const char *verb, json_t *args,
+                                       json_t **ret_body, struct command_error *ret_error);
 
 /* A question that is answered to everybody, to the node at the token's address that has its key.
  * ret_detail is written only if the fault lies with this process, which then has sent nothing. */
-WARN_UNUSED enum apm_err ask_host(const struct token *token, const char *verb, const json_t *args,
-                                  json_t **ret_body, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err ask_host(const struct token *token, const char *verb, const json_t *args,
+                                    json_t **ret_body, struct error_detail *ret_detail);
 
 #endif

@@ -25,9 +25,9 @@ static json_t *try_ask(void *context, const char *verb, const json_t *args)
 {
     const struct asker *asker = context;
     struct command_error ignored = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
-    return ask(asker->invocation, verb, args, &body, &ignored) == APM_OK ? body : NULL;
+    return ask(asker->invocation, verb, args, &body, &ignored) == APM_OK ? body : nullptr;
 }
 
 static enum apm_err list_records(void *context, struct wire_observe_list *list, json_t *all)
@@ -78,7 +78,7 @@ static bool is_void(const struct board *board, const char *digits)
 
     for (size_t i = 0; i < json_array_size(ids); i++) {
         const char *id = json_string_value(json_array_get(ids, i));
-        if (id != NULL && strncmp(id, digits, strlen(digits)) == 0)
+        if (id != nullptr && strncmp(id, digits, strlen(digits)) == 0)
             return true;
     }
     return false;
@@ -87,7 +87,7 @@ static bool is_void(const struct board *board, const char *digits)
 enum apm_err board_find(const struct board *board, const char *id, const struct notice **ret_notice,
                         struct command_error *ret_error)
 {
-    const struct notice *found = NULL;
+    const struct notice *found = nullptr;
 
     if (id[0] == 0) { /* as from a script's variable that is not set */
         (void)command_fail(ret_error, APM_ERR_USAGE, "the id of the proposal is empty");
@@ -100,15 +100,15 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
         if (strncmp(hash_to_text(&board->list[i].proposal->content).text, digits.text, n_digits) !=
             0)
             continue;
-        if (found != NULL)
+        if (found != nullptr)
             return command_fail(ret_error, APM_ERR_BAD_INPUT,
                                 "%s: several proposals begin with this: give more digits", id);
         found = &board->list[i];
     }
-    if (found == NULL && n_digits > 0 && is_void(board, digits.text))
+    if (found == nullptr && n_digits > 0 && is_void(board, digits.text))
         return command_fail(ret_error, APM_ERR_NOT_FOUND,
                             "%s: T0 has voided this proposal, and this node has no copy of it", id);
-    if (found == NULL) {
+    if (found == nullptr) {
         (void)command_fail(ret_error, APM_ERR_NOT_FOUND, "%s: this node knows no such proposal%s",
                            id, n_digits == 0 ? "; an id consists of hex digits" : "");
         command_hint(ret_error, "apm2 governance list");

@@ -12,16 +12,16 @@
 bool board_is_here(const struct invocation *invocation);
 
 /* The chain and who may approve, as the cluster says it. The list stays empty. */
-WARN_UNUSED enum apm_err board_open(const struct invocation *invocation, struct board **ret_board,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err board_open(const struct invocation *invocation, struct board **ret_board,
+                                      struct command_error *ret_error);
 /* The same with the proposals, also those that expired within the last week. */
-WARN_UNUSED enum apm_err board_read(const struct invocation *invocation, struct board **ret_board,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err board_read(const struct invocation *invocation, struct board **ret_board,
+                                      struct command_error *ret_error);
 
 /* By its id or the beginning of it. NOT_FOUND, or BAD_INPUT if several begin so. */
-WARN_UNUSED enum apm_err board_find(const struct board *board, const char *id,
-                                    const struct notice **ret_notice,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err board_find(const struct board *board, const char *id,
+                                      const struct notice **ret_notice,
+                                      struct command_error *ret_error);
 
 /* Where the two records of a notice were written. seq 0: that record was refused. */
 struct board_places {
@@ -29,13 +29,13 @@ struct board_places {
 };
 
 /* Makes the proposal with all its approvals known to all nodes. */
-WARN_UNUSED enum apm_err board_post(const struct invocation *invocation,
-                                    const struct proposal *proposal,
-                                    struct board_places *ret_places,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err board_post(const struct invocation *invocation,
+                                      const struct proposal *proposal,
+                                      struct board_places *ret_places,
+                                      struct command_error *ret_error);
 /* Counts only for the node that proposed it, and until another has approved it. */
-WARN_UNUSED enum apm_err board_withdraw(const struct invocation *invocation,
-                                        const struct proposal *proposal,
-                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err board_withdraw(const struct invocation *invocation,
+                                          const struct proposal *proposal,
+                                          struct command_error *ret_error);
 
 #endif

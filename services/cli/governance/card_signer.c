@@ -23,7 +23,7 @@ struct card_signer card_signer_of_node(const struct conf *conf, const char *key_
 {
     struct card_signer signer = card_signer_new(conf_str(conf, SETTING_signer), key_file, error);
     struct command_error ignored = {0};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
 
     signer.command.home = conf_str(conf, SETTING_data_dir);
     if (node_conf_genesis(conf, &genesis, &ignored) == APM_OK)
@@ -39,11 +39,11 @@ bool card_signer_is_needed(const struct conf *conf, const char *key_file)
     struct card card;
     char path[PATH_MAX];
 
-    if (conf == NULL || conf_str(conf, SETTING_signer)[0] == 0 ||
+    if (conf == nullptr || conf_str(conf, SETTING_signer)[0] == 0 ||
         !keygen_sibling(key_file, "card.json", path, sizeof(path)) ||
-        card_read(path, &card, NULL) != APM_OK)
+        card_read(path, &card, nullptr) != APM_OK)
         return false;
-    if (keyfile_read_sign(key_file, &pair, NULL) != APM_OK)
+    if (keyfile_read_sign(key_file, &pair, nullptr) != APM_OK)
         return keyfile_protection_of(key_file) == KEYFILE_UNKNOWN;
     const bool is_in_file = key_eq(&pair.public_key, &card.key);
     sign_pair_wipe(&pair);
@@ -129,14 +129,14 @@ bool card_signer_can_replace_record(const struct card_signer *signer, const stru
 
     command.safety_file = path;
     if (!keygen_sibling(command.key_file, "safety", path, sizeof(path)) ||
-        signer_run_start(&command, &run, NULL) != APM_OK)
+        signer_run_start(&command, &run, nullptr) != APM_OK)
         return false;
     signer_run_end(&run);
     if (hash_eq(&run.instance, &card->instance))
         return false;
-    command.safety_file = NULL;
+    command.safety_file = nullptr;
     command.key = card->key;
-    if (signer_run_start(&command, &run, NULL) != APM_OK)
+    if (signer_run_start(&command, &run, nullptr) != APM_OK)
         return false;
     signer_run_end(&run);
     return run.signs_cards;
@@ -156,7 +156,7 @@ enum apm_err card_signer_renew(const struct conf *conf, struct card *ret_card,
         err = explain(&detail, APM_ERR_BAD_INPUT, "%s: the name is too long", key_file);
     else if (err == APM_ERR_NOT_FOUND)
         err = keygen_renew(key_file, next,
-                           card_signer_is_needed(conf, key_file) ? &signer.for_keygen : NULL,
+                           card_signer_is_needed(conf, key_file) ? &signer.for_keygen : nullptr,
                            ret_card, &detail);
     if (own.err != APM_OK)
         *ret_error = own;

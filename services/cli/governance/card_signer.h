@@ -23,13 +23,13 @@ struct card_signer card_signer_of_node(const struct conf *conf, const char *key_
                                        struct command_error *error);
 
 /* Whether the node has a signer, and the key of the card beside `key_file` is not in that file.
- * `conf` may be NULL. */
+ * `conf` may be nullptr. */
 bool card_signer_is_needed(const struct conf *conf, const char *key_file);
 
 /* KEY_FILE: the signer has another key than the card. One that signs no cards can tell that too. */
-WARN_UNUSED enum apm_err card_signer_check(const struct card_signer *signer,
-                                           const struct card *card);
-WARN_UNUSED enum apm_err card_signer_sign(const struct card_signer *signer, struct card *card);
+[[nodiscard]] enum apm_err card_signer_check(const struct card_signer *signer,
+                                             const struct card *card);
+[[nodiscard]] enum apm_err card_signer_sign(const struct card_signer *signer, struct card *card);
 
 /* For a node that does not run: its signer lacks the record of this card, and signs cards. Only the
  * signer knows where it keeps its record. */
@@ -37,7 +37,7 @@ bool card_signer_can_replace_record(const struct card_signer *signer, const stru
 
 /* The card of the node's next files. If none wait, it makes some with the same keys and a new
  * safety record, wherever the node's key is. */
-WARN_UNUSED enum apm_err card_signer_renew(const struct conf *conf, struct card *ret_card,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err card_signer_renew(const struct conf *conf, struct card *ret_card,
+                                             struct command_error *ret_error);
 
 #endif

@@ -22,15 +22,15 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submit_session.h"
 
-#define PROPOSAL_TTL_MS 604800000u /* a week */
-#define PROPOSAL_TTL_MIN_MS 1000u
-#define WAIT_TIMEOUT_MS 60000u
-#define PAUSE_MS 200u
+constexpr unsigned PROPOSAL_TTL_MS = 604800000; /* a week */
+constexpr unsigned PROPOSAL_TTL_MIN_MS = 1000;
+constexpr unsigned WAIT_TIMEOUT_MS = 60000;
+constexpr unsigned PAUSE_MS = 200;
 
 /* What one node publishes is everywhere by then. */
-#define MEET_MS 2000u
+constexpr unsigned MEET_MS = 2000;
 /* Who has to bring an approved change may be gone. */
-#define BRING_MS 10000u
+constexpr unsigned BRING_MS = 10000;
 
 /* --approve-with takes one file; a shell's pattern gives the others as arguments. */
 static enum apm_err sign_with(const struct invocation *invocation, const char *file,
@@ -109,7 +109,7 @@ static enum apm_err make_new(const struct board *board, json_t *event, uint64_t 
                                     electors_now_ms(&board->electors)};
 
     for (uint64_t end_ms = binding.at_ms + ttl_ms;; end_ms--) {
-        if (board->voids != NULL)
+        if (board->voids != nullptr)
             end_ms = binding_expiry(&binding, end_ms);
         (void)json_object_set_new(json_object_get(event, "payload"), "expires_at_ms",
                                   json_integer((json_int_t)end_ms));
@@ -126,7 +126,7 @@ enum apm_err decide_draft(const struct invocation *invocation, const struct boar
                           struct command_error *ret_error)
 {
     struct error_detail detail = {""};
-    struct proposal *fresh = NULL;
+    struct proposal *fresh = nullptr;
     uint64_t ttl_ms = 0;
 
     if (read_ttl(invocation, &ttl_ms, ret_error) != APM_OK)
@@ -136,7 +136,7 @@ enum apm_err decide_draft(const struct invocation *invocation, const struct boar
         return command_fail(ret_error, err, "%s", detail.text);
 
     const struct proposal *alike = board_find_alike(board, fresh);
-    if (alike == NULL) {
+    if (alike == nullptr) {
         *ret_proposal = fresh;
         return APM_OK;
     }
@@ -167,7 +167,7 @@ static enum apm_err look(const struct invocation *invocation, const struct propo
                          bool *ret_is_over, struct command_error *error)
 {
     struct command_error ignored = {0};
-    struct board *board = NULL;
+    struct board *board = nullptr;
 
     if (board_open(invocation, &board, &ignored) != APM_OK)
         return APM_OK;
@@ -223,9 +223,9 @@ int decide_propose(const struct invocation *invocation, const char *type, json_t
                    bool *ret_is_made)
 {
     struct command_error error = {0};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
     json_t *event = json_pack("{s:s, s:o}", "type", type, "payload", payload);
-    struct board *board = NULL;
+    struct board *board = nullptr;
     uint64_t ttl_ms = 0;
     enum apm_err err = read_ttl(invocation, &ttl_ms, &error); /* before any node is asked */
 
@@ -250,7 +250,7 @@ static void note_if_in_force(const json_t *parameters, const char *assignment)
     const json_t *value = json_object_getn(parameters, assignment, n_name);
     char text[SCALAR_BYTES];
 
-    if (value == NULL || assignment[n_name] == 0)
+    if (value == nullptr || assignment[n_name] == 0)
         return;
     scalar_text(value, text);
     if (strcmp(text, assignment + n_name + 1) == 0)
@@ -327,7 +327,7 @@ static void warn_of_short_tokens(const char *assignment)
 int decide_parameter(const struct invocation *invocation, const char *assignment)
 {
     struct command_error error = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
     char kept[RAISE_ASSIGNMENT_BYTES];
     bool is_made;
 
@@ -385,7 +385,7 @@ static enum apm_err check_quorum(const struct invocation *invocation,
         return APM_OK;
     /* Before the rows: the files move when the change comes into force. */
     bool is_staged = replacement_is_staged(invocation, proposal);
-    json_t *rows = NULL;
+    json_t *rows = nullptr;
     enum apm_err err = validator_rows_read(invocation, &rows, error);
 
     if (err == APM_OK)
@@ -432,12 +432,12 @@ static enum apm_err check_before_posting(const struct invocation *invocation,
 static enum apm_err check_room(const struct invocation *invocation, const struct proposal *proposal,
                                struct command_error *error)
 {
-    struct board *board = NULL;
+    struct board *board = nullptr;
     enum apm_err err = board_read(invocation, &board, error);
 
     if (err == APM_OK && proposal->acts.n > 0 && board_is_over(board, proposal))
         err = acts_refuse(proposal, OUTCOME_ROOT_CHANGED, error);
-    if (err == APM_OK && board_notice(board, &proposal->content) == NULL &&
+    if (err == APM_OK && board_notice(board, &proposal->content) == nullptr &&
         !notices_have_room(board, board->asked, electors_now_ms(&board->electors))) {
         err = command_fail(error, APM_ERR_REJECTED,
                            "%s has %u open proposals, and a node may have no more: withdraw one, "
@@ -453,7 +453,7 @@ static enum apm_err check_room(const struct invocation *invocation, const struct
 static void warn_of_candidates(const struct invocation *invocation)
 {
     struct command_error ignored = {0};
-    json_t *rows = NULL;
+    json_t *rows = nullptr;
 
     if (validator_rows_read_candidates(invocation, &rows, &ignored) != APM_OK)
         return;
@@ -480,14 +480,14 @@ static enum proposal_state look_again(const struct invocation *invocation,
                                       bool *ret_is_last)
 {
     struct command_error ignored = {0};
-    struct board *board = NULL;
+    struct board *board = nullptr;
     enum proposal_state state = PROPOSAL_OPEN;
 
     *ret_is_last = false;
     if (board_read(invocation, &board, &ignored) != APM_OK)
         return state;
     const struct notice *notice = board_notice(board, &proposal->content);
-    if (notice != NULL) {
+    if (notice != nullptr) {
         proposal_merge(proposal, notice->proposal);
         proposal->void_cause = notice->proposal->void_cause;
         state = board_state(board, notice);
@@ -524,7 +524,7 @@ static enum proposal_state meet(const struct invocation *invocation, struct prop
 static int report_rest(const struct invocation *invocation, const struct proposal *proposal,
                        enum proposal_state state)
 {
-    proposal_report(invocation, proposal, NULL);
+    proposal_report(invocation, proposal, nullptr);
     if (state != PROPOSAL_OPEN && !say_is_json(invocation))
         (void)printf("who approved it at the same moment has brought it to the cluster\n");
     return 0;

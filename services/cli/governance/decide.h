@@ -21,19 +21,19 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
 /* The board's open proposal of this change with its approvals, or else a new one that stays open
  * for --ttl or a week. Under RULES_VOIDING it is bound to the T0 keys. The board needs its chain,
  * electors and voids. `event` is {type, payload}, and gets the expiry. */
-WARN_UNUSED enum apm_err decide_draft(const struct invocation *invocation,
-                                      const struct board *board, json_t *event,
-                                      struct proposal **ret_proposal,
-                                      struct command_error *ret_error);
+[[nodiscard]] enum apm_err decide_draft(const struct invocation *invocation,
+                                        const struct board *board, json_t *event,
+                                        struct proposal **ret_proposal,
+                                        struct command_error *ret_error);
 
 /* REJECTED with the reason, unless the proposal's void_cause is APPLIED. */
-WARN_UNUSED enum apm_err decide_check_void(const struct proposal *proposal,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err decide_check_void(const struct proposal *proposal,
+                                             struct command_error *ret_error);
 
 /* Signs with the T0 keys of --approve-with: its own value, and the arguments from `first` on. */
-WARN_UNUSED enum apm_err decide_approve_with(const struct invocation *invocation, uint32_t first,
-                                             struct proposal *proposal,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err decide_approve_with(const struct invocation *invocation, uint32_t first,
+                                               struct proposal *proposal,
+                                               struct command_error *ret_error);
 
 /* Publishes the proposal and adds what others approve at the same moment; submits the event if it
  * is approved, and else says what is missing. Every change comes this way, so here one is refused

@@ -13,14 +13,14 @@
 #include "services/cli/cluster/peer_name.h"
 #include "services/cli/governance/ask_inviter.h"
 
-#define GREETING_MS 3000
-#define PAUSE_MS 200u
+constexpr int GREETING_MS = 3000;
+constexpr unsigned PAUSE_MS = 200;
 /* It doubles with each attempt, for distant validators. */
-#define ROLL_CALL_MS 1000u
-#define ROLL_CALL_MAX_MS 16000u
+constexpr unsigned ROLL_CALL_MS = 1000;
+constexpr unsigned ROLL_CALL_MAX_MS = 16000;
 /* After a recovery or a move, the nodes take a few seconds to tell one another. So validators
  * without a quorum are reported only after this time. */
-#define SETTLE_MS 5000u
+constexpr unsigned SETTLE_MS = 5000;
 
 /* ---- the named node ---- */
 
@@ -63,11 +63,11 @@ static enum apm_err learn(struct finder *finder, struct command_error *error)
 
     for (uint64_t before = 0; is_good && newest->members.set.epoch > before;) {
         before = newest->members.set.epoch;
-        json_t *args = json_pack("{s:I}", "after", (json_int_t)before), *answer = NULL;
+        json_t *args = json_pack("{s:I}", "after", (json_int_t)before), *answer = nullptr;
         struct error_detail local = {""};
         enum apm_err err = ask_host(host, "epochs", args, &answer, &local);
         is_good = json_field_u64(answer, "epoch", INT64_MAX, &finder->host_epoch) &&
-                  succession_read(newest, answer, NULL, NULL);
+                  succession_read(newest, answer, nullptr, nullptr);
         json_decref(args);
         json_decref(answer);
         if (local.text[0] != 0)
@@ -91,7 +91,7 @@ static enum apm_err learn(struct finder *finder, struct command_error *error)
 static bool is_host_a_validator(const struct finder *finder)
 {
     const struct membership *members = &finder->newest.members;
-    json_t *args = json_object(), *answer = NULL;
+    json_t *args = json_object(), *answer = nullptr;
     struct error_detail ignored;
     struct card own;
     const bool has_card = ask_host(&finder->host, "standing", args, &answer, &ignored) == APM_OK &&

@@ -27,7 +27,7 @@ struct finder {
 };
 
 /* Repeats what may succeed later until the time is over. After a failure the file is unchanged. */
-WARN_UNUSED enum apm_err finder_run(struct finder *finder, uint64_t timeout_ms,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err finder_run(struct finder *finder, uint64_t timeout_ms,
+                                      struct command_error *ret_error);
 
 #endif

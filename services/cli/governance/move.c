@@ -15,8 +15,8 @@
 #include "services/cli/output/output_text.h"
 
 /* A start, the visits of the others, and the node's first signatures. */
-#define AWAIT_MS 15000u
-#define PAUSE_MS 500u
+constexpr unsigned AWAIT_MS = 15000;
+constexpr unsigned PAUSE_MS = 500;
 
 struct move {
     struct cluster cluster;
@@ -35,7 +35,7 @@ static const struct card *find_card(const struct move *move, const char *id)
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         if (members->cards[i].id[0] != 0 && strcmp(members->cards[i].id, id) == 0)
             return &members->cards[i];
-    return NULL;
+    return nullptr;
 }
 
 /* ---- what is given ---- */
@@ -43,7 +43,7 @@ static const struct card *find_card(const struct move *move, const char *id)
 static enum apm_err open_node(const struct invocation *invocation, struct move *move,
                               struct command_error *error)
 {
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     enum apm_err err = cluster_open(invocation, &move->cluster, error);
 
     if (err == APM_OK)
@@ -64,13 +64,13 @@ static enum apm_err read_other(struct move *move, const char *text, struct comma
     char id[ID_BYTES_MAX + 1] = "";
     struct peer_address at;
 
-    if (host != NULL && (size_t)(host - text) < sizeof(id))
+    if (host != nullptr && (size_t)(host - text) < sizeof(id))
         memcpy(id, text, (size_t)(host - text));
     if (id[0] == 0 || !peer_address_parse(host + 1, &at) || !card_address_is_valid(at.host))
         return command_fail(error, APM_ERR_USAGE,
                             "%s: say who has moved, and where to, as in n3=10.0.0.7", text);
     const struct card *card = find_card(move, id);
-    if (card == NULL || strcmp(id, move->node.name) == 0)
+    if (card == nullptr || strcmp(id, move->node.name) == 0)
         return command_fail(error, APM_ERR_USAGE, "%s: %s is no other validator", text, id);
     *other = (struct token){.client_port = at.port != 0 ? (uint16_t)at.port : card->client_port,
                             .curve = card->services[CARD_CONSENSUS].curve};
@@ -110,7 +110,7 @@ static enum apm_err sign(struct move *move, struct command_error *error)
     const struct card_wish wish = {
         .address = conf_str(move->conf, SETTING_address),
         .ports = port_plan_advertised(move->conf),
-        .held = held != NULL ? held : &none,
+        .held = held != nullptr ? held : &none,
         .conf = move->conf,
     };
 
@@ -126,7 +126,7 @@ static enum apm_err sign(struct move *move, struct command_error *error)
 static enum apm_err tell(const struct move *move, const struct token *other,
                          struct command_error *error)
 {
-    json_t *args = json_pack("{s:o}", "card", new_card_json(&move->card)), *answer = NULL;
+    json_t *args = json_pack("{s:o}", "card", new_card_json(&move->card)), *answer = nullptr;
     struct error_detail local = {""};
     enum apm_err err = ask_host(other, "epochs", args, &answer, &local);
 
@@ -165,14 +165,14 @@ static void await(const struct move *move)
 static void tell_all(const struct invocation *invocation, const struct move *move)
 {
     struct command_error ignored = {0};
-    json_t *rows = NULL;
+    json_t *rows = nullptr;
 
     if (validator_rows_read(invocation, &rows, &ignored) != APM_OK)
         return;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const struct card *card = find_card(move, json_text(row, "id"));
-        if (card == NULL || json_flag(row, "self"))
+        if (card == nullptr || json_flag(row, "self"))
             continue;
         struct token other = {.client_port = validator_rows_ports(row).clients,
                               .curve = card->services[CARD_CONSENSUS].curve};
@@ -199,7 +199,7 @@ static void report(const struct card *card)
 int move_card_only(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct card card;
 
     enum apm_err err = invocation->n_args == 0

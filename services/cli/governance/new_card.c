@@ -22,9 +22,9 @@ static bool grant(const struct card_wish *wish, struct card *card)
 {
     const struct card before = *card;
 
-    if (wish->id != NULL)
+    if (wish->id != nullptr)
         (void)snprintf(card->id, sizeof(card->id), "%s", wish->id);
-    if (wish->address != NULL)
+    if (wish->address != nullptr)
         (void)snprintf(card->address, sizeof(card->address), "%s", wish->address);
     card_set_ports(card, wish->ports);
     return strcmp(card->id, before.id) != 0 || strcmp(card->address, before.address) != 0 ||
@@ -52,7 +52,7 @@ static uint64_t later_than(const struct card *card, const struct card *held)
 
     if (!card_is_later(&next, card))
         next.moved_ms = card->moved_ms + 1;
-    if (held != NULL && !card_is_later(&next, held))
+    if (held != nullptr && !card_is_later(&next, held))
         next.moved_ms = held->moved_ms + 1;
     return next.moved_ms;
 }
@@ -91,10 +91,10 @@ enum apm_err new_card_read(const char *path, const struct card_wish *wish, struc
     char file[PATH_MAX];
     struct card card;
 
-    if (wish->id != NULL && !card_id_is_valid(wish->id))
+    if (wish->id != nullptr && !card_id_is_valid(wish->id))
         return command_fail(ret_error, APM_ERR_USAGE,
                             "--id %s: use letters, digits, '.', '_' and '-'", wish->id);
-    if (wish->address != NULL && !card_address_is_valid(wish->address))
+    if (wish->address != nullptr && !card_address_is_valid(wish->address))
         return command_fail(ret_error, APM_ERR_USAGE, "--address %s: " CARD_ADDRESS_HINT,
                             wish->address);
     if (!name_file(path, file))
@@ -107,7 +107,7 @@ enum apm_err new_card_read(const char *path, const struct card_wish *wish, struc
                                 "with its card; an actor's key has none");
         return err;
     }
-    if (grant(wish, &card) || wish->held != NULL) {
+    if (grant(wish, &card) || wish->held != nullptr) {
         if (!has_key)
             return command_fail(ret_error, APM_ERR_USAGE,
                                 "%s has another id or address, or other ports, and only the card's "
@@ -124,14 +124,14 @@ enum apm_err new_card_refuse_promised(const struct invocation *invocation, const
                                       struct command_error *ret_error)
 {
     struct command_error ignored = {0};
-    struct board *board = NULL;
+    struct board *board = nullptr;
     struct card brought;
     enum apm_err err = APM_OK;
 
     if (board_read(invocation, &board, &ignored) != APM_OK)
         return APM_OK;
     const struct notice *notice = board_that_brings(board, card);
-    if (notice != NULL && proposal_card(notice->proposal, &brought) == APM_OK &&
+    if (notice != nullptr && proposal_card(notice->proposal, &brought) == APM_OK &&
         strcmp(brought.id, card->id) != 0) {
         err = command_fail(ret_error, APM_ERR_REJECTED, "%s waits for this key, in proposal %.12s",
                            brought.id, hash_to_text(&notice->proposal->content).text);

@@ -13,33 +13,33 @@
 #include "services/cli/line/say.h"
 
 struct card_wish {
-    const char *id;          /* NULL: as on the card */
+    const char *id;          /* nullptr: as on the card */
     const char *address;     /* likewise */
     struct card_ports ports; /* 0: likewise */
-    /* NULL: the card is signed again only if this changes it. Otherwise it always is, and later
+    /* nullptr: the card is signed again only if this changes it. Otherwise it always is, and later
      * than this one, which others may have. */
     const struct card *held;
     const struct conf
-        *conf; /* of the node whose signer may hold the key; NULL: it is in its file */
+        *conf; /* of the node whose signer may hold the key; nullptr: it is in its file */
 };
 
-WARN_UNUSED enum apm_err new_card_read(const char *path, const struct card_wish *wish,
-                                       struct card *ret_card, struct command_error *ret_error);
+[[nodiscard]] enum apm_err new_card_read(const char *path, const struct card_wish *wish,
+                                         struct card *ret_card, struct command_error *ret_error);
 
 /* The key of the card: KEY_FILE if it is another's. The caller wipes it. */
-WARN_UNUSED enum apm_err new_card_read_key(const char *key_file, const struct card *card,
-                                           struct sign_pair *ret_pair,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err new_card_read_key(const char *key_file, const struct card *card,
+                                             struct sign_pair *ret_pair,
+                                             struct command_error *ret_error);
 
 /* REJECTED: an open proposal gives the card's key to another validator. Where the proposals cannot
  * be read, nothing is refused. */
-WARN_UNUSED enum apm_err new_card_refuse_promised(const struct invocation *invocation,
-                                                  const struct card *card,
-                                                  struct command_error *ret_error);
+[[nodiscard]] enum apm_err new_card_refuse_promised(const struct invocation *invocation,
+                                                    const struct card *card,
+                                                    struct command_error *ret_error);
 
 /* Writes the card back if it is another than the file's. */
-WARN_UNUSED enum apm_err new_card_save(const char *path, const struct card *card,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err new_card_save(const char *path, const struct card *card,
+                                         struct command_error *ret_error);
 
 /* As a change of the validators has it: hex of its record. A new reference. */
 json_t *new_card_json(const struct card *card);

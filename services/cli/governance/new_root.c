@@ -12,12 +12,12 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/actor_key.h"
 
-#define IDS_BYTES_MAX 200u
+constexpr unsigned IDS_BYTES_MAX = 200;
 
 static enum apm_err check_rules(const struct invocation *invocation, const char *what,
                                 unsigned long long needed, struct command_error *ret_error)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err = ask_when_loaded(invocation, "parameters", &body, ret_error);
     const unsigned long long rules = json_u64(json_object_get(body, "parameters"), "rules_version");
 
@@ -65,7 +65,7 @@ static enum apm_err refuse_choice(const json_t *rows, const char *space, const c
         buf_printf(&ids, "%s%s", i > 0 ? ", " : "", json_text(json_array_get(rows, i), "id"));
     if (json_array_size(rows) == 0)
         (void)command_fail(error, APM_ERR_NOT_FOUND, "namespace %s has no root", space);
-    else if (id != NULL)
+    else if (id != nullptr)
         (void)command_fail(error, APM_ERR_NOT_FOUND,
                            "--id %s: namespace %s has no such root; it has %s", id, space,
                            buf_str(&ids));
@@ -79,18 +79,18 @@ static enum apm_err refuse_choice(const json_t *rows, const char *space, const c
 
 static const json_t *choose(const json_t *rows, const char *id)
 {
-    if (id == NULL)
-        return json_array_size(rows) == 1 ? json_array_get(rows, 0) : NULL;
+    if (id == nullptr)
+        return json_array_size(rows) == 1 ? json_array_get(rows, 0) : nullptr;
     for (size_t i = 0; i < json_array_size(rows); i++)
         if (strcmp(json_text(json_array_get(rows, i), "id"), id) == 0)
             return json_array_get(rows, i);
-    return NULL;
+    return nullptr;
 }
 
 enum apm_err new_root_find(const struct invocation *invocation, const char *space, const char *id,
                            struct root_summary *ret_root, struct command_error *ret_error)
 {
-    json_t *args = json_pack("{s:s}", "namespace", space), *body = NULL;
+    json_t *args = json_pack("{s:s}", "namespace", space), *body = nullptr;
     enum apm_err err = ask(invocation, "roots", args, &body, ret_error);
 
     json_decref(args);
@@ -99,7 +99,7 @@ enum apm_err new_root_find(const struct invocation *invocation, const char *spac
     const json_t *rows = json_object_get(body, "roots"), *row = choose(rows, id);
     struct root_summary root = {.n_delegations = json_u64(row, "delegations"),
                                 .n_leases = json_u64(row, "leases")};
-    if (row == NULL)
+    if (row == nullptr)
         err = refuse_choice(rows, space, id, ret_error);
     else if (json_field_text(row, "id", root.id, sizeof(root.id)) &&
              json_field_hex(row, "owner", sizeof(root.owner), root.owner.b))
@@ -116,7 +116,7 @@ enum apm_err new_root_submit(const struct invocation *invocation, const struct p
     union event_payload payload = proposal->payload;
     uint8_t bytes[EVENT_ENCODED_MAX];
     char hex[2 * EVENT_ENCODED_MAX + 1];
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err = new_root_check_rules(invocation, ret_error);
 
     if (err != APM_OK)

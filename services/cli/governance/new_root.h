@@ -16,23 +16,23 @@ struct root_summary {
 };
 
 /* REJECTED, with the way to newer rules, if those in force do not have the event. */
-WARN_UNUSED enum apm_err new_root_check_rules(const struct invocation *invocation,
-                                              struct command_error *ret_error);
+[[nodiscard]] enum apm_err new_root_check_rules(const struct invocation *invocation,
+                                                struct command_error *ret_error);
 
 /* --grantee, which may be "t0" if the rules in force have joint namespaces. */
-WARN_UNUSED enum apm_err new_root_read_grantee(const struct invocation *invocation,
-                                               struct key *ret_key,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err new_root_read_grantee(const struct invocation *invocation,
+                                                 struct key *ret_key,
+                                                 struct command_error *ret_error);
 
 /* The root with this id. Without an id, the namespace must have only one. */
-WARN_UNUSED enum apm_err new_root_find(const struct invocation *invocation, const char *space,
-                                       const char *id, struct root_summary *ret_root,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err new_root_find(const struct invocation *invocation, const char *space,
+                                         const char *id, struct root_summary *ret_root,
+                                         struct command_error *ret_error);
 
 /* Has a validator submit the approved proposal. */
-WARN_UNUSED enum apm_err new_root_submit(const struct invocation *invocation,
-                                         const struct proposal *proposal,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err new_root_submit(const struct invocation *invocation,
+                                           const struct proposal *proposal,
+                                           struct command_error *ret_error);
 
 /* Once the proposal is over: reports whether its key holds the root. Returns the exit code. */
 int new_root_report(const struct invocation *invocation, const struct proposal *proposal);

@@ -15,9 +15,9 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submitter.h"
 
-#define TIMEOUT_MS 30000u
+constexpr unsigned TIMEOUT_MS = 30000;
 /* A search reads whole ledgers, so a few mistyped digits do not start one. */
-#define ID_DIGITS_MIN 12u
+constexpr unsigned ID_DIGITS_MIN = 12;
 
 static void list_types(struct buf *types)
 {
@@ -26,17 +26,17 @@ static void list_types(struct buf *types)
             (void)buf_printf(types, "%s%s", types->size > 0 ? "," : "", event_info(type)->name);
 }
 
-/* The id is that of the event without its approvals. NULL: this version cannot read it. */
+/* The id is that of the event without its approvals. nullptr: this version cannot read it. */
 static struct proposal *proposal_in(const json_t *record, const struct hash *chain)
 {
     static const struct electors none = {.n_validators = 0};
     json_t *payload = json_deep_copy(json_object_get(json_object_get(record, "event"), "payload"));
     struct error_detail ignored = {""};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
 
     (void)json_object_del(payload, "approvals");
     json_t *event = json_pack("{s:s, s:o*}", "type", json_text(record, "type"), "payload", payload);
-    return proposal_new(event, chain, &none, &proposal, &ignored) == APM_OK ? proposal : NULL;
+    return proposal_new(event, chain, &none, &proposal, &ignored) == APM_OK ? proposal : nullptr;
 }
 
 static void add_change(json_t *changes, const json_t *record, const struct hash *chain)
@@ -47,7 +47,7 @@ static void add_change(json_t *changes, const json_t *record, const struct hash 
     if (strcmp(json_text(record, "outcome"), "APPLIED") != 0)
         return;
     struct proposal *proposal = proposal_in(record, chain);
-    if (proposal == NULL)
+    if (proposal == nullptr)
         return;
     change_text(proposal, text);
     json_t *change =
@@ -61,14 +61,14 @@ static void add_change(json_t *changes, const json_t *record, const struct hash 
 static bool take_records(struct apm2_watch *watch, const struct hash *chain, json_t *changes,
                          struct apm2_error_detail *ret_why)
 {
-    const struct apm2_item *item = NULL;
+    const struct apm2_item *item = nullptr;
 
-    while (item == NULL || item->kind != APM2_ITEM_END) {
+    while (item == nullptr || item->kind != APM2_ITEM_END) {
         if (!apm2_watch_next(watch, TIMEOUT_MS, &item, ret_why))
             return false;
-        if (item == NULL || item->kind != APM2_ITEM_RECORD)
+        if (item == nullptr || item->kind != APM2_ITEM_RECORD)
             continue;
-        json_t *record = json_loads(item->json, JSON_ALLOW_NUL, NULL);
+        json_t *record = json_loads(item->json, JSON_ALLOW_NUL, nullptr);
         add_change(changes, record, chain);
         json_decref(record);
     }
@@ -97,8 +97,8 @@ enum apm_err past_changes_read(const struct invocation *invocation, json_t *chan
                                          .space = invocation->option[OPTION_namespace],
                                          .from = "oldest",
                                          .ends_at_newest = true};
-    struct read_session reading = {.session = NULL};
-    struct apm2_watch *watch = NULL;
+    struct read_session reading = {.session = nullptr};
+    struct apm2_watch *watch = nullptr;
     struct apm2_error_detail why;
     struct cluster cluster;
     struct buf types;
@@ -127,16 +127,17 @@ enum apm_err past_changes_read(const struct invocation *invocation, json_t *chan
 static json_t *spaces_to_search(const struct invocation *invocation)
 {
     const struct reading reading = {.invocation = invocation,
-                                    .request = {NULL, "namespaces", NULL}};
+                                    .request = {nullptr, "namespaces", nullptr}};
     const char *given = invocation->option[OPTION_namespace];
     struct command_error ignored = {0};
-    json_t *body = NULL, *spaces = NULL;
+    json_t *body = nullptr, *spaces = nullptr;
 
-    if (given == NULL && read_quietly(reading, &body, &ignored) == APM_OK)
+    if (given == nullptr && read_quietly(reading, &body, &ignored) == APM_OK)
         spaces = json_incref(json_object_get(body, "namespaces"));
     json_decref(body);
-    return spaces != NULL ? spaces
-                          : json_pack("[{s:s}]", "name", given != NULL ? given : NAMESPACE_KERNEL);
+    return spaces != nullptr
+               ? spaces
+               : json_pack("[{s:s}]", "name", given != nullptr ? given : NAMESPACE_KERNEL);
 }
 
 json_t *past_changes_find(const struct invocation *invocation, const char *id)
@@ -144,11 +145,11 @@ json_t *past_changes_find(const struct invocation *invocation, const char *id)
     struct hash_text digits;
     const size_t n_digits = text_hex_digits(id, digits.text, sizeof(digits.text));
     struct invocation asked = *invocation;
-    json_t *found = NULL;
+    json_t *found = nullptr;
     size_t n_found = 0;
 
     if (n_digits < ID_DIGITS_MIN)
-        return NULL;
+        return nullptr;
     json_t *spaces = spaces_to_search(invocation), *changes = json_array();
     for (size_t i = 0; i < json_array_size(spaces); i++) {
         struct command_error error = {0};
@@ -161,7 +162,7 @@ json_t *past_changes_find(const struct invocation *invocation, const char *id)
         if (strncmp(json_text(change, "id"), digits.text, n_digits) == 0 && n_found++ == 0)
             found = change;
     }
-    found = n_found == 1 ? json_incref(found) : NULL;
+    found = n_found == 1 ? json_incref(found) : nullptr;
     json_decref(changes);
     json_decref(spaces);
     return found;

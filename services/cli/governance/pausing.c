@@ -6,13 +6,13 @@
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/output/output_json.h"
 
-#define ASK_MS 3000u
+constexpr unsigned ASK_MS = 3000;
 
 /* The node also looks at its pause file again. */
 static enum apm_err tell(const struct cluster_node *node, uint64_t hold_ms,
                          struct command_error *error)
 {
-    json_t *args = json_pack("{s:I}", "hold_ms", (json_int_t)hold_ms), *body = NULL;
+    json_t *args = json_pack("{s:I}", "hold_ms", (json_int_t)hold_ms), *body = nullptr;
     const struct question question = {.verb = "pause", .args = args, .timeout_ms = ASK_MS};
     enum apm_err err = ask_one(node, &question, &body, error);
 
@@ -36,7 +36,7 @@ static enum apm_err set(const struct invocation *about, bool is_paused, json_t *
                         struct command_error *error)
 {
     struct cluster_node node;
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     enum apm_err err = node_conf_open(about, &node, &conf, error);
 
     if (err != APM_OK)

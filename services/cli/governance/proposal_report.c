@@ -11,8 +11,8 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
-#define DAY_MS 86400000u
-#define HOUR_MS 3600000u
+constexpr unsigned DAY_MS = 86400000;
+constexpr unsigned HOUR_MS = 3600000;
 
 /* Block time that is ahead waits for the clocks, so the earlier of the two counts. */
 static void expiry_text(const struct proposal *proposal, char out[32])
@@ -66,7 +66,7 @@ void proposal_report_next(const struct proposal *proposal, const char *file)
         proposal_report_stuck(proposal, proposal->void_cause);
         return;
     }
-    if (file != NULL) {
+    if (file != nullptr) {
         if (!support_suffices(&support))
             (void)printf("next, where a T0 key is:\n    apm2 governance sign %s --key PEM\n", file);
         (void)printf("%s where the cluster is reached:\n    apm2 governance submit %s\n",
@@ -153,7 +153,7 @@ static void warn_of_one(const struct board *board, const struct proposal *propos
 
     change_text(proposal, change);
     (void)fprintf(stderr, "    %.12s %s: %s\n", id.text,
-                  board->voids == NULL || outlives_t0(proposal)
+                  board->voids == nullptr || outlives_t0(proposal)
                       ? "STAYS VALID"
                       : "is bound, and loses T0's signatures",
                   change);
@@ -162,11 +162,11 @@ static void warn_of_one(const struct board *board, const struct proposal *propos
 void proposal_warn_of_open_ones(const struct invocation *invocation)
 {
     struct command_error ignored = {0};
-    struct board *board = NULL;
+    struct board *board = nullptr;
     const bool is_read = board_read(invocation, &board, &ignored) == APM_OK;
 
     (void)fprintf(stderr, "%s",
-                  is_read && board->voids == NULL
+                  is_read && board->voids == nullptr
                       ? "warning: under the rules in force, all open proposals stay valid until "
                         "they expire.\n"
                       : "warning: proposals that are not bound to the T0 keys, such as those of "
@@ -220,7 +220,7 @@ static void print_fields(const struct proposal *proposal, bool is_over)
     print_field("proposal", "%s", hash_to_text(&proposal->content).text);
     print_field("chain id", "%s", hash_to_text(&proposal->chain).text);
     print_wrapped("change", change);
-    acts_print(&proposal->acts, ACTS_RECEIVED, NULL, NULL);
+    acts_print(&proposal->acts, ACTS_RECEIVED, nullptr, nullptr);
     print_field("expires", "%s", expiry);
     if (proposal_rules(proposal) == 0 && !is_over)
         print_field("bound to", "%s", binding_text(proposal));
@@ -239,7 +239,7 @@ void proposal_report(const struct invocation *invocation, const struct proposal 
         return;
     }
     print_fields(proposal, false);
-    if (file != NULL)
+    if (file != nullptr)
         print_doubt(proposal);
     proposal_report_next(proposal, file);
 }
@@ -295,7 +295,7 @@ void proposal_report_notice(const struct invocation *invocation, const struct bo
     }
     proposal_report_author(notice);
     proposal_report_next(notice->proposal, file);
-    if (file == NULL && board_is_stuck(board, notice) &&
+    if (file == nullptr && board_is_stuck(board, notice) &&
         notice->proposal->void_cause == OUTCOME_APPLIED)
         proposal_report_stuck(notice->proposal, notice->refusal);
 }

@@ -12,12 +12,13 @@
 #include "services/cli/line/say.h"
 
 /* The assignment names a limit (MUST). USAGE: its value is no number, or too high. */
-WARN_UNUSED enum apm_err raise_limit_parse(const char *assignment, struct limit_choice *ret_choice,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err raise_limit_parse(const char *assignment,
+                                             struct limit_choice *ret_choice,
+                                             struct command_error *ret_error);
 
 /* REJECTED: the cluster's rules are too old, or the limit is higher already. */
-WARN_UNUSED enum apm_err raise_limit_check(const json_t *body, const struct limit_choice *choice,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err raise_limit_check(const json_t *body, const struct limit_choice *choice,
+                                             struct command_error *ret_error);
 
 #define RAISE_NOTE_BYTES 256u
 

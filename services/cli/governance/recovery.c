@@ -158,7 +158,7 @@ int recovery_show_file(const struct invocation *invocation, const char *path)
 {
     struct command_error error = {0};
     struct error_detail detail = {""};
-    struct recovery_plan *plan = NULL;
+    struct recovery_plan *plan = nullptr;
     enum apm_err err = recovery_read(path, &plan, &detail);
 
     if (err != APM_OK) {
@@ -175,7 +175,7 @@ int recovery_sign_file(const struct invocation *invocation, const char *path)
     const char *key_file = invocation->option[OPTION_key];
     struct command_error error = {0};
     struct error_detail detail = {""};
-    struct recovery_plan *plan = NULL;
+    struct recovery_plan *plan = nullptr;
     struct sign_pair pair;
 
     enum apm_err err = recovery_read(path, &plan, &detail);

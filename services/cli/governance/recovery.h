@@ -34,25 +34,25 @@ struct recovery_plan {
 /* Is the file one? Whatever is wrong with it, or that it is a proposal, says who reads it. */
 bool recovery_is_file(const char *path);
 
-WARN_UNUSED enum apm_err recovery_read(const char *path, struct recovery_plan **ret_plan,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err recovery_read(const char *path, struct recovery_plan **ret_plan,
+                                         struct error_detail *ret_detail);
 /* Replaces the file. */
-WARN_UNUSED enum apm_err recovery_write(const struct recovery_plan *plan, const char *path,
-                                        struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err recovery_write(const struct recovery_plan *plan, const char *path,
+                                          struct error_detail *ret_detail);
 /* A new reference. */
 json_t *recovery_json(const struct recovery_plan *plan);
 
 /* ---- recovery.c ---- */
 
 /* USAGE: keys are named without --approve-with. Call it before a long wait. */
-WARN_UNUSED enum apm_err recovery_check_args(const struct invocation *invocation,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err recovery_check_args(const struct invocation *invocation,
+                                               struct command_error *ret_error);
 /* How many key files the line names. */
 uint32_t recovery_keys_given(const struct invocation *invocation);
 /* With the keys of --approve-with and those that follow it. */
-WARN_UNUSED enum apm_err recovery_approve_with(const struct invocation *invocation,
-                                               struct recovery_plan *plan,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err recovery_approve_with(const struct invocation *invocation,
+                                                 struct recovery_plan *plan,
+                                                 struct command_error *ret_error);
 
 /* What it says, and what will be lost. */
 void recovery_describe(const struct recovery_plan *plan);

@@ -10,9 +10,9 @@
 #include "common/pure/cert/recovery_expiry.h"
 
 /* Version 1 has no expiry, rules, cards or summary. */
-#define RECOVERY_VERSION 2
+constexpr int RECOVERY_VERSION = 2;
 #define RECOVERY_FILE_BYTES_MAX (256u * KIB)
-#define EXPIRES_MAX_MS UINT64_C(99999999999000)
+constexpr uint64_t EXPIRES_MAX_MS = 99999999999000;
 
 static bool has_cards(const struct recovery_plan *plan)
 {
@@ -31,7 +31,7 @@ static json_t *members_json(const struct recovery_plan *plan)
             rows, json_pack("{s:s, s:o, s:o, s:o*}", "id", plan->cards[i].id, "key",
                             json_of_hex(member->key.b, sizeof(struct key)), "instance",
                             json_of_hex(member->instance.b, sizeof(struct hash)), "card",
-                            has_cards(plan) ? card_to_json(&plan->cards[i]) : NULL));
+                            has_cards(plan) ? card_to_json(&plan->cards[i]) : nullptr));
     }
     return rows;
 }
@@ -88,11 +88,11 @@ json_t *recovery_json(const struct recovery_plan *plan)
     json_t *json = json_pack(
         "{s:i, s:o, s:o, s:o*, s:o, s:I, s:o}", "version", has_cards(plan) ? RECOVERY_VERSION : 1,
         "chain_id", json_of_hex(plan->chain.b, sizeof(struct hash)), "recovery", what_json(plan),
-        "summary", has_cards(plan) ? summary_json(&plan->summary) : NULL, "t0", t0_json(&plan->t0),
-        "t0_threshold", (json_int_t)plan->t0.threshold, "signatures",
+        "summary", has_cards(plan) ? summary_json(&plan->summary) : nullptr, "t0",
+        t0_json(&plan->t0), "t0_threshold", (json_int_t)plan->t0.threshold, "signatures",
         signatures_json(&plan->proof.recovery));
 
-    MUST(json != NULL);
+    MUST(json != nullptr);
     return json;
 }
 
@@ -230,7 +230,7 @@ static bool read_signatures(const json_t *rows, struct recovery_plan *plan)
 
     for (uint32_t i = 0; i < plan->t0.n; i++) {
         const json_t *row = json_array_get(rows, i);
-        if (row == NULL || json_is_null(row))
+        if (row == nullptr || json_is_null(row))
             continue;
         if (!json_hex(row, sizeof(struct sig), recovery->sigs[i].b) ||
             !sig_check_ed25519(&plan->t0.keys[i], span_of(statement, size), &recovery->sigs[i]))
@@ -243,11 +243,11 @@ static bool read_signatures(const json_t *rows, struct recovery_plan *plan)
 bool recovery_is_file(const char *path)
 {
     struct error_detail ignored = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     if (json_read_file(path, RECOVERY_FILE_BYTES_MAX, &json, &ignored) != APM_OK)
         return false;
-    bool is_one = json_object_get(json, "recovery") != NULL;
+    bool is_one = json_object_get(json, "recovery") != nullptr;
     json_decref(json);
     return is_one;
 }
@@ -256,7 +256,7 @@ enum apm_err recovery_read(const char *path, struct recovery_plan **ret_plan,
                            struct error_detail *ret_detail)
 {
     struct recovery_plan *plan = mem_new(1, sizeof(*plan));
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = json_read_file(path, RECOVERY_FILE_BYTES_MAX, &json, ret_detail);
 
     plan->proof.kind = EPOCH_PROOF_RECOVERY;

@@ -8,19 +8,19 @@
 #include "services/cli/governance/validator_rows.h"
 #include "services/cli/output/output_text.h"
 
-#define VALIDATORS_LEFT_MIN 3u
+constexpr unsigned VALIDATORS_LEFT_MIN = 3;
 
 /* A start takes less, but with a very long ledger. Who needs longer may not come at all. */
-#define START_MS 10000u
-#define FORCE_ASK_MS 2000u
-#define PAUSE_MS 200u
+constexpr unsigned START_MS = 10000;
+constexpr unsigned FORCE_ASK_MS = 2000;
+constexpr unsigned PAUSE_MS = 200;
 
-/* Without this one. ret_idle: one of the others that do not work; NULL: there is none. */
+/* Without this one. ret_idle: one of the others that do not work; nullptr: there is none. */
 static uint32_t count_working(const json_t *rows, const char *id, const char **ret_idle)
 {
     uint32_t working = 0;
 
-    *ret_idle = NULL;
+    *ret_idle = nullptr;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         if (strcmp(json_text(row, "id"), id) == 0)
@@ -64,7 +64,7 @@ enum apm_err removal_check(const json_t *rows, const char *id, struct command_er
                        "without %s only %u of %u validators would work, and a quorum takes %u: "
                        "nothing could be decided any more",
                        id, working, left, quorum_size(left));
-    if (idle != NULL)
+    if (idle != nullptr)
         command_hint(ret_error,
                      "first get %s to work, or remove it instead; --force skips this check", idle);
     return APM_ERR_USAGE;
@@ -87,7 +87,7 @@ static enum apm_err check_replacement(const json_t *rows, const struct proposal 
                        "%u validators would work, and a quorum takes %u: nothing could be decided "
                        "any more",
                        id, working, n, quorum_size(n));
-    if (idle != NULL)
+    if (idle != nullptr)
         command_hint(error, "first get %s to work, or have %s approve its new card on its own host",
                      idle, id);
     else
@@ -108,7 +108,7 @@ enum apm_err removal_check_proposal(const json_t *rows, const struct proposal *p
         return APM_OK;
     const json_t *row =
         validator_rows_with_instance(rows, &proposal->payload.ValidatorRemoved.replaces);
-    return row != NULL ? removal_check(rows, json_text(row, "id"), ret_error) : APM_OK;
+    return row != nullptr ? removal_check(rows, json_text(row, "id"), ret_error) : APM_OK;
 }
 
 enum apm_err removal_force(const struct invocation *invocation, const struct proposal *proposal,
@@ -126,8 +126,8 @@ enum apm_err removal_force(const struct invocation *invocation, const struct pro
     for (uint32_t i = 0; i < cluster.n; i++) {
         const struct cluster_node *node = &cluster.nodes[i];
         struct command_error ignored = {0};
-        json_t *body = NULL;
-        if (node->run_dir[0] != 0 && (only == NULL || strcmp(only, node->name) == 0))
+        json_t *body = nullptr;
+        if (node->run_dir[0] != 0 && (only == nullptr || strcmp(only, node->name) == 0))
             n_told += ask_one(node, &question, &body, &ignored) == APM_OK;
         json_decref(body);
     }
@@ -140,21 +140,21 @@ enum apm_err removal_force(const struct invocation *invocation, const struct pro
     return APM_ERR_UNREACHABLE;
 }
 
-/* NULL: the node did not take it. */
+/* nullptr: the node did not take it. */
 static json_t *ask_to_ignore(const struct invocation *invocation, const struct proposal *proposal,
                              uint64_t until_ms)
 {
     struct command_error ignored = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (proposal->event.type != EVENT_ValidatorRemoved)
-        return NULL;
+        return nullptr;
     json_t *args = json_pack("{s:s, s:I}", "instance",
                              hash_to_text(&proposal->payload.ValidatorRemoved.replaces).text,
                              "until_ms", (json_int_t)until_ms);
     enum apm_err err = ask(invocation, "ignore", args, &body, &ignored);
     json_decref(args);
-    return err == APM_OK ? body : NULL;
+    return err == APM_OK ? body : nullptr;
 }
 
 void removal_ignore(const struct invocation *invocation, const struct proposal *proposal)
@@ -162,7 +162,7 @@ void removal_ignore(const struct invocation *invocation, const struct proposal *
     const struct payload_ValidatorRemoved *removal = &proposal->payload.ValidatorRemoved;
     json_t *body = ask_to_ignore(invocation, proposal, removal->expires_at_ms);
 
-    if (body != NULL)
+    if (body != nullptr)
         (void)fprintf(stderr,
                       "until this is approved, %s takes no blocks or votes from %.*s, unless a "
                       "quorum needs them\n",
@@ -175,7 +175,7 @@ void removal_hear_again(const struct invocation *invocation, const struct propos
 {
     json_t *body = ask_to_ignore(invocation, proposal, 0);
 
-    if (body != NULL)
+    if (body != nullptr)
         (void)fprintf(stderr, "%s takes blocks and votes from that validator again\n",
                       json_text(body, "node_id"));
     json_decref(body);
@@ -190,7 +190,7 @@ static bool may_be_starting(const json_t *row)
            (seen_ms == 0 || clock_wall_ms() < seen_ms + START_MS);
 }
 
-/* Who has got another key and does not work yet; NULL: nobody else. */
+/* Who has got another key and does not work yet; nullptr: nobody else. */
 static const char *find_newcomer(const json_t *rows, const char *id)
 {
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -198,24 +198,24 @@ static const char *find_newcomer(const json_t *rows, const char *id)
         if (may_be_starting(row) && strcmp(json_text(row, "id"), id) != 0)
             return json_text(row, "id");
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool must_wait(const struct invocation *invocation, const char *id, bool is_first)
 {
     struct command_error ignored = {0};
-    json_t *rows = NULL;
+    json_t *rows = nullptr;
 
     if (validator_rows_read(invocation, &rows, &ignored) != APM_OK)
         return false;
     const char *newcomer = find_newcomer(rows, id);
-    if (newcomer != NULL && is_first)
+    if (newcomer != nullptr && is_first)
         (void)fprintf(stderr,
                       "%s got its place or its key with the last change and does not work: "
                       "waiting up to %u s for it\n",
                       newcomer, START_MS / 1000);
     json_decref(rows);
-    return newcomer != NULL;
+    return newcomer != nullptr;
 }
 
 void absence_await(const struct invocation *invocation, const char *id)

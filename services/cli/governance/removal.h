@@ -11,23 +11,24 @@
 
 /* `rows` are the validators as a node sees them. Refuses to leave too few of them, or too few that
  * work for a quorum: then nothing could be decided any more, not even their return. */
-WARN_UNUSED enum apm_err removal_check(const json_t *rows, const char *id,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err removal_check(const json_t *rows, const char *id,
+                                         struct command_error *ret_error);
 
 /* Only the first of these two checks, which --force cannot skip. */
-WARN_UNUSED enum apm_err removal_check_size(const json_t *rows, const char *id,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err removal_check_size(const json_t *rows, const char *id,
+                                              struct command_error *ret_error);
 
 /* removal_check for what a proposal removes; OK if that is no validator now. A validator is as good
  * as removed, too, if it gets a card that it may not hold (replacement.h). */
-WARN_UNUSED enum apm_err removal_check_proposal(const json_t *rows, const struct proposal *proposal,
-                                                bool is_staged, struct command_error *ret_error);
+[[nodiscard]] enum apm_err removal_check_proposal(const json_t *rows,
+                                                  const struct proposal *proposal, bool is_staged,
+                                                  struct command_error *ret_error);
 
 /* Nodes refuse a change that would end the quorum. This exempts the proposal on the nodes of this
  * host, or on the one that --node names. */
-WARN_UNUSED enum apm_err removal_force(const struct invocation *invocation,
-                                       const struct proposal *proposal,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err removal_force(const struct invocation *invocation,
+                                         const struct proposal *proposal,
+                                         struct command_error *ret_error);
 
 /* If the proposal removes a validator, the node that is asked ignores that one until the proposal
  * expires, or hears it again. A node on another host does neither. */

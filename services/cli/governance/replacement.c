@@ -10,13 +10,13 @@ bool replacement_card(const struct proposal *proposal, struct card *ret_card)
            proposal_card(proposal, ret_card) == APM_OK;
 }
 
-/* NULL: no validator has this id. */
+/* nullptr: no validator has this id. */
 static const struct key *key_in_force(const struct electors *electors, const char *id)
 {
     for (uint32_t i = 0; i < electors->n_validators; i++)
         if (strcmp(electors->ids[i], id) == 0)
             return &electors->validators[i];
-    return NULL;
+    return nullptr;
 }
 
 bool replacement_is_accepted(const struct proposal *proposal)
@@ -26,7 +26,7 @@ bool replacement_is_accepted(const struct proposal *proposal)
     if (!replacement_card(proposal, &card))
         return false;
     const struct key *key = key_in_force(&proposal->electors, card.id);
-    return key != NULL && proposal_is_signed_by(proposal, key);
+    return key != nullptr && proposal_is_signed_by(proposal, key);
 }
 
 bool replacement_is_staged(const struct invocation *invocation, const struct proposal *proposal)
@@ -34,7 +34,7 @@ bool replacement_is_staged(const struct invocation *invocation, const struct pro
     struct invocation there = *invocation;
     struct command_error ignored = {0};
     struct error_detail detail;
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct card card, waiting;
 
     if (!replacement_card(proposal, &card))
@@ -57,7 +57,7 @@ enum apm_err replacement_check_signer(const struct invocation *invocation,
     if (!replacement_card(proposal, &card))
         return APM_OK;
     const struct key *key = key_in_force(&proposal->electors, card.id);
-    if (key == NULL || !key_eq(key, signer) || replacement_is_staged(invocation, proposal))
+    if (key == nullptr || !key_eq(key, signer) || replacement_is_staged(invocation, proposal))
         return APM_OK;
     (void)command_fail(ret_error, APM_ERR_REJECTED,
                        "this gives the seat of %s to a card whose files are not found beside its "

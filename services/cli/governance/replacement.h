@@ -22,9 +22,9 @@ bool replacement_is_accepted(const struct proposal *proposal);
 bool replacement_is_staged(const struct invocation *invocation, const struct proposal *proposal);
 
 /* REJECTED if a validator would sign away its own seat with this key. */
-WARN_UNUSED enum apm_err replacement_check_signer(const struct invocation *invocation,
-                                                  const struct proposal *proposal,
-                                                  const struct key *signer,
-                                                  struct command_error *ret_error);
+[[nodiscard]] enum apm_err replacement_check_signer(const struct invocation *invocation,
+                                                    const struct proposal *proposal,
+                                                    const struct key *signer,
+                                                    struct command_error *ret_error);
 
 #endif

@@ -29,8 +29,9 @@ static enum apm_err add_capabilities(const struct invocation *invocation, const 
 
     do {
         json_t *args = json_pack("{s:s, s:I}", "namespace", space, "cursor", (json_int_t)cursor);
-        json_t *page = NULL;
-        err = ask_page(invocation, &(struct request){NULL, "made_ahead", args}, &at, &page, error);
+        json_t *page = nullptr;
+        err =
+            ask_page(invocation, &(struct request){nullptr, "made_ahead", args}, &at, &page, error);
         (void)json_array_extend(list, json_object_get(page, "capabilities"));
         cursor = json_u64(page, "next");
         json_decref(page);
@@ -63,8 +64,8 @@ static json_t *list_proposals(const struct board *board)
 static enum apm_err add_lists(const struct invocation *invocation, json_t *plan,
                               struct command_error *error)
 {
-    struct board *board = NULL;
-    json_t *capabilities = json_array(), *candidates = NULL;
+    struct board *board = nullptr;
+    json_t *capabilities = json_array(), *candidates = nullptr;
     enum apm_err err = board_read(invocation, &board, error);
 
     (void)json_object_set_new(plan, "capabilities", capabilities);
@@ -82,7 +83,7 @@ static enum apm_err add_lists(const struct invocation *invocation, json_t *plan,
 
 /* ---- the plan, for people ---- */
 
-#define DIGITS_SHOWN 12u
+constexpr unsigned DIGITS_SHOWN = 12;
 
 /* One list of the plan, as a table: three members of each row, and its end. */
 struct listing {
@@ -189,7 +190,7 @@ static enum apm_err check_rules(const json_t *plan, struct command_error *error)
 int rewind_propose(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    json_t *plan = NULL;
+    json_t *plan = nullptr;
     enum apm_err err = ask_when_loaded(invocation, "block_time", &plan, &error);
     bool proposes = is_ahead(plan) && !has_option(invocation, OPTION_dry_run);
 

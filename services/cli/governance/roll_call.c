@@ -11,21 +11,21 @@
 #include "services/cli/governance/standing.h"
 #include "services/cli/output/output_text.h"
 
-#define ASK_MS 3000u
-#define PAUSE_MS 200u
+constexpr unsigned ASK_MS = 3000;
+constexpr unsigned PAUSE_MS = 200;
 /* The line before may have started the node. */
-#define STARTING_MS 10000u
+constexpr unsigned STARTING_MS = 10000;
 
 /* Config blocks that nobody here knows of may have opened the next one. */
-#define EPOCHS_SKIPPED 2u
+constexpr unsigned EPOCHS_SKIPPED = 2;
 
 /* ---- the validators so far ---- */
 
 static enum apm_err read_rows(struct roll *roll, struct command_error *error)
 {
     const struct survey *survey = roll->survey;
-    json_t *args = json_pack("{s:b}", "cards", 1), *body = NULL;
-    const struct question question = {"validators", args, ASK_MS, NULL, &survey->cluster};
+    json_t *args = json_pack("{s:b}", "cards", 1), *body = nullptr;
+    const struct question question = {"validators", args, ASK_MS, nullptr, &survey->cluster};
     enum apm_err err = ask_one(&survey->cluster.nodes[survey->best], &question, &body, error);
     const json_t *rows = json_object_get(body, "validators");
     struct error_detail ignored;
@@ -61,7 +61,7 @@ enum apm_err roll_begin(const struct invocation *invocation, struct roll **ret_r
     struct roll *roll = mem_new(1, sizeof(*roll));
     enum apm_err err = await_survey(invocation, &roll->survey, ret_error);
 
-    if (err == APM_OK && json_object_get(roll->survey->status, "last_committed_ms") == NULL) {
+    if (err == APM_OK && json_object_get(roll->survey->status, "last_committed_ms") == nullptr) {
         err = command_fail(ret_error, APM_ERR_PROGRAM_TOO_OLD,
                            "the node still runs an older version, which cannot follow a recovery "
                            "that this one makes");
@@ -78,10 +78,10 @@ enum apm_err roll_begin(const struct invocation *invocation, struct roll **ret_r
 
 void roll_end(struct roll **roll)
 {
-    if (*roll != NULL && (*roll)->survey != NULL)
+    if (*roll != nullptr && (*roll)->survey != nullptr)
         survey_end((*roll)->survey);
     free(*roll);
-    *roll = NULL;
+    *roll = nullptr;
 }
 
 /* ---- those who go on ---- */
@@ -102,7 +102,7 @@ bool roll_is_named(const struct recovery_plan *plan, const struct key *key)
     return false;
 }
 
-/* NULL: they can be validators together. */
+/* nullptr: they can be validators together. */
 static const char *shared_by(const struct card *a, const struct card *b)
 {
     bool has_key = key_eq(&a->key, &b->key) || key_eq(&a->feed, &b->feed) ||
@@ -118,7 +118,7 @@ static const char *shared_by(const struct card *a, const struct card *b)
     return card_address_eq(a->address, b->address) &&
                    a->services[CARD_CONSENSUS].port == b->services[CARD_CONSENSUS].port
                ? "address"
-               : NULL;
+               : nullptr;
 }
 
 /* In the order of their ids. */
@@ -130,7 +130,7 @@ static enum apm_err add(struct call *call, const struct card *card)
     if (next->n == MEMBERS_MAX)
         return command_fail(call->error, APM_ERR_USAGE, "at most %u validators", MEMBERS_MAX);
     for (uint32_t i = 0; i < next->n; i++)
-        if (shared_by(&cards[i], card) != NULL)
+        if (shared_by(&cards[i], card) != nullptr)
             return command_fail(call->error, APM_ERR_BAD_INPUT,
                                 "the cards of %s and %s have the same %s", cards[i].id, card->id,
                                 shared_by(&cards[i], card));
@@ -186,7 +186,7 @@ static enum apm_err add_running(struct call *call, const struct standing *standi
         command_hint(call->error, "on its host: apm2 consensus change-address");
         return APM_ERR_REJECTED;
     }
-    if (!standing->can_sign && standing->node == NULL) {
+    if (!standing->can_sign && standing->node == nullptr) {
         (void)fprintf(stderr,
                       "%s cannot sign: it is left out, unless `apm2 node restore` gives it a new "
                       "safety record first\n",

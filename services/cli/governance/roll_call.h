@@ -18,35 +18,35 @@ struct roll {
     } rows[VALIDATORS_MAX];
 };
 
-WARN_UNUSED enum apm_err roll_begin(const struct invocation *invocation, struct roll **ret_roll,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err roll_begin(const struct invocation *invocation, struct roll **ret_roll,
+                                      struct command_error *ret_error);
 void roll_end(struct roll **roll);
 
 /* Fills in the plan's validators, its epoch and who is left out. They are those of --card;
  * otherwise the validators that still run, or the nodes that have taken their names on this host.
  */
-WARN_UNUSED enum apm_err roll_call(const struct invocation *invocation, const struct roll *roll,
-                                   struct recovery_plan *plan, struct command_error *ret_error);
+[[nodiscard]] enum apm_err roll_call(const struct invocation *invocation, const struct roll *roll,
+                                     struct recovery_plan *plan, struct command_error *ret_error);
 
 /* ---- roll_check.c ---- */
 
 /* REJECTED: the plan leaves out validators that work with a quorum, or that have more blocks. */
-WARN_UNUSED enum apm_err roll_check_others(const struct invocation *invocation,
-                                           const struct roll *roll,
-                                           const struct recovery_plan *plan,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err roll_check_others(const struct invocation *invocation,
+                                             const struct roll *roll,
+                                             const struct recovery_plan *plan,
+                                             struct command_error *ret_error);
 
 /* REJECTED: a validator of the plan has gone past it. UNHEALTHY: too few of them are ready, which
  * may pass. */
-WARN_UNUSED enum apm_err roll_check_members(const struct invocation *invocation,
-                                            const struct roll *roll,
-                                            const struct recovery_plan *plan,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err roll_check_members(const struct invocation *invocation,
+                                              const struct roll *roll,
+                                              const struct recovery_plan *plan,
+                                              struct command_error *ret_error);
 
 /* REJECTED: a node follows a recovery that the plan's author did not know of. */
-WARN_UNUSED enum apm_err roll_check_recovery(const char *node, uint64_t recovered_epoch,
-                                             const struct recovery_plan *plan,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err roll_check_recovery(const char *node, uint64_t recovered_epoch,
+                                               const struct recovery_plan *plan,
+                                               struct command_error *ret_error);
 
 /* Does the plan name this key? */
 bool roll_is_named(const struct recovery_plan *plan, const struct key *key);

@@ -5,10 +5,10 @@
 #include "services/cli/governance/standing.h"
 #include "services/cli/output/output_text.h"
 
-#define PAUSE_MS 200u
+constexpr unsigned PAUSE_MS = 200;
 
 /* Longer than it takes to replace a few leaders. */
-#define STUCK_MS 30000u
+constexpr unsigned STUCK_MS = 30000;
 
 #define MAKE_ANOTHER "make another recovery"
 
@@ -31,7 +31,7 @@ static enum apm_err watch(const struct invocation *invocation, const struct surv
         (void)fprintf(stderr, "a quorum works: watching for %u s whether it decides anything\n",
                       STUCK_MS / 1000);
     while (!*ret_decides && clock_mono_ms() < deadline_ms) {
-        struct survey *survey = NULL;
+        struct survey *survey = nullptr;
         clock_sleep_ms(PAUSE_MS);
         enum apm_err err = survey_begin(invocation, &survey, error);
         if (err != APM_OK)
@@ -165,7 +165,7 @@ static bool will_sign(const struct invocation *invocation, const struct standing
 
     if (card_is_of_member(&standing->card, member))
         return standing->can_sign;
-    return standing->node != NULL &&
+    return standing->node != nullptr &&
            standing_next_card(invocation, standing, false, &next, &ignored) == APM_OK &&
            card_is_of_member(&next, member);
 }
@@ -183,7 +183,7 @@ enum apm_err roll_check_members(const struct invocation *invocation, const struc
                                 const struct recovery_plan *plan, struct command_error *ret_error)
 {
     const struct members *next = &plan->proof.next;
-    const struct card *missing = NULL;
+    const struct card *missing = nullptr;
     bool has_block = false, is_silent = false;
     uint32_t n_ready = 0;
 
@@ -201,7 +201,7 @@ enum apm_err roll_check_members(const struct invocation *invocation, const struc
             is_silent = !answers;
         }
     }
-    if (missing != NULL && n_ready < quorum_size(next->n))
+    if (missing != nullptr && n_ready < quorum_size(next->n))
         return command_fail(
             ret_error, APM_ERR_UNHEALTHY,
             "%u of the recovery's %u validators are ready, and it needs %u: %s at %s "

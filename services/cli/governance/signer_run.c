@@ -24,14 +24,14 @@
 #define TASK "APM2_SIGNER_TASK=card"
 #define KEY_VARIABLE "APM2_SIGNER_KEY="
 #define NO_SAFETY_FILE "/nonexistent/safety"
-#define FILE_STATE_GOOD 1u
-#define FILE_STATE_SIGNS_CARDS 4u
-#define HELLO_MS 30000
-#define SIGNATURE_MS 300000 /* it may ask a person */
-#define END_MS 2000u
-#define END_PAUSE_MS 10u
+constexpr unsigned FILE_STATE_GOOD = 1;
+constexpr unsigned FILE_STATE_SIGNS_CARDS = 4;
+constexpr int HELLO_MS = 30000;
+constexpr int SIGNATURE_MS = 300000; /* it may ask a person */
+constexpr unsigned END_MS = 2000;
+constexpr unsigned END_PAUSE_MS = 10;
 #define MESSAGE_BYTES_MAX (RECORD_BYTES_MAX + 512u)
-#define GROUPS_MAX 256
+constexpr int GROUPS_MAX = 256;
 
 /* All that the child needs is prepared before the fork, because the command may have threads. */
 struct launch {
@@ -51,13 +51,13 @@ static void choose_user(const char *home, struct launch *launch)
 {
     struct stat folder;
 
-    if (geteuid() != 0 || home == NULL || stat(home, &folder) != 0)
+    if (geteuid() != 0 || home == nullptr || stat(home, &folder) != 0)
         return;
     const struct passwd *entry = getpwuid(folder.st_uid);
     launch->user = folder.st_uid;
-    launch->group = entry != NULL ? entry->pw_gid : folder.st_gid;
+    launch->group = entry != nullptr ? entry->pw_gid : folder.st_gid;
     launch->n_groups = GROUPS_MAX;
-    if (entry == NULL ||
+    if (entry == nullptr ||
         getgrouplist(entry->pw_name, launch->group, launch->groups, &launch->n_groups) < 0)
         launch->n_groups = 0;
 }
@@ -67,15 +67,15 @@ static void set_environment(const struct signer_command *command, struct launch 
     static const struct key none;
     size_t n_inherited = 0, n = 0;
 
-    while (environ[n_inherited] != NULL)
+    while (environ[n_inherited] != nullptr)
         n_inherited++;
     launch->environment = mem_new(n_inherited + 3, sizeof(char *));
     memcpy(launch->task, TASK, sizeof(TASK));
     memcpy(launch->key, KEY_VARIABLE, sizeof(KEY_VARIABLE));
     hex_encode(command->key.b, sizeof(command->key.b), launch->key + strlen(KEY_VARIABLE));
-    if (command->safety_file == NULL)
+    if (command->safety_file == nullptr)
         launch->environment[n++] = launch->task;
-    if (command->safety_file == NULL && !key_eq(&command->key, &none))
+    if (command->safety_file == nullptr && !key_eq(&command->key, &none))
         launch->environment[n++] = launch->key;
     memcpy((void *)(launch->environment + n), (const void *)environ, n_inherited * sizeof(char *));
 }
@@ -87,13 +87,13 @@ static void prepare(const struct signer_command *command, struct launch *launch)
     launch->argv[0] = (char *)(uintptr_t)command->program;
     launch->argv[1] = launch->chain;
     launch->argv[2] = (char *)(uintptr_t)command->key_file;
-    launch->argv[3] =
-        (char *)(uintptr_t)(command->safety_file != NULL ? command->safety_file : NO_SAFETY_FILE);
+    launch->argv[3] = (char *)(uintptr_t)(command->safety_file != nullptr ? command->safety_file
+                                                                          : NO_SAFETY_FILE);
     choose_user(command->home, launch);
 }
 
 /* The command's own output may be JSON, so the program's goes to standard error. */
-_Noreturn static void become_signer(const struct launch *launch, int socket, int failure)
+[[noreturn]] static void become_signer(const struct launch *launch, int socket, int failure)
 {
     const bool is_set_up =
         dup2(socket, STDIN_FILENO) >= 0 && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&
@@ -140,12 +140,12 @@ void signer_run_end(const struct signer_run *run)
     if (run->pid <= 0)
         return;
     for (uint32_t waited_ms = 0; waited_ms < END_MS; waited_ms += END_PAUSE_MS) {
-        if (waitpid(run->pid, NULL, WNOHANG) != 0)
+        if (waitpid(run->pid, nullptr, WNOHANG) != 0)
             return;
         clock_sleep_ms(END_PAUSE_MS);
     }
     (void)kill(run->pid, SIGKILL);
-    (void)waitpid(run->pid, NULL, 0);
+    (void)waitpid(run->pid, nullptr, 0);
 }
 
 /* ---- messages ---- */
@@ -175,7 +175,7 @@ static enum apm_err read_hello(struct signer_run *run, struct error_detail *ret_
     UNCLEARED uint8_t room[MESSAGE_BYTES_MAX];
     struct wire_sign_hello hello;
     struct wire_safety record;
-    struct span message = {NULL, 0};
+    struct span message = {nullptr, 0};
     const enum apm_err err = receive(run, HELLO_MS, room, &message, ret_detail);
 
     if (err != APM_OK)
@@ -217,7 +217,7 @@ enum apm_err signer_run_sign(const struct signer_run *run, struct card *card,
 {
     UNCLEARED uint8_t room[MESSAGE_BYTES_MAX];
     struct wire_sign_reply reply;
-    struct span message = {NULL, 0};
+    struct span message = {nullptr, 0};
     struct card signed_card = *card;
     size_t size;
 

@@ -14,10 +14,10 @@
 struct signer_command {
     const char *program;
     const char *key_file; /* the card lies beside it, unless it is yet to be made */
-    const char *home;     /* root runs the program as the owner of this folder; NULL: as root */
+    const char *home;     /* root runs the program as the owner of this folder; nullptr: as root */
     struct hash chain;    /* zero: it is not known */
     struct key key;       /* that the card has; zero: the program chooses one */
-    /* NULL: the task is a card. Otherwise the program starts as for consensus, which must be
+    /* nullptr: the task is a card. Otherwise the program starts as for consensus, which must be
      * stopped, and only tells of its record. */
     const char *safety_file;
 };
@@ -31,12 +31,12 @@ struct signer_run {
 };
 
 /* Waits for the program's first message. After a failure, nothing runs. */
-WARN_UNUSED enum apm_err signer_run_start(const struct signer_command *command,
-                                          struct signer_run *ret_run,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err signer_run_start(const struct signer_command *command,
+                                            struct signer_run *ret_run,
+                                            struct error_detail *ret_detail);
 /* Once, and only if it signs cards. Sets the card's signature, which it has checked. */
-WARN_UNUSED enum apm_err signer_run_sign(const struct signer_run *run, struct card *card,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err signer_run_sign(const struct signer_run *run, struct card *card,
+                                           struct error_detail *ret_detail);
 void signer_run_end(const struct signer_run *run);
 
 #endif

@@ -8,8 +8,8 @@
 #include "services/cli/governance/ask_inviter.h"
 #include "services/cli/governance/card_signer.h"
 
-#define ASK_MS 3000u
-#define LISTENS_MS 1000
+constexpr unsigned ASK_MS = 3000;
+constexpr int LISTENS_MS = 1000;
 
 /* Consumes the body. */
 static bool take(json_t *body, const struct cluster_node *node, struct standing *ret_standing)
@@ -39,7 +39,7 @@ bool standing_here(const struct cluster_node *node, struct standing *ret_standin
 {
     const struct question question = {.verb = "standing", .timeout_ms = ASK_MS};
     struct command_error ignored = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     return node->run_dir[0] != 0 && ask_one(node, &question, &body, &ignored) == APM_OK &&
            take(body, node, ret_standing);
@@ -56,11 +56,11 @@ static bool standing_there(const struct card *card, struct standing *ret_standin
         endpoint_connect(&door, LISTENS_MS) != 0)
         return false;
     memcpy(host.address, card->address, sizeof(host.address));
-    json_t *args = json_object(), *body = NULL;
+    json_t *args = json_object(), *body = nullptr;
     enum apm_err err = ask_host(&host, "standing", args, &body, &ignored);
     json_decref(args);
     if (err == APM_OK)
-        return take(body, NULL, ret_standing);
+        return take(body, nullptr, ret_standing);
     json_decref(body);
     return false;
 }
@@ -85,7 +85,7 @@ enum apm_err standing_next_card(const struct invocation *invocation,
 {
     struct invocation about = *invocation;
     struct error_detail detail = {""};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     struct command_error why = {0};
 
     about.option[OPTION_node] = standing->node->name;

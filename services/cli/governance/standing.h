@@ -9,7 +9,7 @@
 #include "services/cli/cluster/cluster.h"
 
 struct standing {
-    const struct cluster_node *node; /* NULL: it runs on another host */
+    const struct cluster_node *node; /* nullptr: it runs on another host */
     struct hash chain;
     struct card card; /* its own, signature checked */
     bool can_sign;    /* in an epoch that names this card */
@@ -27,8 +27,9 @@ bool standing_of(const struct cluster *cluster, const struct card *card,
 
 /* The card of the same keys with a new safety record, which waits beside the files of a node of
  * this host. With `may_make` it is made if there is none; otherwise NOT_FOUND. */
-WARN_UNUSED enum apm_err standing_next_card(const struct invocation *invocation,
-                                            const struct standing *standing, bool may_make,
-                                            struct card *ret_card, struct command_error *ret_error);
+[[nodiscard]] enum apm_err standing_next_card(const struct invocation *invocation,
+                                              const struct standing *standing, bool may_make,
+                                              struct card *ret_card,
+                                              struct command_error *ret_error);
 
 #endif

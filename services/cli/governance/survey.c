@@ -7,10 +7,10 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-#define ASK_MS 3000u
-#define PAUSE_MS 200u
+constexpr unsigned ASK_MS = 3000;
+constexpr unsigned PAUSE_MS = 200;
 /* A node that has just been started is waited for so long. */
-#define LOADING_MS 10000u
+constexpr unsigned LOADING_MS = 10000;
 
 void survey_end(struct survey *survey)
 {
@@ -19,16 +19,16 @@ void survey_end(struct survey *survey)
 }
 
 /* What a node says once it has read its blocks: before, it may have committed more than it knows.
- * NULL: it does not answer. */
+ * nullptr: it does not answer. */
 static json_t *status_of(const struct cluster_node *node, const struct question *question)
 {
     uint64_t end_ms = clock_mono_ms() + LOADING_MS;
 
     for (;;) {
         struct command_error silent = {0};
-        json_t *status = NULL;
+        json_t *status = nullptr;
         if (ask_one(node, question, &status, &silent) != APM_OK)
-            return NULL;
+            return nullptr;
         if (!json_flag(status, "loading") || clock_mono_ms() >= end_ms)
             return status;
         json_decref(status);
@@ -41,20 +41,20 @@ enum apm_err survey_begin(const struct invocation *invocation, struct survey **r
 {
     struct survey *survey = mem_new(1, sizeof(*survey));
     json_t *args = json_pack("{s:b}", "verbose", 1);
-    struct question question = {"status", args, ASK_MS, NULL, &survey->cluster};
+    struct question question = {"status", args, ASK_MS, nullptr, &survey->cluster};
     enum apm_err err = cluster_open(invocation, &survey->cluster, error);
 
     survey->best = survey->cluster.n;
     for (uint32_t i = 0; err == APM_OK && i < survey->cluster.n; i++) {
         json_t *status = status_of(&survey->cluster.nodes[i], &question);
-        if (status == NULL)
+        if (status == nullptr)
             continue;
         if (json_flag(status, "loading"))
             err = command_fail(error, APM_ERR_BUSY, "%s still reads its blocks: try again soon",
                                survey->cluster.nodes[i].name);
         if (json_u64(status, "epoch") > survey->epoch)
             survey->epoch = json_u64(status, "epoch");
-        if (survey->status != NULL &&
+        if (survey->status != nullptr &&
             json_u64(status, "height") <= json_u64(survey->status, "height")) {
             json_decref(status);
             continue;
@@ -64,7 +64,7 @@ enum apm_err survey_begin(const struct invocation *invocation, struct survey **r
         survey->best = i;
     }
     json_decref(args);
-    if (err == APM_OK && survey->status == NULL)
+    if (err == APM_OK && survey->status == nullptr)
         err = command_fail(error, APM_ERR_UNREACHABLE,
                            "no node answers here: run it on the host of one that is left");
     if (err == APM_OK)

@@ -19,8 +19,8 @@ struct survey {
 
 /* Asks each; one that has just been started is waited for. UNREACHABLE: none answers. BUSY: one has
  * not read its blocks yet. */
-WARN_UNUSED enum apm_err survey_begin(const struct invocation *invocation,
-                                      struct survey **ret_survey, struct command_error *error);
+[[nodiscard]] enum apm_err survey_begin(const struct invocation *invocation,
+                                        struct survey **ret_survey, struct command_error *error);
 void survey_end(struct survey *survey);
 
 #endif

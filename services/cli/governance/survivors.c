@@ -15,18 +15,18 @@
 #include "services/cli/governance/roll_call.h"
 #include "services/cli/line/parse_value.h"
 
-#define PAUSE_MS 200u
+constexpr unsigned PAUSE_MS = 200;
 
 #define DEFAULT_REASON "the quorum is lost for good"
-#define TTL_MS 86400000u
-#define TTL_MIN_MS 20000u
+constexpr unsigned TTL_MS = 86400000;
+constexpr unsigned TTL_MIN_MS = 20000;
 
 /* Long enough to type the passphrases of the T0 keys. */
-#define HOLD_MS 300000u
+constexpr unsigned HOLD_MS = 300000;
 /* A chain that has not come to rest by then is stuck, or does not stop. */
-#define SETTLE_MS 5000u
+constexpr unsigned SETTLE_MS = 5000;
 /* No status shows a proposal that is still being written or voted on. */
-#define REST_MS 1000u
+constexpr unsigned REST_MS = 1000;
 
 /* ---- the plan ---- */
 
@@ -47,7 +47,7 @@ static enum apm_err read_terms(const struct invocation *invocation, struct recov
                                struct command_error *error)
 {
     const char *given = invocation->option[OPTION_reason];
-    const char *reason = given != NULL ? given : DEFAULT_REASON;
+    const char *reason = given != nullptr ? given : DEFAULT_REASON;
     uint64_t ttl_ms = TTL_MS;
     enum apm_err err = parse_ms(invocation, OPTION_ttl, &ttl_ms, error);
 
@@ -95,7 +95,7 @@ static enum apm_err find_place(const struct invocation *invocation, bool until_r
     const uint64_t rested_ms = clock_mono_ms() + REST_MS;
 
     for (;;) {
-        struct survey *survey = NULL;
+        struct survey *survey = nullptr;
         enum apm_err err = survey_begin(invocation, &survey, error);
         if (err != APM_OK)
             return err;
@@ -117,7 +117,7 @@ static enum apm_err read_root(const char *path, struct recovery_plan *plan,
                               struct command_error *error)
 {
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     enum apm_err err = genesis_read(path, &genesis, &detail);
 
     if (err != APM_OK)
@@ -149,7 +149,7 @@ enum apm_err survivors_plan(const struct invocation *invocation, struct recovery
                             struct command_error *ret_error)
 {
     struct recovery_plan *plan = mem_new(1, sizeof(*plan));
-    struct roll *roll = NULL;
+    struct roll *roll = nullptr;
 
     plan->proof.kind = EPOCH_PROOF_RECOVERY;
     enum apm_err err = read_terms(invocation, &plan->proof.recovery, ret_error);
@@ -185,10 +185,10 @@ enum apm_err survivors_hold(const struct invocation *invocation, struct recovery
 static enum apm_err prepare(const struct invocation *invocation, struct command_error *error)
 {
     struct error_detail detail = {""};
-    struct recovery_plan *plan = NULL;
+    struct recovery_plan *plan = nullptr;
     struct invocation bare = *invocation;
 
-    bare.option[OPTION_ttl] = NULL; /* it is about the change */
+    bare.option[OPTION_ttl] = nullptr; /* it is about the change */
     enum apm_err err = survivors_plan(&bare, &plan, error);
     if (err == APM_OK && recovery_write(plan, PREPARED_FILE, &detail) != APM_OK)
         err = command_fail(error, APM_ERR_IO, "%s", detail.text);
@@ -201,8 +201,8 @@ static enum apm_err prepare(const struct invocation *invocation, struct command_
 enum apm_err survivors_need_quorum(const struct invocation *invocation,
                                    struct command_error *ret_error)
 {
-    json_t *status = NULL;
-    enum apm_err err = ask(invocation, "status", NULL, &status, ret_error);
+    json_t *status = nullptr;
+    enum apm_err err = ask(invocation, "status", nullptr, &status, ret_error);
     bool has_quorum = json_flag(status, "quorum_met");
 
     json_decref(status);

@@ -10,14 +10,14 @@
 #include "services/cli/governance/roll_call.h"
 #include "services/cli/line/parse_value.h"
 
-#define ASK_MS 3000u
-#define PAUSE_MS 200u
-#define WAIT_TIMEOUT_MS 120000u
+constexpr unsigned ASK_MS = 3000;
+constexpr unsigned PAUSE_MS = 200;
+constexpr unsigned WAIT_TIMEOUT_MS = 120000;
 /* For validators that were started a moment ago. */
-#define READY_MS 10000u
+constexpr unsigned READY_MS = 10000;
 /* A node that restarts before it has stored the recovery needs it again. */
-#define BRING_AGAIN_MS 3000u
-#define CARDS_PER_QUERY 16u
+constexpr unsigned BRING_AGAIN_MS = 3000;
+constexpr unsigned CARDS_PER_QUERY = 16;
 
 /* T0 may have signed two for one epoch: who brings the second must not believe that it is done. */
 static bool is_in_force(const struct survey *survey, const struct recovery_plan *plan)
@@ -36,7 +36,7 @@ static enum apm_err tell(const struct cluster_node *node, const struct recovery_
 {
     uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
     size_t size = epoch_proof_encode(&plan->proof, bytes, EPOCH_PROOF_BYTES_MAX);
-    json_t *body = NULL,
+    json_t *body = nullptr,
            *args = json_pack("{s:o, s:o, s:b}", "proof", json_of_span_hex(span_of(bytes, size)),
                              "cards", cards, "more", more);
     const struct question question = {.verb = "recover", .args = args, .timeout_ms = ASK_MS};
@@ -111,7 +111,7 @@ static enum apm_err await_block(const struct invocation *invocation, uint64_t ti
     uint64_t bring_at_ms = 0;
 
     while (clock_mono_ms() < deadline_ms) {
-        struct survey *survey = NULL;
+        struct survey *survey = nullptr;
         struct command_error ignored = {0};
         if (survey_begin(invocation, &survey, &ignored) == APM_OK) {
             bool is_done = is_in_force(survey, plan) &&
@@ -157,7 +157,7 @@ static void report(const struct invocation *invocation, const struct recovery_pl
 enum apm_err survivors_recover(const struct invocation *invocation,
                                const struct recovery_plan *plan, struct command_error *ret_error)
 {
-    struct roll *roll = NULL;
+    struct roll *roll = nullptr;
     uint64_t timeout_ms = 0;
     enum apm_err err = parse_timeout(invocation, WAIT_TIMEOUT_MS, &timeout_ms, ret_error);
 
@@ -177,7 +177,7 @@ int survivors_submit_file(const struct invocation *invocation, const char *path)
 {
     struct command_error error = {0};
     struct error_detail detail = {""};
-    struct recovery_plan *plan = NULL;
+    struct recovery_plan *plan = nullptr;
     enum apm_err err = recovery_read(path, &plan, &detail);
 
     if (err != APM_OK)

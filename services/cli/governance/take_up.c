@@ -14,7 +14,7 @@
 #include "services/cli/line/successor_key.h"
 #include "services/cli/output/output_text.h"
 
-#define LOOK_MS 1000u
+constexpr unsigned LOOK_MS = 1000;
 
 /* The cluster file's nodes, or the one installed here. */
 static bool is_here(const struct cluster *cluster, const char *id)
@@ -54,14 +54,14 @@ static enum apm_err refuse_second(const struct invocation *invocation, const cha
 {
     struct error_detail ignored;
     struct card waiting;
-    struct board *board = NULL;
+    struct board *board = nullptr;
     char id[13];
 
     if (keygen_next_card(own, &waiting, &ignored) != APM_OK || !is_other_card(key_file, &waiting))
         return APM_OK;
     enum apm_err err = board_read(invocation, &board, error);
-    const struct notice *notice = err == APM_OK ? board_that_brings(board, &waiting) : NULL;
-    if (notice != NULL) {
+    const struct notice *notice = err == APM_OK ? board_that_brings(board, &waiting) : nullptr;
+    if (notice != nullptr) {
         (void)snprintf(id, sizeof(id), "%.12s", hash_to_text(&notice->proposal->content).text);
         err = command_fail(error, APM_ERR_REJECTED,
                            "%s waits for another key already, that of proposal %s", waiting.id, id);
@@ -90,7 +90,7 @@ static enum apm_err check_passphrase(const struct invocation *invocation, const 
 
     if (!inherits && !keygen_find(key_file, KEYFILE_ENCRYPTED, found))
         return APM_OK;
-    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
     bool has_none = ask(invocation, "status", args, &status, &ignored) == APM_OK &&
                     json_is_false(json_object_get(status, "has_passphrase"));
     json_decref(status);
@@ -122,7 +122,7 @@ static enum apm_err check_signer(const struct invocation *invocation, const stru
 
     if (conf_str(conf, SETTING_signer)[0] == 0)
         return APM_OK;
-    enum apm_err err = new_card_read(key_file, &(struct card_wish){.id = NULL}, &card, error);
+    enum apm_err err = new_card_read(key_file, &(struct card_wish){.id = nullptr}, &card, error);
     if (err != APM_OK)
         return err;
     const struct card_signer signer = card_signer_of_node(conf, key_file, &why);
@@ -144,16 +144,16 @@ static enum apm_err replace_files(const struct invocation *given, const char *id
 {
     struct invocation invocation = *given;
     struct error_detail detail = {""};
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
 
     invocation.option[OPTION_node] = id;
     enum apm_err err = node_conf_read(&invocation, &conf, error);
     if (err != APM_OK)
         return err;
     const char *own = conf_str(conf, SETTING_key_file);
-    if (key_file != NULL && !is_now)
+    if (key_file != nullptr && !is_now)
         err = refuse_second(given, key_file, own, error);
-    bool is_new = key_file != NULL && !is_used_already(key_file, own);
+    bool is_new = key_file != nullptr && !is_used_already(key_file, own);
     if (err == APM_OK && is_new)
         err = check_passphrase(&invocation, key_file, own, error);
     if (err == APM_OK && is_new)
@@ -176,7 +176,7 @@ enum apm_err take_up_restart(const struct cluster *cluster, const char *id,
     const char *dir = cluster->dir[0] != 0 ? cluster->dir : cluster->nodes[0].run_dir;
     json_t *args = json_pack("{s:[s], s:[s, s, s]}", "nodes", id, "services", "consensus",
                              "anti-entropy", "schema-registry");
-    enum apm_err err = watcher_request(dir, "restart", args, NULL, ret_error);
+    enum apm_err err = watcher_request(dir, "restart", args, nullptr, ret_error);
 
     json_decref(args);
     return err;
@@ -189,7 +189,7 @@ enum apm_err take_up_later(const struct invocation *invocation, const char *id,
     enum apm_err err = cluster_open(invocation, &cluster, ret_error);
     if (err != APM_OK)
         return err;
-    if (is_here(&cluster, id) && (key_file == NULL || new_card_has_key(key_file)))
+    if (is_here(&cluster, id) && (key_file == nullptr || new_card_has_key(key_file)))
         return replace_files(invocation, id, key_file, false, ret_error);
     (void)fprintf(stderr,
                   "next: repeat this command on the host of %s, with the key's files, before the "
@@ -222,7 +222,7 @@ bool take_up_is_done(const struct cluster_node *node)
 {
     const struct question question = {.verb = "validators", .timeout_ms = LOOK_MS};
     struct command_error ignored = {0};
-    json_t *body = NULL, *row = NULL;
+    json_t *body = nullptr, *row = nullptr;
     bool is_active = false;
     size_t i = 0;
 

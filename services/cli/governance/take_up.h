@@ -9,17 +9,17 @@
 
 /* Puts copies of the files of `key_file` beside those of the node, which takes them up by itself.
  * For a node of another host it says what to type there. */
-WARN_UNUSED enum apm_err take_up_later(const struct invocation *invocation, const char *id,
+[[nodiscard]] enum apm_err take_up_later(const struct invocation *invocation, const char *id,
+                                         const char *key_file, struct command_error *ret_error);
+
+/* For a node that could not do so by itself. `key_file` as above, or nullptr: they lie there
+ * already. Restarts the services that use them. May be repeated. */
+[[nodiscard]] enum apm_err take_up_now(const struct invocation *invocation, const char *id,
                                        const char *key_file, struct command_error *ret_error);
 
-/* For a node that could not do so by itself. `key_file` as above, or NULL: they lie there already.
- * Restarts the services that use them. May be repeated. */
-WARN_UNUSED enum apm_err take_up_now(const struct invocation *invocation, const char *id,
-                                     const char *key_file, struct command_error *ret_error);
-
 /* Of a node of this host: the services that use its keys and card. */
-WARN_UNUSED enum apm_err take_up_restart(const struct cluster *cluster, const char *id,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err take_up_restart(const struct cluster *cluster, const char *id,
+                                           struct command_error *ret_error);
 
 /* The node takes part, as it sees that itself. */
 bool take_up_is_done(const struct cluster_node *node);

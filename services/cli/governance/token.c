@@ -8,13 +8,13 @@
 #include "common/pure/wire/wire.h"
 
 #define PREFIX "apm2-"
-#define CHECK_BYTES 4u
-#define BYTES_MAX 640u
+constexpr unsigned CHECK_BYTES = 4;
+constexpr unsigned BYTES_MAX = 640;
 #define WRAPPING " \t\r\n" /* what a mail program or a terminal adds to a long line */
 #define VARIANT sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
-_Static_assert(sizeof(PREFIX) + sodium_base64_ENCODED_LEN(BYTES_MAX, VARIANT) <= TOKEN_TEXT_MAX,
-               "every token fits");
+static_assert(sizeof(PREFIX) + sodium_base64_ENCODED_LEN(BYTES_MAX, VARIANT) <= TOKEN_TEXT_MAX,
+              "every token fits");
 
 void token_print(const struct token *token, char out[TOKEN_TEXT_MAX])
 {
@@ -69,7 +69,7 @@ enum apm_err token_read(const char *text, struct token *ret_token, struct comman
                             "; `apm2 consensus invite` prints one");
     bool is_base64 =
         sodium_base642bin(bytes, sizeof(bytes), text + strlen(PREFIX),
-                          strlen(text) - strlen(PREFIX), WRAPPING, &size, NULL, VARIANT) == 0 &&
+                          strlen(text) - strlen(PREFIX), WRAPPING, &size, nullptr, VARIANT) == 0 &&
         size > CHECK_BYTES;
     const struct span record = span_of(bytes, is_base64 ? size - CHECK_BYTES : 0);
     const struct hash check = hash_bytes(record);

@@ -27,7 +27,7 @@ struct token {
 void token_print(const struct token *token, char out[TOKEN_TEXT_MAX]);
 
 /* USAGE: it is damaged, or none. */
-WARN_UNUSED enum apm_err token_read(const char *text, struct token *ret_token,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err token_read(const char *text, struct token *ret_token,
+                                      struct command_error *ret_error);
 
 #endif

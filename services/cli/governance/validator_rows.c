@@ -7,7 +7,7 @@
 static enum apm_err read_list(const struct invocation *invocation, const char *name,
                               json_t **ret_rows, struct command_error *error)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err = ask_when_loaded(invocation, "validators", &body, error);
     if (err != APM_OK)
         return err;
@@ -33,7 +33,7 @@ const json_t *validator_rows_with_id(const json_t *rows, const char *id)
     for (size_t i = 0; i < json_array_size(rows); i++)
         if (strcmp(json_text(json_array_get(rows, i), "id"), id) == 0)
             return json_array_get(rows, i);
-    return NULL;
+    return nullptr;
 }
 
 const json_t *validator_rows_with_instance(const json_t *rows, const struct hash *instance)
@@ -43,7 +43,7 @@ const json_t *validator_rows_with_instance(const json_t *rows, const struct hash
     for (size_t i = 0; i < json_array_size(rows); i++)
         if (strcmp(json_text(json_array_get(rows, i), "instance"), wanted.text) == 0)
             return json_array_get(rows, i);
-    return NULL;
+    return nullptr;
 }
 
 static void name_all(const json_t *rows, char out[256])
@@ -64,7 +64,8 @@ enum apm_err validator_rows_find(const json_t *rows, const char *id, const json_
 
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        bool is_meant = id != NULL ? strcmp(json_text(row, "id"), id) == 0 : json_flag(row, "self");
+        bool is_meant =
+            id != nullptr ? strcmp(json_text(row, "id"), id) == 0 : json_flag(row, "self");
         if (is_meant) {
             *ret_row = row;
             return APM_OK;
@@ -72,7 +73,7 @@ enum apm_err validator_rows_find(const json_t *rows, const char *id, const json_
     }
     name_all(rows, names);
     return command_fail(ret_error, APM_ERR_NOT_FOUND, "%s is no validator; there are %s",
-                        id != NULL ? id : "the node that was asked", names);
+                        id != nullptr ? id : "the node that was asked", names);
 }
 
 struct card_ports validator_rows_ports(const json_t *row)

@@ -20,8 +20,8 @@
 struct target {
     struct hash id;
     struct hash chain;               /* zero: it does not come from a file */
-    struct proposal *file;           /* owned; NULL: none was read */
-    const struct proposal *proposal; /* the file's or the board's; NULL: only the id is known */
+    struct proposal *file;           /* owned; nullptr: none was read */
+    const struct proposal *proposal; /* the file's or the board's; nullptr: only the id is known */
 };
 
 /* No node looks for this id. But a node refuses a recovery that begins below its last block, and
@@ -29,7 +29,7 @@ struct target {
 static enum apm_err read_recovery(const char *path, struct target *target,
                                   struct error_detail *detail)
 {
-    struct recovery_plan *plan = NULL;
+    struct recovery_plan *plan = nullptr;
     uint8_t statement[STATEMENT_BYTES_MAX];
     const enum apm_err err = recovery_read(path, &plan, detail);
 
@@ -54,7 +54,7 @@ static enum apm_err read_file(const char *path, struct target *target, struct co
 
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
-    if (target->file != NULL) {
+    if (target->file != nullptr) {
         target->id = target->file->content;
         target->chain = target->file->chain;
         target->proposal = target->file;
@@ -66,7 +66,7 @@ static enum apm_err read_file(const char *path, struct target *target, struct co
 static enum apm_err find_by_id(struct board *board, const char *text, struct target *target,
                                struct command_error *error)
 {
-    const struct notice *notice = NULL;
+    const struct notice *notice = nullptr;
 
     if (hex_decode(text, sizeof(target->id), target->id.b) && !hash_is_zero(&target->id)) {
         notice = board_notice(board, &target->id);
@@ -75,7 +75,7 @@ static enum apm_err find_by_id(struct board *board, const char *text, struct tar
             command_hint(error, "give the proposal's file, or all 64 digits of its id");
         return error->err;
     }
-    if (notice != NULL) {
+    if (notice != nullptr) {
         target->id = notice->proposal->content;
         target->proposal = notice->proposal;
     }
@@ -91,23 +91,23 @@ static enum apm_err ask_as_client(const struct invocation *invocation, const str
 {
     const char *given = invocation->option[OPTION_namespace];
     char *space = board->spaces[0];
-    struct known_members *known = NULL;
+    struct known_members *known = nullptr;
     struct cluster cluster;
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (cluster_open(invocation, &cluster, error) != APM_OK ||
         known_members_read(&cluster, &known, error) != APM_OK)
         return error->err;
     board->chain = known->genesis->chain;
     known_members_destroy(&known);
-    if (given != NULL || target->file == NULL || target->file->acts.n == 0 ||
+    if (given != nullptr || target->file == nullptr || target->file->acts.n == 0 ||
         !span_to_text(target->file->payload.RootActsApproved.name, space, sizeof(board->spaces[0])))
         (void)snprintf(space, sizeof(board->spaces[0]), "%s",
-                       given != NULL ? given : NAMESPACE_KERNEL);
+                       given != nullptr ? given : NAMESPACE_KERNEL);
     json_t *args = json_pack("{s:s}", "namespace", space);
-    enum apm_err err =
-        read_quietly((struct reading){.invocation = invocation, .request = {NULL, "members", args}},
-                     &body, error);
+    enum apm_err err = read_quietly(
+        (struct reading){.invocation = invocation, .request = {nullptr, "members", args}}, &body,
+        error);
     if (err == APM_ERR_DENIED)
         command_hint(error, "give an actor's --key, and a --namespace that it may read");
     if (err == APM_OK && !proposal_read_t0(json_object_get(body, "t0"), &board->electors.t0))
@@ -139,7 +139,7 @@ static enum apm_err check_in_time(const struct invocation *invocation, const str
 {
     const struct proposal *proposal = target->proposal;
 
-    if (proposal == NULL || (!board_is_here(invocation) && proposal->acts.n == 0))
+    if (proposal == nullptr || (!board_is_here(invocation) && proposal->acts.n == 0))
         return APM_OK;
     if (board_is_joining(board, proposal)) {
         (void)command_fail(error, APM_ERR_REJECTED,
@@ -159,7 +159,7 @@ static enum apm_err check_cluster(const struct board *board, const struct target
 {
     if (!hash_is_zero(&target->chain) && !hash_eq(&target->chain, &board->chain))
         return command_fail(error, APM_ERR_BAD_INPUT, PROPOSAL_OF_OTHER_CLUSTER);
-    if (board->voids != NULL)
+    if (board->voids != nullptr)
         return APM_OK;
     (void)command_fail(error, APM_ERR_REJECTED,
                        "voiding a proposal needs version %u of the rules; upgrade all nodes and "
@@ -203,7 +203,7 @@ static int send_on(const struct invocation *invocation, struct proposal *proposa
     const struct support support = proposal_support(proposal);
     struct command_error error = {0};
 
-    if (output != NULL) {
+    if (output != nullptr) {
         if (proposal_save(proposal, output, &error) == APM_OK)
             proposal_report(invocation, proposal, output);
         return say_error(invocation, &error);
@@ -226,7 +226,7 @@ static int send_on(const struct invocation *invocation, struct proposal *proposa
 static int check_afterwards(const struct invocation *invocation, const struct target *target)
 {
     struct command_error error = {0}, ignored = {0};
-    struct board *board = NULL;
+    struct board *board = nullptr;
 
     (void)fflush(stdout);
     if (read_board(invocation, target, &board, &ignored) == APM_OK)
@@ -239,7 +239,7 @@ static int run(const struct invocation *invocation, const struct board *board,
                const struct target *target)
 {
     struct command_error error = {0};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
     bool is_made = false;
     enum apm_err err = check_cluster(board, target, &error);
 
@@ -260,8 +260,8 @@ int voiding_propose(const struct invocation *invocation)
     const char *what = invocation->args[0];
     const bool is_file = access(what, F_OK) == 0;
     struct command_error error = {0};
-    struct target target = {.file = NULL};
-    struct board *board = NULL;
+    struct target target = {.file = nullptr};
+    struct board *board = nullptr;
     enum apm_err err = is_file ? read_file(what, &target, &error) : APM_OK;
 
     if (err == APM_OK)

@@ -9,8 +9,8 @@
 #include "services/cli/cluster/store_create.h"
 
 #define PSQL "/usr/bin/psql"
-#define TIMEOUT_MS 10000u
-#define WORD_BYTES 1100u
+constexpr unsigned TIMEOUT_MS = 10000;
+constexpr unsigned WORD_BYTES = 1100;
 
 /* The parts of a connection string that psql gets. Its arguments are visible to every user. */
 struct place {
@@ -32,9 +32,9 @@ static enum apm_err create(const struct place *place, struct command_error *erro
 {
     static const char primary[] = "dbname=postgres target_session_attrs=read-write";
     char user[WORD_BYTES + 8], name[WORD_BYTES + 8], output[512];
-    const char *const argv[] = {PSQL,        "-X", "-q",    "-v", "ON_ERROR_STOP=1", "-v",
-                                user,        "-v", name,    "-h", place->host,       "-p",
-                                place->port, "-d", primary, NULL};
+    const char *const argv[] = {PSQL,        "-X", "-q",    "-v",   "ON_ERROR_STOP=1", "-v",
+                                user,        "-v", name,    "-h",   place->host,       "-p",
+                                place->port, "-d", primary, nullptr};
     const struct process psql = {.argv = argv, .user = "postgres", .input = store_create_sql};
 
     (void)snprintf(user, sizeof(user), "user=%s", place->user);
@@ -66,7 +66,7 @@ enum apm_err host_database_make(const struct conf *conf, struct command_error *r
         err = create(&place, ret_error);
     if (err != APM_OK)
         return err;
-    err = db_migrate_by(&setup, NULL, NULL, &done);
+    err = db_migrate_by(&setup, nullptr, nullptr, &done);
     if (err == APM_OK)
         return APM_OK;
     (void)command_fail(ret_error, err, "%s", done.detail[0] != 0 ? done.detail : apm_err_text(err));

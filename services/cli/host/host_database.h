@@ -9,7 +9,7 @@
 
 /* Role and database as the settings name them, unless they exist, and this version's schema. Only
  * root can make the first two, and only on this host; elsewhere they have to be there. */
-WARN_UNUSED enum apm_err host_database_make(const struct conf *conf,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err host_database_make(const struct conf *conf,
+                                              struct command_error *ret_error);
 
 #endif

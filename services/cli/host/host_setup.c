@@ -21,7 +21,7 @@ struct invocation host_invocation(const struct invocation *invocation)
 {
     struct invocation host = *invocation;
 
-    if (host.option[OPTION_config] == NULL)
+    if (host.option[OPTION_config] == nullptr)
         host.option[OPTION_config] = CLUSTER_HOST_CONFIG;
     return host;
 }
@@ -41,7 +41,7 @@ static enum apm_err choose(const struct invocation *invocation, const char *id,
     struct question_text address = {OPTION_address, "address that peers reach this host at", host};
     struct question_text name = {OPTION_id, "name of the new node", host};
     host[strcspn(host, ".")] = 0;
-    if (id == NULL) {
+    if (id == nullptr) {
         enum apm_err err =
             question_ask(invocation, &name, ret_plan->id, sizeof(ret_plan->id), error);
         if (err != APM_OK)
@@ -93,31 +93,33 @@ static void place_key(const struct conf *conf, struct plan *plan)
     const char *now = conf_str(conf, SETTING_key_file), *slash = strrchr(now, '/');
 
     (void)snprintf(plan->key_file, sizeof(plan->key_file), "%.*s/%s.pem",
-                   slash != NULL ? (int)(slash - now) : (int)strlen(KEYS_DIR),
-                   slash != NULL ? now : KEYS_DIR, plan->id);
+                   slash != nullptr ? (int)(slash - now) : (int)strlen(KEYS_DIR),
+                   slash != nullptr ? now : KEYS_DIR, plan->id);
 }
 
 static const char *unless_set(const struct conf *conf, enum setting setting, const char *value)
 {
-    return conf_str(conf, setting)[0] == 0 ? value : NULL;
+    return conf_str(conf, setting)[0] == 0 ? value : nullptr;
 }
 
-/* NULL keeps the setting. A name may have only IPv6 addresses, which 0.0.0.0 does not hear. */
+/* nullptr keeps the setting. A name may have only IPv6 addresses, which 0.0.0.0 does not hear. */
 static const char *listen_for(const struct conf *conf, const char *address)
 {
     struct in_addr number;
     bool is_ipv4 = inet_pton(AF_INET, address, &number) == 1;
     bool hears_ipv4_only = strcmp(conf_str(conf, SETTING_listen), LISTENER_ALL_IPV4) == 0;
 
-    return strchr(address, ':') != NULL || (hears_ipv4_only && !is_ipv4) ? LISTENER_ALL : NULL;
+    return strchr(address, ':') != nullptr || (hears_ipv4_only && !is_ipv4) ? LISTENER_ALL
+                                                                            : nullptr;
 }
 
 static enum apm_err write_settings(const struct invocation *invocation, struct plan *plan,
                                    struct command_error *error)
 {
     const char *path = invocation->option[OPTION_config], *db = invocation->option[OPTION_db];
-    struct conf *conf = NULL;
-    enum apm_err err = access(path, F_OK) == 0 ? APM_OK : settings_file_edit(path, NULL, 0, error);
+    struct conf *conf = nullptr;
+    enum apm_err err =
+        access(path, F_OK) == 0 ? APM_OK : settings_file_edit(path, nullptr, 0, error);
 
     if (err == APM_OK)
         err = node_conf_read(invocation, &conf, error);
@@ -131,7 +133,7 @@ static enum apm_err write_settings(const struct invocation *invocation, struct p
             {SETTING_listen, listen_for(conf, plan->address)},
             {SETTING_key_file, plan->key_file},
             {SETTING_genesis, unless_set(conf, SETTING_genesis, GENESIS)},
-            {SETTING_database, db != NULL ? db : unless_set(conf, SETTING_database, DATABASE)},
+            {SETTING_database, db != nullptr ? db : unless_set(conf, SETTING_database, DATABASE)},
         };
         err = settings_file_edit(path, lines, N_ELEMENTS(lines), error);
     }
@@ -143,14 +145,14 @@ enum apm_err host_setup(const struct invocation *invocation, const char *id, str
                         struct command_error *ret_error)
 {
     const struct invocation host = host_invocation(invocation);
-    struct conf *conf = NULL;
+    struct conf *conf = nullptr;
     const char *db = invocation->option[OPTION_db];
     struct error_detail flaw;
     struct plan plan;
 
     if (programs_check_path(host.option[OPTION_config], ret_error) != APM_OK)
         return ret_error->err;
-    if (db != NULL && conninfo_check(db, &flaw) != APM_OK)
+    if (db != nullptr && conninfo_check(db, &flaw) != APM_OK)
         return command_fail(ret_error, APM_ERR_DB_UNREACHABLE, "--db: %s", flaw.text);
     enum apm_err err = choose(invocation, id, &plan, ret_error);
     if (err == APM_OK)

@@ -10,9 +10,9 @@
 #include "common/platform/keys/card.h"
 #include "services/cli/line/say.h"
 
-/* `id`: NULL = --id, or a question at a terminal. Address and database as the options say. */
-WARN_UNUSED enum apm_err host_setup(const struct invocation *invocation, const char *id,
-                                    struct card *ret_card, struct command_error *ret_error);
+/* `id`: nullptr = --id, or a question at a terminal. Address and database as the options say. */
+[[nodiscard]] enum apm_err host_setup(const struct invocation *invocation, const char *id,
+                                      struct card *ret_card, struct command_error *ret_error);
 
 /* The invocation about the node of this host, whatever other cluster is the current one. */
 struct invocation host_invocation(const struct invocation *invocation);

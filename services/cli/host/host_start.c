@@ -6,13 +6,13 @@
 #include "services/cli/cluster/process.h"
 
 #define SYSTEMCTL "/usr/bin/systemctl"
-#define ANSWER_MS 2000u
+constexpr unsigned ANSWER_MS = 2000;
 
 static bool does_answer(const struct cluster_node *node)
 {
     const struct question question = {.verb = "status", .timeout_ms = ANSWER_MS};
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
     bool is_there = ask_one(node, &question, &status, &ignored) == APM_OK;
 
     json_decref(status);
@@ -22,7 +22,8 @@ static bool does_answer(const struct cluster_node *node)
 /* Without `waits` it returns before systemd has done it. */
 static enum apm_err call(const char *verb, bool waits, struct command_error *error)
 {
-    const char *const argv[] = {SYSTEMCTL, waits ? "--quiet" : "--no-block", verb, "apm2d", NULL};
+    const char *const argv[] = {SYSTEMCTL, waits ? "--quiet" : "--no-block", verb, "apm2d",
+                                nullptr};
     char output[512];
 
     if (process_run(&(struct process){.argv = argv}, output, sizeof(output)))

@@ -8,10 +8,10 @@
 
 /* Now and at every boot, by systemd, unless its consensus answers. Nothing happens for other nodes,
  * nor without root: what to type then is said elsewhere. */
-WARN_UNUSED enum apm_err host_start(const struct cluster_node *node,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err host_start(const struct cluster_node *node,
+                                      struct command_error *ret_error);
 
 /* Needs root. Returns once its services are up, or known to fail. */
-WARN_UNUSED enum apm_err host_restart(struct command_error *ret_error);
+[[nodiscard]] enum apm_err host_restart(struct command_error *ret_error);
 
 #endif

@@ -8,10 +8,10 @@
 #include "services/cli/cluster/watcher_client.h"
 #include "services/cli/output/output_text.h"
 
-#define ANSWER_MS 2000u
-#define PAUSE_MS 100u
+constexpr unsigned ANSWER_MS = 2000;
+constexpr unsigned PAUSE_MS = 100;
 /* The validator that was upgraded before this one may have come back a moment ago. */
-#define TURN_MS 10000u
+constexpr unsigned TURN_MS = 10000;
 
 /* ---- what runs ---- */
 
@@ -30,7 +30,7 @@ static bool is_replaced(json_int_t pid)
 
 static bool is_any_replaced(const json_t *state)
 {
-    const json_t *node = json_array_get(json_object_get(state, "nodes"), 0), *service = NULL;
+    const json_t *node = json_array_get(json_object_get(state, "nodes"), 0), *service = nullptr;
     bool is_any = is_replaced(json_integer_value(json_object_get(state, "pid")));
     size_t i = 0;
 
@@ -45,8 +45,8 @@ static bool is_any_replaced(const json_t *state)
 enum apm_err host_upgrade_is_due(const struct cluster_node *node, bool *ret_is_due,
                                  struct command_error *ret_error)
 {
-    json_t *state = NULL;
-    enum apm_err err = watcher_request(node->run_dir, "status", NULL, &state, ret_error);
+    json_t *state = nullptr;
+    enum apm_err err = watcher_request(node->run_dir, "status", nullptr, &state, ret_error);
 
     if (err == APM_ERR_UNREACHABLE)
         command_hint(ret_error, "%s", cluster_remedy(node, REMEDY_START).text);
@@ -58,15 +58,15 @@ enum apm_err host_upgrade_is_due(const struct cluster_node *node, bool *ret_is_d
 
 /* ---- whether the cluster can do without it, and has it back ---- */
 
-/* NULL: its consensus does not answer. */
+/* nullptr: its consensus does not answer. */
 static json_t *status_of(const struct cluster_node *node, struct command_error *ret_error)
 {
-    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
     const struct question question = {.verb = "status", .args = args, .timeout_ms = ANSWER_MS};
     enum apm_err err = ask_one(node, &question, &status, ret_error);
 
     json_decref(args);
-    return err == APM_OK ? status : NULL;
+    return err == APM_OK ? status : nullptr;
 }
 
 uint64_t host_upgrade_notice_ms(const json_t *status)
@@ -115,7 +115,8 @@ static enum apm_err not_back(const struct cluster_node *node, const json_t *stat
     const json_t *reason = json_array_get(json_object_get(status, "reasons"), 0);
 
     (void)command_fail(ret_error, APM_ERR_UNHEALTHY, "%s does not take part again yet: %s",
-                       node->name, status == NULL ? silence->message : json_text(reason, "text"));
+                       node->name,
+                       status == nullptr ? silence->message : json_text(reason, "text"));
     command_hint(ret_error, "%s", cluster_remedy(node, REMEDY_LOG).text);
     return ret_error->err;
 }
@@ -129,7 +130,7 @@ enum apm_err host_upgrade_await_return(const struct cluster_node *node, uint64_t
     for (bool is_back = false; !is_back && err == APM_OK;) {
         struct command_error silence = {0};
         json_t *status = status_of(node, &silence);
-        is_back = status != NULL && json_flag(status, "quorum_met") &&
+        is_back = status != nullptr && json_flag(status, "quorum_met") &&
                   json_u64(status, "active_validators") >= n_working;
         if (!is_back && clock_mono_ms() > deadline_ms)
             err = not_back(node, status, &silence, ret_error);

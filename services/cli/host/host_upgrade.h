@@ -8,19 +8,19 @@
 #include "services/cli/cluster/cluster.h"
 
 /* Whether apm2d or one of its services still runs a program whose file was replaced. */
-WARN_UNUSED enum apm_err host_upgrade_is_due(const struct cluster_node *node, bool *ret_is_due,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err host_upgrade_is_due(const struct cluster_node *node, bool *ret_is_due,
+                                               struct command_error *ret_error);
 
 /* Returns once the other validators are a quorum without this one, or there is none to lose.
  * ret_n_working: how many validators work now. UNHEALTHY: this one is needed. */
-WARN_UNUSED enum apm_err host_upgrade_await_turn(const struct cluster_node *node,
-                                                 uint64_t *ret_n_working,
-                                                 struct command_error *ret_error);
+[[nodiscard]] enum apm_err host_upgrade_await_turn(const struct cluster_node *node,
+                                                   uint64_t *ret_n_working,
+                                                   struct command_error *ret_error);
 
 /* Returns once this node sees that many validators work, itself included. */
-WARN_UNUSED enum apm_err host_upgrade_await_return(const struct cluster_node *node,
-                                                   uint64_t n_working, uint64_t timeout_ms,
-                                                   struct command_error *ret_error);
+[[nodiscard]] enum apm_err host_upgrade_await_return(const struct cluster_node *node,
+                                                     uint64_t n_working, uint64_t timeout_ms,
+                                                     struct command_error *ret_error);
 
 /* For this long, a validator that has stopped still counts as working. `status` is a verbose one.
  */

@@ -64,8 +64,8 @@ static enum apm_err fetch_genesis(const struct joiner *joiner, const char *path,
                                   struct command_error *error)
 {
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
-    json_t *body = NULL;
+    struct genesis *genesis = nullptr;
+    json_t *body = nullptr;
 
     enum apm_err err = ask_inviter(&joiner->token, "invited", json_object(), &body, error);
     if (err != APM_OK)
@@ -90,7 +90,7 @@ static enum apm_err have_genesis(const struct joiner *joiner, struct command_err
 {
     const char *path = conf_str(joiner->conf, SETTING_genesis);
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
 
     if (path[0] == 0)
         return command_fail(error, APM_ERR_CONFIG,
@@ -121,7 +121,7 @@ static int report(const struct invocation *invocation, const struct card *card)
 int joiner_run(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct joiner joiner = {.conf = NULL};
+    struct joiner joiner = {.conf = nullptr};
 
     enum apm_err err = read_all(invocation, &joiner, &error);
     if (err == APM_OK)

@@ -23,8 +23,8 @@ struct joiner {
 int joiner_run(const struct invocation *invocation);
 
 /* joiner_follow.c: sends the card, and says what is awaited until the node works. */
-WARN_UNUSED enum apm_err joiner_follow(const struct invocation *invocation,
-                                       const struct joiner *joiner,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err joiner_follow(const struct invocation *invocation,
+                                         const struct joiner *joiner,
+                                         struct command_error *ret_error);
 
 #endif

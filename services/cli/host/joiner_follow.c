@@ -11,11 +11,11 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/state_progress.h"
 
-#define LOOK_MS 1000u
-#define SILENCE_MAX_MS 60000u
+constexpr unsigned LOOK_MS = 1000;
+constexpr unsigned SILENCE_MAX_MS = 60000;
 
 /* So often in a row may it not answer before somebody is told to start it. */
-#define SILENT_LOOKS_MAX 5u
+constexpr unsigned SILENT_LOOKS_MAX = 5;
 
 struct progress {
     char state[16];              /* "asked", "approved", "validator", "works" */
@@ -48,7 +48,7 @@ static void say_height(const struct joiner *joiner, const json_t *answer, struct
 {
     const struct question question = {.verb = "status", .timeout_ms = LOOK_MS};
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
     bool is_there = ask_one(&joiner->node, &question, &status, &ignored) == APM_OK;
     uint64_t height = json_u64(status, "height");
     const struct state_progress state = state_progress_of(status);
@@ -86,7 +86,7 @@ static void say_state(const struct joiner *joiner, const json_t *answer, struct 
 static enum apm_err look(const struct joiner *joiner, struct progress *progress,
                          struct command_error *error)
 {
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
     json_t *args = json_pack("{s:o}", "card", card_to_json(&joiner->card));
     enum apm_err err = ask_inviter(&joiner->token, "join", args, &answer, error);
 

@@ -22,10 +22,10 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
 
     if (err != APM_OK)
         return err;
-    err = keygen_write(conf_str(conf, SETTING_key_file), &options, NULL, &detail);
+    err = keygen_write(conf_str(conf, SETTING_key_file), &options, nullptr, &detail);
     passphrase_wipe(&room);
     /* A host that has a passphrase has probably had encrypted keys before. */
-    if (err == APM_OK && options.passphrase == NULL && passphrase_is_given())
+    if (err == APM_OK && options.passphrase == nullptr && passphrase_is_given())
         (void)fprintf(stderr,
                       "warning: the new keys are not encrypted, although a passphrase is given. To "
                       "encrypt them, move them away and repeat the command with --encrypt\n");

@@ -11,9 +11,9 @@
 /* Makes them if there are none, with --encrypt under a passphrase. The card says what the settings
  * say, and is signed again if they have changed. A key that the services would refuse is refused
  * here. */
-WARN_UNUSED enum apm_err node_card_have(const struct invocation *invocation,
-                                        const struct conf *conf, const char *id,
-                                        struct card *ret_card, struct command_error *ret_error);
+[[nodiscard]] enum apm_err node_card_have(const struct invocation *invocation,
+                                          const struct conf *conf, const char *id,
+                                          struct card *ret_card, struct command_error *ret_error);
 
 /* Whether the node has a key, in its file or in its signer. */
 bool node_card_exists(const struct conf *conf);

@@ -9,7 +9,7 @@
 #include "common/platform/os/text_file.h"
 
 #define FILE_BYTES_MAX (256u * KIB)
-#define NEW_FILE_MODE 0640
+constexpr int NEW_FILE_MODE = 0640;
 
 /* Where a comment begins in a line, outside of quotes; its size: there is none. */
 static size_t comment_at(struct span line)
@@ -47,7 +47,7 @@ static bool is_line_of(struct span line, const struct settings_line *wanted)
     const char *name = conf_setting(wanted->setting)->name;
     size_t size = strlen(name);
 
-    return wanted->value != NULL && line.size > size && memcmp(line.data, name, size) == 0 &&
+    return wanted->value != nullptr && line.size > size && memcmp(line.data, name, size) == 0 &&
            line.data[size] == ':';
 }
 
@@ -59,7 +59,7 @@ static bool edit(struct span text, const struct settings_line *lines, size_t n_l
 
     while (text.size > 0 && fits) {
         const uint8_t *end = memchr(text.data, '\n', text.size);
-        size_t size = end != NULL ? (size_t)(end - text.data) : text.size;
+        size_t size = end != nullptr ? (size_t)(end - text.data) : text.size;
         const struct span line = span_of(text.data, size);
         size_t i = 0;
         while (i < n_lines && !is_line_of(line, &lines[i]))
@@ -70,12 +70,12 @@ static bool edit(struct span text, const struct settings_line *lines, size_t n_l
         else
             fits = put_line(out, &lines[i], span_of(line.data + comment, size - comment));
         seen |= i < n_lines ? UINT64_C(1) << i : 0;
-        size += end != NULL;
+        size += end != nullptr;
         text = span_of(text.data + size, text.size - size);
     }
     for (size_t i = 0; i < n_lines && fits; i++)
-        if (lines[i].value != NULL && (seen & (UINT64_C(1) << i)) == 0)
-            fits = put_line(out, &lines[i], span_of(NULL, 0));
+        if (lines[i].value != nullptr && (seen & (UINT64_C(1) << i)) == 0)
+            fits = put_line(out, &lines[i], span_of(nullptr, 0));
     return fits;
 }
 

@@ -11,11 +11,11 @@
 
 struct settings_line {
     enum setting setting;
-    const char *value; /* NULL: leave it as it is */
+    const char *value; /* nullptr: leave it as it is */
 };
 
 /* A line that is missing comes at the end, and so does a missing file. It keeps owner and mode. */
-WARN_UNUSED enum apm_err settings_file_edit(const char *path, const struct settings_line *lines,
-                                            size_t n_lines, struct command_error *ret_error);
+[[nodiscard]] enum apm_err settings_file_edit(const char *path, const struct settings_line *lines,
+                                              size_t n_lines, struct command_error *ret_error);
 
 #endif

@@ -15,8 +15,8 @@
 
 #define FENCE_FILE ".apm2-fence"
 /* The token with leading zeros, twice: a write that a power cut tore shows. */
-#define TOKEN_DIGITS 20
-#define FILE_BYTES (2 * TOKEN_DIGITS + 2)
+constexpr int TOKEN_DIGITS = 20;
+constexpr int FILE_BYTES = 2 * TOKEN_DIGITS + 2;
 
 struct fence {
     char path[4096];
@@ -32,7 +32,7 @@ static enum apm_err fail(const struct fence *fence, struct command_error *error)
 
 static bool parse(const char *text, uint64_t *ret_token)
 {
-    char *end = NULL;
+    char *end = nullptr;
 
     if (memcmp(text, text + TOKEN_DIGITS + 1, TOKEN_DIGITS) != 0 || text[TOKEN_DIGITS] != ' ')
         return false;
@@ -141,7 +141,7 @@ static void warn_of_network(const struct fence *fence, const char *dir)
 enum apm_err file_fence_enter(const char *dir, uint64_t token, struct command_error *ret_error)
 {
     const char *resource = getenv("APM2_LEASE_RESOURCE");
-    struct fence fence = {.fd = -1, .resource = resource != NULL ? resource : ""};
+    struct fence fence = {.fd = -1, .resource = resource != nullptr ? resource : ""};
 
     if (snprintf(fence.path, sizeof(fence.path), "%s/" FENCE_FILE, dir) >= (int)sizeof(fence.path))
         return command_fail(ret_error, APM_ERR_USAGE, "%s: path too long", dir);

@@ -13,7 +13,7 @@
 
 /* Waits for users of older tokens. LEASE_LOST: a newer token was used. On APM_OK the lock is held,
  * and the token is durable. */
-WARN_UNUSED enum apm_err file_fence_enter(const char *dir, uint64_t token,
-                                          struct command_error *ret_error);
+[[nodiscard]] enum apm_err file_fence_enter(const char *dir, uint64_t token,
+                                            struct command_error *ret_error);
 
 #endif

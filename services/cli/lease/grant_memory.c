@@ -9,7 +9,7 @@
 #include "common/pure/base/hash.h"
 
 /* Older ones are forgotten: then their late holders have to name them. */
-#define GRANTS_MAX 16u
+constexpr unsigned GRANTS_MAX = 16;
 
 static bool folder(char out[CLUSTER_PATH_MAX])
 {
@@ -46,7 +46,7 @@ struct grant_place grant_place_of(const struct lease_call *call)
 static json_t *load(const struct grant_place *place)
 {
     char path[FILE_PATH_MAX];
-    json_t *file = file_path(place, path) ? json_load_file(path, 0, NULL) : NULL;
+    json_t *file = file_path(place, path) ? json_load_file(path, 0, nullptr) : nullptr;
     json_t *grants = json_incref(json_object_get(file, "grants"));
 
     json_decref(file);
@@ -61,7 +61,7 @@ static bool save(const struct grant_place *place, json_t *grants)
                              place->resource, "grants", grants);
     char *text = json_dumps(file, JSON_INDENT(2));
 
-    bool is_written = text != NULL && folder(in) && file_path(place, path) &&
+    bool is_written = text != nullptr && folder(in) && file_path(place, path) &&
                       file_make_dirs(in) == APM_OK &&
                       file_replace(path, span_of(text, strlen(text))) == APM_OK;
     free(text);
@@ -86,14 +86,14 @@ static bool has_session(const json_t *grants)
 static enum grant_match choose(const json_t *grants, char ret_id[GRANT_ID_BYTES])
 {
     bool is_of_this = has_session(grants);
-    const json_t *newest = NULL;
+    const json_t *newest = nullptr;
     uint8_t bytes[APM2_HASH_BYTES];
 
     for (size_t i = json_array_size(grants); i > 0; i--) {
         const json_t *grant = json_array_get(grants, i - 1);
         if (is_of_this && !is_of_session(grant))
             continue;
-        if (newest == NULL)
+        if (newest == nullptr)
             newest = grant;
         else if (strcmp(json_text(grant, "holder"), json_text(newest, "holder")) != 0)
             return GRANT_UNCLEAR;

@@ -12,12 +12,12 @@
 #include "common/platform/os/mem.h"
 
 #define GUARD_NAME "lease-guard"
-#define EXIT_NOT_RUN 126
-#define EXIT_NOT_FOUND 127
+constexpr int EXIT_NOT_RUN = 126;
+constexpr int EXIT_NOT_FOUND = 127;
 /* Watchers that hear the same signal within this time have heard the same kill. */
-#define SAME_KILL_MS 1000u
+constexpr unsigned SAME_KILL_MS = 1000;
 /* For the other watchers to say that they have heard a signal, too. */
-#define HEARING_MS 50u
+constexpr unsigned HEARING_MS = 50;
 
 struct guard {
     struct job_watch *watch;
@@ -43,10 +43,10 @@ static char **take_command(const struct hold_task *task)
     const char *space = invocation->option[OPTION_namespace];
     size_t n = 0;
 
-    (void)setenv("APM2_LEASE_NAMESPACE", space != NULL ? space : NAMESPACE_KERNEL, 1);
+    (void)setenv("APM2_LEASE_NAMESPACE", space != nullptr ? space : NAMESPACE_KERNEL, 1);
     (void)setenv("APM2_LEASE_RESOURCE", invocation->args[0], 1);
     (void)setenv("APM2_LEASE_HOLDER", task->holder, 1);
-    while (invocation->program[n] != NULL)
+    while (invocation->program[n] != nullptr)
         n++;
     char **argv = mem_new(n + 1, sizeof(*argv));
     for (size_t i = 0; i < n; i++)
@@ -60,7 +60,7 @@ static char **take_command(const struct hold_task *task)
     return argv;
 }
 
-_Noreturn static void run_command(const struct guard *guard)
+[[noreturn]] static void run_command(const struct guard *guard)
 {
     struct hold_board *board = guard->watch->board;
 

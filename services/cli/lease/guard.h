@@ -11,6 +11,6 @@
 #include "services/cli/lease/job_watch.h"
 
 /* In a new child of the keeper, which is still in the caller's process group. */
-_Noreturn void guard_run(struct job_watch *watch);
+[[noreturn]] void guard_run(struct job_watch *watch);
 
 #endif

@@ -12,9 +12,9 @@
 #include "services/cli/lease/keeper.h"
 
 /* For the keeper's attempts to release the lease. It goes on alone after that. */
-#define RELEASE_MS 4500u
+constexpr unsigned RELEASE_MS = 4500;
 /* How often in a ttl the wrapper shows that it runs. */
-#define SIGNS_PER_TTL 10u
+constexpr unsigned SIGNS_PER_TTL = 10;
 
 struct wrapper {
     struct job_watch watch;
@@ -49,8 +49,8 @@ static void admit(int number)
     const sigset_t set = set_of(number);
 
     (void)signal(number, SIG_DFL);
-    (void)sigprocmask(SIG_UNBLOCK, &set, NULL);
-    (void)sigprocmask(SIG_BLOCK, &set, NULL);
+    (void)sigprocmask(SIG_UNBLOCK, &set, nullptr);
+    (void)sigprocmask(SIG_BLOCK, &set, nullptr);
 }
 
 /* Returns in process 1, which its own signals do not kill. */
@@ -89,7 +89,7 @@ static void follow_stop(struct hold_board *board)
     if (process_tree_is_stopped(board->leader))
         admit(number);
     else
-        (void)sigtimedwait(&set, NULL, &(struct timespec){0});
+        (void)sigtimedwait(&set, nullptr, &(struct timespec){0});
 }
 
 /* ---- messages ---- */
@@ -221,11 +221,11 @@ static bool start_keeper(struct job_watch *watch, struct kept_lease *lease)
     (void)sigfillset(&all);
     watch->signals = signalfd(-1, &all, SFD_NONBLOCK | SFD_CLOEXEC);
     watch->board = hold_board_new();
-    if (watch->signals < 0 || watch->board == NULL || pipe2(lifeline, O_CLOEXEC) != 0 ||
+    if (watch->signals < 0 || watch->board == nullptr || pipe2(lifeline, O_CLOEXEC) != 0 ||
         !job_watch_begin(watch, ROLE_WRAPPER))
         return false;
     watch->board->ttl_ms = watch->task->ttl_ms;
-    (void)fflush(NULL);
+    (void)fflush(nullptr);
     pid_t pid = fork();
     if (pid == 0) {
         (void)close(lifeline[1]);
@@ -244,7 +244,7 @@ int hold(const struct hold_task *task)
     struct wrapper wrapper = {.watch = {.task = task, .lifeline = -1}};
     struct job_watch *watch = &wrapper.watch;
     struct command_error error = {0};
-    struct kept_lease *lease = NULL;
+    struct kept_lease *lease = nullptr;
 
     /* First, because it may ask for a passphrase on the terminal. */
     if (kept_lease_open(task, &lease, &error) != APM_OK)

@@ -5,14 +5,14 @@
 
 #include "common/platform/os/clock.h"
 
-_Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "a lock would be private to each process");
+static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "a lock would be private to each process");
 
 struct hold_board *hold_board_new(void)
 {
     struct hold_board *board =
-        mmap(NULL, sizeof(*board), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof(*board), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (board == MAP_FAILED)
-        return NULL;
+        return nullptr;
 
     board->refusal = STATUS_NONE;
     board->status = STATUS_NONE;
@@ -20,7 +20,7 @@ struct hold_board *hold_board_new(void)
     for (uint32_t i = 0; i < ROLE_END; i++) {
         board->bells[i] = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
         if (board->bells[i] < 0)
-            return NULL;
+            return nullptr;
     }
     return board;
 }

@@ -58,7 +58,7 @@ struct hold_board {
     _Atomic uint64_t heard_ms[ROLE_END][NSIG]; /* signals that the guard has yet to judge */
 };
 
-/* NULL, with errno: no memory or no descriptors. It lasts as long as the processes. */
+/* nullptr, with errno: no memory or no descriptors. It lasts as long as the processes. */
 struct hold_board *hold_board_new(void);
 
 void hold_board_ring(const struct hold_board *board);

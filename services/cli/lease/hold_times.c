@@ -3,10 +3,10 @@
 #include "common/pure/base/ids.h"
 
 /* Longest time that a command gets between TERM and KILL, and that is kept after KILL. */
-#define GRACE_MAX_MS 10000u
-#define RESERVE_MAX_MS 2000u
+constexpr unsigned GRACE_MAX_MS = 10000;
+constexpr unsigned RESERVE_MAX_MS = 2000;
 /* Between TERM and KILL for what is left of an abandoned job. */
-#define REST_GRACE_MS 5000u
+constexpr unsigned REST_GRACE_MS = 5000;
 
 static uint64_t grace_ms(uint64_t ttl_ms)
 {

@@ -6,7 +6,6 @@
 #ifndef APM2_CLI_HOLD_TIMES_H
 #define APM2_CLI_HOLD_TIMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct hold_times {

@@ -19,7 +19,7 @@ void inherited_set_aside(struct inherited *ret_inherited)
     (void)sigemptyset(&ret_inherited->ignored);
     for (int number = 1; number < NSIG; number++) {
         struct sigaction action;
-        if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
+        if (sigaction(number, nullptr, &action) == 0 && action.sa_handler == SIG_IGN)
             (void)sigaddset(&ret_inherited->ignored, number);
     }
     /* While SIGCHLD is ignored, the kernel discards exit statuses. */
@@ -33,7 +33,7 @@ void inherited_restore(const struct inherited *inherited)
 {
     if (sigismember(&inherited->ignored, SIGCHLD) == 1)
         (void)signal(SIGCHLD, SIG_IGN);
-    (void)sigprocmask(SIG_SETMASK, &inherited->blocked, NULL);
+    (void)sigprocmask(SIG_SETMASK, &inherited->blocked, nullptr);
 }
 
 bool inherited_heeds(const struct inherited *inherited, int number)
@@ -57,10 +57,10 @@ void inherited_drop_descriptors(void)
 {
     DIR *dir = opendir("/proc/self/fd");
 
-    if (dir == NULL)
+    if (dir == nullptr)
         return;
-    for (struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
-        int fd = (int)strtol(entry->d_name, NULL, 10);
+    for (struct dirent *entry = readdir(dir); entry != nullptr; entry = readdir(dir)) {
+        int fd = (int)strtol(entry->d_name, nullptr, 10);
         /* Our own descriptors are close-on-exec, and an inherited one cannot be. */
         if (entry->d_name[0] != '.' && fd != STDERR_FILENO && fcntl(fd, F_GETFD) == 0)
             drop(fd);

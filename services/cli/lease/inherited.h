@@ -7,7 +7,6 @@
 #define APM2_CLI_INHERITED_H
 
 #include <signal.h>
-#include <stdbool.h>
 
 struct inherited {
     sigset_t blocked;

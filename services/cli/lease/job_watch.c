@@ -11,10 +11,10 @@
 #include "common/platform/os/clock.h"
 
 /* Between rounds of KILL: a process may have been forked during the last one. */
-#define KILL_AGAIN_MS 20u
-#define SURVIVOR_AGAIN_MS 500u
+constexpr unsigned KILL_AGAIN_MS = 20;
+constexpr unsigned SURVIVOR_AGAIN_MS = 500;
 /* The longest time for which the guard can be stopped. */
-#define TICK_MS 1000u
+constexpr unsigned TICK_MS = 1000;
 
 /* ---- the job's processes ---- */
 
@@ -217,7 +217,7 @@ static void set_timer(const struct job_watch *watch, uint64_t until_ms)
     const struct itimerspec when = {
         .it_value = {(time_t)(at_ms / 1000), (long)(at_ms % 1000) * 1000000 + 1},
         .it_interval = {TICK_MS / 1000, 0}};
-    (void)timer_settime(watch->timer, TIMER_ABSTIME, &when, NULL);
+    (void)timer_settime(watch->timer, TIMER_ABSTIME, &when, nullptr);
 }
 
 static void read_signals(struct job_watch *watch)

@@ -12,9 +12,9 @@
 #include "services/cli/lease/lease_text.h"
 
 /* A wrapper that has not accepted the lease by then is stopped, and others may be waiting. */
-#define OFFER_MS 5000u
+constexpr unsigned OFFER_MS = 5000;
 /* One grant may arrive late. When this many do in a row, the clock is wrong. */
-#define LATE_GRANTS_MAX 3u
+constexpr unsigned LATE_GRANTS_MAX = 3;
 
 struct keeper {
     struct job_watch *watch;

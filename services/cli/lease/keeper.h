@@ -10,6 +10,6 @@
 #include "services/cli/lease/job_watch.h"
 
 /* In a new child of the wrapper. Starts the guard. */
-_Noreturn void keeper_run(struct job_watch *watch, struct kept_lease *lease);
+[[noreturn]] void keeper_run(struct job_watch *watch, struct kept_lease *lease);
 
 #endif

@@ -16,12 +16,12 @@
 #include "services/cli/lease/recall.h"
 #include "services/cli/submit/doubts.h"
 
-#define RELEASE_MS 3500u
-#define EXTEND_MS 2000u
+constexpr unsigned RELEASE_MS = 3500;
+constexpr unsigned EXTEND_MS = 2000;
 
 /* From kept_lease_take to kept_lease_give_back. */
 struct attempt {
-    struct apm2_session *session; /* NULL: it could not begin, or has failed */
+    struct apm2_session *session; /* nullptr: it could not begin, or has failed */
     struct doubts doubts;
     struct outage_note outage;
     struct apm2_call *take;
@@ -67,11 +67,11 @@ static void close_session(struct kept_lease *lease)
 {
     struct attempt *attempt = &lease->attempt;
 
-    if (attempt->session == NULL)
+    if (attempt->session == nullptr)
         return;
     apm2_call_close(&attempt->take);
     apm2_session_close(&attempt->session);
-    (void)apm2_lease_release(&attempt->held, NULL); /* only frees the handle */
+    (void)apm2_lease_release(&attempt->held, nullptr); /* only frees the handle */
     doubts_tell(&lease->call.session.plan, &attempt->doubts);
 }
 
@@ -119,7 +119,7 @@ static void name_blocker(const struct kept_lease *lease, struct apm2_receipt *re
 {
     const struct apm2_take_state *state = &lease->attempt.take_state;
     struct command_error ignored = {0};
-    json_t *now = NULL;
+    json_t *now = nullptr;
 
     if (!receipt->has_lease || strcmp(receipt->lease.holder, state->blocker.holder) != 0)
         receipt->lease = state->blocker;
@@ -128,10 +128,10 @@ static void name_blocker(const struct kept_lease *lease, struct apm2_receipt *re
     receipt->fate = APM2_FATE_FINAL;
     receipt->code = OUTCOME_LEASE_CONFLICT;
     if (state->is_blocked && state->blocker.expires_ms <= clock_wall_ms() &&
-        lease_call_look(&lease->call, &now, &ignored) == APM_OK && now != NULL) {
+        lease_call_look(&lease->call, &now, &ignored) == APM_OK && now != nullptr) {
         const char *holder = json_string_value(json_object_get(now, "holder"));
         (void)snprintf(receipt->lease.holder, sizeof(receipt->lease.holder), "%s",
-                       holder != NULL ? holder : "");
+                       holder != nullptr ? holder : "");
         receipt->lease.expires_ms =
             (uint64_t)json_integer_value(json_object_get(now, "expires_ms"));
     }
@@ -311,19 +311,19 @@ static bool next_of_held(struct kept_lease *lease, struct lease_news *ret_news)
 
 int kept_lease_fd(const struct kept_lease *lease)
 {
-    return lease->attempt.session != NULL ? apm2_session_fd(lease->attempt.session) : -1;
+    return lease->attempt.session != nullptr ? apm2_session_fd(lease->attempt.session) : -1;
 }
 
 bool kept_lease_next(struct kept_lease *lease, struct lease_news *ret_news)
 {
     struct attempt *attempt = &lease->attempt;
 
-    if (attempt->session == NULL)
+    if (attempt->session == nullptr)
         return false;
     apm2_session_clear_news(attempt->session);
     if (outage_note_is_due(&attempt->outage, attempt->session))
         outage_note_print(&attempt->outage);
-    if (attempt->take != NULL)
+    if (attempt->take != nullptr)
         return next_of_take(lease, ret_news);
     return !attempt->is_over && next_of_held(lease, ret_news);
 }
@@ -334,24 +334,24 @@ bool kept_lease_next(struct kept_lease *lease, struct lease_news *ret_news)
 static struct apm2_call *submit(const struct kept_lease *lease, enum event_type type,
                                 json_t *payload, uint64_t timeout_ms)
 {
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     (void)json_object_set_new(payload, "lease_id", json_string(lease->call.grant));
     json_t *event = lease_call_event(&lease->call, type, payload);
     char *text = json_dumps(event, JSON_COMPACT);
-    MUST(text != NULL);
-    (void)apm2_call_apply(lease->attempt.session, text, timeout_ms, &call, NULL);
+    MUST(text != nullptr);
+    (void)apm2_call_apply(lease->attempt.session, text, timeout_ms, &call, nullptr);
     free(text);
     json_decref(event);
     return call;
 }
 
-/* Closes the call, which may be NULL. */
+/* Closes the call, which may be nullptr. */
 static struct apm2_receipt await(struct apm2_call *call)
 {
     struct apm2_receipt receipt = {.fate = APM2_FATE_OPEN};
 
-    if (call != NULL && apm2_call_wait(call, APM2_FOREVER))
+    if (call != nullptr && apm2_call_wait(call, APM2_FOREVER))
         apm2_call_receipt(call, &receipt);
     apm2_call_close(&call);
     return receipt;
@@ -360,13 +360,13 @@ static struct apm2_receipt await(struct apm2_call *call)
 static void release(struct kept_lease *lease)
 {
     struct attempt *attempt = &lease->attempt;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     char until[LEASE_TIME_BYTES];
 
     if (attempt->is_recalled)
         call = submit(lease, EVENT_LeaseReleased, json_object(), RELEASE_MS);
     else
-        (void)apm2_call_release(&attempt->held, RELEASE_MS, &call, NULL);
+        (void)apm2_call_release(&attempt->held, RELEASE_MS, &call, nullptr);
     if (await(call).fate == APM2_FATE_FINAL)
         return; /* or it had ended */
     uint64_t expires_ms = attempt->held_state.lease.expires_ms;
@@ -384,9 +384,9 @@ void kept_lease_give_back(struct kept_lease *lease)
 {
     struct attempt *attempt = &lease->attempt;
 
-    if (attempt->held != NULL && (!attempt->is_over || attempt->is_recalled))
+    if (attempt->held != nullptr && (!attempt->is_over || attempt->is_recalled))
         release(lease);
-    if (attempt->held != NULL && has_ended(&attempt->held_state))
+    if (attempt->held != nullptr && has_ended(&attempt->held_state))
         apm2_held_leave(&attempt->held);
     close_session(lease);
 }
@@ -396,7 +396,7 @@ bool kept_lease_leave(struct kept_lease *lease, uint64_t left_ms)
     struct attempt *attempt = &lease->attempt;
 
     /* The claim that is due could extend it for longer than is wanted. */
-    if (attempt->held == NULL || attempt->held_state.span_ms < lease->ttl_ms)
+    if (attempt->held == nullptr || attempt->held_state.span_ms < lease->ttl_ms)
         return false;
     json_t *payload = json_pack("{s:I}", "ttl_ms", (json_int_t)left_ms);
     const struct apm2_receipt receipt =

@@ -42,9 +42,9 @@ struct lease_news {
 struct holder_label kept_lease_blocker(const struct kept_lease *lease);
 
 /* Reads the cluster and the key. Until kept_lease_take, the process may fork. */
-WARN_UNUSED enum apm_err kept_lease_open(const struct hold_task *task,
-                                         struct kept_lease **ret_lease,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err kept_lease_open(const struct hold_task *task,
+                                           struct kept_lease **ret_lease,
+                                           struct command_error *ret_error);
 /* Only when the lease is neither asked for nor held. */
 void kept_lease_close(struct kept_lease *lease);
 

@@ -19,7 +19,7 @@ enum apm_err lease_call_open(const struct invocation *invocation, struct lease_c
     const char *space = invocation->option[OPTION_namespace];
     struct lease_call call = {
         .invocation = invocation,
-        .space = space != NULL ? space : NAMESPACE_KERNEL,
+        .space = space != nullptr ? space : NAMESPACE_KERNEL,
         .resource = invocation->args[0],
     };
     enum apm_err err = submit_session_open(invocation, &call.session, ret_error);
@@ -62,7 +62,7 @@ enum apm_err lease_call_submit(struct lease_call *call, enum event_type type, js
     enum apm_err err = lease_call_submit_events(
         call, json_pack("[o]", lease_call_event(call, type, payload)), ret_error);
     const struct apm2_bundle *bundle = call->batches.list->bundle;
-    if (is_new && bundle != NULL) {
+    if (is_new && bundle != nullptr) {
         uint8_t id[APM2_HASH_BYTES];
         apm2_lease_id(bundle, 0, id);
         hex_encode(id, sizeof(id), call->grant);
@@ -102,16 +102,16 @@ bool lease_call_is_over(const struct lease_call *call)
     const struct apm2_lease *lease = lease_call_batch(call)->lease;
 
     return lease_call_is_applied(call) && call->type != EVENT_LeaseReleased &&
-           (lease == NULL || !is_ours(call, lease) || lease->expires_ms <= clock_wall_ms());
+           (lease == nullptr || !is_ours(call, lease) || lease->expires_ms <= clock_wall_ms());
 }
 
 enum apm_err lease_call_look(const struct lease_call *call, json_t **ret_lease,
                              struct command_error *ret_error)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
     json_t *args = json_pack("{s:s, s:s}", "namespace", call->space, "resource", call->resource);
     const struct reading reading = {.invocation = call->invocation,
-                                    .request = {NULL, "leases", args},
+                                    .request = {nullptr, "leases", args},
                                     .key = call->session.plan.key};
     enum apm_err err = read_quietly(reading, &body, ret_error);
 
@@ -125,13 +125,13 @@ enum apm_err lease_call_look(const struct lease_call *call, json_t **ret_lease,
 uint64_t lease_call_longest_ttl_ms(const struct lease_call *call)
 {
     char key[2 * APM2_HASH_BYTES + 1];
-    json_t *terms = NULL;
+    json_t *terms = nullptr;
 
     hex_encode(apm2_key_public(call->session.plan.key), APM2_HASH_BYTES, key);
     json_t *args = json_pack("{s:s, s:s, s:s, s:b}", "namespace", call->space, "key", key,
                              "resource", call->resource, "terms", true);
     const struct reading reading = {.invocation = call->invocation,
-                                    .request = {NULL, "lease_scope", args},
+                                    .request = {nullptr, "lease_scope", args},
                                     .key = call->session.plan.key};
     const uint64_t longest_ms = read_quietly(reading, &terms, &(struct command_error){0}) == APM_OK
                                     ? json_u64(terms, "lease_ttl_max_ms")
@@ -165,7 +165,7 @@ struct holder_label lease_call_holder(const struct lease_call *call, const struc
     struct invocation hurried = *call->invocation;
     struct lease_call asking = *call;
     struct holder_label label;
-    json_t *found = NULL;
+    json_t *found = nullptr;
 
     hurried.option[OPTION_timeout] = "1s"; /* a waiter must not miss its grant for a name */
     asking.invocation = &hurried;
@@ -179,7 +179,7 @@ struct holder_label lease_call_holder(const struct lease_call *call, const struc
 uint64_t lease_call_free_ms(const struct lease_call *call)
 {
     struct command_error ignored = {0};
-    json_t *lease = NULL;
+    json_t *lease = nullptr;
     bool is_answered = lease_call_look(call, &lease, &ignored) == APM_OK;
     uint64_t free_ms = (uint64_t)json_integer_value(json_object_get(lease, "free_ms"));
 
@@ -218,7 +218,7 @@ static bool is_asker(const struct lease_call *call, const struct apm2_lease *lea
 {
     const char *holder = call->invocation->option[OPTION_holder];
 
-    return holder != NULL && strcmp(holder, lease->holder) == 0 &&
+    return holder != nullptr && strcmp(holder, lease->holder) == 0 &&
            memcmp(apm2_key_public(call->session.plan.key), lease->issuer, sizeof(lease->issuer)) ==
                0;
 }
@@ -267,7 +267,7 @@ static int refuse_lost(const struct lease_call *call)
     struct command_error error = {0};
     char until[LEASE_TIME_BYTES], id[GRANT_ID_BYTES];
 
-    if (lease == NULL || is_ours(call, lease)) {
+    if (lease == nullptr || is_ours(call, lease)) {
         (void)command_fail(&error, APM_ERR_REJECTED,
                            "LEASE_LOST: this lease on %s has ended; nobody else has it",
                            call->resource);
@@ -278,7 +278,7 @@ static int refuse_lost(const struct lease_call *call)
                            call->resource, lease_call_holder(call, lease).text, until);
     }
     command_hint(&error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
-    if (lease != NULL && call->type == EVENT_LeaseReleased) {
+    if (lease != nullptr && call->type == EVENT_LeaseReleased) {
         hex_encode(lease->id, sizeof(lease->id), id);
         recall_hint(call, lease->holder, id, &error);
     }
@@ -306,9 +306,9 @@ int lease_call_report(const struct lease_call *call)
     if (lease_call_is_over(call))
         return call->type == EVENT_LeaseRenewed ? refuse_late_renewal(call) : refuse_lost(call);
     if (batch->state == BATCH_FINAL) {
-        if (batch->codes[0] == OUTCOME_APPLIED && lease != NULL && is_ours(call, lease))
+        if (batch->codes[0] == OUTCOME_APPLIED && lease != nullptr && is_ours(call, lease))
             return report_grant(call);
-        if (batch->codes[0] == OUTCOME_LEASE_CONFLICT && lease != NULL)
+        if (batch->codes[0] == OUTCOME_LEASE_CONFLICT && lease != nullptr)
             return lease->expires_ms <= clock_wall_ms() ? refuse_ending(call) : refuse_taken(call);
         if (batch->codes[0] == OUTCOME_LEASE_LOST)
             return refuse_lost(call);

@@ -22,15 +22,15 @@ struct lease_call {
 };
 
 /* For the resource invocation->args[0]. */
-WARN_UNUSED enum apm_err lease_call_open(const struct invocation *invocation,
-                                         struct lease_call *ret_call,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err lease_call_open(const struct invocation *invocation,
+                                           struct lease_call *ret_call,
+                                           struct command_error *ret_error);
 void lease_call_close(struct lease_call *call);
 
 /* Submits one event and waits for what becomes of it. Renewals and releases are about the grant in
  * `call->grant`. Consumes the payload, which need not have resource and lease_id. */
-WARN_UNUSED enum apm_err lease_call_submit(struct lease_call *call, enum event_type type,
-                                           json_t *payload, struct command_error *ret_error);
+[[nodiscard]] enum apm_err lease_call_submit(struct lease_call *call, enum event_type type,
+                                             json_t *payload, struct command_error *ret_error);
 
 static inline const struct batch *lease_call_batch(const struct lease_call *call)
 {
@@ -39,8 +39,8 @@ static inline const struct batch *lease_call_batch(const struct lease_call *call
 
 /* The same in two steps, for several events in one bundle: the last of them is no grant's. */
 json_t *lease_call_event(const struct lease_call *call, enum event_type type, json_t *payload);
-WARN_UNUSED enum apm_err lease_call_submit_events(struct lease_call *call, json_t *events,
-                                                  struct command_error *ret_error);
+[[nodiscard]] enum apm_err lease_call_submit_events(struct lease_call *call, json_t *events,
+                                                    struct command_error *ret_error);
 
 /* Makes an event that the engine has submitted the last one, so that it can be reported. */
 void lease_call_take_receipt(struct lease_call *call, enum event_type type,
@@ -53,9 +53,9 @@ bool lease_call_is_applied(const struct lease_call *call);
  * earlier request. Whoever asked holds nothing. */
 bool lease_call_is_over(const struct lease_call *call);
 
-/* The lease on the resource, as `apm2 lease get --json` has it; NULL: there is none. */
-WARN_UNUSED enum apm_err lease_call_look(const struct lease_call *call, json_t **ret_lease,
-                                         struct command_error *ret_error);
+/* The lease on the resource, as `apm2 lease get --json` has it; nullptr: there is none. */
+[[nodiscard]] enum apm_err lease_call_look(const struct lease_call *call, json_t **ret_lease,
+                                           struct command_error *ret_error);
 
 /* The key's limit of the ttl for the resource. 0: it has none, or the cluster does not answer. */
 uint64_t lease_call_longest_ttl_ms(const struct lease_call *call);

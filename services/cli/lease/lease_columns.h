@@ -18,10 +18,10 @@ static inline uint32_t lease_columns_shown(const struct invocation *invocation, 
     return has_option(invocation, OPTION_party) ? n : n - 1;
 }
 
-/* The member whose key's name is shown, or NULL. Names take another read. */
+/* The member whose key's name is shown, or nullptr. Names take another read. */
 static inline const char *lease_columns_named(const struct invocation *invocation)
 {
-    return has_option(invocation, OPTION_party) ? "issuer" : NULL;
+    return has_option(invocation, OPTION_party) ? "issuer" : nullptr;
 }
 
 #endif

@@ -7,11 +7,10 @@
 #define APM2_CLI_LEASE_SELECTION_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct lease_selection {
-    const char *prefix; /* of the resource; NULL = any */
-    const char *holder; /* the whole name; NULL = any */
+    const char *prefix; /* of the resource; nullptr = any */
+    const char *holder; /* the whole name; nullptr = any */
     bool hides_sessions;
     size_t n_hidden; /* leases that match, but were left out because they are sessions' own */
 };

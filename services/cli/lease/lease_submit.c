@@ -12,11 +12,11 @@
 /* Somebody else's, as it seems, or a running program's: who it is, and how to name the grant. */
 static enum apm_err ask_which(const struct lease_call *call, struct command_error *error)
 {
-    json_t *lease = NULL;
+    json_t *lease = nullptr;
 
     if (lease_call_look(call, &lease, error) != APM_OK)
         return error->err;
-    if (lease == NULL)
+    if (lease == nullptr)
         return command_fail(error, APM_ERR_NOT_FOUND, "%s is leased to nobody", call->resource);
     (void)command_fail(error, APM_ERR_NOT_FOUND,
                        "no command of this user was granted \"%s\" with this key: %s has it; to "
@@ -24,7 +24,7 @@ static enum apm_err ask_which(const struct lease_call *call, struct command_erro
                        call->resource, holder_label_of(lease).text);
     command_hint(error, "apm2 %s %s --lease-id %s%s%s", call->invocation->command->words,
                  call->resource, json_string_value(json_object_get(lease, "id")),
-                 call->invocation->option[OPTION_ttl] != NULL ? " --ttl TIME" : "",
+                 call->invocation->option[OPTION_ttl] != nullptr ? " --ttl TIME" : "",
                  has_option(call->invocation, OPTION_now) ? " --now" : "");
     json_decref(lease);
     return error->err;
@@ -36,7 +36,7 @@ static bool is_holder_meant(const struct invocation *invocation, const char *hol
 {
     const char *named = invocation->option[OPTION_holder];
 
-    return named == NULL || strcmp(named, holder) == 0 ||
+    return named == nullptr || strcmp(named, holder) == 0 ||
            (has_option(invocation, OPTION_now) && recall_is_of(holder, named));
 }
 
@@ -52,7 +52,7 @@ static bool is_meant(const struct lease_call *call, const json_t *lease, uint64_
 static enum apm_err find_grant(struct lease_call *call, enum event_type type,
                                struct command_error *error)
 {
-    json_t *lease = NULL;
+    json_t *lease = nullptr;
     uint64_t token = 0;
     enum apm_err err =
         parse_u64(call->invocation, OPTION_token, (struct bounds){0, INT64_MAX}, &token, error);
@@ -61,7 +61,7 @@ static enum apm_err find_grant(struct lease_call *call, enum event_type type,
     if (err != APM_OK)
         return err;
 
-    if (lease == NULL)
+    if (lease == nullptr)
         err = command_fail(error, APM_ERR_REJECTED, "LEASE_LOST: %s is leased to nobody",
                            call->resource);
     else if (!is_meant(call, lease, token))
@@ -74,7 +74,7 @@ static enum apm_err find_grant(struct lease_call *call, enum event_type type,
         (void)snprintf(call->grant, sizeof(call->grant), "%s", json_text(lease, "id"));
     if (err != APM_OK)
         command_hint(error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
-    if (err != APM_OK && lease != NULL && type == EVENT_LeaseReleased)
+    if (err != APM_OK && lease != nullptr && type == EVENT_LeaseReleased)
         recall_hint(call, json_text(lease, "holder"), json_text(lease, "id"), error);
     json_decref(lease);
     return err;
@@ -86,14 +86,14 @@ static enum apm_err name_grant(struct lease_call *call, enum event_type type,
     const char *given = call->invocation->option[OPTION_lease_id];
     struct hash_text id;
 
-    if (given != NULL) {
+    if (given != nullptr) {
         if (parse_hash(given, "--lease-id", &id, error) != APM_OK)
             return error->err;
         memcpy(call->grant, id.text, sizeof(id.text));
     }
     if (has_option(call->invocation, OPTION_holder) || has_option(call->invocation, OPTION_token))
         return find_grant(call, type, error);
-    if (given != NULL)
+    if (given != nullptr)
         return APM_OK;
     enum grant_match match = grant_recall(place, call->grant);
     if (match == GRANT_FOUND)
@@ -156,9 +156,10 @@ static int recall(struct lease_call *call, const struct grant_place *place)
 static enum apm_err complete_outcome(struct lease_call *call, struct command_error *error)
 {
     struct batch *batch = &call->batches.list[0];
-    json_t *found = NULL;
+    json_t *found = nullptr;
 
-    if (!lease_call_is_applied(call) || call->type == EVENT_LeaseReleased || batch->lease != NULL)
+    if (!lease_call_is_applied(call) || call->type == EVENT_LeaseReleased ||
+        batch->lease != nullptr)
         return APM_OK;
     if (lease_call_look(call, &found, error) != APM_OK) {
         (void)command_fail(error, APM_ERR_UNDECIDED,

@@ -30,7 +30,7 @@ void lease_time_text(uint64_t time_ms, char ret_text[LEASE_TIME_BYTES])
     struct tm parts;
     char when[32] = "?";
 
-    if (gmtime_r(&seconds, &parts) != NULL)
+    if (gmtime_r(&seconds, &parts) != nullptr)
         (void)strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", &parts);
     (void)snprintf(ret_text, LEASE_TIME_BYTES, "%s (%s%llu %s%s)", when, is_past ? "" : "in ",
                    (unsigned long long)left.n, left.unit, is_past ? " ago" : "");

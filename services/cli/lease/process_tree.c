@@ -9,7 +9,7 @@
 
 #include "common/platform/os/mem.h"
 
-#define PATH_BYTES 64u
+constexpr unsigned PATH_BYTES = 64;
 
 void pid_list_add(struct pid_list *list, pid_t pid)
 {
@@ -35,7 +35,7 @@ void pid_list_release(struct pid_list *list)
 
 static pid_t pid_of(const char *digits)
 {
-    return (pid_t)strtol(digits, NULL, 10);
+    return (pid_t)strtol(digits, nullptr, 10);
 }
 
 /* The /proc of another pid namespace has other numbers for the same processes. */
@@ -63,7 +63,7 @@ static struct process_state state_of(pid_t pid)
     }
     /* "PID (NAME) STATE PARENT ...", and the name may contain anything. */
     const char *end = strrchr(text, ')');
-    if (end == NULL || strlen(end) < sizeof(") S 1"))
+    if (end == nullptr || strlen(end) < sizeof(") S 1"))
         return (struct process_state){0};
     return (struct process_state){end[2], pid_of(end + 3)};
 }
@@ -75,12 +75,12 @@ bool process_tree_is_stopped(pid_t pid)
 
 static void add_children_of_thread(pid_t parent, pid_t thread, struct pid_list *list)
 {
-    char path[PATH_BYTES], *word = NULL;
+    char path[PATH_BYTES], *word = nullptr;
     size_t capacity = 0;
 
     (void)snprintf(path, sizeof(path), "/proc/%ld/task/%ld/children", (long)parent, (long)thread);
     FILE *file = fopen(path, "re");
-    if (file == NULL)
+    if (file == nullptr)
         return;
     while (getdelim(&word, &capacity, ' ', file) > 0)
         if (pid_of(word) > 0)
@@ -96,10 +96,10 @@ void process_tree_add_children(pid_t parent, struct pid_list *list)
     bool has_lists = access("/proc/thread-self/children", R_OK) == 0;
 
     (void)snprintf(threads, sizeof(threads), "/proc/%ld/task", (long)parent);
-    DIR *dir = is_proc_ours() ? opendir(has_lists ? threads : "/proc") : NULL;
-    if (dir == NULL)
+    DIR *dir = is_proc_ours() ? opendir(has_lists ? threads : "/proc") : nullptr;
+    if (dir == nullptr)
         return;
-    for (struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+    for (struct dirent *entry = readdir(dir); entry != nullptr; entry = readdir(dir)) {
         pid_t id = pid_of(entry->d_name);
         if (id > 0 && has_lists)
             add_children_of_thread(parent, id, list);

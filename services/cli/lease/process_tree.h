@@ -7,7 +7,6 @@
 #ifndef APM2_CLI_PROCESS_TREE_H
 #define APM2_CLI_PROCESS_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

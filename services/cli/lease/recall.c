@@ -46,7 +46,7 @@ static struct release_command release_now_text(const struct lease_call *call, co
 
     (void)snprintf(command.text, sizeof(command.text),
                    "apm2 lease release %s%s%s --lease-id %s --now", call->resource,
-                   space != NULL ? " --namespace " : "", space != NULL ? space : "", id);
+                   space != nullptr ? " --namespace " : "", space != nullptr ? space : "", id);
     return command;
 }
 
@@ -138,14 +138,14 @@ bool recall_is_done(const struct lease_call *call)
 
 enum apm_err recall_submit(struct lease_call *call, struct command_error *ret_error)
 {
-    json_t *lease = NULL;
+    json_t *lease = nullptr;
     enum apm_err err = lease_call_look(call, &lease, ret_error);
     if (err != APM_OK)
         return err;
 
     const char *id = json_string_value(json_object_get(lease, "id"));
     json_int_t n_members = json_integer_value(json_object_get(lease, "members"));
-    if (id == NULL || strcmp(id, call->grant) != 0)
+    if (id == nullptr || strcmp(id, call->grant) != 0)
         err = lease_call_submit(call, EVENT_LeaseReleased, json_object(), ret_error);
     else if (n_members > 0)
         err = refuse_session(call, n_members, ret_error);
@@ -182,7 +182,7 @@ int recall_report(const struct lease_call *call)
         return 0;
     }
     if (free_ms == UINT64_MAX)
-        free_ms = batch->lease != NULL ? batch->lease->expires_ms : 0;
+        free_ms = batch->lease != nullptr ? batch->lease->expires_ms : 0;
     lease_time_text(free_ms != 0 ? free_ms : clock_wall_ms(), when);
     (void)printf("LeaseReleased applied at height %llu, bundle %s\n"
                  "Others can have %s from %s: by then its holder has noticed and stopped.\n"

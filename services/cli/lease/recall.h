@@ -13,7 +13,7 @@
 #include "services/cli/lease/lease_call.h"
 
 /* Afterwards the call's grant is the one in the old one's place, if that was released. */
-WARN_UNUSED enum apm_err recall_submit(struct lease_call *call, struct command_error *ret_error);
+[[nodiscard]] enum apm_err recall_submit(struct lease_call *call, struct command_error *ret_error);
 
 /* Did the last event release the lease, and does another keep its place? */
 bool recall_is_done(const struct lease_call *call);

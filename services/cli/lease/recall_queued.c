@@ -8,7 +8,7 @@
 #include "services/cli/submit/submit_input.h"
 
 /* Under the rules, an unclaimed grant keeps others out for at least this long, or for its ttl. */
-#define UNCLAIMED_MS 8000u
+constexpr unsigned UNCLAIMED_MS = 8000;
 
 static enum apm_err refuse(const struct lease_call *place, enum apm_err err, const char *cause,
                            struct command_error *error)
@@ -39,11 +39,11 @@ static enum apm_err take_place(struct lease_call *place, json_t *replacement,
 static enum apm_err check_first(const struct lease_call *place, const char *grant,
                                 struct command_error *error)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
     json_t *args = json_pack("{s:s, s:s, s:b}", "namespace", place->space, "resource",
                              place->resource, "queue", 1);
     const struct reading reading = {.invocation = place->invocation,
-                                    .request = {NULL, "leases", args},
+                                    .request = {nullptr, "leases", args},
                                     .key = place->session.plan.key};
     enum apm_err err = read_quietly(reading, &body, error);
     const json_t *lease = json_array_get(json_object_get(body, "leases"), 0);
@@ -77,7 +77,7 @@ static bool has_served(const struct lease_call *call, const struct lease_call *p
     const struct batch *claim = lease_call_batch(place);
     char id[GRANT_ID_BYTES];
 
-    if (granted == NULL || claim->state != BATCH_FINAL || claim->codes[0] != OUTCOME_LEASE_LOST)
+    if (granted == nullptr || claim->state != BATCH_FINAL || claim->codes[0] != OUTCOME_LEASE_LOST)
         return false;
     hex_encode(granted->id, sizeof(granted->id), id);
     return strcmp(id, place->grant) == 0 && clock_boot_ms() < released_ms + UNCLAIMED_MS;
@@ -127,7 +127,7 @@ enum apm_err recall_queued_submit(struct lease_call *call, json_t *replacement,
     struct lease_call place = *call; /* borrows the session */
 
     place.batches = (struct batches){0};
-    place.session.plan.request_id = NULL; /* it names the release alone */
+    place.session.plan.request_id = nullptr; /* it names the release alone */
     enum apm_err err = take_place(&place, replacement, ret_error);
     if (err == APM_OK)
         err = hand_over(call, &place, ret_error);

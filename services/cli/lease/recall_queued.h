@@ -12,7 +12,7 @@
 
 /* Consumes the replacement's payload, and leaves the call as recall_submit does. REJECTED: the
  * first place is not available, and the lease stays. */
-WARN_UNUSED enum apm_err recall_queued_submit(struct lease_call *call, json_t *replacement,
-                                              struct command_error *ret_error);
+[[nodiscard]] enum apm_err recall_queued_submit(struct lease_call *call, json_t *replacement,
+                                                struct command_error *ret_error);
 
 #endif

@@ -15,7 +15,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
-#define PROGRESS_BLOCKS 500u
+constexpr unsigned PROGRESS_BLOCKS = 500;
 /* A header cites one of the last EXECUTED_ROOTS states. */
 #define STATES_MAX (2u * EXECUTED_ROOTS)
 
@@ -41,7 +41,7 @@ struct search {
     struct bundle_view bundles[BLOCK_BUNDLES_MAX];
     struct ledger_error why;
 
-    json_t *json; /* NULL until it is found */
+    json_t *json; /* nullptr until it is found */
     struct buf content;
     struct record_proof made;
     uint32_t n_states;
@@ -54,29 +54,29 @@ static uint64_t count_records(const struct ledger *ledger, struct span space)
 {
     const struct ledger_head *head = ledger_find(ledger, space);
 
-    return head != NULL ? head->n_records : 0;
+    return head != nullptr ? head->n_records : 0;
 }
 
 static void take_if_here(struct search *search, const struct looked_up *at)
 {
-    struct prove_target target = {&at->records, NULL, search->space,
+    struct prove_target target = {&at->records, nullptr, search->space,
                                   search->seq - count_records(&search->before, search->space)};
     struct record first;
 
     for (uint32_t i = at->block.n_bundles; search->is_bundle && i-- > 0;)
         if (hash_eq(&search->bundles[i].id, &search->bundle))
             target.bundle = &search->bundles[i];
-    if ((search->is_bundle && target.bundle == NULL) || !record_proof_first(&target, &first))
+    if ((search->is_bundle && target.bundle == nullptr) || !record_proof_first(&target, &first))
         return;
     const struct ledger_head *head = ledger_find(&search->before, first.space);
     record_proof_claim(&search->made, &target, &first);
-    if (head != NULL) {
+    if (head != nullptr) {
         search->made.next_seq = head->n_records;
         search->made.chain = head->chain;
     }
     search->made.proof.claim.seq = search->made.next_seq + search->made.first;
     (void)buf_append_span(&search->content,
-                          first.bundle != NULL ? first.bundle->bytes : first.event);
+                          first.bundle != nullptr ? first.bundle->bytes : first.event);
     search->json =
         search->is_bundle
             ? record_json_of_bundle(at, (uint64_t)(target.bundle - search->bundles), "executed")
@@ -116,13 +116,13 @@ static enum apm_err take_block(void *context, const struct ledger_row *row,
         MUST(bundle_peek(bytes, &search->genesis->chain, &search->bundles[at.block.n_bundles++]) ==
              BUNDLE_OK);
     MUST(records_begin(&at.records, ledger, &at.block, row->outcomes) == RECORDS_OK);
-    if (search->json != NULL)
+    if (search->json != nullptr)
         record_proof_see_header(&search->made, row->proposal, row->proof);
     else
         take_if_here(search, &at);
     if (search->made.commit.size > 0 || search->n_states == STATES_MAX)
         return APM_ERR_CLOSED;
-    if (search->json != NULL) {
+    if (search->json != nullptr) {
         record_proof_collect(&search->made, &at.records);
         record_proof_append(&search->made, row->height);
         note_state(search, row, ledger);
@@ -156,7 +156,7 @@ static void read_epochs(struct search *search, struct ledger_scan *scan)
 static enum apm_err walk(struct search *search, struct archive_scan *scan, uint64_t last)
 {
     const struct verify_stretch stretch = {
-        search->json != NULL ? &search->end : archive_scan_from(scan), last, &search->end};
+        search->json != nullptr ? &search->end : archive_scan_from(scan), last, &search->end};
     const struct verify_plan plan = {
         .genesis = search->genesis,
         .scan = archive_scan_blocks(scan),
@@ -187,7 +187,7 @@ static enum apm_err glance(struct search *search, struct archive_scan *scan, uin
     while ((err = ledger_scan_next_block(archive_scan_blocks(scan), &row, &search->why)) ==
                APM_OK &&
            memmem(row.proposal.data, row.proposal.size, &search->bundle, sizeof(search->bundle)) ==
-               NULL)
+               nullptr)
         show(row.height, last);
     return err;
 }
@@ -197,7 +197,7 @@ typedef enum apm_err file_work(struct search *search, struct archive_scan *scan,
 static enum apm_err with_file(struct search *search, const struct archive_file *file,
                               file_work *work)
 {
-    struct archive_scan *scan = NULL;
+    struct archive_scan *scan = nullptr;
     enum apm_err err =
         archive_scan_open(search->folder, file, &search->genesis->chain, &scan, &search->why);
 
@@ -233,11 +233,11 @@ static enum apm_err say_absent(struct search *search)
 static enum apm_err find(struct search *search)
 {
     const struct archive_list *list = &search->list;
-    const struct archive_file *file = NULL;
+    const struct archive_file *file = nullptr;
     struct ledger_error damage = {0};
     enum apm_err err = archive_list_read(search->folder, &search->list, &search->why);
 
-    for (size_t i = 0; i < list->n && file == NULL; i++) {
+    for (size_t i = 0; i < list->n && file == nullptr; i++) {
         const struct archive_file *next = &list->files[search->is_bundle ? i : list->n - 1 - i];
         const enum apm_err seen = with_file(search, next, glance);
         if (seen == APM_OK)
@@ -245,9 +245,10 @@ static enum apm_err find(struct search *search)
         else if (seen != APM_ERR_NOT_FOUND)
             damage = search->why;
     }
-    while (file != NULL && (err = with_file(search, file, walk)) == APM_OK && search->json != NULL)
+    while (file != nullptr && (err = with_file(search, file, walk)) == APM_OK &&
+           search->json != nullptr)
         file = archive_list_find(list, file->last + 1);
-    if (err != APM_OK || search->json != NULL)
+    if (err != APM_OK || search->json != nullptr)
         return err == APM_ERR_CLOSED ? APM_OK : err;
     search->why = damage;
     return damage.err != APM_OK ? damage.err : say_absent(search);
@@ -270,7 +271,7 @@ static enum apm_err prove(struct search *search, bool with_content, struct archi
     record->proof = proof_to_text(&made->proof);
     json_decref(made->proof.epochs);
     record->report =
-        proof_verify(log_text(record->proof), search->genesis, &(struct proof_demands){NULL, 0});
+        proof_verify(log_text(record->proof), search->genesis, &(struct proof_demands){nullptr, 0});
     return json_flag(record->report, "valid")
                ? APM_OK
                : ledger_fail(&search->why, APM_ERR_CORRUPT, "the archive's proof is %s",
@@ -285,7 +286,7 @@ static enum apm_err read_wish(const struct invocation *invocation, struct search
     struct cluster cluster;
 
     search->folder = invocation->option[OPTION_archive];
-    search->space = log_text(space != NULL ? space : NAMESPACE_KERNEL);
+    search->space = log_text(space != nullptr ? space : NAMESPACE_KERNEL);
     search->is_bundle = invocation->n_args > 0;
     if (search->is_bundle
             ? !text_hex_read(invocation->args[0], sizeof(search->bundle), search->bundle.b)
@@ -304,7 +305,7 @@ enum apm_err archive_record_find(const struct invocation *invocation,
                                  struct archive_record *ret_record, struct command_error *ret_error)
 {
     struct search *search = mem_new(1, sizeof(*search));
-    struct archive_record record = {.json = NULL};
+    struct archive_record record = {.json = nullptr};
     enum apm_err err = read_wish(invocation, search, ret_error);
 
     if (err != APM_OK) {

@@ -16,14 +16,14 @@
 
 struct archive_record {
     json_t *json;   /* as a node answers `event get` */
-    char *proof;    /* a proof's text, or NULL if the archive ends too soon after the record */
+    char *proof;    /* a proof's text, or nullptr if the archive ends too soon after the record */
     json_t *report; /* what that proof says */
 };
 
 /* By --archive, and BUNDLE or --seq and --namespace. A bundle's proof always has its content. */
-WARN_UNUSED enum apm_err archive_record_find(const struct invocation *invocation,
-                                             struct archive_record *ret_record,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err archive_record_find(const struct invocation *invocation,
+                                               struct archive_record *ret_record,
+                                               struct command_error *ret_error);
 void archive_record_release(struct archive_record *record);
 
 #endif

@@ -15,8 +15,8 @@ static void add_fault(void *context, const struct archive_fault *fault)
     json_array_append_new(report->faults,
                           json_pack("{s:s, s:I, s:I, s:s, s:s}", "kind", kinds[fault->kind],
                                     "first_height", (json_int_t)fault->first, "last_height",
-                                    (json_int_t)fault->last, "file", slash != NULL ? slash + 1 : "",
-                                    "message", fault->text));
+                                    (json_int_t)fault->last, "file",
+                                    slash != nullptr ? slash + 1 : "", "message", fault->text));
 }
 
 enum apm_err archive_report_make(struct verify_archive *plan, struct archive_report *ret_report,
@@ -41,7 +41,7 @@ json_t *archive_report_json(const struct archive_report *report)
 void archive_report_print(const struct archive_report *report)
 {
     const struct archive_totals *totals = &report->totals;
-    const json_t *fault = NULL;
+    const json_t *fault = nullptr;
     size_t i = 0;
 
     json_array_foreach(report->faults, i, fault)
@@ -66,5 +66,5 @@ void archive_report_print(const struct archive_report *report)
 void archive_report_release(struct archive_report *report)
 {
     json_decref(report->faults);
-    report->faults = NULL;
+    report->faults = nullptr;
 }

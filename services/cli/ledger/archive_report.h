@@ -16,9 +16,9 @@ struct archive_report {
 };
 
 /* As verify_archive; the plan's `fault` is set here. */
-WARN_UNUSED enum apm_err archive_report_make(struct verify_archive *plan,
-                                             struct archive_report *ret_report,
-                                             struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err archive_report_make(struct verify_archive *plan,
+                                               struct archive_report *ret_report,
+                                               struct ledger_error *ret_error);
 json_t *archive_report_json(const struct archive_report *report);
 void archive_report_print(const struct archive_report *report);
 void archive_report_release(struct archive_report *report);

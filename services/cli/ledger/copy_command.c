@@ -11,11 +11,11 @@
 #include "common/platform/os/clock.h"
 
 /* Between TERM and KILL, to cancel an upload. */
-#define GRACE_MS 5000u
-#define EXIT_CANNOT_RUN 126
-#define EXIT_NOT_FOUND 127
+constexpr unsigned GRACE_MS = 5000;
+constexpr int EXIT_CANNOT_RUN = 126;
+constexpr int EXIT_NOT_FOUND = 127;
 
-_Noreturn static void become_command(const struct conf *conf, const char *name)
+[[noreturn]] static void become_command(const struct conf *conf, const char *name)
 {
     sigset_t none;
 
@@ -23,14 +23,14 @@ _Noreturn static void become_command(const struct conf *conf, const char *name)
     (void)signal(SIGPIPE, SIG_DFL);
     /* It needs no key, so it is not told where the passphrase is. */
     if (setsid() >= 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
-        freopen("/dev/null", "r", stdin) != NULL && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&
+        freopen("/dev/null", "r", stdin) != nullptr && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&
         setenv("APM2_BACKUP_FILE", conf_str(conf, SETTING_backup), 1) == 0 &&
         setenv("APM2_BACKUP_NAME", name, 1) == 0 &&
         setenv("APM2_BACKUP_GENESIS", conf_str(conf, SETTING_genesis), 1) == 0 &&
-        unsetenv("APM2_PASSPHRASE_FILE") == 0 && sigprocmask(SIG_SETMASK, &none, NULL) == 0)
+        unsetenv("APM2_PASSPHRASE_FILE") == 0 && sigprocmask(SIG_SETMASK, &none, nullptr) == 0)
         /* Debian 12's sh has no pipefail. */
         (void)execl("/bin/bash", "bash", "-e", "-o", "pipefail", "-c",
-                    conf_str(conf, SETTING_backup_command), (char *)NULL);
+                    conf_str(conf, SETTING_backup_command), (char *)nullptr);
     _exit(EXIT_CANNOT_RUN);
 }
 
@@ -54,7 +54,7 @@ static int await(pid_t child, const sigset_t *signals, uint64_t patience_ms)
             return 0;
         const struct timespec left = {.tv_sec = (time_t)((end_ms - now_ms) / 1000),
                                       .tv_nsec = (long)((end_ms - now_ms) % 1000) * 1000000};
-        const int number = sigtimedwait(signals, NULL, &left);
+        const int number = sigtimedwait(signals, nullptr, &left);
         if (number > 0 && number != SIGCHLD)
             return number;
     }
@@ -99,7 +99,7 @@ static sigset_t signals_to_await(void)
     (void)sigaddset(&signals, SIGCHLD);
     for (size_t i = 0; i < N_ELEMENTS(stops); i++) {
         struct sigaction action;
-        if (sigaction(stops[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+        if (sigaction(stops[i], nullptr, &action) == 0 && action.sa_handler != SIG_IGN)
             (void)sigaddset(&signals, stops[i]);
     }
     return signals;
@@ -114,18 +114,18 @@ enum apm_err copy_command_run(const struct conf *conf, const char *name,
 
     (void)signal(SIGCHLD, SIG_DFL); /* if it were ignored, the exit code would be lost */
     (void)sigprocmask(SIG_BLOCK, &signals, &before);
-    (void)fflush(NULL);
+    (void)fflush(nullptr);
     const pid_t child = fork();
     if (child == 0)
         become_command(conf, name);
     if (child < 0) {
         (void)explain(ret_detail, APM_ERR_FAILED, "backup_command could not be started: %m");
-        (void)sigprocmask(SIG_SETMASK, &before, NULL);
+        (void)sigprocmask(SIG_SETMASK, &before, nullptr);
         return APM_ERR_FAILED;
     }
     const int cause = await(child, &signals, timeout_ms);
     const int status = end_all(child, &signals);
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    (void)sigprocmask(SIG_SETMASK, &before, nullptr);
     if (cause == 0)
         return explain(ret_detail, APM_ERR_TIMED_OUT,
                        "backup_command was stopped after %llu s, the backup_command_timeout",

@@ -15,7 +15,7 @@
 /* `name`: for the copy. FAILED, or TIMED_OUT after backup_command_timeout. The command's process
  * group has been killed when this returns. A signal that asks this program to stop ends the command
  * first, and then the program. */
-WARN_UNUSED enum apm_err copy_command_run(const struct conf *conf, const char *name,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err copy_command_run(const struct conf *conf, const char *name,
+                                            struct error_detail *ret_detail);
 
 #endif

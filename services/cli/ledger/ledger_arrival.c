@@ -11,9 +11,9 @@
 #include "services/cli/line/say.h"
 
 /* Who copies it writes at least this often. */
-#define COPY_PAUSE_S 2u
+constexpr unsigned COPY_PAUSE_S = 2;
 /* A copy that stands still for longer has ended, whatever it lacks. */
-#define COPY_PAUSE_MAX_S 20u
+constexpr unsigned COPY_PAUSE_MAX_S = 20;
 
 static void tell(struct ledger_arrival *arrival, const char *path,
                  const struct ledger_import_report *report)
@@ -126,7 +126,7 @@ static enum apm_err take(const struct conf *conf, const struct db_console_setup 
                          struct ledger_error *error)
 {
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     if (genesis_read(conf_str(conf, SETTING_genesis), &genesis, &detail) != APM_OK)
         return ledger_fail(error, APM_ERR_CONFIG, "%s", detail.text);
     const struct ledger_import plan = {.path = path, .genesis = genesis, .database = database};

@@ -25,9 +25,9 @@ struct ledger_arrival ledger_arrival_take(const struct conf *conf,
                                           const struct db_console_setup *database);
 
 /* ledger_import, which also leaves LEDGER_PROOF_NAME in the data directory. */
-WARN_UNUSED enum apm_err ledger_arrival_import(const char *data_dir,
-                                               const struct ledger_import *plan,
-                                               struct ledger_import_report *ret_report,
-                                               struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_arrival_import(const char *data_dir,
+                                                 const struct ledger_import *plan,
+                                                 struct ledger_import_report *ret_report,
+                                                 struct ledger_error *ret_error);
 
 #endif

@@ -7,7 +7,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 
-#define FAULTS_BYTES 600u
+constexpr unsigned FAULTS_BYTES = 600;
 
 struct search {
     const struct invocation *invocation;
@@ -31,7 +31,7 @@ static void ask_peer(struct search *search, const char *peer)
 {
     struct command_error error = {0};
     struct hash_text last = hash_to_text(&search->last);
-    json_t *body = NULL;
+    json_t *body = nullptr;
     json_t *args = json_pack("{s:s, s:I, s:s}", "peer", peer, "from",
                              (json_int_t)search->height + 1, "last", last.text);
     const struct request request = {"anti-entropy", "copy", args};
@@ -61,8 +61,8 @@ static void ask_each(struct search *search)
 enum apm_err ledger_copies_check(const struct invocation *invocation, uint64_t from, uint64_t to,
                                  bool *ret_is_pruned, struct command_error *ret_error)
 {
-    json_t *status = NULL;
-    const struct request request = {"anti-entropy", "status", NULL};
+    json_t *status = nullptr;
+    const struct request request = {"anti-entropy", "status", nullptr};
     enum apm_err err = ask_service(invocation, &request, &status, ret_error);
     if (err != APM_OK)
         return err;

@@ -4,10 +4,10 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-#define PAUSE_MS 100u
+constexpr unsigned PAUSE_MS = 100;
 /* A consensus that was just restarted loads its state first. */
-#define LOADING_MS 60000u
-#define COPY_MS 600000u
+constexpr unsigned LOADING_MS = 60000;
+constexpr unsigned COPY_MS = 600000;
 
 enum apm_err ledger_rebase(const struct invocation *invocation, uint64_t *ret_base,
                            struct command_error *ret_error)
@@ -16,7 +16,7 @@ enum apm_err ledger_rebase(const struct invocation *invocation, uint64_t *ret_ba
     bool has_begun = false;
 
     while (clock_mono_ms() < began_ms + (has_begun ? COPY_MS : LOADING_MS)) {
-        json_t *args = json_pack("{s:b}", "start", !has_begun), *body = NULL;
+        json_t *args = json_pack("{s:b}", "start", !has_begun), *body = nullptr;
         enum apm_err err = ask(invocation, "rebase", args, &body, ret_error);
         const bool is_over = err == APM_OK && !json_flag(body, "is_copying");
         *ret_base = json_u64(body, "base");

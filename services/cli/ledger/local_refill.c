@@ -9,11 +9,11 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-#define ASK_MS 5000u
-#define TELL_MS 30000u
-#define PAUSE_MS 100u
+constexpr unsigned ASK_MS = 5000;
+constexpr unsigned TELL_MS = 30000;
+constexpr unsigned PAUSE_MS = 100;
 /* The node may be fetching the same blocks. */
-#define RACES_MAX 100u
+constexpr unsigned RACES_MAX = 100;
 
 static void show(const struct ledger_refill *refill)
 {
@@ -28,7 +28,7 @@ static void show(const struct ledger_refill *refill)
 /* A consensus that does not hear this reads the floor within a minute, or when it starts. */
 static void tell_consensus(const struct local_refill *job)
 {
-    json_t *args = json_pack("{s:b}", "reread", 1), *answer = NULL;
+    json_t *args = json_pack("{s:b}", "reread", 1), *answer = nullptr;
     const struct question question = {.verb = "refill", .args = args, .timeout_ms = ASK_MS};
     const uint64_t until_ms = clock_mono_ms() + TELL_MS;
     struct command_error ignored = {0};
@@ -80,7 +80,7 @@ enum apm_err local_refill_run(struct local_refill *job, const char *path,
     if (err == APM_OK)
         err = ledger_refill_look(&refill, ret_error);
     job->floor_before = refill.raised->floor.height;
-    if (err == APM_OK && path != NULL)
+    if (err == APM_OK && path != nullptr)
         err = take_all(&refill, path, ret_error);
     db_console_close(&plan.console);
     job->floor = refill.raised->floor.height;

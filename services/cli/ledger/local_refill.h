@@ -22,8 +22,8 @@ struct local_refill {
 };
 
 /* Takes all that is missing from the backup or the archive at `path`, and tells a running consensus
- * of the new floor. With NULL it only looks. Fails as ledger_refill_from. */
-WARN_UNUSED enum apm_err local_refill_run(struct local_refill *job, const char *path,
-                                          struct ledger_error *ret_error);
+ * of the new floor. With nullptr it only looks. Fails as ledger_refill_from. */
+[[nodiscard]] enum apm_err local_refill_run(struct local_refill *job, const char *path,
+                                            struct ledger_error *ret_error);
 
 #endif

@@ -9,12 +9,12 @@
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/output/output_text.h"
 
-#define ASK_MS 2000u
+constexpr unsigned ASK_MS = 2000;
 /* Consensus stores a block a little after it has executed it. */
-#define STORE_MS 5000u
-#define PAUSE_MS 100u
+constexpr unsigned STORE_MS = 5000;
+constexpr unsigned PAUSE_MS = 100;
 /* A node fetches so many within seconds. */
-#define NEAR_BLOCKS 1000u
+constexpr unsigned NEAR_BLOCKS = 1000;
 
 struct position {
     bool is_loading;
@@ -48,7 +48,7 @@ static struct position ask_consensus(const struct cluster_node *node)
 {
     struct command_error ignored = {0};
     struct position position = {0};
-    json_t *status = NULL, *args = json_pack("{s:b}", "verbose", 1);
+    json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
     const struct question question = {.verb = "status", .args = args, .timeout_ms = ASK_MS};
 
     if (ask_one(node, &question, &status, &ignored) == APM_OK)
@@ -65,7 +65,7 @@ typedef enum apm_err height_query(struct ledger_scan *scan, uint64_t *ret_height
 static enum apm_err read_height(const struct db_console_setup *database, height_query *query,
                                 uint64_t *ret_height, struct command_error *error)
 {
-    struct ledger_scan *scan = NULL;
+    struct ledger_scan *scan = nullptr;
     struct ledger_error why = {0};
     enum apm_err err = ledger_scan_open(database, &scan, &why);
 

@@ -6,7 +6,7 @@
 #include "common/pure/base/quote.h"
 #include "services/cli/line/suggest.h"
 
-#define WORD_BYTES_MAX 64u
+constexpr unsigned WORD_BYTES_MAX = 64;
 
 struct parse {
     const char *words[WORDS_MAX];
@@ -37,7 +37,7 @@ bool has_value(const struct invocation *invocation, enum option option, const ch
 
 bool has_option(const struct invocation *invocation, enum option option)
 {
-    return invocation->option[option] != NULL;
+    return invocation->option[option] != nullptr;
 }
 
 static bool overrides(enum option option, const char *earlier, const char *later)
@@ -159,14 +159,14 @@ static uint32_t find_command(struct parse *parse)
 static struct suggestion option_meant(struct parse *parse, const char *name, size_t n)
 {
     bool is_known = find_command(parse) > 0;
-    return suggest_option(name, n, is_known ? parse->invocation->command->options : NULL);
+    return suggest_option(name, n, is_known ? parse->invocation->command->options : nullptr);
 }
 
 static enum parse_verdict give(struct parse *parse, enum option option, const char *value)
 {
     struct invocation *invocation = parse->invocation;
     invocation->option[option] = value;
-    if (option_table[option].argument == NULL)
+    if (option_table[option].argument == nullptr)
         return PARSE_OK;
     if (invocation->n_repeats == REPEATS_MAX)
         return bad(parse, "too many options");
@@ -181,9 +181,9 @@ static enum parse_verdict read_option(struct parse *parse, int n, char *const *a
 {
     const char *typed = argv[*i];
     bool is_long = typed[1] == '-';
-    const char *equals = is_long ? strchr(typed, '=') : NULL;
+    const char *equals = is_long ? strchr(typed, '=') : nullptr;
     size_t n_name =
-        equals != NULL ? (size_t)(equals - typed) - 2 : strlen(typed) - (is_long ? 2 : 1);
+        equals != nullptr ? (size_t)(equals - typed) - 2 : strlen(typed) - (is_long ? 2 : 1);
 
     enum option option = OPTION_END;
     if (is_long)
@@ -197,12 +197,12 @@ static enum parse_verdict read_option(struct parse *parse, int n, char *const *a
                    option_meant(parse, name, strcspn(name, "=")).text);
     }
 
-    if (option_table[option].argument == NULL) {
-        if (equals != NULL)
+    if (option_table[option].argument == nullptr) {
+        if (equals != nullptr)
             return bad(parse, "%.*s takes no value", (int)(equals - typed), typed);
         return give(parse, option, "");
     }
-    if (equals != NULL)
+    if (equals != nullptr)
         return give(parse, option, equals + 1);
     if (*i + 1 >= n)
         return bad(parse, "%s needs a value: %s %s", typed, typed, option_table[option].argument);
@@ -217,7 +217,7 @@ static const char version_option[] = "--version";
 static bool runs_program(struct parse *parse)
 {
     return find_command(parse) > 0 &&
-           strstr(parse->invocation->command->positionals, "-- ") != NULL;
+           strstr(parse->invocation->command->positionals, "-- ") != nullptr;
 }
 
 static enum parse_verdict split(struct parse *parse, int n, char *const *argv)
@@ -306,7 +306,7 @@ static enum parse_verdict check_options(struct parse *parse)
 {
     const struct invocation *invocation = parse->invocation;
     for (uint32_t i = 0; i < OPTION_END; i++) {
-        if (invocation->option[i] == NULL || invocation->command->options((enum option)i) ||
+        if (invocation->option[i] == nullptr || invocation->command->options((enum option)i) ||
             option_is_common((enum option)i))
             continue;
         char name[OPTION_NAME_BYTES];
@@ -327,9 +327,9 @@ static enum parse_verdict take_positionals(struct parse *parse, uint32_t n_words
     if (has_option(invocation, OPTION_help))
         return PARSE_OK;
     bool needs_program =
-        strstr(command->positionals, "-- ") != NULL &&
-        (invocation->program != NULL || strstr(command->positionals, "[-- ") == NULL);
-    bool has_program = invocation->program != NULL && invocation->program[0] != NULL;
+        strstr(command->positionals, "-- ") != nullptr &&
+        (invocation->program != nullptr || strstr(command->positionals, "[-- ") == nullptr);
+    bool has_program = invocation->program != nullptr && invocation->program[0] != nullptr;
     if (invocation->n_args < command->min || (needs_program && !has_program))
         return bad(parse, "\"%s\" needs %s", command->words, command->positionals);
     if (invocation->n_args > 0 && command->max == 0 && command->options(OPTION_token_file))
@@ -371,5 +371,5 @@ const struct command *command_find(const char *words)
         if (strcmp(command_table[i].words, words) == 0)
             return &command_table[i];
     }
-    return NULL;
+    return nullptr;
 }

@@ -58,10 +58,10 @@ extern const uint32_t n_commands;
 
 struct invocation {
     const struct command *command;
-    const char *option[OPTION_END]; /* the last value; "" for a switch; NULL = not given */
+    const char *option[OPTION_END]; /* the last value; "" for a switch; nullptr = not given */
     const char *args[WORDS_MAX];    /* positionals */
     uint32_t n_args;
-    char *const *program; /* what follows `--`, for a command that runs it; ends with NULL */
+    char *const *program; /* what follows `--`, for a command that runs it; ends with nullptr */
     struct {
         enum option option;
         const char *value;
@@ -97,7 +97,7 @@ struct override_warning command_find_overrides(const struct invocation *invocati
 /* Whether it does not work without the option. */
 bool command_requires(const struct command *command, enum option option);
 
-/* What the option means in this command. With NULL, what it usually means. */
+/* What the option means in this command. With nullptr, what it usually means. */
 const char *command_option_help(const struct command *command, enum option option);
 
 /* The title of the command's group. A group's commands are adjacent in command_table. */
@@ -110,7 +110,7 @@ bool command_is_main(const struct command *command);
 #define OPTION_NAME_BYTES 32u
 void option_spell(enum option option, char ret_name[OPTION_NAME_BYTES]);
 
-/* The command of exactly these words, NULL if none. */
+/* The command of exactly these words, nullptr if none. */
 const struct command *command_find(const char *words);
 
 /* One per row, in cmd_<name>.c; a missing one does not link. */

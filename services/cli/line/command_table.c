@@ -53,7 +53,7 @@ const char *command_option_help(const struct command *command, enum option optio
         const char *help;
     } rows[] = {OPTION_MEANINGS(MEANING_ROW)};
 #undef MEANING_ROW
-    for (size_t i = 0; command != NULL && i < N_ELEMENTS(rows); i++) {
+    for (size_t i = 0; command != nullptr && i < N_ELEMENTS(rows); i++) {
         if (rows[i].run == command->run && rows[i].option == option)
             return rows[i].help;
     }

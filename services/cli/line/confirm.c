@@ -13,7 +13,7 @@ static enum apm_err ask_person(const char *what, struct command_error *error)
     char answer[16] = "";
     (void)fprintf(stderr, "%s. Go on? [y/N] ", what);
     (void)fflush(stderr);
-    if (fgets(answer, sizeof(answer), stdin) != NULL && is_yes(answer))
+    if (fgets(answer, sizeof(answer), stdin) != nullptr && is_yes(answer))
         return APM_OK;
     return command_fail(error, APM_ERR_FAILED, "nothing was changed");
 }

@@ -21,7 +21,7 @@ static void note_forbidden_fields(const struct place *place, const json_t *schem
     for (size_t i = 0; i < json_array_size(required); i++) {
         const json_t *field = json_array_get(required, i);
         if (json_object_getn(json_object_get(schema, "properties"), json_string_value(field),
-                             json_string_length(field)) != NULL)
+                             json_string_length(field)) != nullptr)
             continue;
         char *quoted = json_show(field, 0);
         char *what = mem_printf("%s is required but not among the `properties`, so no value can "
@@ -39,7 +39,7 @@ static bool is_open(const json_t *schema, struct schema_slot slot)
     const json_t *other = json_object_get(schema, "additionalProperties");
     const bool is_part = strcmp(slot.keyword, "not") == 0 ||
                          strcmp(slot.keyword, "contains") == 0 ||
-                         (slot.index >= 0 && json_object_get(schema, "type") == NULL);
+                         (slot.index >= 0 && json_object_get(schema, "type") == nullptr);
 
     return !is_part && json_object_size(json_object_get(schema, "properties")) > 0 &&
            !json_is_false(other) && json_object_size(other) == 0;
@@ -50,11 +50,11 @@ static json_t *look_at(void *context, json_t *schema, struct schema_slot slot)
     const struct place *above = context;
     struct place place = {above->report,
                           mem_printf("%s%s%s%s%s", above->path, above->path[0] != 0 ? "." : "",
-                                     slot.keyword, slot.name != NULL ? "." : "",
-                                     slot.name != NULL ? slot.name : "")};
+                                     slot.keyword, slot.name != nullptr ? "." : "",
+                                     slot.name != nullptr ? slot.name : "")};
 
     if (json_is_false(json_object_get(schema, "additionalProperties")) &&
-        json_object_get(schema, "patternProperties") == NULL)
+        json_object_get(schema, "patternProperties") == nullptr)
         note_forbidden_fields(&place, schema);
     if (is_open(schema, slot))
         schema_report_note(place.report, place.path, DOUBT_OF_OPEN_SCHEMA);

@@ -19,7 +19,7 @@ const char *named_key_text(const char *value)
 {
     const char *sign = strchr(value, '=');
 
-    if (sign == NULL || strchr("=\r\n", sign[1]) != NULL || access(value, F_OK) == 0)
+    if (sign == nullptr || strchr("=\r\n", sign[1]) != nullptr || access(value, F_OK) == 0)
         return value;
     /* An OpenSSH key may have the sign in its comment, or in an option such as from="host". */
     const bool is_in_key = ssh_key_is_in(span_of(value, (size_t)(sign - value))) ||
@@ -104,7 +104,7 @@ static enum apm_err read_groups(const struct invocation *invocation, struct defi
 static enum apm_err read_choice(const char *option, const char *value,
                                 enum definition_choice *ret_choice, struct command_error *error)
 {
-    if (value == NULL)
+    if (value == nullptr)
         return APM_OK;
     if (strcmp(value, "yes") == 0 || strcmp(value, "true") == 0)
         *ret_choice = CHOICE_ALLOWED;
@@ -173,7 +173,7 @@ static void list_refusals(const char *source, json_t *refusals, struct command_e
     if (json_object_size(refusals) < 2)
         return;
     json_t *causes = json_array();
-    for (void *at = json_object_iter(refusals); at != NULL;
+    for (void *at = json_object_iter(refusals); at != nullptr;
          at = json_object_iter_next(refusals, at))
         (void)json_array_append_new(causes, json_string(json_object_iter_key(at)));
     (void)command_fail(error, error->err, "%s is refused in %zu places", source,
@@ -205,7 +205,7 @@ enum apm_err definition_flags_import(const struct invocation *invocation,
         (void)command_fail(ret_error, err, "%s", detail.text);
         list_refusals(argument.source, report.refusals, ret_error);
     }
-    for (void *at = json_object_iter(report.notes); at != NULL && err == APM_OK;
+    for (void *at = json_object_iter(report.notes); at != nullptr && err == APM_OK;
          at = json_object_iter_next(report.notes, at)) {
         (void)json_array_append(*ret_notes, json_object_iter_value(at));
         if (!say_is_json(invocation))
@@ -219,7 +219,7 @@ enum apm_err definition_flags_load(const struct invocation *invocation, const ch
                                    struct definition **ret_definition,
                                    struct command_error *ret_error)
 {
-    json_t *notes = NULL;
+    json_t *notes = nullptr;
     const enum apm_err err = definition_flags_import(
         invocation, (struct definition_argument){source, .is_lenient = true}, ret_definition,
         &notes, ret_error);

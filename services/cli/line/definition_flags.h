@@ -15,21 +15,21 @@ struct definition_flags {
 };
 
 bool definition_flags_are_given(const struct invocation *invocation);
-WARN_UNUSED enum apm_err definition_flags_read(const struct invocation *invocation,
-                                               struct definition_flags *ret_flags,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err definition_flags_read(const struct invocation *invocation,
+                                                 struct definition_flags *ret_flags,
+                                                 struct command_error *ret_error);
 
 /* definition_load with these options, but lenient (schema_translate.h). Release the result with
  * definition_free. */
-WARN_UNUSED enum apm_err definition_flags_load(const struct invocation *invocation,
-                                               const char *source,
-                                               struct definition **ret_definition,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err definition_flags_load(const struct invocation *invocation,
+                                                 const char *source,
+                                                 struct definition **ret_definition,
+                                                 struct command_error *ret_error);
 
 /* KEY of an option's value, which is KEY or NAME=KEY. */
 const char *named_key_text(const char *value);
 /* USAGE unless people can read the name beside a key. */
-WARN_UNUSED enum apm_err named_key_check(struct span name, struct command_error *ret_error);
+[[nodiscard]] enum apm_err named_key_check(struct span name, struct command_error *ret_error);
 
 struct definition_argument {
     const char *source;
@@ -37,10 +37,10 @@ struct definition_argument {
 };
 
 /* definition_flags_load, which also gives the notes as a new array. With --json it prints none. */
-WARN_UNUSED enum apm_err definition_flags_import(const struct invocation *invocation,
-                                                 struct definition_argument argument,
-                                                 struct definition **ret_definition,
-                                                 json_t **ret_notes,
-                                                 struct command_error *ret_error);
+[[nodiscard]] enum apm_err definition_flags_import(const struct invocation *invocation,
+                                                   struct definition_argument argument,
+                                                   struct definition **ret_definition,
+                                                   json_t **ret_notes,
+                                                   struct command_error *ret_error);
 
 #endif

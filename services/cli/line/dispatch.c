@@ -68,7 +68,7 @@ static int run_command(const struct invocation *invocation)
 static int run_and_warn(const struct invocation *invocation)
 {
     const struct override_warning warning = command_find_overrides(invocation);
-    const bool warns_first = !say_is_json(invocation) || invocation->program != NULL;
+    const bool warns_first = !say_is_json(invocation) || invocation->program != nullptr;
 
     if (warning.text[0] != 0 && warns_first)
         (void)fprintf(stderr, "apm2: warning: %s\n", warning.text);
@@ -83,7 +83,7 @@ static void default_to_login(struct invocation *invocation)
 {
     const char *space = getenv("APM2_LOGIN_NAMESPACE");
 
-    if (space != NULL && space[0] != 0 && invocation->command->options(OPTION_key) &&
+    if (space != nullptr && space[0] != 0 && invocation->command->options(OPTION_key) &&
         invocation->command->options(OPTION_namespace) && !has_option(invocation, OPTION_key) &&
         !has_option(invocation, OPTION_namespace))
         invocation->option[OPTION_namespace] = space;
@@ -96,7 +96,7 @@ static int run(int argc, char **argv, struct invocation *invocation)
 
     if (verdict == PARSE_GROUP)
         return help_group(invocation, message);
-    if (verdict == PARSE_BAD && strstr(message, "-----BEGIN") != NULL) /* it may be a secret */
+    if (verdict == PARSE_BAD && strstr(message, "-----BEGIN") != nullptr) /* it may be a secret */
         return say_usage(invocation, "a key's text was given in place of a file name");
     if (verdict == PARSE_BAD)
         return say_usage(invocation, "%s", message);

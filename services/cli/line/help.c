@@ -1,7 +1,7 @@
 #include "services/cli/line/help.h"
 
-#define OPTION_HELP_COLUMN 26u
-#define COMMAND_COLUMNS_MIN 20u
+constexpr unsigned OPTION_HELP_COLUMN = 26;
+constexpr unsigned COMMAND_COLUMNS_MIN = 20;
 
 void help_option_text(enum option option, char out[OPTION_TEXT_BYTES])
 {
@@ -9,8 +9,8 @@ void help_option_text(enum option option, char out[OPTION_TEXT_BYTES])
     char name[OPTION_NAME_BYTES];
 
     option_spell(option, name);
-    (void)snprintf(out, OPTION_TEXT_BYTES, "--%s%s%s", name, argument != NULL ? " " : "",
-                   argument != NULL ? argument : "");
+    (void)snprintf(out, OPTION_TEXT_BYTES, "--%s%s%s", name, argument != nullptr ? " " : "",
+                   argument != nullptr ? argument : "");
 }
 
 /* ---- lines that fit HELP_COLUMNS ---- */
@@ -66,12 +66,12 @@ static void print_paragraph(FILE *out, const char *label, size_t indent, const c
 
 /* ---- one command ---- */
 
-/* With NULL for the command, prints the options that all commands share. */
+/* With nullptr for the command, prints the options that all commands share. */
 static void print_options(FILE *out, const struct command *command)
 {
-    const option_set options = command != NULL ? command->options : option_is_common;
+    const option_set options = command != nullptr ? command->options : option_is_common;
 
-    (void)fputs(command != NULL ? "\nOptions:\n" : "\nOptions of every command:\n", out);
+    (void)fputs(command != nullptr ? "\nOptions:\n" : "\nOptions of every command:\n", out);
     for (uint32_t i = 0; i < OPTION_END; i++) {
         if (!options((enum option)i))
             continue;
@@ -92,10 +92,10 @@ static void print_usage(FILE *out, const struct command *command)
     static const char label[] = "usage: apm2", options[] = "[options]";
     struct paragraph usage = paragraph_begin(out, label, sizeof(label));
     const char *program = strstr(command->positionals, " -- ");
-    if (program == NULL)
+    if (program == nullptr)
         program = strstr(command->positionals, " [-- ");
-    size_t size =
-        program != NULL ? (size_t)(program - command->positionals) : strlen(command->positionals);
+    size_t size = program != nullptr ? (size_t)(program - command->positionals)
+                                     : strlen(command->positionals);
 
     paragraph_add(&usage, command->words, strlen(command->words));
     if (size > 0)
@@ -109,7 +109,7 @@ static void print_usage(FILE *out, const struct command *command)
     }
     if (!option_set_is_empty(command->options))
         paragraph_add(&usage, options, strlen(options));
-    if (program != NULL)
+    if (program != nullptr)
         paragraph_add(&usage, program + 1, strlen(program + 1));
     (void)fputc('\n', out);
 }
@@ -128,20 +128,20 @@ int help_print(FILE *out, const struct command *command)
     }
     if (!option_set_is_empty(command->options))
         print_options(out, command);
-    print_options(out, NULL);
+    print_options(out, nullptr);
     return 0;
 }
 
 /* ---- lists of commands ---- */
 
 struct selection {
-    const char *words; /* only commands that begin with these; NULL = any */
+    const char *words; /* only commands that begin with these; nullptr = any */
     bool is_main_only;
 };
 
 static bool is_selected(const struct selection *selection, const struct command *command)
 {
-    if (selection->words == NULL)
+    if (selection->words == nullptr)
         return !selection->is_main_only || command_is_main(command);
     size_t size = strlen(selection->words);
     return strncmp(command->words, selection->words, size) == 0 && command->words[size] == ' ';
@@ -191,7 +191,7 @@ int help_print_overview(FILE *out, bool is_all)
     (void)fputs("apm2 - use and operate an APM2 cluster\n\nusage: apm2 COMMAND [options]\n", out);
     print_commands(out, &(struct selection){.is_main_only = !is_all});
     if (is_all) {
-        print_options(out, NULL);
+        print_options(out, nullptr);
         (void)fputs("\nExit codes:\n" HELP_EXIT_CODES "\n", out);
     }
     (void)fputs("\n`apm2 help COMMAND` explains one command.\n", out);

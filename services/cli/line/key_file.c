@@ -32,9 +32,9 @@ const struct passphrase *key_file_ask(const char *path, struct passphrase *room)
     char prompt[256];
 
     if (passphrase_is_given() || !has_person() || key_file_protection(path) != KEYFILE_ENCRYPTED)
-        return NULL;
+        return nullptr;
     (void)snprintf(prompt, sizeof(prompt), "Passphrase of %s: ", path);
-    return type(prompt, false, room) ? room : NULL;
+    return type(prompt, false, room) ? room : nullptr;
 }
 
 enum keyfile_protection key_file_protection(const char *path)
@@ -42,7 +42,7 @@ enum keyfile_protection key_file_protection(const char *path)
     enum keyfile_protection protection = KEYFILE_UNKNOWN;
     struct key_content content;
 
-    if (key_source_read(path, PRIVATE_FILE_GUARDED, &content, NULL) == APM_OK)
+    if (key_source_read(path, PRIVATE_FILE_GUARDED, &content, nullptr) == APM_OK)
         protection = key_content_protection(&content);
     sodium_memzero(&content, sizeof(content));
     return protection;
@@ -51,7 +51,7 @@ enum keyfile_protection key_file_protection(const char *path)
 bool key_file_is_ssh(const char *path)
 {
     struct key_content content;
-    const bool is_ssh = key_source_read(path, PRIVATE_FILE_GUARDED, &content, NULL) == APM_OK &&
+    const bool is_ssh = key_source_read(path, PRIVATE_FILE_GUARDED, &content, nullptr) == APM_OK &&
                         key_text_is_ssh(content.text);
 
     sodium_memzero(&content, sizeof(content));
@@ -61,7 +61,7 @@ bool key_file_is_ssh(const char *path)
 struct key_use {
     enum private_file_guard guard;
     bool signs;
-    struct consent *ret_consent; /* may be NULL */
+    struct consent *ret_consent; /* may be nullptr */
 };
 
 static enum apm_err decode(const char *name, const struct key_content *content, struct key_use use,
@@ -125,7 +125,7 @@ enum apm_err key_file_read_actor(const char *path, struct sign_pair *ret_pair,
 enum apm_err key_file_read_any(const char *text, struct sign_pair *ret_pair,
                                struct error_detail *ret_detail)
 {
-    return key_file_read_grantee(text, ret_pair, NULL, ret_detail);
+    return key_file_read_grantee(text, ret_pair, nullptr, ret_detail);
 }
 
 enum apm_err key_file_read_any_t0(const char *text, struct sign_pair *ret_pair,
@@ -184,7 +184,7 @@ enum apm_err key_file_choose(const struct invocation *invocation, struct passphr
     enum apm_err err = APM_OK;
 
     if (!has_option(invocation, OPTION_encrypt)) {
-        *ret_passphrase = NULL;
+        *ret_passphrase = nullptr;
         return APM_OK;
     }
     if (passphrase_is_given() || !has_person())

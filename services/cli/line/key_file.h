@@ -12,43 +12,43 @@
 
 /* Reads a key that is to sign, from any source of key_source.h. For an OpenSSH public key the pair
  * has no secret, and sign_pair_sign asks ssh-agent. */
-WARN_UNUSED enum apm_err key_file_read(const char *path, struct sign_pair *ret_pair,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err key_file_read(const char *path, struct sign_pair *ret_pair,
+                                         struct error_detail *ret_detail);
 /* The same for an actor, whose file may also be a mounted secret. */
-WARN_UNUSED enum apm_err key_file_read_actor(const char *path, struct sign_pair *ret_pair,
-                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err key_file_read_actor(const char *path, struct sign_pair *ret_pair,
+                                               struct error_detail *ret_detail);
 
 /* Where the public half is enough: 64 hex digits, or the source of a public or a private key. Only
  * with the last is the pair's secret not zero. */
-WARN_UNUSED enum apm_err key_file_read_any(const char *text, struct sign_pair *ret_pair,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err key_file_read_any(const char *text, struct sign_pair *ret_pair,
+                                             struct error_detail *ret_detail);
 /* The same, but only its owner may be able to read a private key's file. */
-WARN_UNUSED enum apm_err key_file_read_any_t0(const char *text, struct sign_pair *ret_pair,
-                                              struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err key_file_read_any_t0(const char *text, struct sign_pair *ret_pair,
+                                                struct error_detail *ret_detail);
 /* As key_file_read_any, and a file also sets `ret_consent`. */
-WARN_UNUSED enum apm_err key_file_read_grantee(const char *text, struct sign_pair *ret_pair,
-                                               struct consent *ret_consent,
-                                               struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err key_file_read_grantee(const char *text, struct sign_pair *ret_pair,
+                                                 struct consent *ret_consent,
+                                                 struct error_detail *ret_detail);
 
 /* Both judge the content of any source, whatever a file's mode and owner are. */
 enum keyfile_protection key_file_protection(const char *path);
 bool key_file_is_ssh(const char *path);
 
-/* What was typed for this file, in `room`, which the caller wipes. NULL: nobody was asked. */
+/* What was typed for this file, in `room`, which the caller wipes. nullptr: nobody was asked. */
 const struct passphrase *key_file_ask(const char *path, struct passphrase *room);
 
 /* Does the text name a joint root? A key's file of that name keeps its meaning. */
 bool key_file_means_t0(const char *text);
 
 /* USAGE if the option names a joint root and also a key, of which only the last would count. */
-WARN_UNUSED enum apm_err key_file_check_root(const struct invocation *invocation,
-                                             enum option option, struct command_error *ret_error);
+[[nodiscard]] enum apm_err key_file_check_root(const struct invocation *invocation,
+                                               enum option option, struct command_error *ret_error);
 
 /* For keys that are to be made: with --encrypt one that is given, or typed twice. Else
- * *ret_passphrase is NULL. */
-WARN_UNUSED enum apm_err key_file_choose(const struct invocation *invocation,
-                                         struct passphrase *room,
-                                         const struct passphrase **ret_passphrase,
-                                         struct command_error *ret_error);
+ * *ret_passphrase is nullptr. */
+[[nodiscard]] enum apm_err key_file_choose(const struct invocation *invocation,
+                                           struct passphrase *room,
+                                           const struct passphrase **ret_passphrase,
+                                           struct command_error *ret_error);
 
 #endif

@@ -31,10 +31,10 @@ static struct private_file *remember(const char *name)
 
 static const struct private_file *recall(const char *name)
 {
-    for (const struct remembered *source = sources; source != NULL; source = source->next)
+    for (const struct remembered *source = sources; source != nullptr; source = source->next)
         if (strcmp(source->name, name) == 0)
             return &source->file;
-    return NULL;
+    return nullptr;
 }
 
 static void fill(struct private_file *file, const char *text)
@@ -47,9 +47,9 @@ void key_source_begin(void)
 {
     char *text = getenv(KEY_SOURCE_VARIABLE);
 
-    if (text != NULL && text[0] == 0) /* that is how a missing secret of a CI job looks */
+    if (text != nullptr && text[0] == 0) /* that is how a missing secret of a CI job looks */
         (void)fputs("apm2: warning: " KEY_SOURCE_VARIABLE " is empty, and is ignored\n", stderr);
-    if (text != NULL && text[0] != 0) {
+    if (text != nullptr && text[0] != 0) {
         fill(remember(KEY_SOURCE_VARIABLE_NAME), text);
         sodium_memzero(text, strlen(text)); /* or /proc/PID/environ would still show it */
     }
@@ -58,7 +58,7 @@ void key_source_begin(void)
 
 void key_source_end(void)
 {
-    while (sources != NULL) {
+    while (sources != nullptr) {
         struct remembered *source = sources;
         sources = source->next;
         private_file_wipe(&source->file);
@@ -69,17 +69,17 @@ void key_source_end(void)
 
 bool key_source_has_variable(void)
 {
-    return recall(KEY_SOURCE_VARIABLE_NAME) != NULL;
+    return recall(KEY_SOURCE_VARIABLE_NAME) != nullptr;
 }
 
 static bool names_stdin(const char *name)
 {
-    return name != NULL && private_file_descriptor(name) == STDIN_FILENO;
+    return name != nullptr && private_file_descriptor(name) == STDIN_FILENO;
 }
 
 static bool is_stdin_data(const char *name)
 {
-    return name != NULL && (strcmp(name, "-") == 0 || names_stdin(name));
+    return name != nullptr && (strcmp(name, "-") == 0 || names_stdin(name));
 }
 
 /* `object put NAME - --key /dev/stdin <key.pem` would publish the key. */
@@ -91,7 +91,7 @@ enum apm_err key_source_check_stdin(const struct invocation *invocation,
 
     for (uint32_t i = 0; i < invocation->n_args; i++)
         has_data |= is_stdin_data(invocation->args[i]);
-    if (!has_data || !names_stdin(key != NULL ? key : getenv("APM2_KEY")))
+    if (!has_data || !names_stdin(key != nullptr ? key : getenv("APM2_KEY")))
         return APM_OK;
     return command_fail(ret_error, APM_ERR_USAGE,
                         "standard input cannot hold both the key and the data; give the "
@@ -121,7 +121,7 @@ enum apm_err key_source_read(const char *name, enum private_file_guard guard,
 {
     const struct private_file *known = recall(name);
 
-    if (known != NULL)
+    if (known != nullptr)
         ret_content->file = *known;
     else if (strcmp(name, KEY_SOURCE_VARIABLE_NAME) == 0)
         return explain(ret_detail, APM_ERR_KEY_FILE,

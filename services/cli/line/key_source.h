@@ -23,13 +23,13 @@ void key_source_end(void);
 bool key_source_has_variable(void);
 
 /* USAGE if standard input would have to supply both the key and the command's data. */
-WARN_UNUSED enum apm_err key_source_check_stdin(const struct invocation *invocation,
-                                                struct command_error *ret_error);
+[[nodiscard]] enum apm_err key_source_check_stdin(const struct invocation *invocation,
+                                                  struct command_error *ret_error);
 
 /* `guard` applies to a regular file that holds a private key. The caller wipes the content. */
-WARN_UNUSED enum apm_err key_source_read(const char *name, enum private_file_guard guard,
-                                         struct key_content *ret_content,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err key_source_read(const char *name, enum private_file_guard guard,
+                                           struct key_content *ret_content,
+                                           struct error_detail *ret_detail);
 
 /* What a message calls the source. */
 const char *key_source_label(const char *name);

@@ -21,7 +21,7 @@ enum apm_err parse_u64(const struct invocation *invocation, enum option option,
 {
     const char *text = invocation->option[option];
     uint64_t value = 0;
-    if (text == NULL)
+    if (text == nullptr)
         return APM_OK;
     if (!quantity_read(text, no_units, &value) || value < bounds.min || value > bounds.max) {
         char want[96];
@@ -37,18 +37,18 @@ enum apm_err parse_ms(const struct invocation *invocation, enum option option, u
                       struct command_error *ret_error)
 {
     const char *text = invocation->option[option];
-    if (text == NULL || quantity_read(text, duration_units, ret_ms))
+    if (text == nullptr || quantity_read(text, duration_units, ret_ms))
         return APM_OK;
     const char *flaw = quantity_flaw(text, duration_units);
     char want[160];
     (void)snprintf(want, sizeof(want), "a time like " QUANTITY_DURATION_FORMS "%s%s",
-                   flaw != NULL ? ": " : "", flaw != NULL ? flaw : "");
+                   flaw != nullptr ? ": " : "", flaw != nullptr ? flaw : "");
     return bad_value(invocation, option, want, ret_error);
 }
 
 enum apm_err parse_check_lease_ttl(uint64_t ttl_ms, struct command_error *ret_error)
 {
-    _Static_assert(EVENT_TTL_MAX_MS == 365ull * 24 * 60 * 60 * 1000, "the message names the limit");
+    static_assert(EVENT_TTL_MAX_MS == 365ull * 24 * 60 * 60 * 1000, "the message names the limit");
 
     if (ttl_ms > 0 && ttl_ms <= EVENT_TTL_MAX_MS)
         return APM_OK;
@@ -116,7 +116,7 @@ void warn_of_star_in_prefix(const char *prefix)
 {
     const char *star = strchr(prefix, '*');
 
-    if (star == NULL)
+    if (star == nullptr)
         return;
     (void)fprintf(stderr,
                   "apm2: warning: --prefix is not a pattern, so its * matches only a star; ");
@@ -131,7 +131,7 @@ const char *parse_prefix(const struct invocation *invocation)
 {
     const char *prefix = invocation->option[OPTION_prefix];
 
-    if (prefix != NULL)
+    if (prefix != nullptr)
         warn_of_star_in_prefix(prefix);
     return prefix;
 }

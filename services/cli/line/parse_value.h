@@ -13,38 +13,39 @@ struct bounds {
 };
 
 /* *ret_value keeps its default when the option was not given. */
-WARN_UNUSED enum apm_err parse_u64(const struct invocation *invocation, enum option option,
-                                   struct bounds bounds, uint64_t *ret_value,
-                                   struct command_error *ret_error);
+[[nodiscard]] enum apm_err parse_u64(const struct invocation *invocation, enum option option,
+                                     struct bounds bounds, uint64_t *ret_value,
+                                     struct command_error *ret_error);
 
 /* A duration as common/pure/base/quantity.h reads it: "500ms", "1h30m". */
-WARN_UNUSED enum apm_err parse_ms(const struct invocation *invocation, enum option option,
-                                  uint64_t *ret_ms, struct command_error *ret_error);
+[[nodiscard]] enum apm_err parse_ms(const struct invocation *invocation, enum option option,
+                                    uint64_t *ret_ms, struct command_error *ret_error);
 
 /* BAD_INPUT, in the terms of --ttl, for a duration that no lease can have. */
-WARN_UNUSED enum apm_err parse_check_lease_ttl(uint64_t ttl_ms, struct command_error *ret_error);
+[[nodiscard]] enum apm_err parse_check_lease_ttl(uint64_t ttl_ms, struct command_error *ret_error);
 
 /* An id of 64 hex digits as typed, in its one spelling. `label` names it in the error. */
-WARN_UNUSED enum apm_err parse_hash(const char *text, const char *label,
-                                    struct hash_text *ret_digits, struct command_error *ret_error);
+[[nodiscard]] enum apm_err parse_hash(const char *text, const char *label,
+                                      struct hash_text *ret_digits,
+                                      struct command_error *ret_error);
 
 /* USAGE if a name on the line is not UTF-8. jansson would drop it from a request, so that a
  * capability would lose its prefix. Paths may be any bytes. */
-WARN_UNUSED enum apm_err parse_check_names(const struct invocation *invocation,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err parse_check_names(const struct invocation *invocation,
+                                             struct command_error *ret_error);
 
-/* --prefix, or NULL. A star is legal in the name of a resource, so it only draws a warning. */
+/* --prefix, or nullptr. A star is legal in the name of a resource, so it only draws a warning. */
 const char *parse_prefix(const struct invocation *invocation);
 void warn_of_star_in_prefix(const char *prefix);
 
 /* --timeout, else `default_ms`; a malformed one is a usage error. */
-WARN_UNUSED enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,
-                                       uint64_t *ret_ms, struct command_error *ret_error);
+[[nodiscard]] enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,
+                                         uint64_t *ret_ms, struct command_error *ret_error);
 
 /* Whether the assignment is about the room, whatever follows its "=". */
 bool parse_names_room(const char *assignment);
 /* Reads "room=1.5GiB", and rounds it up to whole MiB. */
-WARN_UNUSED enum apm_err parse_room(const char *assignment, uint32_t *ret_mib,
-                                    struct command_error *ret_error);
+[[nodiscard]] enum apm_err parse_room(const char *assignment, uint32_t *ret_mib,
+                                      struct command_error *ret_error);
 
 #endif

@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define ANSWER_BYTES 512u
+constexpr unsigned ANSWER_BYTES = 512;
 
 static const char *ask_person(const struct question_text *question, char answer[ANSWER_BYTES])
 {
     (void)fprintf(stderr, "%s [%s]: ", question->what, question->fallback);
     (void)fflush(stderr);
-    if (fgets(answer, ANSWER_BYTES, stdin) == NULL)
+    if (fgets(answer, ANSWER_BYTES, stdin) == nullptr)
         answer[0] = 0;
     answer[strcspn(answer, "\n")] = 0;
     return answer[0] != 0 ? answer : question->fallback;
@@ -22,10 +22,10 @@ enum apm_err question_ask(const struct invocation *invocation, const struct ques
     const char *value = invocation->option[question->option];
     char answer[ANSWER_BYTES];
 
-    if (value == NULL && !say_is_json(invocation) && isatty(STDIN_FILENO) == 1 &&
+    if (value == nullptr && !say_is_json(invocation) && isatty(STDIN_FILENO) == 1 &&
         isatty(STDERR_FILENO) == 1)
         value = ask_person(question, answer);
-    if (value == NULL)
+    if (value == nullptr)
         return command_fail(ret_error, APM_ERR_USAGE, "--%s is missing: %s", name, question->what);
     if (value[0] == 0 || strlen(value) >= capacity)
         return command_fail(ret_error, APM_ERR_USAGE, "--%s: between 1 and %zu characters", name,

@@ -13,8 +13,8 @@ struct question_text {
 };
 
 /* USAGE when the option is missing and there is nobody to ask, or the value is too long. */
-WARN_UNUSED enum apm_err question_ask(const struct invocation *invocation,
-                                      const struct question_text *question, char *ret_text,
-                                      size_t capacity, struct command_error *ret_error);
+[[nodiscard]] enum apm_err question_ask(const struct invocation *invocation,
+                                        const struct question_text *question, char *ret_text,
+                                        size_t capacity, struct command_error *ret_error);
 
 #endif

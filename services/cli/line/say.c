@@ -40,9 +40,9 @@ bool say_is_json(const struct invocation *invocation)
 bool say_has_colour(const struct invocation *invocation)
 {
     const char *no_color = getenv("NO_COLOR"), *term = getenv("TERM");
-    if (has_option(invocation, OPTION_no_color) || (no_color != NULL && no_color[0] != 0))
+    if (has_option(invocation, OPTION_no_color) || (no_color != nullptr && no_color[0] != 0))
         return false;
-    if (term == NULL || strcmp(term, "dumb") == 0)
+    if (term == nullptr || strcmp(term, "dumb") == 0)
         return false;
     return isatty(STDOUT_FILENO) == 1;
 }
@@ -50,7 +50,7 @@ bool say_has_colour(const struct invocation *invocation)
 bool say_has_progress(void)
 {
     const char *term = getenv("TERM");
-    return isatty(STDERR_FILENO) == 1 && term != NULL && strcmp(term, "dumb") != 0;
+    return isatty(STDERR_FILENO) == 1 && term != nullptr && strcmp(term, "dumb") != 0;
 }
 
 static void say_json(const struct invocation *invocation, const struct command_error *error)
@@ -58,7 +58,7 @@ static void say_json(const struct invocation *invocation, const struct command_e
     const struct override_warning warning = command_find_overrides(invocation);
     json_t *object =
         json_pack("{s:s, s:s}", "code", apm_err_name(error->err), "message", error->message);
-    if (object == NULL)
+    if (object == nullptr)
         return;
     if (error->hint[0] != 0)
         (void)json_object_set_new(object, "hint", json_string(error->hint));
@@ -107,7 +107,7 @@ static void quote_word(const char *word, struct next_command *ret_quoted)
     char *out = ret_quoted->text;
     const char *end = out + sizeof(ret_quoted->text) - sizeof("'\\''") - 1;
 
-    if (strpbrk(word, " '\"\\$&;|<>()*?[]{}#!~`%") == NULL) {
+    if (strpbrk(word, " '\"\\$&;|<>()*?[]{}#!~`%") == nullptr) {
         (void)snprintf(out, sizeof(ret_quoted->text), "%s", word);
         return;
     }
@@ -145,9 +145,9 @@ static bool is_about_cluster(const char *line, const char *at)
 static const char *node_named(const struct invocation *invocation, const char *command)
 {
     const char *node = invocation->option[OPTION_node];
-    bool is_needed =
-        node != NULL && strstr(command, "--node") == NULL && strstr(command, "apm2 dev ") == NULL;
-    return is_needed ? node : NULL;
+    bool is_needed = node != nullptr && strstr(command, "--node") == nullptr &&
+                     strstr(command, "apm2 dev ") == nullptr;
+    return is_needed ? node : nullptr;
 }
 
 struct namespace_flag namespace_flag(const struct invocation *invocation)
@@ -155,7 +155,7 @@ struct namespace_flag namespace_flag(const struct invocation *invocation)
     const char *space = invocation->option[OPTION_namespace];
     struct namespace_flag flag = {""};
 
-    if (space != NULL)
+    if (space != nullptr)
         (void)snprintf(flag.text, sizeof(flag.text), " --namespace %.64s", space);
     return flag;
 }
@@ -164,20 +164,20 @@ struct next_command say_next(const struct invocation *invocation, const char *co
 {
     struct next_command next, quoted;
     const char *dir = invocation->option[OPTION_dir];
-    const char *cluster = dir != NULL ? dir : invocation->option[OPTION_cluster];
+    const char *cluster = dir != nullptr ? dir : invocation->option[OPTION_cluster];
 
     (void)snprintf(next.text, sizeof(next.text), "%s", command);
     const char *node = node_named(invocation, command);
-    if ((cluster == NULL && node == NULL) || strstr(command, "--dir") != NULL)
+    if ((cluster == nullptr && node == nullptr) || strstr(command, "--dir") != nullptr)
         return next;
-    quote_word(cluster != NULL ? cluster : "", &quoted);
+    quote_word(cluster != nullptr ? cluster : "", &quoted);
     size_t used = 0;
     for (const char *at = command; *at != 0 && used + 1 < sizeof(next.text);) {
         bool is_named = is_about_cluster(command, at);
         int n = is_named ? snprintf(next.text + used, sizeof(next.text) - used, "apm2 %s%s%s%s%s%s",
-                                    cluster != NULL ? "--cluster " : "", quoted.text,
-                                    cluster != NULL ? " " : "", node != NULL ? "--node " : "",
-                                    node != NULL ? node : "", node != NULL ? " " : "")
+                                    cluster != nullptr ? "--cluster " : "", quoted.text,
+                                    cluster != nullptr ? " " : "", node != nullptr ? "--node " : "",
+                                    node != nullptr ? node : "", node != nullptr ? " " : "")
                          : snprintf(next.text + used, sizeof(next.text) - used, "%c", *at);
         used += (size_t)n;
         at += is_named ? 5 : 1;
@@ -189,7 +189,7 @@ struct next_command say_next(const struct invocation *invocation, const char *co
 static bool is_about_line(const struct invocation *invocation, enum apm_err err)
 {
     bool makes_genesis =
-        invocation->command != NULL && invocation->command->options(OPTION_parameter);
+        invocation->command != nullptr && invocation->command->options(OPTION_parameter);
 
     return err == APM_ERR_USAGE || err == APM_ERR_BAD_INPUT ||
            (err == APM_ERR_GENESIS && makes_genesis);
@@ -202,7 +202,7 @@ static void keep_namespace(const struct invocation *invocation, struct command_e
     const struct command_error old = *error;
     const char *program = strstr(old.hint, "apm2 ");
 
-    if (program == NULL || strstr(old.hint, "--namespace") != NULL)
+    if (program == nullptr || strstr(old.hint, "--namespace") != nullptr)
         return;
     const char *words = program + 5;
     for (uint32_t i = 0; i < n_commands; i++) {
@@ -221,8 +221,8 @@ int say_error(const struct invocation *invocation, const struct command_error *e
         return 0;
     struct command_error said = *error;
     if (is_about_line(invocation, said.err) && said.hint[0] == 0)
-        command_hint(&said, "apm2 help%s%s", invocation->command != NULL ? " " : "",
-                     invocation->command != NULL ? invocation->command->words : "");
+        command_hint(&said, "apm2 help%s%s", invocation->command != nullptr ? " " : "",
+                     invocation->command != nullptr ? invocation->command->words : "");
     if (said.hint[0] == 0)
         command_hint(&said, "%s", usual_hint(said.err));
     keep_namespace(invocation, &said);

@@ -14,14 +14,14 @@
 /* The remedy for PROGRAM_TOO_OLD. */
 #define SAY_INSTALL_NEWER "install the newer version of APM2"
 
-/* What went wrong, and what to type or look at next (NULL = nothing to add). */
+/* What went wrong, and what to type or look at next (nullptr = nothing to add). */
 struct command_error {
     enum apm_err err;
     enum refusal_kind refusal; /* what the message means, if it is a node's */
     char message[1024];
     char hint[512];
     struct json_t
-        *causes; /* an array of lines that follow the message, or NULL; say_error frees it */
+        *causes; /* an array of lines that follow the message, or nullptr; say_error frees it */
 };
 
 /* Fills an error and returns its err. Later calls replace earlier ones. */

@@ -29,7 +29,7 @@ static enum apm_err try_passphrase(const char *path, const struct passphrase *ty
     if (err == APM_OK)
         err = key_content_open(path, &content, typed, &sign, ret_detail);
     sodium_memzero(&content, sizeof(content));
-    if (err != APM_OK && keyfile_open_curve(path, typed, &curve, NULL) == APM_OK)
+    if (err != APM_OK && keyfile_open_curve(path, typed, &curve, nullptr) == APM_OK)
         err = APM_OK;
     sign_pair_wipe(&sign);
     curve_pair_wipe(&curve);
@@ -43,7 +43,7 @@ static enum apm_err inherit(const char *old, struct passphrase *room, struct com
     const struct passphrase *typed = key_file_ask(old, room);
     enum apm_err err = try_passphrase(old, typed, &detail);
 
-    if (err == APM_OK && typed == NULL)
+    if (err == APM_OK && typed == nullptr)
         err = passphrase_read(room, &detail);
     if (err == APM_OK)
         return APM_OK;
@@ -62,7 +62,7 @@ static void say_encrypted(const char *path)
 
 /* ---- an actor's key ---- */
 
-/* `passphrase` protects the new key; NULL: the file is created plain, or stays as it is. */
+/* `passphrase` protects the new key; nullptr: the file is created plain, or stays as it is. */
 static enum apm_err have_key(const char *output, const struct passphrase *passphrase,
                              struct sign_pair *ret_pair, struct error_detail *ret_detail)
 {
@@ -70,13 +70,13 @@ static enum apm_err have_key(const char *output, const struct passphrase *passph
 
     if (access(output, F_OK) != 0 && key_file_protection(output) == KEYFILE_UNKNOWN &&
         !key_file_is_ssh(output))
-        err = key_new(output, passphrase, NULL, ret_detail);
-    else if (passphrase != NULL)
+        err = key_new(output, passphrase, nullptr, ret_detail);
+    else if (passphrase != nullptr)
         err = keyfile_encrypt(output, passphrase, ret_detail);
     if (err != APM_OK)
         return err;
-    return passphrase != NULL ? keyfile_open_sign(output, passphrase, ret_pair, ret_detail)
-                              : key_file_read_actor(output, ret_pair, ret_detail);
+    return passphrase != nullptr ? keyfile_open_sign(output, passphrase, ret_pair, ret_detail)
+                                 : key_file_read_actor(output, ret_pair, ret_detail);
 }
 
 enum apm_err successor_key_of_actor(const struct invocation *invocation, const char *old,
@@ -86,7 +86,7 @@ enum apm_err successor_key_of_actor(const struct invocation *invocation, const c
     const enum keyfile_protection before = key_file_protection(old);
     const enum keyfile_protection found = key_file_protection(output);
     const bool is_protected = found == KEYFILE_ENCRYPTED || key_file_is_ssh(output);
-    const struct passphrase *passphrase = NULL;
+    const struct passphrase *passphrase = nullptr;
     struct error_detail detail = {""};
     struct passphrase room = {""};
     enum apm_err err = APM_OK;
@@ -95,7 +95,7 @@ enum apm_err successor_key_of_actor(const struct invocation *invocation, const c
         return command_fail(ret_error, APM_ERR_USAGE, "give --encrypt or --plain, not both");
     if (!is_protected)
         err = key_file_choose(invocation, &room, &passphrase, ret_error);
-    bool inherits = before == KEYFILE_ENCRYPTED && !is_protected && passphrase == NULL &&
+    bool inherits = before == KEYFILE_ENCRYPTED && !is_protected && passphrase == nullptr &&
                     !has_option(invocation, OPTION_plain);
     if (err == APM_OK && inherits) {
         err = inherit(old, &room, ret_error);
@@ -134,7 +134,7 @@ static enum apm_err encrypt_like(const char *old, const char *from, struct passp
 /* The node opens all its keys with the one passphrase that its service is given. */
 static void warn_of_other_passphrase(const char *old, const struct passphrase *typed)
 {
-    if (try_passphrase(old, typed, NULL) != APM_OK)
+    if (try_passphrase(old, typed, nullptr) != APM_OK)
         (void)fprintf(stderr,
                       "warning: the passphrase of the new keys does not open %s. Give the node's "
                       "services the new passphrase when the change takes effect\n",

@@ -12,16 +12,16 @@
 
 /* Creates an actor's next key in `output`, or reads it if the file exists. `old` names the key that
  * it replaces, as key_file_read_any takes it. With --encrypt the passphrase is a new one. */
-WARN_UNUSED enum apm_err successor_key_of_actor(const struct invocation *invocation,
-                                                const char *old, const char *output,
-                                                struct sign_pair *ret_pair,
-                                                struct command_error *ret_error);
+[[nodiscard]] enum apm_err successor_key_of_actor(const struct invocation *invocation,
+                                                  const char *old, const char *output,
+                                                  struct sign_pair *ret_pair,
+                                                  struct command_error *ret_error);
 
 /* As keygen_stage, for the node whose key file is `own`. If the node's keys are encrypted, the
  * files of `from` are encrypted first. */
-WARN_UNUSED enum apm_err successor_key_stage(const struct invocation *invocation, const char *from,
-                                             const char *own, bool has_signer,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err successor_key_stage(const struct invocation *invocation,
+                                               const char *from, const char *own, bool has_signer,
+                                               struct command_error *ret_error);
 
 /* Warns if the file holds a private key that is not encrypted. `role` is as in "T0 key". */
 void successor_key_warn(const struct invocation *invocation, const char *path, const char *role);

@@ -4,21 +4,22 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define WORD_BYTES_MAX 64u
-#define GUESSES_MAX 3u
-#define GUESSES_LISTED_MAX 32u
+constexpr unsigned WORD_BYTES_MAX = 64;
+constexpr unsigned GUESSES_MAX = 3;
+constexpr unsigned GUESSES_LISTED_MAX = 32;
 
 /* The cost of a guess is the number of typing mistakes that it assumes, plus these. */
-#define COST_SWAPPED 1u      /* "list lease" */
-#define COST_WORD_OMITTED 3u /* "verify-chain" without "ledger" */
-#define COST_WORD_UNKNOWN 4u /* "lease acquire": more than any misspelling of one word */
+constexpr unsigned COST_SWAPPED = 1;      /* "list lease" */
+constexpr unsigned COST_WORD_OMITTED = 3; /* "verify-chain" without "ledger" */
+constexpr unsigned COST_WORD_UNKNOWN =
+    4; /* "lease acquire": more than any misspelling of one word */
 #define COST_UNLIKE UINT32_MAX
 
 /* Is `typed` the beginning of the word or of one of its parts, as "verify" of "verify-chain"? */
 static bool abbreviates(const char *typed, const char *word)
 {
     const char *at = strstr(word, typed);
-    return strlen(typed) >= 3 && at != NULL && (at == word || at[-1] == '-');
+    return strlen(typed) >= 3 && at != nullptr && (at == word || at[-1] == '-');
 }
 
 static uint32_t word_cost(struct span typed, struct span word)
@@ -58,7 +59,7 @@ struct suggestion suggest_option(const char *name, size_t size, option_set allow
         char known[OPTION_NAME_BYTES];
         option_spell((enum option)i, known);
         uint32_t cost = word_cost(span_of(name, size), span_of(known, strlen(known)));
-        if ((allowed == NULL || allowed((enum option)i) || option_is_common((enum option)i)) &&
+        if ((allowed == nullptr || allowed((enum option)i) || option_is_common((enum option)i)) &&
             cost < best_cost) {
             best_cost = cost;
             (void)snprintf(best.text, sizeof(best.text), "; did you mean --%s?", known);

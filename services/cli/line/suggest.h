@@ -19,7 +19,7 @@ struct suggestion {
 struct suggestion suggest_command(const char *const *typed, uint32_t n, uint32_t *ret_n_quoted);
 
 /* For the first `size` bytes of `name`, an option without its dashes. The common options are always
- * allowed, and with NULL all are. */
+ * allowed, and with nullptr all are. */
 struct suggestion suggest_option(const char *name, size_t size, option_set allowed);
 
 #endif

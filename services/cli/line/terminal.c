@@ -110,8 +110,8 @@ static FILE *guard_stream(FILE *stream, int fd)
     guard->fd = fd;
     buf_init(&guard->rest, SIZE_MAX / 8);
     FILE *guarded = fopencookie(guard, "w", (cookie_io_functions_t){.write = write_guarded});
-    MUST(guarded != NULL);
-    (void)setvbuf(guarded, NULL, fd == STDERR_FILENO ? _IONBF : _IOLBF, BUFSIZ);
+    MUST(guarded != nullptr);
+    (void)setvbuf(guarded, nullptr, fd == STDERR_FILENO ? _IONBF : _IOLBF, BUFSIZ);
     return guarded;
 }
 

@@ -18,7 +18,7 @@ void terminal_guard(void);
 
 /* After the last output. False: not all of stdout could be written, as on a full disk; the errno,
  * or 0 if it was lost. */
-WARN_UNUSED bool terminal_end(int *ret_errno);
+[[nodiscard]] bool terminal_end(int *ret_errno);
 
 /* Pure. Appends what of `text` a terminal may have. Returns how much of it was judged: the rest
  * is the beginning of a character, to be passed again with what follows. */

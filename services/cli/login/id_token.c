@@ -25,7 +25,7 @@ static const char *variable(const char *name)
 {
     const char *value = getenv(name);
 
-    return value != NULL && value[0] != 0 ? value : NULL;
+    return value != nullptr && value[0] != 0 ? value : nullptr;
 }
 
 /* The form is checked so that another secret, named by mistake, is sent nowhere. */
@@ -43,7 +43,7 @@ static enum apm_err take(const char *text, const char *source, char **ret_token,
                             "%s gives an HTTP header; give the token alone, without \"Bearer\"",
                             source);
     for (; text[size] != 0 &&
-           (isalnum((unsigned char)text[size]) || strchr("-_.", text[size]) != NULL);
+           (isalnum((unsigned char)text[size]) || strchr("-_.", text[size]) != nullptr);
          size++)
         n_dots += text[size] == '.';
     if (n_dots != 2 || size > TOKEN_BYTES_MAX || text[size + strspn(text + size, BLANKS)] != 0)
@@ -93,7 +93,7 @@ static enum apm_err ask_github(const char *endpoint, const struct id_token_need 
     bool is_untrusted = false;
 
     buf_init(&url, MIB);
-    buf_printf(&url, "%s%caudience=", endpoint, strchr(endpoint, '?') != NULL ? '&' : '?');
+    buf_printf(&url, "%s%caudience=", endpoint, strchr(endpoint, '?') != nullptr ? '&' : '?');
     for (const unsigned char *at = (const unsigned char *)need->audience; *at != 0; at++)
         buf_printf(&url, isalnum(*at) ? "%c" : "%%%02X", *at);
     const struct fetch_request request = {.url = buf_str(&url),
@@ -107,7 +107,7 @@ static enum apm_err ask_github(const char *endpoint, const struct id_token_need 
                                     : err == APM_ERR_UNREACHABLE && !is_untrusted;
     if (err != APM_OK)
         return command_fail(error, err, "cannot get a token from GitHub Actions: %s", detail.text);
-    json_t *answer = json_loads(buf_str(&body), 0, NULL);
+    json_t *answer = json_loads(buf_str(&body), 0, nullptr);
     if (status == 200) {
         err = take(json_text(answer, "value"), "GitHub Actions", ret_token, error);
     } else {
@@ -130,7 +130,7 @@ enum apm_err id_token_caller(const struct invocation *invocation, const char **r
     const bool is_option = has_option(invocation, OPTION_caller);
     const char *name = is_option ? invocation->option[OPTION_caller] : variable("APM2_CALLER");
 
-    if (name != NULL && !caller_name_is_valid(name))
+    if (name != nullptr && !caller_name_is_valid(name))
         return command_fail(ret_error, APM_ERR_USAGE,
                             "%s: a caller's name has 1 to %u letters, digits, - and _",
                             is_option ? "--caller" : "APM2_CALLER", CALLER_NAME_MAX);
@@ -143,7 +143,7 @@ bool id_token_can_be_found_again(const struct invocation *invocation)
     const char *path = invocation->option[OPTION_token_file];
     struct stat status;
 
-    return path == NULL ||
+    return path == nullptr ||
            (strcmp(path, "-") != 0 && (stat(path, &status) != 0 || S_ISREG(status.st_mode)));
 }
 
@@ -157,9 +157,9 @@ enum apm_err id_token_find(const struct id_token_need *need, char **ret_token, b
     *ret_is_passing = false;
     if (has_option(invocation, OPTION_token_file))
         return read_named_file(invocation->option[OPTION_token_file], ret_token, ret_error);
-    if (given != NULL)
+    if (given != nullptr)
         return take(given, ID_TOKEN_VARIABLE, ret_token, ret_error);
-    if (github != NULL && need->audience != NULL)
+    if (github != nullptr && need->audience != nullptr)
         return ask_github(github, need, ret_token, ret_is_passing, ret_error);
     if (access(POD_TOKEN_FILE, F_OK) == 0)
         return read_file(POD_TOKEN_FILE, POD_TOKEN_FILE, ret_token, ret_error);

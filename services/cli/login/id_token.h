@@ -8,20 +8,20 @@
 
 #define ID_TOKEN_VARIABLE "APM2_ID_TOKEN"
 
-/* From --caller or APM2_CALLER. NULL: neither is given. USAGE: no caller can have that name. */
-WARN_UNUSED enum apm_err id_token_caller(const struct invocation *invocation, const char **ret_name,
-                                         struct command_error *ret_error);
+/* From --caller or APM2_CALLER. nullptr: neither is given. USAGE: no caller can have that name. */
+[[nodiscard]] enum apm_err id_token_caller(const struct invocation *invocation,
+                                           const char **ret_name, struct command_error *ret_error);
 
 struct id_token_need {
     const struct invocation *invocation;
-    const char *audience; /* for a platform that mints tokens on request; NULL: none is asked */
+    const char *audience; /* for a platform that mints tokens on request; nullptr: none is asked */
     uint64_t timeout_ms;
 };
 
 /* Makes one attempt. Free the result with free(). No error message contains a token. With
  * `*ret_is_passing`, another attempt may succeed. */
-WARN_UNUSED enum apm_err id_token_find(const struct id_token_need *need, char **ret_token,
-                                       bool *ret_is_passing, struct command_error *ret_error);
+[[nodiscard]] enum apm_err id_token_find(const struct id_token_need *need, char **ret_token,
+                                         bool *ret_is_passing, struct command_error *ret_error);
 /* False for standard input and pipes, which give their token only once. */
 bool id_token_can_be_found_again(const struct invocation *invocation);
 

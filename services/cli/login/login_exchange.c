@@ -22,7 +22,7 @@
 /* One attempt at one gateway. It has a key of its own, so a lost answer leaves only a login that
  * nobody can use. */
 struct attempt {
-    json_t *(*run)(struct attempt *attempt); /* NULL as its result: it has failed */
+    json_t *(*run)(struct attempt *attempt); /* nullptr as its result: it has failed */
     struct login_wish *wish;
     const struct login_folder *folder; /* for a new login */
     const json_t *login;               /* for an extension */
@@ -48,7 +48,7 @@ static void hint_at_token(const struct attempt *attempt)
 
     (void)jwt_read(span_of_text(attempt->wish->token), clock_wall_ms(), &jwt);
     const json_t *audience = json_object_get(jwt.claims, "aud");
-    char *shown = json_show(audience != NULL ? audience : json_null(), 0);
+    char *shown = json_show(audience != nullptr ? audience : json_null(), 0);
     command_hint(attempt->error,
                  "on the gateway's host, see its log or `apm2 gateway match`; the token is for the "
                  "audience %.200s, which --audience sets in GitHub Actions",
@@ -63,12 +63,13 @@ static void explain_refusal(const struct attempt *attempt, unsigned status, cons
                              : login_status_is_passing(status) ? APM_ERR_UNREACHABLE
                                                                : APM_ERR_REJECTED;
 
-    if (err == APM_ERR_UNREACHABLE && json_object_get(body, "message") == NULL) {
+    if (err == APM_ERR_UNREACHABLE && json_object_get(body, "message") == nullptr) {
         (void)command_fail(attempt->error, err, "%s is not available: status %u", attempt->url,
                            status);
         return;
     }
-    if ((status == 404 && attempt->login == NULL) || json_object_get(body, "message") == NULL) {
+    if ((status == 404 && attempt->login == nullptr) ||
+        json_object_get(body, "message") == nullptr) {
         (void)command_fail(attempt->error, err, "%s offers no login: status %u", attempt->url,
                            status);
         command_hint(attempt->error,
@@ -88,22 +89,22 @@ static void explain_refusal(const struct attempt *attempt, unsigned status, cons
                      "wait until other logins have ended, or have the quota raised");
 }
 
-/* Consumes `input`, which is NULL for a GET. NULL: it has failed. */
+/* Consumes `input`, which is nullptr for a GET. nullptr: it has failed. */
 static json_t *ask(struct attempt *attempt, const char *route, json_t *input)
 {
     const struct login_wish *wish = attempt->wish;
     const char *caller =
-        attempt->login != NULL ? json_text(attempt->login, "caller") : wish->caller;
+        attempt->login != nullptr ? json_text(attempt->login, "caller") : wish->caller;
     const uint64_t left_ms = max_u64(1, minus_u64(attempt->deadline_ms, clock_mono_ms()));
     char *url = mem_printf("%s/v1/%s", attempt->url, route),
          *text = json_dumps(input, JSON_COMPACT),
-         *bearer = caller != NULL ? mem_printf("%s:%s", caller, wish->token) : NULL;
+         *bearer = caller != nullptr ? mem_printf("%s:%s", caller, wish->token) : nullptr;
     const struct fetch_request request = {
         .url = url,
         .body = text,
-        .bearer = bearer != NULL ? bearer : wish->token,
+        .bearer = bearer != nullptr ? bearer : wish->token,
         .authority = wish->authority,
-        .timeout_ms = input != NULL ? left_ms : login_patience_ms(wish->timeout_ms, left_ms),
+        .timeout_ms = input != nullptr ? left_ms : login_patience_ms(wish->timeout_ms, left_ms),
         .bytes_max = LARGE_JSON_BYTES_MAX,
         .ret_is_untrusted = &attempt->is_untrusted};
     struct error_detail detail = {""};
@@ -121,15 +122,15 @@ static json_t *ask(struct attempt *attempt, const char *route, json_t *input)
                      attempt->is_untrusted
                          ? "name the gateway's authority with --cacert or SSL_CERT_FILE"
                          : "check the gateway's URL");
-        return NULL;
+        return nullptr;
     }
-    json_t *answer = json_loads(buf_str(&body), 0, NULL);
+    json_t *answer = json_loads(buf_str(&body), 0, nullptr);
     buf_release(&body);
     if (status == 200 && json_is_string(json_object_get(answer, "identity")))
         return answer;
     explain_refusal(attempt, status, answer);
     json_decref(answer);
-    return NULL;
+    return nullptr;
 }
 
 static enum apm_err keep_cluster(const struct attempt *attempt, const json_t *terms,
@@ -138,8 +139,8 @@ static enum apm_err keep_cluster(const struct attempt *attempt, const json_t *te
     const struct login_folder *folder = attempt->folder;
     const struct known_members *known = attempt->wish->known;
 
-    if (known == NULL) {
-        if (json_object_get(terms, "validators") != NULL &&
+    if (known == nullptr) {
+        if (json_object_get(terms, "validators") != nullptr &&
             login_folder_write(folder->validators, json_text(terms, "validators"),
                                attempt->error) != APM_OK)
             return attempt->error->err;
@@ -179,20 +180,21 @@ static json_t *enrol_new_key(struct attempt *attempt, const json_t *terms,
 
     sign_pair_new(&pair);
     login_consent_statement(consent, statement);
-    MUST(crypto_sign_detached(signature.b, NULL, statement, sizeof(statement), pair.secret) == 0);
+    MUST(crypto_sign_detached(signature.b, nullptr, statement, sizeof(statement), pair.secret) ==
+         0);
     json_t *key = json_of_hex(pair.public_key.b, sizeof(pair.public_key.b));
     json_t *login = ask(attempt, "login",
                         json_pack("{s:O, s:o, s:o*}", "public_key", key, "consent",
                                   json_of_hex(signature.b, sizeof(signature.b)), "ttl_ms",
-                                  ttl_ms != 0 ? json_integer((json_int_t)ttl_ms) : NULL));
+                                  ttl_ms != 0 ? json_integer((json_int_t)ttl_ms) : nullptr));
     (void)json_object_set_new(login, "public_key", key);
-    if (login == NULL)
+    if (login == nullptr)
         end_granted_parts(attempt, terms, &pair);
-    if (login != NULL &&
+    if (login != nullptr &&
         login_folder_keep_key(attempt->folder, &pair, json_u64(login, "expires_ms"),
                               attempt->error) != APM_OK) {
         json_decref(login);
-        login = NULL;
+        login = nullptr;
     }
     sign_pair_wipe(&pair);
     return login;
@@ -203,8 +205,8 @@ static json_t *enrol_for_span(struct attempt *attempt, const json_t *terms,
 {
     const struct login_offer offer = {json_u64(terms, "ttl_max_ms"),
                                       json_u64(terms, "life_max_ms")};
-    const struct login_span span =
-        login_plan_span(offer, attempt->wish->ttl_ms, attempt->wish->invocation->program != NULL);
+    const struct login_span span = login_plan_span(offer, attempt->wish->ttl_ms,
+                                                   attempt->wish->invocation->program != nullptr);
     const uint64_t begun_ms = clock_wall_ms();
 
     if (span.is_too_long) {
@@ -213,13 +215,13 @@ static json_t *enrol_for_span(struct attempt *attempt, const json_t *terms,
                            attempt->url, (unsigned long long)offer.life_max_ms / 1000);
         command_hint(attempt->error,
                      "give a shorter --ttl, or have the caller's --login-max raised");
-        return NULL;
+        return nullptr;
     }
     const uint64_t first_ms = span.first_ms != 0 ? span.first_ms : offer.period_ms;
     attempt->wish->has_life_max = offer.life_max_ms != 0;
     attempt->wish->planned_end_ms = begun_ms + max_u64(first_ms, span.life_ms);
     json_t *login = enrol_new_key(attempt, terms, consent, span.first_ms);
-    if (login != NULL && span.life_ms != 0) {
+    if (login != nullptr && span.life_ms != 0) {
         json_set_u64(login, "life_ms", span.life_ms);
         json_set_u64(login, "final_ms", begun_ms + span.life_ms);
     }
@@ -228,16 +230,16 @@ static json_t *enrol_for_span(struct attempt *attempt, const json_t *terms,
 
 static json_t *log_in(struct attempt *attempt)
 {
-    json_t *terms = ask(attempt, "login/terms", NULL), *login = NULL;
+    json_t *terms = ask(attempt, "login/terms", nullptr), *login = nullptr;
 
-    if (terms == NULL)
-        return NULL;
+    if (terms == nullptr)
+        return nullptr;
     struct login_consent consent = {.place = {.space = log_text(json_text(terms, "namespace")),
                                               .member = log_text(json_text(terms, "member"))},
                                     .identity = log_text(json_text(terms, "identity"))};
     if (!hex_decode(json_text(terms, "chain_id"), sizeof(struct hash), consent.place.chain.b) ||
         !hex_decode(json_text(terms, "voucher"), sizeof(struct key), consent.voucher.b))
-        explain_refusal(attempt, 200, NULL);
+        explain_refusal(attempt, 200, nullptr);
     else if (keep_cluster(attempt, terms, &consent.place.chain) == APM_OK)
         login = enrol_for_span(attempt, terms, &consent);
     json_decref(terms);
@@ -258,10 +260,10 @@ static json_t *try_all(struct attempt attempt, bool *ret_is_passing,
 {
     const size_t n = json_array_size(attempt.wish->urls);
     const uint64_t deadline_ms = attempt.deadline_ms;
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
 
     *ret_is_passing = false;
-    for (size_t i = 0; i < n && answer == NULL; i++) {
+    for (size_t i = 0; i < n && answer == nullptr; i++) {
         const uint64_t now_ms = clock_mono_ms();
         struct command_error error = {0};
         attempt.url = json_string_value(json_array_get(attempt.wish->urls, i));
@@ -286,20 +288,20 @@ static json_t *try_once(struct attempt attempt, bool *ret_is_passing,
         login_patience_ms(wish->timeout_ms, minus_u64(attempt.deadline_ms, clock_mono_ms()))};
 
     *ret_error = (struct command_error){0};
-    if (wish->token == NULL &&
+    if (wish->token == nullptr &&
         id_token_find(&need, &wish->token, ret_is_passing, ret_error) != APM_OK)
-        return NULL;
+        return nullptr;
     return try_all(attempt, ret_is_passing, ret_error);
 }
 
 static json_t *persist(struct attempt attempt, struct command_error *ret_error)
 {
-    const bool shows_progress = attempt.login == NULL && say_has_progress();
+    const bool shows_progress = attempt.login == nullptr && say_has_progress();
     bool is_passing = false;
     json_t *answer;
 
     attempt.deadline_ms = clock_mono_ms() + attempt.wish->timeout_ms;
-    while ((answer = try_once(attempt, &is_passing, ret_error)) == NULL && is_passing &&
+    while ((answer = try_once(attempt, &is_passing, ret_error)) == nullptr && is_passing &&
            login_may_retry(clock_mono_ms(), attempt.deadline_ms)) {
         if (shows_progress)
             say_progress("trying again: %s", ret_error->message);
@@ -320,12 +322,12 @@ enum apm_err login_exchange(struct login_wish *wish, const struct login_folder *
 enum apm_err login_exchange_extend(struct login_wish *wish, const json_t *login,
                                    uint64_t *ret_expires_ms, struct command_error *ret_error)
 {
-    if (wish->token != NULL && id_token_can_be_found_again(wish->invocation)) {
+    if (wish->token != nullptr && id_token_can_be_found_again(wish->invocation)) {
         free(wish->token);
-        wish->token = NULL;
+        wish->token = nullptr;
     }
     json_t *answer = persist((struct attempt){extend, wish, .login = login}, ret_error);
-    if (answer != NULL)
+    if (answer != nullptr)
         *ret_expires_ms = json_u64(answer, "expires_ms");
     json_decref(answer);
     return ret_error->err;

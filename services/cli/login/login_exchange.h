@@ -15,10 +15,10 @@ struct login_wish {
     const struct invocation *invocation;
     json_t *urls;         /* of the gateways, without a final slash; at least one */
     const char *audience; /* of a token that is minted on request */
-    const char *caller;   /* NULL: the gateway chooses */
-    char *token;          /* NULL: it has yet to be found */
-    char *authority;      /* PEM text; NULL: the system's */
-    char *genesis;        /* the text of the named cluster's file; NULL: the gateway's is taken */
+    const char *caller;   /* nullptr: the gateway chooses */
+    char *token;          /* nullptr: it has yet to be found */
+    char *authority;      /* PEM text; nullptr: the system's */
+    char *genesis; /* the text of the named cluster's file; nullptr: the gateway's is taken */
     struct known_members *known; /* likewise */
     uint64_t ttl_ms;             /* 0: as long as the gateway allows */
     uint64_t timeout_ms;
@@ -31,12 +31,13 @@ struct login_wish {
 /* Finds a token, and fills the folder. The result is the answer of POST /v1/login, with
  * "public_key". If it is to be extended, it also has "life_ms", and "final_ms" as the Unix time at
  * which that is over. */
-WARN_UNUSED enum apm_err login_exchange(struct login_wish *wish, const struct login_folder *folder,
-                                        json_t **ret_login, struct command_error *ret_error);
+[[nodiscard]] enum apm_err login_exchange(struct login_wish *wish,
+                                          const struct login_folder *folder, json_t **ret_login,
+                                          struct command_error *ret_error);
 
 /* Extends that login once, with a fresh token if one can be had. */
-WARN_UNUSED enum apm_err login_exchange_extend(struct login_wish *wish, const json_t *login,
-                                               uint64_t *ret_expires_ms,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err login_exchange_extend(struct login_wish *wish, const json_t *login,
+                                                 uint64_t *ret_expires_ms,
+                                                 struct command_error *ret_error);
 
 #endif

@@ -18,7 +18,7 @@
 #define KEY_FILE "login.pem"
 #define GENESIS_FILE "genesis.json"
 /* This host's clock may be ahead of the cluster's. */
-#define KEPT_AFTER_END_S 600
+constexpr int KEPT_AFTER_END_S = 600;
 
 static bool has_ended(int folder)
 {
@@ -49,9 +49,9 @@ static void remove_ended(const char *parent)
 {
     DIR *dir = opendir(parent);
 
-    if (dir == NULL)
+    if (dir == nullptr)
         return;
-    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir))
+    for (const struct dirent *entry = readdir(dir); entry != nullptr; entry = readdir(dir))
         if (strncmp(entry->d_name, FOLDER_MARK, strlen(FOLDER_MARK)) == 0)
             remove_folder(dirfd(dir), entry->d_name, true);
     (void)closedir(dir);
@@ -62,12 +62,12 @@ enum apm_err login_folder_make(struct login_folder *ret_folder, struct command_e
     const char *parent = getenv("TMPDIR");
     char dir[sizeof(ret_folder->dir)];
 
-    if (parent == NULL || parent[0] != '/')
+    if (parent == nullptr || parent[0] != '/')
         parent = "/tmp";
     remove_ended(parent);
     errno = ENAMETOOLONG;
     if (snprintf(dir, sizeof(dir), "%s/" FOLDER_MARK "XXXXXX", parent) >= (int)sizeof(dir) ||
-        mkdtemp(dir) == NULL) {
+        mkdtemp(dir) == nullptr) {
         (void)command_fail(ret_error, APM_ERR_IO, "cannot make a folder for the key in %s: %m",
                            parent);
         command_hint(ret_error, "set TMPDIR to a writable folder; in a pod, mount an emptyDir");
@@ -111,7 +111,7 @@ enum apm_err login_folder_keep_key(const struct login_folder *folder, const stru
                                    uint64_t expires_ms, struct command_error *ret_error)
 {
     struct error_detail detail = {""};
-    const enum apm_err err = keyfile_write_sign(folder->key, pair, NULL, &detail);
+    const enum apm_err err = keyfile_write_sign(folder->key, pair, nullptr, &detail);
 
     if (err != APM_OK)
         return command_fail(ret_error, err, "%s", detail.text);
@@ -127,5 +127,5 @@ void login_folder_remove(const struct login_folder *folder)
 
 bool login_folder_is_gone(const char *genesis)
 {
-    return strstr(genesis, "/" FOLDER_MARK) != NULL && access(genesis, F_OK) != 0;
+    return strstr(genesis, "/" FOLDER_MARK) != nullptr && access(genesis, F_OK) != 0;
 }

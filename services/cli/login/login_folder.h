@@ -15,14 +15,14 @@ struct login_folder {
 };
 
 /* Also removes this user's folders of logins that have ended. */
-WARN_UNUSED enum apm_err login_folder_make(struct login_folder *ret_folder,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err login_folder_make(struct login_folder *ret_folder,
+                                             struct command_error *ret_error);
 /* Writes one of its files. */
-WARN_UNUSED enum apm_err login_folder_write(const char *path, const char *text,
-                                            struct command_error *ret_error);
-WARN_UNUSED enum apm_err login_folder_keep_key(const struct login_folder *folder,
-                                               const struct sign_pair *pair, uint64_t expires_ms,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err login_folder_write(const char *path, const char *text,
+                                              struct command_error *ret_error);
+[[nodiscard]] enum apm_err login_folder_keep_key(const struct login_folder *folder,
+                                                 const struct sign_pair *pair, uint64_t expires_ms,
+                                                 struct command_error *ret_error);
 /* Notes a later end, so that other logins do not clear the folder away. False: errno says why. */
 bool login_folder_set_end(const struct login_folder *folder, uint64_t expires_ms);
 /* 0: the key is gone. */

@@ -1,10 +1,10 @@
 #include "services/cli/login/login_plan.h"
 
-#define PATIENCE_MIN_MS 3000u
-#define WARNING_MS 2000u
+constexpr unsigned PATIENCE_MIN_MS = 3000;
+constexpr unsigned WARNING_MS = 2000;
 /* With less time left, an extension would come too late. */
-#define EXTENSION_MIN_MS 500u
-#define FAILURE_PAUSE_MAX_MS 15000u
+constexpr unsigned EXTENSION_MIN_MS = 500;
+constexpr unsigned FAILURE_PAUSE_MAX_MS = 15000;
 
 bool login_status_is_passing(unsigned status)
 {

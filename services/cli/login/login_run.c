@@ -16,9 +16,9 @@
 #include "services/cli/login/login_upkeep.h"
 #include "services/cli/login/signal_witness.h"
 
-#define EXIT_NOT_RUN 126
-#define EXIT_NOT_FOUND 127
-#define EXIT_BY_SIGNAL 128
+constexpr int EXIT_NOT_RUN = 126;
+constexpr int EXIT_NOT_FOUND = 127;
+constexpr int EXIT_BY_SIGNAL = 128;
 #define OTHER_KEY_VARIABLE "APM2_KEY_PEM"
 
 json_t *login_environment(const struct login_folder *folder, const json_t *login)
@@ -33,7 +33,7 @@ void login_print_exports(const struct login_folder *folder, const json_t *login)
     json_t *variables = login_environment(folder, login);
 
     (void)printf("unset " OTHER_KEY_VARIABLE ";\n");
-    for (void *at = json_object_iter(variables); at != NULL;
+    for (void *at = json_object_iter(variables); at != nullptr;
          at = json_object_iter_next(variables, at)) {
         (void)printf("export %s='", json_object_iter_key(at));
         for (const char *c = json_string_value(json_object_iter_value(at)); *c != 0; c++)
@@ -49,7 +49,7 @@ static void set_environment(const struct login_folder *folder, const json_t *log
 
     (void)unsetenv(OTHER_KEY_VARIABLE);
     (void)unsetenv(ID_TOKEN_VARIABLE);
-    for (void *at = json_object_iter(variables); at != NULL;
+    for (void *at = json_object_iter(variables); at != nullptr;
          at = json_object_iter_next(variables, at))
         (void)setenv(json_object_iter_key(at), json_string_value(json_object_iter_value(at)), 1);
     json_decref(variables);
@@ -80,7 +80,7 @@ static void pass_on(const struct run *run, int number)
     (void)sigemptyset(&same);
     (void)sigaddset(&same, number);
     if (is_for_group) /* the sender may have signalled us first, and then the group */
-        (void)sigtimedwait(&same, NULL, &(struct timespec){0});
+        (void)sigtimedwait(&same, nullptr, &(struct timespec){0});
     if (!is_for_group || getpgid(run->child) != getpgrp())
         (void)kill(run->child, number);
 }
@@ -95,7 +95,7 @@ static int wait_for(struct run *run)
             return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_BY_SIGNAL + WTERMSIG(status);
         if (ended == run->upkeep)
             run->upkeep = 0;
-        const int number = ended <= 0 ? sigwaitinfo(&run->signals, NULL) : 0;
+        const int number = ended <= 0 ? sigwaitinfo(&run->signals, nullptr) : 0;
         if (number > 0 && number != SIGCHLD)
             pass_on(run, number);
     }
@@ -122,13 +122,13 @@ static int attend(struct run *run, struct login_wish *wish, const struct login_f
 {
     char *const *last = wish->invocation->program;
 
-    while (last[1] != NULL)
+    while (last[1] != nullptr)
         last++;
     run->witness = signal_witness_start(*last);
     run->upkeep = start_upkeep(wish, folder, login);
     const int code = wait_for(run);
     if (run->upkeep != 0 && kill(run->upkeep, SIGKILL) == 0)
-        (void)waitpid(run->upkeep, NULL, 0);
+        (void)waitpid(run->upkeep, nullptr, 0);
     if (run->witness >= 0)
         (void)close(run->witness);
     return code;
@@ -146,15 +146,15 @@ static int run_program(struct login_wish *wish, const struct login_folder *folde
     (void)sigemptyset(&run.signals);
     for (size_t i = 0; i < N_ELEMENTS(awaited); i++)
         (void)sigaddset(&run.signals, awaited[i]);
-    (void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+    (void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL}, nullptr);
     (void)sigprocmask(SIG_BLOCK, &run.signals, &before);
-    (void)fflush(NULL);
+    (void)fflush(nullptr);
     run.child = fork();
     if (run.child != 0)
         return run.child > 0 ? attend(&run, wish, folder, login) : say_not_run(program[0]);
     set_environment(folder, login);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    (void)sigprocmask(SIG_SETMASK, &before, nullptr);
     (void)execvp(program[0], program);
     _exit(say_not_run(program[0]));
 }

@@ -7,7 +7,7 @@
 #include "services/cli/login/login_plan.h"
 
 /* Block time and this host's clock differ a little. */
-#define CLOCK_SLACK_MS 2000u
+constexpr unsigned CLOCK_SLACK_MS = 2000;
 
 bool login_is_cut_short(const struct login_wish *wish, uint64_t end_ms)
 {

@@ -12,8 +12,8 @@
 /* `pkill apm2` must not reach it, because that does not reach the command. */
 #define WITNESS_NAME "login-witness"
 /* For a sender that signals one process after the other, as systemd does. */
-#define HEARING_NS 100000000
-#define ANSWER_MS 2000
+constexpr int HEARING_NS = 100000000;
+constexpr int ANSWER_MS = 2000;
 
 static void take_name(const char *last_argument)
 {
@@ -31,7 +31,7 @@ static void answer_questions(int fd)
         sigset_t asked;
         (void)sigemptyset(&asked);
         (void)sigaddset(&asked, number);
-        const int heard = sigtimedwait(&asked, NULL, &(struct timespec){.tv_nsec = HEARING_NS});
+        const int heard = sigtimedwait(&asked, nullptr, &(struct timespec){.tv_nsec = HEARING_NS});
         (void)send(fd, &heard, sizeof(heard), MSG_NOSIGNAL);
     }
 }

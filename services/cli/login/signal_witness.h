@@ -7,8 +7,6 @@
 #ifndef APM2_CLI_SIGNAL_WITNESS_H
 #define APM2_CLI_SIGNAL_WITNESS_H
 
-#include <stdbool.h>
-
 /* Block the signals first. `last_argument` is that of our command line, which the witness
  * overwrites with its name. Returns a descriptor, or -1. The witness ends when that is closed. */
 int signal_witness_start(char *last_argument);

@@ -26,7 +26,7 @@ enum apm_err key_naming_give(struct object_writer *writer, const struct key *key
     hex_encode(name.data, name.size, hex);
     const enum apm_err err = object_writer_event(
         writer, "KeyNamed",
-        json_pack("{s:s, s:s*}", "subject", subject, "name", name.size > 0 ? hex : NULL),
+        json_pack("{s:s, s:s*}", "subject", subject, "name", name.size > 0 ? hex : nullptr),
         ret_error);
     if (writer->code == OUTCOME_UNKNOWN_TYPE)
         command_hint(ret_error, "names need version 4 of the rules: apm2 governance parameters");
@@ -48,7 +48,7 @@ static void warn(const struct command_error *error)
 static struct span stem_of(const char *path)
 {
     static const char *const endings[] = {".pem", ".pub", ".key", ".keys"};
-    const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+    const char *name = strrchr(path, '/') != nullptr ? strrchr(path, '/') + 1 : path;
     size_t size = strlen(name);
 
     if (ssh_key_is_in(log_text(path))) /* its comment may look like a file's name */
@@ -73,10 +73,10 @@ static void name_one(struct object_writer *writer, const char *value, const json
 
     if (name.size == 0)
         return;
-    if (actor_key_read(text, NULL, &key, &error) == APM_OK) {
+    if (actor_key_read(text, nullptr, &key, &error) == APM_OK) {
         actor_key_text(&key, hex);
         const char *present = json_string_value(json_object_get(names, hex));
-        if (present == NULL || (is_explicit && !span_eq(name, log_text(present))))
+        if (present == nullptr || (is_explicit && !span_eq(name, log_text(present))))
             error.err = key_naming_give(writer, &key, name, &error);
     }
     if (error.err != APM_OK && is_explicit)
@@ -86,13 +86,13 @@ static void name_one(struct object_writer *writer, const char *value, const json
 void key_naming_of_options(struct object_writer *writer)
 {
     const struct invocation *invocation = writer->invocation;
-    json_t *names = NULL;
+    json_t *names = nullptr;
 
     for (uint32_t i = 0; i < invocation->n_repeats; i++) {
         if (invocation->repeats[i].option != OPTION_approver &&
             invocation->repeats[i].option != OPTION_requester)
             continue;
-        if (names == NULL)
+        if (names == nullptr)
             names = key_names_read(invocation);
         name_one(writer, invocation->repeats[i].value, names);
     }
@@ -101,7 +101,7 @@ void key_naming_of_options(struct object_writer *writer)
 
 static int report_grant(const struct grantor *grantor, const char *type, const struct batch *batch)
 {
-    if (grantor->amendment != NULL && batch->state == BATCH_FINAL &&
+    if (grantor->amendment != nullptr && batch->state == BATCH_FINAL &&
         batch->codes[0] == OUTCOME_APPLIED && batch->codes[1] != OUTCOME_APPLIED)
         return ttl_limit_report_failure(grantor->invocation, batch->codes[1]);
     return submit_report_event(grantor->invocation, type, grantor->session, batch);
@@ -112,23 +112,23 @@ static int submit_grant(const struct invocation *invocation, json_t *payload,
 {
     const char *parent = invocation->option[OPTION_parent],
                *space = invocation->option[OPTION_namespace];
-    const char *type = parent != NULL ? "CapabilityDelegated" : "CapabilityGranted";
+    const char *type = parent != nullptr ? "CapabilityDelegated" : "CapabilityGranted";
     struct command_error error = {0};
     struct submit_session session;
     struct batches batches = {0};
 
-    if (parent != NULL)
+    if (parent != nullptr)
         (void)json_object_set_new(payload, "from", json_string(parent));
     if (submit_session_open(invocation, &session, &error) != APM_OK)
         return say_error(invocation, &error);
     struct grantor grantor = {invocation, &session,
-                              .space = space != NULL ? space : NAMESPACE_KERNEL};
+                              .space = space != nullptr ? space : NAMESPACE_KERNEL};
     const int code = check(invocation, apm2_key_public(session.plan.key), payload,
                            &grantor.amendment, &error) == APM_OK &&
                              grantee_submit(grantee, &grantor, payload, &batches, &error) == APM_OK
                          ? report_grant(&grantor, type, batches.list)
                          : say_error(invocation, &error);
-    if (batches.list != NULL)
+    if (batches.list != nullptr)
         submit_say_request(invocation, &session, batches.list);
     json_decref(grantor.amendment);
     submit_session_close(&session);
@@ -143,7 +143,7 @@ int key_naming_grant(const struct invocation *invocation, ttl_limit_check *check
     struct command_error error = {0};
     struct grantee grantee = {.consent.member = {""}};
     struct object_writer writer;
-    json_t *payload = NULL;
+    json_t *payload = nullptr;
 
     const bool is_read = capability_payload(invocation, &payload, &grantee, &error) == APM_OK &&
                          named_key_check(name, &error) == APM_OK;

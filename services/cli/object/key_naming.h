@@ -8,8 +8,8 @@
 #include "services/cli/submit/ttl_limit.h"
 
 /* An empty name removes the key's name. */
-WARN_UNUSED enum apm_err key_naming_give(struct object_writer *writer, const struct key *key,
-                                         struct span name, struct command_error *ret_error);
+[[nodiscard]] enum apm_err key_naming_give(struct object_writer *writer, const struct key *key,
+                                           struct span name, struct command_error *ret_error);
 
 /* For each --approver and --requester: its NAME=, or for a nameless key the name of its file. The
  * command's main work is done by then, so a failure is only a warning. */

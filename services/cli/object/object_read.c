@@ -4,8 +4,8 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/submitter.h"
 
-#define READ_TIMEOUT_MS 10000u
-#define PROGRESS_MS 500u
+constexpr unsigned READ_TIMEOUT_MS = 10000;
+constexpr unsigned PROGRESS_MS = 500;
 
 static void await(struct apm2_call *call)
 {
@@ -40,10 +40,10 @@ static void explain(const struct invocation *invocation, const struct apm2_error
 int object_read(const struct invocation *invocation, struct apm2_selection selection,
                 object_printer *print)
 {
-    struct read_session reading = {.session = NULL};
+    struct read_session reading = {.session = nullptr};
     struct command_error error = {0};
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     struct cluster cluster;
 
     selection.size = sizeof(selection);
@@ -55,7 +55,7 @@ int object_read(const struct invocation *invocation, struct apm2_selection selec
         return say_error(invocation, &error);
     if (apm2_call_list(reading.session, &selection, &call, &why))
         await(call);
-    if (call != NULL && apm2_call_result(call, &why))
+    if (call != nullptr && apm2_call_result(call, &why))
         print(invocation, call, &error);
     else
         explain(invocation, &why, &error);

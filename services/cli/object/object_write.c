@@ -17,11 +17,11 @@ enum apm_err write_terms_read(const struct invocation *invocation, struct write_
     const char *id = invocation->option[OPTION_lease_id];
     struct write_terms terms = {.has_condition = has_option(invocation, OPTION_if_revision),
                                 .lease = invocation->option[OPTION_lease],
-                                .has_lease_id = id != NULL};
+                                .has_lease_id = id != nullptr};
 
-    if (id != NULL && terms.lease == NULL)
+    if (id != nullptr && terms.lease == nullptr)
         return command_fail(ret_error, APM_ERR_USAGE, "--lease-id goes with --lease RESOURCE");
-    if (id != NULL && !text_hex_read(id, sizeof(terms.lease_id), terms.lease_id))
+    if (id != nullptr && !text_hex_read(id, sizeof(terms.lease_id), terms.lease_id))
         return command_fail(ret_error, APM_ERR_USAGE, "--lease-id: must be 64 hex digits");
     enum apm_err err =
         parse_u64(invocation, OPTION_if_revision, (struct bounds){0, EVENT_TIME_MAX_MS},
@@ -49,7 +49,7 @@ enum apm_err object_writer_open(const struct invocation *invocation, struct obje
 
 int object_writer_close(struct object_writer *writer, const struct command_error *error)
 {
-    if (writer->session != NULL) {
+    if (writer->session != nullptr) {
         apm2_session_close(&writer->session);
         doubts_tell(&writer->submit.plan, &writer->doubts);
     }
@@ -66,7 +66,7 @@ void note_name_like_prefix(const struct invocation *invocation)
     const char *name = invocation->n_args == 1 ? invocation->args[0] : "";
     const size_t size = strlen(name);
 
-    if (size > 0 && strchr("/*", name[size - 1]) != NULL && !say_is_json(invocation))
+    if (size > 0 && strchr("/*", name[size - 1]) != nullptr && !say_is_json(invocation))
         (void)fputs("apm2: note: this names one object; for all below a prefix, use --prefix\n",
                     stderr);
 }
@@ -74,12 +74,12 @@ void note_name_like_prefix(const struct invocation *invocation)
 /* The refusal does not name the version that the event needs, so this names the next one. */
 static void hint_at_rules(const struct object_writer *writer, struct command_error *error)
 {
-    const struct apm2_question question = {"parameters", NULL, writer->submit.plan.timeout_ms};
-    char *text = NULL;
+    const struct apm2_question question = {"parameters", nullptr, writer->submit.plan.timeout_ms};
+    char *text = nullptr;
 
-    if (!apm2_session_ask(writer->session, &question, &text, NULL))
+    if (!apm2_session_ask(writer->session, &question, &text, nullptr))
         return;
-    json_t *answer = json_loads(text, 0, NULL);
+    json_t *answer = json_loads(text, 0, nullptr);
     const unsigned long long rules =
         json_u64(json_object_get(answer, "parameters"), "rules_version");
     command_hint(error, "apm2 governance set-parameter rules_version=%llu",
@@ -106,14 +106,14 @@ static void hint_at_cause(const struct object_writer *writer, enum outcome code,
         hint_at_rules(writer, error);
     else if (code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_BAD_PAYLOAD)
         command_hint(error, "apm2 schema list");
-    else if (code == OUTCOME_LEASE_LOST && lease != NULL)
+    else if (code == OUTCOME_LEASE_LOST && lease != nullptr)
         command_hint(error, "apm2 lease get %s%s", lease, flag.text);
     else if (code == OUTCOME_STEP_WRONG_TARGET)
         command_hint(error, "name a state that the step leads to with --state");
     else if (code == OUTCOME_STEP_WRONG_LAPSE)
         command_hint(error, "give --lease exactly if the new state lapses with a lease, and --ttl "
                             "only if it lapses by time");
-    else if (name != NULL)
+    else if (name != nullptr)
         command_hint(error, "apm2 object get %s --verbose%s", name, flag.text);
 }
 
@@ -144,16 +144,16 @@ static enum apm_err explain(struct object_writer *writer, const struct apm2_erro
     return error->err;
 }
 
-/* Closes the call, which is NULL if it could not be started; `why` then says why. */
+/* Closes the call, which is nullptr if it could not be started; `why` then says why. */
 static enum apm_err await(struct object_writer *writer, struct apm2_call *call,
                           struct apm2_error_detail *why, const char *name,
                           struct command_error *error)
 {
     bool is_applied =
-        call != NULL && apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, why);
+        call != nullptr && apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, why);
 
     writer->code = OUTCOME_APPLIED;
-    if (call != NULL) {
+    if (call != nullptr) {
         apm2_call_receipt(call, &writer->receipt);
         writer->revision = apm2_call_revision(call);
     }
@@ -167,14 +167,14 @@ static const char *first_name(const struct apm2_transaction *transaction)
 {
     if (transaction->n_expectations > 0)
         return transaction->expectations[0].name;
-    return transaction->n_changes > 0 ? transaction->changes[0].name : NULL;
+    return transaction->n_changes > 0 ? transaction->changes[0].name : nullptr;
 }
 
 enum apm_err object_writer_change(struct object_writer *writer, struct apm2_transaction transaction,
                                   struct command_error *ret_error)
 {
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     transaction.size = sizeof(transaction);
     transaction.space = writer->invocation->option[OPTION_namespace];
@@ -186,8 +186,8 @@ enum apm_err object_writer_change(struct object_writer *writer, struct apm2_tran
         (void)command_fail(ret_error, err,
                            "NO_RIGHT: the key needs the right object/write in %s, on a prefix "
                            "that covers every name in the write",
-                           transaction.space != NULL ? transaction.space : NAMESPACE_KERNEL);
-        hint_at_cause(writer, OUTCOME_NO_RIGHT, NULL, ret_error);
+                           transaction.space != nullptr ? transaction.space : NAMESPACE_KERNEL);
+        hint_at_cause(writer, OUTCOME_NO_RIGHT, nullptr, ret_error);
     }
     return err;
 }
@@ -200,15 +200,15 @@ enum apm_err object_writer_event(struct object_writer *writer, const char *type,
     const struct apm2_event_options options = {
         .size = sizeof(options), .json = text, .timeout_ms = writer->submit.plan.timeout_ms};
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     (void)apm2_call_event(writer->session, &options, &call, &why);
     free(text);
     json_decref(event);
-    return await(writer, call, &why, NULL, ret_error);
+    return await(writer, call, &why, nullptr, ret_error);
 }
 
-/* `name` is NULL for a transaction. `done` ends the sentence. */
+/* `name` is nullptr for a transaction. `done` ends the sentence. */
 static void report(const struct object_writer *writer, const char *name, const char *done)
 {
     const struct apm2_receipt *receipt = &writer->receipt;
@@ -224,8 +224,8 @@ static void report(const struct object_writer *writer, const char *name, const c
         output_json(json);
         json_decref(json);
     } else {
-        (void)printf("%s%s%s at revision %llu\n", name != NULL ? name : "",
-                     name != NULL ? ": " : "", done, (unsigned long long)writer->revision);
+        (void)printf("%s%s%s at revision %llu\n", name != nullptr ? name : "",
+                     name != nullptr ? ": " : "", done, (unsigned long long)writer->revision);
     }
     submit_say_request(writer->invocation, &writer->submit, &batch);
 }
@@ -245,7 +245,7 @@ static int run(const struct invocation *invocation, const struct apm2_transactio
 int object_write_transaction(const struct invocation *invocation,
                              const struct apm2_transaction *transaction)
 {
-    return run(invocation, transaction, NULL, "changed");
+    return run(invocation, transaction, nullptr, "changed");
 }
 
 int object_write_one(const struct invocation *invocation, struct apm2_change change)
@@ -270,7 +270,7 @@ int object_write_step(const struct invocation *invocation, struct apm2_step step
 {
     struct command_error error = {0};
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     struct object_writer writer;
     struct write_terms terms = {0};
 

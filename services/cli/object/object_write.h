@@ -18,13 +18,13 @@ struct write_terms {
     uint8_t lease_id[APM2_HASH_BYTES];
 };
 
-WARN_UNUSED enum apm_err write_terms_read(const struct invocation *invocation,
-                                          struct write_terms *ret_terms,
-                                          struct command_error *ret_error);
+[[nodiscard]] enum apm_err write_terms_read(const struct invocation *invocation,
+                                            struct write_terms *ret_terms,
+                                            struct command_error *ret_error);
 
 static inline const uint8_t *write_terms_lease_id(const struct write_terms *terms)
 {
-    return terms->has_lease_id ? terms->lease_id : NULL;
+    return terms->has_lease_id ? terms->lease_id : nullptr;
 }
 
 struct object_writer {
@@ -42,20 +42,20 @@ struct object_writer {
 };
 
 /* In place, because the writer points into itself. */
-WARN_UNUSED enum apm_err object_writer_open(const struct invocation *invocation,
-                                            struct object_writer *writer,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err object_writer_open(const struct invocation *invocation,
+                                              struct object_writer *writer,
+                                              struct command_error *ret_error);
 /* Says the error, if there is one. Returns the exit code. */
 int object_writer_close(struct object_writer *writer, const struct command_error *error);
 
 /* The writer fills in the size, the namespace, the timeout and the request id. */
-WARN_UNUSED enum apm_err object_writer_change(struct object_writer *writer,
-                                              struct apm2_transaction transaction,
-                                              struct command_error *ret_error);
+[[nodiscard]] enum apm_err object_writer_change(struct object_writer *writer,
+                                                struct apm2_transaction transaction,
+                                                struct command_error *ret_error);
 
 /* Any built-in event, in --namespace. Consumes the payload. */
-WARN_UNUSED enum apm_err object_writer_event(struct object_writer *writer, const char *type,
-                                             json_t *payload, struct command_error *ret_error);
+[[nodiscard]] enum apm_err object_writer_event(struct object_writer *writer, const char *type,
+                                               json_t *payload, struct command_error *ret_error);
 
 /* Whole commands, which print the revision and return the exit code. */
 int object_write_transaction(const struct invocation *invocation,

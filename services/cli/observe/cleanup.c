@@ -12,8 +12,8 @@
 #include "services/cli/observe/reporting.h"
 #include "services/cli/submit/submitter.h"
 
-#define PROGRESS_ON_TERMINAL_MS 1000u
-#define PROGRESS_IN_LOG_MS 5000u
+constexpr unsigned PROGRESS_ON_TERMINAL_MS = 1000;
+constexpr unsigned PROGRESS_IN_LOG_MS = 5000;
 
 struct cleanup {
     struct observer observer;
@@ -59,7 +59,7 @@ static enum apm_err clean_page(struct cleanup *self)
 {
     struct observer *observer = &self->observer;
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     self->options.after = observer->after;
     if (!apm2_call_cleanup(self->session.session, &self->options, &call, &why))
@@ -67,9 +67,10 @@ static enum apm_err clean_page(struct cleanup *self)
     do
         show_progress(self);
     while (!apm2_call_wait(call, PROGRESS_IN_LOG_MS));
-    json_t *page = apm2_call_result(call, &why) ? json_loads(apm2_call_json(call), 0, NULL) : NULL;
+    json_t *page =
+        apm2_call_result(call, &why) ? json_loads(apm2_call_json(call), 0, nullptr) : nullptr;
     apm2_call_close(&call);
-    if (page == NULL)
+    if (page == nullptr)
         return command_fail_detail(&observer->error, &why);
     if (self->options.dry_run)
         print_values(self, json_object_get(page, "values"));
@@ -78,7 +79,8 @@ static enum apm_err clean_page(struct cleanup *self)
     self->n_undated += json_u64(page, "undated");
     self->n_newer += json_u64(page, "newer");
     free(observer->after);
-    observer->after = json_text(page, "next")[0] != 0 ? mem_strdup(json_text(page, "next")) : NULL;
+    observer->after =
+        json_text(page, "next")[0] != 0 ? mem_strdup(json_text(page, "next")) : nullptr;
     json_decref(page);
     return APM_OK;
 }
@@ -97,7 +99,7 @@ static void print_result(const struct cleanup *self)
         return;
     }
     if (self->options.dry_run)
-        observer_stream("values", NULL, self->n_removed);
+        observer_stream("values", nullptr, self->n_removed);
     (void)printf("%c\n  \"removed\": %" PRIu64 ",\n  \"listed\": %" PRIu64
                  ",\n  \"undated\": %" PRIu64 ",\n  \"newer\": %" PRIu64 "\n}\n",
                  self->options.dry_run ? ',' : '{', self->n_removed - self->n_newer, self->n_listed,
@@ -117,7 +119,7 @@ static enum apm_err read_options(struct cleanup *self)
                                           .dry_run = has_option(invocation, OPTION_dry_run),
                                           .space = query->space,
                                           .timeout_ms = query->timeout_ms};
-    if (query->prefix != NULL && query->prefix[0] == 0)
+    if (query->prefix != nullptr && query->prefix[0] == 0)
         return command_fail(
             error, APM_ERR_USAGE,
             "--prefix is empty; to clean up the whole namespace, give --all instead");
@@ -142,9 +144,9 @@ int cleanup_run(const struct invocation *invocation)
     if (observer_open(invocation, APM2_OBSERVE_LIST, false, observer) == APM_OK &&
         read_options(&self) == APM_OK &&
         reporting_open(observer, "observe/remove", &self.session) == APM_OK)
-        while (clean_page(&self) == APM_OK && observer->after != NULL)
+        while (clean_page(&self) == APM_OK && observer->after != nullptr)
             (void)fflush(stdout);
-    const bool has_asked = self.session.session != NULL;
+    const bool has_asked = self.session.session != nullptr;
     read_session_close(&self.session);
     if (observer->error.err == APM_OK) {
         print_result(&self);

@@ -13,7 +13,7 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submitter.h"
 
-#define KEY_DIGITS 12
+constexpr int KEY_DIGITS = 12;
 
 bool observer_is_client(const struct invocation *invocation)
 {
@@ -69,14 +69,15 @@ enum apm_err observer_open(const struct invocation *invocation, enum apm2_observ
     query->copies = (uint32_t)copies;
     query->since_ms =
         period_ms > 0 && period_ms < clock_wall_ms() ? clock_wall_ms() - period_ms : 0;
-    ret_observer->after =
-        has_option(invocation, OPTION_after) ? mem_strdup(invocation->option[OPTION_after]) : NULL;
+    ret_observer->after = has_option(invocation, OPTION_after)
+                              ? mem_strdup(invocation->option[OPTION_after])
+                              : nullptr;
     return as_client ? open_session(ret_observer) : APM_OK;
 }
 
 int observer_close(struct observer *observer)
 {
-    if (observer->error.err == APM_ERR_DENIED && observer->session.session != NULL)
+    if (observer->error.err == APM_ERR_DENIED && observer->session.session != nullptr)
         read_session_hint_denial(observer->invocation, &observer->error);
     read_session_close(&observer->session);
     free(observer->after);
@@ -105,23 +106,23 @@ static json_t *ask_here(struct observer *self)
 json_t *observer_read(struct observer *observer)
 {
     struct apm2_error_detail why;
-    json_t *page = NULL;
-    char *text = NULL;
+    json_t *page = nullptr;
+    char *text = nullptr;
 
     observer->query.after = observer->after;
-    if (observer->session.session == NULL)
+    if (observer->session.session == nullptr)
         page = ask_here(observer);
     else if (apm2_observe_read(observer->session.session, &observer->query, &text, &why))
-        page = json_loads(text, JSON_ALLOW_NUL, NULL);
+        page = json_loads(text, JSON_ALLOW_NUL, nullptr);
     else
         (void)command_fail_detail(&observer->error, &why);
     free(text);
-    if (page == NULL)
-        return NULL;
+    if (page == nullptr)
+        return nullptr;
     const char *next =
         json_text(page, observer->query.what == APM2_OBSERVE_WATCH ? "cursor" : "next");
     free(observer->after);
-    observer->after = next[0] != 0 ? mem_strdup(next) : NULL;
+    observer->after = next[0] != 0 ? mem_strdup(next) : nullptr;
     return page;
 }
 
@@ -137,7 +138,7 @@ bool observer_meets_release(struct observer *observer)
 
 char *observer_text(const json_t *value)
 {
-    return json_show(value != NULL ? value : json_null(), JSON_COMPACT);
+    return json_show(value != nullptr ? value : json_null(), JSON_COMPACT);
 }
 
 void observer_print_json(const json_t *json)
@@ -162,7 +163,7 @@ static json_t *named_author(struct observer *observer, const char *author)
 bool observer_has_name(struct observer *observer, const char *author)
 {
     json_t *json = named_author(observer, author);
-    const bool has_name = json_object_get(json, "author_name") != NULL;
+    const bool has_name = json_object_get(json, "author_name") != nullptr;
 
     json_decref(json);
     return has_name;
@@ -180,7 +181,7 @@ struct key_label observer_key(struct observer *observer, const char *author)
 {
     const bool is_key = strspn(author, "0123456789abcdef") == 2 * sizeof(struct key);
     json_t *json = named_author(observer, author);
-    const struct key_label label = key_label(json, "author", NULL, is_key ? KEY_DIGITS : 0);
+    const struct key_label label = key_label(json, "author", nullptr, is_key ? KEY_DIGITS : 0);
 
     json_decref(json);
     return label;
@@ -190,7 +191,7 @@ static const char *standing_of(const json_t *value)
 {
     if (json_flag(value, "removed"))
         return "removed";
-    if (json_object_get(value, "provisional") != NULL)
+    if (json_object_get(value, "provisional") != nullptr)
         return json_flag(value, "provisional") ? "provisional" : "final";
     return json_u64(value, "anchor") > 0 ? "anchored" : "new";
 }
@@ -228,7 +229,7 @@ void observer_stream(const char *member, const json_t *item, uint64_t n_before)
 {
     if (n_before == 0)
         (void)printf("{\n  \"%s\": [", member);
-    if (item == NULL) {
+    if (item == nullptr) {
         (void)fputs(n_before > 0 ? "\n  ]" : "]", stdout);
         return;
     }
@@ -245,8 +246,8 @@ static void print_end(const struct observer *observer, const char *member, uint6
                       uint64_t n_nodes)
 {
     if (say_is_json(observer->invocation)) {
-        observer_stream(member, NULL, n);
-        if (observer->after != NULL)
+        observer_stream(member, nullptr, n);
+        if (observer->after != nullptr)
             (void)printf(",\n  \"next\": \"%.*s\"",
                          (int)strspn(observer->after, "0123456789abcdef"), observer->after);
         (void)printf(",\n  \"nodes\": %u\n}\n", (unsigned)n_nodes);
@@ -254,7 +255,7 @@ static void print_end(const struct observer *observer, const char *member, uint6
     }
     if (n == 0)
         (void)printf("no %s\n", strcmp(member, "late") == 0 ? "late writes" : member);
-    if (observer->session.session != NULL)
+    if (observer->session.session != nullptr)
         observer_print_nodes(n_nodes);
 }
 
@@ -279,7 +280,7 @@ void observer_print_all(struct observer *observer, const char *member, page_prin
         observer->query.limit = limit - n < UINT16_MAX ? (uint32_t)(limit - n) : 0;
         json_t *page = observer_read(observer);
         const json_t *items = json_object_get(page, member);
-        if (page == NULL)
+        if (page == nullptr)
             return;
         for (size_t i = 0; say_is_json(invocation) && i < json_array_size(items); i++)
             observer_stream(member, json_array_get(items, i), n + i);
@@ -288,8 +289,8 @@ void observer_print_all(struct observer *observer, const char *member, page_prin
         n += json_array_size(items);
         n_nodes = json_u64(page, "nodes") < n_nodes ? json_u64(page, "nodes") : n_nodes;
         json_decref(page);
-    } while (observer->after != NULL && n < limit && fflush(stdout) == 0);
-    if (n > 0 || observer->session.session != NULL ||
+    } while (observer->after != nullptr && n < limit && fflush(stdout) == 0);
+    if (n > 0 || observer->session.session != nullptr ||
         known_namespace_check(invocation, &observer->error) == APM_OK)
         print_end(observer, member, n, n_nodes);
 }
@@ -298,11 +299,11 @@ json_t *observer_read_id(struct observer *observer)
 {
     json_t *answer = observer_read(observer);
 
-    if (answer == NULL || json_array_size(json_object_get(answer, "values")) > 0)
+    if (answer == nullptr || json_array_size(json_object_get(answer, "values")) > 0)
         return answer;
     json_decref(answer);
     (void)command_fail(&observer->error, APM_ERR_NOT_FOUND,
                        "nobody has observed %s in namespace %s", observer->query.id,
                        observer->query.space);
-    return NULL;
+    return nullptr;
 }

@@ -26,12 +26,13 @@ struct observer {
 };
 
 /* Close it also after an error. */
-WARN_UNUSED enum apm_err observer_open(const struct invocation *invocation,
-                                       enum apm2_observe_what what, bool as_client,
-                                       struct observer *ret_observer);
+[[nodiscard]] enum apm_err observer_open(const struct invocation *invocation,
+                                         enum apm2_observe_what what, bool as_client,
+                                         struct observer *ret_observer);
 /* Returns the exit code. */
 int observer_close(struct observer *observer);
-/* The next page as a new reference, or NULL after an error. After the last one, `after` is NULL. */
+/* The next page as a new reference, or nullptr after an error. After the last one, `after` is
+ * nullptr. */
 json_t *observer_read(struct observer *observer);
 /* The same for APM2_OBSERVE_GET. An id without a value is an error. */
 json_t *observer_read_id(struct observer *observer);
@@ -44,7 +45,7 @@ void observer_print_all(struct observer *observer, const char *member, page_prin
 /* The table is zeroed before the first page. */
 void observer_print_values(struct observer *observer, struct table *table, const json_t *values);
 void observer_print_nodes(uint64_t n_nodes);
-/* One item of the list that opens a JSON object, or with NULL the list's end. */
+/* One item of the list that opens a JSON object, or with nullptr the list's end. */
 void observer_stream(const char *member, const json_t *item, uint64_t n_before);
 void observer_print_json(const json_t *json);
 /* One line, without control characters. Free it. */

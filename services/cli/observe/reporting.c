@@ -31,21 +31,21 @@ enum apm_err reporting_open(struct observer *observer, const char *right,
         command_hint(error, KEY_HINT, right);
         return error->err;
     }
-    return read_session_open(observer->invocation, &cluster, NULL, ret_session, error);
+    return read_session_open(observer->invocation, &cluster, nullptr, ret_session, error);
 }
 
 static json_t *send_signed(struct observer *observer, const struct apm2_report *report)
 {
     struct command_error *error = &observer->error;
-    struct read_session session = {.session = NULL};
+    struct read_session session = {.session = nullptr};
     struct apm2_error_detail why;
-    json_t *result = NULL;
-    char *text = NULL;
+    json_t *result = nullptr;
+    char *text = nullptr;
 
     if (reporting_open(observer, report_right(report->items->op), &session) != APM_OK)
-        return NULL;
+        return nullptr;
     if (apm2_observe_report(session.session, report, &text, &why))
-        result = json_loads(text, 0, NULL);
+        result = json_loads(text, 0, nullptr);
     else
         (void)command_fail_detail(error, &why);
     read_session_close(&session);
@@ -65,14 +65,14 @@ static json_t *send_as_node(struct observer *observer, const struct apm2_report 
 {
     struct apm2_error_detail why;
     struct buf bytes = {0};
-    json_t *result = NULL;
+    json_t *result = nullptr;
 
     if (apm2_report_for_node(report, &bytes, &why)) {
         const struct wire_observe_relay relay = {.report = buf_span(&bytes)};
-        result = observation_ask_json(
-            observer->invocation,
-            &(struct observation_question){WIRE_observe_relay, &relay, WIRE_observe_answer, NULL},
-            &observer->error);
+        result = observation_ask_json(observer->invocation,
+                                      &(struct observation_question){WIRE_observe_relay, &relay,
+                                                                     WIRE_observe_answer, nullptr},
+                                      &observer->error);
         json_object_set_new(result, "nodes", json_integer(1));
     } else {
         (void)command_fail_detail(&observer->error, &why);
@@ -116,9 +116,9 @@ int reporting_send(const struct invocation *invocation, const struct apm2_observ
                           ? send_signed
                           : send_as_node)(&observer, &report);
     const unsigned n_nodes = (unsigned)json_u64(result, "nodes");
-    if (result != NULL && say_is_json(invocation))
+    if (result != nullptr && say_is_json(invocation))
         observer_print_json(result);
-    else if (result != NULL)
+    else if (result != nullptr)
         (void)printf("stored on %u node%s\n", n_nodes, n_nodes == 1 ? "" : "s");
     if (json_u64(result, "late") > 0)
         (void)fprintf(
@@ -141,7 +141,7 @@ enum apm_err reporting_measure(const char *path, struct measured_file *ret_file,
 
     *ret_file = (struct measured_file){.content.max = APM2_FILE_BYTES_MAX};
     (void)crypto_hash_sha256_init(&hashing);
-    while (file != NULL && !feof(file) && !ferror(file)) {
+    while (file != nullptr && !feof(file) && !ferror(file)) {
         const size_t n = fread(block, 1, sizeof(block), file);
         (void)crypto_hash_sha256_update(&hashing, block, n);
         (void)buf_append(&ret_file->content, block, n);
@@ -149,8 +149,8 @@ enum apm_err reporting_measure(const char *path, struct measured_file *ret_file,
         if (n > 0 && ret_file->size % PROGRESS_BYTES == 0 && isatty(STDERR_FILENO))
             (void)fprintf(stderr, "%llu MiB read\r", (unsigned long long)(ret_file->size / MIB));
     }
-    const enum apm_err err = file == NULL || ferror(file) ? err_of_errno(errno) : APM_OK;
-    if (file != NULL && file != stdin)
+    const enum apm_err err = file == nullptr || ferror(file) ? err_of_errno(errno) : APM_OK;
+    if (file != nullptr && file != stdin)
         (void)fclose(file);
     (void)crypto_hash_sha256_final(&hashing, block);
     hex_encode(block, crypto_hash_sha256_BYTES, ret_file->sha256);

@@ -15,8 +15,8 @@ int reporting_send(const struct invocation *invocation, const struct apm2_observ
 void reporting_warn_of_newer(uint64_t n);
 
 /* A session that signs with the actor's key and reaches all nodes. */
-WARN_UNUSED enum apm_err reporting_open(struct observer *observer, const char *right,
-                                        struct read_session *ret_session);
+[[nodiscard]] enum apm_err reporting_open(struct observer *observer, const char *right,
+                                          struct read_session *ret_session);
 
 struct measured_file {
     char sha256[65];
@@ -24,7 +24,7 @@ struct measured_file {
     struct buf content; /* complete unless it has overflowed */
 };
 /* "-" is standard input. Release `content` also after an error. */
-WARN_UNUSED enum apm_err reporting_measure(const char *path, struct measured_file *ret_file,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err reporting_measure(const char *path, struct measured_file *ret_file,
+                                             struct command_error *ret_error);
 
 #endif

@@ -9,7 +9,7 @@ struct control_text control_text(const json_t *answer, const json_t *row)
     const unsigned long long needed = json_u64(answer, "t0_threshold");
     struct control_text out = {"-"};
 
-    if (first != NULL)
+    if (first != nullptr)
         (void)snprintf(out.text, sizeof(out.text), "root key %.12s%s%s", first,
                        json_array_size(keys) > 1 ? ", other root keys" : "",
                        needed == 1 ? ", any T0 key" : "");

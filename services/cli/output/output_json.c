@@ -13,12 +13,12 @@ void output_keep_state(json_t *answer, const char *list, const char *state)
 {
     const json_t *all = json_object_get(answer, list);
 
-    if (state == NULL)
+    if (state == nullptr)
         return;
     json_t *kept = json_array();
     for (size_t i = 0; i < json_array_size(all); i++) {
         const char *own = json_string_value(json_object_get(json_array_get(all, i), "state"));
-        if (own != NULL && strcmp(own, state) == 0)
+        if (own != nullptr && strcmp(own, state) == 0)
             (void)json_array_append(kept, json_array_get(all, i));
     }
     (void)json_object_set_new(answer, list, kept);

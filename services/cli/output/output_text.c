@@ -9,7 +9,7 @@
 #include "common/pure/base/one_line.h"
 #include "services/cli/line/say.h"
 
-#define FIELD_COLUMNS 22u
+constexpr unsigned FIELD_COLUMNS = 22;
 
 void table_init(struct table *table, const char *const *headers, uint32_t n_columns)
 {
@@ -66,14 +66,14 @@ void table_print(struct table *table)
     for (size_t i = 0; i < n_cells; i++, cell += strlen(cell) + 1)
         print_cell(table, (uint32_t)(i % table->n_columns), cell);
     free(table->cells);
-    table->cells = NULL;
+    table->cells = nullptr;
     table->n_rows = 0;
     table->size = table->capacity = 0;
 }
 
 void print_field(const char *name, const char *format, ...)
 {
-    char *line = NULL;
+    char *line = nullptr;
     va_list args;
     va_start(args, format);
     int size = vasprintf(&line, format, args);
@@ -165,7 +165,7 @@ void names_text(const json_t *names, char *out, size_t capacity)
     for (size_t i = 0; i < json_array_size(names) && size < capacity; i++) {
         const char *name = json_string_value(json_array_get(names, i));
         int n = snprintf(out + size, capacity - size, "%s%s", i > 0 ? ", " : "",
-                         name != NULL ? name : "");
+                         name != nullptr ? name : "");
         size += n > 0 ? (size_t)n : 0;
     }
 }

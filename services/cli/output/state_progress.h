@@ -10,7 +10,7 @@ struct state_progress {
     char text[400]; /* what follows the node's name; "": it takes no state */
 };
 
-/* `status` is the answer of consensus; NULL is fine. */
+/* `status` is the answer of consensus; nullptr is fine. */
 struct state_progress state_progress_of(const json_t *status);
 
 #endif

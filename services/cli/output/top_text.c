@@ -5,10 +5,10 @@
 
 #include "services/cli/output/output_text.h"
 
-#define STRIP_MAX 60u
-#define STRIP_MIN 8u
-#define OTHER_COLUMNS 50u /* of the validators' table beside the strip */
-#define CURVE_POINTS 40u
+constexpr unsigned STRIP_MAX = 60;
+constexpr unsigned STRIP_MIN = 8;
+constexpr unsigned OTHER_COLUMNS = 50; /* of the validators' table beside the strip */
+constexpr unsigned CURVE_POINTS = 40;
 
 enum tone { TONE_NONE, TONE_GOOD, TONE_WARN, TONE_BAD, TONE_QUIET, TONE_LEAD };
 
@@ -45,7 +45,7 @@ static enum tone tone_of(const char *health)
 static void put_verdict(const json_t *overview, const struct top_style *style, struct buf *text)
 {
     const char *health = json_text(overview, "health");
-    const json_t *reason = NULL;
+    const json_t *reason = nullptr;
     size_t i = 0;
 
     plain(text, json_text(overview, "node_id"));
@@ -69,7 +69,7 @@ static void put_verdict(const json_t *overview, const struct top_style *style, s
 
 static void put_evidence(const json_t *evidence, const struct top_style *style, struct buf *text)
 {
-    const json_t *item = NULL;
+    const json_t *item = nullptr;
     size_t i = 0;
 
     json_array_foreach(json_object_get(evidence, "newest"), i, item)
@@ -103,7 +103,7 @@ static void put_figures(const json_t *consensus, struct buf *text)
 
 static double highest_of(const json_t *series)
 {
-    const json_t *value = NULL;
+    const json_t *value = nullptr;
     double highest = 0;
     size_t i = 0;
 
@@ -209,7 +209,7 @@ static void put_heard(const json_t *validator, uint64_t taken_ms, char out[32])
 
 static void put_validators(const json_t *overview, const struct top_style *style, struct buf *text)
 {
-    const json_t *consensus = json_object_get(overview, "consensus"), *validator = NULL;
+    const json_t *consensus = json_object_get(overview, "consensus"), *validator = nullptr;
     const json_t *authors = json_object_get(json_object_get(consensus, "votes"), "authors");
     uint64_t height = json_u64(consensus, "height");
     size_t i = 0;
@@ -235,7 +235,7 @@ static void put_validators(const json_t *overview, const struct top_style *style
 
 static void put_services(const json_t *overview, const struct top_style *style, struct buf *text)
 {
-    const json_t *service = NULL;
+    const json_t *service = nullptr;
     size_t i = 0;
 
     json_array_foreach(json_object_get(overview, "services"), i, service)

@@ -7,7 +7,7 @@
 char *value_text(const json_t *object)
 {
     const json_t *data = json_object_get(object, "data");
-    char *text = json_show(data != NULL ? data : json_object_get(object, "value"), JSON_COMPACT);
+    char *text = json_show(data != nullptr ? data : json_object_get(object, "value"), JSON_COMPACT);
 
-    return text != NULL ? text : mem_printf("base64:%s", json_text(object, "value_base64"));
+    return text != nullptr ? text : mem_printf("base64:%s", json_text(object, "value_base64"));
 }

@@ -13,7 +13,7 @@ static const char *space_of(const struct invocation *invocation)
 {
     const char *space = invocation->option[OPTION_namespace];
 
-    return space != NULL ? space : NAMESPACE_KERNEL;
+    return space != nullptr ? space : NAMESPACE_KERNEL;
 }
 
 /* ---- what is in force ---- */
@@ -25,9 +25,9 @@ static enum apm_err take_version(const char *space, const json_t *version,
     struct error_detail detail = {"it does not match its digest"};
     uint8_t *bytes = schema_row_of_version(space, version, ret_row)
                          ? schema_row_take_definition(ret_row, version)
-                         : NULL;
-    bool is_read = bytes != NULL && definition_of_bytes(span_of(bytes, ret_row->size),
-                                                        ret_definition, &detail) == APM_OK;
+                         : nullptr;
+    bool is_read = bytes != nullptr && definition_of_bytes(span_of(bytes, ret_row->size),
+                                                           ret_definition, &detail) == APM_OK;
 
     free(bytes);
     return is_read ? APM_OK
@@ -40,19 +40,19 @@ static enum apm_err read_in_force(struct reading reading, const char *prefix,
                                   struct command_error *error)
 {
     const char *space = space_of(reading.invocation);
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     *ret_row = (struct schema_row){.version = 0};
-    *ret_definition = NULL;
+    *ret_definition = nullptr;
     if (prefix[0] == 0 || strlen(prefix) > EVENT_RESOURCE_MAX)
         return command_fail(error, APM_ERR_USAGE, "a prefix has 1 to %u characters, as in orders/",
                             EVENT_RESOURCE_MAX);
     json_t *args = json_pack("{s:s, s:s}", "namespace", space, "resource", prefix);
-    reading.request = (struct request){NULL, "definitions", args};
+    reading.request = (struct request){nullptr, "definitions", args};
     enum apm_err err = read_quietly(reading, &body, error);
     const json_t *version = json_array_get(json_object_get(body, "definitions"), 0);
 
-    if (err == APM_OK && version != NULL)
+    if (err == APM_OK && version != nullptr)
         err = take_version(space, version, ret_row, ret_definition, error);
     json_decref(body);
     json_decref(args);
@@ -84,7 +84,7 @@ enum apm_err schema_change_open(const struct invocation *invocation, const char 
 
     if (err == APM_OK)
         err = read_present(change, ret_error);
-    if (err != APM_OK || change->present == NULL || strcmp(change->row.prefix, prefix) == 0)
+    if (err != APM_OK || change->present == nullptr || strcmp(change->row.prefix, prefix) == 0)
         return err;
     (void)command_fail(ret_error, APM_ERR_REJECTED,
                        "SCHEMA_OVERLAPS: %s lies within %s, the prefix of the type %s", prefix,
@@ -112,7 +112,7 @@ static bool is_in_force(const struct schema_change *change)
 {
     const struct hash digest = wanted_digest(change);
 
-    return change->present != NULL && hash_eq(&digest, &change->row.digest);
+    return change->present != nullptr && hash_eq(&digest, &change->row.digest);
 }
 
 static enum apm_err accept_breaks(struct schema_change *change, const json_t *breaks,
@@ -131,10 +131,10 @@ static enum apm_err accept_breaks(struct schema_change *change, const json_t *br
 
 static enum apm_err check_compatible(struct schema_change *change, struct command_error *error)
 {
-    if (change->present == NULL ||
-        definition_is_compatible_in_rules_4(change->present, change->wanted, NULL))
+    if (change->present == nullptr ||
+        definition_is_compatible_in_rules_4(change->present, change->wanted, nullptr))
         return APM_OK;
-    if (definition_is_compatible(change->present, change->wanted, NULL)) {
+    if (definition_is_compatible(change->present, change->wanted, nullptr)) {
         /* A cluster under rules 4 needs the flag, and later rules ignore it. */
         change->is_breaking = has_option(change->writer.invocation, OPTION_breaking);
         return APM_OK;
@@ -166,7 +166,7 @@ static enum apm_err check_prefix(const struct schema_change *change, struct comm
     const char *prefix = change->prefix;
     const size_t plain = strcspn(prefix, "*");
 
-    if (change->present != NULL)
+    if (change->present != nullptr)
         return APM_OK;
     if (prefix[plain] != 0 && !has_option(invocation, OPTION_yes) &&
         confirm_has_person(invocation)) {
@@ -181,7 +181,7 @@ static enum apm_err check_prefix(const struct schema_change *change, struct comm
     if (prefix[plain] != 0 && !has_option(invocation, OPTION_yes) && !say_is_json(invocation))
         (void)fprintf(stderr,
                       "apm2: note: if the star is a mistake, `apm2 schema retire` undoes this\n");
-    if (strchr("/*.:-_", prefix[strlen(prefix) - 1]) == NULL && !say_is_json(invocation))
+    if (strchr("/*.:-_", prefix[strlen(prefix) - 1]) == nullptr && !say_is_json(invocation))
         (void)fprintf(
             stderr,
             "apm2: note: without a final slash, the type also governs names such as %s2/a\n",
@@ -194,7 +194,7 @@ static enum apm_err submit(struct schema_change *change, const char *type, json_
                            struct command_error *error)
 {
     (void)json_object_set_new(payload, "resource", json_string(change->prefix));
-    if (change->present != NULL)
+    if (change->present != nullptr)
         (void)json_object_set_new(payload, "replaces",
                                   json_string(hash_to_text(&change->row.digest).text));
     *error = (struct command_error){0};
@@ -204,15 +204,15 @@ static enum apm_err submit(struct schema_change *change, const char *type, json_
 static bool needs_rules_4(const struct schema_change *change)
 {
     return change->is_breaking ||
-           (change->wanted != NULL && definition_is_extended(change->wanted));
+           (change->wanted != nullptr && definition_is_extended(change->wanted));
 }
 
 static enum apm_err submit_wanted(struct schema_change *change, bool is_proposal,
                                   struct command_error *error)
 {
     json_t *payload =
-        json_pack("{s:o*, s:o*}", "breaking", change->is_breaking ? json_integer(1) : NULL,
-                  "proposal", is_proposal ? json_integer(1) : NULL);
+        json_pack("{s:o*, s:o*}", "breaking", change->is_breaking ? json_integer(1) : nullptr,
+                  "proposal", is_proposal ? json_integer(1) : nullptr);
 
     schema_row_put_definition(payload, definition_bytes(change->wanted));
     return submit(change,
@@ -342,7 +342,7 @@ enum apm_err schema_change_approve(struct schema_change *change, struct command_
 {
     const struct hash digest = wanted_digest(change);
 
-    if (change->present == NULL || definition_approvers(change->present).need == 0)
+    if (change->present == nullptr || definition_approvers(change->present).need == 0)
         return command_fail(ret_error, APM_ERR_NOT_FOUND,
                             "%s has no approvers, so a new version needs no approval",
                             change->prefix);

@@ -12,7 +12,7 @@ struct schema_change {
     struct object_writer writer;
     const char *prefix;
     struct schema_row row;      /* of the version in force; version 0: there is none */
-    struct definition *present; /* NULL then */
+    struct definition *present; /* nullptr then */
     struct definition *wanted;  /* the caller sets it, and the change owns it */
     bool is_unchanged;          /* the wanted version was in force already */
     bool lacks_approval;        /* the registration was rejected for that */
@@ -22,29 +22,30 @@ struct schema_change {
 
 /* In place. Reads what is in force for the prefix, which it borrows. REJECTED: the prefix lies
  * within another type's. Close the change also after a failure. */
-WARN_UNUSED enum apm_err schema_change_open(const struct invocation *invocation, const char *prefix,
-                                            struct schema_change *change,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_change_open(const struct invocation *invocation,
+                                              const char *prefix, struct schema_change *change,
+                                              struct command_error *ret_error);
 /* Says the error, if there is one. Returns the exit code. */
 int schema_change_close(struct schema_change *change, const struct command_error *error);
 
 /* Puts the wanted version in force, unless it is. `row` is then the wanted version's. */
-WARN_UNUSED enum apm_err schema_change_register(struct schema_change *change,
-                                                struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_change_register(struct schema_change *change,
+                                                  struct command_error *ret_error);
 /* Consents to the wanted version, and prints what it changes. */
-WARN_UNUSED enum apm_err schema_change_approve(struct schema_change *change,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_change_approve(struct schema_change *change,
+                                                 struct command_error *ret_error);
 
-/* The version in force for a prefix, by a confirmed read. *ret_definition is NULL if it has none.
+/* The version in force for a prefix, by a confirmed read. *ret_definition is nullptr if it has
+ * none.
  */
-WARN_UNUSED enum apm_err schema_in_force(const struct invocation *invocation, const char *prefix,
-                                         struct schema_row *ret_row,
-                                         struct definition **ret_definition,
-                                         struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_in_force(const struct invocation *invocation, const char *prefix,
+                                           struct schema_row *ret_row,
+                                           struct definition **ret_definition,
+                                           struct command_error *ret_error);
 
 /* Consents to a version that is known only by its digest. Prints nothing. */
-WARN_UNUSED enum apm_err schema_change_consent(struct schema_change *change, const char *digest,
-                                               struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_change_consent(struct schema_change *change, const char *digest,
+                                                 struct command_error *ret_error);
 /* Puts what the approvers of a proposed version type into the hint. */
 void schema_change_ask_approvers(const struct schema_change *change, struct command_error *error);
 

@@ -6,7 +6,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/quantity.h"
 
-#define DIGITS_MIN 8u
+constexpr unsigned DIGITS_MIN = 8;
 
 bool schema_is_in_scope(const struct invocation *invocation, const struct schema_row *row)
 {
@@ -15,9 +15,9 @@ bool schema_is_in_scope(const struct invocation *invocation, const struct schema
 
     /* The built-in schemas are listed under `kernel`, and hold in every namespace. */
     if (!row->is_registered)
-        return prefix == NULL;
-    return (space == NULL || strcmp(space, row->space) == 0) &&
-           (prefix == NULL || strncmp(row->prefix, prefix, strlen(prefix)) == 0);
+        return prefix == nullptr;
+    return (space == nullptr || strcmp(space, row->space) == 0) &&
+           (prefix == nullptr || strncmp(row->prefix, prefix, strlen(prefix)) == 0);
 }
 
 static bool is_its_digest(const struct schema_row *row, struct span name)
@@ -44,7 +44,7 @@ static bool is_pinned(const struct listed_schema *listed, const char *name)
     uint64_t version = 0;
 
     return is_its_digest(&listed->row, log_text(name)) ||
-           (at != NULL && quantity_read(at + 1, no_units, &version) &&
+           (at != nullptr && quantity_read(at + 1, no_units, &version) &&
             version == listed->row.version &&
             is_its_name(listed, span_of(name, (size_t)(at - name))));
 }
@@ -67,7 +67,7 @@ static enum apm_err fail_ambiguous(const char *name, const struct schema_row *fi
 enum apm_err schema_choose(const struct schema_source *source, const char *name,
                            const struct listed_schema **ret_listed, struct command_error *ret_error)
 {
-    const struct listed_schema *chosen = NULL;
+    const struct listed_schema *chosen = nullptr;
 
     for (size_t i = 0; i < source->n; i++) {
         const struct listed_schema *listed = &source->list[i];
@@ -75,16 +75,16 @@ enum apm_err schema_choose(const struct schema_source *source, const char *name,
             is_pinned(listed, name) || (listed->is_newest && is_its_name(listed, log_text(name)));
         if (!is_meant || !schema_is_in_scope(source->invocation, &listed->row))
             continue;
-        if (chosen != NULL && chosen->row.is_retired != listed->row.is_retired) {
+        if (chosen != nullptr && chosen->row.is_retired != listed->row.is_retired) {
             chosen = chosen->row.is_retired ? listed : chosen;
             continue;
         }
-        if (chosen != NULL && !hash_eq(&chosen->row.digest, &listed->row.digest))
+        if (chosen != nullptr && !hash_eq(&chosen->row.digest, &listed->row.digest))
             return fail_ambiguous(name, &chosen->row, &listed->row, ret_error);
-        if (chosen == NULL)
+        if (chosen == nullptr)
             chosen = listed;
     }
-    if (chosen == NULL) {
+    if (chosen == nullptr) {
         (void)command_fail(ret_error, APM_ERR_NOT_FOUND,
                            "%s: no schema has this type, prefix, version or digest", name);
         command_hint(ret_error, "apm2 schema list --all");

@@ -17,8 +17,8 @@ bool schema_is_named(const struct listed_schema *listed, const char *name);
 
 /* The version that the name gives, or else the newest. NOT_FOUND, or USAGE if the name fits
  * different schemas. */
-WARN_UNUSED enum apm_err schema_choose(const struct schema_source *source, const char *name,
-                                       const struct listed_schema **ret_listed,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_choose(const struct schema_source *source, const char *name,
+                                         const struct listed_schema **ret_listed,
+                                         struct command_error *ret_error);
 
 #endif

@@ -12,10 +12,10 @@
 bool schema_peer_is_too_old(const struct invocation *invocation, const char *peer)
 {
     struct command_error ignored = {0};
-    json_t *status = NULL;
+    json_t *status = nullptr;
     bool is_so = false;
 
-    if (ask(invocation, "status", NULL, &status, &ignored) != APM_OK)
+    if (ask(invocation, "status", nullptr, &status, &ignored) != APM_OK)
         return false;
     const json_t *names = json_object_get(status, "rules_next_unknown_to");
     for (size_t i = 0; i < json_array_size(names); i++)
@@ -56,7 +56,7 @@ static void hear(struct copy *copy, const char *witness)
                     hash_eq(&theirs.chain, &copy->own->chain);
     for (size_t i = 0; is_heard && i < copy->peer->n; i++)
         if (copy->n_wanting[i] > 0 && copy->n_wanting[i] != UINT32_MAX &&
-            schema_source_find(&theirs, &copy->peer->list[i].row) != NULL)
+            schema_source_find(&theirs, &copy->peer->list[i].row) != nullptr)
             copy->n_wanting[i]--;
     schema_source_release(&theirs);
 }
@@ -66,14 +66,14 @@ static void hear(struct copy *copy, const char *witness)
 static enum apm_err copy_row(const struct copy *copy, const struct schema_row *row,
                              struct command_error *error)
 {
-    struct definition *definition = NULL;
-    json_t *body = NULL;
+    struct definition *definition = nullptr;
+    json_t *body = nullptr;
 
     if (row->is_registered &&
         schema_source_definition(copy->peer, row, &definition, error) != APM_OK)
         return error->err;
     json_t *args = schema_row_json(row, true);
-    if (definition != NULL)
+    if (definition != nullptr)
         schema_row_put_definition(args, definition_bytes(definition));
     enum apm_err err = ask_service(
         copy->own->invocation, &(struct request){"schema-registry", "adopt", args}, &body, error);
@@ -105,7 +105,7 @@ enum apm_err schema_copy(const struct cluster *cluster, const struct schema_sour
                          struct schema_source *peer, uint64_t *ret_n_copied,
                          struct command_error *ret_error)
 {
-    struct known_members *known = NULL;
+    struct known_members *known = nullptr;
     enum apm_err err = known_members_read(cluster, &known, ret_error);
     if (err != APM_OK)
         return err;
@@ -113,7 +113,7 @@ enum apm_err schema_copy(const struct cluster *cluster, const struct schema_sour
     struct copy copy = {own, peer, mem_new(peer->n + 1, sizeof(uint32_t))};
 
     for (size_t i = 0; i < peer->n; i++)
-        copy.n_wanting[i] = schema_source_find(own, &peer->list[i].row) == NULL
+        copy.n_wanting[i] = schema_source_find(own, &peer->list[i].row) == nullptr
                                 ? faulty_max(members->n)
                                 : UINT32_MAX;
     for (uint32_t i = 0; i < members->n && wants_witness(&copy); i++)

@@ -11,9 +11,9 @@
 #include "services/cli/schema/schema_source.h"
 
 /* `own` is the registry of --node. Rows that too few validators list are left out. */
-WARN_UNUSED enum apm_err schema_copy(const struct cluster *cluster, const struct schema_source *own,
-                                     struct schema_source *peer, uint64_t *ret_n_copied,
-                                     struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_copy(const struct cluster *cluster,
+                                       const struct schema_source *own, struct schema_source *peer,
+                                       uint64_t *ret_n_copied, struct command_error *ret_error);
 
 /* Whether the node of --node knows that this validator runs a version which cannot be asked for its
  * schemas. */

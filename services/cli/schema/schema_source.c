@@ -11,11 +11,11 @@
 #include "services/cli/cluster/reading.h"
 
 /* More than a chain can hold, so that a peer's list ends. */
-#define ROWS_MAX 65536u
+constexpr unsigned ROWS_MAX = 65536;
 
 static const char *name_of(const struct schema_source *source)
 {
-    return source->peer != NULL ? source->peer : source->is_registry ? "the registry" : "a node";
+    return source->peer != nullptr ? source->peer : source->is_registry ? "the registry" : "a node";
 }
 
 static enum apm_err fail_malformed(const struct schema_source *source, struct command_error *error)
@@ -53,16 +53,16 @@ static bool add(struct schema_source *source, const struct schema_row *row, json
 static enum apm_err ask_registry(struct schema_source *source, const char *verb, json_t *args,
                                  json_t **ret_body, struct command_error *error)
 {
-    if (source->peer != NULL)
+    if (source->peer != nullptr)
         args = json_pack("{s:s, s:o}", "peer", source->peer, "args", args);
-    const struct request request = source->peer != NULL
+    const struct request request = source->peer != nullptr
                                        ? (struct request){"anti-entropy", "registry", args}
                                        : (struct request){"schema-registry", verb, args};
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err = ask_page(source->invocation, &request, &source->at, &body, error);
 
     json_decref(args);
-    if (err == APM_OK && json_object_get(body, "unreachable") != NULL)
+    if (err == APM_OK && json_object_get(body, "unreachable") != nullptr)
         err = command_fail(error, APM_ERR_UNREACHABLE, "%s is unreachable: %s", name_of(source),
                            json_text(body, "unreachable"));
     if (err == APM_OK)
@@ -86,40 +86,40 @@ static bool take_page(struct schema_source *source, const json_t *page)
     /* A registry of version 0.1 tells none of the following. */
     source->has_loss = json_flag(page, "has_loss");
     source->n_stored =
-        json_object_get(page, "n_stored") != NULL ? json_u64(page, "n_stored") : source->n;
+        json_object_get(page, "n_stored") != nullptr ? json_u64(page, "n_stored") : source->n;
     (void)json_field_hex(page, "chain", sizeof(source->chain.b), source->chain.b);
     return json_is_array(rows) &&
-           (json_array_size(rows) > 0 || json_object_get(page, "next") == NULL);
+           (json_array_size(rows) > 0 || json_object_get(page, "next") == nullptr);
 }
 
 enum apm_err schema_source_read_registry(const struct invocation *invocation, const char *peer,
                                          struct schema_source *ret_source,
                                          struct command_error *ret_error)
 {
-    json_t *page = NULL;
+    json_t *page = nullptr;
     enum apm_err err;
 
     *ret_source = (struct schema_source){invocation, peer, .is_registry = true};
     do {
         json_t *args = json_pack("{s:O*}", "cursor", json_object_get(page, "next"));
         json_decref(page);
-        page = NULL;
+        page = nullptr;
         err = ask_registry(ret_source, "schemas", args, &page, ret_error);
         if (err == APM_OK && !take_page(ret_source, page))
             err = fail_malformed(ret_source, ret_error);
-    } while (err == APM_OK && json_object_get(page, "next") != NULL);
+    } while (err == APM_OK && json_object_get(page, "next") != nullptr);
     json_decref(page);
     return err;
 }
 
 /* ---- from the validators ---- */
 
-/* Consumes the arguments, which may be NULL. */
+/* Consumes the arguments, which may be nullptr. */
 static enum apm_err read_from_nodes(const struct schema_source *source, const char *verb,
                                     json_t *args, json_t **ret_body, struct command_error *error)
 {
     const struct reading reading = {.invocation = source->invocation,
-                                    .request = {NULL, verb, args}};
+                                    .request = {nullptr, verb, args}};
     enum apm_err err = read_quietly(reading, ret_body, error);
 
     json_decref(args);
@@ -130,8 +130,8 @@ static enum apm_err add_built_in(struct schema_source *source, const char *genes
                                  struct command_error *error)
 {
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
-    json_t *body = NULL;
+    struct genesis *genesis = nullptr;
+    json_t *body = nullptr;
 
     enum apm_err err = genesis_read_as_client(genesis_path, &genesis, &detail);
     if (err == APM_OK)
@@ -139,14 +139,14 @@ static enum apm_err add_built_in(struct schema_source *source, const char *genes
     if (err != APM_OK)
         (void)command_fail(error, err, "%s", detail.text);
     else
-        err = read_from_nodes(source, "parameters", NULL, &body, error);
+        err = read_from_nodes(source, "parameters", nullptr, &body, error);
     const uint64_t rules = json_u64(json_object_get(body, "parameters"), "rules_version");
     for (uint32_t i = 0; err == APM_OK && i < n_kernel_schemas; i++) {
         const struct kernel_schema *schema = &kernel_schemas[i];
         const struct hash *digest = &genesis->digests[event_type_of(log_text(schema->type))];
         const struct schema_row row = schema_row_built_in(schema->type, schema->text, digest);
         if (!hash_is_zero(digest) && kernel_schema_rules(schema) <= rules)
-            (void)add(source, &row, NULL);
+            (void)add(source, &row, nullptr);
     }
     source->has_types = rules >= event_rules(EVENT_SchemaRegistered);
     json_decref(body);
@@ -157,7 +157,7 @@ static enum apm_err add_built_in(struct schema_source *source, const char *genes
 static enum apm_err add_namespace(struct schema_source *source, const char *space,
                                   struct command_error *error)
 {
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err = read_from_nodes(source, "definitions",
                                        json_pack("{s:s}", "namespace", space), &body, error);
     const json_t *versions = json_object_get(body, "definitions");
@@ -165,7 +165,7 @@ static enum apm_err add_namespace(struct schema_source *source, const char *spac
 
     for (size_t i = 0; err == APM_OK && i < json_array_size(versions); i++)
         if (!schema_row_of_version(space, json_array_get(versions, i), &row) ||
-            !add(source, &row, NULL))
+            !add(source, &row, nullptr))
             err = fail_malformed(source, error);
     json_decref(body);
     return err;
@@ -174,8 +174,8 @@ static enum apm_err add_namespace(struct schema_source *source, const char *spac
 /* Those that the key may read. */
 static enum apm_err add_namespaces(struct schema_source *source, struct command_error *error)
 {
-    json_t *body = NULL;
-    enum apm_err err = read_from_nodes(source, "namespaces", NULL, &body, error);
+    json_t *body = nullptr;
+    enum apm_err err = read_from_nodes(source, "namespaces", nullptr, &body, error);
     const json_t *spaces = json_object_get(body, "namespaces");
 
     for (size_t i = 0; err == APM_OK && i < json_array_size(spaces); i++) {
@@ -198,20 +198,21 @@ enum apm_err schema_source_read(const struct invocation *invocation,
     enum apm_err err = cluster_open(invocation, &cluster, ret_error);
     if (err != APM_OK)
         return err;
-    uint32_t i = node != NULL ? cluster_index_of(&cluster, node) : 0;
+    uint32_t i = node != nullptr ? cluster_index_of(&cluster, node) : 0;
     if (i == cluster.n)
-        return cluster_no_node(&cluster, node != NULL ? node : "", ret_error);
+        return cluster_no_node(&cluster, node != nullptr ? node : "", ret_error);
     if (cluster.nodes[i].run_dir[0] != 0 && !has_option(invocation, OPTION_confirmed)) {
         err = known_namespace_check(invocation, ret_error);
-        return err == APM_OK ? schema_source_read_registry(invocation, NULL, ret_source, ret_error)
-                             : err;
+        return err == APM_OK
+                   ? schema_source_read_registry(invocation, nullptr, ret_source, ret_error)
+                   : err;
     }
 
     err = add_built_in(ret_source, cluster.genesis, ret_error);
     if (err != APM_OK || !ret_source->has_types)
         return err;
-    return space != NULL ? add_namespace(ret_source, space, ret_error)
-                         : add_namespaces(ret_source, ret_error);
+    return space != nullptr ? add_namespace(ret_source, space, ret_error)
+                            : add_namespaces(ret_source, ret_error);
 }
 
 void schema_source_release(struct schema_source *source)
@@ -219,7 +220,7 @@ void schema_source_release(struct schema_source *source)
     for (size_t i = 0; i < source->n; i++)
         json_decref(source->list[i].events);
     free(source->list);
-    source->list = NULL;
+    source->list = nullptr;
     source->n = 0;
 }
 
@@ -235,9 +236,9 @@ const struct listed_schema *schema_source_find(const struct schema_source *sourc
 {
     const struct listed_schema *found =
         source->n > 0 ? bsearch(row, source->list, source->n, sizeof(*found), compare_with_row)
-                      : NULL;
+                      : nullptr;
 
-    return found != NULL && hash_eq(&found->row.id, &row->id) ? found : NULL;
+    return found != nullptr && hash_eq(&found->row.id, &row->id) ? found : nullptr;
 }
 
 const struct listed_schema *schema_source_in_place_of(const struct schema_source *source,
@@ -246,7 +247,7 @@ const struct listed_schema *schema_source_in_place_of(const struct schema_source
     for (size_t i = 0; i < source->n; i++)
         if (schema_row_has_same_place(&source->list[i].row, row))
             return &source->list[i];
-    return NULL;
+    return nullptr;
 }
 
 static enum apm_err ask_registry_for(struct schema_source *source, const struct schema_row *row,
@@ -262,7 +263,7 @@ enum apm_err schema_source_definition(struct schema_source *source, const struct
                                       struct command_error *ret_error)
 {
     struct error_detail detail = {"it does not have the digest that it was listed with"};
-    json_t *body = NULL;
+    json_t *body = nullptr;
     enum apm_err err = source->is_registry
                            ? ask_registry_for(source, row, &body, ret_error)
                            : read_from_nodes(source, "definitions",
@@ -273,7 +274,7 @@ enum apm_err schema_source_definition(struct schema_source *source, const struct
         return err;
     uint8_t *bytes = schema_row_take_definition(
         row, source->is_registry ? body : json_array_get(json_object_get(body, "definitions"), 0));
-    if (bytes == NULL ||
+    if (bytes == nullptr ||
         definition_of_bytes(span_of(bytes, row->size), ret_definition, &detail) != APM_OK)
         err =
             command_fail(ret_error, APM_ERR_CORRUPT, "%s sent an unusable version %llu of %s: %s",
@@ -286,8 +287,8 @@ enum apm_err schema_source_definition(struct schema_source *source, const struct
 enum apm_err schema_source_json(struct schema_source *source, const struct schema_row *row,
                                 json_t **ret_json, struct command_error *ret_error)
 {
-    struct definition *definition = NULL;
-    json_t *body = NULL;
+    struct definition *definition = nullptr;
+    json_t *body = nullptr;
     enum apm_err err = APM_OK;
 
     if (row->is_registered) {
@@ -299,7 +300,7 @@ enum apm_err schema_source_json(struct schema_source *source, const struct schem
         if (err == APM_OK)
             *ret_json = json_incref(json_object_get(body, "schema"));
     } else {
-        *ret_json = json_loads(kernel_schema_of(row->type)->text, 0, NULL);
+        *ret_json = json_loads(kernel_schema_of(row->type)->text, 0, nullptr);
     }
     definition_free(definition);
     json_decref(body);
@@ -310,7 +311,7 @@ json_t *listed_schema_json(const struct listed_schema *listed)
 {
     json_t *json = schema_row_json(&listed->row, listed->is_newest);
 
-    if (listed->events != NULL)
+    if (listed->events != nullptr)
         (void)json_object_set(json, "events", listed->events);
     return json;
 }

@@ -15,12 +15,12 @@
 struct listed_schema {
     struct schema_row row;
     bool is_newest;
-    json_t *events; /* the names of its steps; NULL: not known */
+    json_t *events; /* the names of its steps; nullptr: not known */
 };
 
 struct schema_source {
     const struct invocation *invocation;
-    const char *peer; /* whose registry it is; NULL: this node's */
+    const char *peer; /* whose registry it is; nullptr: this node's */
     bool is_registry;
     uint32_t at;    /* as for ask_page */
     bool has_types; /* of the validators: their rules know registered types */
@@ -36,14 +36,14 @@ struct schema_source {
 };
 
 /* Both borrow their arguments. Release the source also after a failure. */
-WARN_UNUSED enum apm_err schema_source_read(const struct invocation *invocation,
-                                            struct schema_source *ret_source,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_source_read(const struct invocation *invocation,
+                                              struct schema_source *ret_source,
+                                              struct command_error *ret_error);
 /* The registry of --node, or with `peer` that of another validator, by way of --node. */
-WARN_UNUSED enum apm_err schema_source_read_registry(const struct invocation *invocation,
-                                                     const char *peer,
-                                                     struct schema_source *ret_source,
-                                                     struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_source_read_registry(const struct invocation *invocation,
+                                                       const char *peer,
+                                                       struct schema_source *ret_source,
+                                                       struct command_error *ret_error);
 void schema_source_release(struct schema_source *source);
 
 /* The entry that equals the row, and one that has its place. NULL: there is none. */
@@ -53,14 +53,14 @@ const struct listed_schema *schema_source_in_place_of(const struct schema_source
                                                       const struct schema_row *row);
 
 /* Of a registered type. It has the row's digest, whoever sent it. */
-WARN_UNUSED enum apm_err schema_source_definition(struct schema_source *source,
-                                                  const struct schema_row *row,
-                                                  struct definition **ret_definition,
-                                                  struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_source_definition(struct schema_source *source,
+                                                    const struct schema_row *row,
+                                                    struct definition **ret_definition,
+                                                    struct command_error *ret_error);
 /* The schema or definition as JSON: a new reference. */
-WARN_UNUSED enum apm_err schema_source_json(struct schema_source *source,
-                                            const struct schema_row *row, json_t **ret_json,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err schema_source_json(struct schema_source *source,
+                                              const struct schema_row *row, json_t **ret_json,
+                                              struct command_error *ret_error);
 
 /* A new reference. */
 json_t *listed_schema_json(const struct listed_schema *listed);

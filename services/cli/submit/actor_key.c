@@ -12,8 +12,8 @@ enum apm_err actor_key_read_all(const char *text, const char *label, struct gran
     enum apm_err err =
         key_file_read_grantee(text, &ret_grantee->pair, &ret_grantee->consent, &detail);
     if (err != APM_OK) {
-        (void)command_fail(ret_error, err, "%s%s%s", label != NULL ? label : "",
-                           label != NULL ? ": " : "", detail.text);
+        (void)command_fail(ret_error, err, "%s%s%s", label != nullptr ? label : "",
+                           label != nullptr ? ": " : "", detail.text);
         /* For an encrypted key, the text says what the passphrase lacks. */
         if (key_file_protection(text) != KEYFILE_ENCRYPTED)
             command_hint(ret_error,

@@ -10,9 +10,9 @@
 
 #define ACTOR_KEY_TEXT (2 * sizeof(struct key) + 1)
 
-/* `label` is the option that gave the text; NULL for an argument. */
-WARN_UNUSED enum apm_err actor_key_read(const char *text, const char *label, struct key *ret_key,
-                                        struct command_error *ret_error);
+/* `label` is the option that gave the text; nullptr for an argument. */
+[[nodiscard]] enum apm_err actor_key_read(const char *text, const char *label, struct key *ret_key,
+                                          struct command_error *ret_error);
 
 /* All that a key's file holds. Its user wipes the pair. */
 struct grantee {
@@ -20,9 +20,9 @@ struct grantee {
     struct consent consent;
 };
 
-WARN_UNUSED enum apm_err actor_key_read_all(const char *text, const char *label,
-                                            struct grantee *ret_grantee,
-                                            struct command_error *ret_error);
+[[nodiscard]] enum apm_err actor_key_read_all(const char *text, const char *label,
+                                              struct grantee *ret_grantee,
+                                              struct command_error *ret_error);
 
 void actor_key_text(const struct key *key, char ret_text[ACTOR_KEY_TEXT]);
 

@@ -15,7 +15,7 @@ static struct suggestion suggest_right(const char *name)
         const struct event_info *info = event_info(event_right((enum event_type)type));
         char right[64];
         (void)snprintf(right, sizeof(right), "%s/%s", info->family,
-                       strchr(name, '*') != NULL && name[0] != '*' ? "*" : info->verb);
+                       strchr(name, '*') != nullptr && name[0] != '*' ? "*" : info->verb);
         uint32_t distance = edit_distance(name, right);
         if (distance > 0 && distance < best_distance) {
             best_distance = distance;
@@ -82,7 +82,7 @@ enum apm_err capability_payload(const struct invocation *invocation, json_t **re
                                 struct grantee *ret_grantee, struct command_error *ret_error)
 {
     char grantee[ACTOR_KEY_TEXT];
-    json_t *payload = NULL;
+    json_t *payload = nullptr;
     if (!has_option(invocation, OPTION_grantee) || !has_option(invocation, OPTION_right)) {
         (void)command_fail(ret_error, APM_ERR_USAGE, "--grantee and --right are needed");
         command_hint(ret_error, "apm2 help %s", invocation->command->words);
@@ -106,7 +106,7 @@ enum apm_err capability_payload(const struct invocation *invocation, json_t **re
 
 void capability_reset(json_t *payload, const char *field)
 {
-    if (json_object_get(payload, "reset") == NULL)
+    if (json_object_get(payload, "reset") == nullptr)
         (void)json_object_set_new(payload, "reset", json_array());
     json_t *fields = json_object_get(payload, "reset");
     for (size_t i = 0; i < json_array_size(fields); i++)
@@ -119,7 +119,7 @@ enum apm_err capability_amendment(const struct invocation *invocation, const cha
                                   json_t **ret_payload, struct command_error *ret_error)
 {
     const char *prefix = parse_prefix(invocation);
-    json_t *payload = NULL;
+    json_t *payload = nullptr;
     uint64_t limit_ms = 0;
 
     if (ttl_limit_read(invocation, &limit_ms, ret_error) != APM_OK ||
@@ -130,11 +130,11 @@ enum apm_err capability_amendment(const struct invocation *invocation, const cha
     (void)json_object_set_new(payload, "capability_id", json_string(id));
     if (!has_option(invocation, OPTION_right))
         (void)json_object_del(payload, "rights");
-    if (has_option(invocation, OPTION_ttl) && json_object_get(payload, "ttl_ms") == NULL)
+    if (has_option(invocation, OPTION_ttl) && json_object_get(payload, "ttl_ms") == nullptr)
         capability_reset(payload, "expires_at_ms");
-    if (prefix != NULL && prefix[0] == 0)
+    if (prefix != nullptr && prefix[0] == 0)
         capability_reset(payload, "resource_prefix");
-    else if (prefix != NULL)
+    else if (prefix != nullptr)
         (void)json_object_set_new(payload, "resource_prefix", json_string(prefix));
     *ret_payload = payload;
     return APM_OK;

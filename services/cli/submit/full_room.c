@@ -101,7 +101,7 @@ static bool is_of_grants(const struct room_refusal *refusal)
 static const char *as_argument(const char *id)
 {
     for (const char *at = id; *at != 0; at++)
-        if (!isalnum((unsigned char)*at) && (strchr("@/._:=-", *at) == NULL || id[0] == '-'))
+        if (!isalnum((unsigned char)*at) && (strchr("@/._:=-", *at) == nullptr || id[0] == '-'))
             return "ID";
     return id;
 }
@@ -124,8 +124,8 @@ static void hint_higher_quota(const json_t *room, const struct room_refusal *ref
                      "for more, its grantor raises the quota: "
                      "apm2 capability amend %s --%s-max %llu%s%s",
                      as_argument(json_text(share, "id")), table, higher,
-                     refusal->space != NULL ? " --namespace " : "",
-                     refusal->space != NULL ? refusal->space : "");
+                     refusal->space != nullptr ? " --namespace " : "",
+                     refusal->space != nullptr ? refusal->space : "");
     else
         command_hint(error,
                      "for more, its grantor grants a capability with a higher quota: "
@@ -245,7 +245,7 @@ void full_room_name(const json_t *room, const struct room_refusal *refusal,
 {
     const json_t *share = json_object_get(room, "full_share");
 
-    if (json_object_get(room, "limits") == NULL)
+    if (json_object_get(room, "limits") == nullptr)
         return;
     if (refusal->code == OUTCOME_STATE_FULL)
         name_full_table(room, refusal, error);
@@ -257,7 +257,7 @@ void full_room_name(const json_t *room, const struct room_refusal *refusal,
         name_object_quota(room, share, refusal, error);
     else if (json_u64(share, "quota") != 0)
         name_quota(room, share, refusal, error);
-    else if (share != NULL)
+    else if (share != nullptr)
         name_share(room, share, refusal, error);
 }
 
@@ -266,7 +266,7 @@ void full_room_explain(const struct invocation *invocation, const struct room_re
 {
     struct command_error ignored = {0};
     char actor[2 * sizeof(struct key) + 1];
-    json_t *room = NULL;
+    json_t *room = nullptr;
 
     hex_encode(refusal->actor, sizeof(struct key), actor);
     json_t *args = json_pack("{s:s*, s:s, s:b, s:s*}", "namespace", refusal->space, "key", actor,
@@ -274,7 +274,7 @@ void full_room_explain(const struct invocation *invocation, const struct room_re
     if (is_of_objects(refusal)) {
         json_object_set_new(args, "objects", json_true());
         (void)json_object_del(args, "resource"); /* a name may be longer than a resource */
-        if (refusal->resource != NULL)
+        if (refusal->resource != nullptr)
             json_object_set_new(args, "name", json_string(refusal->resource));
     }
     if (ask(invocation, "room", args, &room, &ignored) == APM_OK)

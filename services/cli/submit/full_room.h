@@ -15,14 +15,14 @@ struct room_refusal {
     enum outcome code;
     enum event_type type;
     const uint8_t *actor; /* the signer's public key */
-    const char *space;    /* NULL: kernel */
-    const char *resource; /* of a lease, or the name of an object; NULL: unknown */
+    const char *space;    /* nullptr: kernel */
+    const char *resource; /* of a lease, or the name of an object; nullptr: unknown */
 };
 
 bool full_room_is_cause(enum outcome code);
 
 /* Replaces the error's message and hint from a node's answer to the question `room`. They stay if
- * the answer is NULL or does not tell, as when there is room again. */
+ * the answer is nullptr or does not tell, as when there is room again. */
 void full_room_name(const json_t *room, const struct room_refusal *refusal,
                     struct command_error *error);
 /* The same; it asks a node. */

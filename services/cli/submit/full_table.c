@@ -10,9 +10,9 @@
 static json_t *ask_limits(const struct invocation *invocation)
 {
     struct command_error ignored = {0};
-    json_t *limits = NULL;
+    json_t *limits = nullptr;
 
-    return ask(invocation, "parameters", NULL, &limits, &ignored) == APM_OK ? limits : NULL;
+    return ask(invocation, "parameters", nullptr, &limits, &ignored) == APM_OK ? limits : nullptr;
 }
 
 uint64_t full_table_exceeded(const json_t *limits, const char *name, uint64_t share)

@@ -1,7 +1,7 @@
 /*
  * full_table - notes a quota that is higher than the cluster's own limit.
  *
- * `limits` is a node's answer to the question `parameters`; NULL when no node gave one.
+ * `limits` is a node's answer to the question `parameters`; nullptr when no node gave one.
  */
 #ifndef APM2_CLI_FULL_TABLE_H
 #define APM2_CLI_FULL_TABLE_H

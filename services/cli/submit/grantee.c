@@ -23,15 +23,15 @@ struct joint_name grantor_find_member(const struct grantor *grantor, const char 
 {
     struct invocation of_all_nodes = *grantor->invocation;
     char own[ACTOR_KEY_TEXT];
-    json_t *answer = NULL;
+    json_t *answer = nullptr;
 
-    of_all_nodes.option[OPTION_node] = of_all_nodes.option[OPTION_trust_node] = NULL;
+    of_all_nodes.option[OPTION_node] = of_all_nodes.option[OPTION_trust_node] = nullptr;
     of_all_nodes.option[OPTION_confirmed] = "";
     hex_encode(apm2_key_public(grantor->session->plan.key), sizeof(struct key), own);
     json_t *args =
-        json_pack("{s:s, s:s}", "namespace", grantor->space, "key", key != NULL ? key : own);
+        json_pack("{s:s, s:s}", "namespace", grantor->space, "key", key != nullptr ? key : own);
     const struct reading reading = {.invocation = &of_all_nodes,
-                                    .request = {NULL, "key_member", args},
+                                    .request = {nullptr, "key_member", args},
                                     .key = grantor->session->plan.key};
     const bool is_read = read_quietly(reading, &answer, &(struct command_error){0}) == APM_OK;
     const struct joint_name member =
@@ -46,7 +46,7 @@ bool grantee_sign_consent(struct grantee *grantee, const struct grantor *grantor
 {
     if (!sign_pair_has_secret(&grantee->pair))
         return false;
-    const struct joint_name member = grantor_find_member(grantor, NULL);
+    const struct joint_name member = grantor_find_member(grantor, nullptr);
     const struct hash chain = chain_of(grantor);
 
     if (!joint_name_is_set(&member))
@@ -62,8 +62,8 @@ const char *grantee_add_consent(const struct grantee *grantee, const struct gran
     const struct hash chain = chain_of(grantor);
 
     if (!consent_is_for(consent, &grantee->pair.public_key, &chain, grantor->space))
-        return json_object_get(payload, "from") != NULL ? "CapabilityDelegated"
-                                                        : "CapabilityGranted";
+        return json_object_get(payload, "from") != nullptr ? "CapabilityDelegated"
+                                                           : "CapabilityGranted";
     (void)json_object_set_new(payload, "member", json_string(consent->member.text));
     (void)json_object_set_new(payload, "consent",
                               json_of_hex(consent->signature.b, sizeof(consent->signature.b)));
@@ -78,7 +78,7 @@ static enum apm_err submit_once(const struct grantee *grantee, const struct gran
     json_t *events = json_pack("[{s:s, s:s, s:O}]", "type", type, "namespace", grantor->space,
                                "payload", payload);
 
-    if (grantor->amendment != NULL)
+    if (grantor->amendment != nullptr)
         (void)json_array_append_new(
             events, json_pack("{s:s, s:s, s:O}", "type", "CapabilityAmended", "namespace",
                               grantor->space, "payload", grantor->amendment));
@@ -91,7 +91,7 @@ enum apm_err grantee_submit(struct grantee *grantee, const struct grantor *grant
                             struct batches *batches, struct command_error *ret_error)
 {
     /* A rejected first attempt would use up the request id. */
-    const bool has_one_attempt = grantor->session->plan.request_id != NULL;
+    const bool has_one_attempt = grantor->session->plan.request_id != nullptr;
 
     if (has_one_attempt)
         (void)grantee_sign_consent(grantee, grantor);

@@ -19,10 +19,10 @@ struct grantor {
     const struct invocation *invocation;
     const struct submit_session *session;
     const char *space;
-    json_t *amendment; /* the payload of one that follows the grant in its bundle; may be NULL */
+    json_t *amendment; /* the payload of one that follows the grant in its bundle; may be nullptr */
 };
 
-/* The member for which a key works, as f + 1 validators confirm it. `key` is in hex, or NULL for
+/* The member for which a key works, as f + 1 validators confirm it. `key` is in hex, or nullptr for
  * the grantor's own. The name is empty if there is no member, or no confirmed answer. */
 struct joint_name grantor_find_member(const struct grantor *grantor, const char *key);
 
@@ -36,8 +36,8 @@ const char *grantee_add_consent(const struct grantee *grantee, const struct gran
 
 /* Does all that, and submits the grant. `batches` is all zero before, and has one batch afterwards.
  */
-WARN_UNUSED enum apm_err grantee_submit(struct grantee *grantee, const struct grantor *grantor,
-                                        json_t *payload, struct batches *batches,
-                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err grantee_submit(struct grantee *grantee, const struct grantor *grantor,
+                                          json_t *payload, struct batches *batches,
+                                          struct command_error *ret_error);
 
 #endif

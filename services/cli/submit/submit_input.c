@@ -15,7 +15,7 @@
 /* About ten million events. */
 #define INPUT_BYTES_MAX (1024u * (size_t)MIB)
 /* A file with so many bad events is the wrong file: its rest is not looked at. */
-#define BAD_EVENTS_MAX 1000u
+constexpr unsigned BAD_EVENTS_MAX = 1000;
 /* Room for body, signature and headers. */
 #define BUNDLE_OVERHEAD_BYTES (1u * KIB)
 
@@ -38,7 +38,7 @@ static struct batch *open_batch(struct intake *intake)
         intake->batches.list =
             mem_resize(intake->batches.list, sizeof(struct batch) * intake->capacity);
     }
-    MUST(intake->batches.list != NULL);
+    MUST(intake->batches.list != nullptr);
     struct batch *batch = &intake->batches.list[intake->batches.n++];
     *batch = (struct batch){0};
     batch->events = mem_new(intake->per_bundle, sizeof(*batch->events));
@@ -66,7 +66,7 @@ static void note_bad(struct intake *intake, const struct json_part *part, const 
     if (part->text.size <= EVENT_JSON_BYTES_MAX &&
         json_input_explain(part->text, part->line, &syntax))
         why = syntax.text;
-    if (why == syntax.text && strstr(why, ": line ") != NULL)
+    if (why == syntax.text && strstr(why, ": line ") != nullptr)
         (void)snprintf(intake->bad, sizeof(intake->bad), ": %.390s", why);
     else
         (void)snprintf(intake->bad, sizeof(intake->bad), ", line %llu: %s",
@@ -78,12 +78,13 @@ static bool learn_type(struct intake *intake, struct span event, struct apm2_err
 {
     const struct submit_input *input = intake->input;
     char *text = apm2_event_needs_type(input->chain, (const char *)event.data, event.size);
-    json_t *args = text != NULL ? json_loads(text, 0, NULL) : NULL, *body = NULL;
-    const struct reading question = {
-        .invocation = input->invocation, .request = {NULL, "definitions", args}, .key = input->key};
+    json_t *args = text != nullptr ? json_loads(text, 0, nullptr) : nullptr, *body = nullptr;
+    const struct reading question = {.invocation = input->invocation,
+                                     .request = {nullptr, "definitions", args},
+                                     .key = input->key};
     bool is_learnt = false;
 
-    if (args != NULL && read_quietly(question, &body, intake->error) == APM_OK) {
+    if (args != nullptr && read_quietly(question, &body, intake->error) == APM_OK) {
         char *answer = json_dumps(body, JSON_COMPACT);
         is_learnt =
             apm2_cluster_learn_type(input->chain, json_text(args, "namespace"), answer, why);
@@ -97,7 +98,7 @@ static bool learn_type(struct intake *intake, struct span event, struct apm2_err
 
 static void take_event(struct intake *intake, const struct json_part *part)
 {
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
     struct apm2_error_detail why;
     const char *text = (const char *)part->text.data;
     struct apm2_cluster *chain = intake->input->chain;
@@ -109,8 +110,8 @@ static void take_event(struct intake *intake, const struct json_part *part)
         return;
     }
     uint32_t n = intake->batches.n;
-    struct batch *batch = n > 0 ? &intake->batches.list[n - 1] : NULL;
-    if (batch == NULL || !fits(intake, batch, event))
+    struct batch *batch = n > 0 ? &intake->batches.list[n - 1] : nullptr;
+    if (batch == nullptr || !fits(intake, batch, event))
         batch = open_batch(intake);
     batch->events[batch->n_events++] = (struct batch_event){event, part->line};
     intake->open_bytes += apm2_event_size(event);
@@ -140,7 +141,7 @@ static enum apm_err read_events(struct intake *intake, const char *name, struct 
                      intake->n_bad == 1 ? "is" : "are");
         return APM_ERR_BAD_INPUT;
     }
-    if (split.flaw != NULL) {
+    if (split.flaw != nullptr) {
         (void)command_fail(error, APM_ERR_BAD_INPUT, "%s, line %llu: not JSON: %s", name,
                            (unsigned long long)split.line, split.flaw);
         command_hint(error, "correct the file: nothing was sent");

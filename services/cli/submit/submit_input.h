@@ -18,9 +18,9 @@ struct submit_input {
 /* Reads FILE or "-" to its end. json_split.h says which layouts it takes. Every event is checked;
  * the error names the first bad one and how many more there are. `per_bundle` events
  * of one namespace, in order, make a batch. */
-WARN_UNUSED enum apm_err submit_input_read(const struct submit_input *input,
-                                           struct batches *ret_batches,
-                                           struct command_error *ret_error);
+[[nodiscard]] enum apm_err submit_input_read(const struct submit_input *input,
+                                             struct batches *ret_batches,
+                                             struct command_error *ret_error);
 /* Also what was made of them. */
 void batches_release(struct batches *batches);
 

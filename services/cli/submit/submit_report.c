@@ -9,7 +9,7 @@
 #include "services/cli/output/output_json.h"
 #include "common/pure/event/refusal.h"
 
-#define FAILURE_LINES_MAX 20u
+constexpr unsigned FAILURE_LINES_MAX = 20;
 
 static int compare_u64(const void *a, const void *b)
 {
@@ -35,10 +35,9 @@ struct latencies latencies_of(const struct batch *batches, uint32_t n)
     return result;
 }
 
-void submit_progress(void *context, const struct batch *batches, uint32_t n_done)
+void submit_progress(void *context, const struct batch *, uint32_t n_done)
 {
     const uint32_t *n = context;
-    (void)batches;
     if (say_has_progress())
         say_progress("%u of %u bundles final (%u %%)", n_done, *n,
                      *n > 0 ? (unsigned)((uint64_t)n_done * 100 / *n) : 100);
@@ -63,7 +62,7 @@ bool batch_has_outcome(const struct batch *batch, uint8_t code)
 {
     if (batch->state == BATCH_REFUSED)
         return refusal_decode(batch->detail.error, batch->detail.text).outcome == code;
-    return batch->codes != NULL && memchr(batch->codes, code, batch->n_events) != NULL;
+    return batch->codes != nullptr && memchr(batch->codes, code, batch->n_events) != nullptr;
 }
 
 /* ---- text ---- */
@@ -79,7 +78,7 @@ static void print_event_failure(const struct batch *batch, uint32_t i, uint8_t c
 {
     const struct batch_event *event = &batch->events[i];
 
-    if (batch->note != NULL && is_first_rejected(batch, i))
+    if (batch->note != nullptr && is_first_rejected(batch, i))
         (void)printf("  line %llu: %s\n", (unsigned long long)event->line, batch->note);
     else if (code == OUTCOME_UNKNOWN_NAMESPACE)
         (void)printf("  line %llu: UNKNOWN_NAMESPACE: no namespace \"%s\"\n",
@@ -134,7 +133,7 @@ static void print_codes(const struct batch *batches, uint32_t n)
 {
     uint64_t counts[256] = {0};
     for (uint32_t i = 0; i < n; i++) {
-        for (uint32_t j = 0; batches[i].codes != NULL && j < batches[i].n_events; j++)
+        for (uint32_t j = 0; batches[i].codes != nullptr && j < batches[i].n_events; j++)
             counts[batches[i].codes[j]]++;
     }
     for (unsigned code = 1; code < 256; code++) {
@@ -186,17 +185,17 @@ static void say_next_steps(const struct invocation *invocation, const struct bat
 static json_t *batch_json(const struct batch *batch)
 {
     char id[2 * APM2_HASH_BYTES + 1] = "";
-    if (batch->bundle != NULL)
+    if (batch->bundle != nullptr)
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, id);
     json_t *codes = json_array();
-    for (uint32_t i = 0; batch->codes != NULL && i < batch->n_events; i++)
+    for (uint32_t i = 0; batch->codes != nullptr && i < batch->n_events; i++)
         (void)json_array_append_new(codes, json_string(apm2_outcome_name(batch->codes[i])));
     json_t *object =
         json_pack("{s:s, s:I, s:I, s:s, s:I, s:o, s:f}", "bundle", id, "line",
                   (json_int_t)batch->events[0].line, "events", (json_int_t)batch->n_events, "state",
                   state_text(batch->state), "height", (json_int_t)batch->height, "outcomes", codes,
                   "latency_ms", (double)batch->latency_us / 1e3);
-    if (batch->note != NULL && batch->state == BATCH_FINAL)
+    if (batch->note != nullptr && batch->state == BATCH_FINAL)
         (void)json_object_set_new(object, "detail", json_string(batch->note));
     if (batch->detail.error[0] != 0 && batch->state != BATCH_FINAL) {
         (void)json_object_set_new(object, "error", json_string(batch->detail.error));

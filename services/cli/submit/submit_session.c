@@ -17,9 +17,10 @@
 #include "services/cli/submit/submit_report.h"
 #include "services/cli/submit/grantee.h"
 
-#define SUBMIT_TIMEOUT_MS 30000u
-#define WINDOW_BUNDLES 256u
-#define WINDOW_MAX 4000u /* one of four validators lets about as many of one key's wait */
+constexpr unsigned SUBMIT_TIMEOUT_MS = 30000;
+constexpr unsigned WINDOW_BUNDLES = 256;
+constexpr unsigned WINDOW_MAX =
+    4000; /* one of four validators lets about as many of one key's wait */
 
 static enum apm_err read_limits(const struct invocation *invocation, struct submitter_plan *plan,
                                 struct command_error *error)
@@ -42,7 +43,7 @@ static enum apm_err choose_node(const struct invocation *invocation, struct subm
                                 struct command_error *error)
 {
     const char *name = invocation->option[OPTION_node];
-    if (name == NULL)
+    if (name == nullptr)
         return APM_OK;
     session->plan.first_node = cluster_index_of(&session->cluster, name);
     session->plan.is_only_node = true;
@@ -94,7 +95,7 @@ static enum apm_err open_quietly(const struct invocation *invocation,
     *ret_session = (struct submit_session){0};
     ret_session->plan.cluster = &ret_session->cluster;
     ret_session->plan.request_id = invocation->option[OPTION_request_id];
-    if (ret_session->plan.request_id != NULL && ret_session->plan.request_id[0] == 0)
+    if (ret_session->plan.request_id != nullptr && ret_session->plan.request_id[0] == 0)
         return command_fail(ret_error, APM_ERR_USAGE, "--request-id: the request has no name");
     enum apm_err err = read_limits(invocation, &ret_session->plan, ret_error);
     if (err == APM_OK)
@@ -106,7 +107,7 @@ static enum apm_err open_quietly(const struct invocation *invocation,
 
     const char *key = invocation->option[OPTION_key];
     ret_session->plan.key_path = key;
-    key = key != NULL ? key : ret_session->cluster.actor_key;
+    key = key != nullptr ? key : ret_session->cluster.actor_key;
     if (key[0] == 0)
         return command_fail(ret_error, APM_ERR_USAGE,
                             "no key given, and this cluster has no default operator: use --key "
@@ -130,7 +131,7 @@ static void note_ignored_key(const struct invocation *invocation, const struct c
 {
     const char *key = getenv("APM2_KEY");
 
-    if (key == NULL || key[0] == 0 || has_option(invocation, OPTION_key) ||
+    if (key == nullptr || key[0] == 0 || has_option(invocation, OPTION_key) ||
         say_is_json(invocation) || is_same_file(key, cluster->actor_key))
         return;
     (void)fprintf(stderr, "apm2: note: APM2_KEY is ignored, because this cluster has a default "
@@ -160,20 +161,20 @@ static void name_list(const char *type, char out[64])
     const char *family = event_info(event_type_of(span_of(type, strlen(type))))->family;
 
     (void)snprintf(out, 64, "%s list", family);
-    if (command_find(out) == NULL)
+    if (command_find(out) == nullptr)
         (void)snprintf(out, 64, "consensus validators");
 }
 
 static void name_unknown_namespace(const struct invocation *invocation, const struct batch *batch,
                                    struct command_error *error)
 {
-    const struct apm2_event *event = batch->events[0].event; /* NULL: the engine has made it */
+    const struct apm2_event *event = batch->events[0].event; /* nullptr: the engine has made it */
 
     if (!batch_has_outcome(batch, OUTCOME_UNKNOWN_NAMESPACE))
         return;
     (void)command_fail(error, error->err, "UNKNOWN_NAMESPACE: no namespace \"%s\"",
-                       event != NULL ? apm2_event_namespace(event)
-                                     : invocation->option[OPTION_namespace]);
+                       event != nullptr ? apm2_event_namespace(event)
+                                        : invocation->option[OPTION_namespace]);
     command_hint(error, "apm2 namespace list");
 }
 
@@ -189,7 +190,7 @@ static void explain_room(const struct invocation *invocation, const char *type,
         .space = invocation->option[OPTION_namespace],
         .resource = code == OUTCOME_LEASE_SHARE_FULL || code == OUTCOME_LEASE_TTL_TOO_LONG
                         ? invocation->args[0]
-                        : NULL,
+                        : nullptr,
     };
 
     full_room_explain(invocation, &refusal, error);
@@ -204,7 +205,7 @@ static int report_rejected(const struct invocation *invocation, const char *type
 
     (void)command_fail(&error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
                        "%s: %s", apm2_outcome_name(code),
-                       batch->note != NULL ? batch->note : apm2_outcome_text(code));
+                       batch->note != nullptr ? batch->note : apm2_outcome_text(code));
     name_list(type, list);
     command_hint(&error, "apm2 %s", list);
     if (code == OUTCOME_NO_RIGHT)
@@ -255,9 +256,9 @@ static int report_open(const struct invocation *invocation, const char *type,
     struct command_error error = {0};
     char id[2 * APM2_HASH_BYTES + 1] = "";
 
-    if (batch->bundle != NULL)
+    if (batch->bundle != nullptr)
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, id);
-    const char *observed = batch->note != NULL ? batch->note : "";
+    const char *observed = batch->note != nullptr ? batch->note : "";
     if (batch->state == BATCH_EXPIRED) {
         (void)command_fail(&error, APM_ERR_REJECTED, "%s: expired before it was ordered", type);
     } else if (batch->sent_us == 0) {
@@ -287,7 +288,7 @@ int submit_report_event(const struct invocation *invocation, const char *type,
 {
     struct command_error error = {0};
     char id[2 * APM2_HASH_BYTES + 1] = "";
-    if (batch->bundle != NULL)
+    if (batch->bundle != nullptr)
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, id);
     if (batch->state == BATCH_REFUSED) {
         (void)command_fail_detail(&error, &batch->detail);
@@ -319,7 +320,8 @@ void submit_say_request(const struct invocation *invocation, const struct submit
     const char *id = session->plan.request_id;
     uint64_t signed_height = batch->expiry_height - session->plan.expiry_heights;
 
-    if (id == NULL || batch->state != BATCH_FINAL || batch->height == 0 || say_is_json(invocation))
+    if (id == nullptr || batch->state != BATCH_FINAL || batch->height == 0 ||
+        say_is_json(invocation))
         return;
     (void)fflush(stdout);
     if (batch->height <= signed_height)
@@ -339,7 +341,7 @@ json_t *submit_event_json(const struct invocation *invocation, const char *type,
     if (strcmp(type, "NamespaceCreated") == 0)
         space = json_string_value(json_object_get(payload, "name"));
     return json_pack("{s:s, s:s, s:o}", "type", type, "namespace",
-                     space != NULL ? space : NAMESPACE_KERNEL, "payload", payload);
+                     space != nullptr ? space : NAMESPACE_KERNEL, "payload", payload);
 }
 
 static bool add_event(const struct submit_session *session, const json_t *event,
@@ -347,7 +349,7 @@ static bool add_event(const struct submit_session *session, const json_t *event,
 {
     char *text = json_dumps(event, JSON_COMPACT);
 
-    MUST(text != NULL);
+    MUST(text != nullptr);
     bool is_good = apm2_event_new(session->plan.chain, text, strlen(text),
                                   &batch->events[batch->n_events].event, ret_why);
     batch->n_events += is_good ? 1 : 0;

@@ -13,15 +13,15 @@ struct submit_session {
     struct submitter_plan plan; /* borrows the cluster; chain and key are the session's */
 };
 
-WARN_UNUSED enum apm_err submit_session_open(const struct invocation *invocation,
-                                             struct submit_session *ret_session,
-                                             struct command_error *ret_error);
+[[nodiscard]] enum apm_err submit_session_open(const struct invocation *invocation,
+                                               struct submit_session *ret_session,
+                                               struct command_error *ret_error);
 void submit_session_close(struct submit_session *session);
 
 /* The events of a JSON array, as one bundle through an open session, and what became of it.
  * Consumes them. The batch, all zero at first, is the caller's to release. */
-WARN_UNUSED enum apm_err submit_events(const struct submit_session *session, json_t *events,
-                                       struct batch *batch, struct command_error *ret_error);
+[[nodiscard]] enum apm_err submit_events(const struct submit_session *session, json_t *events,
+                                         struct batch *batch, struct command_error *ret_error);
 /* {type, namespace, payload} as --namespace says. Consumes the payload. */
 json_t *submit_event_json(const struct invocation *invocation, const char *type, json_t *payload);
 

@@ -11,17 +11,17 @@
 #include "common/platform/service/admin.h"
 #include "common/pure/base/hash.h"
 
-#define PROGRESS_MS 200u
+constexpr unsigned PROGRESS_MS = 200;
 /* For any node to answer, on a fast network. */
-#define ACCOUNT_MS 5000u
-#define WAITER_ACCOUNT_MS 3000u
-#define EXAMINE_MS 500u
+constexpr unsigned ACCOUNT_MS = 5000;
+constexpr unsigned WAITER_ACCOUNT_MS = 3000;
+constexpr unsigned EXAMINE_MS = 500;
 
 struct submitter {
     const struct submitter_plan *plan;
     struct apm2_session *session;
     struct batch *batches;
-    struct apm2_call **calls; /* by batch; NULL: not under way */
+    struct apm2_call **calls; /* by batch; nullptr: not under way */
     uint32_t n, n_begun, n_done;
     uint64_t moved_ms; /* the last batch's end */
     uint64_t shown_ms;
@@ -39,9 +39,9 @@ enum apm_err command_fail_detail(struct command_error *error, const struct apm2_
 /* A node on this host can be examined, which says more than its silence does. OK: it answers. */
 static enum apm_err examine_first(const struct submitter_plan *plan, struct command_error *error)
 {
-    const struct question question = {"epochs", NULL, EXAMINE_MS, NULL, plan->cluster};
+    const struct question question = {"epochs", nullptr, EXAMINE_MS, nullptr, plan->cluster};
     struct command_error why = {0};
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     if (plan->cluster->nodes[plan->first_node].run_dir[0] == 0 ||
         ask_one(&plan->cluster->nodes[plan->first_node], &question, &body, &why) !=
@@ -111,7 +111,7 @@ enum apm_err submitter_open(const struct submitter_plan *plan, struct apm2_sessi
     const struct apm2_setup setup = {
         .cluster = plan->chain,
         .key = plan->key,
-        .key_path = plan->key_path != NULL ? plan->key_path : plan->cluster->actor_key,
+        .key_path = plan->key_path != nullptr ? plan->key_path : plan->cluster->actor_key,
         .first_node = doubts_place(plan, first),
         .is_only_node = plan->is_only_node,
         .is_for_renewal = plan->is_for_renewal,
@@ -177,14 +177,14 @@ static void begin(struct submitter *self, uint32_t i)
     const struct apm2_submission submission = {
         .events = events,
         .n_events = batch->n_events,
-        .nonce = request_id != NULL ? apm2_request_nonce(request_id, i) : apm2_nonce(),
-        .is_named = request_id != NULL,
+        .nonce = request_id != nullptr ? apm2_request_nonce(request_id, i) : apm2_nonce(),
+        .is_named = request_id != nullptr,
     };
 
     MUST(batch->n_events <= BUNDLE_EVENTS_MAX);
     for (uint32_t j = 0; j < batch->n_events; j++)
         events[j] = batch->events[j].event;
-    MUST(apm2_call_submit(self->session, &submission, &self->calls[i], NULL));
+    MUST(apm2_call_submit(self->session, &submission, &self->calls[i], nullptr));
     apm2_call_set_context(self->calls[i], batch);
 }
 
@@ -200,7 +200,7 @@ static void end(struct submitter *self, struct apm2_call *call)
 
 static void show(struct submitter *self, uint64_t now_ms)
 {
-    if (self->plan->progress == NULL || now_ms - self->shown_ms < PROGRESS_MS)
+    if (self->plan->progress == nullptr || now_ms - self->shown_ms < PROGRESS_MS)
         return;
     self->shown_ms = now_ms;
     self->plan->progress(self->plan->context, self->batches, self->n_done);
@@ -215,7 +215,7 @@ static void drive(struct submitter *self)
         while (self->n_begun < self->n && self->n_begun - self->n_done < self->plan->window)
             begin(self, self->n_begun++);
         (void)poll(&done, 1, PROGRESS_MS / 2);
-        for (struct apm2_call *call; (call = apm2_session_next(self->session)) != NULL;) {
+        for (struct apm2_call *call; (call = apm2_session_next(self->session)) != nullptr;) {
             end(self, call);
             self->n_done++;
             self->moved_ms = clock_mono_ms();
@@ -223,7 +223,7 @@ static void drive(struct submitter *self)
         show(self, clock_mono_ms());
     }
     for (uint32_t i = 0; i < self->n_begun; i++)
-        if (self->calls[i] != NULL)
+        if (self->calls[i] != nullptr)
             end(self, self->calls[i]);
 }
 

@@ -37,8 +37,8 @@ struct batch {
     uint64_t expiry_height; /* it takes effect below this one or never */
     uint64_t height;
     uint8_t *codes;                  /* FINAL: one per event */
-    struct apm2_lease *lease;        /* FINAL: of the first event's resource; NULL: free */
-    char *note;                      /* as in struct apm2_receipt; NULL: none */
+    struct apm2_lease *lease;        /* FINAL: of the first event's resource; nullptr: free */
+    char *note;                      /* as in struct apm2_receipt; nullptr: none */
     struct apm2_error_detail detail; /* REFUSED */
 };
 
@@ -51,7 +51,7 @@ struct submitter_plan {
     const struct cluster *cluster;
     struct apm2_cluster *chain;
     struct apm2_key *key;
-    const char *key_path; /* where a rotated key appears; NULL: the cluster's actor_key */
+    const char *key_path; /* where a rotated key appears; nullptr: the cluster's actor_key */
     uint32_t first_node;  /* index in the cluster */
     bool is_only_node;    /* --node: do not turn to others */
     bool is_for_renewal;  /* as in struct apm2_setup */
@@ -62,8 +62,8 @@ struct submitter_plan {
     uint64_t timeout_ms;    /* longest time without any progress */
     bool has_own_timeout;   /* --timeout: it does not grow with the round trip */
     bool outlasts_outage;   /* the command waits anyway, so it begins even if no node answers */
-    const char *request_id; /* --request-id: a repeat changes nothing; NULL: none */
-    /* Called now and then; may be NULL. */
+    const char *request_id; /* --request-id: a repeat changes nothing; nullptr: none */
+    /* Called now and then; may be nullptr. */
     void (*progress)(void *context, const struct batch *batches, uint32_t n_done);
     void *context;
 };
@@ -75,10 +75,10 @@ struct submit_totals {
 
 /* An engine that submits as the plan says. It has the plan's chain until it is closed.
  * DENIED: no node knows the key. */
-WARN_UNUSED enum apm_err submitter_open(const struct submitter_plan *plan,
+[[nodiscard]] enum apm_err submitter_open(const struct submitter_plan *plan,
 
-                                        struct apm2_session **ret_session,
-                                        struct command_error *ret_error);
+                                          struct apm2_session **ret_session,
+                                          struct command_error *ret_error);
 
 /* Notes what became of the batch. `codes` has one for each event if the receipt is final. */
 void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
@@ -86,10 +86,10 @@ void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
 
 /* Returns once every batch has come to its end or nothing has moved for timeout_ms.
  * An error only when it could not begin. */
-WARN_UNUSED enum apm_err submitter_run(const struct submitter_plan *plan,
-                                       const struct batches *batches,
-                                       struct submit_totals *ret_totals,
-                                       struct command_error *ret_error);
+[[nodiscard]] enum apm_err submitter_run(const struct submitter_plan *plan,
+                                         const struct batches *batches,
+                                         struct submit_totals *ret_totals,
+                                         struct command_error *ret_error);
 
 /* Converts an apm2_error_detail into an error and returns its err. */
 enum apm_err command_fail_detail(struct command_error *error, const struct apm2_error_detail *why);

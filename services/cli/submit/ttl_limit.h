@@ -12,11 +12,11 @@
 #include "services/cli/line/say.h"
 
 /* The value of --lease-ttl-max; 0 without that option. */
-WARN_UNUSED enum apm_err ttl_limit_read(const struct invocation *invocation, uint64_t *ret_ms,
-                                        struct command_error *ret_error);
+[[nodiscard]] enum apm_err ttl_limit_read(const struct invocation *invocation, uint64_t *ret_ms,
+                                          struct command_error *ret_error);
 
 /* The payload of the amendment for the payload `grant`, as a new reference. Without the option it
- * is NULL, and nothing is read. */
+ * is nullptr, and nothing is read. */
 typedef enum apm_err ttl_limit_check(const struct invocation *invocation, const uint8_t *signer,
                                      const json_t *grant, json_t **ret_amendment,
                                      struct command_error *ret_error);

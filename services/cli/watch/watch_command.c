@@ -15,12 +15,12 @@
 #include "services/cli/watch/watch_text.h"
 #include "services/cli/watch/watch_signers.h"
 
-#define TIMEOUT_DEFAULT_MS 10000u
-#define LOOK_MS 500u
-#define PROGRESS_MS 2000u
-#define SILENCE_NOTE_MS 6000u
+constexpr unsigned TIMEOUT_DEFAULT_MS = 10000;
+constexpr unsigned LOOK_MS = 500;
+constexpr unsigned PROGRESS_MS = 2000;
+constexpr unsigned SILENCE_NOTE_MS = 6000;
 /* Each search for the last records of a type goes back this many times as far. */
-#define SEARCH_GROWTH 16u
+constexpr unsigned SEARCH_GROWTH = 16;
 
 static const struct {
     bool (*open)(struct apm2_session *session, const struct apm2_watch_options *options,
@@ -53,7 +53,7 @@ struct run {
     struct watch_signers signers;
     struct command_error error;
     struct outage_note outage;
-    struct last_lines *held; /* NULL: lines are printed */
+    struct last_lines *held; /* nullptr: lines are printed */
     struct apm2_watch_progress progress;
     char cursor[96];
     uint64_t n_printed;
@@ -92,15 +92,15 @@ static void print_line(struct run *run, const char *line)
 
 static char *line_of(struct run *run, struct apm2_item item)
 {
-    char *signed_json = NULL;
+    char *signed_json = nullptr;
 
     /* Names take another read, which would delay a program that only follows the ledger. */
     if (run->command->names_signers)
         signed_json = watch_signers_add(&run->signers, &item);
     else if (has_option(run->invocation, OPTION_party) ||
-             (!say_is_json(run->invocation) && strstr(item.json, "\"subject\"") != NULL))
+             (!say_is_json(run->invocation) && strstr(item.json, "\"subject\"") != nullptr))
         signed_json = watch_signers_name(&run->signers, &item);
-    if (signed_json != NULL)
+    if (signed_json != nullptr)
         item.json = signed_json;
     char *line = say_is_json(run->invocation)
                      ? mem_strdup(item.json)
@@ -114,7 +114,7 @@ static void take_item(struct run *run, const struct apm2_item *item)
     char *line = line_of(run, *item);
     struct last_lines *held = run->held;
 
-    if (held == NULL) {
+    if (held == nullptr) {
         print_line(run, line);
         free(line);
         return;
@@ -152,7 +152,7 @@ static void note_findings(struct run *run, const struct apm2_watch_progress *now
         (void)snprintf(text, sizeof(text), "the other validators contradict %s", now->doubted);
         note(run, text);
     }
-    if (now->has_skipped && run->held == NULL && !run->has_told_pruned) {
+    if (now->has_skipped && run->held == nullptr && !run->has_told_pruned) {
         (void)snprintf(text, sizeof(text), "the records below %llu are pruned",
                        (unsigned long long)now->first);
         note(run, text);
@@ -222,12 +222,12 @@ static enum apm_err explain(struct run *run, const struct apm2_error_detail *why
 
     if (err == APM_ERR_PRUNED || err == APM_ERR_HISTORY_CUT)
         command_hint(&run->error, "%s", subjects[run->command->subject].anew_hint);
-    else if (run->progress.has_begun && run->held == NULL && err == APM_ERR_DENIED)
+    else if (run->progress.has_begun && run->held == nullptr && err == APM_ERR_DENIED)
         command_hint(&run->error,
                      "the key was revoked, has expired or may no longer read this; with a key that "
                      "may, repeat the command with --from %s",
                      run->cursor);
-    else if (run->progress.has_begun && run->held == NULL)
+    else if (run->progress.has_begun && run->held == nullptr)
         command_hint(&run->error, "to go on, repeat the command with --from %s", run->cursor);
     else if (err == APM_ERR_UNREACHABLE || err == APM_ERR_NOT_CURRENT)
         command_hint(&run->error, "%s", outage_hint(run, err));
@@ -247,20 +247,20 @@ static bool has_lost_reader(void)
 /* False: the watch has failed. */
 static bool take_items(struct run *run, struct apm2_watch *watch, struct apm2_error_detail *ret_why)
 {
-    const struct apm2_item *item = NULL;
+    const struct apm2_item *item = nullptr;
     uint64_t wait_ms = 0;
 
     while (ferror(stdout) == 0) {
         if (!apm2_watch_next(watch, wait_ms, &item, ret_why))
             return false;
-        if (item != NULL ? item->kind == APM2_ITEM_END : wait_ms > 0 && has_lost_reader())
+        if (item != nullptr ? item->kind == APM2_ITEM_END : wait_ms > 0 && has_lost_reader())
             break;
-        if (item != NULL)
+        if (item != nullptr)
             take_item(run, item);
         else
             flush(run);
-        wait_ms = item != NULL ? 0 : LOOK_MS;
-        if (clock_mono_ms() >= run->look_ms || (item != NULL && !run->progress.has_begun))
+        wait_ms = item != nullptr ? 0 : LOOK_MS;
+        if (clock_mono_ms() >= run->look_ms || (item != nullptr && !run->progress.has_begun))
             look(run, watch);
     }
     return true;
@@ -269,7 +269,7 @@ static bool take_items(struct run *run, struct apm2_watch *watch, struct apm2_er
 static enum apm_err run_watch(struct run *run, const struct apm2_watch_options *options)
 {
     struct apm2_error_detail why;
-    struct apm2_watch *watch = NULL;
+    struct apm2_watch *watch = nullptr;
 
     run->progress.has_begun = false;
     run->progress_ms = clock_mono_ms() + PROGRESS_MS;
@@ -290,7 +290,7 @@ static void drop_lines(struct last_lines *held)
 {
     for (uint64_t i = 0; i < held->max; i++) {
         free(held->lines[i]);
-        held->lines[i] = NULL;
+        held->lines[i] = nullptr;
     }
     held->n = 0;
 }
@@ -311,7 +311,7 @@ static enum apm_err print_last(struct run *run, struct apm2_watch_options option
             run->progress.has_skipped)
             break;
     }
-    run->held = NULL;
+    run->held = nullptr;
     for (uint64_t i = held.n > held.max ? held.n - held.max : 0; err == APM_OK && i < held.n; i++)
         print_line(run, held.lines[i % held.max]);
     drop_lines(&held);
@@ -323,7 +323,7 @@ static enum apm_err run_all(struct run *run, struct apm2_watch_options *options)
 {
     char cursor[sizeof(run->cursor)];
 
-    if (options->from != NULL || run->command->n_last == 0)
+    if (options->from != nullptr || run->command->n_last == 0)
         return run_watch(run, options);
     struct apm2_watch_options last = *options;
     last.silence_max_ms = options->timeout_ms;
@@ -332,20 +332,20 @@ static enum apm_err run_all(struct run *run, struct apm2_watch_options *options)
         return err;
     options->from = memcpy(cursor, run->cursor, sizeof(cursor));
     err = run_watch(run, options);
-    options->from = NULL;
+    options->from = nullptr;
     return err;
 }
 
-/* All values of --type, separated by commas. NULL: there is none. Free it with free(). */
+/* All values of --type, separated by commas. nullptr: there is none. Free it with free(). */
 static char *join_types(const struct invocation *invocation)
 {
-    char *types = NULL;
+    char *types = nullptr;
 
     for (uint32_t i = 0; i < invocation->n_repeats; i++) {
         if (invocation->repeats[i].option != OPTION_type)
             continue;
         char *before = types;
-        types = mem_printf("%s%s%s", before != NULL ? before : "", before != NULL ? "," : "",
+        types = mem_printf("%s%s%s", before != nullptr ? before : "", before != nullptr ? "," : "",
                            invocation->repeats[i].value);
         free(before);
     }
@@ -361,12 +361,12 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
         .space = invocation->option[OPTION_namespace],
         .resource = command->resource,
         .prefix = command->prefix,
-        .from = from != NULL ? from : command->from,
+        .from = from != nullptr ? from : command->from,
         .ends_at_newest =
             invocation->command->options(OPTION_follow) && !has_option(invocation, OPTION_follow),
         .is_stale = has_option(invocation, OPTION_stale),
     };
-    struct read_session reading = {.session = NULL};
+    struct read_session reading = {.session = nullptr};
     struct cluster cluster;
 
     if (parse_timeout(invocation, TIMEOUT_DEFAULT_MS, &options.timeout_ms, &run.error) != APM_OK ||
@@ -380,7 +380,7 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
     run.session = reading.session;
     run.signers = (struct watch_signers){
         .invocation = invocation, .session = run.session, .timeout_ms = options.timeout_ms};
-    if (run_all(&run, &options) == APM_OK && run.n_printed == 0 && command->absence != NULL)
+    if (run_all(&run, &options) == APM_OK && run.n_printed == 0 && command->absence != nullptr)
         note_absence(&run);
     watch_signers_release(&run.signers);
     read_session_close(&reading);

@@ -16,9 +16,9 @@ struct watch_command {
     enum watch_subject subject;
     const char *resource, *prefix;
     bool names_signers; /* of the changes of objects */
-    const char *from;   /* unless --from is given; NULL: now */
+    const char *from;   /* unless --from is given; nullptr: now */
     uint64_t n_last; /* from now: so many earlier records of those that are selected come first */
-    const char *absence; /* a note for when it ends without a line; NULL: none */
+    const char *absence; /* a note for when it ends without a line; nullptr: none */
 };
 
 /* It reads --namespace, --from, --type, --follow, --stale and --timeout. A command that takes

@@ -9,7 +9,7 @@
 #include "services/cli/line/parse_value.h"
 
 /* A watch may run for months, and its filter may hide the events that change names. */
-#define NAMES_AGE_MAX_MS 10000u
+constexpr unsigned NAMES_AGE_MAX_MS = 10000;
 
 /* Has the names read again if they may be too old for this item. */
 static struct key_namer *namer_for(struct watch_signers *signers, const json_t *item)
@@ -29,7 +29,7 @@ static struct key_namer *namer_for(struct watch_signers *signers, const json_t *
 
 char *watch_signers_name(struct watch_signers *signers, const struct apm2_item *item)
 {
-    json_t *json = json_loads(item->json, JSON_ALLOW_NUL, NULL);
+    json_t *json = json_loads(item->json, JSON_ALLOW_NUL, nullptr);
     struct key_namer *namer = namer_for(signers, json);
     const size_t n_members = json_object_size(json);
 
@@ -37,60 +37,62 @@ char *watch_signers_name(struct watch_signers *signers, const struct apm2_item *
     (void)key_namer_add(namer, json, "issuer");
     if (has_option(signers->invocation, OPTION_party))
         key_namer_add_party(namer, json);
-    char *text = json_object_size(json) > n_members ? json_show(json, JSON_COMPACT) : NULL;
+    char *text = json_object_size(json) > n_members ? json_show(json, JSON_COMPACT) : nullptr;
     json_decref(json);
     return text;
 }
 
 static bool begin(struct watch_signers *signers, const struct apm2_item *change)
 {
-    const char *prefix =
-        has_option(signers->invocation, OPTION_prefix) ? parse_prefix(signers->invocation) : NULL;
+    const char *prefix = has_option(signers->invocation, OPTION_prefix)
+                             ? parse_prefix(signers->invocation)
+                             : nullptr;
     char from[24];
     const struct apm2_watch_options options = {
         .size = sizeof(options),
         .space = signers->invocation->option[OPTION_namespace],
-        .resource = prefix == NULL ? change->object->name : NULL,
+        .resource = prefix == nullptr ? change->object->name : nullptr,
         .prefix = prefix,
         .from = from,
         .lag_max_ms = APM2_FOREVER,
         .is_stale = has_option(signers->invocation, OPTION_stale)};
 
     (void)snprintf(from, sizeof(from), "%llu", (unsigned long long)change->seq);
-    return apm2_watch_records(signers->session, &options, &signers->records, NULL);
+    return apm2_watch_records(signers->session, &options, &signers->records, nullptr);
 }
 
-/* Borrowed. NULL: it did not come in time, or the watch has failed. */
+/* Borrowed. nullptr: it did not come in time, or the watch has failed. */
 static json_t *record_of(struct watch_signers *signers, const struct apm2_item *change)
 {
-    const struct apm2_item *item = NULL;
+    const struct apm2_item *item = nullptr;
 
-    if (signers->record != NULL && json_u64(signers->record, "seq") == change->seq)
+    if (signers->record != nullptr && json_u64(signers->record, "seq") == change->seq)
         return signers->record; /* the changes of a transaction share it */
     json_decref(signers->record);
-    signers->record = NULL;
-    if (signers->records == NULL && !signers->has_failed)
+    signers->record = nullptr;
+    if (signers->records == nullptr && !signers->has_failed)
         signers->has_failed = !begin(signers, change);
     while (!signers->has_failed) {
         signers->has_failed =
-            !apm2_watch_next(signers->records, signers->timeout_ms, &item, NULL) || item == NULL;
+            !apm2_watch_next(signers->records, signers->timeout_ms, &item, nullptr) ||
+            item == nullptr;
         if (signers->has_failed)
             (void)fputs("apm2: note: the signers of the following changes could not be read\n",
                         stderr);
         else if (item->seq == change->seq)
-            return signers->record = json_loads(item->json, JSON_ALLOW_NUL, NULL);
+            return signers->record = json_loads(item->json, JSON_ALLOW_NUL, nullptr);
     }
-    return NULL;
+    return nullptr;
 }
 
 char *watch_signers_add(struct watch_signers *signers, const struct apm2_item *change)
 {
-    json_t *json = json_loads(change->json, JSON_ALLOW_NUL, NULL);
+    json_t *json = json_loads(change->json, JSON_ALLOW_NUL, nullptr);
     json_t *record = change->kind == APM2_ITEM_PUT || change->kind == APM2_ITEM_DELETED
                          ? record_of(signers, change)
-                         : NULL;
+                         : nullptr;
 
-    if (record != NULL && step_json_is_step(record))
+    if (record != nullptr && step_json_is_step(record))
         (void)json_object_set(json, "step", json_object_get(record, "type"));
     (void)json_object_set(
         json, "vote",

@@ -27,8 +27,8 @@ struct watch_signers {
 /* The item's JSON with "step", "signer", "signer_name" and "party" where it has them. Free the
  * text. */
 char *watch_signers_add(struct watch_signers *signers, const struct apm2_item *change);
-/* The JSON of a record or a lease's change with the names of its keys, or NULL if they have none.
- * Free the text. */
+/* The JSON of a record or a lease's change with the names of its keys, or nullptr if they have
+ * none. Free the text. */
 char *watch_signers_name(struct watch_signers *signers, const struct apm2_item *item);
 void watch_signers_release(struct watch_signers *signers);
 

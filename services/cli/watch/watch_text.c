@@ -22,7 +22,7 @@ static struct time_text time_of(const json_t *json)
     time_t seconds = (time_t)(json_u64(json, "time_ms") / 1000);
     struct tm parts;
 
-    if (gmtime_r(&seconds, &parts) != NULL)
+    if (gmtime_r(&seconds, &parts) != nullptr)
         (void)strftime(out.text, sizeof(out.text), "%Y-%m-%dT%H:%M:%SZ", &parts);
     return out;
 }
@@ -34,8 +34,8 @@ static char *record_text(const struct apm2_item *item, const json_t *json)
     char *payload = json_show(fields, JSON_COMPACT);
     char *text = mem_printf(
         "%llu %s %s %s %s%s%s%s", (unsigned long long)item->seq, time_of(json).text,
-        json_text(json, "type"), json_text(json, "outcome"), payload != NULL ? payload : "-",
-        name != NULL ? " for a key" : "", key_label_suffix(json, "subject", NULL).text,
+        json_text(json, "type"), json_text(json, "outcome"), payload != nullptr ? payload : "-",
+        name != nullptr ? " for a key" : "", key_label_suffix(json, "subject", nullptr).text,
         json_flag(json, "replaced") ? " (it ended before the grant above)" : "");
 
     free(payload);
@@ -59,10 +59,10 @@ static char *signer_text(const json_t *json)
     const json_t *party = json_object_get(json, "party");
     struct buf who;
 
-    if (json_object_get(json, "signer") == NULL)
+    if (json_object_get(json, "signer") == nullptr)
         return mem_strdup("");
     buf_init(&who, PARTY_TEXT_BYTES_MAX);
-    if (party != NULL && json_object_get(party, "key") == NULL)
+    if (party != nullptr && json_object_get(party, "key") == nullptr)
         party_say(party, &who);
     else
         (void)buf_text(&who, key_label(json, "signer", party, 12).text);
@@ -76,15 +76,15 @@ static char *object_text(const struct apm2_item *item, const json_t *json)
 {
     const struct apm2_object *object = item->object;
     bool is_change = item->kind != APM2_ITEM_OBJECT;
-    char *value = object->value != NULL ? value_text(json) : NULL;
+    char *value = object->value != nullptr ? value_text(json) : nullptr;
     char *signer = signer_text(json);
     char *text = mem_printf(
         "%s %s, revision %llu%s%s%s%s%s%s%s%s%s", object->name, json_text(json, "change"),
         (unsigned long long)object->revision, is_change ? ", at " : "",
-        is_change ? time_of(json).text : "", signer, object->state != NULL ? ", state " : "",
-        object->state != NULL ? object->state : "", object->lease != NULL ? ", lease " : "",
-        object->lease != NULL ? object->lease : "", value != NULL ? ": " : "",
-        value != NULL ? value : "");
+        is_change ? time_of(json).text : "", signer, object->state != nullptr ? ", state " : "",
+        object->state != nullptr ? object->state : "", object->lease != nullptr ? ", lease " : "",
+        object->lease != nullptr ? object->lease : "", value != nullptr ? ": " : "",
+        value != nullptr ? value : "");
 
     free(value);
     free(signer);
@@ -93,7 +93,7 @@ static char *object_text(const struct apm2_item *item, const json_t *json)
 
 static char *text_of(const struct apm2_item *item, const json_t *json)
 {
-    bool is_of_objects = json_object_get(json, "revision") != NULL;
+    bool is_of_objects = json_object_get(json, "revision") != nullptr;
 
     switch (item->kind) {
     case APM2_ITEM_HELD:
@@ -127,7 +127,7 @@ static char *short_party_text(const json_t *json)
 {
     const char *member = json_text(json, "member");
 
-    if (json_object_get(json, "acts_for") != NULL)
+    if (json_object_get(json, "acts_for") != nullptr)
         return mem_strdup(", by T0");
     return mem_printf("%s%s", member[0] != 0 ? ", member " : "", member);
 }
@@ -135,21 +135,21 @@ static char *short_party_text(const json_t *json)
 /* A member may have chosen the key's name, so the whole key and its member come first. Free it. */
 static char *party_text(const json_t *json, bool shows_party)
 {
-    const char *field = json_object_get(json, "issuer") != NULL ? "issuer" : "actor";
+    const char *field = json_object_get(json, "issuer") != nullptr ? "issuer" : "actor";
     const json_t *party = json_object_get(json, "party");
-    const bool has_key = json_object_get(party, "key") != NULL;
+    const bool has_key = json_object_get(party, "key") != nullptr;
     struct buf text;
 
-    if (!shows_party || party == NULL || json_object_get(json, "signer") != NULL)
+    if (!shows_party || party == nullptr || json_object_get(json, "signer") != nullptr)
         return short_party_text(json);
-    const struct key_label name = key_label_suffix(json, field, has_key ? party : NULL);
+    const struct key_label name = key_label_suffix(json, field, has_key ? party : nullptr);
     json_t *shown = json_deep_copy(party);
     if (name.text[0] != 0) /* a login's name has its subject */
         (void)json_object_del(shown, "login");
     buf_init(&text, PARTY_TEXT_BYTES_MAX + 2 * sizeof(name));
     (void)buf_text(&text, has_key ? ", " : ", by ");
     party_say(shown, &text);
-    if (!has_key && json_object_get(json, "actor") != NULL)
+    if (!has_key && json_object_get(json, "actor") != nullptr)
         (void)buf_printf(&text, ", delivered by key %s", json_text(json, "actor"));
     char *whole = mem_printf("%s%s", buf_str(&text), name.text);
     buf_release(&text);
@@ -159,7 +159,7 @@ static char *party_text(const json_t *json, bool shows_party)
 
 char *watch_text(const struct apm2_item *item, bool shows_party)
 {
-    json_t *json = json_loads(item->json, JSON_ALLOW_NUL, NULL);
+    json_t *json = json_loads(item->json, JSON_ALLOW_NUL, nullptr);
     char *what = text_of(item, json), *who = party_text(json, shows_party);
     char *text = mem_printf("%s%s", what, who);
 

@@ -63,9 +63,9 @@ struct authority_genesis {
     uint32_t n_schemas;
     const struct span *cards; /* of the validators: card records, in the order of their ids */
     uint32_t n_cards;
-    const struct t0_set *t0; /* NULL: nobody */
+    const struct t0_set *t0; /* nullptr: nobody */
     struct changeable_parameters parameters;
-    const struct arena_host *arena_host; /* NULL: the whole arena is usable */
+    const struct arena_host *arena_host; /* nullptr: the whole arena is usable */
 };
 
 struct authority;

@@ -43,7 +43,7 @@ static enum apm_err take(struct syncer *sync, const struct wire_offer_range *off
 static void drop(struct offer_intake *intake)
 {
     free(intake->frame);
-    intake->frame = NULL;
+    intake->frame = nullptr;
     intake->size = 0;
 }
 
@@ -60,7 +60,8 @@ bool offer_on_frame(struct syncer *sync, const struct client_ref *client, struct
     if (wire_decode(frame, &message) != WIRE_OK || message.id != WIRE_offer_range)
         return false;
     const struct wire_offer_range *offer = &message.offer_range;
-    if (sync->driver->phase != NODE_RUNNING || (offer->range.size > 0 && intake->frame != NULL)) {
+    if (sync->driver->phase != NODE_RUNNING ||
+        (offer->range.size > 0 && intake->frame != nullptr)) {
         reply(sync, client, offer->request, APM_ERR_BUSY);
     } else if (offer->range.size == 0) {
         intake->polled_ms = clock_mono_ms();

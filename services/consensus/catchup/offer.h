@@ -15,7 +15,7 @@
 
 struct offer_intake {
     struct client_ref client; /* of the offer held */
-    uint8_t *frame;           /* NULL: none is held */
+    uint8_t *frame;           /* nullptr: none is held */
     size_t size;
     uint64_t fed_ms;    /* when the last range was taken */
     uint64_t polled_ms; /* when anti-entropy last asked for our height */
@@ -24,7 +24,7 @@ struct offer_intake {
 /* Is one held that can be taken at once? */
 static inline bool offer_is_due(const struct offer_intake *intake, const struct commit_log *log)
 {
-    return intake->frame != NULL && !commit_log_is_busy(log);
+    return intake->frame != nullptr && !commit_log_is_busy(log);
 }
 
 #endif

@@ -55,7 +55,7 @@ static struct span next_piece(void *context)
 {
     struct state_install *install = context;
     struct trial_load *trial = &install->trial;
-    struct span piece = span_of(NULL, 0);
+    struct span piece = span_of(nullptr, 0);
 
     if (trial->n_loaded < install->config.manifest->n_pieces && trial->read_err == APM_OK)
         trial->read_err = read_piece(install, trial->n_loaded++, trial->piece, &piece);
@@ -67,7 +67,7 @@ static void *find_anchor(void *argument)
     struct state_install *install = argument;
     struct trial_load *trial = &install->trial;
     const struct codec_source source = {next_piece, install};
-    struct replica_host host = {.replica = NULL};
+    struct replica_host host = {.replica = nullptr};
     struct error_detail why = {""};
     /* Nothing is executed, so any share of the ledger will do. */
     enum apm_err err = replica_host_open(&host, install->config.genesis, MIB, &why);
@@ -88,13 +88,13 @@ static void *find_anchor(void *argument)
                              install->config.draft->path.text, apm_err_text(trial->read_err));
     else if (err != APM_OK)
         trial->err = explain(&trial->detail, err, "it does not load: %s", why.text);
-    return NULL;
+    return nullptr;
 }
 
 static void join_trial(struct trial_load *trial)
 {
     if (!trial->is_joined)
-        MUST(pthread_join(trial->thread, NULL) == 0);
+        MUST(pthread_join(trial->thread, nullptr) == 0);
     trial->is_joined = true;
 }
 
@@ -159,7 +159,7 @@ static void *run(void *argument)
     if (install->err == APM_OK)
         keep_file(install);
     atomic_store(&install->is_over, true);
-    return NULL;
+    return nullptr;
 }
 
 static void release(struct state_install *install)
@@ -199,10 +199,10 @@ bool state_install_is_over(const struct state_install *install, enum apm_err *re
 
 void state_install_stop(struct state_install **install)
 {
-    if (*install == NULL)
+    if (*install == nullptr)
         return;
     atomic_store(&(*install)->is_stopping, true);
-    MUST(pthread_join((*install)->thread, NULL) == 0);
+    MUST(pthread_join((*install)->thread, nullptr) == 0);
     release(*install);
-    *install = NULL;
+    *install = nullptr;
 }

@@ -27,13 +27,13 @@ struct state_install_config {
 
 struct state_install;
 
-WARN_UNUSED enum apm_err state_install_begin(const struct state_install_config *config,
-                                             struct state_install **ret_install,
-                                             struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err state_install_begin(const struct state_install_config *config,
+                                               struct state_install **ret_install,
+                                               struct error_detail *ret_detail);
 /* True: it has ended with this result. */
 bool state_install_is_over(const struct state_install *install, enum apm_err *ret_err,
                            struct error_detail *ret_detail);
-/* Breaks it off at the next piece, and waits for the thread. NULL is fine. */
+/* Breaks it off at the next piece, and waits for the thread. nullptr is fine. */
 void state_install_stop(struct state_install **install);
 
 #endif

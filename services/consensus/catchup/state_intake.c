@@ -15,12 +15,12 @@
 #include "services/consensus/catchup/told_debts.h"
 
 #define DRAFT_NAME "fetched.draft"
-#define POLL_MS 20u
+constexpr unsigned POLL_MS = 20;
 /* Pieces of the draft that are checked in one turn. */
-#define SCAN_PIECES 16u
+constexpr unsigned SCAN_PIECES = 16;
 /* After a failed attempt; it doubles. */
-#define PAUSE_MIN_MS 2000u
-#define PAUSE_MAX_MS 60000u
+constexpr unsigned PAUSE_MIN_MS = 2000;
+constexpr unsigned PAUSE_MAX_MS = 60000;
 
 struct state_attempt {
     struct state_fetch fetch;
@@ -34,7 +34,7 @@ struct state_attempt {
     uint64_t chosen_ms;
     struct told_debts debts;
     bool are_proofs_kept;
-    struct state_install *install; /* NULL: it has not begun */
+    struct state_install *install; /* nullptr: it has not begun */
     bool is_installed;
 };
 
@@ -98,7 +98,7 @@ void state_intake_stop(struct state_intake *intake)
 {
     struct state_attempt *attempt = intake->attempt;
 
-    if (attempt == NULL)
+    if (attempt == nullptr)
         return;
     state_install_stop(&attempt->install);
     state_draft_close(&attempt->draft);
@@ -109,7 +109,7 @@ void state_intake_stop(struct state_intake *intake)
         free(attempt->proofs[peer].items);
     }
     free(attempt);
-    intake->attempt = NULL;
+    intake->attempt = nullptr;
 }
 
 /* `intake->trouble` has the cause. */
@@ -183,7 +183,7 @@ static void accuse(struct state_intake *intake, uint32_t peer, enum strike_reaso
 
 static bool listens_to(const struct state_intake *intake, uint32_t from)
 {
-    return intake->attempt != NULL && intake->attempt->install == NULL &&
+    return intake->attempt != nullptr && intake->attempt->install == nullptr &&
            from < intake->roster->members->n;
 }
 
@@ -363,11 +363,11 @@ static void watch_install(struct state_intake *intake)
 
 void state_intake_turn(struct state_intake *intake, uint64_t now_ms)
 {
-    if (intake->attempt == NULL && is_needed(intake->need) && now_ms >= intake->resume_ms)
+    if (intake->attempt == nullptr && is_needed(intake->need) && now_ms >= intake->resume_ms)
         begin_attempt(intake, now_ms);
-    if (intake->attempt == NULL)
+    if (intake->attempt == nullptr)
         return;
-    if (intake->attempt->install != NULL)
+    if (intake->attempt->install != nullptr)
         watch_install(intake);
     else if (intake->attempt->n_unscanned > 0)
         scan_draft(intake->attempt);
@@ -375,7 +375,7 @@ void state_intake_turn(struct state_intake *intake, uint64_t now_ms)
         follow_orders(intake, now_ms);
 
     const struct state_attempt *attempt = intake->attempt;
-    if (attempt == NULL || attempt->fetch.step != FETCH_DONE || attempt->install != NULL)
+    if (attempt == nullptr || attempt->fetch.step != FETCH_DONE || attempt->install != nullptr)
         return;
     if (!attempt->are_proofs_kept)
         keep_proofs(intake);
@@ -385,26 +385,26 @@ void state_intake_turn(struct state_intake *intake, uint64_t now_ms)
 
 uint64_t state_intake_deadline(const struct state_intake *intake)
 {
-    if (intake->attempt == NULL)
+    if (intake->attempt == nullptr)
         return is_needed(intake->need) ? intake->resume_ms : CLOCK_NEVER;
     return intake->attempt->n_unscanned > 0 ? 0 : clock_mono_ms() + POLL_MS;
 }
 
 bool state_intake_has_chosen(const struct state_intake *intake)
 {
-    return intake->attempt != NULL && intake->attempt->fetch.step != FETCH_SURVEY;
+    return intake->attempt != nullptr && intake->attempt->fetch.step != FETCH_SURVEY;
 }
 
 bool state_intake_is_installing(const struct state_intake *intake)
 {
-    return intake->attempt != NULL && intake->attempt->install != NULL;
+    return intake->attempt != nullptr && intake->attempt->install != nullptr;
 }
 
 struct state_facts state_intake_facts(const struct state_intake *intake)
 {
     const struct state_attempt *attempt = intake->attempt;
     struct state_facts facts = {
-        .is_epoch_over = epochs_after(intake->epochs, intake->driver->view.term.epoch) != NULL,
+        .is_epoch_over = epochs_after(intake->epochs, intake->driver->view.term.epoch) != nullptr,
         .needed_ms = clock_mono_ms() - intake->need_ms,
     };
 
@@ -419,6 +419,6 @@ struct state_facts state_intake_facts(const struct state_intake *intake)
     }
     if (intake->trouble.text[0] != 0 && is_needed(intake->need))
         facts.trouble = intake->trouble.text;
-    facts.unknown_rules = attempt != NULL ? attempt->fetch.survey.unknown_rules : 0;
+    facts.unknown_rules = attempt != nullptr ? attempt->fetch.survey.unknown_rules : 0;
     return facts;
 }

@@ -31,7 +31,7 @@ struct state_intake {
     enum state_need need;
     uint64_t need_ms;              /* since when a state is needed */
     uint64_t from_height;          /* of the lowest one that is of use */
-    struct state_attempt *attempt; /* NULL: none is under way */
+    struct state_attempt *attempt; /* nullptr: none is under way */
     bool is_draft_gone;
 
     struct error_detail trouble; /* why the last attempt failed; "": it did not */

@@ -8,7 +8,7 @@
 #include "services/consensus/catchup/told_debts.h"
 
 /* While a request waits for the budget, or for room in the peer's queue. */
-#define RETRY_MS 10u
+constexpr unsigned RETRY_MS = 10;
 
 static void send(struct state_server *server, uint32_t to, enum wire_id id, const void *message)
 {
@@ -39,7 +39,7 @@ void state_server_offer(struct state_server *server, uint32_t to, uint64_t after
         else
             proofs[offer.proofs.n++] = span_of(proof->bytes, proof->size);
     }
-    if (offer.has_more == 0 && state != NULL && set->rules >= RULES_PRUNING) {
+    if (offer.has_more == 0 && state != nullptr && set->rules >= RULES_PRUNING) {
         offer.manifest = state->manifest.bytes;
         offer.certificate =
             span_of(certificate, state_certificate_encode(&state->certificate, certificate));
@@ -55,15 +55,15 @@ static struct wire_piece answer_to(const struct wire_piece_request *request)
         .request = request->request, .state = request->state, .number = request->number};
 }
 
-/* NULL: the request is not for a piece or the debts of the base. */
+/* nullptr: the request is not for a piece or the debts of the base. */
 static const struct state_manifest *find_base(const struct state_server *server,
                                               const struct wire_piece_request *request)
 {
     const struct saved_state *base = state_book_base(&server->states->book);
 
-    if (base == NULL || !hash_eq(&base->manifest.id, &request->state) ||
+    if (base == nullptr || !hash_eq(&base->manifest.id, &request->state) ||
         request->number > base->manifest.n_pieces)
-        return NULL;
+        return nullptr;
     return &base->manifest;
 }
 
@@ -74,7 +74,7 @@ static bool take_base_row(struct state_server *server, const struct db_rows *row
     const struct base_read *read = &server->base_read;
     const struct state_manifest *base = find_base(server, &read->request);
 
-    if (base == NULL || db_rows_n(rows) != 1)
+    if (base == nullptr || db_rows_n(rows) != 1)
         return false;
     if (read->request.number == base->n_pieces) {
         const struct ledger_state row = ledger_state_of(rows, 0);
@@ -112,7 +112,7 @@ static bool read_base(struct state_server *server, uint32_t to,
     const struct state_manifest *base = find_base(server, request);
     struct base_read *read = &server->base_read;
 
-    if (base == NULL)
+    if (base == nullptr)
         return false;
     *read = (struct base_read){.to = to, .request = *request};
     const struct db_query query =
@@ -127,7 +127,7 @@ static bool read_base(struct state_server *server, uint32_t to,
 
 static bool is_held(const struct state_hold *hold)
 {
-    return hold->file.tail != NULL;
+    return hold->file.tail != nullptr;
 }
 
 /* A state is served by its id, whether or not its certificate has reached this node. */
@@ -139,7 +139,7 @@ static bool hold_state(struct state_server *server, uint32_t to,
 
     if (!is_held(hold) || !hash_eq(&hold->file.manifest.id, &request->state)) {
         state_file_close(&hold->file);
-        if (state == NULL || !hash_eq(&state->manifest.id, &request->state) ||
+        if (state == nullptr || !hash_eq(&state->manifest.id, &request->state) ||
             states_open(server->states, request->height, &hold->file) != APM_OK)
             return false;
         hold->opened_ms = now_ms;

@@ -10,8 +10,8 @@
 #include "services/consensus/query/query.h"
 
 /* How long a committed block's bodies may be under way: over a long line that takes longer. */
-#define FETCH_AFTER_MS 100u
-#define FETCH_AFTER_ROUND_TRIPS 10u
+constexpr unsigned FETCH_AFTER_MS = 100;
+constexpr unsigned FETCH_AFTER_ROUND_TRIPS = 10;
 
 static bool is_behind(struct syncer *sync)
 {
@@ -102,7 +102,7 @@ static struct position position_of(struct syncer *sync, uint64_t now_ms)
         .is_state_chosen = state_intake_has_chosen(sync->intake),
         .polled_ms = sync->offers.polled_ms,
         .fed_ms = sync->offers.fed_ms,
-        .is_offer_held = sync->offers.frame != NULL,
+        .is_offer_held = sync->offers.frame != nullptr,
     };
 }
 
@@ -179,7 +179,7 @@ static void ask_next(struct syncer *sync, const struct position *position)
 
     (void)block_fetch_want(&sync->fetch, position->wanted, planner_n_blocks(position));
     struct range_slot *slot = block_fetch_choose(&sync->fetch, &peer);
-    if (slot != NULL)
+    if (slot != nullptr)
         ask(sync, slot, peer);
     else if (position->supply.n_pruned == 0)
         block_fetch_fail(&sync->fetch, SOURCE_NONE);
@@ -333,7 +333,7 @@ static bool is_next_root(const struct syncer *sync, const struct hash *block)
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
     struct hash root = {{0}};
 
-    if (kept != NULL && epoch_proof_decode(span_of(kept->bytes, kept->size), proof) == CERT_OK)
+    if (kept != nullptr && epoch_proof_decode(span_of(kept->bytes, kept->size), proof) == CERT_OK)
         root = epoch_proof_root(proof);
     free(proof);
     return hash_eq(&root, block);
@@ -346,7 +346,7 @@ static bool offer_staged(struct syncer *sync, uint32_t from, const struct offer 
 
     if (proof_bytes.size == 0) {
         if (is_next_root(sync, &offer->ids[offer->n - 1]))
-            give_range(sync, from, offer, NULL);
+            give_range(sync, from, offer, nullptr);
         return true;
     }
     if (!verify_cert(sync->verifier, from, commit_proof_decode(proof_bytes, &proof),
@@ -412,7 +412,7 @@ void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *
     struct block_fetch *fetch = fetch_now(sync);
     struct range_slot *slot = block_fetch_take(fetch, from, range);
 
-    if (slot == NULL)
+    if (slot == nullptr)
         return;
     const uint64_t before = sync->driver->view.committed.height, wanted = wanted_height(sync);
     const bool wants_blocks = !slot->is_outline && wanted > before;
@@ -471,5 +471,5 @@ const struct staged_block *sync_staged(const struct syncer *sync, const struct h
     for (uint32_t i = 0; i < sync->n_staged; i++)
         if (hash_eq(&sync->staged[i].id, id))
             return &sync->staged[i];
-    return NULL;
+    return nullptr;
 }

@@ -95,5 +95,5 @@ void told_debts_settle(struct told_debts *debts, uint32_t n_faulty, struct buf *
 void told_debts_release(struct told_debts *debts)
 {
     free(debts->list);
-    *debts = (struct told_debts){.list = NULL};
+    *debts = (struct told_debts){.list = nullptr};
 }

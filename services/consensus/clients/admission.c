@@ -12,8 +12,8 @@
 /* Nobody pays for a refused bundle, although its checks may take as long as its execution. So a
  * delegate's refusals get a quarter of the node's time by their prices, after a first two seconds.
  */
-#define REFUSAL_US_PER_UNIT 4u
-#define REFUSAL_DEBT_US_MAX 2000000u
+constexpr unsigned REFUSAL_US_PER_UNIT = 4;
+constexpr unsigned REFUSAL_DEBT_US_MAX = 2000000;
 
 enum apm_err clients_recheck(struct clients *clients, const struct client_ref *client,
                              const struct key *origin, enum wire_id id, const void *message)
@@ -61,7 +61,7 @@ static void refuse(struct clients *clients, const struct submission *submission,
     const struct refusal_text why =
         refusal->event < submission->bundle->body.n_events
             ? refusal_of_event(refusal->code, refusal->event, refusal->field, refusal->reason)
-            : refusal_of_bundle(refusal->code, NULL);
+            : refusal_of_bundle(refusal->code, nullptr);
 
     clients_reply(clients, submission->client, &submission->bundle->id, APM_ERR_REJECTED, why.text);
 }
@@ -77,7 +77,7 @@ static void reject_unordered(struct clients *clients, const struct submission *s
                                          .codes = span_of(permit->codes, bundle->events.n)};
 
     clients_reply(clients, submission->client, &bundle->id, APM_OK, "");
-    clients_send_earlier_outcome(clients, submission->client, &outcome, bundle, NULL);
+    clients_send_earlier_outcome(clients, submission->client, &outcome, bundle, nullptr);
 }
 
 static void hold(struct clients *clients, const struct submission *submission, enum outcome code)
@@ -139,7 +139,7 @@ bool clients_turn_away(struct clients *clients, const struct submission *submiss
     bool is_current = submission->client->currency == CURRENCY_CONFIRMED;
     UNCLEARED struct permit permit;
 
-    if (submission->body != NULL && !is_current && is_in_debt(clients, bundle)) {
+    if (submission->body != nullptr && !is_current && is_in_debt(clients, bundle)) {
         metric_add(clients->env->metrics, METRIC_busy_total, LABEL_rate, 1);
         clients_reply(clients, submission->client, &bundle->id, APM_ERR_BUSY,
                       "too many bundles of this key's delegate were refused just now");
@@ -147,7 +147,7 @@ bool clients_turn_away(struct clients *clients, const struct submission *submiss
     }
     struct authority_refusal refusal = clients_admit(clients, bundle);
     permit.verdict = PERMIT_ORDER;
-    if (submission->body != NULL)
+    if (submission->body != nullptr)
         check_rights(clients, bundle, &refusal, &permit);
     if (refusal.code == OUTCOME_APPLIED)
         return false;
@@ -157,7 +157,7 @@ bool clients_turn_away(struct clients *clients, const struct submission *submiss
         past_outcome_answer(clients, submission->client, bundle, submission->body);
         return true;
     }
-    if (submission->body != NULL)
+    if (submission->body != nullptr)
         charge(clients, bundle);
     if (!is_current && (permit.verdict != PERMIT_ORDER || may_come_of_lag(refusal.code))) {
         hold(clients, submission, refusal.code);
@@ -166,7 +166,7 @@ bool clients_turn_away(struct clients *clients, const struct submission *submiss
     metric_add(clients->env->metrics, METRIC_client_refused_total,
                clients_refusal_label(refusal.code), 1);
     denials_log_bundle(&clients->denials, replica_authority_now(clients->replica), bundle, &refusal,
-                       submission->body != NULL);
+                       submission->body != nullptr);
     if (permit.verdict == PERMIT_NONE)
         reject_unordered(clients, submission, &permit);
     else
@@ -181,7 +181,7 @@ bool clients_is_admitted(const struct clients *clients, const struct client_ref 
 
 uint32_t clients_count_admitted(const struct clients *clients)
 {
-    return clients->listener != NULL ? client_listener_count_admitted(clients->listener) : 0;
+    return clients->listener != nullptr ? client_listener_count_admitted(clients->listener) : 0;
 }
 
 bool clients_admit_connection(struct clients *clients, const struct client_ref *client,

@@ -34,7 +34,7 @@ struct awaited *awaited_new(const struct slot_seed *seed)
 void awaited_destroy(struct awaited **awaited)
 {
     free(*awaited);
-    *awaited = NULL;
+    *awaited = nullptr;
 }
 
 void awaited_add(struct awaited *awaited, const struct hash *bundle,

@@ -14,7 +14,7 @@
 
 /* Clients that may wait at a time: every pending bundle's, and those being verified. */
 #define WAITERS_MAX (2u * MEMPOOL_BUNDLES_MAX)
-#define EXPIRY_BATCH 16u
+constexpr unsigned EXPIRY_BATCH = 16;
 
 enum apm_err clients_start(struct clients *clients, const struct client_listener_config *config,
                            struct error_detail *ret_detail)
@@ -32,7 +32,7 @@ enum apm_err clients_start(struct clients *clients, const struct client_listener
 
 void clients_configure(struct clients *clients)
 {
-    if (clients->listener != NULL)
+    if (clients->listener != nullptr)
         client_listener_set_limit(
             clients->listener,
             (uint32_t)conf_u64(clients->env->conf, SETTING_client_connections_max));
@@ -50,9 +50,9 @@ void clients_stop(struct clients *clients)
     waiters_destroy(&clients->waiters);
     awaited_destroy(&clients->awaited);
     free(clients->root_change);
-    clients->root_change = NULL;
+    clients->root_change = nullptr;
     free(clients->frame);
-    clients->frame = NULL;
+    clients->frame = nullptr;
 }
 
 /* ---- verified bundles ---- */
@@ -123,7 +123,7 @@ static void committed(struct clients *clients, struct waiter *waiter,
     if (recent_outcome_answer(clients, waiter, bundle) ||
         recent_outcome_answer_recorded(clients, waiter, bundle))
         return;
-    past_outcome_answer(clients, &waiter->client, bundle, NULL);
+    past_outcome_answer(clients, &waiter->client, bundle, nullptr);
     waiters_give_back(clients->waiters, waiter);
 }
 
@@ -230,7 +230,7 @@ static bool is_settled_early(struct clients *clients, struct waiter *waiter, str
         refuse_bad(clients, waiter, &(struct hash){{0}}, verdict);
         return true;
     }
-    ret_bundle->id = id != NULL ? *id : hash_bytes(bytes);
+    ret_bundle->id = id != nullptr ? *id : hash_bytes(bytes);
     enum mempool_verdict seen = mempool_seen(clients->mempool, &ret_bundle->id);
     if (seen == MEMPOOL_DUPLICATE) {
         clients_wait_again(clients, waiter, &ret_bundle->id);
@@ -259,7 +259,7 @@ static void check_bundle(struct clients *clients, struct waiter *waiter, const s
     struct bundle_view bundle;
 
     if (is_settled_early(clients, waiter, bytes, id, &bundle) ||
-        (is_suspect(clients, &bundle) && is_refused_now(clients, waiter, origin, &bundle, NULL)))
+        (is_suspect(clients, &bundle) && is_refused_now(clients, waiter, origin, &bundle, nullptr)))
         return;
     struct verify_job job = {
         .id = bundle.id,
@@ -286,7 +286,7 @@ static void check_bundle(struct clients *clients, struct waiter *waiter, const s
     finish(clients, waiter, &bundle.id, APM_ERR_BUSY, "too many signature checks are queued");
 }
 
-/* `id` is the bundle's; NULL: it is not hashed yet. */
+/* `id` is the bundle's; nullptr: it is not hashed yet. */
 static void take_submit(struct clients *clients, const struct client_ref *from,
                         const struct key *origin, const struct wire_submit *submit,
                         const struct hash *id)
@@ -294,13 +294,13 @@ static void take_submit(struct clients *clients, const struct client_ref *from,
     static const struct hash unknown = {{0}};
     struct client_ref client = *from;
     const char *why = overload_reason(clients, from, submit->bundle.size);
-    struct waiter *waiter = why == NULL ? waiters_take(clients->waiters) : NULL;
+    struct waiter *waiter = why == nullptr ? waiters_take(clients->waiters) : nullptr;
 
     client.request = submit->request;
-    if (waiter == NULL) {
+    if (waiter == nullptr) {
         metric_add(clients->env->metrics, METRIC_busy_total, LABEL_mempool_full, 1);
         clients_reply(clients, &client, &unknown, APM_ERR_BUSY,
-                      why != NULL ? why : "too many clients are waiting");
+                      why != nullptr ? why : "too many clients are waiting");
         return;
     }
     waiter->client = client;
@@ -311,7 +311,7 @@ static void take_submit(struct clients *clients, const struct client_ref *from,
 void clients_submit(struct clients *clients, const struct client_ref *from,
                     const struct key *origin, const struct wire_submit *submit)
 {
-    take_submit(clients, from, origin, submit, NULL);
+    take_submit(clients, from, origin, submit, nullptr);
 }
 
 bool clients_submit_batch(struct clients *clients, const struct client_ref *from,
@@ -329,7 +329,7 @@ bool clients_submit_batch(struct clients *clients, const struct client_ref *from
             return false;
         bundles[n] = submits[n].bundle;
     }
-    hash_many(span_of(NULL, 0), bundles, n, ids);
+    hash_many(span_of(nullptr, 0), bundles, n, ids);
     client.reads_batches = true;
     for (size_t i = 0; i < n; i++)
         take_submit(clients, &client, origin, &submits[i], &ids[i]);
@@ -404,7 +404,7 @@ void clients_expire(struct clients *clients)
         for (uint32_t i = 0; i < n; i++) {
             struct wire_outcome outcome = {.bundle = gone[i].id};
             metric_add(clients->env->metrics, METRIC_events_total, LABEL_expired, 1);
-            clients_outcome(clients, &outcome, NULL, NULL);
+            clients_outcome(clients, &outcome, nullptr, nullptr);
         }
     } while (n == N_ELEMENTS(gone));
 }

@@ -52,14 +52,14 @@ struct clients {
     uint64_t all_refusals_paid_us;   /* the latest of them */
     struct hash forced; /* the change that the operator exempts from the quorum guard */
     uint64_t forced_until_ms;
-    struct root_change *root_change; /* waits for its pieces or the signer; may be NULL */
+    struct root_change *root_change; /* waits for its pieces or the signer; may be nullptr */
     struct reply_batches *batches;
     uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
 };
 
-WARN_UNUSED enum apm_err clients_start(struct clients *clients,
-                                       const struct client_listener_config *config,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err clients_start(struct clients *clients,
+                                         const struct client_listener_config *config,
+                                         struct error_detail *ret_detail);
 /* Call it after the store has ended. All zero is fine too. */
 void clients_stop(struct clients *clients);
 /* After a reload of the settings. */
@@ -108,7 +108,7 @@ enum metric_label clients_refusal_label(enum outcome code);
 
 /* Tells the clients that wait for a bundle of this executed block. */
 void clients_tell_block(struct clients *clients, const struct commit_running *block);
-/* To every client that waits for the bundle; NULL if it expired without being ordered. */
+/* To every client that waits for the bundle; nullptr if it expired without being ordered. */
 void clients_outcome(struct clients *clients, const struct wire_outcome *outcome,
                      const struct bundle_view *bundle, const uint64_t *revisions);
 /* No later block may have the bundle. */
@@ -143,16 +143,16 @@ void clients_send(struct clients *clients, const struct client_ref *client, stru
 void clients_flush(struct clients *clients);
 bool clients_owe_flush(const struct clients *clients);
 
-/* overload.c: why a bundle of this size is answered with "busy" before it is hashed. NULL: it is
+/* overload.c: why a bundle of this size is answered with "busy" before it is hashed. nullptr: it is
  * not. */
 const char *overload_reason(const struct clients *clients, const struct client_ref *client,
                             size_t size);
 
 /* quorum_guard.c: REJECTED if the bundle changes the validators so that too few would work. BUSY
  * while another such change waits. The query `force` exempts one approved change. */
-WARN_UNUSED enum apm_err quorum_guard_check(const struct clients *clients,
-                                            const struct bundle_view *bundle, uint64_t working,
-                                            struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err quorum_guard_check(const struct clients *clients,
+                                              const struct bundle_view *bundle, uint64_t working,
+                                              struct error_detail *ret_detail);
 /* Would the guard refuse the bundle if only these validators worked? */
 bool quorum_guard_objects(const struct clients *clients, const struct bundle_view *bundle,
                           uint64_t working);
@@ -171,7 +171,7 @@ bool recent_outcome_answer_recorded(struct clients *clients, struct waiter *wait
                                     const struct bundle_view *bundle);
 
 /* past_outcome.c: the outcome of a bundle committed before, or of the one that first made the same
- * request. Of `bundle` the id is enough; `body` has its bytes, NULL if they are not at hand. */
+ * request. Of `bundle` the id is enough; `body` has its bytes, nullptr if they are not at hand. */
 void past_outcome_answer(struct clients *clients, const struct client_ref *client,
                          const struct bundle_view *bundle, struct body *body);
 /* The store has ended: drops the questions that it did not answer. */
@@ -183,7 +183,7 @@ struct submission {
     const struct client_ref *client;
     const struct key *origin;
     const struct bundle_view *bundle;
-    struct body *body; /* NULL until its signature is checked */
+    struct body *body; /* nullptr until its signature is checked */
 };
 
 /* Keeps out of blocks what execution would certainly reject, and what the signer has no right to.

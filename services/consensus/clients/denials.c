@@ -75,7 +75,7 @@ void denials_log_bundle(struct denials *denials, const struct authority *authori
     struct denial denial = {&bundle->body.actor, is_verified, bundle->body.space,
                             .why = outcome_name((uint8_t)refusal->code)};
     const uint32_t position = refusal->event < bundle->events.n ? refusal->event : 0;
-    struct span bytes = {NULL, 0};
+    struct span bytes = {nullptr, 0};
     struct wire_event event;
     size_t cursor = 0;
 

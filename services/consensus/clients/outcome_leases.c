@@ -38,7 +38,7 @@ static struct span encode_note(const struct authority *authority, struct span sp
     char text[STEP_NOTE_BYTES_MAX];
 
     if (!authority_explain(authority, space, event, (enum outcome)code, text))
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     const struct wire_step_note note = {span_of(text, strlen(text))};
     return span_of(out, wire_encode(WIRE_step_note, &note, out, LEASE_BYTES_MAX));
 }
@@ -79,7 +79,7 @@ void outcome_leases_init(struct outcome_leases *leases, const struct authority *
     size_t cursor = 0, n_explained = 0;
 
     *leases = (struct outcome_leases){.items = mem_new(n, sizeof(struct span)),
-                                      .bytes = mem_resize(NULL, (size_t)n * LEASE_BYTES_MAX)};
+                                      .bytes = mem_resize(nullptr, (size_t)n * LEASE_BYTES_MAX)};
     uint8_t *out = leases->bytes;
     for (uint32_t i = 0; i < n && blobs_next(&bundle->events, &cursor, &event); i++) {
         enum event_type type = type_of(event);

@@ -21,7 +21,7 @@ struct outcome_leases {
 struct outcome_events {
     const struct bundle_view *bundle;
     struct span codes;
-    const uint64_t *revisions;      /* may be NULL unless outcome_needs_revisions */
+    const uint64_t *revisions;      /* may be nullptr unless outcome_needs_revisions */
     const struct read_scope *scope; /* the signer's; beyond it, it is told only its own leases */
 };
 

@@ -32,11 +32,11 @@ struct past_line {
 /* False: the connection has its share. */
 bool past_line_put(struct past_line *line, struct past_question *question);
 
-/* The next to be read, which counts towards its connection's share until it is removed. NULL: none
- * waits, or enough are being read. */
+/* The next to be read, which counts towards its connection's share until it is removed. nullptr:
+ * none waits, or enough are being read. */
 struct past_question *past_line_start(struct past_line *line);
 
-/* The started questions come first. NULL: the line has no more than `i`. */
+/* The started questions come first. nullptr: the line has no more than `i`. */
 struct past_question *past_line_at(const struct past_line *line, uint32_t i);
 
 /* The question must be in the line, started or not. */

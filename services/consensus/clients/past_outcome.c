@@ -18,14 +18,14 @@
 /* The node's own operators count as one connection. */
 #define OPERATORS_CONNECTION UINT64_MAX
 /* Far more than any cluster commits: each block waits for signatures of the one before. */
-#define BLOCKS_PER_MS_MAX 10u
+constexpr unsigned BLOCKS_PER_MS_MAX = 10;
 
 struct past_outcome {
     struct past_question question;
     struct clients *clients;
     struct client_ref client;
     struct hash bundle;
-    struct body *body;      /* as sent now; NULL: not at hand */
+    struct body *body;      /* as sent now; nullptr: not at hand */
     uint64_t first_use;     /* the block that first used its nonce; 0: the state has forgotten it */
     uint64_t expiry_height; /* 0: not known */
     bool is_recent;         /* its row was on the way to the store when it was looked for */
@@ -183,21 +183,21 @@ static void refuse_unknown(struct past_outcome *past)
         refuse_pruned(past);
         return;
     }
-    if (past->body != NULL)
+    if (past->body != nullptr)
         asked = bundle_reopen(body_span(past->body), &past->bundle);
-    if (past->body == NULL || !clients_has_expired(past->clients, &asked)) {
+    if (past->body == nullptr || !clients_has_expired(past->clients, &asked)) {
         refuse_replayed(past);
         return;
     }
     metric_add(past->clients->env->metrics, METRIC_client_refused_total, LABEL_expired, 1);
-    tell(past, APM_ERR_REJECTED, refusal_of_bundle(OUTCOME_EXPIRED, NULL).text);
+    tell(past, APM_ERR_REJECTED, refusal_of_bundle(OUTCOME_EXPIRED, nullptr).text);
 }
 
 static void note_namespace(struct past_outcome *past, struct span space)
 {
     const struct ledger_head *head = ledger_find(replica_ledger(past->clients->replica), space);
 
-    if (head == NULL)
+    if (head == nullptr)
         return;
     past->names = mem_new(1, sizeof(*past->names));
     past->names->heads[past->names->n++] = *head;
@@ -212,7 +212,7 @@ static void tell_outcome(struct past_outcome *past, const struct store_committed
     UNCLEARED uint64_t revisions[BUNDLE_EVENTS_MAX];
 
     if (outcome_needs_revisions(bundle, outcome->codes)) {
-        if (past->names == NULL)
+        if (past->names == nullptr)
             note_namespace(past, bundle->body.space);
         if (!past->has_first_seq || !past_revisions_of(past->clients->replica, &place, revisions))
             return;
@@ -289,7 +289,7 @@ static void on_rows_done(void *context, enum apm_err err)
     struct past_outcome *past = context;
     const struct store_heads_reader reader = {past, past->names, on_heads};
 
-    if (err == APM_OK && past->names != NULL && !past->has_first_seq) {
+    if (err == APM_OK && past->names != nullptr && !past->has_first_seq) {
         err = store_read_heads(past->clients->store, past->height - 1, &reader);
         if (err == APM_OK)
             return;
@@ -308,7 +308,7 @@ static enum apm_err read_block(struct past_outcome *past)
 /* Is there another bundle that used the nonce, and that is remembered? */
 static bool find_first(struct past_outcome *past)
 {
-    if (past->body == NULL)
+    if (past->body == nullptr)
         return false;
     struct bundle_view asked = bundle_reopen(body_span(past->body), &past->bundle);
     past->is_repeat = true;
@@ -351,7 +351,7 @@ static void start_waiting(struct clients *clients)
 {
     struct past_question *question;
 
-    while ((question = past_line_start(&clients->past_line)) != NULL) {
+    while ((question = past_line_start(&clients->past_line)) != nullptr) {
         struct past_outcome *past = OWNER_OF(question, struct past_outcome, question);
         struct store_finder finder = {.context = past, .found = on_found};
         past->is_recent = is_on_its_way(past);
@@ -381,7 +381,7 @@ void past_outcome_answer(struct clients *clients, const struct client_ref *clien
                                   .client = *client,
                                   .bundle = bundle->id,
                                   .floor = store_floor(clients->store)->height,
-                                  .body = body != NULL ? body_ref(body) : NULL};
+                                  .body = body != nullptr ? body_ref(body) : nullptr};
     if (bundle->bytes.size > 0 && store_floor(clients->store)->height > 0)
         note_use(past, bundle);
     start_waiting(clients);
@@ -391,6 +391,6 @@ void past_outcome_stop(struct clients *clients)
 {
     struct past_question *question;
 
-    while ((question = past_line_at(&clients->past_line, 0)) != NULL)
+    while ((question = past_line_at(&clients->past_line, 0)) != nullptr)
         release(OWNER_OF(question, struct past_outcome, question));
 }

@@ -9,12 +9,12 @@
 #include "services/consensus/query/query.h"
 
 /* The command submits the change at once; this leaves time to type a passphrase. */
-#define FORCE_MS 120000u
+constexpr unsigned FORCE_MS = 120000;
 
 enum apm_err query_force(struct clients *clients, struct query_args *args, struct buf *ret_body)
 {
     if (!query_hash(args, "content", &clients->forced)) {
-        admin_error_body(ret_body, "content: 64 hex digits expected", NULL);
+        admin_error_body(ret_body, "content: 64 hex digits expected", nullptr);
         return APM_ERR_BAD_INPUT;
     }
     clients->forced_until_ms = clock_mono_ms() + FORCE_MS;
@@ -36,11 +36,11 @@ static struct span read_approved(const struct bundle_view *bundle, struct hash *
 
     if (!blobs_next(&bundle->events, &cursor, &bytes) ||
         wire_decode_as(WIRE_event, bytes, &event) != WIRE_OK)
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     const enum event_type type = event_type_of(event.type);
     if (!approval_is_needed(type) ||
         event_payload_decode(type, event.payload, &payload).verdict != PAYLOAD_OK)
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     *ret_content = approval_content(&bundle->body.chain, type, &payload);
     return *approvals_of(type, &payload);
 }
@@ -67,14 +67,14 @@ static bool read_change(const struct clients *clients, const struct bundle_view 
 /* Two changes that are each harmless may end the quorum together. */
 static bool is_another_waiting(const struct clients *clients)
 {
-    const struct mempool_chain none = {NULL, 0};
+    const struct mempool_chain none = {nullptr, 0};
     struct mempool_pending pending;
     struct change change;
 
     mempool_look_pending(clients->mempool, &none, &pending);
     const struct body *body =
-        pending.has_config ? mempool_body(clients->mempool, &pending.config) : NULL;
-    if (body == NULL)
+        pending.has_config ? mempool_body(clients->mempool, &pending.config) : nullptr;
+    if (body == nullptr)
         return false;
     const struct bundle_view bundle = bundle_reopen(body_span(body), &pending.config);
     return read_change(clients, &bundle, 0, &change);

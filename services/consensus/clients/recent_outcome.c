@@ -14,8 +14,8 @@ static const struct executed_row *find_executed(const struct commit_log *log,
 {
     for (uint32_t i = 0; i < log->n_rows && i < RECENT_BLOCKS_MAX; i++)
         if (executed_row_outcome(&log->rows[i], bundle, ret_outcome))
-            return clients_is_repeat(ret_outcome) ? NULL : &log->rows[i];
-    return NULL;
+            return clients_is_repeat(ret_outcome) ? nullptr : &log->rows[i];
+    return nullptr;
 }
 
 static void tell(struct clients *clients, struct waiter *waiter, const struct bundle_view *bundle,
@@ -36,10 +36,10 @@ bool recent_outcome_answer_recorded(struct clients *clients, struct waiter *wait
     uint64_t height = authority_used_at(replica_authority_now(clients->replica),
                                         &bundle->body.actor, bundle->body.nonce);
     const struct executed_row *row =
-        height != 0 ? kept_outcomes_find(clients->log, height, clock_mono_ms()) : NULL;
+        height != 0 ? kept_outcomes_find(clients->log, height, clock_mono_ms()) : nullptr;
     struct wire_outcome outcome;
 
-    if (row == NULL || !executed_row_outcome(row, &bundle->id, &outcome) ||
+    if (row == nullptr || !executed_row_outcome(row, &bundle->id, &outcome) ||
         clients_is_repeat(&outcome))
         return false;
     tell(clients, waiter, bundle, row, &outcome);
@@ -52,7 +52,7 @@ bool recent_outcome_answer(struct clients *clients, struct waiter *waiter,
     struct wire_outcome outcome;
     const struct executed_row *row = find_executed(clients->log, &bundle->id, &outcome);
 
-    if (row != NULL) {
+    if (row != nullptr) {
         tell(clients, waiter, bundle, row, &outcome);
         return true;
     }

@@ -29,19 +29,19 @@ static void send_by_door(void *context, const struct client_listener_route *rout
 static void add_to_batch(struct clients *clients, const struct client_listener_route *route,
                          struct span frame)
 {
-    if (clients->batches == NULL)
+    if (clients->batches == nullptr)
         clients->batches = reply_batches_new((struct reply_sender){send_by_door, clients});
     reply_batches_add(clients->batches, route, frame);
 }
 
 bool clients_owe_flush(const struct clients *clients)
 {
-    return clients->batches != NULL && !reply_batches_are_empty(clients->batches);
+    return clients->batches != nullptr && !reply_batches_are_empty(clients->batches);
 }
 
 void clients_flush(struct clients *clients)
 {
-    if (clients->batches != NULL)
+    if (clients->batches != nullptr)
         reply_batches_flush(clients->batches);
 }
 
@@ -216,7 +216,7 @@ void clients_spent(struct clients *clients, const struct hash *bundle, enum outc
                           "its nonce was used meanwhile: send it again to learn the outcome");
         else
             clients_reply(clients, &waiter.client, bundle, APM_ERR_REJECTED,
-                          refusal_of_bundle(code, NULL).text);
+                          refusal_of_bundle(code, nullptr).text);
     }
 }
 
@@ -232,7 +232,7 @@ static void tell(struct clients *clients, const struct client_ref *client,
                  const struct wire_outcome *outcome)
 {
     if (clients_is_repeat(outcome))
-        past_outcome_answer(clients, client, &(struct bundle_view){.id = outcome->bundle}, NULL);
+        past_outcome_answer(clients, client, &(struct bundle_view){.id = outcome->bundle}, nullptr);
     else
         send_outcome(clients, client, outcome);
 }
@@ -245,7 +245,7 @@ void clients_outcome(struct clients *clients, const struct wire_outcome *outcome
     struct waiter waiter;
 
     while (waiters_claim(clients->waiters, &outcome->bundle, &waiter)) {
-        if (bundle != NULL && leases.items == NULL) {
+        if (bundle != nullptr && leases.items == nullptr) {
             find_leases(clients, bundle, outcome->codes, revisions, &leases);
             message.leases = leases.blobs;
         }
@@ -254,7 +254,7 @@ void clients_outcome(struct clients *clients, const struct wire_outcome *outcome
                        (double)(clock_mono_us() - waiter.arrived_us) / 1e6);
     }
     outcome_leases_release(&leases);
-    if (bundle != NULL && awaited_claim(clients->awaited, &outcome->bundle, &waiter.client) &&
+    if (bundle != nullptr && awaited_claim(clients->awaited, &outcome->bundle, &waiter.client) &&
         !clients_is_repeat(outcome))
         clients_send_earlier_outcome(clients, &waiter.client, outcome, bundle, revisions);
 }

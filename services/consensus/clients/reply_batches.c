@@ -6,8 +6,8 @@
 #include "common/pure/base/must.h"
 #include "common/pure/wire/wire.h"
 
-#define BIN_HEAD_BYTES_MAX 5u
-#define FRAME_HEAD_BYTES_MAX 16u
+constexpr unsigned BIN_HEAD_BYTES_MAX = 5;
+constexpr unsigned FRAME_HEAD_BYTES_MAX = 16;
 
 struct open_batch {
     struct client_listener_route route;
@@ -35,7 +35,7 @@ struct reply_batches *reply_batches_new(struct reply_sender sender)
 void reply_batches_destroy(struct reply_batches **batches)
 {
     free(*batches);
-    *batches = NULL;
+    *batches = nullptr;
 }
 
 static void send_batch(struct reply_batches *batches, struct open_batch *batch)

@@ -21,7 +21,7 @@ struct reply_sender {
 struct reply_batches;
 
 struct reply_batches *reply_batches_new(struct reply_sender sender);
-/* Drops what is open. NULL is fine. */
+/* Drops what is open. nullptr is fine. */
 void reply_batches_destroy(struct reply_batches **batches);
 
 /* Copies the reply. One that is too large for a batch is sent at once, behind those before it. */

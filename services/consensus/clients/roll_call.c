@@ -1,9 +1,9 @@
 #include "services/consensus/clients/roll_call.h"
 
-#define RESEND_MS 100u
+constexpr unsigned RESEND_MS = 100;
 /* Less than a client waits before it also tries another node, which might admit the change later.
  */
-#define PATIENCE_MS 1000u
+constexpr unsigned PATIENCE_MS = 1000;
 
 bool roll_calls_add(struct roll_calls *calls, const struct verify_job *job)
 {

@@ -18,7 +18,7 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/query/query.h"
 
-#define EXPIRY_HEIGHTS 1000u
+constexpr unsigned EXPIRY_HEIGHTS = 1000;
 #define BUNDLE_ROOM (BUNDLE_BYTES_MAX + 8u * KIB)
 
 struct root_change {
@@ -157,7 +157,7 @@ static void answer(const struct clients *clients, uint64_t ticket, enum apm_err 
     if (err == APM_OK)
         err = admin_body(json_pack("{s:s}", "bundle", text), &body);
     else
-        admin_error_body(&body, text, NULL);
+        admin_error_body(&body, text, nullptr);
     admin_answer(clients->env->admin, ticket, err, buf_span(&body));
     buf_release(&body);
 }
@@ -166,7 +166,7 @@ static void finish(struct clients *clients, uint64_t ticket, enum apm_err err, c
 {
     answer(clients, ticket, err, text);
     free(clients->root_change);
-    clients->root_change = NULL;
+    clients->root_change = nullptr;
 }
 
 static void on_signed(void *context, uint64_t ticket, const struct sig *signature)
@@ -226,11 +226,11 @@ void root_change_begin(struct clients *clients, uint64_t ticket, struct query_ar
 {
     struct error_detail detail = {""};
 
-    if (clients->root_change != NULL && clients->root_change->is_signing) {
+    if (clients->root_change != nullptr && clients->root_change->is_signing) {
         answer(clients, ticket, APM_ERR_BUSY, "another change of a root is being signed");
         return;
     }
-    if (clients->root_change == NULL)
+    if (clients->root_change == nullptr)
         clients->root_change = mem_new(1, sizeof(*clients->root_change));
     enum apm_err err = ask_signer(clients, ticket, args, &detail);
     if (err != APM_OK)

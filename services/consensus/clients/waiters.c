@@ -35,12 +35,12 @@ struct waiters *waiters_new(uint32_t max, const struct slot_seed *seed)
 
 void waiters_destroy(struct waiters **waiters)
 {
-    if (*waiters == NULL)
+    if (*waiters == nullptr)
         return;
     free((*waiters)->all);
     free((*waiters)->index.config.links);
     free(*waiters);
-    *waiters = NULL;
+    *waiters = nullptr;
 }
 
 struct waiter *waiters_take(struct waiters *waiters)
@@ -52,7 +52,7 @@ struct waiter *waiters_take(struct waiters *waiters)
     else if (waiters->n_used < waiters->max)
         index = waiters->n_used++;
     else
-        return NULL;
+        return nullptr;
     waiters->n_taken++;
     waiters->all[index] = (struct waiter){.next = SLOT_NONE};
     return &waiters->all[index];

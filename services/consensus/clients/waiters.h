@@ -42,7 +42,7 @@ struct waiters;
 struct waiters *waiters_new(uint32_t max, const struct slot_seed *seed);
 void waiters_destroy(struct waiters **waiters);
 
-/* All zero. NULL: `max` are taken. */
+/* All zero. nullptr: `max` are taken. */
 struct waiter *waiters_take(struct waiters *waiters);
 void waiters_give_back(struct waiters *waiters, struct waiter *waiter);
 
@@ -52,8 +52,8 @@ struct waiter *waiters_at(struct waiters *waiters, uint32_t index);
 void waiters_hang(struct waiters *waiters, struct waiter *waiter, const struct hash *bundle);
 /* The same for a bundle that was here before. Anybody can send one of those as often as they like,
  * so half of all places are kept for new ones. False: the waiter was given back. */
-WARN_UNUSED bool waiters_hang_again(struct waiters *waiters, struct waiter *waiter,
-                                    const struct hash *bundle);
+[[nodiscard]] bool waiters_hang_again(struct waiters *waiters, struct waiter *waiter,
+                                      const struct hash *bundle);
 /* A waiter of the bundle, copied and given back. False: none is left. */
 bool waiters_claim(struct waiters *waiters, const struct hash *bundle, struct waiter *ret_waiter);
 

@@ -16,7 +16,7 @@ struct commit_entry *commit_log_find(const struct commit_log *log, uint64_t heig
     for (uint32_t i = 0; i < log->n; i++)
         if (commit_log_at(log, i)->height == height)
             return commit_log_at(log, i);
-    return NULL;
+    return nullptr;
 }
 
 struct commit_entry *commit_log_find_id(const struct commit_log *log, const struct hash *id)
@@ -24,7 +24,7 @@ struct commit_entry *commit_log_find_id(const struct commit_log *log, const stru
     for (uint32_t i = 0; i < log->n; i++)
         if (hash_eq(&commit_log_at(log, i)->id, id))
             return commit_log_at(log, i);
-    return NULL;
+    return nullptr;
 }
 
 uint64_t commit_entry_bytes(const struct commit_entry *entry)
@@ -32,7 +32,7 @@ uint64_t commit_entry_bytes(const struct commit_entry *entry)
     uint64_t bytes = entry->proposal_size;
 
     for (uint32_t i = 0; i < entry->n_bundles; i++)
-        bytes += entry->bodies[i] != NULL ? entry->bodies[i]->size : 0;
+        bytes += entry->bodies[i] != nullptr ? entry->bodies[i]->size : 0;
     return bytes;
 }
 
@@ -52,7 +52,7 @@ void commit_log_release(struct commit_log *log)
         commit_entry_release(commit_log_at(log, i));
     for (uint32_t i = 0; i < log->n_rows; i++)
         executed_row_release(&log->rows[i]);
-    if (log->running.views != NULL)
+    if (log->running.views != nullptr)
         commit_entry_release(&log->running.entry);
     kept_outcomes_release(log);
     free(log->running.views);
@@ -69,7 +69,7 @@ bool commit_log_will_execute(const struct commit_log *log, const struct hash *bu
     for (uint32_t i = 0; i < log->n && i < n_blocks; i++)
         if (block_ids_find(commit_log_at(log, i)->ids, bundle, &index))
             return true;
-    return log->running.views != NULL && block_ids_find(log->running.entry.ids, bundle, &index);
+    return log->running.views != nullptr && block_ids_find(log->running.entry.ids, bundle, &index);
 }
 
 uint64_t commit_log_rows_bytes(const struct commit_log *log)
@@ -91,7 +91,7 @@ bool commit_log_can_execute(const struct commit_log *log)
 {
     const struct commit_entry *entry = commit_log_at(log, 0);
 
-    if (log->running.views != NULL)
+    if (log->running.views != nullptr)
         return true;
     return log->n > 0 && log->n_rows < COMMIT_LOG_MAX && entry->n_missing == 0 && entry->is_stored;
 }

@@ -35,11 +35,11 @@ struct commit_entry {
     size_t proposal_size;
     struct span ids;
     uint32_t n_bundles;
-    struct body **bodies; /* n_bundles of them; NULL where still missing */
+    struct body **bodies; /* n_bundles of them; nullptr where still missing */
     uint32_t n_missing;
     bool is_stored;
     bool is_storing; /* in the write in flight */
-    uint8_t *proof;  /* commit_proof record, NULL = committed as an ancestor */
+    uint8_t *proof;  /* commit_proof record, nullptr = committed as an ancestor */
     size_t proof_size;
     uint64_t committed_ms;
 };
@@ -65,7 +65,7 @@ struct executed_row {
     uint64_t *revisions;   /* likewise; owned */
     uint32_t *first_codes; /* where each bundle's codes begin, and the last ones end; owned */
     uint8_t *bytes;        /* what the spans point into, owned */
-    uint8_t *anchor;       /* likewise; mostly NULL */
+    uint8_t *anchor;       /* likewise; mostly nullptr */
 };
 
 void executed_row_init(struct executed_row *row, const struct commit_entry *entry,
@@ -80,7 +80,7 @@ void executed_row_release(struct executed_row *row);
 
 struct commit_running {
     struct commit_entry entry;
-    struct bundle_view *views;     /* NULL: no block is being executed */
+    struct bundle_view *views;     /* nullptr: no block is being executed */
     const struct applied *applied; /* once its last part is done */
     uint64_t bytes;
     uint64_t spent_us;
@@ -111,7 +111,7 @@ void commit_log_release(struct commit_log *log);
 /* Nothing waits, is being executed or has rows that the store lacks. */
 static inline bool commit_log_is_empty(const struct commit_log *log)
 {
-    return log->n == 0 && log->running.views == NULL && log->n_rows == 0;
+    return log->n == 0 && log->running.views == nullptr && log->n_rows == 0;
 }
 
 /* The i-th that waits, oldest first. */
@@ -158,14 +158,14 @@ static inline uint32_t commit_log_rows_due(const struct commit_log *log)
         bytes += row->outcomes.size;
         n_proven = row->proof.size > 0 ? n : n_proven;
     }
-    bool is_more_to_come = log->n > 0 || log->running.views != NULL;
+    bool is_more_to_come = log->n > 0 || log->running.views != nullptr;
     return n_proven > 0 || (is_more_to_come && n < ROWS_BATCH) ? n_proven : n;
 }
 
 void commit_entry_release(struct commit_entry *entry);
 /* Of its proposal and of the bodies that are here. */
 uint64_t commit_entry_bytes(const struct commit_entry *entry);
-/* NULL: no such block waits. */
+/* nullptr: no such block waits. */
 struct commit_entry *commit_log_find(const struct commit_log *log, uint64_t height);
 struct commit_entry *commit_log_find_id(const struct commit_log *log, const struct hash *id);
 /* Is the bundle in the block that is being executed, or in one of the next `n_blocks`? */

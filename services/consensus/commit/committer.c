@@ -19,7 +19,7 @@ static void keep_bodies(struct committer *committer, struct commit_entry *entry)
     for (uint32_t i = 0; i < entry->n_bundles; i++) {
         struct hash id = hashes_at(entry->ids, i);
         struct body *body = mempool_body(committer->mempool, &id);
-        if (body != NULL)
+        if (body != nullptr)
             entry->bodies[i] = body_ref(body);
         else
             entry->n_missing++;
@@ -30,7 +30,7 @@ static void keep_proof(struct commit_entry *entry, const struct commit_proof *pr
 {
     UNCLEARED uint8_t bytes[QC_BYTES_MAX];
 
-    if (proof == NULL)
+    if (proof == nullptr)
         return;
     entry->proof_size = commit_proof_encode(proof, bytes, sizeof(bytes));
     MUST(entry->proof_size > 0);
@@ -51,7 +51,7 @@ static struct commit_entry entry_of_pooled(struct committer *committer, struct p
         .is_stored = block->is_stored,
     };
 
-    block->proposal = NULL; /* moved, ids with it */
+    block->proposal = nullptr; /* moved, ids with it */
     keep_bodies(committer, &entry);
     pooled_block_release(block);
     return entry;
@@ -92,12 +92,12 @@ const struct commit_entry *commit_append(struct committer *committer, const stru
 {
     struct pooled_block *pooled = block_pool_find(committer->pool, &action->commit.block);
 
-    MUST((pooled != NULL || staged != NULL) && committer->log->n < COMMIT_LOG_MAX);
-    uint64_t proposed_us = pooled != NULL && staged == NULL ? pooled->seen_us : 0;
+    MUST((pooled != nullptr || staged != nullptr) && committer->log->n < COMMIT_LOG_MAX);
+    uint64_t proposed_us = pooled != nullptr && staged == nullptr ? pooled->seen_us : 0;
     struct commit_entry *entry = commit_log_at(committer->log, committer->log->n++);
-    if (staged != NULL) {
+    if (staged != nullptr) {
         *entry = entry_of_staged(committer, staged);
-        if (pooled != NULL) {
+        if (pooled != nullptr) {
             entry->is_stored = pooled->is_stored;
             pooled_block_release(pooled);
         }
@@ -131,12 +131,12 @@ void commit_fill(struct committer *committer, const struct staged_block *staged)
     size_t cursor = 0;
     struct span bytes;
 
-    if (entry == NULL || !hash_eq(&entry->id, &staged->id) || bundles->n != entry->n_bundles)
+    if (entry == nullptr || !hash_eq(&entry->id, &staged->id) || bundles->n != entry->n_bundles)
         return;
     for (uint32_t i = 0; i < entry->n_bundles && blobs_next(bundles, &cursor, &bytes); i++) {
         struct bundle_view view;
         struct hash id = hashes_at(entry->ids, i);
-        if (entry->bodies[i] != NULL ||
+        if (entry->bodies[i] != nullptr ||
             bundle_parse(bytes, &committer->roster->genesis->chain, &view) != BUNDLE_OK ||
             !hash_eq(&view.id, &id))
             continue;
@@ -150,7 +150,7 @@ void commit_take(struct committer *committer, const struct hash *bundle, struct 
         struct commit_entry *entry = commit_log_at(committer->log, i);
         for (uint32_t j = 0; j < entry->n_bundles && entry->n_missing > 0; j++) {
             struct hash id = hashes_at(entry->ids, j);
-            if (entry->bodies[j] == NULL && hash_eq(&id, bundle))
+            if (entry->bodies[j] == nullptr && hash_eq(&id, bundle))
                 put_body(committer, entry, j, bytes);
         }
     }
@@ -172,7 +172,7 @@ void commit_store_blocks(struct committer *committer)
 /* ---- execution ---- */
 
 /* Of a part: a millisecond's work or two. */
-#define EXECUTE_EVENTS 100u
+constexpr unsigned EXECUTE_EVENTS = 100;
 
 /* All of them were parsed when they arrived. */
 static uint64_t reopen_bodies(const struct commit_entry *entry, struct bundle_view *views)
@@ -270,11 +270,11 @@ const struct commit_running *commit_execute_some(struct committer *committer)
     struct commit_running *running = &committer->log->running;
     uint64_t start_us = clock_mono_us();
 
-    if (running->views == NULL)
+    if (running->views == nullptr)
         begin_first(committer);
     running->applied = replica_go_on(committer->replica, EXECUTE_EVENTS);
     running->spent_us += clock_mono_us() - start_us;
-    return running->applied != NULL ? running : NULL;
+    return running->applied != nullptr ? running : nullptr;
 }
 
 /* Each point has an anchor, so that the floor can always move up to the base. */
@@ -301,7 +301,7 @@ void commit_end_block(struct committer *committer)
     add_anchor_if_due(committer, &log->rows[log->n_rows - 1]);
     rows_pace_note_block(&committer->pace, clock_mono_ms());
     free(log->running.views);
-    log->running.views = NULL;
+    log->running.views = nullptr;
 
     struct input input = {.kind = INPUT_EXECUTED, .from = VALIDATOR_NONE};
     input.executed.height = entry.height;

@@ -51,7 +51,7 @@ struct committer {
 /* The database has all rows up to this height. */
 void commit_start(struct committer *committer, uint64_t recorded_height);
 
-/* Takes the block from `staged`, or from the block pool if that is NULL. */
+/* Takes the block from `staged`, or from the block pool if that is nullptr. */
 const struct commit_entry *commit_append(struct committer *committer, const struct action *action,
                                          const struct staged_block *staged);
 /* Takes the missing bodies of a block that is committed already. Its id is the proof. */
@@ -62,7 +62,7 @@ void commit_take(struct committer *committer, const struct hash *bundle, struct 
 void commit_store_blocks(struct committer *committer);
 
 /* Executes a part of the oldest block, while commit_log_can_execute. After the last part it returns
- * the block with its results, and commit_end_block has to follow. NULL: there is more to do. */
+ * the block with its results, and commit_end_block has to follow. nullptr: there is more to do. */
 const struct commit_running *commit_execute_some(struct committer *committer);
 void commit_end_block(struct committer *committer);
 

@@ -50,9 +50,9 @@ void executed_row_init(struct executed_row *row, const struct commit_entry *entr
     struct span proof = span_of(entry->proof, entry->proof_size);
     size_t segment_size = sizeof(struct store_segment) + ID_BYTES_MAX + 1;
 
-    row->bytes = mem_resize(NULL, executed->segments.n * segment_size + ids.size + proof.size +
-                                      executed->outcomes.size + executed->codes.size + 1);
-    row->anchor = NULL;
+    row->bytes = mem_resize(nullptr, executed->segments.n * segment_size + ids.size + proof.size +
+                                         executed->outcomes.size + executed->codes.size + 1);
+    row->anchor = nullptr;
     row->row = (struct store_commit_row){
         .height = entry->height,
         .block = entry->id,

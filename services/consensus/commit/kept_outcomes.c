@@ -22,7 +22,7 @@ static void drop_oldest(struct kept_rows *kept)
     kept->bytes -= (*place)->bytes;
     executed_row_release(&(*place)->row);
     free(*place);
-    *place = NULL;
+    *place = nullptr;
 }
 
 void kept_outcomes_release(struct commit_log *log)
@@ -45,8 +45,8 @@ static struct kept_row *shrink(struct executed_row *row, uint64_t now_ms)
     small->row.first_codes = row->first_codes;
     small->kept_ms = now_ms;
     small->bytes = sizeof(*small) + ids.size + codes.size * (1 + sizeof(*row->revisions));
-    row->revisions = NULL;
-    row->first_codes = NULL;
+    row->revisions = nullptr;
+    row->first_codes = nullptr;
     executed_row_release(row);
     return small;
 }
@@ -59,7 +59,7 @@ void kept_outcomes_add(struct commit_log *log, struct executed_row *row, uint64_
 
     while (kept->n > 0 && (height != kept->next_height || kept->n == N_ELEMENTS(kept->by_height) ||
                            kept->bytes + small->bytes > KEPT_OUTCOMES_BYTES_MAX ||
-                           kept_outcomes_find(log, kept->next_height - kept->n, now_ms) == NULL))
+                           kept_outcomes_find(log, kept->next_height - kept->n, now_ms) == nullptr))
         drop_oldest(kept);
     *place_of(kept, height) = small;
     kept->next_height = height + 1;
@@ -72,8 +72,8 @@ const struct executed_row *kept_outcomes_find(const struct commit_log *log, uint
 {
     const struct kept_row *found = log->kept.by_height[height % N_ELEMENTS(log->kept.by_height)];
 
-    return found != NULL && found->row.row.height == height &&
+    return found != nullptr && found->row.row.height == height &&
                    now_ms < found->kept_ms + KEPT_OUTCOMES_MS
                ? &found->row
-               : NULL;
+               : nullptr;
 }

@@ -24,7 +24,7 @@ void persist_start(struct persister *persister, const struct safety_record *reco
 void persist_stop(struct persister *persister)
 {
     free(persister->spans);
-    persister->spans = NULL;
+    persister->spans = nullptr;
 }
 
 /* ---- requests ---- */
@@ -52,7 +52,7 @@ static void pool_own(struct persister *persister, const struct proposal *own, st
     struct span bytes = peers_encode(persister->peers, WIRE_proposal, &message);
     struct pooled_block *block =
         block_pool_add(persister->pool, &own->id, &own->header, bytes, persister->roster->self);
-    MUST(block != NULL);
+    MUST(block != nullptr);
     block->seen_us = clock_mono_us();
     MUST(mempool_mark(persister->mempool, &own->id, (const struct hash *)ids.data,
                       (uint32_t)(ids.size / sizeof(struct hash))));
@@ -68,7 +68,7 @@ void persist_ask(struct persister *persister, const struct action *action, struc
     job->block = action->persist.block;
     job->is_record = true;
     persister->record = *action->persist.record;
-    if (action->persist.own != NULL)
+    if (action->persist.own != nullptr)
         pool_own(persister, action->persist.own, built);
 }
 
@@ -107,7 +107,7 @@ static uint64_t pooled_bytes(struct persister *persister, const struct pooled_bl
         struct hash id;
         memcpy(&id, block->ids.data + i * sizeof(id), sizeof(id));
         const struct body *body = mempool_body(persister->mempool, &id);
-        bytes += body != NULL ? body->size : 0;
+        bytes += body != nullptr ? body->size : 0;
     }
     return bytes;
 }
@@ -117,10 +117,10 @@ static uint64_t job_bytes(struct persister *persister, const struct persist_job 
     if (hash_is_zero(&job->block))
         return 0;
     const struct pooled_block *pooled = block_pool_find(persister->pool, &job->block);
-    if (pooled != NULL)
+    if (pooled != nullptr)
         return pooled_bytes(persister, pooled);
     const struct commit_entry *logged = commit_log_find_id(persister->log, &job->block);
-    return logged != NULL ? commit_entry_bytes(logged) : 0;
+    return logged != nullptr ? commit_entry_bytes(logged) : 0;
 }
 
 /* The signer limits the number of statements, and the store the number of bytes. */
@@ -160,7 +160,7 @@ static bool list_pooled(struct persister *persister, const struct pooled_block *
         struct hash id;
         memcpy(&id, block->ids.data + i * sizeof(id), sizeof(id));
         struct body *body = mempool_body(persister->mempool, &id);
-        if (body == NULL)
+        if (body == nullptr)
             return false;
         bodies[i] = body_span(body);
     }
@@ -204,10 +204,10 @@ static void list_blocks(struct persister *persister, struct write_list *list)
             continue;
         struct pooled_block *pooled = block_pool_find(persister->pool, id);
         struct commit_entry *logged =
-            pooled == NULL ? commit_log_find_id(persister->log, id) : NULL;
-        if (pooled != NULL && !pooled->is_stored)
+            pooled == nullptr ? commit_log_find_id(persister->log, id) : nullptr;
+        if (pooled != nullptr && !pooled->is_stored)
             (void)list_pooled(persister, pooled, list);
-        else if (logged != NULL && !logged->is_stored && logged->n_missing == 0)
+        else if (logged != nullptr && !logged->is_stored && logged->n_missing == 0)
             list_logged(logged, list);
     }
 }
@@ -346,7 +346,7 @@ static void patch_own(struct persister *persister, const struct intent *intent,
     struct pooled_block *block = block_pool_find(persister->pool, &intent->proposal.block);
     struct wire_proposal message;
 
-    if (block == NULL)
+    if (block == nullptr)
         return;
     enum wire_verdict verdict =
         wire_decode_as(WIRE_proposal, span_of(block->proposal, block->proposal_size), &message);
@@ -376,9 +376,9 @@ static void mark_stored(struct persister *persister, const struct hash *id)
     struct pooled_block *pooled = block_pool_find(persister->pool, id);
     struct commit_entry *logged = commit_log_find_id(persister->log, id);
 
-    if (pooled != NULL)
+    if (pooled != nullptr)
         pooled->is_stored = true;
-    if (logged != NULL && logged->n_missing == 0)
+    if (logged != nullptr && logged->n_missing == 0)
         logged->is_stored = true;
 }
 

@@ -5,7 +5,7 @@
 #include "common/pure/base/bucket.h"
 #include "common/pure/base/must.h"
 
-#define HOUR_US UINT64_C(3600000000)
+constexpr uint64_t HOUR_US = 3600000000;
 
 bool waste_charge(struct waste *waste, uint32_t author, const struct wasted *wasted,
                   uint64_t time_ms)

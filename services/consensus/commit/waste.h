@@ -9,7 +9,6 @@
 #ifndef APM2_WASTE_H
 #define APM2_WASTE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/pure/base/limits.h"

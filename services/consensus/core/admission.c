@@ -21,7 +21,7 @@ static void admit(struct core *core, uint64_t answers)
 {
     core->is_admitted = true;
     core->leader_seen_ms = core->now_ms;
-    emit_note(core, NOTE_ADMITTED, REASON_NONE, core->config.self, NULL);
+    emit_note(core, NOTE_ADMITTED, REASON_NONE, core->config.self, nullptr);
     core->out->list[core->out->n - 1].note.answers = answers;
 }
 
@@ -109,9 +109,9 @@ static void on_query(struct core *core, const struct input *input)
     struct action *action = emit_send(core, SEND_RANK_ANSWER, from);
     action->send.rank_answer.nonce = input->nonce;
     action->send.rank_answer.epoch = core->config.set.epoch;
-    action->send.rank_answer.vote = told->has_vote ? &told->vote : NULL;
-    action->send.rank_answer.commit_vote = told->has_commit_vote ? &told->commit_vote : NULL;
-    action->send.rank_answer.timeout = told->has_timeout ? &told->timeout : NULL;
+    action->send.rank_answer.vote = told->has_vote ? &told->vote : nullptr;
+    action->send.rank_answer.commit_vote = told->has_commit_vote ? &told->commit_vote : nullptr;
+    action->send.rank_answer.timeout = told->has_timeout ? &told->timeout : nullptr;
 }
 
 /* A signature of ours that the record does not know: the record is outdated. */
@@ -146,7 +146,7 @@ static void on_answer(struct core *core, const struct input *input)
     /* The durable mark. Only a new record clears it (DURABILITY 5). */
     core->record.observing = true;
     core->must_persist = true;
-    emit_note(core, NOTE_OBSERVING, REASON_NEWER_SIGNATURE, input->from, NULL);
+    emit_note(core, NOTE_OBSERVING, REASON_NEWER_SIGNATURE, input->from, nullptr);
 }
 
 void admission_on_input(struct core *core, const struct input *input)

@@ -4,10 +4,10 @@
 
 #include "common/pure/governance/rules.h"
 
-#define ARRIVAL_AGE_MS 2000u
-#define ARRIVAL_DOUBLINGS_MAX 4u
+constexpr unsigned ARRIVAL_AGE_MS = 2000;
+constexpr unsigned ARRIVAL_DOUBLINGS_MAX = 4;
 /* Between giving a block its time and sending it: the leader's write, and one that it waits for. */
-#define WRITES_TO_PROPOSE 2u
+constexpr unsigned WRITES_TO_PROPOSE = 2;
 
 enum time_course block_time_course(const struct core *core, const struct tip *parent)
 {

@@ -28,7 +28,7 @@ static uint32_t leader_shown_by(struct core *core, struct rank rank, const struc
 {
     const struct block *block = chain_find(core, id);
 
-    return block != NULL && rank_eq(block->header.rank, rank)
+    return block != nullptr && rank_eq(block->header.rank, rank)
                ? (uint32_t)block->header.author
                : scheduled_leader(&core->config.set, rank.term);
 }
@@ -38,7 +38,7 @@ static void enter_by_certificate(struct core *core, struct rank rank, const stru
 {
     if (term_cmp(rank_term(rank), core->cur) > 0)
         pacemaker_enter(core, rank_term(rank), leader_shown_by(core, rank, block),
-                        REASON_CERTIFICATE, NULL);
+                        REASON_CERTIFICATE, nullptr);
 }
 
 /* COMMIT 3: a QC on a child of the same term and next seq commits the parent. */
@@ -149,7 +149,7 @@ void observe_handoff(struct core *core)
         return;
     const struct block *block = chain_find(core, &high->block);
     /* A handoff ends the term that it was proposed in, not one that certifies it again. */
-    if (block == NULL || block->header.handoff == 0 || !rank_eq(block->header.rank, high->rank))
+    if (block == nullptr || block->header.handoff == 0 || !rank_eq(block->header.rank, high->rank))
         return;
     struct entry entry = {
         .kind = ENTRY_HANDOFF, .handoff_qc = *high, .handoff_header = block->header};

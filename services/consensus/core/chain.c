@@ -6,7 +6,7 @@ struct block *chain_find(struct core *core, const struct hash *id)
     for (uint32_t i = 0; i < CHAIN_WINDOW; i++)
         if (core->blocks[i].is_used && hash_eq(&core->blocks[i].id, id))
             return &core->blocks[i];
-    return NULL;
+    return nullptr;
 }
 
 static void chain_forget(struct core *core, struct block *block)
@@ -23,7 +23,7 @@ static bool is_on_spine(struct core *core, const struct block *block)
 
     for (size_t e = 0; e < N_ELEMENTS(ends); e++) {
         const struct block *at = chain_find(core, ends[e]);
-        for (uint32_t steps = 0; at != NULL && steps < CHAIN_WINDOW; steps++) {
+        for (uint32_t steps = 0; at != nullptr && steps < CHAIN_WINDOW; steps++) {
             if (at == block)
                 return true;
             at = chain_find(core, &at->header.parent);
@@ -36,17 +36,17 @@ static bool is_on_spine(struct core *core, const struct block *block)
  * needs. */
 static struct block *chain_make_room(struct core *core)
 {
-    struct block *lowest = NULL;
+    struct block *lowest = nullptr;
 
     for (uint32_t i = 0; i < CHAIN_WINDOW; i++) {
         struct block *block = &core->blocks[i];
         if (!block->is_used)
             return block;
-        bool is_lower = lowest == NULL || rank_cmp(block->header.rank, lowest->header.rank) < 0;
+        bool is_lower = lowest == nullptr || rank_cmp(block->header.rank, lowest->header.rank) < 0;
         if (is_lower && !is_on_spine(core, block))
             lowest = block;
     }
-    if (lowest != NULL)
+    if (lowest != nullptr)
         chain_forget(core, lowest);
     return lowest;
 }
@@ -54,8 +54,8 @@ static struct block *chain_make_room(struct core *core)
 struct block *chain_add(struct core *core, const struct proposal *proposal)
 {
     struct block *block = chain_make_room(core);
-    if (block == NULL)
-        return NULL;
+    if (block == nullptr)
+        return nullptr;
 
     *block = (struct block){
         .is_used = true,
@@ -77,7 +77,7 @@ bool chain_parent(struct core *core, const struct hash *id, struct tip *ret_pare
         return true;
     }
     const struct block *block = chain_find(core, id);
-    if (block == NULL)
+    if (block == nullptr)
         return false;
     *ret_parent = (struct tip){
         .rank = block->header.rank,
@@ -100,8 +100,8 @@ bool chain_is_whole(struct core *core, const struct hash *id, bool with_bodies,
         if (hash_eq(&at, &core->committed.block))
             return !with_bodies || core->executed_height >= core->unready_height;
         const struct block *block = chain_find(core, &at);
-        if (block == NULL || (with_bodies && block->payload != PAYLOAD_READY)) {
-            *ret_missing = block == NULL ? at : (struct hash){{0}};
+        if (block == nullptr || (with_bodies && block->payload != PAYLOAD_READY)) {
+            *ret_missing = block == nullptr ? at : (struct hash){{0}};
             return false;
         }
         at = block->header.parent;
@@ -115,7 +115,7 @@ bool chain_is_whole(struct core *core, const struct hash *id, bool with_bodies,
 void chain_want(struct core *core, const struct hash *id, struct rank rank, uint64_t signers,
                 uint32_t from)
 {
-    struct wanted *slot = NULL;
+    struct wanted *slot = nullptr;
 
     for (uint32_t i = 0; i < WANTED_MAX; i++) {
         struct wanted *wanted = &core->wanted[i];
@@ -123,7 +123,7 @@ void chain_want(struct core *core, const struct hash *id, struct rank rank, uint
             slot = wanted;
             break;
         }
-        if (slot == NULL || wanted->asked_ms < slot->asked_ms)
+        if (slot == nullptr || wanted->asked_ms < slot->asked_ms)
             slot = wanted; /* free slots were never asked: 0 */
     }
     bool is_known = hash_eq(&slot->block, id);

@@ -7,7 +7,7 @@ const struct hash *commit_root_at(const struct core *core, uint64_t height)
 {
     const struct executed_root *slot = &core->roots[height % EXECUTED_ROOTS];
 
-    return slot->height == height ? &slot->root : NULL;
+    return slot->height == height ? &slot->root : nullptr;
 }
 
 struct rank commit_rank(const struct core *core)
@@ -25,7 +25,7 @@ static void compare_state(struct core *core, const struct block *block)
 {
     const struct hash *root = commit_root_at(core, block->header.prev_height);
 
-    if (root != NULL && !hash_eq(root, &block->header.prev_root))
+    if (root != nullptr && !hash_eq(root, &block->header.prev_root))
         emit_note(core, NOTE_STATE_MISMATCH, REASON_BAD_STATE, (uint32_t)block->header.author,
                   block);
 }
@@ -106,7 +106,7 @@ static void after_commit(struct core *core)
  * the best certificate proves. */
 struct target {
     struct hash block;
-    const struct commit_proof *proof; /* NULL: a recovery */
+    const struct commit_proof *proof; /* nullptr: a recovery */
     bool is_proven;                   /* by a certificate of its own */
 };
 
@@ -116,8 +116,9 @@ static bool find_target(const struct core *core, struct target *ret_target)
 
     if (epoch_is_ending(core)) {
         bool is_commit = core->pending.kind == EPOCH_PROOF_COMMIT;
-        *ret_target = (struct target){core->pending_root, is_commit ? &core->pending.proof : NULL,
-                                      is_commit && core->pending.n_path == 0};
+        *ret_target =
+            (struct target){core->pending_root, is_commit ? &core->pending.proof : nullptr,
+                            is_commit && core->pending.n_path == 0};
         return !hash_eq(&core->pending_root, &core->committed.block);
     }
     *ret_target = (struct target){commit_proof_block(proof), proof, true};
@@ -131,7 +132,7 @@ static void fetch_missing(struct core *core, const struct target *target,
                           const struct hash *missing)
 {
     static const struct commit_proof none = {.is_child_qc = false};
-    const struct commit_proof *proof = target->proof != NULL ? target->proof : &none;
+    const struct commit_proof *proof = target->proof != nullptr ? target->proof : &none;
     const struct qc *high = &core->record.high_qc;
     uint64_t signers = 0; /* anybody */
 
@@ -173,7 +174,7 @@ void commit_try(struct core *core)
     }
     while (!hash_eq(&at, &core->committed.block)) {
         path[n] = chain_find(core, &at);
-        MUST(path[n] != NULL && n < CHAIN_WINDOW);
+        MUST(path[n] != nullptr && n < CHAIN_WINDOW);
         at = path[n++]->header.parent;
     }
     /* COMMIT 4: committing stops at the first config block. What is above it in this epoch only
@@ -181,7 +182,7 @@ void commit_try(struct core *core)
     bool has_ended = false;
     for (uint32_t i = n; i > 0 && !has_ended; i--) {
         struct block *block = chain_find(core, &path[i - 1]->id);
-        commit_block(core, block, i == 1 && target.is_proven ? target.proof : NULL);
+        commit_block(core, block, i == 1 && target.is_proven ? target.proof : nullptr);
         has_ended = !hash_is_zero(&block->header.next_set);
         block->is_used = false;
     }
@@ -206,7 +207,7 @@ static bool is_range_linked(const struct core *core, const struct input *input)
         has_ended = !hash_is_zero(&header->next_set) ||
                     (epoch_is_ending(core) && hash_eq(&parent, &core->pending_root));
     }
-    if (input->range.proof == NULL)
+    if (input->range.proof == nullptr)
         return epoch_is_ending(core) && hash_eq(&parent, &core->pending_root);
     struct hash proven = commit_proof_block(input->range.proof);
     return hash_eq(&parent, &proven);
@@ -216,7 +217,7 @@ void commit_on_range(struct core *core, const struct input *input)
 {
     if (input->range.n == 0 || !is_range_linked(core, input))
         return;
-    if (input->range.proof != NULL)
+    if (input->range.proof != nullptr)
         observe_proof(core, input->range.proof);
     for (uint32_t i = 0; i < input->range.n; i++) {
         struct block block = {
@@ -226,9 +227,9 @@ void commit_on_range(struct core *core, const struct input *input)
             .id = input->range.ids[i],
         };
         struct block *held = chain_find(core, &block.id);
-        if (held != NULL)
+        if (held != nullptr)
             held->is_used = false;
-        commit_block(core, &block, i + 1 == input->range.n ? input->range.proof : NULL);
+        commit_block(core, &block, i + 1 == input->range.n ? input->range.proof : nullptr);
     }
     if (input->range.is_outline)
         core->unready_height = core->committed.height;

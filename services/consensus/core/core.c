@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-_Static_assert(sizeof(struct core) <= 512 * 1024, "a core fits in half a MiB");
+static_assert(sizeof(struct core) <= 512 * 1024, "a core fits in half a MiB");
 
 size_t core_size(void)
 {
@@ -105,9 +105,9 @@ static void start_clocks(struct core *core)
     core->quiet_since_ms = core->now_ms;
     core->high_since_ms = core->now_ms;
     if (core->record.observing)
-        emit_note(core, NOTE_OBSERVING, REASON_RECORD_LOST, core->config.self, NULL);
+        emit_note(core, NOTE_OBSERVING, REASON_RECORD_LOST, core->config.self, nullptr);
     if (core->cur.term == 1)
-        emit_note(core, NOTE_TERM_ENTERED, REASON_BOOTSTRAP, core->leader, NULL);
+        emit_note(core, NOTE_TERM_ENTERED, REASON_BOOTSTRAP, core->leader, nullptr);
 }
 
 static void timeout_completed(struct core *core, const struct wire_timeout *timeout,
@@ -182,7 +182,7 @@ static void on_payload(struct core *core, const struct input *input)
 {
     struct block *block = chain_find(core, &input->payload.block);
 
-    if (block == NULL)
+    if (block == nullptr)
         return;
     block->payload = input->payload.is_valid ? PAYLOAD_READY : PAYLOAD_INVALID;
     block->is_full = input->payload.is_full;
@@ -190,7 +190,7 @@ static void on_payload(struct core *core, const struct input *input)
 
 /* Leaders serve the oldest request of each sender first, so a queue that is served twice over has
  * passed every request that it held (TIMER 3). */
-#define QUEUE_SLACK 2u
+constexpr unsigned QUEUE_SLACK = 2;
 
 static void on_pending(struct core *core, const struct input *input)
 {
@@ -362,7 +362,7 @@ void core_step(struct core *core, const struct input *input, struct actions *ret
     dispatch(core, input);
     follow_up(core);
     emit_persist(core);
-    core->out = NULL;
+    core->out = nullptr;
     MUST(term_cmp(core->cur, before) >= 0); /* I9 */
 }
 

@@ -86,7 +86,7 @@ void emit_persist(struct core *core)
     action->persist.n_intents = core->n_intents;
     memcpy(action->persist.intents, core->intents, core->n_intents * sizeof(core->intents[0]));
     action->persist.block = core->persist_block;
-    action->persist.own = core->has_own_proposal ? &core->own : NULL;
+    action->persist.own = core->has_own_proposal ? &core->own : nullptr;
 
     core->n_intents = 0;
     core->must_persist = false;

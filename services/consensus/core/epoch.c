@@ -6,7 +6,7 @@
 #include "common/pure/cert/recovery_expiry.h"
 
 /* A joiner has caught up when it is at most so many blocks behind: those are under way. */
-#define CAUGHT_UP_BLOCKS 4u
+constexpr unsigned CAUGHT_UP_BLOCKS = 4;
 
 bool epoch_is_ending(const struct core *core)
 {
@@ -21,7 +21,7 @@ bool epoch_has_config(struct core *core, const struct hash *id)
         if (hash_eq(&at, &core->committed.block))
             return !hash_is_zero(&core->committed.next_set);
         const struct block *block = chain_find(core, &at);
-        if (block == NULL)
+        if (block == nullptr)
             return false;
         if (!hash_is_zero(&block->header.next_set))
             return true;
@@ -60,7 +60,7 @@ static const struct members *find_set(const struct core *core, const struct hash
         if (hash_eq(&held, digest))
             return &core->next_sets[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static void ask_config(struct core *core, const struct hash *block, uint64_t *asked_ms)
@@ -76,7 +76,7 @@ static void on_config(struct core *core, const struct input *input)
     struct block *block = chain_find(core, &input->config.block);
     struct hash named = {{0}};
 
-    if (block != NULL)
+    if (block != nullptr)
         named = block->header.next_set;
     else if (hash_eq(&input->config.block, &core->committed.block))
         named = core->committed.next_set;
@@ -87,9 +87,9 @@ static void on_config(struct core *core, const struct input *input)
         struct hash digest = members_digest(input->config.next);
         is_right = hash_eq(&digest, &named);
     }
-    if (block != NULL)
+    if (block != nullptr)
         block->config = is_right ? CONFIG_ACCEPTED : CONFIG_REJECTED;
-    if (is_right && find_set(core, &named) == NULL)
+    if (is_right && find_set(core, &named) == nullptr)
         epoch_keep_set(core, input->config.next);
 }
 
@@ -139,7 +139,7 @@ static void prove(struct core *core)
         return;
     while (!hash_eq(&at, &core->committed.block)) {
         const struct block *block = chain_find(core, &at);
-        if (block == NULL) {
+        if (block == nullptr) {
             chain_want(core, &at, commit_proof_rank(&core->best_proof), 0, VALIDATOR_NONE);
             return;
         }
@@ -179,7 +179,7 @@ static void on_proof(struct core *core, const struct epoch_proof *proof)
         return;
     if (height < core->committed.height ||
         (height == core->committed.height && !hash_eq(&root, &core->committed.block))) {
-        emit_note(core, NOTE_RECOVERY_REFUSED, REASON_RECOVERY, VALIDATOR_NONE, NULL);
+        emit_note(core, NOTE_RECOVERY_REFUSED, REASON_RECOVERY, VALIDATOR_NONE, nullptr);
         return;
     }
     if (!is_preferred(core, proof, &root))
@@ -221,7 +221,7 @@ void epoch_try(struct core *core)
         return;
     if (pending->next.n == 0) {
         const struct members *next = find_set(core, &pending->root.next_set);
-        if (next == NULL) {
+        if (next == nullptr) {
             ask_config(core, &core->pending_root, &core->config_asked_ms);
             return;
         }
@@ -277,7 +277,7 @@ void epoch_on_heartbeat(struct core *core, uint32_t from, uint64_t epoch)
     if (n < quorum_size(core->config.set.n))
         return;
     core->is_settled = true;
-    emit_note(core, NOTE_EPOCH_SETTLED, REASON_NONE, core->config.self, NULL);
+    emit_note(core, NOTE_EPOCH_SETTLED, REASON_NONE, core->config.self, nullptr);
 }
 
 bool epoch_is_caught_up(const struct core *core)

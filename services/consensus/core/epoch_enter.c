@@ -77,8 +77,8 @@ static void begin_term(struct core *core, enum note_reason reason)
     core_restore_term(core);
     core->entered_ms = core->leader_seen_ms = core->last_commit_ms = core->now_ms;
     core->stall_from_ms = core->high_since_ms = core->now_ms;
-    emit_note(core, NOTE_EPOCH_ENTERED, reason, core->config.self, NULL);
-    emit_note(core, NOTE_TERM_ENTERED, reason, core->leader, NULL);
+    emit_note(core, NOTE_EPOCH_ENTERED, reason, core->config.self, nullptr);
+    emit_note(core, NOTE_TERM_ENTERED, reason, core->leader, nullptr);
 }
 
 /* Nothing is known of this epoch but its root. What the record says of a later epoch waits. */
@@ -142,8 +142,8 @@ void epoch_restore(struct core *core)
 {
     const struct epoch_proof *proof = core->config.epoch_proof;
 
-    core->config.epoch_proof = NULL; /* the caller's */
-    if (proof != NULL && proof->kind != EPOCH_PROOF_NONE) {
+    core->config.epoch_proof = nullptr; /* the caller's */
+    if (proof != nullptr && proof->kind != EPOCH_PROOF_NONE) {
         struct validator_set set;
         epoch_proof_copy(&core->entered, proof);
         epoch_proof_set(&core->config.set, proof, &set);

@@ -68,15 +68,15 @@ static void wake_the_muted(struct core *core)
 /* ---- to others ---- */
 
 /* Blocks behind the tip at which a validator can still take over at once. */
-#define TAKEOVER_BLOCKS 4u
+constexpr unsigned TAKEOVER_BLOCKS = 4;
 /* A transfer that nobody could take over is dropped after this many round timeouts. */
-#define TRANSFER_ROUND_TIMEOUTS 5u
+constexpr unsigned TRANSFER_ROUND_TIMEOUTS = 5;
 /* For this many round timeouts a validator is not handed the office again at a peer's request.
  * Otherwise a validator that always asks would lead for ever. Each time that no request was served
  * in between, it is twice as long: a few empty blocks come with every handoff, and an idle chain
  * would grow for ever. */
-#define HANDED_ROUND_TIMEOUTS 30u
-#define HANDED_DOUBLINGS_MAX 6u
+constexpr unsigned HANDED_ROUND_TIMEOUTS = 30;
+constexpr unsigned HANDED_DOUBLINGS_MAX = 6;
 
 /* Under load many blocks pass between two heartbeats; votes show how far a peer is. */
 static bool is_near(const struct core *core, uint32_t peer)
@@ -159,8 +159,8 @@ void handoff_try(struct core *core)
 /* Terms in a row that began by a handoff while the same request waited (TIMER 6). With one more,
  * faulty leaders could always choose one another as successors. Where nothing waits an operator
  * needs a few, and only the growth of the chain is bounded. */
-#define WAITING_HANDOFFS_MAX 1u
-#define IDLE_HANDOFFS_MAX 8u
+constexpr unsigned WAITING_HANDOFFS_MAX = 1;
+constexpr unsigned IDLE_HANDOFFS_MAX = 8;
 
 bool handoff_is_abused(const struct core *core)
 {

@@ -84,7 +84,7 @@ static void resend_proposal(struct core *core)
                    rank_cmp(core->record.last_proposal, core->record.high_qc.rank) > 0;
 
     if (is_open && core->has_own_vote && hash_eq(&core->own_vote.block, id) &&
-        chain_find(core, id) != NULL && !is_under_way(core, core->proposal_sent_ms))
+        chain_find(core, id) != nullptr && !is_under_way(core, core->proposal_sent_ms))
         core_send_proposal(core, id);
 }
 
@@ -113,7 +113,7 @@ void heartbeat_tick(struct core *core)
 }
 
 /* The longest pause between two resends, in heartbeats. */
-#define RESEND_PAUSE_MAX 16u
+constexpr unsigned RESEND_PAUSE_MAX = 16;
 
 /* Is it time to send it again? Notes that it was sent. */
 static bool resend_is_due(const struct core *core, struct resend *resend)

@@ -3,11 +3,11 @@
 #include "services/consensus/core/core_state.h"
 
 /* In round timeouts. One block adds at most one to its leader's score. */
-#define SCORE_TO_SUSPECT 2u
-#define SCORE_TO_JOIN 4u
-#define SCORE_TO_COMPLAIN 5u
-#define REST_FIRST 31u
-#define REST_DOUBLINGS_MAX 4u
+constexpr unsigned SCORE_TO_SUSPECT = 2;
+constexpr unsigned SCORE_TO_JOIN = 4;
+constexpr unsigned SCORE_TO_COMPLAIN = 5;
+constexpr unsigned REST_FIRST = 31;
+constexpr unsigned REST_DOUBLINGS_MAX = 4;
 
 static uint64_t rounds_ms(const struct core *core, uint64_t n)
 {

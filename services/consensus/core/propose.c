@@ -19,7 +19,7 @@ static bool is_free_to_lead(const struct core *core)
            term_cmp(core->record.timed_out, core->cur) < 0;
 }
 
-/* Why our term may begin. NULL if we cannot prove it. */
+/* Why our term may begin. nullptr if we cannot prove it. */
 static const struct entry *own_entry(const struct core *core)
 {
     static const struct entry root = {.kind = ENTRY_ROOT};
@@ -30,12 +30,12 @@ static const struct entry *own_entry(const struct core *core)
         return entry;
     case ENTRY_HANDOFF:
         /* Its block must be what we build on: a higher QC means the term went on without it. */
-        return hash_eq(&entry->handoff_qc.block, &core->record.high_qc.block) ? entry : NULL;
+        return hash_eq(&entry->handoff_qc.block, &core->record.high_qc.block) ? entry : nullptr;
     case ENTRY_NONE:
     case ENTRY_ROOT:
         break;
     }
-    return core->cur.term == 1 ? &root : NULL;
+    return core->cur.term == 1 ? &root : nullptr;
 }
 
 /* PROPOSE 2 and PROPOSE 3. False: there is nothing legal to build on now. */
@@ -49,7 +49,7 @@ static bool make_plan(struct core *core, struct plan *ret_plan)
 
     if (plan.opens_term) {
         plan.entry = own_entry(core);
-        if (plan.entry == NULL || (has_certificate && !qc_is_renewal(high)))
+        if (plan.entry == nullptr || (has_certificate && !qc_is_renewal(high)))
             return false; /* a term may have two leaders: this one is the other's */
     } else if (!hash_eq(&high->block, &core->record.last_proposal_id)) {
         return false; /* our own block is not certified yet */
@@ -221,7 +221,7 @@ void propose_on_built(struct core *core, const struct input *input)
             return;
     }
     /* Built for an earlier term, on this same parent; a handoff comes first in this one. */
-    if (input->built.next != NULL && !may_configure(core, &plan))
+    if (input->built.next != nullptr && !may_configure(core, &plan))
         return;
 
     core->own.justify = core->record.high_qc;
@@ -229,16 +229,16 @@ void propose_on_built(struct core *core, const struct input *input)
     if (plan.opens_term)
         core->own.entry = *plan.entry;
     core->own.header = make_header(core, &plan, &input->built.payload_root);
-    if (input->built.next != NULL)
+    if (input->built.next != nullptr)
         core->own.header.next_set = members_digest(input->built.next);
     core->own.id = header_id(&core->own.header);
     core->own.is_payload_empty = input->built.is_empty;
     struct block *block = chain_add(core, &core->own);
-    if (block == NULL)
+    if (block == nullptr)
         return;
     block->payload = PAYLOAD_READY;
     block->is_full = input->built.is_full;
-    if (input->built.next != NULL) {
+    if (input->built.next != nullptr) {
         block->config = CONFIG_ACCEPTED;
         epoch_keep_set(core, input->built.next);
     }

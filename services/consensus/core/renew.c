@@ -57,17 +57,17 @@ void renew_on_entry(struct core *core, uint32_t from, const struct entry *entry)
 }
 
 /* The leader's vote at the first rank of this term, if it renews the block that its entry
- * certifies. NULL: there is none. */
+ * certifies. nullptr: there is none. */
 static const struct wire_vote *find_request(const struct core *core)
 {
     const struct rank first = {core->cur.epoch, core->cur.term, 1};
 
     if (term_cmp(core->asked.term, core->cur) != 0)
-        return NULL;
+        return nullptr;
     const struct signed_by *by = &core->signed_by[core->asked.leader];
     bool is_asked = by->has_vote && vote_is_renewal(&by->vote) && rank_eq(by->vote.rank, first) &&
                     hash_eq(&by->vote.block, &core->asked.block);
-    return is_asked ? &by->vote : NULL;
+    return is_asked ? &by->vote : nullptr;
 }
 
 void renew_try(struct core *core)
@@ -76,7 +76,7 @@ void renew_try(struct core *core)
     struct hash missing = {{0}};
     struct tip open;
 
-    if (request == NULL || !core_may_sign(core) || !hash_is_zero(&core->persist_block) ||
+    if (request == nullptr || !core_may_sign(core) || !hash_is_zero(&core->persist_block) ||
         term_cmp(core->record.timed_out, core->cur) >= 0)
         return;
     if (!chain_is_whole(core, &request->block, true, &missing)) {

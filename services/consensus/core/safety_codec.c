@@ -19,7 +19,7 @@ static void pass_bytes(struct cursor *cursor, void *bytes, size_t size)
         cursor->is_short = true;
         return;
     }
-    if (cursor->out != NULL)
+    if (cursor->out != nullptr)
         memcpy(cursor->out + cursor->at, bytes, size);
     else
         memcpy(bytes, cursor->in + cursor->at, size);

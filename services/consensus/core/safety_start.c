@@ -31,11 +31,11 @@ static enum safety_start observe(const struct safety_found *found, enum safety_s
                                  enum safety_start_reason *ret_reason)
 {
     struct safety_record record = {.instance = found->instance, .epoch = 1};
-    if (found->file != NULL)
+    if (found->file != nullptr)
         record = *found->file;
-    else if (found->store != NULL)
+    else if (found->store != nullptr)
         record = *found->store;
-    if (found->file != NULL && found->store != NULL &&
+    if (found->file != nullptr && found->store != nullptr &&
         hash_eq(&found->file->instance, &found->store->instance))
         safety_merge(&record, found->store);
 
@@ -58,7 +58,7 @@ static enum safety_start_reason judge_instances(const struct safety_found *found
     }
     if (!hash_eq(&found->file->instance, &found->instance))
         return SAFETY_REASON_OTHER_INSTANCE;
-    if (found->store != NULL && !hash_eq(&found->store->instance, &found->instance))
+    if (found->store != nullptr && !hash_eq(&found->store->instance, &found->instance))
         return SAFETY_REASON_OTHER_INSTANCE;
     return SAFETY_REASON_INTACT;
 }
@@ -67,7 +67,7 @@ enum safety_start safety_reconcile(const struct safety_found *found,
                                    struct safety_record *ret_record,
                                    enum safety_start_reason *ret_reason)
 {
-    MUST((found->file != NULL) == (found->file_state == SAFETY_FILE_GOOD));
+    MUST((found->file != nullptr) == (found->file_state == SAFETY_FILE_GOOD));
 
     enum safety_start_reason reason = judge_instances(found);
     if (reason != SAFETY_REASON_INTACT)
@@ -75,7 +75,7 @@ enum safety_start safety_reconcile(const struct safety_found *found,
 
     struct safety_record record = *found->file;
     uint64_t ahead = 0;
-    if (found->store != NULL && found->store->counter > record.counter)
+    if (found->store != nullptr && found->store->counter > record.counter)
         ahead = found->store->counter - record.counter;
     /* File and store are written in parallel, one write at a time: a crash explains one. */
     if (ahead > 1)

@@ -18,8 +18,8 @@ enum safety_file_state {
 struct safety_found {
     enum safety_file_state file_state;
     bool is_newest_torn;               /* one slot is damaged: a write was cut short */
-    const struct safety_record *file;  /* SAFETY_FILE_GOOD; else NULL */
-    const struct safety_record *store; /* NULL: the store holds none */
+    const struct safety_record *file;  /* SAFETY_FILE_GOOD; else nullptr */
+    const struct safety_record *store; /* nullptr: the store holds none */
     struct hash instance;              /* that genesis or a config event pins for the key */
 };
 

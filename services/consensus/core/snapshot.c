@@ -124,7 +124,7 @@ static uint64_t voters_for(const struct vote_set *set, struct rank rank, const s
 
     for (uint32_t i = 0; i < set->n_validators; i++) {
         const struct ballot *ballot = vote_set_find(set, i, rank);
-        if (ballot != NULL && hash_eq(&ballot->block, block))
+        if (ballot != nullptr && hash_eq(&ballot->block, block))
             voters |= UINT64_C(1) << i;
     }
     return voters;
@@ -145,11 +145,12 @@ static uint64_t timed_out_by(const struct core *core)
 
 static const struct block *highest_block(const struct core *core)
 {
-    const struct block *best = NULL;
+    const struct block *best = nullptr;
 
     for (uint32_t i = 0; i < CHAIN_WINDOW; i++) {
         const struct block *block = &core->blocks[i];
-        if (block->is_used && (best == NULL || rank_cmp(block->header.rank, best->header.rank) > 0))
+        if (block->is_used &&
+            (best == nullptr || rank_cmp(block->header.rank, best->header.rank) > 0))
             best = block;
     }
     return best;
@@ -163,7 +164,7 @@ void core_snapshot_waiting(const struct core *core, struct core_waiting *ret_wai
     memset(ret_waiting, 0, sizeof(*ret_waiting));
     ret_waiting->timed_out = timed_out_by(core);
     ret_waiting->entered_ms = core->entered_ms;
-    if (block == NULL)
+    if (block == nullptr)
         return;
     /* A later term may be certifying it again. */
     bool is_renewed = core->has_own_vote && hash_eq(&core->own_vote.block, &block->id);

@@ -4,13 +4,13 @@
 
 /* Each peer is measured every two seconds. One that has been silent for this long may have been
  * set since. */
-#define REPORT_LIFE_MS 30000u
+constexpr unsigned REPORT_LIFE_MS = 30000;
 /* A validator that has started with a wrong clock takes its peers' time within this time. */
-#define SETTLING_MS 10000u
+constexpr unsigned SETTLING_MS = 10000;
 /* Until every validator that works has executed a rewind, and has been measured again. */
-#define REWINDING_MS 30000u
+constexpr unsigned REWINDING_MS = 30000;
 /* No honest clock is here, and no arithmetic overflows below it. */
-#define REPORT_MAX_MS (UINT64_C(1) << 60)
+constexpr uint64_t REPORT_MAX_MS = UINT64_C(1) << 60;
 
 static int64_t lead_of(uint64_t time_ms, uint64_t boot_ms)
 {

@@ -9,14 +9,14 @@ static const struct block *find_twin(const struct core *core, const struct wire_
             rank_eq(block->header.rank, header->rank))
             return block;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void admit_block(struct core *core, const struct proposal *proposal, uint32_t from,
                         bool is_refused)
 {
     struct block *block = chain_add(core, proposal);
-    if (block == NULL)
+    if (block == nullptr)
         return;
 
     block->is_refused = is_refused;
@@ -55,7 +55,7 @@ void vote_on_proposal(struct core *core, const struct input *input)
     observe_qc(core, &proposal->justify);
     if (chain_has_passed(core, header))
         return;
-    if (chain_find(core, &proposal->id) != NULL) {
+    if (chain_find(core, &proposal->id) != nullptr) {
         note_leader_sign(core, header);
         return;
     }
@@ -68,7 +68,7 @@ void vote_on_proposal(struct core *core, const struct input *input)
     if (reason == REASON_NONE && !is_wanted)
         reason = judge_descent(core, header);
     const struct block *twin = find_twin(core, header);
-    if (twin != NULL) {
+    if (twin != nullptr) {
         /* Both are signed. That one of them is malformed as well is no excuse. */
         struct action *action = emit_accuse(core, header->author, INTENT_PROPOSAL, header->rank);
         action->accuse.first = twin->id;
@@ -144,7 +144,7 @@ static void want_voted_block(struct core *core, const struct wire_vote *vote)
     const struct ballot ballot = ballot_of(vote);
 
     if (!core->is_passed_over || vote_is_renewal(vote) ||
-        rank_cmp(vote->rank, commit_rank(core)) <= 0 || chain_find(core, &vote->block) != NULL)
+        rank_cmp(vote->rank, commit_rank(core)) <= 0 || chain_find(core, &vote->block) != nullptr)
         return;
     uint64_t voters = vote_set_agreeing(&core->votes, &ballot);
     if ((uint32_t)__builtin_popcountll(voters) > faulty_max(core->config.set.n))
@@ -229,7 +229,7 @@ void vote_count_own_commit(struct core *core, const struct wire_commit_vote *vot
 /* The highest block of this term that we may still vote for: votes rise. */
 static struct block *find_candidate(struct core *core)
 {
-    struct block *best = NULL;
+    struct block *best = nullptr;
 
     for (uint32_t i = 0; i < CHAIN_WINDOW; i++) {
         struct block *block = &core->blocks[i];
@@ -238,7 +238,7 @@ static struct block *find_candidate(struct core *core)
             rank_cmp(block->header.rank, core->vote_asked) <= 0 ||
             rank_cmp(block->header.rank, core->record.last_vote) < 0)
             continue;
-        if (best == NULL || rank_cmp(block->header.rank, best->header.rank) > 0)
+        if (best == nullptr || rank_cmp(block->header.rank, best->header.rank) > 0)
             best = block;
     }
     return best;
@@ -274,7 +274,7 @@ void vote_try(struct core *core)
     if (!core_may_sign(core) || !hash_is_zero(&core->persist_block))
         return;
     struct block *block = find_candidate(core);
-    if (block == NULL)
+    if (block == nullptr)
         return;
 
     enum note_reason reason = REASON_NONE;

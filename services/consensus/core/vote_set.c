@@ -18,11 +18,11 @@ static bool ballot_same_statement(const struct ballot *a, const struct ballot *b
 const struct ballot *vote_set_find(const struct vote_set *set, uint64_t voter, struct rank rank)
 {
     if (voter >= set->n_validators)
-        return NULL;
+        return nullptr;
     for (uint32_t i = 0; i < set->n_kept[voter]; i++)
         if (rank_eq(set->ballots[voter][i].rank, rank))
             return &set->ballots[voter][i];
-    return NULL;
+    return nullptr;
 }
 
 enum vote_verdict vote_set_add(struct vote_set *set, uint64_t voter, const struct ballot *ballot)
@@ -33,7 +33,7 @@ enum vote_verdict vote_set_add(struct vote_set *set, uint64_t voter, const struc
     /* The first vote stands: replacing it would let a faulty validator count
      * towards two quorums of the same rank. */
     const struct ballot *first = vote_set_find(set, voter, ballot->rank);
-    if (first != NULL)
+    if (first != nullptr)
         return ballot_same_statement(first, ballot) ? VOTE_REPEATED : VOTE_EQUIVOCATED;
 
     struct ballot *kept = set->ballots[voter];
@@ -55,7 +55,7 @@ uint64_t vote_set_agreeing(const struct vote_set *set, const struct ballot *ball
 
     for (uint32_t i = 0; i < set->n_validators; i++) {
         const struct ballot *said = vote_set_find(set, i, ballot->rank);
-        if (said != NULL && ballot_same_statement(said, ballot))
+        if (said != nullptr && ballot_same_statement(said, ballot))
             agreeing |= UINT64_C(1) << i;
     }
     return agreeing;

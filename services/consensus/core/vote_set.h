@@ -46,7 +46,7 @@ void vote_set_init(struct vote_set *set, uint32_t n_validators);
 
 enum vote_verdict vote_set_add(struct vote_set *set, uint64_t voter, const struct ballot *ballot);
 
-/* What the voter said about that rank; NULL: nothing that is kept. */
+/* What the voter said about that rank; nullptr: nothing that is kept. */
 const struct ballot *vote_set_find(const struct vote_set *set, uint64_t voter, struct rank rank);
 
 /* Who said exactly this, as a set of bits. */

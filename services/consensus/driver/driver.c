@@ -8,7 +8,7 @@
 #include "common/pure/base/must.h"
 
 /* The actions of a step cause at most a few more inputs (BUILT, PAYLOAD). */
-#define QUEUE_MAX 512u
+constexpr unsigned QUEUE_MAX = 512;
 
 /* In this order: a delay between the two then looks like a step back, which ends no lease. */
 static struct clock_reading read_clocks(void)
@@ -49,7 +49,7 @@ void driver_stop(struct driver *driver)
     free(driver->core);
     free(driver->actions);
     free(driver->queue);
-    driver->core = NULL;
+    driver->core = nullptr;
 }
 
 void driver_configure(struct driver *driver, const struct core_config *config)

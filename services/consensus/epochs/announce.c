@@ -14,7 +14,7 @@
 #define FOLLOW_REQUEST UINT64_MAX
 #define FOLLOW_ARGS "{\"after\":1}"
 /* Without a quorum, the clients get the answer of epoch 1 after this time. */
-#define HOLD_MS 5000u
+constexpr unsigned HOLD_MS = 5000;
 
 static bool is_unannounced(const struct epochs *epochs)
 {

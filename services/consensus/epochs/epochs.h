@@ -45,7 +45,7 @@ struct kept_proof {
 
 /* With a peer that is not heard. */
 struct visit {
-    struct client_connection *line; /* NULL: none */
+    struct client_connection *line; /* nullptr: none */
     uint32_t place;                 /* whose, or the last one's */
     uint32_t round;                 /* in each second one, by earlier cards */
     bool is_with_outcast;           /* then `place` says nothing */
@@ -137,9 +137,9 @@ void epochs_keep(struct epochs *epochs, const struct epoch_proof *proof, bool is
  * about another chain than ours. */
 void epochs_hear(struct epochs *epochs, const struct epoch_proof *proof);
 bool epochs_proof_has_key(const struct epoch_proof *proof, const struct key *key);
-/* Of the epoch that follows on this one; NULL: not here. */
+/* Of the epoch that follows on this one; nullptr: not here. */
 const struct kept_proof *epochs_after(const struct epochs *epochs, uint64_t epoch);
-/* The newest whose root is not above the height; NULL: epoch 1. */
+/* The newest whose root is not above the height; nullptr: epoch 1. */
 const struct kept_proof *epochs_at(const struct epochs *epochs, uint64_t height);
 /* One of the store's, in order. False: it does not follow from those before. */
 bool epochs_load(struct epochs *epochs, uint64_t epoch, struct span proof);
@@ -167,7 +167,7 @@ void epochs_give_next(struct epochs *epochs);
 /* ---- seating.c ---- */
 
 void seating_start(struct epochs *epochs);
-/* The epoch of the proof is in force; NULL: the first. */
+/* The epoch of the proof is in force; nullptr: the first. */
 void seating_enter(struct epochs *epochs, const struct epoch_proof *proof);
 /* The cards anew, from what is known now. Returns whether they are others. */
 bool seating_rebuild(struct epochs *epochs);
@@ -202,7 +202,7 @@ void newest_take_cards(struct epochs *epochs);
 /* An epoch whose cards are all known here, or a lower one: what others may leave out. */
 uint64_t newest_epoch(const struct epochs *epochs);
 /* Transport keys and addresses change with the epochs: by which card the peer at this place is
- * reached now. NULL: nobody stands there, or its card is not known. */
+ * reached now. nullptr: nobody stands there, or its card is not known. */
 const struct card *newest_card(const struct epochs *epochs, uint32_t place);
 /* Proofs and cards from anybody (succession.h). False: something was forged. */
 bool newest_read(struct epochs *epochs, const json_t *news);
@@ -223,7 +223,7 @@ void visiting_stop(struct epochs *epochs);
 /* After each executed block, and when an epoch begins: T0 may have decided who goes on from here.
  */
 void recovery_take_up(struct epochs *epochs);
-/* The last one that this node followed; NULL: there was none. */
+/* The last one that this node followed; nullptr: there was none. */
 const struct kept_proof *recovery_last(const struct epochs *epochs);
 /* The last recovery has a committed block, so it is valid for ever. */
 bool recovery_has_begun(const struct epochs *epochs);
@@ -231,7 +231,7 @@ bool recovery_has_begun(const struct epochs *epochs);
 bool recovery_has_expired(const struct epochs *epochs);
 /* From JSON, in hex. */
 bool recovery_read(const json_t *hex, struct epoch_proof *ret_proof);
-/* As others read it; NULL: none has begun. */
+/* As others read it; nullptr: none has begun. */
 json_t *recovery_json(const struct epochs *epochs);
 /* Somebody shows a proof that this node does not follow. True: T0 signed it in place of the one
  * that this node did follow, so that two clusters may decide. */
@@ -257,12 +257,12 @@ bool recovery_has_left_out(const struct epochs *epochs);
 void kept_cards_load(struct epochs *epochs);
 /* A verified card of a validator that a recovery names. Durable when it returns. */
 void kept_cards_put(struct epochs *epochs, const struct card *card);
-/* NULL: none is kept. */
+/* nullptr: none is kept. */
 const struct card *kept_cards_find(const struct epochs *epochs, const struct member *member);
 
 /* ---- outcasts.c ---- */
 
-/* One after the other, and round again. NULL: nobody is looked for. */
+/* One after the other, and round again. nullptr: nobody is looked for. */
 const struct card *outcasts_next(const struct epochs *epochs, uint32_t *cursor);
 /* One of them has lately said that they go on as a cluster of their own. */
 bool outcasts_have_quorum(const struct epochs *epochs);

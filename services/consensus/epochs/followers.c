@@ -11,9 +11,9 @@
 #include "common/platform/os/mem.h"
 
 /* A client that has missed two of its questions has gone, or relies on another node. */
-#define REMEMBERED_MS 25000u
+constexpr unsigned REMEMBERED_MS = 25000;
 /* The oldest makes room for a new one. It still learns everything with its next question. */
-#define FOLLOWERS_MAX 16384u
+constexpr unsigned FOLLOWERS_MAX = 16384;
 
 struct follower {
     struct hash_link by_connection;
@@ -46,7 +46,7 @@ void followers_note(struct epochs *epochs, const struct client_ref *asker, struc
     struct follower *follower =
         OWNER_OF(hash_table_find(&followers->by_connection, asker->route.connection),
                  struct follower, by_connection);
-    if (follower == NULL) {
+    if (follower == nullptr) {
         if (followers->by_connection.n == FOLLOWERS_MAX)
             forget_oldest(followers);
         follower = mem_new(1, sizeof(*follower));
@@ -67,7 +67,8 @@ static void tell_card(struct epochs *epochs, uint32_t place)
         admin_body(json_pack("{s:I, s:o}", "epoch", (json_int_t)newest_epoch(epochs), "cards",
                              succession_cards_json(epochs->newest, place, 1)),
                    &body);
-    for (struct list_link *link = epochs->followers.by_age.first; link != NULL; link = link->next)
+    for (struct list_link *link = epochs->followers.by_age.first; link != nullptr;
+         link = link->next)
         clients_answer(epochs->clients, &OWNER_OF(link, struct follower, by_age)->client, err,
                        buf_span(&body));
     buf_release(&body);
@@ -86,7 +87,7 @@ void followers_turn(struct epochs *epochs, uint64_t now_ms)
     struct followers *followers = &epochs->followers;
     const struct succession *newest = epochs->newest;
 
-    while (oldest(followers) != NULL && now_ms >= oldest(followers)->asked_ms + REMEMBERED_MS)
+    while (oldest(followers) != nullptr && now_ms >= oldest(followers)->asked_ms + REMEMBERED_MS)
         forget_oldest(followers);
     if (followers->n_taken == newest->n_taken + 1 || !succession_is_complete(newest))
         return;
@@ -100,7 +101,7 @@ void followers_turn(struct epochs *epochs, uint64_t now_ms)
 
 void followers_release(struct followers *followers)
 {
-    while (oldest(followers) != NULL)
+    while (oldest(followers) != nullptr)
         forget_oldest(followers);
-    hash_table_release(&followers->by_connection, NULL);
+    hash_table_release(&followers->by_connection, nullptr);
 }

@@ -8,8 +8,8 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
 
-#define JOIN_PERIOD_MS 3000u
-#define JOIN_EXPIRY_HEIGHTS 1000u
+constexpr unsigned JOIN_PERIOD_MS = 3000;
+constexpr unsigned JOIN_EXPIRY_HEIGHTS = 1000;
 
 bool joining_is_candidate(const struct epochs *epochs)
 {
@@ -87,26 +87,24 @@ static void submit(struct epochs *epochs, struct span bytes)
              F_STR("meaning", "it has caught up and asks for its place among the validators"));
 }
 
-static void on_bundle_signed(void *context, uint64_t ticket, const struct sig *signature)
+static void on_bundle_signed(void *context, uint64_t, const struct sig *signature)
 {
     struct epochs *epochs = context;
     struct joining joining;
     uint8_t bytes[EVENT_ENCODED_MAX + 1024];
 
-    (void)ticket;
     make_draft(epochs, &joining);
     size_t size = bundle_assemble(&joining.draft, signature, bytes, sizeof(bytes));
     MUST(size > 0);
     submit(epochs, span_of(bytes, size));
 }
 
-static void on_caught_up_signed(void *context, uint64_t ticket, const struct sig *signature)
+static void on_caught_up_signed(void *context, uint64_t, const struct sig *signature)
 {
     struct epochs *epochs = context;
     struct statement next = {.done = on_bundle_signed, .context = epochs};
     struct joining joining;
 
-    (void)ticket;
     epochs->caught_up.signature = *signature;
     make_draft(epochs, &joining);
     bundle_statement(&joining.draft, next.bytes);
@@ -123,7 +121,7 @@ static bool has_request(const struct epochs *epochs)
     if (!announce_is_due(epochs))
         return false;
     /* Any change that is waiting begins an epoch, too. */
-    mempool_look_pending(epochs->clients->mempool, &(struct mempool_chain){NULL, 0}, &pending);
+    mempool_look_pending(epochs->clients->mempool, &(struct mempool_chain){nullptr, 0}, &pending);
     return !pending.has_config;
 }
 

@@ -46,7 +46,7 @@ void kept_cards_load(struct epochs *epochs)
 {
     struct error_detail detail = {""};
     char path[PATH_MAX];
-    json_t *cards = NULL;
+    json_t *cards = nullptr;
     struct card card;
 
     enum apm_err err = name_file(epochs, path)
@@ -91,5 +91,5 @@ const struct card *kept_cards_find(const struct epochs *epochs, const struct mem
     for (uint32_t i = 0; i < epochs->n_kept_cards; i++)
         if (card_is_of_member(&epochs->kept_cards[i], member))
             return &epochs->kept_cards[i];
-    return NULL;
+    return nullptr;
 }

@@ -12,7 +12,7 @@ void newest_enter(struct epochs *epochs, const struct epoch_proof *proof)
 {
     struct succession *newest = epochs->newest;
 
-    if (proof != NULL && core_set(epochs->driver->core)->epoch > newest->members.set.epoch)
+    if (proof != nullptr && core_set(epochs->driver->core)->epoch > newest->members.set.epoch)
         succession_enter(newest, core_set(epochs->driver->core), &proof->next);
 }
 
@@ -73,7 +73,7 @@ const struct card *newest_card(const struct epochs *epochs, uint32_t place)
         if (now < newest->list.n && newest->members.cards[now].id[0] != 0)
             card = &newest->members.cards[now];
     }
-    return card->id[0] != 0 ? card : NULL;
+    return card->id[0] != 0 ? card : nullptr;
 }
 
 static void keep(void *context, const struct epoch_proof *proof)

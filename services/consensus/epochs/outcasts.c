@@ -6,9 +6,9 @@
 #include "common/platform/os/clock.h"
 
 /* By then its address may belong to somebody else. */
-#define SEARCH_MS (30 * UINT64_C(86400000))
+constexpr uint64_t SEARCH_MS = 30 * UINT64_C(86400000);
 /* Longer than it takes to visit them all. */
-#define QUORUM_MEMORY_MS 60000u
+constexpr unsigned QUORUM_MEMORY_MS = 60000;
 
 static bool is_outcast(const struct epochs *epochs, const struct card *card)
 {
@@ -29,7 +29,7 @@ const struct card *outcasts_next(const struct epochs *epochs, uint32_t *cursor)
 
     if (!recovery_has_begun(epochs) || epochs->roster->self >= epochs->roster->members->n ||
         driver_now_ms(epochs->driver) > recovery->expires_at_ms + SEARCH_MS)
-        return NULL;
+        return nullptr;
     for (uint32_t i = 0; i < n; i++) {
         uint32_t at = *cursor % n;
         const struct card *card =
@@ -38,7 +38,7 @@ const struct card *outcasts_next(const struct epochs *epochs, uint32_t *cursor)
         if (is_outcast(epochs, card))
             return card;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool outcasts_have_quorum(const struct epochs *epochs)

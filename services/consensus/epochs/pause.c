@@ -10,7 +10,7 @@
 #include "common/platform/service/pause_file.h"
 #include "services/consensus/query/query.h"
 
-#define HOLD_MAX_MS 600000u
+constexpr unsigned HOLD_MAX_MS = 600000;
 
 void pause_read(struct epochs *epochs)
 {

@@ -13,7 +13,7 @@ void epochs_release(struct epochs *epochs)
     for (uint32_t i = 0; i < epochs->n_proofs; i++)
         free(epochs->proofs[i].bytes);
     free(epochs->proofs);
-    epochs->proofs = NULL;
+    epochs->proofs = nullptr;
     epochs->n_proofs = 0;
     free(epochs->newest);
     free(epochs->kept_cards);
@@ -40,7 +40,7 @@ const struct kept_proof *epochs_after(const struct epochs *epochs, uint64_t epoc
     uint32_t at = place_after(epochs, epoch);
 
     return at < epochs->n_proofs && follows(&epochs->proofs[at], epoch) ? &epochs->proofs[at]
-                                                                        : NULL;
+                                                                        : nullptr;
 }
 
 const struct kept_proof *epochs_at(const struct epochs *epochs, uint64_t height)
@@ -48,7 +48,7 @@ const struct kept_proof *epochs_at(const struct epochs *epochs, uint64_t height)
     for (uint32_t i = epochs->n_proofs; i > 0; i--)
         if (epochs->proofs[i - 1].height <= height)
             return &epochs->proofs[i - 1];
-    return NULL;
+    return nullptr;
 }
 
 static void insert(struct epochs *epochs, const struct kept_proof *proof)
@@ -153,10 +153,10 @@ bool epochs_load(struct epochs *epochs, uint64_t epoch, struct span bytes)
 /* In order: whoever reads them needs each one to check the next. */
 static bool is_next_to_store(const struct epochs *epochs, uint32_t i)
 {
-    const struct kept_proof *proof = &epochs->proofs[i], *before = i > 0 ? proof - 1 : NULL;
+    const struct kept_proof *proof = &epochs->proofs[i], *before = i > 0 ? proof - 1 : nullptr;
 
-    return !proof->is_stored && (before == NULL || before->is_stored) &&
-           follows(proof, before == NULL ? 1 : before->epoch);
+    return !proof->is_stored && (before == nullptr || before->is_stored) &&
+           follows(proof, before == nullptr ? 1 : before->epoch);
 }
 
 bool epochs_may_store(const struct epochs *epochs, uint64_t height)
@@ -172,7 +172,7 @@ void epochs_send(struct epochs *epochs, uint32_t to, uint64_t after)
 {
     const struct kept_proof *proof = epochs_after(epochs, after);
 
-    if (proof == NULL)
+    if (proof == nullptr)
         return;
     struct wire_certificate message = {.kind = CERTIFICATE_EPOCH,
                                        .body = span_of(proof->bytes, proof->size)};
@@ -206,7 +206,7 @@ uint64_t epochs_unknown_rules(const struct epochs *epochs)
 {
     const struct kept_proof *next = epochs_after(epochs, core_set(epochs->driver->core)->epoch);
 
-    return next != NULL && next->rules > rules_known &&
+    return next != nullptr && next->rules > rules_known &&
                    next->height <= epochs->driver->view.committed.height
                ? next->rules
                : 0;
@@ -241,7 +241,7 @@ void epochs_give_next(struct epochs *epochs)
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
     struct input input = {.kind = INPUT_EPOCH_PROOF, .from = VALIDATOR_NONE, .epoch_proof = proof};
 
-    if (next != NULL && epoch_proof_decode(span_of(next->bytes, next->size), proof) == CERT_OK)
+    if (next != nullptr && epoch_proof_decode(span_of(next->bytes, next->size), proof) == CERT_OK)
         driver_input(epochs->driver, &input);
     free(proof);
 }

@@ -13,7 +13,7 @@
 #define MAKE_ANOTHER "make another: apm2 consensus recover --output FILE"
 
 /* The other validators need a few seconds to hear of it. */
-#define BEGIN_MS 15000u
+constexpr unsigned BEGIN_MS = 15000;
 
 static enum apm_err check_signatures(const struct epochs *epochs, const struct epoch_proof *proof,
                                      struct buf *ret_body)
@@ -78,13 +78,13 @@ static enum apm_err check_place(const struct epochs *epochs, const struct epoch_
         return APM_OK; /* it has to catch up first, and follows then */
     if (!hash_eq(&recovery->block, &tip->block))
         return admin_refuse(ret_body, APM_ERR_REJECTED,
-                            "this node has committed another block there", NULL);
+                            "this node has committed another block there", nullptr);
     if (replica_height(epochs->replica) != tip->height)
         return admin_refuse(ret_body, APM_ERR_BUSY, "the last block is not executed yet",
                             "try again");
     if (!hash_eq(&recovery->state_root, &root))
         return admin_refuse(ret_body, APM_ERR_REJECTED,
-                            "the recovery names another state than that block has", NULL);
+                            "the recovery names another state than that block has", nullptr);
     return APM_OK;
 }
 
@@ -96,7 +96,7 @@ static enum apm_err keep_cards(struct epochs *epochs, const struct members *next
 
     for (size_t i = 0; i < json_array_size(cards); i++) {
         if (card_from_json(json_array_get(cards, i), &card, &ignored) != APM_OK)
-            return admin_refuse(ret_body, APM_ERR_BAD_INPUT, "cards: one is malformed", NULL);
+            return admin_refuse(ret_body, APM_ERR_BAD_INPUT, "cards: one is malformed", nullptr);
         uint32_t at = members_pin(next, &card.key, &card.instance);
         if (at == next->n || !card_is_of_member(&card, &next->list[at]) || !card_verify(&card))
             return admin_refuse(ret_body, APM_ERR_REJECTED,
@@ -113,7 +113,7 @@ static enum apm_err follow(struct epochs *epochs, const struct epoch_proof *proo
     struct input input = {.kind = INPUT_EPOCH_PROOF, .from = VALIDATOR_NONE, .epoch_proof = proof};
 
     for (uint32_t i = 0; i < proof->next.n; i++)
-        if (kept_cards_find(epochs, &proof->next.list[i]) == NULL)
+        if (kept_cards_find(epochs, &proof->next.list[i]) == nullptr)
             return admin_refuse(ret_body, APM_ERR_BAD_INPUT,
                                 "the card of a validator that the recovery names is missing",
                                 MAKE_ANOTHER);
@@ -137,7 +137,7 @@ enum apm_err query_recover(struct epochs *epochs, struct query_args *args, struc
                            "try again");
     else if (!recovery_read(json_object_get(given, "proof"), proof))
         err = admin_refuse(ret_body, APM_ERR_BAD_INPUT, "proof: a signed recovery in hex expected",
-                           NULL);
+                           nullptr);
     if (err == APM_OK)
         err = check_signatures(epochs, proof, ret_body);
     if (err == APM_OK)

@@ -38,14 +38,14 @@ const struct kept_proof *recovery_last(const struct epochs *epochs)
     for (uint32_t i = epochs->n_proofs; i > 0; i--)
         if (epochs->proofs[i - 1].is_recovery)
             return &epochs->proofs[i - 1];
-    return NULL;
+    return nullptr;
 }
 
 bool recovery_has_begun(const struct epochs *epochs)
 {
     const struct kept_proof *own = recovery_last(epochs);
 
-    return own != NULL && epochs->driver->view.committed.rank.epoch >= own->epoch &&
+    return own != nullptr && epochs->driver->view.committed.rank.epoch >= own->epoch &&
            epochs->driver->view.committed.height > own->height;
 }
 
@@ -54,14 +54,14 @@ bool recovery_has_expired(const struct epochs *epochs)
     const struct kept_proof *own = recovery_last(epochs);
     const struct core_view *view = &epochs->driver->view;
 
-    return own != NULL && view->term.epoch == own->epoch && view->high_qc.seq == 0 &&
+    return own != nullptr && view->term.epoch == own->epoch && view->high_qc.seq == 0 &&
            !recovery_has_begun(epochs) && driver_now_ms(epochs->driver) >= own->expires_at_ms;
 }
 
 /* ---- another one ---- */
 
 /* A node that follows a rival recovery says so every few seconds. */
-#define RIVAL_MS 60000u
+constexpr unsigned RIVAL_MS = 60000;
 
 bool recovery_read(const json_t *hex, struct epoch_proof *ret_proof)
 {
@@ -79,7 +79,7 @@ json_t *recovery_json(const struct epochs *epochs)
 {
     const struct kept_proof *own = recovery_last(epochs);
 
-    return recovery_has_begun(epochs) ? json_of_span_hex(span_of(own->bytes, own->size)) : NULL;
+    return recovery_has_begun(epochs) ? json_of_span_hex(span_of(own->bytes, own->size)) : nullptr;
 }
 
 static bool is_followed(const struct kept_proof *own, const struct recovery *recovery)
@@ -124,8 +124,8 @@ void recovery_recall(struct epochs *epochs)
     free(proof);
 }
 
-/* The recovery of this chain that the proof contradicts; NULL: none. The T0 keys in force now have
- * to have signed it: what others signed is worth nothing any more. */
+/* The recovery of this chain that the proof contradicts; nullptr: none. The T0 keys in force now
+ * have to have signed it: what others signed is worth nothing any more. */
 static const struct kept_proof *find_contradicted(const struct epochs *epochs,
                                                   const struct epoch_proof *proof)
 {
@@ -133,23 +133,23 @@ static const struct kept_proof *find_contradicted(const struct epochs *epochs,
     struct validator_set before = *core_set(epochs->driver->core);
     const struct kept_proof *own = recovery_last(epochs);
 
-    if (proof->kind != EPOCH_PROOF_RECOVERY || own == NULL || other->epoch == 0)
-        return NULL;
+    if (proof->kind != EPOCH_PROOF_RECOVERY || own == nullptr || other->epoch == 0)
+        return nullptr;
     if (other->epoch <= before.epoch)
         own = epochs_after(epochs, other->epoch - 1);
     else if (other->height > own->height || !recovery_goes_back(epochs, proof))
-        return NULL; /* it may build on ours */
+        return nullptr; /* it may build on ours */
     before.epoch = other->epoch - 1;
-    bool is_contradicted = own != NULL && own->is_recovery && !is_followed(own, other) &&
+    bool is_contradicted = own != nullptr && own->is_recovery && !is_followed(own, other) &&
                            epoch_proof_verify(&before, proof) == CERT_OK;
-    return is_contradicted ? own : NULL;
+    return is_contradicted ? own : nullptr;
 }
 
 bool recovery_is_other(struct epochs *epochs, const struct epoch_proof *proof)
 {
     const struct kept_proof *own = find_contradicted(epochs, proof);
 
-    if (own == NULL || proof->recovery.epoch < own->epoch)
+    if (own == nullptr || proof->recovery.epoch < own->epoch)
         return false;
     if (epochs->other_recovery < own->epoch) {
         keep_other(epochs, proof);
@@ -167,8 +167,8 @@ void recovery_compare(struct epochs *epochs, const json_t *hex)
 {
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
 
-    if (hex != NULL && recovery_read(hex, proof) && !recovery_is_other(epochs, proof) &&
-        find_contradicted(epochs, proof) != NULL)
+    if (hex != nullptr && recovery_read(hex, proof) && !recovery_is_other(epochs, proof) &&
+        find_contradicted(epochs, proof) != nullptr)
         epochs->superseded_ms = clock_mono_ms();
     free(proof);
 }
@@ -179,8 +179,9 @@ uint64_t recovery_disputed_epoch(const struct epochs *epochs)
     bool is_followed_still =
         epochs->superseded_ms != 0 && clock_mono_ms() < epochs->superseded_ms + RIVAL_MS;
 
-    return own != NULL && (own->epoch == epochs->other_recovery || is_followed_still) ? own->epoch
-                                                                                      : 0;
+    return own != nullptr && (own->epoch == epochs->other_recovery || is_followed_still)
+               ? own->epoch
+               : 0;
 }
 
 /* ---- one that this chain has left behind ---- */

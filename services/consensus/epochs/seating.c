@@ -53,7 +53,7 @@ static void find_card(struct epochs *epochs, const struct member *member, struct
 
     *ret_card = (struct card){.key = member->key, .instance = member->instance};
     bool is_bare = find_in_state(epochs, member, ret_card);
-    if (kept != NULL)
+    if (kept != nullptr)
         take_newer(kept, member, ret_card);
     take_newer(&epochs->roster->card, member, ret_card);
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
@@ -133,7 +133,7 @@ uint32_t seating_peers(const struct epochs *epochs, struct bus_peer peers[VALIDA
 
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         const struct card *card = newest_card(epochs, i);
-        if (i == epochs->roster->self || card == NULL || is_here(epochs, card) ||
+        if (i == epochs->roster->self || card == nullptr || is_here(epochs, card) ||
             is_among(peers, n, card))
             continue;
         peers[n] = (struct bus_peer){.index = i, .is_guest = i >= epochs->roster->members->n};
@@ -155,7 +155,7 @@ void seating_reach(struct epochs *epochs)
 
 /* ---- changes ---- */
 
-#define TELL_AGAIN_MS 1000u
+constexpr unsigned TELL_AGAIN_MS = 1000;
 
 /* For this node's other services, as soon as every card is known. */
 static void tell_others(struct epochs *epochs)
@@ -213,7 +213,7 @@ bool seating_rebuild(struct epochs *epochs)
     members->n = list->n;
     members->set = *core_set(epochs->driver->core);
     members->ever = replica_former_cards(epochs->replica)->feed_keys;
-    members->recovered_height = recovery != NULL ? recovery->height : 0;
+    members->recovered_height = recovery != nullptr ? recovery->height : 0;
     for (uint32_t i = 0; i < list->n; i++)
         find_card(epochs, &list->list[i], &members->cards[i]);
     add_kept_feed_keys(epochs, members);
@@ -258,7 +258,7 @@ static void list_first_members(struct epochs *epochs)
 
 void seating_enter(struct epochs *epochs, const struct epoch_proof *proof)
 {
-    if (proof != NULL) {
+    if (proof != nullptr) {
         note_who_left(epochs, &proof->next);
         epochs->members = proof->next;
     } else {
@@ -295,7 +295,7 @@ void seating_guest_heard(struct epochs *epochs, uint32_t guest, uint64_t epoch)
     epochs->left_heard |= heard;
     /* It may be there by another decision of T0 than this node. */
     const struct kept_proof *recovery = recovery_last(epochs);
-    if (recovery != NULL && recovery->epoch == own)
+    if (recovery != nullptr && recovery->epoch == own)
         epochs_send(epochs, guest, own - 1);
 }
 

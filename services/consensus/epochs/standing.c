@@ -21,14 +21,12 @@ static uint64_t highest_epoch(const struct epochs *epochs)
     return kept > proven ? kept : proven;
 }
 
-enum apm_err query_standing(const struct epochs *epochs, struct query_args *args,
-                            struct buf *ret_body)
+enum apm_err query_standing(const struct epochs *epochs, struct query_args *, struct buf *ret_body)
 {
     const struct tip *tip = &epochs->driver->view.committed;
     const struct kept_proof *recovery = recovery_last(epochs);
     const struct card *card = &epochs->roster->card;
 
-    (void)args;
     if (query_finds_it_loading(epochs->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     const struct conf *conf = epochs->env->conf;
@@ -40,7 +38,7 @@ enum apm_err query_standing(const struct epochs *epochs, struct query_args *args
                                 "has_moved", has_moved, "height", (json_int_t)tip->height, "block",
                                 json_of_hex(tip->block.b, sizeof(tip->block)), "highest_epoch",
                                 (json_int_t)highest_epoch(epochs), "recovered_epoch",
-                                (json_int_t)(recovery != NULL ? recovery->epoch : 0), "rules_known",
-                                (json_int_t)rules_known),
+                                (json_int_t)(recovery != nullptr ? recovery->epoch : 0),
+                                "rules_known", (json_int_t)rules_known),
                       ret_body);
 }

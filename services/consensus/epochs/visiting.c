@@ -20,19 +20,19 @@
 #include "services/consensus/query/query.h"
 #include "common/platform/net/client_connection.h"
 
-#define SILENT_MS 3000u
-#define VISIT_MS 2000u
-#define PAUSE_MS 1000u
-#define POLL_MS 50u
-#define OUTCAST_PAUSE_MS 4000u
+constexpr unsigned SILENT_MS = 3000;
+constexpr unsigned VISIT_MS = 2000;
+constexpr unsigned PAUSE_MS = 1000;
+constexpr unsigned POLL_MS = 50;
+constexpr unsigned OUTCAST_PAUSE_MS = 4000;
 /* So that each message fits into a query's arguments. */
-#define CARDS_TOLD 16u
+constexpr unsigned CARDS_TOLD = 16;
 /* In each of so many rounds through the silent ones, one that is heard is asked, too. */
-#define INFORMANT_ROUNDS 4u
+constexpr unsigned INFORMANT_ROUNDS = 4;
 /* In one visit: the next one goes on. */
-#define PROOFS_TOLD_MAX 256u
+constexpr unsigned PROOFS_TOLD_MAX = 256;
 /* The answer to what was told: an epoch, or an error. */
-#define RECEIPT_BYTES_MAX 512u
+constexpr unsigned RECEIPT_BYTES_MAX = 512;
 
 enum { ASKED = 1, TOLD = 2 }; /* numbers of requests */
 
@@ -43,7 +43,7 @@ static void add_recovery(const struct epochs *epochs, json_t *message)
 {
     json_t *recovery = recovery_json(epochs);
 
-    if (recovery != NULL)
+    if (recovery != nullptr)
         json_object_set_new(message, "recovery", recovery);
 }
 
@@ -64,11 +64,11 @@ enum apm_err query_epochs(struct epochs *epochs, struct query_args *args, struct
     uint64_t after = 0;
 
     if (!hear_question(epochs, args, &after)) {
-        admin_error_body(ret_body, "this card is not signed by the key that it names", NULL);
+        admin_error_body(ret_body, "this card is not signed by the key that it names", nullptr);
         return APM_ERR_REJECTED;
     }
     uint64_t newest = newest_epoch(epochs), last = after;
-    json_t *proofs = json_array(), *cards = NULL, *answer = NULL;
+    json_t *proofs = json_array(), *cards = nullptr, *answer = nullptr;
     for (uint32_t i = 0; i < epochs->n_proofs; i++) {
         const struct kept_proof *kept = &epochs->proofs[i];
         if (kept->epoch <= after || json_array_size(proofs) == SUCCESSION_PROOFS_MAX)
@@ -207,7 +207,7 @@ static bool take_answer(struct epochs *epochs, struct span frame)
 
 static bool is_silent(const struct epochs *epochs, uint32_t place, uint64_t now_ms)
 {
-    return place != epochs->roster->self && newest_card(epochs, place) != NULL &&
+    return place != epochs->roster->self && newest_card(epochs, place) != nullptr &&
            now_ms >= bus_counters(epochs->peers->bus, place).heard_ms + SILENT_MS;
 }
 
@@ -218,9 +218,9 @@ static const struct card *choose_card(const struct epochs *epochs)
     const struct card *card = newest_card(epochs, visit->place);
     const struct card *earlier =
         visit->round % 2 != 0 ? former_cards_find(replica_former_cards(epochs->replica), card)
-                              : NULL;
+                              : nullptr;
 
-    return earlier != NULL ? earlier : card;
+    return earlier != nullptr ? earlier : card;
 }
 
 static bool is_anybody_silent(const struct epochs *epochs, uint64_t now_ms)
@@ -239,27 +239,27 @@ static bool is_informant(const struct epochs *epochs, uint32_t place, uint64_t n
     uint32_t heard[VALIDATORS_MAX], n_heard = 0;
 
     for (uint32_t i = 0; i < n; i++)
-        if (i != epochs->roster->self && newest_card(epochs, i) != NULL &&
+        if (i != epochs->roster->self && newest_card(epochs, i) != nullptr &&
             !is_silent(epochs, i, now_ms))
             heard[n_heard++] = i;
     const uint32_t rounds = n_heard + 1 < quorum_size(n) ? 1 : INFORMANT_ROUNDS;
     return n_heard > 0 && round % rounds == 0 && place == heard[round / rounds % n_heard];
 }
 
-/* NULL: nobody needs a visit now. */
+/* nullptr: nobody needs a visit now. */
 static const struct card *choose_host(struct epochs *epochs, uint64_t now_ms)
 {
     struct visit *visit = &epochs->visit;
     const struct card *outcast =
-        now_ms >= visit->outcast_ms ? outcasts_next(epochs, &visit->outcast) : NULL;
+        now_ms >= visit->outcast_ms ? outcasts_next(epochs, &visit->outcast) : nullptr;
 
-    visit->is_with_outcast = outcast != NULL;
-    if (outcast != NULL) {
+    visit->is_with_outcast = outcast != nullptr;
+    if (outcast != nullptr) {
         visit->outcast_ms = now_ms + OUTCAST_PAUSE_MS;
         return outcast;
     }
     if (!is_anybody_silent(epochs, now_ms))
-        return NULL;
+        return nullptr;
     do {
         visit->place = (visit->place + 1) % VALIDATORS_MAX;
         visit->round += visit->place == 0;
@@ -274,14 +274,14 @@ static void begin(struct epochs *epochs, uint64_t now_ms)
     const struct card *card = choose_host(epochs, now_ms);
 
     visit->next_ms = now_ms + PAUSE_MS;
-    if (card == NULL)
+    if (card == nullptr)
         return;
     const struct client_target target = {card->address,
                                          card->client_port,
                                          &card->services[CARD_CONSENSUS].curve,
                                          CLIENT_QUEUE_FEW,
                                          false,
-                                         NULL};
+                                         nullptr};
     if (client_connection_new(epochs->env->zmq, &target, &visit->line) != APM_OK)
         return;
     visit->is_asked = visit->awaits_epochs = false;
@@ -295,7 +295,7 @@ void visiting_turn(struct epochs *epochs, uint64_t now_ms)
     bool is_over = now_ms >= visit->next_ms;
     zmq_msg_t frame;
 
-    if (visit->line == NULL) {
+    if (visit->line == nullptr) {
         if (visit->next_ms == 0)
             visit->next_ms = now_ms + SILENT_MS; /* all have just started, perhaps */
         else if (is_over)
@@ -316,7 +316,7 @@ uint64_t visiting_deadline(const struct epochs *epochs)
 {
     const struct visit *visit = &epochs->visit;
 
-    return visit->line != NULL ? clock_mono_ms() + POLL_MS : visit->next_ms;
+    return visit->line != nullptr ? clock_mono_ms() + POLL_MS : visit->next_ms;
 }
 
 void visiting_stop(struct epochs *epochs)

@@ -46,7 +46,7 @@ void misbehaviour_handle(struct misbehaviour *misbehaviour, enum wire_id id, str
 void misbehaviour_handled(struct misbehaviour *misbehaviour)
 {
     misbehaviour->handled = 0;
-    misbehaviour->frame = span_of(NULL, 0);
+    misbehaviour->frame = span_of(nullptr, 0);
 }
 
 static void report(struct misbehaviour *misbehaviour, uint32_t peer, enum report_class class,
@@ -97,7 +97,7 @@ static void sight(struct misbehaviour *misbehaviour, uint32_t from, enum evidenc
         .what = misbehaviour->handled != 0 ? misbehaviour->handled : WIRE_bundles,
         .validator = from,
         .rank = rank,
-        .message = is_kept ? misbehaviour->frame : span_of(NULL, 0),
+        .message = is_kept ? misbehaviour->frame : span_of(nullptr, 0),
     };
 
     report_sighting(misbehaviour, &sighting);
@@ -279,7 +279,7 @@ void misbehaviour_forgotten(struct misbehaviour *misbehaviour, const struct hash
 {
     const struct pooled_block *pooled = block_pool_find(misbehaviour->pool, block);
 
-    if (pooled == NULL)
+    if (pooled == nullptr)
         return;
     uint32_t author = (uint32_t)pooled->header.author;
     struct span bytes =

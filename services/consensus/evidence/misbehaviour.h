@@ -34,8 +34,8 @@ struct misbehaviour {
     uint64_t n_dropped[VALIDATORS_MAX]; /* as last counted */
 };
 
-WARN_UNUSED enum apm_err misbehaviour_start(struct misbehaviour *misbehaviour,
-                                            const struct service_env *env);
+[[nodiscard]] enum apm_err misbehaviour_start(struct misbehaviour *misbehaviour,
+                                              const struct service_env *env);
 void misbehaviour_stop(struct misbehaviour *misbehaviour);
 /* What was signed in the last epoch is forgotten: its validators have other numbers now. */
 void misbehaviour_enter_epoch(struct misbehaviour *misbehaviour);

@@ -56,7 +56,7 @@ static void remove_first(struct report_queue *queue, struct lane *lane)
 
 void report_queue_destroy(struct report_queue **queue)
 {
-    if (*queue == NULL)
+    if (*queue == nullptr)
         return;
     for (size_t i = 0; i < (size_t)(*queue)->n_peers * REPORT_CLASSES; i++) {
         while ((*queue)->lanes[i].n > 0)
@@ -65,7 +65,7 @@ void report_queue_destroy(struct report_queue **queue)
     free((*queue)->lanes);
     free((*queue)->drops);
     free(*queue);
-    *queue = NULL;
+    *queue = nullptr;
 }
 
 /* The first of them stands, and counts. */
@@ -134,18 +134,18 @@ static struct lane *next_lane(struct report_queue *queue, enum report_class clas
             return lane;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static uint32_t take_class(struct report_queue *queue, enum report_class class, struct buf *bytes,
                            struct span *items, uint32_t n)
 {
-    struct lane *lane = NULL;
+    struct lane *lane = nullptr;
 
-    while (n < REPORT_ITEMS_MAX && (lane = next_lane(queue, class)) != NULL) {
+    while (n < REPORT_ITEMS_MAX && (lane = next_lane(queue, class)) != nullptr) {
         static const size_t room = EVIDENCE_BYTES_MAX + 64;
         uint8_t *out = buf_reserve(bytes, room);
-        size_t size = out != NULL ? encode(&lane->items[0], class, out, room) : 0;
+        size_t size = out != nullptr ? encode(&lane->items[0], class, out, room) : 0;
         MUST(size > 0);
         items[n++] = span_of(out, size);
         buf_grow(bytes, size);
@@ -164,8 +164,8 @@ size_t report_queue_take(struct report_queue *queue, uint64_t source, uint64_t n
         return 0;
     buf_init(&bytes, REPORT_BYTES_MAX);
     /* All of it at once: what was appended must not move. */
-    MUST(buf_reserve(&bytes, REPORT_ITEMS_MAX * (EVIDENCE_BYTES_MAX + 64)) != NULL);
-    for (unsigned int class = 0; class < REPORT_CLASSES; class ++)
+    MUST(buf_reserve(&bytes, REPORT_ITEMS_MAX * (EVIDENCE_BYTES_MAX + 64)) != nullptr);
+    for (unsigned int class = 0; class < REPORT_CLASSES; class++)
         n = take_class(queue, class, &bytes, items, n);
     const struct wire_report report = {
         .source = source, .number = number, .items = {.n = n, .items = items}};

@@ -7,8 +7,8 @@
 #include "common/platform/service/sibling.h"
 
 #define MONITOR "apm2-byzantine-monitor"
-#define RESEND_MS 1000u
-#define HELLO_MS 2000u
+constexpr unsigned RESEND_MS = 1000;
+constexpr unsigned HELLO_MS = 2000;
 #define ANSWER_BYTES_MAX (16u * KIB)
 
 struct reporter {
@@ -148,14 +148,14 @@ enum apm_err reporter_start(const struct reporter_config *config, struct reporte
 
 void reporter_destroy(struct reporter **reporter)
 {
-    if (*reporter == NULL)
+    if (*reporter == nullptr)
         return;
     loop_remove_hook((*reporter)->loop, *reporter);
     sibling_close(&(*reporter)->monitor);
     report_queue_destroy(&(*reporter)->queue);
     free((*reporter)->frame);
     free(*reporter);
-    *reporter = NULL;
+    *reporter = nullptr;
 }
 
 struct report_queue *reporter_queue(struct reporter *reporter)

@@ -25,8 +25,8 @@ struct reporter_config {
     void *context;
 };
 
-WARN_UNUSED enum apm_err reporter_start(const struct reporter_config *config,
-                                        struct reporter **ret_reporter);
+[[nodiscard]] enum apm_err reporter_start(const struct reporter_config *config,
+                                          struct reporter **ret_reporter);
 void reporter_destroy(struct reporter **reporter);
 
 struct report_queue *reporter_queue(struct reporter *reporter);

@@ -22,7 +22,7 @@ static const struct form forms[] = {
 #define FORMS N_ELEMENTS(forms)
 
 /* Above this many validators each is remembered a quarter as long. */
-#define VALIDATORS_FEW 16u
+constexpr unsigned VALIDATORS_FEW = 16;
 
 struct entry_head {
     struct rank rank;
@@ -30,10 +30,10 @@ struct entry_head {
 };
 
 /* This part of the places is for ranks beyond reach. */
-#define BEYOND_PART 4u
+constexpr unsigned BEYOND_PART = 4;
 
 /* How high a validator had come, once a second: the oldest entry tells its rank at that time. */
-#define MARKS 6u
+constexpr unsigned MARKS = 6;
 #define MARK_MS (SIGNED_HISTORY_OLD_MS / (MARKS - 1))
 
 struct track {
@@ -74,7 +74,7 @@ struct signed_history *signed_history_new(uint32_t n_validators)
 
 void signed_history_destroy(struct signed_history **history)
 {
-    if (*history == NULL)
+    if (*history == nullptr)
         return;
     for (size_t i = 0; i < (size_t)(*history)->n_validators * FORMS; i++) {
         free((*history)->tracks[i].heads);
@@ -82,7 +82,7 @@ void signed_history_destroy(struct signed_history **history)
     }
     free((*history)->tracks);
     free(*history);
-    *history = NULL;
+    *history = nullptr;
 }
 
 /* FORMS: a type that is not watched. */
@@ -195,11 +195,11 @@ struct span signed_history_find(const struct signed_history *history, enum wire_
     uint32_t f = form_of(what);
 
     if (f == FORMS || validator >= history->n_validators)
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     const struct track *track = &history->tracks[validator * FORMS + f];
     uint32_t place = place_of(history, track, f, rank);
     if (track->heads[place].size == 0 || !rank_eq(track->heads[place].rank, rank))
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     return span_of(track->bytes + (size_t)place * forms[f].bytes_max, track->heads[place].size);
 }
 

@@ -9,10 +9,10 @@
 #include "common/pure/event/refusal.h"
 
 /* Taken per turn before others get theirs: so many frames, for no longer than this. */
-#define CLIENT_LISTENER_BUDGET 256u
-#define CLIENT_LISTENER_TURN_MS 5u
-#define VERIFIED_BUDGET 512u
-#define BULK_BURST_US 5000u
+constexpr unsigned CLIENT_LISTENER_BUDGET = 256;
+constexpr unsigned CLIENT_LISTENER_TURN_MS = 5;
+constexpr unsigned VERIFIED_BUDGET = 512;
+constexpr unsigned BULK_BURST_US = 5000;
 
 /* Only proofs of epochs with many validators are larger. */
 #define SMALL_ARGS_BYTES_MAX (8u * KIB)
@@ -28,7 +28,7 @@ static enum apm_err admit(struct node *node, bool takes_proofs, struct span args
         return APM_ERR_BUSY;
     }
     if ((is_large && !takes_proofs) || !json_has_few_values(args)) {
-        admin_error_body(ret_body, "the arguments are too long, or too many", NULL);
+        admin_error_body(ret_body, "the arguments are too long, or too many", nullptr);
         return APM_ERR_TOO_LARGE;
     }
     return APM_OK;
@@ -97,7 +97,7 @@ static void refuse_unchecked(struct node *node, const struct client_ref *client,
 static void refuse_full(struct node *node, const struct client_ref *client)
 {
     reads_refuse(&node->reads, &(struct asker){.client = *client}, APM_ERR_BUSY,
-                 REFUSAL_CONNECTIONS_TEXT, NULL);
+                 REFUSAL_CONNECTIONS_TEXT, nullptr);
 }
 
 static void refuse_unannounced(struct node *node, const struct client_ref *client)
@@ -258,13 +258,12 @@ void client_frames_recheck(struct node *node, uint64_t now_ms)
         recheck_join(recheck, read_rounds_join(&node->reads.rounds), now_ms);
 }
 
-bool client_frames_on_listener(void *arg, short revents)
+bool client_frames_on_listener(void *arg, short)
 {
     struct node *node = arg;
     struct client_listener_message message;
     uint64_t until_ms = clock_mono_ms() + CLIENT_LISTENER_TURN_MS;
 
-    (void)revents;
     for (uint32_t i = 0; i < CLIENT_LISTENER_BUDGET && clock_mono_ms() < until_ms; i++) {
         switch (client_listener_receive(node->clients.listener, &message)) {
         case CLIENT_LISTENER_NOTHING:
@@ -370,14 +369,13 @@ void client_frames_admit_bulk(struct node *node)
     node->bulk_due_ms = (node->bulk_paid_us - BULK_BURST_US) / 1000 + 1;
 }
 
-bool client_frames_on_verified(void *arg, short revents)
+bool client_frames_on_verified(void *arg, short)
 {
     struct node *node = arg;
     UNCLEARED struct verify_job jobs[64];
     size_t total = 0;
     size_t n;
 
-    (void)revents;
     do {
         n = verify_pool_drain(node->verify_pool, jobs, N_ELEMENTS(jobs));
         for (size_t i = 0; i < n; i++) {

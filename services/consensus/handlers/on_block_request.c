@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_block_request(struct node *node, uint32_t from, const struct wire_block_request *message,
-                      struct span frame)
+                      struct span)
 {
-    (void)frame;
     serve_block(&node->server, from, &message->block);
 }

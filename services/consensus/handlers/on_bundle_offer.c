@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_bundle_offer(struct node *node, uint32_t from, const struct wire_bundle_offer *message,
-                     struct span frame)
+                     struct span)
 {
-    (void)frame;
     payload_on_offer(&node->payloads, from, message->ids);
 }

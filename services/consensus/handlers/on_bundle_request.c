@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_bundle_request(struct node *node, uint32_t from, const struct wire_bundle_request *message,
-                       struct span frame)
+                       struct span)
 {
-    (void)frame;
     outbox_answer(&node->outbox, from, message->ids, false);
 }

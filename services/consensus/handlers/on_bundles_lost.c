@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_bundles_lost(struct node *node, uint32_t from, const struct wire_bundles_lost *message,
-                     struct span frame)
+                     struct span)
 {
-    (void)frame;
     outbox_answer(&node->outbox, from, message->ids, true);
 }

@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_bundles_sent(struct node *node, uint32_t from, const struct wire_bundles_sent *message,
-                     struct span frame)
+                     struct span)
 {
-    (void)frame;
     payload_on_sent(&node->payloads, from, message->ids);
 }

@@ -76,9 +76,8 @@ static void on_epoch_proof(struct node *node, uint32_t from, struct span body)
 }
 
 void on_certificate(struct node *node, uint32_t from, const struct wire_certificate *message,
-                    struct span frame)
+                    struct span)
 {
-    (void)frame;
     if (message->kind == CERTIFICATE_QC)
         on_qc(node, from, message->body);
     else if (message->kind == CERTIFICATE_CC)

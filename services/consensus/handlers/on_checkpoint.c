@@ -2,11 +2,10 @@
 #include "services/consensus/node.h"
 
 void on_checkpoint(struct node *node, uint32_t from, const struct wire_checkpoint *message,
-                   struct span frame)
+                   struct span)
 {
     struct input input = {.kind = INPUT_CHECKPOINT, .from = from, .checkpoint = *message};
 
-    (void)frame;
     if (message->voter != from) {
         peers_refuse(&node->peers, from, LABEL_stranger, "checkpoint of another validator");
         return;

@@ -2,11 +2,10 @@
 #include "services/consensus/node.h"
 
 void on_heartbeat(struct node *node, uint32_t from, const struct wire_heartbeat *message,
-                  struct span frame)
+                  struct span)
 {
     struct input input = {.kind = INPUT_HEARTBEAT, .from = from, .heartbeat = *message};
 
-    (void)frame;
     probe_received(&node->peers, from, message);
     if (from >= node->roster.members->n)
         seating_guest_heard(&node->epochs, from, message->epoch);

@@ -1,9 +1,7 @@
 /* history: a part of the old blocks that we fetch. */
 #include "services/consensus/node.h"
 
-void on_history(struct node *node, uint32_t from, const struct wire_history *message,
-                struct span frame)
+void on_history(struct node *node, uint32_t from, const struct wire_history *message, struct span)
 {
-    (void)frame;
     refill_hear(&node->pruner, from, message);
 }

@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_history_request(struct node *node, uint32_t from,
-                        const struct wire_history_request *message, struct span frame)
+                        const struct wire_history_request *message, struct span)
 {
-    (void)frame;
     history_server_request(&node->history_server, from, message);
 }

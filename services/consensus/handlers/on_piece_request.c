@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_piece_request(struct node *node, uint32_t from, const struct wire_piece_request *message,
-                      struct span frame)
+                      struct span)
 {
-    (void)frame;
     state_server_request(&node->state_server, from, message);
 }

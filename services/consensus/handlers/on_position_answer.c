@@ -2,12 +2,11 @@
 #include "services/consensus/node.h"
 
 void on_position_answer(struct node *node, uint32_t from,
-                        const struct wire_position_answer *message, struct span frame)
+                        const struct wire_position_answer *message, struct span)
 {
     struct qc qc;
     struct input input = {.kind = INPUT_QC, .from = from, .qc = &qc};
 
-    (void)frame;
     roll_calls_hear(&node->clients.roll_calls, from, message);
     if (message->round != node->reads.rounds.asking.number ||
         message->epoch != node->driver.view.term.epoch)

@@ -2,14 +2,13 @@
 #include "services/consensus/node.h"
 
 void on_position_query(struct node *node, uint32_t from, const struct wire_position_query *message,
-                       struct span frame)
+                       struct span)
 {
     const struct qc *high = core_high_qc(node->driver.core);
     uint8_t bytes[QC_BYTES_MAX];
     struct wire_position_answer answer = {
         .round = message->round, .epoch = node->driver.view.term.epoch, .high = high->rank};
 
-    (void)frame;
     if (!reads_may_vouch(&node->reads) || message->epoch != node->driver.view.term.epoch)
         return;
     if (message->round >= ROLL_CALL_FIRST_ROUND && status_duty(&node->status) != DUTY_WORKS)

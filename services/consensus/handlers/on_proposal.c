@@ -9,13 +9,13 @@ void on_proposal(struct node *node, uint32_t from, const struct wire_proposal *m
     struct hash id = hash_bytes(message->header);
     struct proposal proposal;
 
-    if (block_pool_find(&node->pool, &id) != NULL ||
+    if (block_pool_find(&node->pool, &id) != nullptr ||
         !verify_proposal(&node->verifier, from, message, &proposal))
         return;
     if (proposal.header.height <= node->driver.view.committed.height)
         return;
     struct pooled_block *block = block_pool_add(&node->pool, &id, &proposal.header, frame, from);
-    if (block == NULL)
+    if (block == nullptr)
         return;
     block->seen_us = clock_mono_us();
     struct input input = {.kind = INPUT_PROPOSAL, .from = from, .proposal = &proposal};

@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_range_request(struct node *node, uint32_t from, const struct wire_range_request *message,
-                      struct span frame)
+                      struct span)
 {
-    (void)frame;
     serve_range(&node->server, from, message, false);
 }

@@ -26,12 +26,11 @@ static bool take_timeout(const struct node *node, struct span bytes,
 }
 
 void on_rank_answer(struct node *node, uint32_t from, const struct wire_rank_answer *message,
-                    struct span frame)
+                    struct span)
 {
     struct input input = {.kind = INPUT_RANK_ANSWER, .from = from};
     const struct span signed_parts[] = {message->vote, message->commit_vote, message->timeout};
 
-    (void)frame;
     for (size_t i = 0; i < N_ELEMENTS(signed_parts); i++)
         if (signed_parts[i].size > 0)
             peers_checked(&node->peers, from);

@@ -2,10 +2,9 @@
 #include "services/consensus/node.h"
 
 void on_rank_query(struct node *node, uint32_t from, const struct wire_rank_query *message,
-                   struct span frame)
+                   struct span)
 {
     struct input input = {.kind = INPUT_RANK_QUERY, .from = from, .nonce = message->nonce};
 
-    (void)frame;
     driver_input(&node->driver, &input);
 }

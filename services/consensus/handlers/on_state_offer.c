@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_state_offer(struct node *node, uint32_t from, const struct wire_state_offer *message,
-                    struct span frame)
+                    struct span)
 {
-    (void)frame;
     state_intake_on_offer(&node->state_intake, from, message);
 }

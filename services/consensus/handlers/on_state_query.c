@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_state_query(struct node *node, uint32_t from, const struct wire_state_query *message,
-                    struct span frame)
+                    struct span)
 {
-    (void)frame;
     state_server_offer(&node->state_server, from, message->epoch);
 }

@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_state_report(struct node *node, uint32_t from, const struct wire_state_report *message,
-                     struct span frame)
+                     struct span)
 {
-    (void)frame;
     certify_hear(&node->states, from, message);
 }

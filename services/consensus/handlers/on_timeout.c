@@ -1,13 +1,11 @@
 /* timeout: a validator has timed out of a term, and cites the highest certificate that it holds. */
 #include "services/consensus/node.h"
 
-void on_timeout(struct node *node, uint32_t from, const struct wire_timeout *message,
-                struct span frame)
+void on_timeout(struct node *node, uint32_t from, const struct wire_timeout *message, struct span)
 {
     struct input input = {.kind = INPUT_TIMEOUT, .from = from};
     struct qc high_qc;
 
-    (void)frame;
     if (message->voter != from) {
         misbehaviour_not_its_own(&node->misbehaviour, from);
         peers_refuse(&node->peers, from, LABEL_stranger, "timeout of another validator");

@@ -3,12 +3,10 @@
 
 #include "common/platform/os/log.h"
 
-void on_transfer(struct node *node, uint32_t from, const struct wire_transfer *message,
-                 struct span frame)
+void on_transfer(struct node *node, uint32_t from, const struct wire_transfer *message, struct span)
 {
     struct input input = {.kind = INPUT_TRANSFER, .from = from};
 
-    (void)frame;
     if (from >= node->roster.members->n) {
         peers_refuse(&node->peers, from, LABEL_stranger, "transfer asked for by no validator");
         return;

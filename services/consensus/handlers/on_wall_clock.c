@@ -2,8 +2,7 @@
 #include "services/consensus/node.h"
 
 void on_wall_clock(struct node *node, uint32_t from, const struct wire_wall_clock *message,
-                   struct span frame)
+                   struct span)
 {
-    (void)frame;
     node->peers.watch.peers[from].wall_clock = *message;
 }

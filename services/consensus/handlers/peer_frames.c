@@ -4,8 +4,8 @@
 #include "common/platform/os/clock.h"
 
 /* Taken per turn before others get theirs: so many frames, for no longer than this. */
-#define BUS_BUDGET 256u
-#define BUS_TURN_MS 5u
+constexpr unsigned BUS_BUDGET = 256;
+constexpr unsigned BUS_TURN_MS = 5;
 
 /* 0: the message does not say, or its handler looks. */
 static uint64_t epoch_of(const struct wire_message *message)
@@ -78,13 +78,12 @@ static void take(struct node *node, const struct bus_message *frame)
         peers_refuse(&node->peers, frame->from, LABEL_malformed, wire_name(message.id));
 }
 
-bool peer_frames_on_bus(void *arg, short revents)
+bool peer_frames_on_bus(void *arg, short)
 {
     struct node *node = arg;
     struct bus_message frame;
     uint64_t until_ms = clock_mono_ms() + BUS_TURN_MS;
 
-    (void)revents;
     for (uint32_t i = 0; i < BUS_BUDGET && clock_mono_ms() < until_ms; i++) {
         switch (bus_receive(node->peers.bus, &frame)) {
         case BUS_NOTHING:

@@ -46,12 +46,12 @@
     EXPAND(DEFINE_, verb, summary, FORM_##handler)
 QUERIES(DEFINE)
 
-#define ROW_AT_ONCE(verb, summary, ...) {#verb, summary, answer_##verb, NULL},
-#define ROW_BY_TICKET(verb, summary, ...) {#verb, summary, NULL, begin_##verb},
+#define ROW_AT_ONCE(verb, summary, ...) {#verb, summary, answer_##verb, nullptr},
+#define ROW_BY_TICKET(verb, summary, ...) {#verb, summary, nullptr, begin_##verb},
 #define ROW_AS_READ ROW_BY_TICKET
 #define ROW_ABSENT(...)
 #define ROW(verb, audience, handler, rule, summary) EXPAND(ROW_, verb, summary, FORM_##handler)
-const struct admin_query node_queries[] = {QUERIES(ROW){NULL, NULL, NULL, NULL}};
+const struct admin_query node_queries[] = {QUERIES(ROW){nullptr, nullptr, nullptr, nullptr}};
 
 #define CALL_AT_ONCE(verb, ...) [QUERY_##verb] = call_##verb,
 #define CALL_BY_TICKET(...)
@@ -65,6 +65,6 @@ enum apm_err node_answer(struct node *node, enum query_id id, struct query_args 
     static enum apm_err (*const calls[QUERY_UNKNOWN])(struct node *, struct query_args *,
                                                       struct buf *) = {QUERIES(CALL)};
 
-    MUST(id < QUERY_UNKNOWN && calls[id] != NULL);
+    MUST(id < QUERY_UNKNOWN && calls[id] != nullptr);
     return calls[id](node, args, ret_body);
 }

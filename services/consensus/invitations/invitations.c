@@ -27,7 +27,7 @@ static json_t *to_json(const struct invitation *invitation)
                              json_of_hex(invitation->digest.b, sizeof(struct hash)),
                              "expires_at_ms", (json_int_t)invitation->expires_at_ms);
 
-    MUST(json != NULL);
+    MUST(json != nullptr);
     if (invitation->is_spent)
         MUST(json_object_set_new(json, "card", card_to_json(&invitation->card)) == 0);
     return json;
@@ -38,11 +38,11 @@ static bool from_json(const json_t *json, struct invitation *ret_invitation)
     const json_t *card = json_object_get(json, "card");
     struct error_detail ignored;
 
-    ret_invitation->is_spent = card != NULL;
+    ret_invitation->is_spent = card != nullptr;
     return json_field_text(json, "id", ret_invitation->id, sizeof(ret_invitation->id)) &&
            json_field_hex(json, "digest", sizeof(struct hash), ret_invitation->digest.b) &&
            json_field_u64(json, "expires_at_ms", INT64_MAX, &ret_invitation->expires_at_ms) &&
-           (card == NULL || card_from_json(card, &ret_invitation->card, &ignored) == APM_OK);
+           (card == nullptr || card_from_json(card, &ret_invitation->card, &ignored) == APM_OK);
 }
 
 static enum apm_err save(const struct invitations *invitations, struct error_detail *ret_detail)
@@ -59,7 +59,7 @@ static enum apm_err save(const struct invitations *invitations, struct error_det
 enum apm_err invitations_open(struct invitations *invitations, const char *data_dir,
                               struct error_detail *ret_detail)
 {
-    json_t *list = NULL;
+    json_t *list = nullptr;
 
     invitations->n = 0;
     (void)snprintf(invitations->path, sizeof(invitations->path), "%s/" FILE_NAME, data_dir);
@@ -146,7 +146,7 @@ struct invitation *invitations_find(struct invitations *invitations, const struc
     for (uint32_t i = 0; i < invitations->n; i++)
         if (hash_eq(&invitations->list[i].digest, &digest))
             return &invitations->list[i];
-    return NULL;
+    return nullptr;
 }
 
 enum apm_err invitations_spend(struct invitations *invitations, struct invitation *invitation,

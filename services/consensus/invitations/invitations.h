@@ -36,8 +36,8 @@ struct invitations {
 
 /* Those of the last run, as far as the file can be read. IO, BAD_INPUT with the reason: there are
  * none, and the file is written anew with the next one. */
-WARN_UNUSED enum apm_err invitations_open(struct invitations *invitations, const char *data_dir,
-                                          struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err invitations_open(struct invitations *invitations, const char *data_dir,
+                                            struct error_detail *ret_detail);
 
 struct invitation_life {
     uint64_t now_ms, ttl_ms;
@@ -45,21 +45,22 @@ struct invitation_life {
 
 /* Replaces an earlier one for the same id, except one that is spent: who asked keeps its request,
  * and another machine may ask as well. BUSY: too many are open; IO. */
-WARN_UNUSED enum apm_err invitations_add(struct invitations *invitations, const char *id,
-                                         struct invitation_life life, struct hash *ret_secret,
-                                         struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err invitations_add(struct invitations *invitations, const char *id,
+                                           struct invitation_life life, struct hash *ret_secret,
+                                           struct error_detail *ret_detail);
 /* NOT_FOUND: there is none that could still be used. */
-WARN_UNUSED enum apm_err invitations_revoke(struct invitations *invitations, const char *id,
-                                            uint64_t now_ms, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err invitations_revoke(struct invitations *invitations, const char *id,
+                                              uint64_t now_ms, struct error_detail *ret_detail);
 
-/* NULL: unknown, expired or revoked. */
+/* nullptr: unknown, expired or revoked. */
 struct invitation *invitations_find(struct invitations *invitations, const struct hash *secret,
                                     uint64_t now_ms);
 
 /* The card comes with the invitation's secret: the same card may come again. Its request ends at
  * `expires_at_ms`. DENIED: it is for another id, or another card has spent it; IO. */
-WARN_UNUSED enum apm_err invitations_spend(struct invitations *invitations,
-                                           struct invitation *invitation, const struct card *card,
-                                           uint64_t expires_at_ms, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err invitations_spend(struct invitations *invitations,
+                                             struct invitation *invitation, const struct card *card,
+                                             uint64_t expires_at_ms,
+                                             struct error_detail *ret_detail);
 
 #endif

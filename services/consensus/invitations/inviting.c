@@ -16,7 +16,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/query/query.h"
 
-#define RETRY_MS 2000u
+constexpr unsigned RETRY_MS = 2000;
 
 static enum apm_err refuse_until_ready(struct buf *ret_body)
 {
@@ -77,7 +77,7 @@ static enum apm_err invite(struct inviter *inviter, const char *id, uint64_t ttl
 
     if (ttl_ms == 0 || ttl_ms > INVITATION_LIFE_MAX_MS)
         return admin_refuse(ret_body, APM_ERR_BAD_INPUT, "an invitation lives 24 hours at most",
-                            NULL);
+                            nullptr);
     if (inviter->roster->self >= inviter->roster->members->n)
         return admin_refuse(ret_body, APM_ERR_REJECTED,
                             "this node is no validator: it can invite nobody",
@@ -89,7 +89,7 @@ static enum apm_err invite(struct inviter *inviter, const char *id, uint64_t ttl
     enum apm_err err = invitations_add(&inviter->invitations, id, life, &secret, &detail);
     if (err != APM_OK) {
         json_decref(earlier);
-        return admin_refuse(ret_body, err, detail.text, NULL);
+        return admin_refuse(ret_body, err, detail.text, nullptr);
     }
     LOG_INFO("invited", F_STR("id", id), F_U64("ttl_ms", ttl_ms));
     json_t *body = invitation_json(inviter, &secret, life.now_ms + ttl_ms);
@@ -119,7 +119,7 @@ enum apm_err query_invite(struct inviter *inviter, struct query_args *args, stru
         return refuse_until_ready(ret_body);
     if (!query_text(args, "id", id) || !card_id_is_valid(id))
         return admin_refuse(ret_body, APM_ERR_BAD_INPUT,
-                            "id: use letters, digits, '.', '_' and '-', 64 at most", NULL);
+                            "id: use letters, digits, '.', '_' and '-', 64 at most", nullptr);
     return query_flag(args, "revoke")
                ? revoke_invitation(inviter, id, ret_body)
                : invite(inviter, id, query_u64(args, "ttl_ms", INVITATION_LIFE_MAX_MS), ret_body);
@@ -131,12 +131,12 @@ static struct invitation *find(struct inviter *inviter, struct query_args *args,
                                struct buf *ret_body)
 {
     struct invitations *invitations = &inviter->invitations;
-    struct invitation *invitation = NULL;
+    struct invitation *invitation = nullptr;
     struct hash secret;
 
     if (query_hash(args, "secret", &secret))
         invitation = invitations_find(invitations, &secret, driver_now_ms(inviter->driver));
-    if (invitation == NULL)
+    if (invitation == nullptr)
         admin_error_body(ret_body,
                          "this node knows no such invitation: it has expired or was revoked",
                          "ask for another one");
@@ -146,9 +146,9 @@ static struct invitation *find(struct inviter *inviter, struct query_args *args,
 enum apm_err query_invited(struct inviter *inviter, struct query_args *args, struct buf *ret_body)
 {
     struct error_detail detail = {""};
-    json_t *genesis = NULL;
+    json_t *genesis = nullptr;
 
-    if (find(inviter, args, ret_body) == NULL)
+    if (find(inviter, args, ret_body) == nullptr)
         return APM_ERR_DENIED;
     enum apm_err err = json_read_file(conf_str(inviter->env->conf, SETTING_genesis), JSON_BYTES_MAX,
                                       &genesis, &detail);
@@ -275,7 +275,7 @@ enum apm_err query_join(struct inviter *inviter, struct query_args *args, struct
     if (inviter->driver->phase != NODE_RUNNING)
         return refuse_until_ready(ret_body);
     struct invitation *invitation = find(inviter, args, ret_body);
-    if (invitation == NULL)
+    if (invitation == nullptr)
         return APM_ERR_DENIED;
     enum apm_err err = read_card(args, &card, &detail);
     if (err != APM_OK)
@@ -307,7 +307,7 @@ enum apm_err query_judge_card(const struct inviter *inviter, struct query_args *
 
     enum apm_err err = read_card(args, &card, &detail);
     if (err != APM_OK)
-        return admin_refuse(ret_body, err, detail.text, NULL);
+        return admin_refuse(ret_body, err, detail.text, nullptr);
     const struct span bytes = span_of(record, card_to_record(&card, record));
     enum outcome outcome = authority_judge_card(replica_authority(inviter->replica), bytes);
     return admin_body(json_pack("{s:i}", "outcome", (int)outcome), ret_body);
@@ -330,7 +330,7 @@ static json_t *proposal_json(const struct inviter *inviter, const struct invitat
                              "event", "type", event_info(EVENT_ValidatorAdded)->name, "payload",
                              "card", card, "expires_at_ms", (json_int_t)invitation->expires_at_ms,
                              "electors", "t0", "t0_threshold", 1, "validators", "approvals");
-    MUST(json != NULL);
+    MUST(json != nullptr);
     return json;
 }
 
@@ -360,14 +360,11 @@ static void post(struct inviter *inviter, const struct invitation *invitation)
     buf_release(&bytes);
 }
 
-static void on_put(void *context, uint64_t request, enum apm_err err, const struct hash *feed,
-                   uint64_t seq)
+static void on_put(void *context, uint64_t request, enum apm_err err, const struct hash *, uint64_t)
 {
     struct inviter *inviter = context;
     struct invitations *invitations = &inviter->invitations;
 
-    (void)feed;
-    (void)seq;
     if (request != inviter->put)
         return;
     inviter->put = 0;
@@ -383,14 +380,14 @@ static const struct invitation *next_to_post(const struct inviter *inviter)
     for (uint32_t i = 0; i < invitations->n; i++)
         if (invitations->list[i].is_spent && !invitations->list[i].is_posted)
             return &invitations->list[i];
-    return NULL;
+    return nullptr;
 }
 
 void inviting_turn(struct inviter *inviter, uint64_t now_ms)
 {
     const struct invitation *next = next_to_post(inviter);
 
-    if (next == NULL || inviter->put != 0 || now_ms < inviter->put_ms)
+    if (next == nullptr || inviter->put != 0 || now_ms < inviter->put_ms)
         return;
     inviter->put_ms = now_ms + RETRY_MS;
     post(inviter, next);
@@ -398,7 +395,7 @@ void inviting_turn(struct inviter *inviter, uint64_t now_ms)
 
 uint64_t inviting_deadline(const struct inviter *inviter)
 {
-    return next_to_post(inviter) != NULL && inviter->put == 0 ? inviter->put_ms : CLOCK_NEVER;
+    return next_to_post(inviter) != nullptr && inviter->put == 0 ? inviter->put_ms : CLOCK_NEVER;
 }
 
 /* ---- life ---- */

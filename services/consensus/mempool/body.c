@@ -7,7 +7,7 @@
 struct body *body_new(struct span bytes)
 {
     MUST(bytes.size <= LARGE_BUNDLE_BYTES_MAX);
-    struct body *body = mem_resize(NULL, sizeof(*body) + bytes.size);
+    struct body *body = mem_resize(nullptr, sizeof(*body) + bytes.size);
     *body = (struct body){.refs = 1, .size = (uint32_t)bytes.size};
     if (bytes.size > 0)
         memcpy(body->data, bytes.data, bytes.size);
@@ -24,9 +24,9 @@ struct body *body_ref(struct body *body)
 void body_unref(struct body **body)
 {
     struct body *it = *body;
-    if (it == NULL)
+    if (it == nullptr)
         return;
-    *body = NULL;
+    *body = nullptr;
     MUST(it->refs > 0);
     if (--it->refs == 0)
         free(it);

@@ -22,7 +22,7 @@ struct body *body_new(struct span bytes);
 
 struct body *body_ref(struct body *body);
 
-/* Drops one reference and sets the pointer to NULL; the last one frees. NULL is fine. */
+/* Drops one reference and sets the pointer to nullptr; the last one frees. nullptr is fine. */
 void body_unref(struct body **body);
 
 static inline struct span body_span(const struct body *body)

@@ -14,12 +14,11 @@
 #ifndef APM2_FAIR_QUEUE_H
 #define APM2_FAIR_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 struct fair_account {
-    struct fair_account *parent; /* NULL until its first request */
+    struct fair_account *parent; /* nullptr until its first request */
     uint64_t served;             /* its work so far, in the parent's virtual time */
     uint64_t planned;            /* the same after the requests that have been given a place */
     uint64_t round;              /* the last in which it had a request */
@@ -56,7 +55,7 @@ struct fair_queue {
 /* The account's memory now serves another key or tenant. */
 static inline void fair_account_reuse(struct fair_account *account)
 {
-    account->parent = NULL;
+    account->parent = nullptr;
 }
 
 void fair_queue_begin(struct fair_queue *queue);

@@ -92,9 +92,9 @@ void mempool_set_shares(struct mempool *pool, const struct mempool_limits *limit
 void mempool_destroy(struct mempool **pool)
 {
     struct mempool *it = *pool;
-    if (it == NULL)
+    if (it == nullptr)
         return;
-    *pool = NULL;
+    *pool = nullptr;
     for (uint32_t at = it->live; at != SLOT_NONE; at = mempool_next_live(it, at))
         body_unref(&it->entries[at].body);
     mempool_shares_release(&it->origins);
@@ -300,7 +300,7 @@ void mempool_forget_holders(struct mempool *pool)
 struct body *mempool_body(const struct mempool *pool, const struct hash *id)
 {
     uint32_t slot = mempool_entry_find(pool, id);
-    return slot == SLOT_NONE ? NULL : pool->entries[slot].body;
+    return slot == SLOT_NONE ? nullptr : pool->entries[slot].body;
 }
 
 static struct mempool_item item_of(const struct mempool *pool, const struct mempool_entry *entry)

@@ -63,7 +63,7 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct de
 /* New shares of clients, validators and actors (SIGHUP). What waits already stays; the
  * totals, by which memory was taken, and the chain's limit do not change. */
 void mempool_set_shares(struct mempool *pool, const struct mempool_limits *limits);
-/* Also drops the bodies. NULL is fine. */
+/* Also drops the bodies. nullptr is fine. */
 void mempool_destroy(struct mempool **pool);
 
 struct mempool_item {
@@ -137,7 +137,7 @@ bool mempool_take_repeat(struct mempool *pool, const struct hash *id, uint32_t v
 /* Validators have other numbers now: nothing is known of who has what. */
 void mempool_forget_holders(struct mempool *pool);
 
-/* The body, borrowed; NULL: not here. body_ref it to keep it. */
+/* The body, borrowed; nullptr: not here. body_ref it to keep it. */
 struct body *mempool_body(const struct mempool *pool, const struct hash *id);
 
 /* All that is known of one; item->body borrowed. False: not here. */
@@ -165,7 +165,7 @@ struct mempool_filter {
 };
 
 /* Chooses the bundles of the next block on `chain`, charges their keys and tenants for them
- * (fair_queue.h), and returns how many there are. `filter` may be NULL.
+ * (fair_queue.h), and returns how many there are. `filter` may be nullptr.
  *
  * Renewals have accounts of their own, so that a lease does not run out behind its tenant's other
  * work. Apart from that, a key's bundles keep their order. The chosen ones are listed in their
@@ -216,7 +216,7 @@ void mempool_commit(struct mempool *pool, const struct hash *block, const struct
 void mempool_forget(struct mempool *pool, const struct hash *ids, uint32_t n_ids);
 
 /* The chain has reached `height`: bundles that no higher block may hold are dropped. Up to
- * `max` of them are written to ret_gone (bodies dropped already, NULL); returns how many.
+ * `max` of them are written to ret_gone (bodies dropped already, nullptr); returns how many.
  * Call again while it returns `max`. */
 uint32_t mempool_expire(struct mempool *pool, uint64_t height, struct mempool_item *ret_gone,
                         uint32_t max);

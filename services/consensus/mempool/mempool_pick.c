@@ -40,7 +40,7 @@ static bool fits_twice(struct mempool_load load, const struct mempool_budget *bu
 }
 
 /* Keeps the rounding of weights and virtual times small. */
-#define WEIGHT_OF_COST 4096u
+constexpr unsigned WEIGHT_OF_COST = 4096;
 
 /* A bundle counts with the largest part that it takes of the budget's cost, bytes or bundles. */
 static uint64_t weight_of(const struct mempool_entry *entry, const struct mempool_budget *budget)
@@ -125,7 +125,7 @@ static void take_in_turn(struct mempool *pool, const struct mempool_budget *budg
         struct fair_request *request = turns->queue.sorted[i];
         const struct mempool_entry *entry = &pool->entries[request->slot];
         const struct hash id = entry->id;
-        if (filter != NULL && filter->drops(filter->context, &id))
+        if (filter != nullptr && filter->drops(filter->context, &id))
             continue;
         if (load.bundles > 0 && !fits(load_with(load, entry), budget)) {
             if (fits_twice(load, budget))

@@ -49,8 +49,8 @@ static bool leaves_enough(const struct mempool_limits *limits, const struct usag
 /* A tenant may use a multiple of the room that stays free, so that its keys together leave some to
  * other tenants. The multiple is larger for a key's only bundle, so that the tenant's busy keys
  * also leave some to its quiet ones. */
-#define TENANT_TIMES_FREE 3u
-#define TENANT_TIMES_FREE_FOR_ONLY_BUNDLE 7u
+constexpr unsigned TENANT_TIMES_FREE = 3;
+constexpr unsigned TENANT_TIMES_FREE_FOR_ONLY_BUNDLE = 7;
 
 static bool tenant_leaves_enough(const struct mempool_limits *limits, const struct usage *usage)
 {

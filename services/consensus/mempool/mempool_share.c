@@ -25,7 +25,7 @@ void mempool_shares_release(struct mempool_shares *shares)
 {
     free(shares->index.config.links);
     free(shares->list);
-    shares->list = NULL;
+    shares->list = nullptr;
 }
 
 struct mempool_share mempool_shares_look(const struct mempool_shares *shares, const struct key *key)

@@ -38,12 +38,13 @@ struct verify_pool_config {
 #define VERIFY_AT_ONCE_MAX 32u
 #define VERIFY_BULK_BYTES (64u * KIB)
 
-enum apm_err verify_pool_start(const struct verify_pool_config *config,
-                               struct verify_pool **ret_pool) WARN_UNUSED;
+[[nodiscard]] enum apm_err verify_pool_start(const struct verify_pool_config *config,
+                                             struct verify_pool **ret_pool);
 
 /* Takes job->body over. APM_ERR_BUSY when the origin has as much inside as there is room left: the
  * body stays the caller's. */
-enum apm_err verify_pool_submit(struct verify_pool *pool, const struct verify_job *job) WARN_UNUSED;
+[[nodiscard]] enum apm_err verify_pool_submit(struct verify_pool *pool,
+                                              const struct verify_job *job);
 
 /* Readable while results wait. */
 int verify_pool_fd(const struct verify_pool *pool);
@@ -61,14 +62,14 @@ bool verify_pool_take_bulk(struct verify_pool *pool, struct verify_job *ret_job)
 /* Is a bundle of this id inside? An id covers every byte, so it is the same one. */
 bool verify_pool_has(const struct verify_pool *pool, const struct hash *id);
 
-/* A validator offers these ids, or a block lists them (`offerer` NULL). Those that wait move up in
- * their origins' queues, but not at the word of the origin itself. */
+/* A validator offers these ids, or a block lists them (`offerer` nullptr). Those that wait move up
+ * in their origins' queues, but not at the word of the origin itself. */
 void verify_pool_hurry(struct verify_pool *pool, struct span ids, const struct key *offerer);
 
 /* Jobs queued, running or not yet drained: for metrics. */
 uint32_t verify_pool_depth(struct verify_pool *pool);
 
-/* Stops the threads and drops whatever is still inside. NULL is fine. */
+/* Stops the threads and drops whatever is still inside. nullptr is fine. */
 void verify_pool_stop(struct verify_pool **pool);
 
 #endif

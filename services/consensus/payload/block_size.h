@@ -33,8 +33,8 @@ static inline uint64_t block_size_next(const struct block_size *last, uint64_t r
 }
 
 /* A block gets the same part of the most bytes as of the highest cost. */
-_Static_assert((uint64_t)BLOCK_COST_LEAST *BLOCK_BYTES_MAX / BLOCK_COST_MAX >= BUNDLE_BYTES_MAX,
-               "every bundle fits, and a large one gets a block of its own");
+static_assert((uint64_t)BLOCK_COST_LEAST * BLOCK_BYTES_MAX / BLOCK_COST_MAX >= BUNDLE_BYTES_MAX,
+              "every bundle fits, and a large one gets a block of its own");
 
 static inline uint64_t block_size_bytes(uint64_t cost)
 {

@@ -4,7 +4,7 @@
 #include "common/platform/os/clock.h"
 
 /* A block's time may be so much later than the moment at which its payload was chosen. */
-#define BUILD_AHEAD_MS 5000u
+constexpr unsigned BUILD_AHEAD_MS = 5000;
 
 /* EPOCH 9: a validator asks for the place that it already has. */
 static bool announces_rules(const struct payloads *payloads, const struct bundle_view *bundle,
@@ -22,7 +22,7 @@ static enum outcome judge(const struct payloads *payloads, const struct hash *bu
 {
     const struct body *body = mempool_body(payloads->mempool, bundle);
 
-    if (body == NULL)
+    if (body == nullptr)
         return OUTCOME_NOT_ALONE;
     struct bundle_view view = bundle_reopen(body_span(body), bundle);
     const struct authority *authority = replica_authority(payloads->replica);
@@ -91,7 +91,7 @@ static void answer(struct payloads *payloads, const struct hash *id)
     if (hash_eq(id, &payloads->driver->view.committed.block)) {
         authority_members(replica_authority(payloads->replica), &next);
         input.config.is_accepted = true;
-    } else if (block == NULL ||
+    } else if (block == nullptr ||
                !hash_eq(&block->header.parent, &payloads->driver->view.committed.block)) {
         return; /* it is gone, or waits for its parent: the core asks again */
     } else {

@@ -13,7 +13,6 @@
 #ifndef APM2_GATHERING_H
 #define APM2_GATHERING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define GATHERING_CROWD 8u

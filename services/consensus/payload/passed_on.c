@@ -9,7 +9,7 @@
 #include "common/pure/governance/rules.h"
 
 /* Bundles whose ids are hashed together. */
-#define GROUP_MAX 32u
+constexpr unsigned GROUP_MAX = 32;
 
 static void count_refused(struct payloads *payloads, enum outcome code, uint32_t n)
 {
@@ -172,7 +172,7 @@ void passed_on_arrived(struct payloads *payloads, uint32_t peer, const struct bl
     do {
         for (n = 0; n < GROUP_MAX && blobs_next(bundles, &cursor, &group[n]);)
             n++;
-        hash_many(span_of(NULL, 0), group, n, ids);
+        hash_many(span_of(nullptr, 0), group, n, ids);
         for (size_t i = 0; i < n; i++)
             take(payloads, peer, group[i], &ids[i]);
     } while (n == GROUP_MAX);

@@ -7,12 +7,12 @@
 
 /* Bodies usually overtake the proposal or follow at once: ask only for what stays away. While
  * bodies keep coming, those of the block may be among the next, but not for ever. */
-#define ASK_AFTER_MS 20u
-#define ASK_AGAIN_MS 100u
-#define ASK_PATIENCE_MS 200u
+constexpr unsigned ASK_AFTER_MS = 20;
+constexpr unsigned ASK_AGAIN_MS = 100;
+constexpr unsigned ASK_PATIENCE_MS = 200;
 /* Between two questions for one block. If offers counted, their sender could prolong it. */
-#define ASK_PAUSE_MS 200u
-#define ASK_DOUBLINGS_MAX 4u
+constexpr unsigned ASK_PAUSE_MS = 200;
+constexpr unsigned ASK_DOUBLINGS_MAX = 4;
 
 /* ---- what may stand in a block (VOTE 4) ---- */
 
@@ -69,7 +69,7 @@ static bool is_legal(const struct payloads *payloads, const struct pooled_block 
 
 /* A leader that fills its blocks this far serves as it can, however much still waits. By what
  * genesis allows, not by a node's own settings, so that all judge alike. */
-#define FULL_SHARE 8u
+constexpr unsigned FULL_SHARE = 8;
 
 /* How many blocks of that size the bundles fill: by number, by bytes, and by what they cost. */
 static uint64_t n_full(const struct payloads *payloads, const struct mempool_size *size)
@@ -143,14 +143,14 @@ static void hurry(struct payloads *payloads, const struct pooled_block *block)
     UNCLEARED struct hash ids[BLOCK_BUNDLES_MAX];
     uint32_t n = mempool_missing(payloads->mempool, &block->id, ids, N_ELEMENTS(ids));
 
-    verify_pool_hurry(payloads->verify_pool, span_of(ids, n * sizeof(*ids)), NULL);
+    verify_pool_hurry(payloads->verify_pool, span_of(ids, n * sizeof(*ids)), nullptr);
 }
 
 void payload_wanted(struct payloads *payloads, const struct hash *id)
 {
     struct pooled_block *block = block_pool_find(payloads->pool, id);
 
-    if (block == NULL)
+    if (block == nullptr)
         return;
     block->is_payload_wanted = true;
     block->wanted_ms = clock_mono_ms();
@@ -339,7 +339,7 @@ void payload_forget(struct payloads *payloads, const struct hash *block)
     struct pooled_block *pooled = block_pool_find(payloads->pool, block);
 
     mempool_unmark(payloads->mempool, block);
-    if (pooled != NULL)
+    if (pooled != nullptr)
         pooled_block_release(pooled);
 }
 
@@ -363,7 +363,7 @@ static bool drop_if_unfit(struct payloads *payloads, const struct hash *id)
 static struct due_block find_due(const struct payloads *payloads)
 {
     /* Asking the replica now would execute the rest of a block in one go. */
-    if (payloads->log->running.views != NULL)
+    if (payloads->log->running.views != nullptr)
         return payloads->driver->pending.due;
 
     const struct authority *authority = replica_authority(payloads->replica);

@@ -25,7 +25,7 @@
 #include "services/consensus/store/block_pool.h"
 #include "services/consensus/payload/gathering.h"
 
-_Static_assert(POOLED_BLOCKS_MAX <= MEMPOOL_BLOCKS_MAX, "the mempool marks every pooled block");
+static_assert(POOLED_BLOCKS_MAX <= MEMPOOL_BLOCKS_MAX, "the mempool marks every pooled block");
 
 /* Config blocks that the core wants judged. It asks again for more. */
 #define CONFIGS_WANTED_MAX 8u

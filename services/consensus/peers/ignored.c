@@ -5,7 +5,7 @@
 #include "common/pure/event/approval.h"
 #include "services/consensus/query/query.h"
 
-#define PATH_BYTES 1100u
+constexpr unsigned PATH_BYTES = 1100;
 #define FILE_BYTES_MAX (4u * KIB)
 
 /* VALIDATOR_NONE: no other validator has this record. */
@@ -80,7 +80,7 @@ enum apm_err query_ignore(struct ignored *ignored, struct query_args *args, stru
 
     if (ignored->driver->phase != NODE_RUNNING || !query_hash(args, "instance", &instance) ||
         place_of(ignored, &instance) == VALIDATOR_NONE) {
-        admin_error_body(ret_body, "no other validator has this safety record", NULL);
+        admin_error_body(ret_body, "no other validator has this safety record", nullptr);
         return APM_ERR_NOT_FOUND;
     }
     take_out(ignored, &instance);

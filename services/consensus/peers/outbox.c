@@ -6,16 +6,16 @@
 #include "common/platform/os/mem.h"
 
 /* How often a full queue of a validator is checked for room. */
-#define ROOM_MS 5u
+constexpr unsigned ROOM_MS = 5;
 
 /* Behind a backlog, a new bundle waits far longer than this for its block. It then leaves with
  * others: a message costs sender and receivers more than the bundles in it. */
-#define PACE_MS 4u
-#define BACKLOG_BUNDLES 128u
+constexpr unsigned PACE_MS = 4;
+constexpr unsigned BACKLOG_BUNDLES = 128;
 #define BACKLOG_BYTES (512u * KIB)
 
 /* What does not fit waits for the next turn, which paces the offers. */
-#define OFFER_BATCH 256u
+constexpr unsigned OFFER_BATCH = 256;
 
 void outbox_start(struct outbox *outbox)
 {
@@ -25,7 +25,7 @@ void outbox_start(struct outbox *outbox)
 void outbox_stop(struct outbox *outbox)
 {
     free(outbox->ids);
-    outbox->ids = NULL;
+    outbox->ids = nullptr;
 }
 
 void outbox_renumber(struct outbox *outbox, const uint32_t was[VALIDATORS_MAX])
@@ -85,7 +85,7 @@ static struct batch gather(struct outbox *outbox, uint64_t peers, uint64_t next)
         const struct body *body = mempool_body(outbox->mempool, id);
         uint64_t lacking =
             peers & ~mempool_holders(outbox->mempool, id) & ~mempool_sent(outbox->mempool, id);
-        if (body == NULL || lacking == 0)
+        if (body == nullptr || lacking == 0)
             continue;
         uint32_t n = batch.message.bundles.n;
         if (n > 0 &&
@@ -180,8 +180,8 @@ void outbox_turn(struct outbox *outbox, uint64_t now_ms)
 
 /* The node that takes a bundle from a client sends it to all at once. It may reach the asker up to
  * this many round trips later than us. */
-#define SPREAD_ROUND_TRIPS 3u
-#define SPREAD_MAX_MS 1000u
+constexpr unsigned SPREAD_ROUND_TRIPS = 3;
+constexpr unsigned SPREAD_MAX_MS = 1000;
 
 struct answer {
     uint32_t to;

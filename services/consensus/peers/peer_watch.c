@@ -58,9 +58,9 @@ bool peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct an
 }
 
 /* What comes at once may have waited in two connections of one machine. */
-#define BACK_APART_MS 500u
-#define BACK_PERIOD_MS 10000u
-#define BACK_MAX 6u
+constexpr unsigned BACK_APART_MS = 500;
+constexpr unsigned BACK_PERIOD_MS = 10000;
+constexpr unsigned BACK_MAX = 6;
 
 void peer_watch_probe(struct peer_watch *watch, uint32_t peer, uint64_t number, uint64_t now_ms)
 {

@@ -22,7 +22,7 @@ void peers_stop(struct peers *peers)
     bus_destroy(&peers->bus);
     port_watch_destroy(&peers->ports);
     free(peers->frame);
-    peers->frame = NULL;
+    peers->frame = nullptr;
 }
 
 void peers_reach(struct peers *peers, const struct bus_peer *list, uint32_t n)

@@ -49,8 +49,8 @@ struct peers {
 
 /* ---- connections ---- */
 
-WARN_UNUSED enum apm_err peers_start(struct peers *peers, const struct bus_config *config,
-                                     struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err peers_start(struct peers *peers, const struct bus_config *config,
+                                       struct error_detail *ret_detail);
 /* All zero is fine too. */
 void peers_stop(struct peers *peers);
 /* From now on the bus connects to these. */

@@ -7,9 +7,9 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/governance/rules.h"
 
-#define PROBE_PERIOD_MS 2000u
+constexpr unsigned PROBE_PERIOD_MS = 2000;
 /* Answers beyond those that the protocol needs, so that everybody can measure everybody. */
-#define ANSWER_PERIOD_MS 2000u
+constexpr unsigned ANSWER_PERIOD_MS = 2000;
 
 static uint64_t period_ms(const struct peers *peers)
 {

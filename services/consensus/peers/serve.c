@@ -9,9 +9,9 @@
 #include "common/pure/governance/rules.h"
 
 /* Reads of the store on one validator's behalf at a time. */
-#define SERVING_MAX 2u
+constexpr unsigned SERVING_MAX = 2;
 /* A node is idle when no bundle waits and nothing was committed for this long. */
-#define IDLE_MS 1000u
+constexpr unsigned IDLE_MS = 1000;
 
 /* Only as fast as the peer takes the answers: while its queue is full, nothing is read for it. */
 static bool may_serve(const struct server *server, uint32_t to)
@@ -129,11 +129,10 @@ static void send_row(void *context, const struct store_committed *row)
     (void)bus_send(one->server->peers->bus, one->to, row->block.proposal);
 }
 
-static void send_done(void *context, enum apm_err err)
+static void send_done(void *context, enum apm_err)
 {
     struct one_block *one = context;
 
-    (void)err;
     end_read(one->server, one->to);
     free(one);
 }
@@ -143,8 +142,8 @@ void serve_block(struct server *server, uint32_t to, const struct hash *id)
     if (!serve_budget_allows_block(&server->peers->served, to, clock_mono_ms()))
         return;
     const struct pooled_block *block = block_pool_find(server->pool, id);
-    struct span proposal = block != NULL ? span_of(block->proposal, block->proposal_size)
-                                         : store_new_proposal(server->store, id);
+    struct span proposal = block != nullptr ? span_of(block->proposal, block->proposal_size)
+                                            : store_new_proposal(server->store, id);
 
     if (proposal.size > 0) {
         serve_charge(server, to, (struct serve_cost){.n_blocks = 1, .bytes = proposal.size});

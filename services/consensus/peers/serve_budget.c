@@ -2,7 +2,7 @@
 
 #include "common/pure/base/bucket.h"
 
-#define SECOND_US UINT64_C(1000000)
+constexpr uint64_t SECOND_US = 1000000;
 
 bool serve_budget_allows_range(const struct serve_budget *budget, uint32_t peer, uint64_t now_ms)
 {

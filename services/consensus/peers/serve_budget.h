@@ -9,7 +9,6 @@
 #ifndef APM2_SERVE_BUDGET_H
 #define APM2_SERVE_BUDGET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/pure/base/limits.h"

@@ -11,12 +11,12 @@
 #include "common/pure/base/must.h"
 #include "common/pure/fetch/history.h"
 
-#define LOOK_MS 200
+constexpr int LOOK_MS = 200;
 /* For an anchor or stamps. */
-#define SHORT_PATIENCE_MS 8000u
+constexpr unsigned SHORT_PATIENCE_MS = 8000;
 /* For all blocks of a source together. Each byte earns a little of it back. */
-#define PATIENCE_MS 30000u
-#define SLOWEST_BYTES_PER_MS 16u
+constexpr unsigned PATIENCE_MS = 30000;
+constexpr unsigned SLOWEST_BYTES_PER_MS = 16;
 
 struct history_answer {
     uint64_t first, size;
@@ -49,7 +49,7 @@ struct history_fetch *history_fetch_new(const struct prune_progress *progress, u
     fetch->request.request = clock_mono_us(); /* above those of earlier jobs */
     fetch->loop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     fetch->thread_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    MUST(pthread_mutex_init(&fetch->lock, NULL) == 0);
+    MUST(pthread_mutex_init(&fetch->lock, nullptr) == 0);
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         buf_init(&fetch->answers[i].bytes, FRAME_BYTES_MAX);
     if (fetch->loop_fd < 0 || fetch->thread_fd < 0)
@@ -59,7 +59,7 @@ struct history_fetch *history_fetch_new(const struct prune_progress *progress, u
 
 void history_fetch_destroy(struct history_fetch **fetch)
 {
-    if (*fetch == NULL)
+    if (*fetch == nullptr)
         return;
     if ((*fetch)->loop_fd >= 0)
         close((*fetch)->loop_fd);
@@ -69,7 +69,7 @@ void history_fetch_destroy(struct history_fetch **fetch)
         buf_release(&(*fetch)->answers[i].bytes);
     (void)pthread_mutex_destroy(&(*fetch)->lock);
     free(*fetch);
-    *fetch = NULL;
+    *fetch = nullptr;
 }
 
 /* ---- the loop ---- */
@@ -127,7 +127,7 @@ static void ask(struct history_fetch *fetch, uint64_t to, struct wire_history_re
     (void)eventfd_write(fetch->loop_fd, 1);
 }
 
-/* NULL: no further one comes in time. */
+/* nullptr: no further one comes in time. */
 static const struct history_answer *next_answer(struct history_fetch *fetch, uint64_t until_ms)
 {
     for (;;) {
@@ -139,13 +139,13 @@ static const struct history_answer *next_answer(struct history_fetch *fetch, uin
             return &fetch->answers[__builtin_ctzll(unread)];
         if ((awaited & fetch->peers) == 0 || fetch->progress->is_cancelled ||
             clock_mono_ms() >= until_ms)
-            return NULL;
+            return nullptr;
         (void)poll(&(struct pollfd){.fd = fetch->thread_fd, .events = POLLIN}, 1, LOOK_MS);
         (void)eventfd_read(fetch->thread_fd, &(eventfd_t){0});
     }
 }
 
-/* NULL after a failure. */
+/* nullptr after a failure. */
 static const struct history_answer *ask_source(struct history_fetch *fetch,
                                                struct wire_history_request request,
                                                struct ledger_error *error)
@@ -156,13 +156,13 @@ static const struct history_answer *ask_source(struct history_fetch *fetch,
     const struct history_answer *answer =
         next_answer(fetch, began_ms + (request.kind == HISTORY_BLOCKS ? fetch->patience_ms
                                                                       : SHORT_PATIENCE_MS));
-    if (answer == NULL) {
+    if (answer == nullptr) {
         (void)ledger_fail(error, APM_ERR_TIMED_OUT, "it does not answer in time");
-        return NULL;
+        return nullptr;
     }
     if (answer->first == 0) {
         (void)ledger_fail(error, APM_ERR_NOT_FOUND, "it lacks these blocks");
-        return NULL;
+        return nullptr;
     }
     const uint64_t took_ms = clock_mono_ms() - began_ms;
     const uint64_t left_ms = (fetch->patience_ms > took_ms ? fetch->patience_ms - took_ms : 0) +
@@ -181,7 +181,7 @@ static enum apm_err confirm_stamps(struct history_fetch *fetch, struct ledger_er
                                       0});
     while (!stamp_tally_is_confirmed(tally, fetch->n_faulty)) {
         const struct history_answer *answer = next_answer(fetch, until_ms);
-        if (answer == NULL)
+        if (answer == nullptr)
             break;
         stamp_tally_hear(tally, answer->first, buf_span(&answer->bytes));
     }
@@ -206,7 +206,7 @@ static enum apm_err begin(void *context, uint64_t last, struct anchor *ret_from,
     const struct history_answer *answer =
         ask_source(fetch, (struct wire_history_request){0, HISTORY_ANCHOR, last, last, 0}, error);
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return error->err;
     ret_from->height = 0;
     if (answer->bytes.size == 0)
@@ -230,7 +230,7 @@ static enum apm_err read_page(void *context, uint64_t first, uint64_t last, stru
         answer = ask_source(
             fetch, (struct wire_history_request){0, HISTORY_BLOCKS, first, last, ret_page->size},
             error);
-        if (answer == NULL)
+        if (answer == nullptr)
             return error->err;
         if (answer->bytes.size == 0 || !buf_append_span(ret_page, buf_span(&answer->bytes)))
             return is_malformed(error);

@@ -14,9 +14,9 @@
 
 struct history_fetch;
 
-/* Borrows the progress, to notice a cancellation. NULL: no descriptor is to be had. */
+/* Borrows the progress, to notice a cancellation. nullptr: no descriptor is to be had. */
 struct history_fetch *history_fetch_new(const struct prune_progress *progress, uint32_t n_faulty);
-/* NULL is fine. */
+/* nullptr is fine. */
 void history_fetch_destroy(struct history_fetch **fetch);
 
 /* ---- for the thread ---- */

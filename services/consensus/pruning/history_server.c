@@ -8,7 +8,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/fetch/history.h"
 
-#define RETRY_MS 10u
+constexpr unsigned RETRY_MS = 10;
 #define ANSWER_BYTES_MAX (1u * MIB)
 
 static void answer(void *context, enum apm_err err)

@@ -4,9 +4,9 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/governance/rules.h"
 
-#define TELL_MS 2000u
+constexpr unsigned TELL_MS = 2000;
 /* A validator that is heard, and has not spoken of a floor for so long, has none any more. */
-#define FORGET_MS 30000u
+constexpr unsigned FORGET_MS = 30000;
 
 uint64_t keepers_deadline(const struct pruner *pruner)
 {

@@ -9,7 +9,7 @@
 #include "common/platform/os/mem.h"
 
 /* Below the votes, but not so low that a busy node never gets to prune. */
-#define NICENESS 5
+constexpr int NICENESS = 5;
 
 struct prune_job *prune_job_new(const struct genesis *genesis, const char *conninfo,
                                 const char *archive)
@@ -118,10 +118,10 @@ static void run(void *work)
 
 struct blocking_call *prune_job_start(struct prune_job *job)
 {
-    const bool is_ready = job->kind != JOB_REFILL || job->fetch != NULL;
-    struct blocking_call *call = is_ready ? blocking_call_start(run, release, job) : NULL;
+    const bool is_ready = job->kind != JOB_REFILL || job->fetch != nullptr;
+    struct blocking_call *call = is_ready ? blocking_call_start(run, release, job) : nullptr;
 
-    if (call == NULL)
+    if (call == nullptr)
         release(job);
     return call;
 }

@@ -24,7 +24,7 @@ struct prune_job {
     struct history_fetch *fetch;      /* of a refill; owned */
     uint64_t peers;                   /* that it tries, a bit each */
     uint32_t peer;              /* it begins after this one, and leaves here the one that served */
-    struct db_console *console; /* owned: the last job's session or NULL, and then its own */
+    struct db_console *console; /* owned: the last job's session or nullptr, and then its own */
 
     /* The caller reads `progress` at any time, and the rest once the call is done. */
     struct prune_progress progress;
@@ -42,7 +42,7 @@ struct prune_job {
 
 struct prune_job *prune_job_new(const struct genesis *genesis, const char *conninfo,
                                 const char *archive);
-/* The call owns the job. NULL: no thread is to be had, and the job is freed. */
+/* The call owns the job. nullptr: no thread is to be had, and the job is freed. */
 struct blocking_call *prune_job_start(struct prune_job *job);
 
 #endif

@@ -10,8 +10,8 @@
 #include "services/consensus/query/query.h"
 
 /* Without progress for so long, pruning counts as stopped. A vacuum reports none. */
-#define STILL_MS 30000u
-#define VACUUM_STILL_MS 3600000u
+constexpr unsigned STILL_MS = 30000;
+constexpr unsigned VACUUM_STILL_MS = 3600000;
 
 #define RULES_TEXT "pruning needs version 3 of the rules, and this cluster follows an older one"
 #define ROOM_COMMAND "make room on that disk (df -h), then: apm2 ledger prune"
@@ -46,7 +46,7 @@ static const char *step_of(const struct pruner *pruner)
 #undef STEP_TEXT
 
     /* gcc 12 reads an atomic subscript with a plain load unless it is told otherwise. */
-    if (pruner->job != NULL)
+    if (pruner->job != nullptr)
         return steps[atomic_load(&pruner->job->progress.step)];
     return pruner->stage == PASS_COPYING ? "copying the state" : "waiting";
 }
@@ -54,7 +54,7 @@ static const char *step_of(const struct pruner *pruner)
 struct ledger_error pruner_stoppage(const struct pruner *pruner)
 {
     const uint64_t now_ms = clock_mono_ms(), still_ms = now_ms - pruner->moved_ms;
-    const bool is_vacuum = pruner->job != NULL && pruner->job->progress.step >= PRUNE_VACUUMING;
+    const bool is_vacuum = pruner->job != nullptr && pruner->job->progress.step >= PRUNE_VACUUMING;
     struct ledger_error why = pruner->trouble;
 
     if (why.err != APM_OK || pruner->keeps_all)
@@ -91,7 +91,7 @@ json_t *pruner_json(const struct pruner *pruner)
                   "archive", conf_str(conf, SETTING_ledger_archive), "is_archived",
                   pruner->is_archived, "is_pruning_stopped", pruner_stoppage(pruner).err != APM_OK);
 
-    if (json == NULL) /* the path is no UTF-8 */
+    if (json == nullptr) /* the path is no UTF-8 */
         json = json_object();
     json_set_u64(json, "floor", store_floor(pruner->store)->height);
     json_set_u64(json, "floor_time_ms", store_floor(pruner->store)->time_ms);
@@ -216,7 +216,7 @@ static json_t *progress_json(const struct pruner *pruner)
 {
     json_t *json = json_pack("{s:s}", "step", step_of(pruner));
 
-    if (pruner->job != NULL) {
+    if (pruner->job != nullptr) {
         json_set_u64(json, "height", pruner->job->progress.height);
         json_set_u64(json, "goal", pruner->job->progress.goal);
     }
@@ -302,7 +302,7 @@ enum apm_err query_rebase(struct pruner *pruner, struct query_args *args, struct
         if (certified == 0 || certified < states->book.base_height ||
             certified < store_floor(pruner->store)->height)
             return admin_refuse(ret_body, APM_ERR_NOT_FOUND,
-                                "this node has no file of a certified state", NULL);
+                                "this node has no file of a certified state", nullptr);
         states->book.base_height = 0; /* the stored one may be damaged, even at the same height */
         enum apm_err err = base_copy_begin(states, certified);
         if (err != APM_OK)

@@ -11,13 +11,13 @@
 #include "common/pure/governance/rules.h"
 
 /* Between two automatic passes. */
-#define REST_MIN_MS 1000u
-#define REST_MAX_MS 60000u
-#define RETRY_MAX_MS 300000u
-#define RECONNECT_MS 10000u
-#define COPY_PATIENCE_MS 600000u
+constexpr unsigned REST_MIN_MS = 1000;
+constexpr unsigned REST_MAX_MS = 60000;
+constexpr unsigned RETRY_MAX_MS = 300000;
+constexpr unsigned RECONNECT_MS = 10000;
+constexpr unsigned COPY_PATIENCE_MS = 600000;
 /* A full disk may keep the new base from being written. Deleting rows is what helps then. */
-#define COPY_BEFORE_SWEEP_MS 60000u
+constexpr unsigned COPY_BEFORE_SWEEP_MS = 60000;
 
 bool pruner_has_rules(const struct pruner *pruner)
 {
@@ -28,7 +28,7 @@ uint64_t pruner_certified_height(const struct pruner *pruner)
 {
     const struct saved_state *state = state_book_certified(&pruner->states->book, 0);
 
-    return state != NULL ? state->manifest.height : 0;
+    return state != nullptr ? state->manifest.height : 0;
 }
 
 uint64_t pruner_free_bytes(const struct pruner *pruner)
@@ -166,9 +166,9 @@ struct prune_job *pruner_new_job(const struct pruner *pruner, enum prune_job_kin
 bool pruner_start_job(struct pruner *pruner, struct prune_job *job, enum pass_stage stage)
 {
     job->console = pruner->console;
-    pruner->console = NULL;
+    pruner->console = nullptr;
     pruner->call = prune_job_start(job);
-    if (pruner->call == NULL)
+    if (pruner->call == nullptr)
         return false;
     pruner->stage = stage;
     pruner->job = job;
@@ -208,14 +208,14 @@ void pruner_end_job(struct pruner *pruner)
 {
     if (blocking_call_is_done(pruner->call)) {
         pruner->console = pruner->job->console;
-        pruner->job->console = NULL;
+        pruner->job->console = nullptr;
     }
     pruner->job->progress.is_cancelled = true;
-    if (pruner->job->fetch != NULL)
+    if (pruner->job->fetch != nullptr)
         loop_remove_fd(pruner->env->loop, history_fetch_fd(pruner->job->fetch));
     loop_remove_fd(pruner->env->loop, blocking_call_fd(pruner->call));
     blocking_call_end(&pruner->call);
-    pruner->job = NULL;
+    pruner->job = nullptr;
 }
 
 /* Also after a start, because the process before may have been killed while it deleted. */
@@ -336,8 +336,8 @@ static bool needs_all_room(const struct pruner *pruner)
 static void watch_progress(struct pruner *pruner, uint64_t now_ms)
 {
     const struct prune_job *job = pruner->job;
-    const uint64_t position =
-        job != NULL ? job->progress.height + job->progress.step : pruner->states->copy.next_piece;
+    const uint64_t position = job != nullptr ? job->progress.height + job->progress.step
+                                             : pruner->states->copy.next_piece;
 
     if (pruner->stage == PASS_NONE || position != pruner->position)
         pruner->moved_ms = now_ms;
@@ -346,7 +346,7 @@ static void watch_progress(struct pruner *pruner, uint64_t now_ms)
 
 void pruner_turn(struct pruner *pruner, uint64_t now_ms)
 {
-    const bool is_done = pruner->call != NULL && blocking_call_is_done(pruner->call);
+    const bool is_done = pruner->call != nullptr && blocking_call_is_done(pruner->call);
 
     if (is_done && pruner->stage <= PASS_SWEEPING && pruner->job->err != APM_OK)
         note_error(pruner, &pruner->job->error);
@@ -412,7 +412,7 @@ void pruner_reload(struct pruner *pruner)
 
 void pruner_stop(struct pruner *pruner)
 {
-    if (pruner->call != NULL)
+    if (pruner->call != nullptr)
         pruner_end_job(pruner);
     db_console_close(&pruner->console);
 }

@@ -164,7 +164,7 @@ json_t *pruner_json(const struct pruner *pruner);
 
 #define PRUNE_NOTICES_MAX 6u
 struct prune_notice {
-    char text[sizeof(((struct ledger_error *)NULL)->message) + 256];
+    char text[sizeof(((struct ledger_error *)nullptr)->message) + 256];
     const char *command;
 };
 

@@ -8,10 +8,10 @@
 #include "common/platform/service/retention_rule.h"
 #include "common/pure/governance/rules.h"
 
-#define BEHIND_MS 200u
-#define REST_MAX_MS 2000u
-#define RETRY_MIN_MS 500u
-#define RETRY_MAX_MS 60000u
+constexpr unsigned BEHIND_MS = 200;
+constexpr unsigned REST_MAX_MS = 2000;
+constexpr unsigned RETRY_MIN_MS = 500;
+constexpr unsigned RETRY_MAX_MS = 60000;
 /* Old blocks must not take the room that new ones need. */
 #define FREE_BYTES_LEAST (256u * MIB)
 
@@ -136,12 +136,11 @@ static void end_attempt(struct pruner *pruner, uint64_t now_ms)
 
 /* ---- an attempt ---- */
 
-static bool send_request(void *arg, short revents)
+static bool send_request(void *arg, short)
 {
     struct pruner *pruner = arg;
     struct wire_history_request request;
 
-    (void)revents;
     for (uint64_t to = history_fetch_take(pruner->job->fetch, &request); to != 0; to &= to - 1)
         peers_send(pruner->peers, (uint32_t)__builtin_ctzll(to), WIRE_history_request, &request);
     return false;
@@ -165,7 +164,7 @@ static enum apm_err begin_attempt(struct pruner *pruner, struct ledger_error *er
     job->peers = pruner->refill.peers;
     job->peer = pruner->refill.peer;
     job->fetch = history_fetch_new(&job->progress, faulty_max(pruner->roster->members->n));
-    if (job->fetch != NULL)
+    if (job->fetch != nullptr)
         history_fetch_set_peers(job->fetch, job->peers);
     if (!pruner_start_job(pruner, job, PASS_REFILLING))
         return ledger_fail(error, APM_ERR_NO_DESCRIPTORS, "%s",

@@ -4,11 +4,11 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 
-#define REST_MS 10000u
-#define AFTER_FAILURE_MS 60000u
+constexpr unsigned REST_MS = 10000;
+constexpr unsigned AFTER_FAILURE_MS = 60000;
 /* The room that pruning has freed lies inside the tables, so a disk that cannot be seen may still
  * be full. */
-#define PAUSE_MS 3600000u
+constexpr unsigned PAUSE_MS = 3600000;
 
 void reserve_pause(struct pruner *pruner, uint64_t now_ms)
 {

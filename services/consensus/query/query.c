@@ -40,7 +40,7 @@ bool query_flag(struct query_args *args, const char *name)
 
 bool query_has(struct query_args *args, const char *name)
 {
-    return json_object_get(query_json(args), name) != NULL;
+    return json_object_get(query_json(args), name) != nullptr;
 }
 
 uint64_t query_u64(struct query_args *args, const char *name, uint64_t fallback)
@@ -90,13 +90,13 @@ static bool is_missing_or_fits(const json_t *args, const char *name, size_t byte
 {
     const json_t *value = json_object_get(args, name);
 
-    return value == NULL || (json_is_string(value) && json_string_length(value) <= bytes_max);
+    return value == nullptr || (json_is_string(value) && json_string_length(value) <= bytes_max);
 }
 
 const char *query_filter_flaw(struct query_args *args)
 {
     const json_t *json = query_json(args);
-    const char *flaw = NULL;
+    const char *flaw = nullptr;
     struct key key;
 
     if (args->text.size > 0 && !json_is_object(json))
@@ -106,7 +106,7 @@ const char *query_filter_flaw(struct query_args *args)
     else if (!is_missing_or_fits(json, "namespace", ID_BYTES_MAX) ||
              !is_missing_or_fits(json, "id", ID_BYTES_MAX))
         flaw = "namespace and id: must be texts of at most 64 bytes";
-    else if (json_object_get(json, "key") != NULL && !query_key(args, "key", &key))
+    else if (json_object_get(json, "key") != nullptr && !query_key(args, "key", &key))
         flaw = "key: must be 64 hex digits of an ed25519 key";
     return flaw;
 }

@@ -20,7 +20,7 @@ struct query_args {
     json_t *json;
 };
 
-/* Borrows from the arguments. NULL: there are none, or they are not JSON. */
+/* Borrows from the arguments. nullptr: there are none, or they are not JSON. */
 const json_t *query_json(struct query_args *args);
 /* For a query that waits. The text is copied to `room`. Release both the original and the copy. */
 struct query_args query_args_copy(const struct query_args *args, uint8_t *room);
@@ -35,8 +35,8 @@ bool query_resource(struct query_args *args, char ret_resource[EVENT_RESOURCE_MA
 bool query_key(struct query_args *args, const char *name, struct key *ret_key);
 bool query_hash(struct query_args *args, const char *name, struct hash *ret_hash);
 
-/* Says what is wrong with the arguments that select objects; NULL: nothing. If the node ignored a
- * bad one, it would list all leases when it was asked for one. */
+/* Says what is wrong with the arguments that select objects; nullptr: nothing. If the node ignored
+ * a bad one, it would list all leases when it was asked for one. */
 const char *query_filter_flaw(struct query_args *args);
 
 /* While the node still executes its blocks, it knows an old state. True: the body says so, and

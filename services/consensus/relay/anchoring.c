@@ -10,7 +10,7 @@
 #include "services/consensus/authority/governance/observations.h"
 #include "services/consensus/relay/relay.h"
 
-#define EXPIRY_HEIGHTS 1000u
+constexpr unsigned EXPIRY_HEIGHTS = 1000;
 
 struct anchor_bundle {
     uint8_t event[EVENT_BYTES_MAX];
@@ -93,7 +93,7 @@ static void sign(struct relay *relay, const struct client_ref *client, struct sp
     relay->signing[relay->n_signed++ % STATEMENTS_MAX] = content;
 }
 
-/* Returns why the other validators would refuse the bundle, or NULL. */
+/* Returns why the other validators would refuse the bundle, or nullptr. */
 static const char *judge(const struct clients *clients, struct span bytes,
                          struct bundle_view *ret_bundle)
 {
@@ -108,10 +108,10 @@ static const char *judge(const struct clients *clients, struct span bytes,
     if (verdict != BUNDLE_OK)
         return bundle_verdict_text(verdict);
     const enum outcome code = clients_admit(clients, ret_bundle).code;
-    return code == OUTCOME_APPLIED ? NULL : outcome_name((uint8_t)code);
+    return code == OUTCOME_APPLIED ? nullptr : outcome_name((uint8_t)code);
 }
 
-static void on_bundle_signed(void *context, uint64_t ticket, const struct sig *signature)
+static void on_bundle_signed(void *context, uint64_t, const struct sig *signature)
 {
     struct relay *relay = context;
     struct clients *clients = relay->reads->clients;
@@ -120,8 +120,7 @@ static void on_bundle_signed(void *context, uint64_t ticket, const struct sig *s
     size_t size = bundle_assemble(&made->draft, signature, made->bytes, sizeof(made->bytes));
     const char *refusal = judge(clients, span_of(made->bytes, size), &job.bundle);
 
-    (void)ticket;
-    if (refusal == NULL) {
+    if (refusal == nullptr) {
         job.id = job.bundle.id;
         job.body = body_new(job.bundle.bytes);
         if (clients_add(clients, &job) == MEMPOOL_ADDED)
@@ -131,7 +130,7 @@ static void on_bundle_signed(void *context, uint64_t ticket, const struct sig *s
         LOG_WARN("anchor_refused", F_STR("reason", refusal));
     }
     free(made);
-    relay->submitted = NULL;
+    relay->submitted = nullptr;
 }
 
 /* Anti-entropy tries again if its anchor does not appear in the ledger. */
@@ -151,7 +150,7 @@ static void submit(struct relay *relay, struct span anchor)
         .payload = anchor,
     };
 
-    if (relay->submitted != NULL)
+    if (relay->submitted != nullptr)
         return;
     struct anchor_bundle *made = mem_new(1, sizeof(*made));
     made->events[0] =

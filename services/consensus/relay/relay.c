@@ -12,10 +12,10 @@
 #include "services/consensus/query/query.h"
 
 /* Bounds the memory for reports of the largest size while anti-entropy does not read. */
-#define QUEUE_MAX 128u
+constexpr unsigned QUEUE_MAX = 128;
 
 /* The limit of `route` in observe_relay. */
-#define ROUTE_SIZE_MAX 512u
+constexpr unsigned ROUTE_SIZE_MAX = 512;
 
 /* What travels with a request and comes back with its answer. Only this node's consensus reads it,
  * so it is sent as it lies in memory, with the bytes of the client's route behind it. */
@@ -29,7 +29,7 @@ struct return_head {
 };
 
 #define CLIENT_ROUTE_SIZE_MAX (ROUTE_SIZE_MAX - sizeof(struct return_head))
-_Static_assert(CLIENT_ROUTE_SIZE_MAX <= CLIENT_LISTENER_ROUTE_BYTES_MAX, "on_answer copies it");
+static_assert(CLIENT_ROUTE_SIZE_MAX <= CLIENT_LISTENER_ROUTE_BYTES_MAX, "on_answer copies it");
 
 /* A watch or a proof waits for seconds, and the right to read may end meanwhile. */
 static bool may_still_read(struct reads *reads, const struct asker *asker,
@@ -86,7 +86,7 @@ void relay_stop(struct relay *relay)
 {
     sibling_close(&relay->anti_entropy);
     free(relay->submitted);
-    relay->submitted = NULL;
+    relay->submitted = nullptr;
 }
 
 /* What a query reads. */
@@ -105,7 +105,7 @@ static struct span write_route(const struct asker *asker, const struct relayed_r
     head.connection = client->route.connection;
     head.actor = asker->actor;
     head.is_at_door = client->kind == CLIENT_DOOR;
-    if (read != NULL) {
+    if (read != nullptr) {
         head.subject = (uint8_t)read->item.subject;
         (void)snprintf(head.space, sizeof(head.space), "%s", read->space);
         if (read->item.name.size > 0)
@@ -117,7 +117,7 @@ static struct span write_route(const struct asker *asker, const struct relayed_r
     return span_of(out, sizeof(head) + client->route.size);
 }
 
-/* `read` is NULL for a report. */
+/* `read` is nullptr for a report. */
 static void pass_on(struct relay *relay, const struct asker *asker, const struct relayed_read *read,
                     struct wire_observe_relay message, struct blobs payers)
 {
@@ -145,7 +145,7 @@ static void pass_on(struct relay *relay, const struct asker *asker, const struct
     }
     if (!sibling_send(relay->anti_entropy, span_of(frame, size)))
         reads_refuse(relay->reads, asker, APM_ERR_UNREACHABLE,
-                     "apm2-anti-entropy is not running there, or is overloaded", NULL);
+                     "apm2-anti-entropy is not running there, or is overloaded", nullptr);
 }
 
 /* A node that is loading may not have replayed a revocation yet. One that is not a validator
@@ -155,12 +155,12 @@ static bool admit(struct reads *reads, const struct asker *asker, const struct k
 {
     if (reads->driver->phase == NODE_LOADING)
         reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is still loading its blocks",
-                     NULL);
+                     nullptr);
     else if (reads->roster->self >= reads->roster->members->n)
         reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is not a validator now",
                      "ask another node");
     else if (!reads_admit_connection(reads, &asker->client, connection, request))
-        reads_refuse(reads, asker, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT, NULL);
+        reads_refuse(reads, asker, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT, nullptr);
     else
         return reads_admit_actor(reads, asker, connection, &request->proof);
     return false;
@@ -194,13 +194,13 @@ void relay_query(struct relay *relay, const struct client_ref *client, const str
         reads_refuse_scope(reads, &asker, &scope);
     else if (!authority_has_space(replica_authority_now(reads->replica), log_text(space)))
         reads_refuse(reads, &asker, APM_ERR_NOT_FOUND,
-                     "there is no such namespace: see apm2 namespace list", NULL);
+                     "there is no such namespace: see apm2 namespace list", nullptr);
     else
         pass_on(relay, &asker, &(struct relayed_read){space, item},
                 (struct wire_observe_relay){.args = request->args.text}, (struct blobs){.n = 0});
 }
 
-_Static_assert(FRAME_BYTES_MAX > 3 * CHUNK_ROOM_BYTES, "pass_on encodes a report twice");
+static_assert(FRAME_BYTES_MAX > 3 * CHUNK_ROOM_BYTES, "pass_on encodes a report twice");
 
 /* The asker has the capabilities, and is the signer or its successor. */
 static void pass_report_on(struct relay *relay, const struct asker *asker,
@@ -221,9 +221,10 @@ static void pass_report_on(struct relay *relay, const struct asker *asker,
         records[i] = observations_payer_encode(authority, &report->actor, &payers[i], bytes[i]);
     if (has_claims && n == 0)
         reads_refuse(relay->reads, asker, APM_ERR_TOO_LARGE,
-                     "the report counts against more than 32 quotas: split it by capability", NULL);
+                     "the report counts against more than 32 quotas: split it by capability",
+                     nullptr);
     else
-        pass_on(relay, asker, NULL, message, (struct blobs){.n = n, .items = records});
+        pass_on(relay, asker, nullptr, message, (struct blobs){.n = n, .items = records});
 }
 
 void relay_report(struct relay *relay, const struct client_ref *client,
@@ -240,12 +241,12 @@ void relay_report(struct relay *relay, const struct client_ref *client,
                    .id = QUERY_observations, .actor = message->actor, .proof = message->proof}))
         return;
     const char *flaw = report_decode(message->report, &report);
-    if (flaw != NULL) {
-        reads_refuse(reads, &asker, APM_ERR_BAD_INPUT, flaw, NULL);
+    if (flaw != nullptr) {
+        reads_refuse(reads, &asker, APM_ERR_BAD_INPUT, flaw, nullptr);
         return;
     }
     if (!key_eq(&report.actor, &message->actor)) {
-        reads_deny(reads, &asker, true, "only its author may hand in a report", NULL);
+        reads_deny(reads, &asker, true, "only its author may hand in a report", nullptr);
         return;
     }
     const uint64_t time_ms = reads_now_ms(reads);
@@ -261,7 +262,7 @@ void relay_report(struct relay *relay, const struct client_ref *client,
                    (int)report.space.size, (const char *)report.space.data,
                    report_right(permit.denied.op), (int)permit.denied.id.size,
                    (const char *)permit.denied.id.data);
-    reads_deny(reads, &asker, true, text, NULL);
+    reads_deny(reads, &asker, true, text, nullptr);
 }
 
 /* A node that is behind or cut off cannot tell a forgotten key from one that it has not seen yet.
@@ -309,7 +310,7 @@ void relay_check_reports(struct relay *relay, const struct client_ref *client,
     const struct authority *authority = replica_authority(reads->replica);
     const uint64_t time_ms = reads_now_ms(reads);
     for (size_t cursor = 0; blobs_next(&query->reports, &cursor, &bytes);) {
-        if (report_decode(bytes, &report) != NULL)
+        if (report_decode(bytes, &report) != nullptr)
             continue;
         struct wire_signed_report entitled = report;
         entitled.actor = observations_entitled_key(authority, &report, time_ms);

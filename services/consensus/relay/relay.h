@@ -22,7 +22,7 @@ struct relay {
     uint64_t n_signed;
     struct client_ref follower;      /* that last asked for the newest anchor */
     uint64_t told_epoch;             /* in which it last heard of the joint namespaces */
-    struct anchor_bundle *submitted; /* waits for the signer; NULL: none does */
+    struct anchor_bundle *submitted; /* waits for the signer; nullptr: none does */
 };
 
 void relay_start(struct relay *relay);

@@ -7,11 +7,11 @@
 #include "common/pure/event/outcome.h"
 #include "services/consensus/replica/charged.h"
 
-#define HOUR_US (3600 * INT64_C(1000000))
+constexpr int64_t HOUR_US = 3600 * INT64_C(1000000);
 /* Times may lie before 0, and the heap's may not. */
-#define TIME_BIAS_US (INT64_C(1) << 62)
+constexpr int64_t TIME_BIAS_US = INT64_C(1) << 62;
 /* More than anybody can come to owe: a bound for what other nodes tell. */
-#define OWED_MAX_US (24 * 365 * HOUR_US)
+constexpr int64_t OWED_MAX_US = 24 * 365 * HOUR_US;
 
 struct debts {
     uint64_t bytes_per_hour;
@@ -102,13 +102,13 @@ bool debts_exceed(const struct debts *debts, const struct key *signer, enum debt
     return owed_us(debts, place_of(debts, signer, now_us), now_us) > limit * HOUR_US;
 }
 
-/* NULL: nobody's. No other slot has the key. */
+/* nullptr: nobody's. No other slot has the key. */
 static void name_slot(struct debts *debts, uint32_t slot, const struct key *key)
 {
     if (!hash_is_zero(&debts->keys[slot]))
         slot_index_remove(&debts->index, slot);
     debts->keys[slot] = (struct hash){{0}};
-    if (key == NULL || key_is_zero(key))
+    if (key == nullptr || key_is_zero(key))
         return;
     memcpy(debts->keys[slot].b, key->b, sizeof(key->b));
     slot_index_insert(&debts->index, slot);
@@ -124,7 +124,7 @@ static uint32_t add_debt(struct debts *debts, const struct key *signer, int64_t 
     debts->n += place == debts->n;
     if (find(debts, signer) == SLOT_NONE) {
         name_slot(debts, place, signer);
-        name_slot(debts, DEBTORS_MAX + place, NULL);
+        name_slot(debts, DEBTORS_MAX + place, nullptr);
     }
     expiry_set(&debts->paid, place, (uint64_t)(until_us + TIME_BIAS_US));
     return place;
@@ -143,7 +143,7 @@ static void charge(struct debts *debts, const struct bundle_view *bundle, int64_
 static bool find_next_key(const struct bundle_view *bundle, const uint8_t *codes,
                           struct key *ret_key)
 {
-    struct span bytes, last = {NULL, 0};
+    struct span bytes, last = {nullptr, 0};
     struct wire_event event;
     UNCLEARED union event_payload payload;
     size_t cursor = 0;
@@ -170,8 +170,8 @@ static int64_t take_debt(struct debts *debts, const struct key *key, int64_t now
         return 0;
 
     int64_t taken_us = owed_us(debts, place, now_us);
-    name_slot(debts, place, NULL);
-    name_slot(debts, DEBTORS_MAX + place, NULL);
+    name_slot(debts, place, nullptr);
+    name_slot(debts, DEBTORS_MAX + place, nullptr);
     expiry_set(&debts->paid, place, 0);
     return taken_us;
 }

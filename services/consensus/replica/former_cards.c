@@ -39,5 +39,5 @@ const struct card *former_cards_find(const struct former_cards *former, const st
     for (uint32_t i = 0; i < N_ELEMENTS(former->list); i++)
         if (strcmp(former->list[i].now.id, card->id) == 0 && former->list[i].before.id[0] != 0)
             return &former->list[i].before;
-    return NULL;
+    return nullptr;
 }

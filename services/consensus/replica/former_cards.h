@@ -24,7 +24,7 @@ struct former_cards {
 
 /* Call it whenever the state may have changed. */
 void former_cards_update(struct former_cards *former, const struct authority *authority);
-/* The card that the same validator had before; NULL: none. */
+/* The card that the same validator had before; nullptr: none. */
 const struct card *former_cards_find(const struct former_cards *former, const struct card *card);
 
 #endif

@@ -1,9 +1,9 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/replica/replica_parts.h"
 
-#define ALIGNMENT 64u
+constexpr unsigned ALIGNMENT = 64;
 /* Replaying an empty block takes about as long as replaying so many events. */
-#define WORK_OF_BLOCK 10u
+constexpr unsigned WORK_OF_BLOCK = 10;
 
 static size_t aligned(size_t size)
 {
@@ -123,8 +123,8 @@ const struct applied *replica_go_on(struct replica *replica, uint32_t n_events)
 {
     const struct executed *executed = execution_go_on(replica->execution, n_events);
 
-    if (executed == NULL)
-        return NULL;
+    if (executed == nullptr)
+        return nullptr;
     replica->running.codes = executed->codes;
     replica->header = replica->running_header;
     replica->roots[executed->height % REPLICA_ROOTS] = executed->state_root;
@@ -140,10 +140,10 @@ const struct applied *replica_go_on(struct replica *replica, uint32_t n_events)
 
 const struct applied *replica_apply(struct replica *replica, const struct replica_block *block)
 {
-    const struct applied *applied = NULL;
+    const struct applied *applied = nullptr;
 
     replica_begin(replica, block);
-    while (applied == NULL)
+    while (applied == nullptr)
         applied = replica_go_on(replica, UINT32_MAX);
     return applied;
 }

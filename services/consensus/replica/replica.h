@@ -41,8 +41,8 @@ struct replica_config {
 size_t replica_size(const struct authority_limits *limits);
 /* The state at height 0. `arena` has replica_size() bytes, all zero and aligned like malloc's.
  * GENESIS: the grants or schemas do not fit the limits. */
-WARN_UNUSED enum apm_err replica_init(void *arena, const struct replica_config *config,
-                                      struct replica **ret_replica);
+[[nodiscard]] enum apm_err replica_init(void *arena, const struct replica_config *config,
+                                        struct replica **ret_replica);
 void replica_set_ledger_share(struct replica *replica, uint64_t ledger_per_actor);
 void replica_set_state_interval(struct replica *replica, uint64_t state_interval);
 
@@ -65,7 +65,7 @@ struct applied {
 const struct applied *replica_apply(struct replica *replica, const struct replica_block *block);
 
 /* The same in parts, so that a large block delays no vote. The bundles are borrowed until
- * replica_go_on returns the result. It executes about `n_events`; NULL: there is more to do. */
+ * replica_go_on returns the result. It executes about `n_events`; nullptr: there is more to do. */
 void replica_begin(struct replica *replica, const struct replica_block *block);
 const struct applied *replica_go_on(struct replica *replica, uint32_t n_events);
 

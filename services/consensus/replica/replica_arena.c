@@ -7,7 +7,7 @@
 #include "common/platform/os/log.h"
 
 /* Loading a saved state needs a second arena, and the rest of the process needs room too. */
-#define PARTS_OF_ADDRESS_SPACE 4u
+constexpr unsigned PARTS_OF_ADDRESS_SPACE = 4;
 
 #define MORE_MEMORY "add memory, or raise vm.overcommit_ratio or the limit on data (ulimit -d)"
 #define MORE_ADDRESS_SPACE "raise the limit on address space (ulimit -v, or LimitAS of the unit)"
@@ -20,7 +20,7 @@ static bool make_writable(void *bytes, size_t size)
 }
 
 /* As after a crash, the next start executes the block again. */
-static _Noreturn void stop(const char *reason, const char *next)
+[[noreturn]] static void stop(const char *reason, const char *next)
 {
     LOG_ERROR("state_too_large", F_STR("reason", reason), F_STR("next", next));
     _exit(apm_err_exit(APM_ERR_FAILED));
@@ -76,7 +76,7 @@ static void *reserve(struct authority_limits *limits)
     while (can_halve && execution_tables_size(limits) > size_max)
         can_halve = reserve_half(limits);
     do
-        arena = mmap(NULL, replica_size(limits), PROT_NONE,
+        arena = mmap(nullptr, replica_size(limits), PROT_NONE,
                      MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     while (arena == MAP_FAILED && reserve_half(limits));
     return arena;

@@ -14,7 +14,7 @@
 
 /* Sets the genesis's reserved slots and its arena_host. The caller unmaps the arena, which has
  * replica_size(&genesis->limits) bytes. FAILED: there is too little address space. */
-WARN_UNUSED enum apm_err replica_arena_map(struct authority_genesis *genesis, void **ret_arena,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err replica_arena_map(struct authority_genesis *genesis, void **ret_arena,
+                                             struct error_detail *ret_detail);
 
 #endif

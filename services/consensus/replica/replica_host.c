@@ -38,7 +38,7 @@ static uint32_t list_schemas(const struct genesis *genesis, struct authority_sch
 /* How a replica begins: at genesis, or with a saved state. */
 struct beginning {
     uint64_t ledger_per_actor, state_interval;
-    const struct codec_source *source; /* NULL: at genesis */
+    const struct codec_source *source; /* nullptr: at genesis */
 };
 
 static enum apm_err fill(struct replica_host *host, const struct replica_config *config,
@@ -46,9 +46,9 @@ static enum apm_err fill(struct replica_host *host, const struct replica_config 
 {
     void *arena = host->arena;
 
-    if (source != NULL) {
+    if (source != nullptr) {
         const char *fault = replica_restore(arena, config, source, &host->replica);
-        return fault == NULL ? APM_OK : explain(ret_detail, APM_ERR_CORRUPT, "%s", fault);
+        return fault == nullptr ? APM_OK : explain(ret_detail, APM_ERR_CORRUPT, "%s", fault);
     }
     enum apm_err err = replica_init(arena, config, &host->replica);
     if (err != APM_OK)
@@ -59,7 +59,7 @@ static enum apm_err fill(struct replica_host *host, const struct replica_config 
 static enum apm_err begin(struct replica_host *host, const struct genesis *genesis,
                           const struct beginning *beginning, struct error_detail *ret_detail)
 {
-    uint8_t(*card_bytes)[CARD_BYTES_MAX] = mem_new(VALIDATORS_MAX, sizeof(*card_bytes));
+    uint8_t (*card_bytes)[CARD_BYTES_MAX] = mem_new(VALIDATORS_MAX, sizeof(*card_bytes));
     struct span cards[VALIDATORS_MAX];
     struct authority_grant *grants = mem_new(genesis->n_actors + 1, sizeof(*grants));
     struct authority_schema *schemas = mem_new(genesis->n_schemas + EVENT_NONE, sizeof(*schemas));
@@ -119,7 +119,7 @@ enum apm_err replica_host_restore(struct replica_host *host, const struct genesi
 {
     const struct beginning beginning = {debts_share(host->replica->debts),
                                         host->replica->state_interval, source};
-    struct replica_host next = {.replica = NULL};
+    struct replica_host next = {.replica = nullptr};
     enum apm_err err = begin(&next, genesis, &beginning, ret_detail);
 
     if (err == APM_OK && !hash_eq(&replica_header(next.replica)->chain, &genesis->chain))
@@ -133,16 +133,16 @@ enum apm_err replica_host_restore(struct replica_host *host, const struct genesi
 bool replica_host_restore_debts(struct replica_host *host, struct span items)
 {
     const struct replica_block last =
-        replica_host_block(replica_header(host->replica), NULL, 0, clock_wall_ms());
+        replica_host_block(replica_header(host->replica), nullptr, 0, clock_wall_ms());
 
     return replica_restore_debts(host->replica, items, last.made_ms);
 }
 
 void replica_host_close(struct replica_host *host)
 {
-    if (host->arena != NULL)
+    if (host->arena != nullptr)
         (void)munmap(host->arena, host->arena_size);
-    *host = (struct replica_host){.replica = NULL};
+    *host = (struct replica_host){.replica = nullptr};
 }
 
 struct replica_block replica_host_block(const struct wire_header *header,
@@ -163,7 +163,7 @@ const struct applied *replica_host_replay(struct replica_host *host,
     struct bundle_view *views = mem_new(bundles->n + 1, sizeof(*views));
     size_t cursor = 0;
     struct span bytes;
-    const struct applied *applied = NULL;
+    const struct applied *applied = nullptr;
     bool is_good = true;
 
     for (uint32_t i = 0; is_good && blobs_next(bundles, &cursor, &bytes); i++)
@@ -174,5 +174,6 @@ const struct applied *replica_host_replay(struct replica_host *host,
         applied = replica_apply(host->replica, &block);
     }
     free(views);
-    return applied != NULL && hash_eq(&applied->executed->state_root, state_root) ? applied : NULL;
+    return applied != nullptr && hash_eq(&applied->executed->state_root, state_root) ? applied
+                                                                                     : nullptr;
 }

@@ -78,7 +78,7 @@ bool replica_save(const struct replica *replica, const struct codec_sink *sink)
     /* A saving codec changes nothing. */
     own_codec(&codec, (struct replica *)(uintptr_t)replica);
     execution_save(replica->execution, &codec);
-    return codec_end(&codec) == NULL;
+    return codec_end(&codec) == nullptr;
 }
 
 const char *replica_restore(void *arena, const struct replica_config *config,
@@ -91,7 +91,7 @@ const char *replica_restore(void *arena, const struct replica_config *config,
     own_codec(&codec, replica);
     replica->execution = execution_load(rest, execution_size(&config->genesis->limits),
                                         config->genesis, &config->seed, &codec);
-    if (codec_end(&codec) != NULL)
+    if (codec_end(&codec) != nullptr)
         return codec.fault;
 
     uint64_t height = replica->header.height;
@@ -100,7 +100,7 @@ const char *replica_restore(void *arena, const struct replica_config *config,
         !hash_eq(&root, &replica->roots[height % REPLICA_ROOTS]))
         return "its content does not match the height or the state root that it names";
     *ret_replica = replica;
-    return NULL;
+    return nullptr;
 }
 
 bool replica_save_debts(const struct replica *replica, const struct codec_sink *sink)
@@ -114,7 +114,7 @@ bool replica_save_debts(const struct replica *replica, const struct codec_sink *
         debt_item_encode(&item, bytes);
         codec_bytes(&codec, bytes, sizeof(bytes));
     }
-    return codec_end(&codec) == NULL;
+    return codec_end(&codec) == nullptr;
 }
 
 bool replica_restore_debts(struct replica *replica, struct span items, int64_t made_ms)

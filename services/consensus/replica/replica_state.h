@@ -21,10 +21,10 @@ bool replica_save(const struct replica *replica, const struct codec_sink *sink);
 /* As replica_init, but at the saved height and with no debts. Pieces may have any size. Any bytes
  * are safe to give: every size and link is checked. Whether they are the cluster's state is for the
  * caller to check, by their hashes.
- * NULL: restored. Otherwise what is wrong, and the arena has to be zeroed before another try. */
-WARN_UNUSED const char *replica_restore(void *arena, const struct replica_config *config,
-                                        const struct codec_source *source,
-                                        struct replica **ret_replica);
+ * nullptr: restored. Otherwise what is wrong, and the arena has to be zeroed before another try. */
+[[nodiscard]] const char *replica_restore(void *arena, const struct replica_config *config,
+                                          const struct codec_source *source,
+                                          struct replica **ret_replica);
 
 /* The debts as of the last block: at most DEBTORS_MAX items of DEBT_ITEM_BYTES (debts.h). */
 bool replica_save_debts(const struct replica *replica, const struct codec_sink *sink);

@@ -7,7 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/signature/sig_check.h"
 
-#define NAMES_SHOWN 6u
+constexpr unsigned NAMES_SHOWN = 6;
 
 static uint32_t find_self(const struct roster *roster, const struct membership *members)
 {
@@ -86,7 +86,7 @@ bool roster_open(struct roster *roster, const struct roster_config *config,
 void roster_close(struct roster *roster)
 {
     free(roster->members);
-    roster->members = NULL;
+    roster->members = nullptr;
 }
 
 void roster_replace(struct roster *roster, const struct membership *members)

@@ -12,7 +12,7 @@
 #include "services/consensus/signer/signer_child.h"
 
 /* Opening syncs the safety file; a disk that takes longer is no disk to sign on. */
-#define HELLO_TIMEOUT_MS 30000
+constexpr int HELLO_TIMEOUT_MS = 30000;
 
 struct message {
     uint8_t *bytes;
@@ -120,7 +120,7 @@ int signer_pid(const struct signer *signer)
 
 bool signer_is_gone(const struct signer *signer)
 {
-    return signer != NULL && signer->is_gone;
+    return signer != nullptr && signer->is_gone;
 }
 
 void signer_kill(const struct signer *signer)
@@ -269,11 +269,11 @@ enum signer_event signer_receive(struct signer *signer, struct sign_result *ret_
 void signer_stop(struct signer **signer)
 {
     struct signer *it = *signer;
-    if (it == NULL)
+    if (it == nullptr)
         return;
-    *signer = NULL;
+    *signer = nullptr;
     close(it->socket);
-    while (waitpid(it->pid, NULL, 0) < 0 && errno == EINTR)
+    while (waitpid(it->pid, nullptr, 0) < 0 && errno == EINTR)
         continue;
     for (uint32_t i = 0; i < it->n_queued; i++)
         free(it->queue[(it->first + i) % SIGNER_QUEUE_MAX].bytes);

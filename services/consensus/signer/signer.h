@@ -30,7 +30,7 @@ struct signer_config {
     const char *key_path;    /* PEM; refused when others may read it */
     const char *safety_path; /* likewise */
     struct hash chain;
-    const char *program; /* of another make, run in the child (PROTOCOL.md); NULL or "": ours */
+    const char *program; /* of another make, run in the child (PROTOCOL.md); nullptr or "": ours */
 };
 
 /* What the child found when it started. */
@@ -45,9 +45,9 @@ struct signer_hello {
 /* Forks the child and waits for its hello. On failure nothing is left running and ret_detail
  * says what is wrong with which file. A missing or corrupt safety file
  * is no failure: see the hello. */
-enum apm_err signer_start(const struct signer_config *config, struct signer **ret_signer,
-                          struct signer_hello *ret_hello,
-                          struct error_detail *ret_detail) WARN_UNUSED;
+[[nodiscard]] enum apm_err signer_start(const struct signer_config *config,
+                                        struct signer **ret_signer, struct signer_hello *ret_hello,
+                                        struct error_detail *ret_detail);
 
 /* To poll: for input always, for output while signer_has_queued. */
 int signer_fd(const struct signer *signer);
@@ -66,15 +66,16 @@ struct sign_job {
 /* Encodes and queues; sends what the socket takes. APM_ERR_BUSY: SIGNER_QUEUE_MAX are
  * queued. APM_ERR_FAILED: the child is gone. */
 #define SIGNER_QUEUE_MAX 64u
-enum apm_err signer_send(struct signer *signer, const struct sign_job *job) WARN_UNUSED;
+[[nodiscard]] enum apm_err signer_send(struct signer *signer, const struct sign_job *job);
 
 /* Signs a statement that begins with one of signer_may_state()'s tags; nothing is written. The
  * result has one signature. Tokens are the caller's, and shared with signer_send. */
-enum apm_err signer_state(struct signer *signer, uint64_t token, struct span statement) WARN_UNUSED;
+[[nodiscard]] enum apm_err signer_state(struct signer *signer, uint64_t token,
+                                        struct span statement);
 bool signer_may_state(struct span statement);
 
 /* Sends what is queued, as far as the socket takes it: on POLLOUT. */
-enum apm_err signer_flush(struct signer *signer) WARN_UNUSED;
+[[nodiscard]] enum apm_err signer_flush(struct signer *signer);
 
 enum signer_event {
     SIGNER_NOTHING, /* no answer yet */
@@ -97,12 +98,12 @@ enum signer_event signer_receive(struct signer *signer, struct sign_result *ret_
 /* Process id of the child: for status and tests. */
 int signer_pid(const struct signer *signer);
 
-/* It has ended by itself. NULL is fine. */
+/* It has ended by itself. nullptr is fine. */
 bool signer_is_gone(const struct signer *signer);
 /* For a child that hangs, which signer_stop would wait for. To its record, that is a crash. */
 void signer_kill(const struct signer *signer);
 
-/* Closes the socket, which ends the child, and waits for it. NULL is fine. */
+/* Closes the socket, which ends the child, and waits for it. nullptr is fine. */
 void signer_stop(struct signer **signer);
 
 #endif

@@ -23,7 +23,7 @@ struct child {
     const char *safety_path;
     struct hash chain;
     struct sign_pair *pair;      /* in locked, guarded memory */
-    struct slot_file *file;      /* NULL: observing for want of one */
+    struct slot_file *file;      /* nullptr: observing for want of one */
     struct safety_record record; /* as in the file */
     uint8_t request[SIGN_REQUEST_BYTES_MAX];
     uint8_t encoded[RECORD_BYTES_MAX];
@@ -52,7 +52,7 @@ static void ignore_signals(void)
         (void)signal(ignored[i], SIG_IGN);
     sigset_t none;
     (void)sigemptyset(&none);
-    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    (void)sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
 static bool harden(int socket, pid_t parent)
@@ -84,7 +84,7 @@ static enum apm_err load_key(struct child *child, const char *path, struct error
     if (sodium_init() < 0)
         return explain(ret_detail, APM_ERR_FAILED, "signer: cannot initialise libsodium");
     child->pair = sodium_malloc(sizeof(*child->pair));
-    if (child->pair == NULL)
+    if (child->pair == nullptr)
         return explain(ret_detail, APM_ERR_FAILED, "signer: cannot lock memory for the key");
     enum apm_err err = keyfile_read_sign(path, child->pair, ret_detail);
     if (err == APM_OK)
@@ -171,7 +171,7 @@ static void run_program(const struct child *child, const struct signer_config *c
     hex_encode(config->chain.b, sizeof(config->chain.b), chain);
     if (dup2(child->socket, STDIN_FILENO) == STDIN_FILENO)
         (void)execl(config->program, config->program, chain, config->key_path, config->safety_path,
-                    NULL);
+                    nullptr);
     enum apm_err err = explain(&detail, APM_ERR_CONFIG, "signer: cannot run %s: %s",
                                config->program, strerror(errno));
     (void)send_hello(child, err, SAFETY_FILE_MISSING, &detail);
@@ -252,7 +252,7 @@ static void log_signature(const struct intent *intent, struct span statement)
 
 static void sign(const struct child *child, struct span statement, struct sig *ret_sig)
 {
-    MUST(crypto_sign_detached(ret_sig->b, NULL, statement.data, statement.size,
+    MUST(crypto_sign_detached(ret_sig->b, nullptr, statement.data, statement.size,
                               child->pair->secret) == 0);
 }
 
@@ -370,7 +370,7 @@ static void loop(struct child *child, struct work *work)
     }
 }
 
-_Noreturn void signer_child_run(const struct signer_config *config, int socket, pid_t parent)
+[[noreturn]] void signer_child_run(const struct signer_config *config, int socket, pid_t parent)
 {
     struct child *child = mem_new(1, sizeof(*child));
     struct work *work = mem_new(1, sizeof(*work));
@@ -383,7 +383,7 @@ _Noreturn void signer_child_run(const struct signer_config *config, int socket, 
         LOG_ERROR("signer_not_hardened", F_I64("errno", errno));
         _exit(EXIT_FAILURE);
     }
-    if (config->program != NULL && config->program[0] != 0)
+    if (config->program != nullptr && config->program[0] != 0)
         run_program(child, config);
     else if (start(child, config))
         loop(child, work);

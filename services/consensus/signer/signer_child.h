@@ -17,6 +17,6 @@
 #define SIGN_HELLO_BYTES_MAX (RECORD_BYTES_MAX + 512u)
 
 /* `socket`: its end of the pair; `parent`: whose death ends it. */
-_Noreturn void signer_child_run(const struct signer_config *config, int socket, pid_t parent);
+[[noreturn]] void signer_child_run(const struct signer_config *config, int socket, pid_t parent);
 
 #endif

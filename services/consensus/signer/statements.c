@@ -3,7 +3,7 @@
 #include <poll.h>
 
 /* Writes have small tokens. */
-#define TOKEN_BASE (UINT64_C(1) << 63)
+constexpr uint64_t TOKEN_BASE = UINT64_C(1) << 63;
 
 bool statements_ask(struct statements *statements, const struct statement *statement)
 {

@@ -34,7 +34,7 @@ enum apm_err base_copy_begin(struct states *states, uint64_t height)
     }
     if (base_is_copying(states))
         return APM_ERR_BUSY;
-    if (state == NULL || !saved_state_is_certified(state) || height < states->book.base_height)
+    if (state == nullptr || !saved_state_is_certified(state) || height < states->book.base_height)
         return APM_ERR_NOT_FOUND;
     enum apm_err err = states_open(states, height, &states->copy.file);
     if (err != APM_OK)
@@ -109,7 +109,7 @@ static void on_switched(struct states *states, uint64_t n_changed)
     }
     states->book.base_height = states->copy.file.manifest.height;
     /* Newer states may have displaced it during a long copy. */
-    if (state_book_base(&states->book) == NULL)
+    if (state_book_base(&states->book) == nullptr)
         state_book_add(&states->book, &states->copy.file.manifest)->certificate =
             states->copy.certificate;
     LOG_INFO("base_copied", F_U64("height", states->book.base_height),

@@ -8,9 +8,9 @@
 #include "common/pure/governance/rules.h"
 
 /* A report is repeated for validators that were away, and news waits for more news. */
-#define REPEAT_MS 2000u
-#define NEWS_MS 20u
-#define VOTE_BYTES_MAX 128u
+constexpr unsigned REPEAT_MS = 2000;
+constexpr unsigned NEWS_MS = 20;
+constexpr unsigned VOTE_BYTES_MAX = 128;
 
 static const struct validator_set *set_of(const struct states *states)
 {
@@ -95,7 +95,7 @@ static void on_signed(void *context, uint64_t height, const struct sig *signatur
 
     states->is_signing = false;
     /* The epoch, or the state at this height, may have changed meanwhile. */
-    if (state == NULL ||
+    if (state == nullptr ||
         state_signature_verify(set_of(states), self, &state->manifest.id, signature) != CERT_OK) {
         states->sign_resume_ms = clock_mono_ms() + REPEAT_MS;
         return;

@@ -6,7 +6,7 @@
 #include "common/pure/base/must.h"
 
 /* Beside the one that is being written. */
-#define FILES_MAX 3u
+constexpr unsigned FILES_MAX = 3;
 
 /* ---- own states ---- */
 
@@ -28,7 +28,7 @@ struct saved_state *state_book_at(struct state_book *book, uint64_t height)
     for (uint32_t i = 0; i < book->n; i++)
         if (book->states[i].manifest.height == height)
             return &book->states[i];
-    return NULL;
+    return nullptr;
 }
 
 static bool is_stored(const struct state_book *book, const struct saved_state *state)
@@ -50,9 +50,9 @@ struct saved_state *state_book_add(struct state_book *book, const struct state_m
 {
     struct saved_state *state = state_book_at(book, manifest->height);
 
-    if (state != NULL && hash_eq(&state->manifest.id, &manifest->id))
+    if (state != nullptr && hash_eq(&state->manifest.id, &manifest->id))
         return state;
-    if (state != NULL)
+    if (state != nullptr)
         remove_at(book, (uint32_t)(state - book->states));
     if (book->n == N_ELEMENTS(book->states))
         remove_at(book, oldest_not_stored(book));
@@ -73,7 +73,7 @@ const struct saved_state *state_book_newest(const struct state_book *book)
     for (uint32_t i = book->n; i-- > 0;)
         if (book->states[i].has_file)
             return &book->states[i];
-    return NULL;
+    return nullptr;
 }
 
 const struct saved_state *state_book_certified(const struct state_book *book, uint64_t epoch)
@@ -83,7 +83,7 @@ const struct saved_state *state_book_certified(const struct state_book *book, ui
         if (state->has_file && saved_state_is_certified(state) && state->certificate.epoch >= epoch)
             return state;
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct saved_state *state_book_base(const struct state_book *book)
@@ -91,7 +91,7 @@ const struct saved_state *state_book_base(const struct state_book *book)
     for (uint32_t i = 0; i < book->n; i++)
         if (book->states[i].manifest.height == book->base_height)
             return &book->states[i];
-    return NULL;
+    return nullptr;
 }
 
 const struct saved_state *state_book_offer(const struct state_book *book, uint64_t epoch)
@@ -102,7 +102,7 @@ const struct saved_state *state_book_offer(const struct state_book *book, uint64
             state->certificate.epoch >= epoch)
             return state;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A quorum had another state, and has not agreed with this node since. */
@@ -132,7 +132,7 @@ struct saved_state *state_book_spare(struct state_book *book)
         n_kept++;
         n_certified += is_certified;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- signatures ---- */
@@ -185,7 +185,7 @@ const struct wire_state_vote *state_report_at(const struct state_report *report,
     for (uint32_t i = 0; i < report->n; i++)
         if (report->votes[i].height == height)
             return &report->votes[i];
-    return NULL;
+    return nullptr;
 }
 
 static bool has_quorum_for(const struct state_book *book, const struct validator_set *set,
@@ -195,7 +195,7 @@ static bool has_quorum_for(const struct state_book *book, const struct validator
 
     for (uint32_t i = 0; i < set->n; i++) {
         const struct wire_state_vote *other = state_report_at(&book->reports[i], vote->height);
-        n += other != NULL && hash_eq(&other->state, &vote->state);
+        n += other != nullptr && hash_eq(&other->state, &vote->state);
     }
     return n >= quorum_size(set->n);
 }
@@ -206,7 +206,7 @@ static void collect(struct state_book *book, const struct validator_set *set, ui
     struct state_report *report = &book->reports[from];
     const struct wire_state_vote *vote = state_report_at(report, state->manifest.height);
 
-    if (vote == NULL)
+    if (vote == nullptr)
         return;
     /* The bus has authenticated the sender, so a dissent needs no check of its signature. */
     bool differs = !hash_eq(&vote->state, &state->manifest.id);

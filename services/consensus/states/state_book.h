@@ -46,7 +46,7 @@ void state_book_release(struct state_book *book);
 /* Replaces another state at its height. If the book is full, the oldest goes that has no file and
  * is not the base. */
 struct saved_state *state_book_add(struct state_book *book, const struct state_manifest *manifest);
-/* NULL: there is none. */
+/* nullptr: there is none. */
 struct saved_state *state_book_at(struct state_book *book, uint64_t height);
 
 static inline bool saved_state_is_certified(const struct saved_state *state)
@@ -54,18 +54,18 @@ static inline bool saved_state_is_certified(const struct saved_state *state)
     return state->certificate.signers != 0;
 }
 
-/* The newest that has a file; NULL: none. */
+/* The newest that has a file; nullptr: none. */
 const struct saved_state *state_book_newest(const struct state_book *book);
 /* Likewise among those that were certified in `epoch` or later; 0: in any. */
 const struct saved_state *state_book_certified(const struct state_book *book, uint64_t epoch);
-/* NULL: the book has no base. */
+/* nullptr: the book has no base. */
 const struct saved_state *state_book_base(const struct state_book *book);
 /* What a peer can fetch from this node: the newest state that was certified in `epoch` and has a
- * file or is the base. NULL: none. */
+ * file or is the base. nullptr: none. */
 const struct saved_state *state_book_offer(const struct state_book *book, uint64_t epoch);
 
-/* A state whose file is not needed any more; NULL: none. The newest two files stay, and the newest
- * certified one. So does the certified one before it, unless that would make four. */
+/* A state whose file is not needed any more; nullptr: none. The newest two files stay, and the
+ * newest certified one. So does the certified one before it, unless that would make four. */
 struct saved_state *state_book_spare(struct state_book *book);
 
 /* ---- signatures ---- */
@@ -75,7 +75,7 @@ void state_book_enter_epoch(struct state_book *book);
 /* Replaces the validator's report. False: it is malformed, and nothing has changed. */
 bool state_book_hear(struct state_book *book, uint32_t from,
                      const struct wire_state_report *report);
-/* NULL: the report has no state at this height. */
+/* nullptr: the report has no state at this height. */
 const struct wire_state_vote *state_report_at(const struct state_report *report, uint64_t height);
 void state_book_sign(struct saved_state *state, uint32_t self, const struct sig *signature);
 

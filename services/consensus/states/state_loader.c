@@ -50,7 +50,7 @@ static void free_pieces(struct state_loader *loader)
     for (uint32_t i = 0; i < loader->n_pieces; i++)
         free(loader->pieces[i]);
     free(loader->pieces);
-    loader->pieces = NULL;
+    loader->pieces = nullptr;
     loader->n_pieces = 0;
 }
 
@@ -93,13 +93,13 @@ static struct candidate *add(struct state_loader *loader, const struct state_fil
     return &loader->candidates[at];
 }
 
-/* NULL: it is what its place says. */
+/* nullptr: it is what its place says. */
 static const char *find_misfit(const struct state_loader *loader,
                                const struct state_manifest *manifest, uint64_t height)
 {
     if (!hash_eq(&manifest->chain, &genesis_of(loader)->chain))
         return "it belongs to another cluster";
-    return manifest->height != height ? "it holds the state of another height" : NULL;
+    return manifest->height != height ? "it holds the state of another height" : nullptr;
 }
 
 static void add_file(struct state_loader *loader, uint64_t height)
@@ -112,7 +112,7 @@ static void add_file(struct state_loader *loader, uint64_t height)
         return;
     }
     const char *misfit = find_misfit(loader, &file.manifest, height);
-    if (misfit != NULL) {
+    if (misfit != nullptr) {
         state_file_close(&file);
         states_discard(loader->states, height, misfit);
         return;
@@ -137,12 +137,12 @@ struct state_loader *state_loader_new(struct states *states, struct replica_host
 
 void state_loader_destroy(struct state_loader **loader)
 {
-    if (*loader == NULL)
+    if (*loader == nullptr)
         return;
     while ((*loader)->n > 0)
         drop(*loader, &(*loader)->candidates[0]);
     free(*loader);
-    *loader = NULL;
+    *loader = nullptr;
 }
 
 /* ---- the database's rows ---- */
@@ -163,7 +163,7 @@ static bool find_set(const struct state_loader *loader, uint64_t epoch,
         *ret_set = *first;
         return true;
     }
-    if (kept == NULL || kept->epoch != epoch)
+    if (kept == nullptr || kept->epoch != epoch)
         return false;
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
     MUST(epoch_proof_decode(span_of(kept->bytes, kept->size), proof) == CERT_OK);
@@ -181,7 +181,7 @@ static bool read_row(const struct state_loader *loader, const struct ledger_stat
                             ? find_misfit(loader, manifest, row->height)
                             : "its manifest is damaged";
 
-    if (fault != NULL) {
+    if (fault != nullptr) {
         (void)explain(why, APM_ERR_CORRUPT, "%s", fault);
         return false;
     }
@@ -246,13 +246,13 @@ void state_loader_row(struct state_loader *loader, const struct ledger_state *ro
     }
 }
 
-/* NULL: table `committed` has confirmed them all. */
+/* nullptr: table `committed` has confirmed them all. */
 static struct candidate *find_unconfirmed(struct state_loader *loader)
 {
     for (uint32_t i = 0; i < loader->n; i++)
         if (!loader->candidates[i].is_confirmed)
             return &loader->candidates[i];
-    return NULL;
+    return nullptr;
 }
 
 void state_loader_committed(struct state_loader *loader, const struct ledger_committed *row)
@@ -260,13 +260,13 @@ void state_loader_committed(struct state_loader *loader, const struct ledger_com
     struct candidate *candidate = find_unconfirmed(loader);
     struct error_detail why;
 
-    MUST(candidate != NULL);
+    MUST(candidate != nullptr);
     const struct state_manifest *manifest = &candidate->file.manifest;
     if (manifest->height > loader->tip) {
         (void)explain(&why, APM_OK, "it is ahead of the database, which ends at height %" PRIu64,
                       loader->tip);
         refuse(loader, candidate, why.text);
-    } else if (row == NULL) {
+    } else if (row == nullptr) {
         refuse(loader, candidate, "the database has no block at its height");
     } else if (!hash_eq(&row->block, &manifest->block) ||
                !hash_eq(&row->state_root, &manifest->state_root)) {
@@ -291,7 +291,7 @@ void state_loader_piece(struct state_loader *loader, struct span piece)
         refuse(loader, base, why.text);
         return;
     }
-    if (loader->pieces == NULL)
+    if (loader->pieces == nullptr)
         loader->pieces = mem_new(manifest->n_pieces, sizeof(*loader->pieces));
     loader->pieces[loader->n_pieces] = mem_new(1, piece.size);
     memcpy(loader->pieces[loader->n_pieces++], piece.data, piece.size);
@@ -313,19 +313,19 @@ static struct span next_piece(void *context)
     const struct state_file *file = &reading->candidate->file;
 
     if (reading->err != APM_OK || reading->next == file->manifest.n_pieces)
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     service_keep_alive(reading->loader->states->env,
                        "loading the state of height %" PRIu64 ": %" PRIu32 " of %" PRIu32 " MiB",
                        file->manifest.height, reading->next, file->manifest.n_pieces);
     if (reading->candidate->is_base) {
         free(reading->piece);
         reading->piece = reading->loader->pieces[reading->next];
-        reading->loader->pieces[reading->next] = NULL;
+        reading->loader->pieces[reading->next] = nullptr;
     } else {
         reading->err = state_file_piece(file, reading->next, reading->piece);
     }
     if (reading->err != APM_OK)
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     return span_of(reading->piece, state_piece_size(&file->manifest, reading->next++));
 }
 
@@ -345,7 +345,7 @@ static void return_to_genesis(struct state_loader *loader)
     replica_host_close(loader->host);
     /* The same call has succeeded before. */
     MUST(replica_host_open(loader->host, genesis_of(loader),
-                           conf_bytes(conf, SETTING_ledger_per_actor), NULL) == APM_OK);
+                           conf_bytes(conf, SETTING_ledger_per_actor), nullptr) == APM_OK);
 }
 
 static enum apm_err restore(struct state_loader *loader, const struct candidate *candidate,
@@ -410,7 +410,7 @@ struct store_step state_loader_step(struct state_loader *loader)
 {
     const struct candidate *unconfirmed = find_unconfirmed(loader);
 
-    if (unconfirmed != NULL)
+    if (unconfirmed != nullptr)
         return (struct store_step){STORE_STEP_COMMITTED,
                                    .height = unconfirmed->file.manifest.height};
     while (loader->n > 0) {

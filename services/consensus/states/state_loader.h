@@ -29,7 +29,7 @@ struct state_loader;
 
 /* Opens the files. Both arguments are borrowed, and the host's replica is at genesis. */
 struct state_loader *state_loader_new(struct states *states, struct replica_host *host);
-/* NULL is fine. */
+/* nullptr is fine. */
 void state_loader_destroy(struct state_loader **loader);
 
 /* What the database holds, before the first step. The proofs of epochs are loaded by then. */

@@ -16,10 +16,10 @@
 #include "services/consensus/replica/replica_state.h"
 
 /* About a tenth of a busy core. With less, the child would hold its copy for too long. */
-#define NICENESS 10
+constexpr int NICENESS = 10;
 #define SIGNAL_BEGIN SIGUSR1
 
-_Static_assert(APM_ERR_END <= 256, "the child's exit status is an enum apm_err");
+static_assert(APM_ERR_END <= 256, "the child's exit status is an enum apm_err");
 
 /* ---- the child: another thread may have held any lock at the fork, so it takes none ---- */
 
@@ -108,7 +108,7 @@ static enum apm_err write_draft(struct writing *writing, const struct replica *r
 
 static enum apm_err write_file(const struct replica *replica, const char *data_dir)
 {
-    struct writing *writing = mmap(NULL, sizeof(*writing), PROT_READ | PROT_WRITE,
+    struct writing *writing = mmap(nullptr, sizeof(*writing), PROT_READ | PROT_WRITE,
                                    MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 
     if (writing == MAP_FAILED)
@@ -134,8 +134,8 @@ static void offer_to_oom_killer(void)
     (void)close(fd);
 }
 
-static _Noreturn void run_child(const struct replica *replica, const char *data_dir, pid_t parent,
-                                const sigset_t *begin)
+[[noreturn]] static void run_child(const struct replica *replica, const char *data_dir,
+                                   pid_t parent, const sigset_t *begin)
 {
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
         _exit(APM_ERR_FAILED);
@@ -168,7 +168,7 @@ static enum apm_err fork_child(const struct replica *replica, const char *data_d
     enum apm_err err = pid > 0           ? APM_OK
                        : errno == ENOMEM ? APM_ERR_NO_MEMORY
                                          : APM_ERR_NO_DESCRIPTORS;
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    (void)pthread_sigmask(SIG_SETMASK, &before, nullptr);
     if (err == APM_OK)
         *ret_pid = pid;
     return err;
@@ -177,7 +177,7 @@ static enum apm_err fork_child(const struct replica *replica, const char *data_d
 static void reap_killed(struct state_saver *saver)
 {
     for (size_t i = 0; i < N_ELEMENTS(saver->killed); i++)
-        if (saver->killed[i] != 0 && waitpid(saver->killed[i], NULL, WNOHANG) != 0)
+        if (saver->killed[i] != 0 && waitpid(saver->killed[i], nullptr, WNOHANG) != 0)
             saver->killed[i] = 0;
 }
 
@@ -190,7 +190,7 @@ static void dismiss_waiting(struct state_saver *saver)
         at++;
     /* It was asleep and touches no disk, so it ends as soon as it gets a processor. */
     if (saver->killed[at] != 0)
-        (void)waitpid(saver->killed[at], NULL, 0);
+        (void)waitpid(saver->killed[at], nullptr, 0);
     (void)kill(saver->waiting.pid, SIGKILL);
     saver->killed[at] = saver->waiting.pid;
     saver->waiting.pid = 0;

@@ -33,8 +33,8 @@ struct state_saver {
 
 /* Saves the replica as it is now. Call it from the process's main thread. An error is that of
  * fork(). */
-WARN_UNUSED enum apm_err state_saver_begin(struct state_saver *saver, const struct replica *replica,
-                                           const char *data_dir);
+[[nodiscard]] enum apm_err state_saver_begin(struct state_saver *saver,
+                                             const struct replica *replica, const char *data_dir);
 
 struct saver_result {
     uint64_t height;

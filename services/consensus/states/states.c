@@ -5,12 +5,12 @@
 #include "common/pure/governance/rules.h"
 
 /* A statement that fails costs the connection on which the ledger is written. */
-#define WRITE_PAUSE_LEAST_MS 2000u
-#define WRITE_PAUSE_MOST_MS (30u * 60u * 1000u)
+constexpr unsigned WRITE_PAUSE_LEAST_MS = 2000;
+constexpr unsigned WRITE_PAUSE_MOST_MS = 30u * 60u * 1000u;
 
-#define STALLED_POINTS 3u
+constexpr unsigned STALLED_POINTS = 3;
 /* A certificate takes a moment, in which many points may pass. */
-#define STALLED_MS 5000u
+constexpr unsigned STALLED_MS = 5000;
 
 static const char *data_dir(const struct states *states)
 {
@@ -24,7 +24,7 @@ static void remove_file(struct states *states, uint64_t height)
     const struct state_path path = state_path_of(data_dir(states), height);
     struct saved_state *state = state_book_at(&states->book, height);
 
-    if (state != NULL)
+    if (state != nullptr)
         state->has_file = false;
     const enum apm_err err = state_file_remove(path.text);
     if (err != APM_OK)
@@ -35,7 +35,7 @@ void states_remove_spare(struct states *states)
 {
     const struct saved_state *spare;
 
-    while ((spare = state_book_spare(&states->book)) != NULL)
+    while ((spare = state_book_spare(&states->book)) != nullptr)
         remove_file(states, spare->manifest.height);
 }
 
@@ -53,7 +53,7 @@ enum apm_err states_open(struct states *states, uint64_t height, struct state_fi
     struct error_detail detail;
     struct state_file file;
 
-    if (state == NULL || !state->has_file)
+    if (state == nullptr || !state->has_file)
         return APM_ERR_NOT_FOUND;
     enum apm_err err =
         state_file_open(state_path_of(data_dir(states), height).text, &file, &detail);
@@ -86,7 +86,7 @@ static bool has_recovered_here(const struct states *states)
 {
     const struct kept_proof *recovery = recovery_last(states->epochs);
 
-    return recovery != NULL && recovery->height == replica_height(states->replica) &&
+    return recovery != nullptr && recovery->height == replica_height(states->replica) &&
            recovery->epoch <= replica_recovered_epoch(states->replica);
 }
 
@@ -94,7 +94,7 @@ static bool has_recovered_here(const struct states *states)
 static void watch_certificates(struct states *states)
 {
     const struct saved_state *certified = state_book_certified(&states->book, 0);
-    const uint64_t height = certified != NULL ? certified->manifest.height : 0;
+    const uint64_t height = certified != nullptr ? certified->manifest.height : 0;
 
     if (height == states->certified_height)
         return;
@@ -133,7 +133,7 @@ static enum apm_err take_file(struct states *states, const struct saver_result *
 {
     struct state_file file;
     enum apm_err err =
-        state_file_open(state_path_of(data_dir(states), result->height).text, &file, NULL);
+        state_file_open(state_path_of(data_dir(states), result->height).text, &file, nullptr);
 
     if (err != APM_OK)
         return err;
@@ -174,7 +174,7 @@ static void on_written(void *context, enum apm_err err, uint64_t n_changed)
     states->is_writing = false;
     if (states->written_height == 0)
         base_copy_written(states, err, n_changed);
-    else if (err != APM_OK && state != NULL)
+    else if (err != APM_OK && state != nullptr)
         state->is_recorded = false;
     if (err == APM_OK) {
         states->write_pause_ms = 0;

@@ -74,8 +74,8 @@ void states_stop(struct states *states);
 bool states_are_stalled(const struct states *states, uint64_t now_ms);
 
 /* Opens the file of the state at this height. NOT_FOUND: none is kept. */
-WARN_UNUSED enum apm_err states_open(struct states *states, uint64_t height,
-                                     struct state_file *ret_file);
+[[nodiscard]] enum apm_err states_open(struct states *states, uint64_t height,
+                                       struct state_file *ret_file);
 /* A reader has found a wrong piece in that file: it is removed. */
 void states_discard(struct states *states, uint64_t height, const char *why);
 void states_remove_spare(struct states *states);
@@ -98,7 +98,7 @@ uint64_t certify_deadline(const struct states *states);
  * the copy has failed and the log says why. OK also if it is the base already. It replaces the copy
  * of a newer state whose block is not stored yet. BUSY: another copy runs. NOT_FOUND: no such state
  * has a certificate and a file, or it is below the base. */
-WARN_UNUSED enum apm_err base_copy_begin(struct states *states, uint64_t height);
+[[nodiscard]] enum apm_err base_copy_begin(struct states *states, uint64_t height);
 bool base_is_copying(const struct states *states);
 /* For states.c: sends the next statement, and takes its result. */
 void base_copy_turn(struct states *states);

@@ -61,7 +61,7 @@ enum apm_err query_trace(const struct status *status, struct query_args *args, s
 {
     const struct traced_block *block = trace_find(&status->trace, query_u64(args, "height", 0));
 
-    if (block == NULL)
+    if (block == nullptr)
         return admin_body(json_pack("{s:s,s:i}", "node_id",
                                     roster_name_of(status->roster, status->roster->self), "height",
                                     0),

@@ -7,8 +7,8 @@
 #include "services/consensus/query/query.h"
 
 /* Of one answer. */
-#define CAPABILITIES_LISTED_MAX 500u
-#define CAPABILITIES_SEEN_MAX 20000u
+constexpr unsigned CAPABILITIES_LISTED_MAX = 500;
+constexpr unsigned CAPABILITIES_SEEN_MAX = 20000;
 
 static uint64_t walls_ms(const struct status *status)
 {
@@ -80,10 +80,8 @@ enum apm_err query_made_ahead(const struct status *status, struct query_args *ar
         ret_body);
 }
 
-enum apm_err query_accept_clock(struct status *status, struct query_args *args,
-                                struct buf *ret_body)
+enum apm_err query_accept_clock(struct status *status, struct query_args *, struct buf *ret_body)
 {
-    (void)args;
     LOG_INFO("clock_accepted", F_STR("by", "operator"));
     return admin_body(json_pack("{s:s, s:I}", "node_id", status->roster->card.id, "step_ms",
                                 (json_int_t)driver_accept_clock(status->driver)),

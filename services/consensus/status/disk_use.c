@@ -2,8 +2,8 @@
 #include "services/consensus/status/status.h"
 
 /* The database is measured so often while blocks come, and while none do. */
-#define BUSY_PERIOD_MS 10000u
-#define IDLE_PERIOD_MS 600000u
+constexpr unsigned BUSY_PERIOD_MS = 10000;
+constexpr unsigned IDLE_PERIOD_MS = 600000;
 
 void disk_use_turn(struct status *status, uint64_t now_ms)
 {

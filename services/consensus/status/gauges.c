@@ -7,8 +7,8 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/signature/sig_check.h"
 
-#define GAUGES_PERIOD_MS 1000u
-#define SPACES_PERIOD_MS 30000u
+constexpr unsigned GAUGES_PERIOD_MS = 1000;
+constexpr unsigned SPACES_PERIOD_MS = 30000;
 
 /* What `systemctl status` and `service list` show. If it is not ready, they show why
  * (service_health_say). */

@@ -12,17 +12,17 @@
 #include "services/consensus/query/query.h"
 
 /* A write that takes longer means that its other end is stuck. */
-#define STUCK_MS 2000u
+constexpr unsigned STUCK_MS = 2000;
 /* For this long, a start waits for its database without logging it. */
-#define DATABASE_GRACE_MS 2000u
+constexpr unsigned DATABASE_GRACE_MS = 2000;
 
-#define MINUTE_S 60u
+constexpr unsigned MINUTE_S = 60;
 /* A mean of fewer says nothing. */
-#define TIMES_LEAST 10u
+constexpr unsigned TIMES_LEAST = 10;
 
 /* The exporter reports each change, and otherwise every three seconds. */
-#define SIBLINGS_STALE_MS 10000u
-#define CRASHES_READ_MS 2000u
+constexpr unsigned SIBLINGS_STALE_MS = 10000;
+constexpr unsigned CRASHES_READ_MS = 2000;
 
 /* ---- the other services of this node ---- */
 
@@ -32,7 +32,7 @@ enum apm_err query_siblings(struct status *status, struct query_args *args, stru
 {
     struct sibling_report *report = &status->siblings;
     const json_t *body = query_json(args);
-    json_t *row = NULL;
+    json_t *row = nullptr;
     size_t i = 0;
     struct verdict verdict;
 
@@ -234,9 +234,9 @@ const char *status_last_replaced(const struct status *status, char *text, size_t
 
     const char *leader = roster_name_of(status->roster, status->replaced.leader);
     if (status->replaced.at_ms == 0 || leader[0] == 0) /* or it is no validator any more */
-        return NULL;
-    (void)snprintf(text, capacity, "%s%s%s", leader, reason == NULL ? "" : ", because ",
-                   reason == NULL ? "" : reason);
+        return nullptr;
+    (void)snprintf(text, capacity, "%s%s%s", leader, reason == nullptr ? "" : ", because ",
+                   reason == nullptr ? "" : reason);
     return text;
 }
 
@@ -283,14 +283,14 @@ static const char *find_elsewhere(const struct status *status)
     const struct card *held = &status->roster->members->cards[status->roster->self],
                       *self = &status->roster->card;
 
-    return card_is_later(held, self) && !card_is_at(held, self) ? held->address : NULL;
+    return card_is_later(held, self) && !card_is_at(held, self) ? held->address : nullptr;
 }
 
 static const char *find_moved_to(const struct status *status)
 {
     const char *address = conf_str(status->env->conf, SETTING_address);
 
-    return card_address_eq(address, status->roster->card.address) ? NULL : address;
+    return card_address_eq(address, status->roster->card.address) ? nullptr : address;
 }
 
 static uint16_t find_moved_port(const struct status *status)
@@ -352,8 +352,8 @@ static void describe_node(const struct status *status, char replaced[REPLACED_BY
         .moved_port = find_moved_port(status),
         .silence_ms = peers_silence_ms(status->peers),
         .idle_ms = peers_idle_ms(status->peers),
-        .observing = status->driver->view.is_observing ? status_why_observing(status) : NULL,
-        .database = store_is_up(status->store) ? NULL : store_detail(status->store),
+        .observing = status->driver->view.is_observing ? status_why_observing(status) : nullptr,
+        .database = store_is_up(status->store) ? nullptr : store_detail(status->store),
         .lacks_journal = !store_has_journal(status->store),
         .other_recovery = recovery_disputed_epoch(status->epochs),
         .has_expired_recovery = recovery_has_expired(status->epochs),
@@ -398,7 +398,7 @@ static void collect_reports(const struct status *status, struct health_reports *
     reports->n = 0;
     storage_report(status, reports);
     if (status->env->is_conf_refused)
-        (void)health_report(reports, HEALTH_settings_refused, NULL, "%s", "");
+        (void)health_report(reports, HEALTH_settings_refused, nullptr, "%s", "");
     health_report_limits(reports, status->env->metrics);
 }
 
@@ -452,6 +452,6 @@ void status_health(const struct status *status, struct health *health)
     health_add(health, "signing", works, "%s",
                status->roster->self >= status->roster->members->n ? "it is no validator"
                : status->driver->view.is_observing                ? status_why_observing(status)
-               : works                                            ? "signs and stores"
+               : works ? "signs and stores"
                        : "has signed nothing for some seconds");
 }

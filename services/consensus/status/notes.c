@@ -32,12 +32,12 @@ static void count_refused(struct status *status, const struct action *action)
 {
     struct pooled_block *block = block_pool_find(status->pool, &action->note.block);
 
-    if (block != NULL && may_have_waited(status, action)) {
+    if (block != nullptr && may_have_waited(status, action)) {
         block->is_late = true;
         return;
     }
     metric_add(status->env->metrics, METRIC_proposals_total, LABEL_rejected, 1);
-    if (block != NULL)
+    if (block != nullptr)
         block->is_refused = true;
 }
 
@@ -47,7 +47,7 @@ void notes_forgotten(struct status *status, const struct hash *id)
     const struct pooled_block *block = block_pool_find(status->pool, id);
 
     /* A node that is behind also drops blocks that the others have committed. */
-    if (block == NULL || block->is_refused || status->sync->fetch.is_active)
+    if (block == nullptr || block->is_refused || status->sync->fetch.is_active)
         return;
     if (block->is_late) {
         metric_add(status->env->metrics, METRIC_proposals_total, LABEL_rejected, 1);

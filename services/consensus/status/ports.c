@@ -35,7 +35,7 @@ static void plan_validator(struct status *status, uint32_t i, uint64_t heard)
     const bool is_own = i == status->roster->self, is_heard = (heard & bit_u64(i)) != 0;
     const struct card *card = is_own ? &status->roster->card : newest_card(status->epochs, i);
 
-    if (card == NULL)
+    if (card == nullptr)
         return;
     forget_the_past(status, i, is_heard);
     for (enum port_kind kind = 0; kind < PORT_KINDS; kind++) {

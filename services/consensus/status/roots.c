@@ -15,7 +15,7 @@ enum apm_err query_roots(const struct status *status, struct query_args *args, s
     if (query_finds_it_loading(status->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     if (!query_text(args, "namespace", space)) {
-        admin_error_body(ret_body, "namespace: a name expected", NULL);
+        admin_error_body(ret_body, "namespace: a name expected", nullptr);
         return APM_ERR_BAD_INPUT;
     }
     json_t *roots = json_array();

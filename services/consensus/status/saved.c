@@ -7,7 +7,7 @@
 
 static uint64_t height_of(const struct saved_state *state)
 {
-    return state != NULL ? state->manifest.height : 0;
+    return state != nullptr ? state->manifest.height : 0;
 }
 
 static json_t *names_json(const struct status *status, uint64_t set)
@@ -28,7 +28,7 @@ static uint64_t find_reporters(const struct state_book *book, const struct state
 
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         const struct wire_state_vote *vote = state_report_at(&book->reports[i], manifest->height);
-        if (vote != NULL && hash_eq(&vote->state, &manifest->id) == is_same)
+        if (vote != nullptr && hash_eq(&vote->state, &manifest->id) == is_same)
             set |= UINT64_C(1) << i;
     }
     return set;
@@ -101,12 +101,10 @@ void saved_add_json(const struct status *status, json_t *body)
                   names_json(status, find_other_intervals(status))));
 }
 
-enum apm_err query_states(const struct status *status, struct query_args *args,
-                          struct buf *ret_body)
+enum apm_err query_states(const struct status *status, struct query_args *, struct buf *ret_body)
 {
     const struct state_book *book = &status->states->book;
 
-    (void)args;
     if (query_finds_it_loading(status->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     json_t *list = json_array();

@@ -81,7 +81,7 @@ static void add_recovery(const struct status *status, json_t *body)
 {
     const struct kept_proof *recovery = recovery_last(status->epochs);
 
-    if (recovery == NULL)
+    if (recovery == nullptr)
         return;
     json_object_set_new(body, "recovered_height", json_integer((json_int_t)recovery->height));
     json_object_set_new(body, "recovered_epoch", json_integer((json_int_t)recovery->epoch));
@@ -121,7 +121,7 @@ static void add_state_fetch(const struct status *status, json_t *body)
                                       "height", (json_int_t)state.height, "bytes",
                                       (json_int_t)state.bytes, "pieces", (json_int_t)state.n_pieces,
                                       "pieces_here", (json_int_t)state.n_here, "trouble",
-                                      state.trouble != NULL ? state.trouble : ""));
+                                      state.trouble != nullptr ? state.trouble : ""));
 }
 
 /* What a recovery from here would keep. */
@@ -263,7 +263,7 @@ enum apm_err query_status(const struct status *status, struct query_args *args,
 static json_t *card_json(const struct card *card, const char *role)
 {
     uint16_t port = card->services[CARD_CONSENSUS].port;
-    bool is_v6 = strchr(card->address, ':') != NULL;
+    bool is_v6 = strchr(card->address, ':') != nullptr;
     char endpoint[CARD_ADDRESS_MAX + 10], key[65];
 
     (void)snprintf(endpoint, sizeof(endpoint), is_v6 ? "[%s]:%u" : "%s:%u", card->address, port);
@@ -395,7 +395,7 @@ enum apm_err query_transfer(struct status *status, struct query_args *args, stru
 
     input.transfer_to = VALIDATOR_NONE;
     if (status->driver->phase != NODE_RUNNING) {
-        admin_error_body(ret_body, "this node is not running consensus yet", NULL);
+        admin_error_body(ret_body, "this node is not running consensus yet", nullptr);
         return APM_ERR_BUSY;
     }
     if (query_text(args, "to", id)) {

@@ -143,7 +143,7 @@ void status_health(const struct status *status, struct health *health);
 /* Only while it observes. */
 const char *status_why_observing(const struct status *status);
 #define REPLACED_BYTES 128u
-/* "n3, because it was silent": whom the last timeout replaced; NULL: nobody yet. */
+/* "n3, because it was silent": whom the last timeout replaced; nullptr: nobody yet. */
 const char *status_last_replaced(const struct status *status, char *text, size_t capacity);
 
 /* ---- notices.c ---- */
@@ -207,7 +207,7 @@ void notes_forgotten(struct status *status, const struct hash *block);
 
 /* A verified vote or commit vote, our own included. */
 void votes_saw(struct status *status, struct rank rank, uint64_t voter);
-/* `proof` is NULL for a block that was committed as an ancestor. */
+/* `proof` is nullptr for a block that was committed as an ancestor. */
 void votes_committed(struct status *status, const struct wire_header *header,
                      const struct commit_proof *proof);
 void votes_enter_epoch(struct status *status);

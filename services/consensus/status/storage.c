@@ -23,7 +23,7 @@
 #include "common/platform/state/state_file.h"
 
 /* A signer or a journal that takes longer makes its disk suspect. */
-#define SUSPECT_MS 2000u
+constexpr unsigned SUSPECT_MS = 2000;
 
 /* The disk of another host cannot be seen from here. */
 static bool is_database_here(const struct conf *conf)
@@ -80,11 +80,11 @@ static void report_lost_files(const struct status *status, struct health_reports
 
     if (lost != 0 && keygen_sibling(keys->measured_path, key_suffixes[__builtin_ctzll(lost)], path,
                                     sizeof(path)))
-        (void)health_report(reports, HEALTH_file_lost, NULL, "%s", path);
+        (void)health_report(reports, HEALTH_file_lost, nullptr, "%s", path);
     if (data->last.measured == DATA_IS_GONE)
-        (void)health_report(reports, HEALTH_file_lost, NULL, "%s", data->folder);
+        (void)health_report(reports, HEALTH_file_lost, nullptr, "%s", data->folder);
     if (data->last.measured == DATA_HAS_UNREADABLE_BACKUP)
-        (void)health_report(reports, HEALTH_backup_unreadable, NULL, "%s/" LEDGER_FILE_NAME,
+        (void)health_report(reports, HEALTH_backup_unreadable, nullptr, "%s/" LEDGER_FILE_NAME,
                             data->folder);
 }
 
@@ -138,7 +138,7 @@ static void regain_journal(struct status *status)
         data->last.write != DISK_WRITE_DONE)
         return;
     status->has_data_disk_failed = false;
-    if (!store_has_lost_journal(status->store) || getenv("NOTIFY_SOCKET") == NULL)
+    if (!store_has_lost_journal(status->store) || getenv("NOTIFY_SOCKET") == nullptr)
         return;
     LOG_WARN("journal_disk_back", F_STR("meaning", "consensus restarts to open its journal again"));
     (void)kill(getpid(), SIGTERM);
@@ -172,7 +172,7 @@ static enum signer_cause judge_signer(const struct status *status)
 
 bool storage_is_signer_hanging(const struct status *status)
 {
-    return status->disks[PLACE_KEYS].folder != NULL &&
+    return status->disks[PLACE_KEYS].folder != nullptr &&
            signer_silent_ms(status, clock_mono_ms()) >= SUSPECT_MS;
 }
 
@@ -189,7 +189,8 @@ void storage_report(const struct status *status, struct health_reports *reports)
                     disks[place].folder);
     /* A restart would wait for the data directory too. */
     if (signer == SIGNER_CAUSE_ITSELF && disk_watch_cause(&disks[PLACE_DATA]) != DISK_CAUSE_HANGS)
-        (void)health_report(reports, HEALTH_signer_hangs, NULL, "%d", signer_pid(status->signer));
+        (void)health_report(reports, HEALTH_signer_hangs, nullptr, "%d",
+                            signer_pid(status->signer));
     report_database(reports, store_finding(status->store));
     report_lost_files(status, reports);
 }
@@ -208,9 +209,9 @@ void storage_note_signer_end(const struct service_env *env, bool has_hung, const
     if (trial.write != DISK_WRITE_DONE)
         report_disk(&reports, disk_diagnose(role, &trial, 0), folder);
     if (reports.n == 0 && has_hung)
-        (void)health_report(&reports, HEALTH_signer_hangs, NULL, "%s", "");
+        (void)health_report(&reports, HEALTH_signer_hangs, nullptr, "%s", "");
     else if (reports.n == 0)
-        (void)health_report(&reports, HEALTH_signer_dead, NULL, "%s", detail);
+        (void)health_report(&reports, HEALTH_signer_dead, nullptr, "%s", detail);
     crash_count_note_end(env->run_dir, "consensus", &reports.list[0], false);
 }
 

@@ -10,9 +10,9 @@ static struct traced_block *find(struct trace *trace, const struct hash *id)
         if (hash_eq(&block->id, id))
             return block;
         if (hash_is_zero(&block->id))
-            return NULL;
+            return nullptr;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void note(struct traced_block *block, enum trace_stage stage, uint64_t now_us)
@@ -25,7 +25,7 @@ void trace_note(struct trace *trace, const struct hash *id, enum trace_stage sta
 {
     struct traced_block *block = find(trace, id);
 
-    if (block == NULL) {
+    if (block == nullptr) {
         block = &trace->blocks[trace->next++ % TRACE_BLOCKS];
         *block = (struct traced_block){.id = *id};
     }
@@ -47,14 +47,14 @@ void trace_executed(struct trace *trace, uint64_t height, uint64_t now_us)
 
 const struct traced_block *trace_find(const struct trace *trace, uint64_t height)
 {
-    const struct traced_block *newest = NULL;
+    const struct traced_block *newest = nullptr;
 
     for (uint32_t i = 0; i < TRACE_BLOCKS; i++) {
         const struct traced_block *block = &trace->blocks[i];
         if (height != 0 && block->height == height)
             return block;
         if (height == 0 && block->at_us[TRACE_executed] != 0 &&
-            (newest == NULL || block->height > newest->height))
+            (newest == nullptr || block->height > newest->height))
             newest = block;
     }
     return newest;

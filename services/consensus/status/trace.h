@@ -46,7 +46,7 @@ void trace_committed(struct trace *trace, const struct hash *block, uint64_t hei
                      uint64_t now_us);
 void trace_executed(struct trace *trace, uint64_t height, uint64_t now_us);
 
-/* The committed block of this height, or for 0 the newest that was executed. NULL: not known. */
+/* The committed block of this height, or for 0 the newest that was executed. nullptr: not known. */
 const struct traced_block *trace_find(const struct trace *trace, uint64_t height);
 
 #endif

@@ -9,7 +9,7 @@ static struct strip_block *find_committed(struct vote_strip *strip, struct rank 
         if (rank_eq(block->rank, rank))
             return block;
     }
-    return NULL;
+    return nullptr;
 }
 
 static uint64_t *find_open(struct vote_strip *strip, struct rank rank)
@@ -17,7 +17,7 @@ static uint64_t *find_open(struct vote_strip *strip, struct rank rank)
     for (uint32_t i = 0; i < VOTE_STRIP_OPEN; i++)
         if (strip->open[i].voters != 0 && rank_eq(strip->open[i].rank, rank))
             return &strip->open[i].voters;
-    return NULL;
+    return nullptr;
 }
 
 static uint64_t *add_open(struct vote_strip *strip, struct rank rank)
@@ -33,9 +33,9 @@ static uint64_t *add_open(struct vote_strip *strip, struct rank rank)
 void vote_strip_saw(struct vote_strip *strip, struct rank rank, uint32_t voter)
 {
     struct strip_block *block = find_committed(strip, rank);
-    uint64_t *voters = block != NULL ? &block->voters : find_open(strip, rank);
+    uint64_t *voters = block != nullptr ? &block->voters : find_open(strip, rank);
 
-    if (voters == NULL)
+    if (voters == nullptr)
         voters = add_open(strip, rank);
     *voters |= UINT64_C(1) << voter;
 }
@@ -47,7 +47,7 @@ void vote_strip_commit(struct vote_strip *strip, const struct strip_block *block
 
     *row = *block;
     strip->n++;
-    if (seen == NULL)
+    if (seen == nullptr)
         return;
     row->voters |= *seen;
     *seen = 0;
@@ -66,6 +66,6 @@ const struct strip_block *vote_strip_at(const struct vote_strip *strip, uint32_t
 const struct strip_block *vote_strip_settled(const struct vote_strip *strip)
 {
     if (strip->n <= VOTE_STRIP_SETTLED)
-        return NULL;
+        return nullptr;
     return &strip->blocks[(strip->n - 1 - VOTE_STRIP_SETTLED) % VOTE_STRIP_HEIGHTS];
 }

@@ -46,7 +46,7 @@ void vote_strip_commit(struct vote_strip *strip, const struct strip_block *block
 uint32_t vote_strip_n(const struct vote_strip *strip);
 const struct strip_block *vote_strip_at(const struct vote_strip *strip, uint32_t i);
 
-/* The block that became settled with the last commit, NULL if none did. */
+/* The block that became settled with the last commit, nullptr if none did. */
 const struct strip_block *vote_strip_settled(const struct vote_strip *strip);
 
 #endif

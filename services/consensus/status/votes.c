@@ -29,7 +29,7 @@ void votes_saw(struct status *status, struct rank rank, uint64_t voter)
 
 static void count_missed(struct status *status, const struct strip_block *block)
 {
-    if (block == NULL || block->voters == 0)
+    if (block == nullptr || block->voters == 0)
         return;
     for (uint32_t i = 0; i < status->roster->members->n; i++) {
         if (block->voters & (UINT64_C(1) << i))
@@ -44,7 +44,7 @@ void votes_committed(struct status *status, const struct wire_header *header,
     struct strip_block block = {
         .height = header->height, .rank = header->rank, .author = (uint32_t)header->author};
 
-    if (proof != NULL)
+    if (proof != nullptr)
         block.voters = proof->is_child_qc ? proof->qc.signers : proof->cc.signers;
     vote_strip_commit(&status->strip, &block);
     count_missed(status, vote_strip_settled(&status->strip));
@@ -67,12 +67,11 @@ static json_t *row_json(const struct status *status, uint32_t validator)
     return json_pack("{s:s,s:s}", "id", roster_name_of(status->roster, validator), "votes", votes);
 }
 
-enum apm_err query_votes(const struct status *status, struct query_args *args, struct buf *ret_body)
+enum apm_err query_votes(const struct status *status, struct query_args *, struct buf *ret_body)
 {
     uint32_t n = vote_strip_n(&status->strip);
     json_t *terms = json_array(), *authors = json_array(), *rows = json_array();
 
-    (void)args;
     for (uint32_t i = 0; i < n; i++) {
         const struct strip_block *block = vote_strip_at(&status->strip, i);
         json_array_append_new(terms, json_integer((json_int_t)block->rank.term));

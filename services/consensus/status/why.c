@@ -162,7 +162,7 @@ static bool leads_astray(const char *command)
     static const char *const parts[] = {" why", " validators", " byzantine-evidence", " conflicts"};
 
     for (size_t i = 0; i < N_ELEMENTS(parts); i++)
-        if (strstr(command, parts[i]) != NULL)
+        if (strstr(command, parts[i]) != nullptr)
             return true;
     return false;
 }
@@ -275,13 +275,12 @@ static json_t *busiest_json(const struct status *status)
 
 /* waiting_for: start, quorum, admission, record, database, signer, block, term, bundles, votes,
  * commit_votes, leader, execution or nothing. */
-enum apm_err query_why(const struct status *status, struct query_args *args, struct buf *ret_body)
+enum apm_err query_why(const struct status *status, struct query_args *, struct buf *ret_body)
 {
     uint64_t now_ms = clock_mono_ms(), silent_ms = 0;
     struct core_waiting waiting = {.has_block = false};
     struct cause cause = {.waiting_for = ""};
 
-    (void)args;
     if (status->driver->phase != NODE_LOADING)
         core_snapshot_waiting(status->driver->core, &waiting);
     explain_wait(status, &waiting, now_ms, &cause);
@@ -297,7 +296,7 @@ enum apm_err query_why(const struct status *status, struct query_args *args, str
         (json_int_t)status->driver->view.term.term, "leader_id",
         status->driver->phase != NODE_LOADING
             ? roster_name_of(status->roster, status->driver->view.leader)
-            : NULL,
+            : nullptr,
         "pending", (int)mempool_size(status->mempool).bundles, "busiest", busiest_json(status),
         "quorum_threshold", (int)quorum_size(status->roster->members->n), "silent",
         names_json(status, silent_set(status, now_ms, &silent_ms)), "timed_out",

@@ -10,20 +10,20 @@ struct pooled_block *block_pool_find(struct block_pool *pool, const struct hash 
     for (uint32_t i = 0; i < POOLED_BLOCKS_MAX; i++)
         if (pool->blocks[i].is_used && hash_eq(&pool->blocks[i].id, id))
             return &pool->blocks[i];
-    return NULL;
+    return nullptr;
 }
 
 struct pooled_block *block_pool_add(struct block_pool *pool, const struct hash *id,
                                     const struct wire_header *header, struct span proposal,
                                     uint32_t from)
 {
-    struct pooled_block *block = NULL;
+    struct pooled_block *block = nullptr;
 
-    for (uint32_t i = 0; i < POOLED_BLOCKS_MAX && block == NULL; i++)
+    for (uint32_t i = 0; i < POOLED_BLOCKS_MAX && block == nullptr; i++)
         if (!pool->blocks[i].is_used)
             block = &pool->blocks[i];
-    if (block == NULL)
-        return NULL;
+    if (block == nullptr)
+        return nullptr;
 
     *block = (struct pooled_block){.is_used = true,
                                    .id = *id,
@@ -60,7 +60,7 @@ uint32_t block_pool_chain(struct block_pool *pool, const struct hash *id, struct
 {
     uint32_t n = 0;
 
-    for (struct pooled_block *at = block_pool_find(pool, id); at != NULL && n < max;
+    for (struct pooled_block *at = block_pool_find(pool, id); at != nullptr && n < max;
          at = block_pool_find(pool, &at->header.parent))
         ret_blocks[n++] = at->id;
     return n;

@@ -39,7 +39,7 @@ struct block_pool {
 
 void block_pool_release(struct block_pool *pool);
 
-/* A block from its proposal message, decoded before. NULL: no room. */
+/* A block from its proposal message, decoded before. nullptr: no room. */
 struct pooled_block *block_pool_add(struct block_pool *pool, const struct hash *id,
                                     const struct wire_header *header, struct span proposal,
                                     uint32_t from);

@@ -74,7 +74,7 @@ bool journal_next(struct journal *journal, uint64_t *ret_number, struct span *re
 {
     const struct journal_image *image = journal->file.image;
 
-    if (image == NULL || journal->next_pending == image->n_entries)
+    if (image == nullptr || journal->next_pending == image->n_entries)
         return false;
     *ret_number = image->entries[journal->next_pending].head.number;
     *ret_entry = journal_image_payload(image, journal->next_pending++);
@@ -205,7 +205,7 @@ static void *thread_main(void *argument)
         journal->previous_at = journal->image_at;
         finish(journal, is_written);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- the loop's side ---- */
@@ -286,7 +286,7 @@ bool journal_write(struct journal *journal, uint64_t number, const struct span p
         .previous = journal->previous,
     };
     free(journal->file.image);
-    journal->file.image = NULL;
+    journal->file.image = nullptr;
     journal->newest = number;
     size_t used = journal_entry_begin(&head, parts, n_parts, journal->image);
     memset(journal->image + used, 0, whole - used);
@@ -326,8 +326,8 @@ enum apm_err journal_open(const char *path, const struct journal_owner *owner,
     continue_from(journal, journal->file.image);
     journal->checksum = JOURNAL_BLAKE2B;
     journal->image = mem_new(1, JOURNAL_HALF_BYTES);
-    MUST(pthread_mutex_init(&journal->lock, NULL) == 0 &&
-         pthread_cond_init(&journal->changed, NULL) == 0);
+    MUST(pthread_mutex_init(&journal->lock, nullptr) == 0 &&
+         pthread_cond_init(&journal->changed, nullptr) == 0);
     journal->event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (journal->event < 0 || !thread_start(&journal->thread, thread_main, journal)) {
         release(journal);
@@ -346,13 +346,13 @@ void journal_close(struct journal **journal)
 {
     struct journal *it = *journal;
 
-    if (it == NULL)
+    if (it == nullptr)
         return;
-    *journal = NULL;
+    *journal = nullptr;
     MUST(pthread_mutex_lock(&it->lock) == 0);
     it->is_stopping = true;
     MUST(pthread_cond_signal(&it->changed) == 0);
     MUST(pthread_mutex_unlock(&it->lock) == 0);
-    MUST(pthread_join(it->thread, NULL) == 0);
+    MUST(pthread_join(it->thread, nullptr) == 0);
     release(it);
 }

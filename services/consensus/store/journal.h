@@ -23,9 +23,9 @@
 struct journal;
 
 /* Creates the file if there is none. FENCED: another process has it open. */
-WARN_UNUSED enum apm_err journal_open(const char *path, const struct journal_owner *owner,
-                                      struct journal **ret_journal,
-                                      struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err journal_open(const char *path, const struct journal_owner *owner,
+                                        struct journal **ret_journal,
+                                        struct error_detail *ret_detail);
 void journal_close(struct journal **journal);
 
 /* What the database may lack, oldest first: the newest entry among it, as nothing written later

@@ -142,7 +142,7 @@ static enum apm_err replace(struct journal_file *file, const char *path,
 
     randombytes_buf(&label.key, sizeof(label.key));
     struct journal_image *image = journal_image_rebuild(file->image, &label);
-    if (image == NULL)
+    if (image == nullptr)
         return APM_ERR_TOO_LARGE;
     char *draft = mem_printf("%s.new", path);
     enum apm_err err = new_file_replace(draft, span_of(image->bytes, JOURNAL_FILE_BYTES), 0600);

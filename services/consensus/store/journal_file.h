@@ -23,14 +23,14 @@ struct journal_report {
 
 struct journal_file {
     int fd;
-    struct journal_image *image; /* scanned; the caller may free it early and set NULL */
+    struct journal_image *image; /* scanned; the caller may free it early and set nullptr */
     struct journal_report report;
 };
 
 /* Creates the file if there is none. FENCED: another process has it open. */
-WARN_UNUSED enum apm_err journal_file_open(const char *path, const struct journal_owner *owner,
-                                           struct journal_file *ret_file,
-                                           struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err journal_file_open(const char *path, const struct journal_owner *owner,
+                                             struct journal_file *ret_file,
+                                             struct error_detail *ret_detail);
 void journal_file_close(struct journal_file *file);
 
 /* A file that was deleted, moved or cut short still takes writes, but no start would find them. */

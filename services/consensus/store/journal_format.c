@@ -7,7 +7,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define MAGIC_BYTES 8u
+constexpr unsigned MAGIC_BYTES = 8;
 #define LABEL_MAGIC "apm2jlbl"
 
 static const char *const entry_magics[] = {
@@ -31,8 +31,8 @@ struct stored_label {
     struct hash checksum;
 };
 
-_Static_assert(sizeof(struct stored_head) == 96, "the layout is frozen");
-_Static_assert(sizeof(struct stored_label) == 169, "the layout is frozen");
+static_assert(sizeof(struct stored_head) == 96, "the layout is frozen");
+static_assert(sizeof(struct stored_label) == 169, "the layout is frozen");
 
 /* ---- owner and label ---- */
 

@@ -166,7 +166,7 @@ struct journal_image *journal_image_rebuild(const struct journal_image *old,
             at = JOURNAL_HALF_BYTES;
         if (at + room > JOURNAL_LABELS_AT) {
             free(image);
-            return NULL;
+            return nullptr;
         }
         struct journal_head head = old->entries[i].head;
         head.previous = previous;

@@ -45,7 +45,7 @@ uint32_t journal_image_first_pending(const struct journal_image *image);
 struct span journal_image_payload(const struct journal_image *image, uint32_t index);
 
 /* A scanned image of an intact journal under this label, with the entries of `old` that the
- * database may lack. The caller frees it. NULL: with their seals they do not fit. */
+ * database may lack. The caller frees it. nullptr: with their seals they do not fit. */
 struct journal_image *journal_image_rebuild(const struct journal_image *old,
                                             const struct journal_label *label);
 

@@ -34,14 +34,14 @@ bool lot_is_full(const struct lot *lot)
 /* Bundles are stored as the encoded bins of a message's list of them. */
 static void keep_bundles(struct buf *bytes, const struct blobs *bundles)
 {
-    if (bundles->items == NULL) {
+    if (bundles->items == nullptr) {
         MUST(buf_append_span(bytes, bundles->raw));
         return;
     }
     for (uint32_t i = 0; i < bundles->n; i++) {
         size_t most = bundles->items[i].size + 5; /* a bin 32 header */
         uint8_t *room = buf_reserve(bytes, most);
-        MUST(room != NULL);
+        MUST(room != nullptr);
         struct writer writer = writer_of(room, most);
         writer_bin(&writer, bundles->items[i]);
         buf_grow(bytes, writer.size);
@@ -93,12 +93,12 @@ struct span lot_proposal(const struct lot *lot, const struct hash *id)
             return span_of(lot->bytes.data + kept->proposal_at,
                            kept->bundles_at - kept->proposal_at);
     }
-    return span_of(NULL, 0);
+    return span_of(nullptr, 0);
 }
 
 /* ---- as an entry of the journal: the head's size, the head, the blocks' bytes ---- */
 
-#define BLOCK_HEAD_MAX 160u
+constexpr unsigned BLOCK_HEAD_MAX = 160;
 #define HEAD_BYTES_MAX (RECORD_BYTES_MAX + RANGE_BLOCKS_MAX * (BLOCK_HEAD_MAX + 2u) + 128u)
 
 static struct span encode_block(const struct kept_block *kept, uint8_t out[BLOCK_HEAD_MAX])
@@ -132,7 +132,7 @@ bool lot_to_journal(const struct lot *lot, uint32_t n_blocks, bool has_record,
     const struct wire_journal_write write = {
         .counter = lot->counter,
         .instance = lot->instance,
-        .record = has_record ? buf_span(&lot->record) : span_of(NULL, 0),
+        .record = has_record ? buf_span(&lot->record) : span_of(nullptr, 0),
         .blocks = {.n = n_blocks, .items = blocks},
     };
     size_t size = wire_encode(WIRE_journal_write, &write, head + sizeof(uint64_t), HEAD_BYTES_MAX);

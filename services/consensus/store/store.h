@@ -46,7 +46,7 @@ struct store_config {
     struct hash chain;       /* a database of another chain is refused (GENESIS) */
     uint64_t timeout_ms;     /* longest silence of the server; default 10000 */
     uint64_t seed;           /* of the reconnect jitter */
-    struct journal *journal; /* NULL: none. The store closes it. */
+    struct journal *journal; /* nullptr: none. The store closes it. */
 };
 
 struct store_events {
@@ -166,18 +166,20 @@ struct store_chooser {
     /* The base first. One that cannot be read comes as an empty row. */
     void (*state)(void *context, const struct ledger_state *row, bool is_base);
     struct store_step (*step)(void *context);
-    void (*committed)(void *context, const struct ledger_committed *row); /* NULL: there is none */
-    void (*piece)(void *context, struct span piece); /* empty: missing or unreadable */
+    void (*committed)(void *context,
+                      const struct ledger_committed *row); /* nullptr: there is none */
+    void (*piece)(void *context, struct span piece);       /* empty: missing or unreadable */
 };
 
 /* What the node learns at its start, in this order. The proofs of epochs come by epoch. The
  * committed blocks come oldest first, from above the chosen state, a few MiB at a time, and the
- * loop runs in between. Then come the blocks above the tip, by rank. Any callback may be NULL. */
+ * loop runs in between. Then come the blocks above the tip, by rank. Any callback may be nullptr.
+ */
 struct store_loader {
     void *context;
     void (*safety)(void *context, const struct store_safety *safety);
     void (*epoch)(void *context, uint64_t epoch, struct span proof);
-    const struct store_chooser *chooser; /* NULL: the blocks come from height 1 */
+    const struct store_chooser *chooser; /* nullptr: the blocks come from height 1 */
     void (*committed)(void *context, const struct store_committed *row);
     void (*uncommitted)(void *context, const struct store_block *block);
     void (*loaded)(void *context);
@@ -263,15 +265,15 @@ struct store_range {
 };
 
 /* BUSY, DB_UNREACHABLE or PRUNED at once: no callback follows. */
-enum apm_err store_read_range(struct store *store, const struct store_range *range,
-                              const struct store_reader *reader) WARN_UNUSED;
+[[nodiscard]] enum apm_err store_read_range(struct store *store, const struct store_range *range,
+                                            const struct store_reader *reader);
 /* A stored block by id, committed or not; proof and roots are empty if not. */
-enum apm_err store_read_block(struct store *store, const struct hash *id,
-                              const struct store_reader *reader) WARN_UNUSED;
+[[nodiscard]] enum apm_err store_read_block(struct store *store, const struct hash *id,
+                                            const struct store_reader *reader);
 
 /* Any other reading statement that the store has prepared. Fails at once as store_read_range. */
-enum apm_err store_ask(struct store *store, struct db_query query, db_done *done,
-                       void *context) WARN_UNUSED;
+[[nodiscard]] enum apm_err store_ask(struct store *store, struct db_query query, db_done *done,
+                                     void *context);
 
 /* A block among the rows of a query of ledger_read.h. Borrows from them. */
 void store_row(const struct db_rows *rows, uint32_t row, struct store_committed *ret_row);
@@ -281,7 +283,7 @@ void store_row(const struct db_rows *rows, uint32_t row, struct store_committed 
 struct span store_new_proposal(const struct store *store, const struct hash *id);
 
 /* Where the namespaces of `names` stand after a stored height. `names` must not change until
- * `done`, which gets NULL on failure. */
+ * `done`, which gets nullptr on failure. */
 struct ledger;
 struct ledger_view_heads;
 struct store_heads_reader {
@@ -289,8 +291,8 @@ struct store_heads_reader {
     const struct ledger *names;
     void (*done)(void *context, enum apm_err err, const struct ledger_view_heads *heads);
 };
-enum apm_err store_read_heads(struct store *store, uint64_t height,
-                              const struct store_heads_reader *reader) WARN_UNUSED;
+[[nodiscard]] enum apm_err store_read_heads(struct store *store, uint64_t height,
+                                            const struct store_heads_reader *reader);
 
 struct store_finder {
     void *context;
@@ -300,9 +302,9 @@ struct store_finder {
     void (*found)(void *context, enum apm_err err, uint64_t height, uint64_t index);
 };
 
-enum apm_err store_find_bundle(struct store *store, const struct hash *bundle,
-                               const struct store_finder *finder) WARN_UNUSED;
-enum apm_err store_find_record(struct store *store, struct span space, uint64_t seq,
-                               const struct store_finder *finder) WARN_UNUSED;
+[[nodiscard]] enum apm_err store_find_bundle(struct store *store, const struct hash *bundle,
+                                             const struct store_finder *finder);
+[[nodiscard]] enum apm_err store_find_record(struct store *store, struct span space, uint64_t seq,
+                                             const struct store_finder *finder);
 
 #endif

@@ -48,7 +48,7 @@ static bool has_replays(const struct store_commit_row *row)
     struct outcomes_view outcomes;
 
     return outcomes_parse(row->outcomes, &outcomes) && outcomes.codes.size > 0 &&
-           memchr(outcomes.codes.data, OUTCOME_REPLAYED, outcomes.codes.size) != NULL;
+           memchr(outcomes.codes.data, OUTCOME_REPLAYED, outcomes.codes.size) != nullptr;
 }
 
 /* ---- one transaction ---- */
@@ -72,9 +72,8 @@ static void on_fence(void *context, enum apm_err err, const struct db_rows *rows
     store->commit.is_fence_held = err == APM_OK && db_rows_n(rows) == 1;
 }
 
-static void on_commit(void *context, enum apm_err err, const struct db_rows *rows)
+static void on_commit(void *context, enum apm_err err, const struct db_rows *)
 {
-    (void)rows;
     struct store *store = context;
     struct commit *commit = &store->commit;
     if (err != APM_OK)
@@ -102,7 +101,7 @@ static void put_batch(struct store *store, uint64_t fence)
     db_send(store->projector, queries[0], on_stored, store);
     for (uint32_t i = 1; i < n; i++)
         db_send(store->projector, queries[i],
-                ledger_query_puts_bundles(&queries[i]) ? on_bundles : NULL, store);
+                ledger_query_puts_bundles(&queries[i]) ? on_bundles : nullptr, store);
 }
 
 /* A losing block may have been stored after its height was committed, though not
@@ -111,8 +110,8 @@ static void drop_losers(struct store *store, uint64_t fence)
 {
     const struct commit *commit = &store->commit;
     uint64_t first = commit->first_height > CHAIN_WINDOW ? commit->first_height - CHAIN_WINDOW : 1;
-    db_send(store->projector, ledger_write_drop_losers(fence, first, commit->last_height), NULL,
-            NULL);
+    db_send(store->projector, ledger_write_drop_losers(fence, first, commit->last_height), nullptr,
+            nullptr);
 }
 
 /* The epoch is the writer's: before its first connection there is none to name. */

@@ -4,11 +4,10 @@
 
 #include "common/pure/base/must.h"
 
-static void on_stored(void *context, enum apm_err err, const struct db_rows *rows)
+static void on_stored(void *context, enum apm_err err, const struct db_rows *)
 {
     struct store *store = context;
 
-    (void)rows;
     if (err == APM_OK)
         store->epoch.is_active = false;
 }

@@ -12,7 +12,7 @@
 #include "common/pure/base/must.h"
 
 /* After this, the loop gets a turn to answer queries, and the remaining blocks are read again. */
-#define REPLAY_TURN_MS 500u
+constexpr unsigned REPLAY_TURN_MS = 500;
 #define LOAD_BYTES (4u * MIB)
 
 static void go_on(struct store *store, enum load_phase phase)
@@ -50,7 +50,7 @@ static void on_chain(void *context, enum apm_err err, const struct db_rows *rows
 static void ask_chain(struct store *store)
 {
     uint64_t fence = db_fence_epoch(store->writer);
-    db_send(store->writer, ledger_write_chain(fence, &store->config.chain), NULL, NULL);
+    db_send(store->writer, ledger_write_chain(fence, &store->config.chain), nullptr, nullptr);
     db_send(store->writer, ledger_read_chain(), on_chain, store);
     db_flush(store->writer);
 }
@@ -72,7 +72,7 @@ static void on_safety(void *context, enum apm_err err, const struct db_rows *row
         .record = db_get_bytes(rows, 0, 2),
     };
     load->next_height = 1;
-    if (load->loader.safety != NULL)
+    if (load->loader.safety != nullptr)
         load->loader.safety(load->loader.context, &safety);
     persist_claim(store);
     go_on(store, LOAD_EPOCHS);
@@ -81,8 +81,8 @@ static void on_safety(void *context, enum apm_err err, const struct db_rows *row
 static void ask_safety(struct store *store)
 {
     const struct db_param params[] = {db_hash(&store->persist.id), db_u64(FENCE_MS)};
-    db_run(store->writer, &(struct db_call){STORE_WAIT_OUT, 2, params, NULL, NULL});
-    db_run(store->writer, &(struct db_call){STORE_GET_SAFETY, 0, NULL, on_safety, store});
+    db_run(store->writer, &(struct db_call){STORE_WAIT_OUT, 2, params, nullptr, nullptr});
+    db_run(store->writer, &(struct db_call){STORE_GET_SAFETY, 0, nullptr, on_safety, store});
     db_flush(store->writer);
 }
 
@@ -109,11 +109,11 @@ static void on_epochs(void *context, enum apm_err err, const struct db_rows *row
         uint64_t epoch;
         struct span proof = ledger_read_epoch_of(rows, i, &epoch);
         load->next_epoch = epoch + 1;
-        if (load->loader.epoch != NULL)
+        if (load->loader.epoch != nullptr)
             load->loader.epoch(load->loader.context, epoch, proof);
     }
     if (db_rows_n(rows) == 0)
-        load->phase = load->loader.chooser != NULL ? LOAD_TIP : LOAD_COMMITTED;
+        load->phase = load->loader.chooser != nullptr ? LOAD_TIP : LOAD_COMMITTED;
     load_resume(store);
 }
 
@@ -174,7 +174,7 @@ static void on_state_committed(void *context, enum apm_err err, const struct db_
     if (!is_answered(store, err))
         return;
     loader->chooser->committed(loader->context,
-                               ledger_state_committed_of(rows, &row) ? &row : NULL);
+                               ledger_state_committed_of(rows, &row) ? &row : nullptr);
     load_resume(store);
 }
 
@@ -184,7 +184,7 @@ static void on_piece(void *context, enum apm_err err, const struct db_rows *rows
     const struct store_loader *loader = &store->load.loader;
 
     if (err == APM_ERR_DB_DAMAGED)
-        loader->chooser->piece(loader->context, span_of(NULL, 0));
+        loader->chooser->piece(loader->context, span_of(nullptr, 0));
     if (err != APM_OK)
         return;
     loader->chooser->piece(loader->context, ledger_state_piece_of(rows));
@@ -244,7 +244,7 @@ static void on_committed(void *context, enum apm_err err, const struct db_rows *
             return;
         }
         load->next_height++;
-        if (load->loader.committed != NULL)
+        if (load->loader.committed != nullptr)
             load->loader.committed(load->loader.context, &row);
     }
     if (db_rows_n(rows) == 0)
@@ -272,7 +272,7 @@ static void on_uncommitted(void *context, enum apm_err err, const struct db_rows
         store_row(rows, i, &row);
         load->after = row.block.rank;
         load->after_id = row.block.id;
-        if (load->loader.uncommitted != NULL)
+        if (load->loader.uncommitted != nullptr)
             load->loader.uncommitted(load->loader.context, &row.block);
     }
     if (db_rows_n(rows) > 0) {
@@ -280,7 +280,7 @@ static void on_uncommitted(void *context, enum apm_err err, const struct db_rows
         return;
     }
     load->phase = LOAD_DONE;
-    if (load->loader.loaded != NULL)
+    if (load->loader.loaded != nullptr)
         load->loader.loaded(load->loader.context);
 }
 

@@ -72,7 +72,7 @@ static void settle(struct store *store)
     persist->is_claiming = false;
     persist->fence_ms = persist->sent_ms;
     lot_clear(lot);
-    if (persist->journal != NULL)
+    if (persist->journal != nullptr)
         journal_settle(persist->journal, persist->settled);
     complete(store);
     flush(store);
@@ -96,9 +96,8 @@ static void on_record(void *context, enum apm_err err, const struct db_rows *row
 static void reread(struct store *store, bool is_refused);
 
 /* What the journal gives back may be older than the row. */
-static void on_commit(void *context, enum apm_err err, const struct db_rows *rows)
+static void on_commit(void *context, enum apm_err err, const struct db_rows *)
 {
-    (void)rows;
     struct store *store = context;
     struct persist *persist = &store->persist;
     bool has_new_record = sent_lot(persist)->record.size > 0 && store->load.phase != LOAD_JOURNAL;
@@ -115,12 +114,13 @@ static void on_commit(void *context, enum apm_err err, const struct db_rows *row
 static void put_claim(struct store *store)
 {
     const struct persist *persist = &store->persist;
-    bool has_journal = persist->journal != NULL;
+    bool has_journal = persist->journal != nullptr;
     const struct db_param params[] = {
         db_u64(db_fence_epoch(store->writer)),
-        db_bytes_or_null(has_journal ? hash_span(&persist->id) : span_of(NULL, 0)),
+        db_bytes_or_null(has_journal ? hash_span(&persist->id) : span_of(nullptr, 0)),
     };
-    db_run(store->writer, &(struct db_call){STORE_CLAIM, N_ELEMENTS(params), params, NULL, NULL});
+    db_run(store->writer,
+           &(struct db_call){STORE_CLAIM, N_ELEMENTS(params), params, nullptr, nullptr});
 }
 
 static void put_record(struct store *store, const struct lot *lot)
@@ -156,12 +156,12 @@ static void put_blocks(struct store *store, const struct lot *lot)
     for (uint32_t i = 0; i < lot->n_blocks; i++) {
         const struct ledger_row row = row_of(lot->bytes.data, &lot->blocks[i]);
         if (lot->n_blocks == 1 || row.bundles.size > BATCHED_BLOCK_BYTES_MAX)
-            db_send(store->writer, ledger_write_block(fence, &row), NULL, NULL);
+            db_send(store->writer, ledger_write_block(fence, &row), nullptr, nullptr);
         else
             ledger_blocks_add(&small, &row);
     }
     if (small.n > 0)
-        db_send(store->writer, ledger_blocks_query(&small, fence), NULL, NULL);
+        db_send(store->writer, ledger_blocks_query(&small, fence), nullptr, nullptr);
     ledger_blocks_release(&small);
 }
 
@@ -219,7 +219,7 @@ static bool write_to_journal(struct store *store, const struct store_write *writ
 {
     struct persist *persist = &store->persist;
 
-    if (persist->journal == NULL ||
+    if (persist->journal == nullptr ||
         !lot_to_journal(&persist->lots[persist->filling], write->n_blocks, write->record.size > 0,
                         persist->journal))
         return false;
@@ -250,7 +250,7 @@ struct span store_new_proposal(const struct store *store, const struct hash *id)
         if (proposal.size > 0)
             return proposal;
     }
-    return span_of(NULL, 0);
+    return span_of(nullptr, 0);
 }
 
 /* ---- the journal ---- */
@@ -279,17 +279,17 @@ bool store_has_journal(const struct store *store)
 {
     const struct persist *persist = &store->persist;
 
-    return persist->journal != NULL && !persist->is_journal_lost && !persist->is_journal_hung;
+    return persist->journal != nullptr && !persist->is_journal_lost && !persist->is_journal_hung;
 }
 
 bool store_has_lost_journal(const struct store *store)
 {
-    return store->persist.journal == NULL || store->persist.is_journal_lost;
+    return store->persist.journal == nullptr || store->persist.is_journal_lost;
 }
 
 void store_leave_old_journal(struct store *store)
 {
-    if (store->persist.journal != NULL)
+    if (store->persist.journal != nullptr)
         journal_use_checksum(store->persist.journal, JOURNAL_POLY1305);
 }
 
@@ -331,7 +331,7 @@ bool persist_replay(struct store *store)
     struct span entry;
     uint64_t number;
 
-    if (persist->journal == NULL)
+    if (persist->journal == nullptr)
         return false;
     while (!lot_is_full(lot) && journal_next(persist->journal, &number, &entry))
         if (!lot_add_entry(lot, number, entry))
@@ -405,7 +405,7 @@ void persist_init(struct store *store)
     struct persist *persist = &store->persist;
 
     persist->journal = store->config.journal;
-    if (persist->journal != NULL) {
+    if (persist->journal != nullptr) {
         persist->n_writes = journal_newest(persist->journal);
         persist->id = journal_identity(persist->journal);
     }

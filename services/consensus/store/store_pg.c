@@ -10,9 +10,9 @@
 #include "common/platform/os/mem.h"
 
 #define FENCE LEDGER_FENCE
-#define SCHEMA_MIN 17u
+constexpr unsigned SCHEMA_MIN = 17;
 /* Longer than a connection waits before it tries again. */
-#define FULL_MEMORY_MS 15000u
+constexpr unsigned FULL_MEMORY_MS = 15000;
 
 static const struct db_statement statements[STORE_STATEMENTS] = {
     [STORE_GET_SAFETY] = {"get_safety",
@@ -74,16 +74,16 @@ static void on_writing_down(void *context, enum apm_err err)
 static void detach(struct store *store)
 {
     db_group_detach(&store->group);
-    if (store->loop != NULL)
+    if (store->loop != nullptr)
         loop_remove_fd(store->loop, journal_fd(store->persist.journal));
-    store->loop = NULL;
+    store->loop = nullptr;
 }
 
 static void on_failed(void *context, enum apm_err err, const char *detail)
 {
     struct store *store = context;
     detach(store);
-    if (store->events.failed != NULL)
+    if (store->events.failed != nullptr)
         store->events.failed(store->events.context, err, detail);
 }
 
@@ -131,7 +131,7 @@ struct store *store_new(const struct store_config *config, const struct store_ev
 
 void store_destroy(struct store **store)
 {
-    if (*store == NULL)
+    if (*store == nullptr)
         return;
     detach(*store);
     db_group_release(&(*store)->group);
@@ -139,7 +139,7 @@ void store_destroy(struct store **store)
     ledger_batch_release(&(*store)->commit.batch);
     buf_release(&(*store)->epoch.proof);
     free(*store);
-    *store = NULL;
+    *store = nullptr;
 }
 
 bool store_is_up(const struct store *store)
@@ -214,7 +214,7 @@ struct store_size store_size(const struct store *store)
 size_t store_poll(const struct store *store, struct pollfd fds[STORE_FDS_MAX])
 {
     size_t n = db_group_poll(&store->group, fds);
-    if (store->persist.journal != NULL && store->group.failure == APM_OK)
+    if (store->persist.journal != nullptr && store->group.failure == APM_OK)
         fds[n++] = (struct pollfd){.fd = journal_fd(store->persist.journal), .events = POLLIN};
     return n;
 }
@@ -222,7 +222,7 @@ size_t store_poll(const struct store *store, struct pollfd fds[STORE_FDS_MAX])
 void store_ready(struct store *store, uint64_t now_ms)
 {
     db_group_ready(&store->group, now_ms);
-    if (store->persist.journal != NULL && store->group.failure == APM_OK)
+    if (store->persist.journal != nullptr && store->group.failure == APM_OK)
         persist_on_journal(store);
 }
 
@@ -231,9 +231,8 @@ uint64_t store_deadline_ms(const struct store *store)
     return db_group_deadline_ms(&store->group);
 }
 
-static bool on_journal(void *arg, short revents)
+static bool on_journal(void *arg, short)
 {
-    (void)revents;
     persist_on_journal(arg);
     return false;
 }
@@ -241,7 +240,7 @@ static bool on_journal(void *arg, short revents)
 void store_attach(struct store *store, struct loop *loop)
 {
     db_group_attach(&store->group, loop);
-    if (store->persist.journal == NULL)
+    if (store->persist.journal == nullptr)
         return;
     store->loop = loop;
     loop_add_fd(loop, journal_fd(store->persist.journal), POLLIN,

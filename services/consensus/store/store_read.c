@@ -60,7 +60,7 @@ static void on_blocks(void *context, enum apm_err err, const struct db_rows *row
     if (is_pruned(slot))
         err = APM_ERR_PRUNED;
     uint32_t n = err == APM_OK ? db_rows_n(rows) : 0;
-    for (uint32_t i = 0; i < n && reader.row != NULL; i++) {
+    for (uint32_t i = 0; i < n && reader.row != nullptr; i++) {
         struct store_committed row;
         store_row(rows, i, &row);
         reader.row(reader.context, &row);
@@ -149,7 +149,7 @@ static void on_heads(void *context, enum apm_err err, const struct db_rows *rows
         err = APM_ERR_PRUNED;
     if (err == APM_OK)
         ledger_view_heads_of(rows, reader.names, &heads);
-    reader.done(reader.context, err, err == APM_OK ? &heads : NULL);
+    reader.done(reader.context, err, err == APM_OK ? &heads : nullptr);
 }
 
 enum apm_err store_read_heads(struct store *store, uint64_t height,

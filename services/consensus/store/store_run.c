@@ -11,19 +11,18 @@ static void on_statement(void *context, enum apm_err err, const struct db_rows *
     write->n_changed = err == APM_OK ? db_rows_changed(rows) : 0;
 }
 
-static void on_commit(void *context, enum apm_err err, const struct db_rows *rows)
+static void on_commit(void *context, enum apm_err err, const struct db_rows *)
 {
     struct side_write *write = context;
     const struct side_write ended = *write;
 
-    (void)rows;
-    write->done = NULL;
+    write->done = nullptr;
     ended.done(ended.context, ended.err != APM_OK ? ended.err : err, ended.n_changed);
 }
 
 bool store_can_run(const struct store *store)
 {
-    return store->side.done == NULL && store_is_up(store);
+    return store->side.done == nullptr && store_is_up(store);
 }
 
 void store_run(struct store *store, struct db_query query, store_ran *done, void *context)

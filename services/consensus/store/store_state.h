@@ -39,7 +39,7 @@ enum store_statement {
 
 /* The owner's write, and the lots on their way to the database. */
 struct persist {
-    struct journal *journal; /* NULL: there is none */
+    struct journal *journal; /* nullptr: there is none */
     bool is_journal_lost;    /* it takes no more */
     bool is_journal_hung;
     uint64_t journal_ms; /* when its write under way began; 0: there is none */
@@ -80,7 +80,7 @@ struct commit {
 /* ---- the statement of store_run in flight ---- */
 
 struct side_write {
-    store_ran *done; /* NULL: there is none */
+    store_ran *done; /* nullptr: there is none */
     void *context;
     enum apm_err err;
     uint64_t n_changed;
@@ -139,7 +139,7 @@ struct load {
 struct store {
     struct store_config config;
     struct store_events events;
-    struct loop *loop; /* that watches the journal, or NULL */
+    struct loop *loop; /* that watches the journal, or nullptr */
 
     struct db_group group;
     struct db *writer;

@@ -8,11 +8,11 @@
 #include "common/platform/os/mem.h"
 
 #define READ_BYTES (1u * MIB)
-#define START_MS 1000u
-#define RETRY_MS 1000u
-#define FAILED_MS 60000u
+constexpr unsigned START_MS = 1000;
+constexpr unsigned RETRY_MS = 1000;
+constexpr unsigned FAILED_MS = 60000;
 /* While bundles wait, old blocks get one part in so many of the time, and otherwise half of it. */
-#define BUSY_SHARE 25u
+constexpr unsigned BUSY_SHARE = 25;
 
 /* ---- runs in memory ---- */
 
@@ -93,13 +93,12 @@ static void note_failure(struct name_index *index, enum apm_err err)
     index->failed_until_ms = clock_mono_ms() + (is_passing ? RETRY_MS : FAILED_MS);
 }
 
-static void on_written(void *context, enum apm_err err, uint64_t n_changed)
+static void on_written(void *context, enum apm_err err, uint64_t)
 {
     struct name_index *index = context;
     struct name_run *run = index->written;
 
-    (void)n_changed;
-    index->written = NULL;
+    index->written = nullptr;
     if (err != APM_OK) {
         note_failure(index, err);
         return;
@@ -264,7 +263,7 @@ static bool is_older_done(const struct name_index *index)
 /* A write waits for the store, whose answers cause a turn. */
 uint64_t name_index_deadline(const struct name_index *index)
 {
-    if (index->is_reading || index->written != NULL || index->newest.first == 0 ||
+    if (index->is_reading || index->written != nullptr || index->newest.first == 0 ||
         is_older_done(index) || index->checked >= stored_end(index))
         return CLOCK_NEVER;
     return index->rest_until_ms > index->failed_until_ms ? index->rest_until_ms
@@ -279,7 +278,7 @@ void name_index_turn(struct name_index *index, uint64_t now_ms)
         begin_run(&index->newest, replica_height(reads->replica) + 1);
     if (index->rest_until_ms == 0)
         index->rest_until_ms = now_ms + START_MS;
-    if (index->is_reading || index->written != NULL || now_ms < index->failed_until_ms)
+    if (index->is_reading || index->written != nullptr || now_ms < index->failed_until_ms)
         return;
     follow_floor(index);
     const bool is_sealed =

@@ -27,7 +27,7 @@ struct name_index {
     uint64_t gap_last;
     uint64_t floor, checked; /* stored runs cover the blocks between these two */
 
-    struct name_run *written; /* on its way to the store, or NULL */
+    struct name_run *written; /* on its way to the store, or nullptr */
     bool is_reading;
     uint64_t asked_height, asked_ms, rest_until_ms;
     uint64_t
@@ -43,8 +43,9 @@ uint64_t name_index_deadline(const struct name_index *index);
 void name_index_stop(struct name_index *index);
 
 /* Asks the store for the runs of a search. Fails as store_ask, and with BUSY after a failure. */
-WARN_UNUSED enum apm_err name_index_ask(struct name_index *index, const struct name_search *search,
-                                        db_done *done, void *context);
+[[nodiscard]] enum apm_err name_index_ask(struct name_index *index,
+                                          const struct name_search *search, db_done *done,
+                                          void *context);
 /* Searches that answer, and then the runs in memory. */
 void name_index_search(struct name_index *index, struct name_search *search, enum apm_err err,
                        const struct db_rows *rows);

@@ -10,7 +10,7 @@
 struct shelf_segment {
     char space[ID_BYTES_MAX + 1];
     struct stream_segment segment;
-    struct stream_entry *entries; /* NULL: not decoded yet */
+    struct stream_entry *entries; /* nullptr: not decoded yet */
 };
 
 struct shelf_block {
@@ -86,13 +86,13 @@ static void keep_ranges(struct shelf_block *block, const struct shelf_delivery *
  * pages cost far more than the copy. */
 static uint8_t *make_room(struct shelf *shelf, const struct shelf_block *block)
 {
-    uint8_t *memory = NULL;
+    uint8_t *memory = nullptr;
 
     while (shelf->n == SHELF_BLOCKS_MAX ||
            (shelf->n > 0 && shelf->bytes + block->bytes > SHELF_BYTES_MAX)) {
-        if (memory == NULL) {
+        if (memory == nullptr) {
             memory = block_at(shelf, 0)->outcomes;
-            block_at(shelf, 0)->outcomes = NULL;
+            block_at(shelf, 0)->outcomes = nullptr;
         }
         drop_oldest(shelf);
     }
@@ -132,7 +132,7 @@ static struct shelf_segment *segment_of(struct shelf_block *block, const char *s
     for (uint32_t i = 0; i < block->n_segments; i++)
         if (strcmp(block->segments[i].space, space) == 0)
             return &block->segments[i];
-    return NULL;
+    return nullptr;
 }
 
 static void decode(const struct shelf_block *block, struct shelf_segment *kept,
@@ -156,18 +156,18 @@ const struct stream_segment *shelf_find(struct shelf *shelf, const struct ledger
 
     while (low < high) {
         uint32_t middle = (low + high) / 2, at = middle;
-        struct shelf_segment *kept = NULL;
-        while (at < high && (kept = segment_of(block_at(shelf, at), space)) == NULL)
+        struct shelf_segment *kept = nullptr;
+        while (at < high && (kept = segment_of(block_at(shelf, at), space)) == nullptr)
             at++;
-        if (kept == NULL || seq < kept->segment.first_seq) {
+        if (kept == nullptr || seq < kept->segment.first_seq) {
             high = middle;
         } else if (seq - kept->segment.first_seq >= kept->segment.n) {
             low = at + 1;
         } else {
-            if (kept->entries == NULL)
+            if (kept->entries == nullptr)
                 decode(block_at(shelf, at), kept, ledger);
             return &kept->segment;
         }
     }
-    return NULL;
+    return nullptr;
 }

@@ -47,8 +47,8 @@ void shelf_put(struct shelf *shelf, const struct shelf_delivery *delivery, uint6
 void shelf_trim(struct shelf *shelf, uint64_t height, uint64_t before_ms);
 void shelf_clear(struct shelf *shelf);
 
-/* The records around this one, valid until the shelf changes. NULL: its block is not here. Of the
- * ledger only the names matter. */
+/* The records around this one, valid until the shelf changes. nullptr: its block is not here. Of
+ * the ledger only the names matter. */
 const struct stream_segment *shelf_find(struct shelf *shelf, const struct ledger *ledger,
                                         const char *space, uint64_t seq);
 

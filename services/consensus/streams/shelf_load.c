@@ -9,12 +9,12 @@
 #include "common/pure/base/must.h"
 
 #define LOAD_BYTES (1u * MIB)
-#define NEAR_BLOCKS 8u
-#define PICKS_MIN 16u
+constexpr unsigned NEAR_BLOCKS = 8;
+constexpr unsigned PICKS_MIN = 16;
 
 /* An event takes up at least 46 bytes. No block may push out the one that was asked for. */
-_Static_assert(LOAD_BYTES / 46u * sizeof(struct stream_entry) + 4u * LOAD_BYTES < SHELF_BYTES_MAX,
-               "a load fits its shelf");
+static_assert(LOAD_BYTES / 46u * sizeof(struct stream_entry) + 4u * LOAD_BYTES < SHELF_BYTES_MAX,
+              "a load fits its shelf");
 
 static void end(struct shelf_load *load, enum apm_err err)
 {
@@ -65,7 +65,8 @@ static bool shelve(struct shelf_load *load, const struct store_committed *row,
         RECORDS_OK)
         return false;
     const struct shelf_range range = {
-        load->space, load->next_seq, stream_entries_read(&records, log_text(load->space), NULL, 0)};
+        load->space, load->next_seq,
+        stream_entries_read(&records, log_text(load->space), nullptr, 0)};
     const struct shelf_delivery delivery = {.epoch = row->block.rank.epoch,
                                             .time_ms = row->time_ms,
                                             .rules = rules_of(&row->block),

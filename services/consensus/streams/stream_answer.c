@@ -8,11 +8,11 @@
 #include "common/pure/wire/wire_quick.h"
 #include "services/consensus/streams/stream_reader.h"
 
-#define BLOB_HEAD_BYTES 5u
+constexpr unsigned BLOB_HEAD_BYTES = 5;
 #define ITEMS_BYTES_MAX                                                                            \
     (STREAM_PAGE_BYTES + BLOB_HEAD_BYTES + STREAM_ITEM_BYTES_MAX + TOKEN_VIEW_EXTRA_BYTES)
 
-_Static_assert(2 * ITEMS_BYTES_MAX + 8 * KIB < LARGE_JSON_BYTES_MAX, "a full page fits an answer");
+static_assert(2 * ITEMS_BYTES_MAX + 8 * KIB < LARGE_JSON_BYTES_MAX, "a full page fits an answer");
 
 void stream_answer_init(struct stream_answer *answer, uint64_t from)
 {
@@ -42,11 +42,11 @@ static bool add_item(struct stream_answer *answer, const struct stream_question 
     size_t room = BLOB_HEAD_BYTES + stream_item_room(entry) + TOKEN_VIEW_EXTRA_BYTES;
     struct writer writer = writer_of(buf_reserve(&answer->items, room), room);
 
-    MUST(writer.out != NULL);
+    MUST(writer.out != nullptr);
     if (question->kind == STREAM_RECORDS && !question->takes_large &&
         entry->record.event.size > EVENT_BYTES_MAX)
         return false;
-    writer_bin(&writer, span_of(NULL, 0));
+    writer_bin(&writer, span_of(nullptr, 0));
     uint8_t *out = writer.out + writer.size;
     size_t size = question->kind == STREAM_OBJECTS
                       ? stream_objects_encode(segment, answer->eras, answer->page.end,
@@ -109,10 +109,10 @@ void stream_answer_add(struct stream_answer *answer, const struct stream_questio
 
     for (; *end < segment->first_seq + segment->n && !stream_answer_is_full(answer); ++*end) {
         const struct stream_entry *entry = stream_entry_at(segment, question->kind, *end);
-        if (entry == NULL || !stream_filter_selects(&question->filter, &entry->topic))
+        if (entry == nullptr || !stream_filter_selects(&question->filter, &entry->topic))
             continue;
         answer->is_blocked =
-            !(answer->scope != NULL ? add_readable : add_item)(answer, question, segment, entry);
+            !(answer->scope != nullptr ? add_readable : add_item)(answer, question, segment, entry);
         if (answer->is_blocked)
             return;
     }

@@ -17,11 +17,12 @@ struct stream_answer {
     struct wire_stream_page page; /* stream_answer_page fills in its items */
     struct buf items;             /* encoded as blobs */
     uint32_t n_items;
-    size_t omitted_bytes;           /* what digests have saved; it counts towards a full page */
-    bool is_blocked;                /* the next item is too large for the reader */
-    bool shows_tokens;              /* in place of record numbers (token_view.h) */
-    const struct eras *eras;        /* of the namespace; borrowed, and needed for objects */
-    const struct read_scope *scope; /* borrowed; NULL: the reader may read all of the namespace */
+    size_t omitted_bytes;    /* what digests have saved; it counts towards a full page */
+    bool is_blocked;         /* the next item is too large for the reader */
+    bool shows_tokens;       /* in place of record numbers (token_view.h) */
+    const struct eras *eras; /* of the namespace; borrowed, and needed for objects */
+    const struct read_scope
+        *scope; /* borrowed; nullptr: the reader may read all of the namespace */
 };
 
 /* An empty page that begins, and so far ends, at this position. */

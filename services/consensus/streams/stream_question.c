@@ -34,7 +34,7 @@ static const char *check(const struct wire_stream_request *request,
         return "filter: must be at most 400 keys of 4 bytes each";
     question.kind = (enum stream_kind)request->kind;
     *ret_question = question;
-    return NULL;
+    return nullptr;
 }
 
 const char *stream_question_read(struct read_request *request, struct stream_question *ret_question)
@@ -46,14 +46,14 @@ const char *stream_question_read(struct read_request *request, struct stream_que
     if (read_request_is_typed(request))
         return check(&request->message->stream_request, ret_question);
     const json_t *args =
-        json_has_few_values(request->args.text) ? query_json(&request->args) : NULL;
+        json_has_few_values(request->args.text) ? query_json(&request->args) : nullptr;
     const char *flaw = read_json_parse_stream(args, filter, &translated);
-    if (flaw == NULL && json_object_get(args, "within") != NULL &&
+    if (flaw == nullptr && json_object_get(args, "within") != nullptr &&
         !json_field_text(args, "within", within, sizeof(within)))
         flaw = "within: must be a text of 1 to 256 bytes";
-    if (flaw == NULL)
+    if (flaw == nullptr)
         flaw = check(&translated, ret_question);
-    if (flaw == NULL)
+    if (flaw == nullptr)
         memcpy(ret_question->within, within, sizeof(within));
     return flaw;
 }

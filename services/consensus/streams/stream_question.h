@@ -26,7 +26,7 @@ struct stream_question {
     bool wants_typed_reply;
 };
 
-/* Returns what is wrong with the request. NULL: nothing, and `ret_question` is set. */
+/* Returns what is wrong with the request. nullptr: nothing, and `ret_question` is set. */
 const char *stream_question_read(struct read_request *request,
                                  struct stream_question *ret_question);
 

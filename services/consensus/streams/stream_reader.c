@@ -71,13 +71,13 @@ static struct span copy_readable(const struct read_scope *scope, const struct st
     UNCLEARED union event_payload payload;
     struct wire_event event;
 
-    MUST(bytes != NULL && wire_decode_as(WIRE_event, entry->record.event, &event) == WIRE_OK &&
+    MUST(bytes != nullptr && wire_decode_as(WIRE_event, entry->record.event, &event) == WIRE_OK &&
          event_payload_decode(type, event.payload, &payload).verdict == PAYLOAD_OK);
     struct span *field =
         event_has_edits(type) ? &payload.ObjectsChanged.changes : &payload.ObjectsRemoved.names;
     (event_has_edits(type) ? keep_writes : keep_names)(scope, *field, &kept);
     if (kept.size == 0 || kept.overflow)
-        return span_of(NULL, 0);
+        return span_of(nullptr, 0);
     *field = span_of(bytes, kept.size);
     event.payload = span_of(bytes + size, event_payload_encode(type, &payload, bytes + size, size));
     return span_of(bytes + 2 * size, wire_encode(WIRE_event, &event, bytes + 2 * size, size));
@@ -91,11 +91,11 @@ struct span stream_reader_event(const struct read_scope *scope, const struct str
                              .is_of_t0 =
                                  topic->type != EVENT_NONE && approval_is_needed(topic->type)};
 
-    if (entry->record.bundle != NULL)
+    if (entry->record.bundle != nullptr)
         item.key = entry->record.bundle->body.actor;
     if (read_right_allows(scope, &item))
         return item.event;
     const bool has_several = event_has_edits(topic->type) || topic->type == EVENT_ObjectsRemoved;
     return has_several && topic->objects.size > 0 ? copy_readable(scope, entry, room)
-                                                  : span_of(NULL, 0);
+                                                  : span_of(nullptr, 0);
 }

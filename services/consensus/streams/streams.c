@@ -15,14 +15,14 @@
 #include "common/pure/object/object_fact.h"
 
 /* Longer than the library lets a question wait, so that the next one finds its blocks here. */
-#define SHELF_KEEP_MS 3000u
-#define TURN_MS 2u
+constexpr unsigned SHELF_KEEP_MS = 3000;
+constexpr unsigned TURN_MS = 2;
 /* Under load, a question is held for about as long as a bundle waits, so that one page tells of
  * many blocks. A reader that has a page's worth of records ahead is never held. */
-#define BUNDLES_PER_HOLD_MS 4u
-#define HOLD_MAX_MS 100u
-#define HOLD_RECORDS_MAX 800u
-#define WATCHED_MS 5000u
+constexpr unsigned BUNDLES_PER_HOLD_MS = 4;
+constexpr unsigned HOLD_MAX_MS = 100;
+constexpr unsigned HOLD_RECORDS_MAX = 800;
+constexpr unsigned WATCHED_MS = 5000;
 
 struct follower {
     struct asker asker;
@@ -112,14 +112,14 @@ static void ask(struct streams *streams, const struct asker *asker, struct read_
     follower->next = follower->asked_from = follower->question.from;
     follower->until_ms = clock_mono_ms() + follower->question.wait_ms;
     follower->held_until_ms = min_u64(clock_mono_ms() + hold_ms(streams), follower->until_ms);
-    if (flaw == NULL && admit(streams, follower)) {
+    if (flaw == nullptr && admit(streams, follower)) {
         streams->has_work = true;
         if (follower->question.wait_ms > 0)
             streams->watched_until_ms = clock_mono_ms() + WATCHED_MS;
         return;
     }
-    if (flaw != NULL)
-        reads_refuse(streams->reads, asker, APM_ERR_BAD_INPUT, flaw, NULL);
+    if (flaw != nullptr)
+        reads_refuse(streams->reads, asker, APM_ERR_BAD_INPUT, flaw, nullptr);
     else
         reads_refuse(streams->reads, asker, APM_ERR_BUSY,
                      "too many processes of this actor follow the ledger",
@@ -134,7 +134,7 @@ bool streams_may_lack_right(const struct streams *streams, struct read_request *
     struct span space;
 
     if (!read_request_space(request, &space) || !authority_reads_by_prefix(authority, space) ||
-        stream_question_read(request, &question) != NULL)
+        stream_question_read(request, &question) != nullptr)
         return false;
     const struct read_scope scope =
         read_scope_of(authority, &request->actor, space, reads_now_ms(streams->reads));
@@ -195,9 +195,9 @@ static bool fill(struct streams *streams, const struct stream_question *question
             shelf_load_skip(&streams->load, question->space, page->end, &question->filter);
         const struct stream_segment *segment =
             shelf_find(&streams->recent, ledger, question->space, page->end);
-        if (segment == NULL)
+        if (segment == nullptr)
             segment = shelf_find(&streams->load.shelf, ledger, question->space, page->end);
-        if (segment == NULL)
+        if (segment == nullptr)
             return false;
         stream_answer_add(answer, question, segment);
         if (clock_mono_ms() > until_ms)
@@ -234,7 +234,7 @@ static bool tell_news(struct streams *streams, struct follower *follower,
     stream_answer_init(&answer, follower->next);
     answer.shows_tokens = shows_tokens;
     answer.eras = &eras;
-    answer.scope = scope->extent != EXTENT_EVERYTHING ? scope : NULL;
+    answer.scope = scope->extent != EXTENT_EVERYTHING ? scope : nullptr;
     answer.page.n_records = n_records;
     answer.page.first_seq = follower->next < first_seq ? first_seq : 0;
     bool is_missing = answer.page.first_seq == 0 && !fill(streams, question, &answer, until_ms);
@@ -251,7 +251,7 @@ static bool tell_news(struct streams *streams, struct follower *follower,
     streams->has_work |= !is_told && !is_missing && follower->next < n_records;
     if (answer.is_blocked && answer.n_items == 0)
         reads_refuse(streams->reads, &follower->asker, APM_ERR_BAD_INPUT, OBJECT_TOO_LARGE_TEXT,
-                     NULL);
+                     nullptr);
     else if (is_told)
         send_page(streams, follower, &answer, &eras);
     stream_answer_release(&answer);
@@ -284,7 +284,7 @@ static void refuse_reader(struct reads *reads, const struct follower *follower,
                      REFUSAL_BY_PREFIX_TEXT
                      "; watch below a prefix of the key's "
                      "capabilities, or with a client up to 0.4.0 exactly such a prefix",
-                     NULL);
+                     nullptr);
     else
         reads_refuse_scope(reads, &follower->asker, scope);
 }
@@ -301,7 +301,7 @@ static bool serve(struct streams *streams, struct follower *follower, uint64_t u
     const struct read_scope scope = reads_scope(reads, &follower->asker, space);
     if (!stream_reader_may_ask(&scope, &follower->question)) {
         refuse_reader(reads, follower, &scope);
-    } else if (head == NULL) {
+    } else if (head == nullptr) {
         (void)snprintf(text, sizeof(text), "no namespace \"%s\"", follower->question.space);
         reads_refuse(reads, &follower->asker, APM_ERR_NOT_FOUND, text, "apm2 namespace list");
     } else if (has_its_load(&streams->load, follower) && err != APM_OK && err != APM_ERR_PRUNED) {
@@ -353,14 +353,14 @@ static uint32_t serve_in_order(struct streams *streams, uint64_t until_ms)
         if (!serve(streams, streams->followers[i], until_ms))
             continue;
         free(streams->followers[i]);
-        streams->followers[i] = NULL;
+        streams->followers[i] = nullptr;
     }
     return i;
 }
 
 static void keep_waiting(struct streams *streams, struct follower *follower)
 {
-    if (follower == NULL)
+    if (follower == nullptr)
         return;
     streams->followers[streams->n++] = follower;
     if (follower->held_until_ms != 0)
@@ -388,7 +388,7 @@ static const struct follower *first_to_load(const struct streams *streams)
     for (uint32_t i = 0; i < streams->n; i++)
         if (streams->followers[i]->needs_load)
             return streams->followers[i];
-    return NULL;
+    return nullptr;
 }
 
 /* The next load replaces the blocks, so the follower that they are for must not miss its turn. */
@@ -414,7 +414,7 @@ static void serve_all(struct streams *streams, uint64_t now_ms)
         streams->rest_until_ms = read_pace_rest_until(now_ms, clock_mono_ms());
     if (streams->load.state == LOAD_ENDED)
         streams->load.state = LOAD_IDLE;
-    streams->wants_load = first_to_load(streams) != NULL;
+    streams->wants_load = first_to_load(streams) != nullptr;
     metric_set(streams->reads->env->metrics, METRIC_streams_waiting, streams->n);
 }
 
@@ -437,7 +437,7 @@ void streams_turn(struct streams *streams, uint64_t now_ms)
     const struct commit_log *log = streams->reads->log;
     uint64_t old_ms = now_ms > SHELF_KEEP_MS ? now_ms - SHELF_KEEP_MS : 0;
 
-    if (log->running.views != NULL)
+    if (log->running.views != nullptr)
         return;
     const uint64_t floor = store_floor(streams->reads->store)->height;
     streams->has_work |= streams->n > 0 && floor != streams->floor_height;
@@ -446,8 +446,8 @@ void streams_turn(struct streams *streams, uint64_t now_ms)
         serve_all(streams, clock_mono_ms());
     if (now_ms >= load_due_ms(streams)) {
         const struct follower *follower = first_to_load(streams);
-        streams->wants_load = follower != NULL;
-        if (follower != NULL)
+        streams->wants_load = follower != nullptr;
+        if (follower != nullptr)
             shelf_load_begin(&streams->load, follower->question.space, follower->next,
                              &follower->question.filter);
     }

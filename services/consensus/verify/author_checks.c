@@ -68,7 +68,7 @@ static void *thread_main(void *argument)
         checks->is_bad = checks->is_bad || !is_good;
     }
     unlock(checks);
-    return NULL;
+    return nullptr;
 }
 
 enum apm_err author_checks_start(struct author_checks **ret_checks)
@@ -76,8 +76,8 @@ enum apm_err author_checks_start(struct author_checks **ret_checks)
     struct author_checks *checks = mem_new(1, sizeof(*checks));
 
     checks->taken = NONE;
-    MUST(pthread_mutex_init(&checks->lock, NULL) == 0);
-    MUST(pthread_cond_init(&checks->has_work, NULL) == 0);
+    MUST(pthread_mutex_init(&checks->lock, nullptr) == 0);
+    MUST(pthread_cond_init(&checks->has_work, nullptr) == 0);
     if (!thread_start(&checks->thread, thread_main, checks)) {
         free(checks);
         return APM_ERR_FAILED;
@@ -90,14 +90,14 @@ void author_checks_stop(struct author_checks **checks)
 {
     struct author_checks *it = *checks;
 
-    if (it == NULL)
+    if (it == nullptr)
         return;
-    *checks = NULL;
+    *checks = nullptr;
     lock(it);
     it->is_stopping = true;
     MUST(pthread_cond_signal(&it->has_work) == 0);
     unlock(it);
-    MUST(pthread_join(it->thread, NULL) == 0);
+    MUST(pthread_join(it->thread, nullptr) == 0);
     MUST(pthread_cond_destroy(&it->has_work) == 0);
     MUST(pthread_mutex_destroy(&it->lock) == 0);
     free(it);

@@ -23,8 +23,8 @@ struct author_check {
 };
 
 /* FAILED: no thread can be started. */
-WARN_UNUSED enum apm_err author_checks_start(struct author_checks **ret_checks);
-/* NULL is fine. */
+[[nodiscard]] enum apm_err author_checks_start(struct author_checks **ret_checks);
+/* nullptr is fine. */
 void author_checks_stop(struct author_checks **checks);
 
 void author_checks_add(struct author_checks *checks, const struct author_check *check);

@@ -24,7 +24,7 @@ struct verifier {
 };
 
 /* Starts a thread, so call it after the signer is forked. */
-WARN_UNUSED enum apm_err verify_start(struct verifier *verifier);
+[[nodiscard]] enum apm_err verify_start(struct verifier *verifier);
 void verify_stop(struct verifier *verifier);
 
 bool verify_qc(struct verifier *verifier, uint32_t from, struct span bytes, struct qc *ret_qc);

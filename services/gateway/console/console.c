@@ -19,7 +19,7 @@ static const char *type_of(const char *name)
                                            {".svg", "image/svg+xml"}};
     const char *extension = strrchr(name, '.');
 
-    for (size_t i = 0; extension != NULL && i < N_ELEMENTS(types); i++)
+    for (size_t i = 0; extension != nullptr && i < N_ELEMENTS(types); i++)
         if (strcmp(extension, types[i][0]) == 0)
             return types[i][1];
     return PLAIN_TEXT;
@@ -29,9 +29,9 @@ static void serve(struct exchange *exchange, const char *name)
 {
     const struct console_file *file = console_files;
 
-    while (file->name != NULL && strcmp(file->name, name) != 0)
+    while (file->name != nullptr && strcmp(file->name, name) != 0)
         file++;
-    if (file->name == NULL) {
+    if (file->name == nullptr) {
         exchange_refuse(exchange, REFUSAL_NO_ROUTE, "the console has no such file");
         return;
     }
@@ -62,7 +62,7 @@ static void redirect(struct exchange *exchange)
 static void replace_password(struct exchange *exchange)
 {
     const char *header = exchange_header(exchange, "Authorization");
-    const bool is_replaced = header != NULL && strcmp(header, "Basic c2lnbmVkLW91dDo=") == 0;
+    const bool is_replaced = header != nullptr && strcmp(header, "Basic c2lnbmVkLW91dDo=") == 0;
 
     if (!is_replaced)
         exchange_add_header(exchange, "WWW-Authenticate", EXCHANGE_BASIC_CHALLENGE);
@@ -74,7 +74,7 @@ static void refuse(struct exchange *exchange, const struct exchange_refusal *ref
     const char *accepted = exchange_header(exchange, "Accept");
     struct buf text;
 
-    if (accepted != NULL && strstr(accepted, "text/html") != NULL) {
+    if (accepted != nullptr && strstr(accepted, "text/html") != nullptr) {
         refusal_page_answer(exchange, refusal);
         return;
     }
@@ -85,17 +85,17 @@ static void refuse(struct exchange *exchange, const struct exchange_refusal *ref
 }
 
 static const struct route routes[] = {
-    {"GET", "/", serve_page, 0, NULL},
+    {"GET", "/", serve_page, 0, nullptr},
     {"GET", "/sign-in", redirect, ROUTE_PROMPTS, "./"},
     {"GET", "/console", redirect, 0, "./"},
     {"GET", "/console/", redirect, 0, "../"},
-    {"GET", "/console/sign-out", replace_password, ROUTE_OPEN, NULL},
-    {"GET", "/console/{}", serve_file, 0, NULL},
-    {.path = NULL},
+    {"GET", "/console/sign-out", replace_password, ROUTE_OPEN, nullptr},
+    {"GET", "/console/{}", serve_file, 0, nullptr},
+    {.path = nullptr},
 };
 
 const struct api console_api = {
     .routes = routes,
-    .realms = (const char *const[]){"/console/", NULL},
+    .realms = (const char *const[]){"/console/", nullptr},
     .refuse = refuse,
 };

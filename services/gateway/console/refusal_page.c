@@ -1,7 +1,7 @@
 #include "services/gateway/console/refusal_page.h"
 
 /* Escaping makes the message and the URL at most six times as long. */
-#define PAGE_BYTES_MAX (64u * 1024u)
+constexpr unsigned PAGE_BYTES_MAX = 64u * 1024u;
 
 #define POLICY                                                                                     \
     "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; "         \
@@ -22,8 +22,8 @@ static const char head[] =
 static void put_text(struct buf *page, const char *text)
 {
     for (; *text != 0; text++)
-        (void)(strchr("<>&\"", *text) != NULL ? buf_printf(page, "&#%d;", *text)
-                                              : buf_char(page, *text));
+        (void)(strchr("<>&\"", *text) != nullptr ? buf_printf(page, "&#%d;", *text)
+                                                 : buf_char(page, *text));
 }
 
 static void put_link(struct buf *page, const char *url, const char *label)
@@ -40,7 +40,7 @@ static void put_next_step(struct buf *page, const struct exchange *exchange)
     if (exchange_scheme(exchange) == SCHEME_BEARER) {
         (void)buf_text(page, "<p>You have signed in, but this gateway does not accept your token. "
                              "Send this message and the time to its operator.</p>\n");
-        if (sign_out_url != NULL)
+        if (sign_out_url != nullptr)
             put_link(page, sign_out_url, "Sign out");
     } else if (exchange_showed_certificate(exchange)) {
         put_link(page, "sign-in", "Sign in with a token instead");

@@ -15,11 +15,10 @@ static void open_caller(struct caller *caller, void *mirrors)
     memory->survey.mirror = &memory->mirror;
 }
 
-static void close_caller(struct caller *caller, void *state)
+static void close_caller(struct caller *, void *state)
 {
     struct etcd_memory *memory = state;
 
-    (void)caller;
     etcd_lock_cancel_withdrawals(&memory->withdrawals);
     etcd_feeds_close(&memory->feeds);
     etcd_survey_close(&memory->survey);
@@ -53,7 +52,7 @@ static void refuse(struct exchange *exchange, const struct exchange_refusal *ref
         [REFUSAL_UNAVAILABLE] = ETCD_UNAVAILABLE,
         [REFUSAL_INTERRUPTED] = ETCD_UNDECIDED,
     };
-    _Static_assert(N_ELEMENTS(kinds) == REFUSAL_END, "each refusal has an error");
+    static_assert(N_ELEMENTS(kinds) == REFUSAL_END, "each refusal has an error");
 
     fail(exchange, kinds[refusal->kind], refusal->message);
 }
@@ -84,18 +83,18 @@ ETCD_CALLS(ENTRY)
     {                                                                                              \
         "POST", "/v3alpha" path, handle, flags, data                                               \
     }
-#define CALL(path, handle, flags) ROUTE(path, enter_##handle, flags, NULL)
+#define CALL(path, handle, flags) ROUTE(path, enter_##handle, flags, nullptr)
 #define UNIMPLEMENTED(path, why) ROUTE(path, refuse_unimplemented, ROUTE_RAW_BODY, why)
 
 #define JSON_ROUTE(path, method, handle, flags) CALL(path, handle, flags),
-#define GRPC_ROUTE(path, method, handle, flags) {NULL, method, enter_##handle, flags, NULL},
+#define GRPC_ROUTE(path, method, handle, flags) {nullptr, method, enter_##handle, flags, nullptr},
 
 static const struct route grpc_routes[] = {
-    {NULL, "/grpc.health.v1.Health/Check", etcd_health_check, ROUTE_OPEN, NULL},
-    {NULL, "/grpc.health.v1.Health/Watch", etcd_health_watch, ROUTE_OPEN, NULL},
-    {NULL, "/etcdserverpb.Maintenance/Snapshot", refuse_unimplemented, 0,
+    {nullptr, "/grpc.health.v1.Health/Check", etcd_health_check, ROUTE_OPEN, nullptr},
+    {nullptr, "/grpc.health.v1.Health/Watch", etcd_health_watch, ROUTE_OPEN, nullptr},
+    {nullptr, "/etcdserverpb.Maintenance/Snapshot", refuse_unimplemented, 0,
      "snapshots; back up the ledger instead, see `apm2 help ledger`"},
-    ETCD_CALLS(GRPC_ROUTE){NULL, NULL, NULL, 0, NULL},
+    ETCD_CALLS(GRPC_ROUTE){nullptr, nullptr, nullptr, 0, nullptr},
 };
 
 static const struct route routes[] = {
@@ -103,13 +102,13 @@ static const struct route routes[] = {
     CALL("/kv/lease/revoke", etcd_lease_revoke, 0),
     CALL("/kv/lease/timetolive", etcd_lease_time_to_live, 0),
     CALL("/kv/lease/leases", etcd_lease_list, 0),
-    {"GET", "/version", etcd_server_version, ROUTE_OPEN | ROUTE_RAW_BODY, NULL},
-    {"GET", "/health", etcd_health, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, NULL},
-    {"GET", "/livez", etcd_health_live, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, NULL},
+    {"GET", "/version", etcd_server_version, ROUTE_OPEN | ROUTE_RAW_BODY, nullptr},
+    {"GET", "/health", etcd_health, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, nullptr},
+    {"GET", "/livez", etcd_health_live, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, nullptr},
     {"GET", "/livez/{}", etcd_health_live, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, "one"},
-    {"GET", "/readyz", etcd_health_ready, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, NULL},
+    {"GET", "/readyz", etcd_health_ready, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, nullptr},
     {"GET", "/readyz/{}", etcd_health_ready, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, "one"},
-    {"GET", "/metrics", etcd_health_metrics, ROUTE_RAW_BODY, NULL},
+    {"GET", "/metrics", etcd_health_metrics, ROUTE_RAW_BODY, nullptr},
 
     UNIMPLEMENTED("/auth/{*}", "users and roles; manage callers with `apm2 gateway`"),
     UNIMPLEMENTED("/cluster/{*}", "changes of members; see `apm2 help consensus`"),
@@ -117,10 +116,10 @@ static const struct route routes[] = {
                   "snapshots, hashes and moving the leader; see `apm2 help ledger`"),
     {"*", "/v2/{*}", refuse_unimplemented, ROUTE_OPEN | ROUTE_RAW_BODY,
      "etcd's v2 API; configure the client for v3, as with Patroni's section etcd3"},
-    {NULL, NULL, NULL, 0, NULL},
+    {nullptr, nullptr, nullptr, 0, nullptr},
 };
 
-static const char *const realms[] = {"/v3/", "/v3beta/", "/v3alpha/", NULL};
+static const char *const realms[] = {"/v3/", "/v3beta/", "/v3alpha/", nullptr};
 
 const struct api etcd_api = {
     .routes = routes,

@@ -219,7 +219,7 @@ static void get(struct job *job)
     start(job, APM2_APPROVAL_GET, job_pass_json);
 }
 
-static const struct shape get_input = OBJECT_OF(NULL, ID_MEMBER);
+static const struct shape get_input = OBJECT_OF(nullptr, ID_MEMBER);
 
 const struct operation op_approval_get = {
     .id = "getApproval",
@@ -234,7 +234,7 @@ static const char *id_of(const json_t *approval)
 {
     const char *id = json_string_value(json_object_get(approval, "id"));
 
-    return id != NULL ? id : "";
+    return id != nullptr ? id : "";
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -254,13 +254,13 @@ static json_t *page_of(const struct job *job, json_t *const *approvals, size_t n
     for (end = first; end < n && end - first < limit; end++)
         (void)json_array_append(rows, approvals[end]);
     return json_pack("{s:o, s:I, s:I, s:s*}", "approvals", rows, "count", (json_int_t)n, "skipped",
-                     (json_int_t)first, "next", end < n ? id_of(approvals[end - 1]) : NULL);
+                     (json_int_t)first, "next", end < n ? id_of(approvals[end - 1]) : nullptr);
 }
 
 static void on_listed(struct job *job, struct apm2_call *call)
 {
     json_t *answer = job_json_of(job, call);
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     const json_t *all = json_object_get(answer, "approvals");
     json_t **selected = mem_new(json_array_size(all) + 1, sizeof(*selected));
@@ -283,12 +283,13 @@ static void on_listed(struct job *job, struct apm2_call *call)
 
 static void list(struct job *job)
 {
-    if (job_prefix(job) != NULL)
+    if (job_prefix(job) != nullptr)
         start(job, APM2_APPROVAL_LIST, on_listed);
 }
 
 static const struct shape list_input = OBJECT_OF(
-    NULL, MAY_HAVE("prefix", shape_prefix, "Only ids that begin with this, such as \"deploy/\"."),
+    nullptr,
+    MAY_HAVE("prefix", shape_prefix, "Only ids that begin with this, such as \"deploy/\"."),
     MAY_HAVE("all", shape_flag, "Also those that have ended."),
     MAY_HAVE("history", shape_flag, "Also those that are only left in the ledger."),
     MAY_HAVE("since_ms", shape_ttl, "Likewise, if they ended at most so long ago."),

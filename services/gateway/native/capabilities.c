@@ -4,20 +4,20 @@
 
 #define TAG "Capabilities"
 
-/* NULL: the text does not begin with a family or a verb. */
+/* nullptr: the text does not begin with a family or a verb. */
 static const char *skip_half(const char *text)
 {
     size_t size = text[0] == '*' ? 1 : strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789_");
 
-    return size > 0 ? text + size : NULL;
+    return size > 0 ? text + size : nullptr;
 }
 
 static bool is_right(const char *text)
 {
     const char *slash = skip_half(text);
-    const char *end = slash != NULL && *slash == '/' ? skip_half(slash + 1) : NULL;
+    const char *end = slash != nullptr && *slash == '/' ? skip_half(slash + 1) : nullptr;
 
-    return end != NULL && *end == 0;
+    return end != nullptr && *end == 0;
 }
 
 static const struct text_form form_right = {"^(?:[*]|[a-z0-9_]+)/(?:[*]|[a-z0-9_]+)$", is_right,
@@ -36,7 +36,7 @@ static void rename_member(json_t *object, const char *name, const char *new_name
 {
     json_t *value = json_object_get(object, name);
 
-    if (value != NULL && json_object_set(object, new_name, value) == 0)
+    if (value != nullptr && json_object_set(object, new_name, value) == 0)
         (void)json_object_del(object, name);
 }
 
@@ -136,7 +136,7 @@ static void list(struct job *job)
         .timeout_ms = job->timeout_ms,
     };
 
-    if (window.scope != NULL)
+    if (window.scope != nullptr)
         job_await(job, apm2_call_window(job->session, &window, &job->call, &job->why),
                   job_pass_json);
 }
@@ -160,7 +160,8 @@ static const struct shape shape_capability = OBJECT_OF(
 static const struct shape shape_capabilities = ARRAY_OF(shape_capability, 0, 0);
 
 static const struct shape list_input = OBJECT_OF(
-    NULL, MAY_HAVE("prefix", shape_prefix, "Only those whose `resource_prefix` begins with this."),
+    nullptr,
+    MAY_HAVE("prefix", shape_prefix, "Only those whose `resource_prefix` begins with this."),
     PAGE_INPUT_MEMBERS);
 static const struct shape list_output =
     OBJECT_OF("CapabilityPage", MUST_HAVE("capabilities", shape_capabilities, "Ordered by id."),

@@ -6,7 +6,7 @@ static bool is_own(const struct caller_grants *grants, const json_t *object, con
 {
     const char *name = json_string_value(json_object_get(object, member));
 
-    return name != NULL && caller_grants_cover(grants, name);
+    return name != nullptr && caller_grants_cover(grants, name);
 }
 
 static bool allows_event(const struct caller_grants *grants, const json_t *event)

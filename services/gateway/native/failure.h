@@ -8,7 +8,6 @@
 #define APM2_NATIVE_FAILURE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define STATUS_NO_ANSWER 503u
 

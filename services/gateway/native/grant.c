@@ -44,9 +44,10 @@ bool grant_name_find(const struct job *job, const json_t *object, struct grant_n
     const char *session = json_string_value(json_object_get(object, "session"));
     const json_t *lease = json_object_get(object, "lease");
 
-    if (session == NULL && lease == NULL)
+    if (session == nullptr && lease == nullptr)
         return false;
-    *ret_name = session != NULL ? grant_name_of_session(job, session) : grant_name_of_lease(lease);
+    *ret_name =
+        session != nullptr ? grant_name_of_session(job, session) : grant_name_of_lease(lease);
     return true;
 }
 
@@ -72,7 +73,7 @@ static bool is_other_grant(const struct job *job, const struct apm2_receipt *rec
     const struct grant_name *wanted = job->state;
 
     return !receipt->has_lease ||
-           (wanted != NULL && memcmp(wanted->id, receipt->lease.id, sizeof(wanted->id)) != 0);
+           (wanted != nullptr && memcmp(wanted->id, receipt->lease.id, sizeof(wanted->id)) != 0);
 }
 
 void grant_answer(struct job *job, const struct apm2_call *call, json_t *body)
@@ -101,7 +102,7 @@ void grant_acquire(struct job *job, const char *resource, job_fn *then)
         .resource = resource,
         .holder = job_has(job, "holder") ? job_text(job, "holder") : caller_name(job->caller),
         .ttl_ms = ttl_of(job),
-        .session = grant_name_find(job, job->input, &session) ? session.id : NULL,
+        .session = grant_name_find(job, job->input, &session) ? session.id : nullptr,
         .wait_ms = job_number(job, "wait_ms", 0),
         .timeout_ms = job->timeout_ms,
         .request_id = job->request_id,

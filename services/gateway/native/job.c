@@ -41,7 +41,7 @@ static json_t *failure_of(const struct job *job, const char *error, const char *
 {
     const char *name = caller_name(job->caller), *not_owner = job->operation->not_owner_text;
 
-    if (not_owner != NULL && error_code_of(error).outcome == OUTCOME_CAPABILITY_NOT_OWNER)
+    if (not_owner != nullptr && error_code_of(error).outcome == OUTCOME_CAPABILITY_NOT_OWNER)
         return failure_json(error, not_owner);
     if (!failure_is_of_ended_key(error, text))
         return failure_json(error, text);
@@ -53,13 +53,13 @@ static json_t *failure_of(const struct job *job, const char *error, const char *
     return body;
 }
 
-/* Takes `more`, which may be NULL. */
+/* Takes `more`, which may be nullptr. */
 static void fail_with(struct job *job, const char *error, const char *text, json_t *more)
 {
     json_t *body = failure_of(job, error, text);
     unsigned status = failure_status(error);
 
-    if (more != NULL)
+    if (more != nullptr)
         (void)json_object_update_new(body, more);
     if (status == STATUS_NO_ANSWER)
         exchange_add_header(job->exchange, "Retry-After", "1");
@@ -68,7 +68,7 @@ static void fail_with(struct job *job, const char *error, const char *text, json
 
 void job_fail(struct job *job, const struct apm2_error_detail *why)
 {
-    fail_with(job, why->error, why->text, NULL);
+    fail_with(job, why->error, why->text, nullptr);
 }
 
 void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
@@ -88,7 +88,7 @@ void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
 
 void job_refuse_content(struct job *job, const char *text)
 {
-    fail_with(job, outcome_name(OUTCOME_BAD_PAYLOAD), text, NULL);
+    fail_with(job, outcome_name(OUTCOME_BAD_PAYLOAD), text, nullptr);
 }
 
 json_t *job_json_of(struct job *job, const struct apm2_call *call)
@@ -96,7 +96,7 @@ json_t *job_json_of(struct job *job, const struct apm2_call *call)
     json_error_t error;
     json_t *json = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, &error);
 
-    if (json == NULL)
+    if (json == nullptr)
         job_refuse(job, APM_ERR_FAILED, "the gateway cannot read the validators' answer: %s",
                    error.text);
     return json;
@@ -112,22 +112,21 @@ void job_pass_revision(struct job *job, struct apm2_call *call)
     job_answer(job, json_pack("{s:I}", "revision", (json_int_t)apm2_call_revision(call)));
 }
 
-void job_pass_outcome(struct job *job, struct apm2_call *call)
+void job_pass_outcome(struct job *job, struct apm2_call *)
 {
-    (void)call;
     job_answer(job, json_pack("{s:s}", "outcome", outcome_name(OUTCOME_APPLIED)));
 }
 
 /* ---- calls ---- */
 
-/* NULL: the call has not failed because of a lease. */
+/* nullptr: the call has not failed because of a lease. */
 static json_t *blocker_of(const struct apm2_call *call, const struct apm2_error_detail *why)
 {
     struct apm2_receipt receipt;
 
     apm2_call_receipt(call, &receipt);
     if (!receipt.has_lease || error_code_of(why->error).outcome != OUTCOME_LEASE_CONFLICT)
-        return NULL;
+        return nullptr;
     return json_pack("{s:{s:s, s:I, s:I}}", "lease", "holder", receipt.lease.holder, "token",
                      (json_int_t)receipt.lease.token, "expires_ms",
                      (json_int_t)receipt.lease.expires_ms);
@@ -157,12 +156,12 @@ static void on_call_done(void *state, struct apm2_call *call)
 void job_await(struct job *job, bool is_started, job_fn *then)
 {
     if (!is_started) {
-        fail_call(job, NULL);
+        fail_call(job, nullptr);
         return;
     }
     job->then = then;
     pending_start(&job->pending, job->call, on_call_done, job);
-    job->call = NULL;
+    job->call = nullptr;
 }
 
 void job_ask(struct job *job, const char *verb, json_t *args, job_fn *then)
@@ -198,7 +197,7 @@ uint64_t job_number(const struct job *job, const char *name, uint64_t fallback)
 {
     const json_t *value = json_object_get(job->input, name);
 
-    return value != NULL ? (uint64_t)json_integer_value(value) : fallback;
+    return value != nullptr ? (uint64_t)json_integer_value(value) : fallback;
 }
 
 bool job_flag(const struct job *job, const char *name)
@@ -208,15 +207,15 @@ bool job_flag(const struct job *job, const char *name)
 
 bool job_has(const struct job *job, const char *name)
 {
-    return json_object_get(job->input, name) != NULL;
+    return json_object_get(job->input, name) != nullptr;
 }
 
 const char *job_prefix(struct job *job)
 {
     const struct caller_grants *grants = caller_grants(job->caller);
-    const char *asked = job_text(job, "prefix"), *narrowed = NULL;
+    const char *asked = job_text(job, "prefix"), *narrowed = nullptr;
 
-    switch (caller_grants_narrow(grants, asked != NULL ? asked : "", &narrowed)) {
+    switch (caller_grants_narrow(grants, asked != nullptr ? asked : "", &narrowed)) {
     case PREFIX_FITS:
         break;
     case PREFIX_FOREIGN:
@@ -239,7 +238,7 @@ static void release(void *state)
     struct job *job = state;
 
     pending_cancel(&job->pending);
-    if (job->operation->release != NULL)
+    if (job->operation->release != nullptr)
         job->operation->release(job);
     free(job->state);
     json_decref(job->input);
@@ -273,19 +272,19 @@ static const char *name_in(const json_t *input)
 static void note_write(const struct job *job)
 {
     const json_t *list = json_object_get(job->input, job_has(job, "items") ? "items" : "changes");
-    const json_t *first = list != NULL ? json_array_get(list, 0) : job->input;
+    const json_t *first = list != nullptr ? json_array_get(list, 0) : job->input;
     const json_t *change = json_object_get(first, json_object_get(first, "put") ? "put" : "delete");
-    const char *name = name_in(change != NULL ? change : first);
+    const char *name = name_in(change != nullptr ? change : first);
 
     exchange_note_write(job->exchange, log_text(name),
-                        list != NULL ? json_array_size(list) : name[0] != 0);
+                        list != nullptr ? json_array_size(list) : name[0] != 0);
 }
 
 static bool read_write(struct job *job)
 {
     job->input = json_incref(exchange_json(job->exchange));
     job->request_id = exchange_header(job->exchange, "Idempotency-Key");
-    if (job->request_id != NULL) {
+    if (job->request_id != nullptr) {
         json_t *key = json_string_nocheck(job->request_id);
         bool is_valid = check(job, &shape_idempotency_key, key, "Idempotency-Key: ");
         json_decref(key);

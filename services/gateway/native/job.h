@@ -20,7 +20,7 @@ struct operation {
     const char *id; /* operationId */
     const char *tag;
     const char *summary;
-    const char *description; /* may be NULL */
+    const char *description; /* may be nullptr */
     const struct shape *input, *output;
     bool is_stream;   /* `output` is one line of it */
     bool has_payload; /* `input` has a member that may hold any JSON */
@@ -28,11 +28,11 @@ struct operation {
      * logins, or vote on the requests of its own. */
     bool is_closed_to_logins;
     bool is_renewal;            /* these are too many for the log of writes */
-    const char *not_owner_text; /* what CAPABILITY_NOT_OWNER means here; may be NULL */
+    const char *not_owner_text; /* what CAPABILITY_NOT_OWNER means here; may be nullptr */
 
     void (*run)(struct job *job);
     size_t state_size;
-    void (*release)(struct job *job); /* of the state; may be NULL */
+    void (*release)(struct job *job); /* of the state; may be nullptr */
 };
 
 /* Runs when the awaited call has succeeded. The call is closed afterwards. */
@@ -44,7 +44,7 @@ struct job {
     struct apm2_session *session;
     const struct operation *operation;
     json_t *input;
-    const char *request_id; /* the Idempotency-Key; NULL: none */
+    const char *request_id; /* the Idempotency-Key; nullptr: none */
     uint64_t timeout_ms;    /* for an answer of the cluster */
     void *state;            /* the operation's own, zeroed at first */
 
@@ -61,13 +61,13 @@ void job_begin(struct exchange *exchange);
 
 /* ---- the input ---- */
 
-/* NULL, `fallback` and false stand for a member that is not given. */
+/* nullptr, `fallback` and false stand for a member that is not given. */
 const char *job_text(const struct job *job, const char *name);
 uint64_t job_number(const struct job *job, const char *name, uint64_t fallback);
 bool job_flag(const struct job *job, const char *name);
 bool job_has(const struct job *job, const char *name);
 
-/* The member "prefix", narrowed to the caller's. NULL: it fits none of the caller's prefixes or
+/* The member "prefix", narrowed to the caller's. nullptr: it fits none of the caller's prefixes or
  * several, and the job has been refused. */
 const char *job_prefix(struct job *job);
 
@@ -96,7 +96,8 @@ json_t *job_grants_json(const struct job *job);
 extern const struct shape shape_caller_grants;
 
 /* The call's JSON, parsed: a new reference. */
-json_t *job_json_of(struct job *job, const struct apm2_call *call); /* NULL: the job has failed */
+json_t *job_json_of(struct job *job,
+                    const struct apm2_call *call); /* nullptr: the job has failed */
 /* Ends of a job: with the call's JSON as it is, with shape_written, and with shape_applied. */
 void job_pass_json(struct job *job, struct apm2_call *call);
 void job_pass_revision(struct job *job, struct apm2_call *call);

@@ -6,7 +6,7 @@
 
 #define TAG "Leases"
 /* Each queue is a read of its own. */
-#define QUEUES_MAX 100u
+constexpr unsigned QUEUES_MAX = 100;
 
 static const struct shape shape_grant =
     OBJECT_OF("Grant", MUST_HAVE("resource", shape_text, "The leased resource."), GRANT_MEMBERS);
@@ -135,11 +135,11 @@ static void copy_queue(const json_t *answer, json_t *lease)
 static void on_got(struct job *job, struct apm2_call *call)
 {
     json_t *answer = job_json_of(job, call);
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     json_t *lease = json_array_get(json_object_get(answer, "leases"), 0);
 
-    if (lease != NULL) {
+    if (lease != nullptr) {
         copy_queue(answer, lease);
         job_answer(job, json_incref(lease));
     } else {
@@ -154,7 +154,7 @@ static void get(struct job *job)
 }
 
 static const struct shape get_input =
-    OBJECT_OF(NULL, MUST_HAVE("resource", shape_name, "The resource's name."));
+    OBJECT_OF(nullptr, MUST_HAVE("resource", shape_name, "The resource's name."));
 
 const struct operation op_lease_get = {
     .id = "getLease",
@@ -200,7 +200,7 @@ static void on_queue(void *state, struct apm2_call *call)
         return;
     }
     json_t *answer = job_json_of(job, call);
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     copy_queue(answer, read->lease);
     json_decref(answer);
@@ -213,7 +213,7 @@ static bool ask_for_queue(struct job *job, struct queue_read *read)
     json_t *args = queue_question(read->lease);
     char *text = json_dumps(args, JSON_COMPACT);
     const struct apm2_question question = {"leases", text, job->timeout_ms};
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     bool is_started = apm2_call_ask(job->session, &question, &call, &job->why);
 
     if (is_started)
@@ -228,7 +228,7 @@ static void add_queues(struct job *job, struct apm2_call *call)
     struct lease_page *self = job->state;
 
     self->page = job_json_of(job, call);
-    if (self->page == NULL)
+    if (self->page == nullptr)
         return;
     const json_t *leases = json_object_get(self->page, "leases");
     MUST(json_array_size(leases) <= QUEUES_MAX);
@@ -257,13 +257,13 @@ static void list(struct job *job)
         .timeout_ms = job->timeout_ms,
     };
 
-    if (window.prefix != NULL)
+    if (window.prefix != nullptr)
         job_await(job, apm2_call_window(job->session, &window, &job->call, &job->why),
                   has_queues ? add_queues : job_pass_json);
 }
 
 static const struct shape list_input = OBJECT_OF(
-    NULL, MAY_HAVE("prefix", shape_prefix, "Only resources whose names begin with this."),
+    nullptr, MAY_HAVE("prefix", shape_prefix, "Only resources whose names begin with this."),
     PAGE_INPUT_MEMBERS,
     MAY_HAVE("queues", shape_flag, "Add each lease's waiters. A page then has at most 100 rows."));
 static const struct shape shape_leases = ARRAY_OF(shape_lease, 0, 0);

@@ -14,10 +14,10 @@
 #define CONSENSUS "apm2-consensus"
 #define ANTI_ENTROPY "apm2-anti-entropy"
 /* The longest wait for one answer while other nodes remain to be asked. */
-#define NEXT_AFTER_MS 2500u
+constexpr unsigned NEXT_AFTER_MS = 2500;
 /* A node's services restart within this time when the validators change. */
-#define RESTART_MS 5000u
-#define PAUSE_MS 200u
+constexpr unsigned RESTART_MS = 5000;
+constexpr unsigned PAUSE_MS = 200;
 
 struct asker {
     const struct cluster_node *node;
@@ -50,10 +50,10 @@ static enum apm_err ask(const struct asker *asker, const char *verb, const char 
 
     buf_init(&text, JSON_BYTES_MAX + KIB);
     enum apm_err err = admin_ask(&question, &text);
-    json_t *body = json_loadb(buf_str(&text), text.size, JSON_ALLOW_NUL, NULL);
+    json_t *body = json_loadb(buf_str(&text), text.size, JSON_ALLOW_NUL, nullptr);
     if (err != APM_OK)
         err = fail(asker, CONSENSUS, err, json_text(body, "message"));
-    else if (body == NULL)
+    else if (body == nullptr)
         err = fail(asker, CONSENSUS, APM_ERR_FAILED, "the reply is not JSON");
     else
         *ret_body = json_incref(body);
@@ -70,7 +70,7 @@ static enum apm_err ask_loaded(void *context, const char *verb, json_t **ret_bod
 static json_t *try_ask(void *context, const char *verb, const json_t *args)
 {
     char *text = json_dumps(args, JSON_COMPACT);
-    json_t *body = NULL;
+    json_t *body = nullptr;
 
     (void)ask(context, verb, text, &body);
     free(text);
@@ -173,7 +173,7 @@ static enum apm_err read_board(const char *name, uint64_t deadline_ms, struct bo
         uint64_t next_ms = clock_mono_ms() + PAUSE_MS;
         if (next_ms >= deadline_ms || !may_be_starting(err, next_ms - began_ms))
             return err;
-        (void)nanosleep(&(struct timespec){0, PAUSE_MS * 1000000L}, NULL);
+        (void)nanosleep(&(struct timespec){0, PAUSE_MS * 1000000L}, nullptr);
     }
 }
 
@@ -192,10 +192,10 @@ static json_t *summary_of(const struct board *board, const struct notice *notice
 
 json_t *local_board_list(const char *name, uint64_t deadline_ms, struct error_detail *ret_detail)
 {
-    struct board *board = NULL;
+    struct board *board = nullptr;
 
     if (read_board(name, deadline_ms, &board, ret_detail) != APM_OK)
-        return NULL;
+        return nullptr;
     json_t *proposals = json_array();
     for (uint32_t i = 0; i < board->n; i++)
         (void)json_array_append_new(proposals, summary_of(board, &board->list[i]));

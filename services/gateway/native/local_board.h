@@ -13,7 +13,7 @@
 
 /* `name` is "host", a name in the contexts file, or a development cluster's directory. The first
  * node that answers by deadline_ms (clock_mono_ms) counts. Returns a new array of the API's
- * proposals, or NULL. */
+ * proposals, or nullptr. */
 json_t *local_board_list(const char *name, uint64_t deadline_ms, struct error_detail *ret_detail);
 
 #endif

@@ -18,7 +18,7 @@
 
 #define TAG "Logins"
 
-_Static_assert(CALLER_GRANTS_MAX <= LOGIN_PARTS_MAX, "a login has a part for each prefix");
+static_assert(CALLER_GRANTS_MAX <= LOGIN_PARTS_MAX, "a login has a part for each prefix");
 
 struct login {
     struct login_identity identity;
@@ -51,7 +51,7 @@ static bool admit(struct job *job, bool extends)
                    "the caller %s allows no logins; name another with --caller, or have it revoked "
                    "and added again with --login",
                    caller_name(job->caller));
-    } else if (subject == NULL || subject[0] == 0) {
+    } else if (subject == nullptr || subject[0] == 0) {
         job_refuse(job, APM_ERR_DENIED, "a login needs an OIDC token with a subject");
     } else if (exchange_rules(job->exchange) < rules) {
         job_refuse(job, APM_ERR_REJECTED,
@@ -81,28 +81,28 @@ static bool take_member(struct job *job, const struct apm2_call *call)
     json_t *answer = job_json_of(job, call);
     struct login *login = job->state;
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return false;
     const char *member = json_string_value(json_object_get(answer, "member"));
-    login->member = joint_name_of(log_text(member != NULL ? member : ""));
+    login->member = joint_name_of(log_text(member != nullptr ? member : ""));
     json_decref(answer);
     return true;
 }
 
 static const char *member_or_null(const struct login *login)
 {
-    return joint_name_is_set(&login->member) ? login->member.text : NULL;
+    return joint_name_is_set(&login->member) ? login->member.text : nullptr;
 }
 
 /* ---- the terms ---- */
 
-/* NULL: it cannot be read. */
+/* nullptr: it cannot be read. */
 static json_t *text_of_file(const char *path)
 {
     struct buf content;
 
     if (file_read(path, JSON_BYTES_MAX, &content) != APM_OK)
-        return NULL;
+        return nullptr;
     json_t *text = json_string(buf_str(&content));
     buf_release(&content);
     return text;
@@ -126,7 +126,7 @@ static void answer_terms(struct job *job, struct apm2_call *call)
     if (!take_member(job, call))
         return;
     json_t *genesis = text_of_file(path);
-    if (genesis == NULL) {
+    if (genesis == nullptr) {
         job_refuse(job, APM_ERR_FAILED, "the gateway can no longer read its genesis file");
         return;
     }
@@ -136,7 +136,7 @@ static void answer_terms(struct job *job, struct apm2_call *call)
         job,
         json_pack("{s:s, s:o, s:o*, s:s, s:s, s:s*, s:o, s:o, s:I, s:o, s:o*}", "caller",
                   caller_name(job->caller), "grants", job_grants_json(job), "life_max_ms",
-                  life_ms != 0 ? json_integer((json_int_t)life_ms) : NULL, "identity",
+                  life_ms != 0 ? json_integer((json_int_t)life_ms) : nullptr, "identity",
                   login->identity.text, "namespace", caller_namespace(job->caller), "member",
                   member_or_null(login), "voucher",
                   json_of_hex(login->voucher.b, sizeof(struct key)), "chain_id",
@@ -206,7 +206,7 @@ static void read_ends(struct job *job, struct apm2_call *call)
 
     if (login->n_read > 0) {
         json_t *answer = job_json_of(job, call);
-        if (answer == NULL)
+        if (answer == nullptr)
             return;
         const uint64_t end_ms =
             json_u64(json_array_get(json_object_get(answer, "capabilities"), 0), "expires_ms");
@@ -226,7 +226,7 @@ static void submit_part(struct job *job, const char *type, json_t *payload, job_
     const char *given = exchange_header(job->exchange, "Idempotency-Key");
     struct login *login = job->state;
 
-    if (given != NULL && login->n_submitted > 0) {
+    if (given != nullptr && login->n_submitted > 0) {
         (void)snprintf(login->request_id, sizeof(login->request_id), "%.128s/%c", given,
                        (char)('0' + login->n_submitted));
         job->request_id = login->request_id;
@@ -359,7 +359,7 @@ static void extend(struct job *job)
     else if (!hex_decode(job_text(job, "public_key"), sizeof(struct key), login->key.b))
         job_refuse_content(job, "public_key: is no key");
     else
-        extend_parts(job, NULL);
+        extend_parts(job, nullptr);
 }
 
 static const struct shape extend_input = OBJECT_OF(

@@ -40,7 +40,7 @@ static void describe_caller(struct job *job)
                          "chain_id", json_of_hex(chain, APM2_HASH_BYTES), "time_ms",
                          (json_int_t)clock_wall_ms(), "subject", exchange_subject(job->exchange),
                          "sign_out_url", exchange_sign_out_url(job->exchange), "basic_auth",
-                         exchange_scheme(job->exchange) == SCHEME_BASIC ? json_true() : NULL));
+                         exchange_scheme(job->exchange) == SCHEME_BASIC ? json_true() : nullptr));
 }
 
 static const struct shape shape_prefixes = ARRAY_OF(shape_text, 1, 0);
@@ -70,10 +70,10 @@ static void serve_openapi(struct job *job)
 {
     struct native_caller *self = native_caller_of(job);
 
-    if (self->openapi == NULL) {
+    if (self->openapi == nullptr) {
         json_t *file = openapi_of(native_api.routes);
         self->openapi = json_dumps(file, JSON_COMPACT);
-        MUST(self->openapi != NULL);
+        MUST(self->openapi != nullptr);
         json_decref(file);
     }
     exchange_answer_bytes(job->exchange, 200, "application/json", log_text(self->openapi));
@@ -165,22 +165,22 @@ static const struct route routes[] = {
 
     GET("caller", op_caller),
     GET("openapi.json", op_openapi),
-    {.path = NULL},
+    {.path = nullptr},
 };
 
-/* NULL: the text is no JSON at all, or has another fault. */
+/* nullptr: the text is no JSON at all, or has another fault. */
 static const char *why_unstorable(struct span text)
 {
     json_error_t error;
     json_t *json = json_loadb((const char *)text.data, text.size, 0, &error);
-    enum json_error_code code = json == NULL ? json_error_code(&error) : json_error_unknown;
+    enum json_error_code code = json == nullptr ? json_error_code(&error) : json_error_unknown;
 
     json_decref(json);
     if (code == json_error_numeric_overflow)
         return "a number does not fit into 64 bits; send it as a string";
     if (code == json_error_null_character || code == json_error_null_byte_in_key)
         return "a string has the character U+0000; send it in base64";
-    return NULL;
+    return nullptr;
 }
 
 /* Such a request has the form of the OpenAPI file, so it is rejected like any other payload. */
@@ -189,12 +189,12 @@ static bool reject_payload(struct exchange *exchange)
     const struct route *route = exchange_route(exchange);
     const char *code = outcome_name(OUTCOME_BAD_PAYLOAD);
 
-    if (route == NULL || !((const struct operation *)route->data)->has_payload)
+    if (route == nullptr || !((const struct operation *)route->data)->has_payload)
         return false;
     const char *why = why_unstorable(exchange_body(exchange));
-    if (why != NULL)
+    if (why != nullptr)
         exchange_answer(exchange, failure_status(code), failure_json(code, why));
-    return why != NULL;
+    return why != nullptr;
 }
 
 static void refuse(struct exchange *exchange, const struct exchange_refusal *refusal)
@@ -209,18 +209,17 @@ static void refuse(struct exchange *exchange, const struct exchange_refusal *ref
     exchange_answer(exchange, refusal->status, body);
 }
 
-static void close_caller(struct caller *caller, void *state)
+static void close_caller(struct caller *, void *state)
 {
     struct native_caller *self = state;
 
-    (void)caller;
     proposal_reader_stop(&self->proposals);
     free(self->openapi);
 }
 
 const struct api native_api = {
     .routes = routes,
-    .realms = (const char *const[]){"/v1/", NULL},
+    .realms = (const char *const[]){"/v1/", nullptr},
     .refuse = refuse,
     .caller_state_size = sizeof(struct native_caller),
     .close_caller = close_caller,

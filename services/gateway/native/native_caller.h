@@ -10,7 +10,7 @@
 struct native_caller {
     struct proposal_reader proposals;
     uint64_t present_bytes; /* of the lists with which its watches begin, until they are sent */
-    char *openapi;          /* NULL: not asked for yet. Printing it takes milliseconds. */
+    char *openapi;          /* nullptr: not asked for yet. Printing it takes milliseconds. */
 };
 
 static inline struct native_caller *native_caller_of(const struct job *job)

@@ -9,7 +9,7 @@
 #include "services/gateway/native/operations.h"
 
 #define TAG "Objects"
-#define PAGE_VALUES_MAX 256u
+constexpr unsigned PAGE_VALUES_MAX = 256;
 /* A page ends with the row that takes it beyond this. */
 #define PAGE_BYTES (2u * MIB)
 
@@ -36,7 +36,7 @@ static void expect(struct draft *draft, const json_t *object, const char *revisi
 {
     const json_t *revision = json_object_get(object, revision_member);
 
-    if (revision != NULL)
+    if (revision != nullptr)
         draft->expectations[draft->n_expectations++] = (struct apm2_expectation){
             text_in(object, "name"), (uint64_t)json_integer_value(revision)};
 }
@@ -51,10 +51,10 @@ static void add_change(const struct job *job, struct draft *draft, const json_t 
     *change = (struct apm2_change){.name = text_in(object, "name"), .is_delete = is_delete};
     if (is_delete)
         return;
-    if (base64 != NULL) {
+    if (base64 != nullptr) {
         change->value = draft->decoded[i] = shape_base64_decode(base64, &change->value_size);
     } else {
-        change->value = text != NULL ? text : "";
+        change->value = text != nullptr ? text : "";
         change->value_size = strlen(change->value);
     }
     if (grant_name_find(job, object, &draft->leases[i])) {
@@ -145,8 +145,8 @@ static void change(struct job *job)
         expect(&draft, json_array_get(expectations, i), "revision");
     for (size_t i = 0; i < json_array_size(changes); i++) {
         const json_t *one = json_array_get(changes, i), *to_put = json_object_get(one, "put");
-        add_change(job, &draft, to_put != NULL ? to_put : json_object_get(one, "delete"),
-                   to_put == NULL);
+        add_change(job, &draft, to_put != nullptr ? to_put : json_object_get(one, "delete"),
+                   to_put == nullptr);
     }
     submit(job, &draft);
 }
@@ -209,7 +209,7 @@ static void get(struct job *job)
                    on_got);
 }
 
-static const struct shape get_input = OBJECT_OF(NULL, NAME_MEMBER);
+static const struct shape get_input = OBJECT_OF(nullptr, NAME_MEMBER);
 
 const struct operation op_object_get = {
     .id = "getObject",
@@ -230,7 +230,7 @@ struct object_page {
 
 static const char *bound(const char *name)
 {
-    return name[0] != 0 ? name : NULL;
+    return name[0] != 0 ? name : nullptr;
 }
 
 static void answer_page(struct job *job, const struct apm2_objects *objects, uint64_t n_skipped)
@@ -242,7 +242,8 @@ static void answer_page(struct job *job, const struct apm2_objects *objects, uin
     buf_text(&body, "{\"objects\":[");
     for (; n < objects->n && body.size < PAGE_BYTES; n++) {
         const char *state = objects->list[n]->state;
-        if (job_has(job, "state") && (state == NULL || strcmp(state, job_text(job, "state")) != 0))
+        if (job_has(job, "state") &&
+            (state == nullptr || strcmp(state, job_text(job, "state")) != 0))
             continue;
         char *text = apm2_object_json(objects->list[n]);
         buf_printf(&body, "%s%s", n_given++ > 0 ? "," : "", text);
@@ -303,10 +304,10 @@ static void list(struct job *job)
     const char *prefix = job_prefix(job), *after = job_text(job, "after");
     uint8_t end[OBJECT_NAME_MAX];
 
-    if (prefix == NULL)
+    if (prefix == nullptr)
         return;
     (void)span_to_text(object_prefix_end(log_text(prefix), end), page->to, sizeof(page->to));
-    if (after == NULL || after[0] == 0 || strcmp(after, prefix) < 0) {
+    if (after == nullptr || after[0] == 0 || strcmp(after, prefix) < 0) {
         (void)snprintf(page->from, sizeof(page->from), "%s", prefix);
         list_page(job);
         return;
@@ -321,7 +322,7 @@ static void list(struct job *job)
 }
 
 static const struct shape list_input = OBJECT_OF(
-    NULL, MAY_HAVE("prefix", shape_object_prefix, "Only objects whose names begin with this."),
+    nullptr, MAY_HAVE("prefix", shape_object_prefix, "Only objects whose names begin with this."),
     PAGE_INPUT_MEMBERS,
     MAY_HAVE("state", shape_id,
              "Leaves objects in other states out of each page. A page may then be empty and still "

@@ -44,7 +44,7 @@ static const char *text_of(const json_t *item, const char *name)
 
 static void report(struct job *job, const json_t *list, const char *usual_op)
 {
-    const size_t n = list != NULL ? json_array_size(list) : 1;
+    const size_t n = list != nullptr ? json_array_size(list) : 1;
     struct apm2_observation *items = mem_new(n, sizeof(*items));
     struct held {
         char *json;
@@ -53,13 +53,13 @@ static void report(struct job *job, const json_t *list, const char *usual_op)
     } *held = mem_new(n, sizeof(*held));
 
     for (size_t i = 0; i < n; i++) {
-        const json_t *item = list != NULL ? json_array_get(list, i) : job->input;
+        const json_t *item = list != nullptr ? json_array_get(list, i) : job->input;
         const json_t *file = json_object_get(item, "file_base64");
-        const char *op = text_of(item, "op") != NULL ? text_of(item, "op") : usual_op;
+        const char *op = text_of(item, "op") != nullptr ? text_of(item, "op") : usual_op;
         const json_t *given = json_object_get(item, "amount");
-        const json_int_t amount = given != NULL ? json_integer_value(given) : 1;
+        const json_int_t amount = given != nullptr ? json_integer_value(given) : 1;
         held[i].json = json_dumps(json_object_get(item, "value"), JSON_COMPACT | JSON_ENCODE_ANY);
-        if (file != NULL)
+        if (file != nullptr)
             held[i].file = shape_base64_decode(json_string_value(file), &held[i].file_size);
         items[i] = (struct apm2_observation){.id = text_of(item, "id"),
                                              .kind = text_of(item, "kind"),
@@ -97,12 +97,12 @@ static void put(struct job *job)
 
 static void add(struct job *job)
 {
-    report(job, NULL, "add");
+    report(job, nullptr, "add");
 }
 
 static void remove_values(struct job *job)
 {
-    report(job, NULL, "remove");
+    report(job, nullptr, "remove");
 }
 
 static const struct shape shape_reported = OBJECT_OF(
@@ -112,13 +112,13 @@ static const struct shape shape_reported = OBJECT_OF(
     MUST_HAVE("late", shape_number, "Earlier writes of this key that came too late to count."),
     MAY_HAVE("newer", shape_number, "1 if a removal leaves a value that has a later timestamp."));
 static const struct shape put_input = OBJECT_OF(
-    NULL, ID_MEMBER, MUST_HAVE("kind", shape_id, KIND_TEXT),
+    nullptr, ID_MEMBER, MUST_HAVE("kind", shape_id, KIND_TEXT),
     MAY_HAVE("value", shape_anything, "Any JSON."), FILE_MEMBER, INSTANCE_MEMBER, COPIES_MEMBER);
 static const struct shape add_input =
-    OBJECT_OF(NULL, ID_MEMBER, MUST_HAVE("kind", shape_id, "Begins with counter:."), AMOUNT_MEMBER,
-              COPIES_MEMBER);
+    OBJECT_OF(nullptr, ID_MEMBER, MUST_HAVE("kind", shape_id, "Begins with counter:."),
+              AMOUNT_MEMBER, COPIES_MEMBER);
 static const struct shape remove_input =
-    OBJECT_OF(NULL, ID_MEMBER, MAY_HAVE("kind", shape_id, "Only this kind."),
+    OBJECT_OF(nullptr, ID_MEMBER, MAY_HAVE("kind", shape_id, "Only this kind."),
               MAY_HAVE("value", shape_anything, "Only this member of a set."), COPIES_MEMBER);
 static const struct shape shape_item = OBJECT_OF(
     "ReportItem", MAY_HAVE("op", shape_op, "The default is put."), ID_MEMBER,
@@ -126,7 +126,7 @@ static const struct shape shape_item = OBJECT_OF(
     MAY_HAVE("value", shape_anything, "As for a put or a removal."), AMOUNT_MEMBER, FILE_MEMBER);
 static const struct shape shape_items = ARRAY_OF(shape_item, 1, APM2_REPORT_ITEMS_MAX);
 static const struct shape report_input = OBJECT_OF(
-    NULL, MUST_HAVE("items", shape_items, "In their order."), INSTANCE_MEMBER, COPIES_MEMBER);
+    nullptr, MUST_HAVE("items", shape_items, "In their order."), INSTANCE_MEMBER, COPIES_MEMBER);
 
 #define WRITE(name, text, shape, function)                                                         \
     {.id = (name),                                                                                 \
@@ -154,7 +154,7 @@ static void clean_page(struct job *job)
         return;
     }
     const char *prefix = job_prefix(job);
-    if (prefix == NULL)
+    if (prefix == nullptr)
         return;
     const struct apm2_cleanup cleanup = {.size = sizeof(cleanup),
                                          .prefix = prefix,
@@ -168,7 +168,7 @@ static void clean_page(struct job *job)
 }
 
 static const struct shape cleanup_input = OBJECT_OF(
-    NULL, MAY_HAVE("prefix", shape_object_prefix, "Only ids that begin with this. Not empty."),
+    nullptr, MAY_HAVE("prefix", shape_object_prefix, "Only ids that begin with this. Not empty."),
     MAY_HAVE("all", shape_flag, "In place of a prefix: all ids that the caller may use."),
     ONLY_KIND, MAY_HAVE("older_than_ms", shape_age, "Only values whose last write is older."),
     MAY_HAVE("dry_run", shape_flag, "Only list what would be removed."), AFTER_MEMBER);
@@ -201,7 +201,7 @@ static void pass_found(struct job *job, struct apm2_call *call)
 
     if (json_array_size(json_object_get(answer, "values")) > 0)
         job_pass_json(job, call);
-    else if (answer != NULL)
+    else if (answer != nullptr)
         job_refuse(job, APM_ERR_NOT_FOUND, "nobody has observed this id");
     json_decref(answer);
 }
@@ -209,9 +209,9 @@ static void pass_found(struct job *job, struct apm2_call *call)
 static void read_as(struct job *job, enum apm2_observe_what what)
 {
     const bool has_id = job_has(job, "id");
-    const char *prefix = has_id ? NULL : job_prefix(job);
+    const char *prefix = has_id ? nullptr : job_prefix(job);
 
-    if (!has_id && prefix == NULL)
+    if (!has_id && prefix == nullptr)
         return;
     const struct apm2_observe_query query = {
         .size = sizeof(query),
@@ -274,19 +274,19 @@ static const struct shape shape_late = OBJECT_OF(
 static const struct shape shape_lates = ARRAY_OF(shape_late, 0, 0);
 
 static const struct shape shape_member = {.kind = SHAPE_TEXT, .form = &form_text};
-static const struct shape id_input = OBJECT_OF(NULL, ID_MEMBER, ONLY_KIND, COPIES_MEMBER);
+static const struct shape id_input = OBJECT_OF(nullptr, ID_MEMBER, ONLY_KIND, COPIES_MEMBER);
 static const struct shape proof_input = OBJECT_OF(
-    NULL, ID_MEMBER, ONLY_KIND,
+    nullptr, ID_MEMBER, ONLY_KIND,
     MAY_HAVE("member", shape_member, "Only this member of the set `kind`, as JSON."),
     MAY_HAVE("complete", shape_flag, "Also prove that the set or counter has no other entries."));
 static const struct shape list_input =
-    OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER, COPIES_MEMBER);
-static const struct shape late_input = OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER);
+    OBJECT_OF(nullptr, SELECTION_MEMBERS, AFTER_MEMBER, COPIES_MEMBER);
+static const struct shape late_input = OBJECT_OF(nullptr, SELECTION_MEMBERS, AFTER_MEMBER);
 static const struct shape conflicts_input =
-    OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER,
+    OBJECT_OF(nullptr, SELECTION_MEMBERS, AFTER_MEMBER,
               MAY_HAVE("since_ms", shape_number, "Only from this Unix time on."));
 static const struct shape watch_input = OBJECT_OF(
-    NULL, SELECTION_MEMBERS,
+    nullptr, SELECTION_MEMBERS,
     MAY_HAVE("cursor", shape_cursor, "That of the last answer, from any gateway."),
     MAY_HAVE("wait_ms", shape_hold, "How long to wait for a change. The default is 5000."));
 

@@ -38,7 +38,7 @@ static void append(json_t *array, json_t *value)
 /* The object's member of this name, which is made an empty object if it is missing. */
 static json_t *child(json_t *object, const char *name)
 {
-    if (json_object_get(object, name) == NULL)
+    if (json_object_get(object, name) == nullptr)
         json_set(object, name, json_object());
     return json_object_get(object, name);
 }
@@ -69,14 +69,14 @@ static void set_bounds(json_t *schema, const struct shape *shape, const char *lo
 static void describe_text(json_t *schema, const struct shape *shape)
 {
     set_bounds(schema, shape, "minLength", "maxLength");
-    if (shape->form != NULL && shape->choices == NULL)
+    if (shape->form != nullptr && shape->choices == nullptr)
         json_set(schema, "pattern", json_string(shape->form->pattern));
-    if (shape->choices == NULL)
+    if (shape->choices == nullptr)
         return;
     json_t *choices = json_array();
-    for (const char *const *choice = shape->choices; *choice != NULL; choice++)
+    for (const char *const *choice = shape->choices; *choice != nullptr; choice++)
         append(choices, json_string(*choice));
-    if (shape->form == NULL)
+    if (shape->form == nullptr)
         json_set(schema, "enum", choices);
     else
         json_set(schema, "anyOf",
@@ -89,7 +89,7 @@ static json_t *property_of(const struct writing *writing, const struct member *m
 {
     json_t *schema = schema_of(writing, member->shape);
 
-    if (member->shape->title != NULL)
+    if (member->shape->title != nullptr)
         schema = json_pack("{s:[o]}", "allOf", schema);
     json_set(schema, "description", json_string(member->text));
     return schema;
@@ -109,11 +109,11 @@ static void describe_members(const struct writing *writing, json_t *schema,
 {
     json_t *required = json_array(), *exclusions = json_array();
 
-    for (const struct member *member = shape->members; member->name != NULL; member++) {
+    for (const struct member *member = shape->members; member->name != nullptr; member++) {
         json_set(child(schema, "properties"), member->name, property_of(writing, member));
         if (member->is_required)
             append(required, json_string(member->name));
-        if (member->excludes != NULL)
+        if (member->excludes != nullptr)
             append(exclusions,
                    json_pack("{s:{s:[s, s]}}", "not", "required", member->name, member->excludes));
     }
@@ -148,7 +148,7 @@ static json_t *describe(const struct writing *writing, const struct shape *shape
     case SHAPE_OBJECT:
         json_set(schema, "type", json_string("object"));
         set_bounds(schema, shape, "minProperties", "maxProperties");
-        if (shape->members != NULL)
+        if (shape->members != nullptr)
             describe_members(writing, schema, shape);
         break;
     case SHAPE_ANY:
@@ -156,19 +156,19 @@ static json_t *describe(const struct writing *writing, const struct shape *shape
     }
     if (shape->is_nullable)
         json_set(schema, "nullable", json_true());
-    if (shape->example != NULL && writing->is_request)
-        json_set(schema, "example", json_loads(shape->example, JSON_DECODE_ANY, NULL));
+    if (shape->example != nullptr && writing->is_request)
+        json_set(schema, "example", json_loads(shape->example, JSON_DECODE_ANY, nullptr));
     return schema;
 }
 
 static json_t *schema_of(const struct writing *writing, const struct shape *shape)
 {
     json_t *schema = describe(writing, shape);
-    if (shape->title == NULL)
+    if (shape->title == nullptr)
         return schema;
 
     const json_t *earlier = json_object_get(writing->schemas, shape->title);
-    MUST(earlier == NULL || json_equal(earlier, schema)); /* no two shapes share a title */
+    MUST(earlier == nullptr || json_equal(earlier, schema)); /* no two shapes share a title */
     json_set(writing->schemas, shape->title, schema);
     return reference("schemas", shape->title);
 }
@@ -184,11 +184,11 @@ static json_t *query_parameters(const struct writing *writing, const struct shap
 {
     json_t *parameters = json_array();
 
-    for (const struct member *member = shape->members; member->name != NULL; member++) {
+    for (const struct member *member = shape->members; member->name != nullptr; member++) {
         json_t *parameter = json_pack("{s:s, s:s, s:b, s:s, s:o}", "name", member->name, "in",
                                       "query", "required", member->is_required, "description",
                                       member->text, "schema", schema_of(writing, member->shape));
-        MUST(member->excludes == NULL); /* OpenAPI cannot say that of parameters */
+        MUST(member->excludes == nullptr); /* OpenAPI cannot say that of parameters */
         if (member->shape->kind == SHAPE_ARRAY)
             json_set(parameter, "explode", json_false());
         append(parameters, parameter);
@@ -200,9 +200,9 @@ static bool has_required_member(const struct shape *shape)
 {
     const struct member *member = shape->members;
 
-    while (member->name != NULL && !member->is_required)
+    while (member->name != nullptr && !member->is_required)
         member++;
-    return member->name != NULL;
+    return member->name != nullptr;
 }
 
 static json_t *responses_of(json_t *schemas, const struct operation *operation)
@@ -269,7 +269,7 @@ json_t *openapi_of(const struct route *routes)
     json_t *components = child(file, "components");
 
     describe_components(components);
-    for (const struct route *route = routes; route->path != NULL; route++)
+    for (const struct route *route = routes; route->path != nullptr; route++)
         json_set(child(child(file, "paths"), route->path),
                  strcmp(route->method, "POST") == 0 ? "post" : "get",
                  operation_of(child(components, "schemas"), route));

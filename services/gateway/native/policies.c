@@ -56,7 +56,7 @@ static void on_policies(struct job *job, struct apm2_call *call)
 {
     json_t *answer = job_json_of(job, call);
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     json_t *policies = json_object_get(answer, "policies");
     for (size_t i = json_array_size(policies); i-- > 0;)
@@ -104,10 +104,10 @@ static void on_tenure(struct job *job, struct apm2_call *call)
     json_t *answer = job_json_of(job, call);
     struct key key = {{0}};
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     const struct key_tenure tenure = tenure_of_json(
-        json_u64(answer, "height") >= height ? json_object_get(answer, "tenure") : NULL);
+        json_u64(answer, "height") >= height ? json_object_get(answer, "tenure") : nullptr);
     (void)json_hex(json_object_get(job->input, "key"), sizeof(key.b), key.b);
     const struct party party = party_of_tenure(&key, &tenure, height);
     (void)json_object_set_new(*answer_of(job), "party", party_json(&party));
@@ -120,10 +120,11 @@ static void on_name(struct job *job, struct apm2_call *call)
     const char *key = job_text(job, "key");
     json_t *answer = job_json_of(job, call);
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     json_t *named = json_array_get(json_object_get(answer, "key_names"), 0);
-    named = *answer_of(job) = named != NULL ? json_incref(named) : json_pack("{s:s}", "key", key);
+    named = *answer_of(job) =
+        named != nullptr ? json_incref(named) : json_pack("{s:s}", "key", key);
     json_decref(answer);
     (void)json_object_set(named, "name_member", json_object_get(named, "member"));
     (void)json_object_del(named, "member");
@@ -139,7 +140,7 @@ static void get_name(struct job *job)
 }
 
 static const struct shape name_input = OBJECT_OF(
-    NULL, MUST_HAVE("key", shape_hash, "A public key."),
+    nullptr, MUST_HAVE("key", shape_hash, "A public key."),
     MAY_HAVE("height", shape_number, "Of a record without `party` that the key has signed."));
 
 const struct operation op_key_name = {

@@ -38,11 +38,11 @@ static void prove_name(struct job *job)
 }
 
 static const struct shape lease_input =
-    OBJECT_OF(NULL, MUST_HAVE("resource", shape_name, "The resource's name."), NONCE_MEMBER,
+    OBJECT_OF(nullptr, MUST_HAVE("resource", shape_name, "The resource's name."), NONCE_MEMBER,
               MAY_HAVE("party", shape_flag,
                        "Also name the key and the member, for verifiers newer than 0.3.0."));
 static const struct shape object_input =
-    OBJECT_OF(NULL, MUST_HAVE("name", shape_object_name, "The object's name."), NONCE_MEMBER,
+    OBJECT_OF(nullptr, MUST_HAVE("name", shape_object_name, "The object's name."), NONCE_MEMBER,
               MAY_HAVE("without_voters", shape_flag,
                        "Leave out an approval's requester and voters, for verifiers of 0.2.0."),
               PARTY_MEMBER);
@@ -74,10 +74,10 @@ static bool is_content_covered(const struct job *job, const char *proof)
 {
     const struct apm2_proof_check check = {
         .size = sizeof(check), .text = proof, .text_size = strlen(proof)};
-    char *text = NULL;
+    char *text = nullptr;
 
-    (void)apm2_proof_verify(exchange_cluster(job->exchange), &check, &text, NULL);
-    json_t *report = text != NULL ? json_loads(text, JSON_ALLOW_NUL, NULL) : NULL;
+    (void)apm2_proof_verify(exchange_cluster(job->exchange), &check, &text, nullptr);
+    json_t *report = text != nullptr ? json_loads(text, JSON_ALLOW_NUL, nullptr) : nullptr;
     const json_t *events = json_object_get(json_object_get(report, "content"), "events");
     const bool is_covered = confine_allows_events(caller_grants(job->caller), events);
     json_decref(report);
@@ -103,7 +103,8 @@ static void prove_record(struct job *job)
 }
 
 static const struct shape record_input = OBJECT_OF(
-    NULL, MUST_HAVE("seq", shape_number, "The record's number, as a history or a watch tells it."),
+    nullptr,
+    MUST_HAVE("seq", shape_number, "The record's number, as a history or a watch tells it."),
     MAY_HAVE("content", shape_flag, "Include the actor and the events of the record's bundle."),
     PARTY_MEMBER);
 

@@ -10,17 +10,17 @@
 #include "services/gateway/native/native_caller.h"
 #include "services/gateway/native/operations.h"
 
-#define POLL_MS 20u
-#define FRESH_MS 1000u
+constexpr unsigned POLL_MS = 20;
+constexpr unsigned FRESH_MS = 1000;
 /* Lets a thread that has run out of time say which service did not answer. */
-#define GRACE_MS 200u
+constexpr unsigned GRACE_MS = 200;
 
 /* ---- on the thread ---- */
 
 struct proposal_work {
     char *cluster;
     uint64_t deadline_ms;
-    json_t *proposals; /* NULL: see `detail` */
+    json_t *proposals; /* nullptr: see `detail` */
     struct error_detail detail;
 };
 
@@ -60,9 +60,9 @@ static void collect(void *state)
         return;
     }
     reader->proposals = reader->work->proposals;
-    reader->work->proposals = NULL;
+    reader->work->proposals = nullptr;
     reader->read_ms = clock_mono_ms();
-    if (reader->proposals == NULL)
+    if (reader->proposals == nullptr)
         note_failure(reader, reader->work->detail.text);
     blocking_call_end(&reader->call);
 }
@@ -73,14 +73,14 @@ static void start_reading(struct proposal_reader *reader, const struct job *job,
     struct proposal_work *work = mem_new(1, sizeof(*work));
 
     json_decref(reader->proposals);
-    reader->proposals = NULL;
+    reader->proposals = nullptr;
     reader->caller = job->caller;
     reader->deadline_ms = clock_mono_ms() + job->timeout_ms;
     work->deadline_ms = reader->deadline_ms;
     work->cluster = strdup(cluster); /* a reload frees the setting */
-    MUST(work->cluster != NULL);
+    MUST(work->cluster != nullptr);
     reader->call = blocking_call_start(run_work, release_work, work);
-    if (reader->call == NULL) {
+    if (reader->call == nullptr) {
         release_work(work);
         note_failure(reader, "it cannot start a thread");
         return;
@@ -94,7 +94,7 @@ void proposal_reader_stop(struct proposal_reader *reader)
     timer_cancel(&reader->timer);
     blocking_call_end(&reader->call);
     json_decref(reader->proposals);
-    reader->proposals = NULL;
+    reader->proposals = nullptr;
 }
 
 /* ---- the operation ---- */
@@ -104,12 +104,12 @@ static void answer_when_read(void *state)
     struct job *job = state;
     const struct proposal_reader *reader = &native_caller_of(job)->proposals;
 
-    if (reader->call != NULL && clock_mono_ms() >= reader->deadline_ms + GRACE_MS)
+    if (reader->call != nullptr && clock_mono_ms() >= reader->deadline_ms + GRACE_MS)
         job_refuse(job, APM_ERR_UNREACHABLE,
                    "the gateway has not read the proposals within gateway_timeout");
-    else if (reader->call != NULL)
+    else if (reader->call != nullptr)
         timer_start(job->state, job->caller, POLL_MS, answer_when_read, job);
-    else if (reader->proposals != NULL)
+    else if (reader->proposals != nullptr)
         job_answer(job, json_pack("{s:O, s:b}", "proposals", reader->proposals, "confirmed", 0));
     else
         job_fail(job, &reader->why);
@@ -131,7 +131,7 @@ static void list(struct job *job)
                    "this gateway does not show proposals, because gateway_proposals is not set");
         return;
     }
-    if (reader->call == NULL &&
+    if (reader->call == nullptr &&
         (reader->read_ms == 0 || clock_mono_ms() >= reader->read_ms + FRESH_MS))
         start_reading(reader, job, cluster);
     answer_when_read(job);

@@ -14,13 +14,13 @@
 /* Zeroed: nothing was read yet. Times are clock_mono_ms. */
 struct proposal_reader {
     struct caller *caller;
-    struct blocking_call *call; /* NULL: no thread runs */
+    struct blocking_call *call; /* nullptr: no thread runs */
     struct proposal_work *work; /* belongs to the call */
     uint64_t deadline_ms;
     struct timer timer;
 
     uint64_t read_ms;
-    json_t *proposals; /* NULL: the last attempt has failed */
+    json_t *proposals; /* nullptr: the last attempt has failed */
     struct apm2_error_detail why;
 };
 

@@ -34,7 +34,7 @@ static void on_opened(struct job *job, struct apm2_call *call)
 static void open_session(struct job *job)
 {
     uint64_t nonce =
-        job->request_id != NULL ? apm2_request_nonce(job->request_id, 1) : apm2_nonce();
+        job->request_id != nullptr ? apm2_request_nonce(job->request_id, 1) : apm2_nonce();
     char number[SESSION_NUMBER_DIGITS + 1];
 
     hex_encode((const uint8_t *)&nonce, sizeof(nonce), number);
@@ -69,7 +69,7 @@ static void on_found(struct job *job, struct apm2_call *call)
 {
     const struct grant_name name = grant_name_of_session(job, job_text(job, "session"));
     json_t *answer = job_json_of(job, call);
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
 
     if (json_array_size(json_object_get(answer, "leases")) > 0)

@@ -6,8 +6,8 @@
 
 #include "common/pure/base/must.h"
 
-#define PATH_BYTES 128u
-#define NAME_SHOWN_MAX 40
+constexpr unsigned PATH_BYTES = 128;
+constexpr int NAME_SHOWN_MAX = 40;
 
 struct check {
     const struct caller_grants *grants;
@@ -71,7 +71,8 @@ static size_t count_characters(const char *text)
 
 static bool is_choice(const struct shape *shape, const char *text)
 {
-    for (const char *const *choice = shape->choices; choice != NULL && *choice != NULL; choice++)
+    for (const char *const *choice = shape->choices; choice != nullptr && *choice != nullptr;
+         choice++)
         if (strcmp(text, *choice) == 0)
             return true;
     return false;
@@ -82,16 +83,16 @@ static bool check_text(struct check *check, const struct shape *shape, const jso
 {
     const char *text = json_string_value(value);
 
-    if (text == NULL)
+    if (text == nullptr)
         return refuse(check, path, "must be a string");
     if (strlen(text) != json_string_length(value))
         return refuse(check, path, "must not contain the character U+0000");
     if (is_choice(shape, text))
         return true;
-    if (shape->choices != NULL && shape->form == NULL)
+    if (shape->choices != nullptr && shape->form == nullptr)
         return refuse(check, path, "must be one of the names in /v1/openapi.json, such as \"%s\"",
                       shape->choices[0]);
-    if (shape->form != NULL && shape->form->fits != NULL && text[0] != 0 &&
+    if (shape->form != nullptr && shape->form->fits != nullptr && text[0] != 0 &&
         !shape->form->fits(text))
         return refuse(check, path, "must be %s", shape->form->words);
     if (!is_within(shape, count_characters(text)))
@@ -128,10 +129,10 @@ static bool check_array(struct check *check, const struct shape *shape, const js
 
 static const struct member *find_member(const struct shape *shape, const char *name)
 {
-    for (const struct member *member = shape->members; member->name != NULL; member++)
+    for (const struct member *member = shape->members; member->name != nullptr; member++)
         if (strcmp(member->name, name) == 0)
             return member;
-    return NULL;
+    return nullptr;
 }
 
 static bool refuse_unknown(struct check *check, const struct shape *shape, const char *path)
@@ -139,7 +140,7 @@ static bool refuse_unknown(struct check *check, const struct shape *shape, const
     char names[160] = "";
     size_t size = 0;
 
-    for (const struct member *member = shape->members; member->name != NULL; member++) {
+    for (const struct member *member = shape->members; member->name != nullptr; member++) {
         int n = snprintf(names + size, sizeof(names) - size, "%s%s", size > 0 ? ", " : "",
                          member->name);
         MUST(n > 0 && size + (size_t)n < sizeof(names));
@@ -159,15 +160,15 @@ static bool check_members(struct check *check, const struct shape *shape, const 
     {
         const struct member *member = find_member(shape, name);
         const struct path inner = path_to(path, name);
-        if (member == NULL)
+        if (member == nullptr)
             return refuse_unknown(check, shape, inner.text);
-        if (member->excludes != NULL && json_object_get(object, member->excludes) != NULL)
+        if (member->excludes != nullptr && json_object_get(object, member->excludes) != nullptr)
             return refuse(check, inner.text, "give either this or %s", member->excludes);
         if (!check_value(check, member->shape, value, inner.text))
             return false;
     }
-    for (const struct member *member = shape->members; member->name != NULL; member++)
-        if (member->is_required && json_object_get(object, member->name) == NULL)
+    for (const struct member *member = shape->members; member->name != nullptr; member++)
+        if (member->is_required && json_object_get(object, member->name) == nullptr)
             return refuse(check, path_to(path, member->name).text, "is missing");
     return true;
 }
@@ -189,7 +190,7 @@ static bool check_value(struct check *check, const struct shape *shape, const js
             return refuse(check, path, "must be an object");
         if (json_object_size(value) < shape->min)
             return refuse(check, path, "must not be empty");
-        return shape->members == NULL || check_members(check, shape, value, path);
+        return shape->members == nullptr || check_members(check, shape, value, path);
     case SHAPE_ANY:
         break;
     }
@@ -214,7 +215,7 @@ static json_t *split_at_commas(const char *text)
 {
     json_t *items = json_array();
 
-    for (const char *at = text; at != NULL; at = *at == ',' ? at + 1 : NULL) {
+    for (const char *at = text; at != nullptr; at = *at == ',' ? at + 1 : nullptr) {
         size_t size = strcspn(at, ",");
         (void)json_array_append_new(items, json_stringn(at, size));
         at += size;
@@ -222,26 +223,26 @@ static json_t *split_at_commas(const char *text)
     return items;
 }
 
-/* NULL: it stays a text. */
+/* nullptr: it stays a text. */
 static json_t *convert(const struct shape *shape, const char *text)
 {
     size_t n_digits = strspn(text, "0123456789");
 
     if (shape->kind == SHAPE_NUMBER && n_digits > 0 && n_digits <= 18 && text[n_digits] == 0)
-        return json_integer(strtoll(text, NULL, 10));
+        return json_integer(strtoll(text, nullptr, 10));
     if (shape->kind == SHAPE_FLAG && (strcmp(text, "true") == 0 || strcmp(text, "false") == 0))
         return json_boolean(text[0] == 't');
-    return shape->kind == SHAPE_ARRAY ? split_at_commas(text) : NULL;
+    return shape->kind == SHAPE_ARRAY ? split_at_commas(text) : nullptr;
 }
 
 json_t *shape_read_query(const struct shape *shape, const json_t *query)
 {
     json_t *input = json_deep_copy(query);
 
-    for (const struct member *member = shape->members; member->name != NULL; member++) {
+    for (const struct member *member = shape->members; member->name != nullptr; member++) {
         const char *text = json_string_value(json_object_get(query, member->name));
-        json_t *value = text != NULL ? convert(member->shape, text) : NULL;
-        if (value != NULL)
+        json_t *value = text != nullptr ? convert(member->shape, text) : nullptr;
+        if (value != nullptr)
             (void)json_object_set_new(input, member->name, value);
     }
     return input;

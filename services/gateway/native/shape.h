@@ -18,8 +18,8 @@
 
 enum shape_kind { SHAPE_NUMBER, SHAPE_FLAG, SHAPE_TEXT, SHAPE_ARRAY, SHAPE_OBJECT, SHAPE_ANY };
 
-/* `pattern` and `fits` accept the same texts. No text may contain U+0000, and a NULL `fits` demands
- * no more than that. */
+/* `pattern` and `fits` accept the same texts. No text may contain U+0000, and a nullptr `fits`
+ * demands no more than that. */
 struct text_form {
     const char *pattern;
     bool (*fits)(const char *text);
@@ -36,28 +36,29 @@ struct member {
 
 struct shape {
     enum shape_kind kind;
-    const char *title; /* its name among the OpenAPI file's schemas; NULL: it is written out */
+    const char *title; /* its name among the OpenAPI file's schemas; nullptr: it is written out */
     uint64_t min, max; /* of a number, or of how many characters, items or members; max 0: any */
     bool is_signed;    /* a number, which may also be as low as -max */
     bool is_nullable;  /* only in answers */
     bool is_confined;  /* a name, which has to begin with a prefix of the caller */
     const struct text_form *form;
-    const char *const *choices; /* of a text, up to a NULL; with a `form`, either will do */
+    const char *const *choices; /* of a text, up to a nullptr; with a `form`, either will do */
     const struct shape *items;
-    const struct member *members; /* up to one without a name; NULL: an object with any members */
-    const char *example;          /* JSON */
+    const struct member
+        *members;        /* up to one without a name; nullptr: an object with any members */
+    const char *example; /* JSON */
 };
 
 /* clang-format off */
-#define MEMBERS(...) ((const struct member[]){__VA_ARGS__, {NULL, NULL, false, NULL, NULL}})
-#define MUST_HAVE(name, shape, text) {name, &(shape), true, text, NULL}
-#define MAY_HAVE(name, shape, text) {name, &(shape), false, text, NULL}
+#define MEMBERS(...) ((const struct member[]){__VA_ARGS__, {}})
+#define MUST_HAVE(name, shape, text) {name, &(shape), true, text, nullptr}
+#define MAY_HAVE(name, shape, text) {name, &(shape), false, text, nullptr}
 #define MAY_HAVE_UNLESS(other, name, shape, text) {name, &(shape), false, text, other}
 #define OBJECT_OF(name, ...) \
     {.kind = SHAPE_OBJECT, .title = (name), .members = MEMBERS(__VA_ARGS__)}
 #define ARRAY_OF(shape, least, most) \
     {.kind = SHAPE_ARRAY, .items = &(shape), .min = (least), .max = (most)}
-#define ONE_OF(...) {.kind = SHAPE_TEXT, .choices = (const char *const[]){__VA_ARGS__, NULL}}
+#define ONE_OF(...) {.kind = SHAPE_TEXT, .choices = (const char *const[]){__VA_ARGS__, nullptr}}
 /* clang-format on */
 
 enum shape_verdict {

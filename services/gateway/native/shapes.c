@@ -3,7 +3,7 @@
 #include "common/pure/event/event.h"
 #include "common/platform/os/mem.h"
 
-#define WAIT_MAX_MS 86400000u
+constexpr unsigned WAIT_MAX_MS = 86400000;
 
 static bool is_word(const char *text)
 {
@@ -26,13 +26,13 @@ static bool is_base64(const char *text)
 }
 
 const struct text_form form_word = {"^[!-~]*$", is_word, "printable ASCII without blanks"};
-const struct text_form form_text = {"^[^\\x00]*$", NULL, NULL};
+const struct text_form form_text = {"^[^\\x00]*$", nullptr, nullptr};
 const struct text_form form_hex = {"^[0-9a-f]*$", is_hex, "hex digits in lower case"};
 static const struct text_form form_base64 = {
     "^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$", is_base64,
     "base64 with padding"};
 
-static const struct member no_members[] = {{.name = NULL}};
+static const struct member no_members[] = {{.name = nullptr}};
 
 const struct shape shape_nothing = {.kind = SHAPE_OBJECT, .members = no_members};
 const struct shape shape_anything = {.kind = SHAPE_ANY};

@@ -24,8 +24,8 @@ static void step(struct job *job)
                                       .ttl_ms = job_number(job, "ttl_ms", 0),
                                       .has_condition = job_has(job, "if_revision"),
                                       .if_revision = job_number(job, "if_revision", 0),
-                                      .lease = has_lease ? lease.resource : NULL,
-                                      .lease_id = has_lease ? lease.id : NULL,
+                                      .lease = has_lease ? lease.resource : nullptr,
+                                      .lease_id = has_lease ? lease.id : nullptr,
                                       .timeout_ms = job->timeout_ms,
                                       .request_id = job->request_id};
 
@@ -85,7 +85,7 @@ static bool concerns(const json_t *version, const char *prefix)
 static void on_listed(struct job *job, struct apm2_call *call)
 {
     json_t *answer = job_json_of(job, call);
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     json_t *versions = json_array();
     const json_t *all = json_object_get(answer, "definitions");
@@ -99,12 +99,12 @@ static void on_listed(struct job *job, struct apm2_call *call)
 
 static void list(struct job *job)
 {
-    if (job_prefix(job) != NULL)
+    if (job_prefix(job) != nullptr)
         job_ask(job, "definitions", json_pack("{s:b}", "groups", 1), on_listed);
 }
 
 static const struct shape list_input = OBJECT_OF(
-    NULL, MAY_HAVE("prefix", shape_prefix, "Only types that govern names with this beginning."));
+    nullptr, MAY_HAVE("prefix", shape_prefix, "Only types that govern names with this beginning."));
 static const struct shape shape_versions = ARRAY_OF(shape_version, 0, 0);
 static const struct shape list_output = OBJECT_OF(
     "Types", MUST_HAVE("types", shape_versions, "All versions that are kept, oldest first."));
@@ -118,13 +118,13 @@ const struct operation op_type_list = {
     .run = list,
 };
 
-/* NULL: this program cannot read it. */
+/* nullptr: this program cannot read it. */
 static json_t *definition_of_hex(const json_t *hex, struct error_detail *ret_detail)
 {
     size_t size = json_string_length(hex) / 2;
     uint8_t *bytes = mem_new(1, size + 1);
-    struct definition *definition = NULL;
-    json_t *json = NULL;
+    struct definition *definition = nullptr;
+    json_t *json = nullptr;
 
     if (json_hex(hex, size, bytes) &&
         definition_of_bytes(span_of(bytes, size), &definition, ret_detail) == APM_OK) {
@@ -140,7 +140,7 @@ static void answer_version(struct job *job, json_t *version)
     struct error_detail detail = {"it is not hex"};
     json_t *definition = definition_of_hex(json_object_get(version, "definition"), &detail);
 
-    if (definition == NULL) {
+    if (definition == nullptr) {
         job_refuse(job, APM_ERR_PROGRAM_TOO_OLD, "this gateway cannot read the definition: %s",
                    detail.text);
         return;
@@ -152,11 +152,11 @@ static void answer_version(struct job *job, json_t *version)
 static void on_got(struct job *job, struct apm2_call *call)
 {
     json_t *answer = job_json_of(job, call);
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     json_t *version = json_array_get(json_object_get(answer, "definitions"), 0);
 
-    if (version != NULL &&
+    if (version != nullptr &&
         caller_grants_touch(caller_grants(job->caller), json_text(version, "prefix")))
         answer_version(job, version);
     else
@@ -177,7 +177,7 @@ static void get(struct job *job)
 }
 
 static const struct shape get_input = OBJECT_OF(
-    NULL, MUST_HAVE("object", shape_object_name, "An object's name, or the type's prefix."),
+    nullptr, MUST_HAVE("object", shape_object_name, "An object's name, or the type's prefix."),
     MAY_HAVE("digest", shape_hash, "This version instead of the one in force."));
 
 const struct operation op_type_get = {

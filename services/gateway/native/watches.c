@@ -8,11 +8,11 @@
 #include "services/gateway/native/operations.h"
 
 #define TAG "Watches"
-#define PROGRESS_EVERY_MS 3000u
+constexpr unsigned PROGRESS_EVERY_MS = 3000;
 /* The library tells of items and failures, but not that a watch without items has begun. */
-#define BEGIN_POLL_MS 10u
-#define REOPEN_PAUSE_MS 200u
-#define ITEMS_PER_TURN 256u
+constexpr unsigned BEGIN_POLL_MS = 10;
+constexpr unsigned REOPEN_PAUSE_MS = 200;
+constexpr unsigned ITEMS_PER_TURN = 256;
 #define LINE_BYTES_MAX (8u * MIB)
 #define PRESENT_FREE_BYTES (64u * KIB)
 
@@ -62,10 +62,10 @@ static void forget_present(struct job *job)
 /* A transaction's record is selected by any one of its names, and may hold those of others. */
 static void send_own_part(struct job *job, const struct apm2_item *item)
 {
-    json_t *record = json_loads(item->json, JSON_ALLOW_NUL, NULL);
+    json_t *record = json_loads(item->json, JSON_ALLOW_NUL, nullptr);
 
     confine_record(caller_grants(job->caller), record);
-    if (record != NULL)
+    if (record != nullptr)
         (void)exchange_send_json(job->exchange, record);
 }
 
@@ -93,7 +93,7 @@ static json_t *notice_of(struct feed *feed, const char *notice)
                      apm2_watch_cursor(feed->watch), "next_seq", (json_int_t)progress.next,
                      "records", (json_int_t)progress.n_records, "silent_ms",
                      (json_int_t)apm2_watch_silence_ms(feed->watch), "pruned_before",
-                     progress.has_skipped ? json_integer((json_int_t)progress.first) : NULL);
+                     progress.has_skipped ? json_integer((json_int_t)progress.first) : nullptr);
 }
 
 static void end_feed(struct job *job, json_t *notice)
@@ -128,18 +128,17 @@ static void complete(struct job *job)
 
 static void pump(void *state);
 
-static void on_news(void *state, struct apm2_call *call)
+static void on_news(void *state, struct apm2_call *)
 {
-    (void)call;
     pump(state);
 }
 
 static void await_news(struct job *job, uint64_t delay_ms)
 {
     struct feed *feed = job->state;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
-    if (job->pending.call == NULL && apm2_call_watch(feed->watch, &call, NULL))
+    if (job->pending.call == nullptr && apm2_call_watch(feed->watch, &call, nullptr))
         pending_start(&job->pending, call, on_news, job);
     timer_start(&feed->timer, job->caller, delay_ms, pump, job);
 }
@@ -204,14 +203,14 @@ static bool resume_from_cursor(struct job *job)
 static bool pass_item(struct job *job)
 {
     struct feed *feed = job->state;
-    const struct apm2_item *item = NULL;
+    const struct apm2_item *item = nullptr;
 
     if (!apm2_watch_next(feed->watch, 0, &item, &job->why)) {
         if (!resume_from_cursor(job))
             fail(job);
         return false;
     }
-    if (item == NULL && !feed->is_streaming && !apm2_watch_progress(feed->watch).has_begun) {
+    if (item == nullptr && !feed->is_streaming && !apm2_watch_progress(feed->watch).has_begun) {
         await_news(job, BEGIN_POLL_MS);
         return false;
     }
@@ -219,13 +218,13 @@ static bool pass_item(struct job *job)
         return false;
     if (feed->present_bytes > 0 && apm2_watch_progress(feed->watch).present_bytes == 0)
         forget_present(job);
-    if (item == NULL)
+    if (item == nullptr)
         rest(job);
     else if (item->kind == APM2_ITEM_END)
         complete(job);
     else
         send_item(job, item);
-    bool has_more = item != NULL && item->kind != APM2_ITEM_END;
+    bool has_more = item != nullptr && item->kind != APM2_ITEM_END;
     apm2_watch_drop_item(feed->watch);
     return has_more;
 }
@@ -283,11 +282,11 @@ static void open_feed(struct job *job, watch_opener *opener, struct apm2_watch_o
     options.size = sizeof(options);
     options.timeout_ms = job->timeout_ms;
     options.resource = name_of(job);
-    if (options.resource == NULL && (options.prefix = job_prefix(job)) == NULL)
+    if (options.resource == nullptr && (options.prefix = job_prefix(job)) == nullptr)
         return;
     if (job_has(job, "from"))
         options.from = job_text(job, "from");
-    struct apm2_watch *watch = NULL;
+    struct apm2_watch *watch = nullptr;
     if (opener(job->session, &options, &watch, &job->why)) {
         apm2_watch_close(&feed->watch);
         feed->watch = watch;
@@ -304,7 +303,7 @@ static void open_feed(struct job *job, watch_opener *opener, struct apm2_watch_o
 
 static void watch_leases(struct job *job)
 {
-    open_feed(job, apm2_watch_leases, (struct apm2_watch_options){.from = NULL});
+    open_feed(job, apm2_watch_leases, (struct apm2_watch_options){.from = nullptr});
 }
 
 static void watch_objects(struct job *job)
@@ -329,7 +328,7 @@ static void open_records(struct job *job, const char *from, bool follows)
     open_feed(job, apm2_watch_records,
               (struct apm2_watch_options){
                   .from = from,
-                  .types = types != NULL ? buf_str(&names) : NULL,
+                  .types = types != nullptr ? buf_str(&names) : nullptr,
                   .ends_at_newest = !(job_has(job, "follow") ? job_flag(job, "follow") : follows)});
     buf_release(&names);
 }
@@ -361,7 +360,7 @@ static const struct shape shape_position = {
 
 static bool is_step_name(const char *text)
 {
-    return strchr(text, '.') != NULL && text[strspn(text, NAME_CHARACTERS)] == 0;
+    return strchr(text, '.') != nullptr && text[strspn(text, NAME_CHARACTERS)] == 0;
 }
 
 static const struct text_form form_step_name = {
@@ -375,7 +374,7 @@ static const struct shape shape_event_type = {.kind = SHAPE_TEXT,
                                               .max = ID_BYTES_MAX,
                                               .form = &form_step_name,
                                               .choices =
-                                                  (const char *const[]){EVENTS(TYPE_NAME) NULL}};
+                                                  (const char *const[]){EVENTS(TYPE_NAME) nullptr}};
 #undef TYPE_NAME
 static const struct shape shape_event_types = ARRAY_OF(shape_event_type, 1, 64);
 
@@ -458,21 +457,21 @@ static const struct shape record_line = OBJECT_OF(
     MAY_HAVE("block", shape_hash, "The block's id."),
     MAY_HAVE("replaced", shape_flag, "A LeaseExpired that follows the next grant."));
 
-static const struct shape lease_input = OBJECT_OF(NULL, RESOURCE_MEMBER, STREAM_MEMBERS);
-static const struct shape leases_input = OBJECT_OF(NULL, PREFIX_MEMBER, STREAM_MEMBERS);
+static const struct shape lease_input = OBJECT_OF(nullptr, RESOURCE_MEMBER, STREAM_MEMBERS);
+static const struct shape leases_input = OBJECT_OF(nullptr, PREFIX_MEMBER, STREAM_MEMBERS);
 static const struct shape object_input =
-    OBJECT_OF(NULL, MUST_HAVE("name", shape_object_name, "The object's name."), STREAM_MEMBERS,
+    OBJECT_OF(nullptr, MUST_HAVE("name", shape_object_name, "The object's name."), STREAM_MEMBERS,
               FOLLOW_MEMBER);
 static const struct shape objects_input =
-    OBJECT_OF(NULL, MAY_HAVE("prefix", shape_object_prefix, "Only names that begin with this."),
+    OBJECT_OF(nullptr, MAY_HAVE("prefix", shape_object_prefix, "Only names that begin with this."),
               STREAM_MEMBERS, FOLLOW_MEMBER);
 static const struct shape records_input =
-    OBJECT_OF(NULL,
+    OBJECT_OF(nullptr,
               MAY_HAVE("prefix", shape_prefix,
                        "Only records about resources and objects with this beginning."),
               TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
 static const struct shape history_input =
-    OBJECT_OF(NULL, RESOURCE_MEMBER, TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
+    OBJECT_OF(nullptr, RESOURCE_MEMBER, TYPES_MEMBER, STREAM_MEMBERS, FOLLOW_MEMBER);
 
 #define WATCH(name, what, takes, line, handler)                                                    \
     {.id = (name),                                                                                 \

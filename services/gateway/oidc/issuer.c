@@ -11,13 +11,13 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define FIRST_FETCH_PATIENCE_MS 2000u
+constexpr unsigned FIRST_FETCH_PATIENCE_MS = 2000;
 
 /* The thread's own, because it may outlive its issuer. */
 struct issuer_fetch {
     struct key_source source;
     char *copy_path;
-    json_t *keys; /* NULL: it has failed */
+    json_t *keys; /* nullptr: it has failed */
     enum apm_err copy_err;
     struct error_detail detail;
 };
@@ -39,7 +39,7 @@ void issuer_free(struct issuer **issuer)
     json_decref((*issuer)->keys);
     free((*issuer)->copy_path);
     free(*issuer);
-    *issuer = NULL;
+    *issuer = nullptr;
 }
 
 /* ---- on the thread ---- */
@@ -52,7 +52,7 @@ static void run_fetch(void *work)
         return;
     json_t *set = json_pack("{s:O}", "keys", fetch->keys);
     char *text = json_dumps(set, JSON_COMPACT);
-    MUST(text != NULL);
+    MUST(text != nullptr);
     fetch->copy_err = new_file_replace(fetch->copy_path, log_text(text), 0644);
     free(text);
     json_decref(set);
@@ -71,22 +71,22 @@ static void release_fetch(void *work)
 
 static void begin_if_due(struct issuer *issuer)
 {
-    if (issuer->call != NULL || clock_mono_ms() < issuer->plan.due_ms)
+    if (issuer->call != nullptr || clock_mono_ms() < issuer->plan.due_ms)
         return;
     issuer->fetch = mem_new(1, sizeof(*issuer->fetch));
     issuer->fetch->source = issuer->source;
     issuer->fetch->copy_path = mem_strdup(issuer->copy_path);
     issuer->call = blocking_call_start(run_fetch, release_fetch, issuer->fetch);
-    if (issuer->call == NULL)
+    if (issuer->call == nullptr)
         release_fetch(issuer->fetch);
 }
 
 static bool end_fetch(struct issuer *issuer)
 {
     struct issuer_fetch *fetch = issuer->fetch;
-    const bool has_changed = fetch->keys != NULL && !json_equal(fetch->keys, issuer->keys);
+    const bool has_changed = fetch->keys != nullptr && !json_equal(fetch->keys, issuer->keys);
 
-    issuer->is_failing = fetch->keys == NULL;
+    issuer->is_failing = fetch->keys == nullptr;
     refresh_plan_note(&issuer->plan, !issuer->is_failing, clock_mono_ms());
     if (issuer->is_failing)
         LOG_WARN("issuer_failed", F_STR("detail", fetch->detail.text),
@@ -99,7 +99,7 @@ static bool end_fetch(struct issuer *issuer)
         json_decref(issuer->keys);
         issuer->keys = fetch->keys;
         issuer->copy_ms = 0;
-        fetch->keys = NULL;
+        fetch->keys = nullptr;
     }
     blocking_call_end(&issuer->call);
     return has_changed;
@@ -107,18 +107,18 @@ static bool end_fetch(struct issuer *issuer)
 
 static bool use_copy(struct issuer *issuer)
 {
-    json_t *set = json_load_file(issuer->copy_path, 0, NULL);
+    json_t *set = json_load_file(issuer->copy_path, 0, nullptr);
 
     issuer->copy_ms = 0;
     issuer->keys = issuer_keys_of(set);
     json_decref(set);
-    return issuer->keys != NULL;
+    return issuer->keys != nullptr;
 }
 
 bool issuer_turn(struct issuer *issuer)
 {
     bool has_changed =
-        issuer->call != NULL && blocking_call_is_done(issuer->call) && end_fetch(issuer);
+        issuer->call != nullptr && blocking_call_is_done(issuer->call) && end_fetch(issuer);
 
     if (issuer->copy_ms != 0 && (issuer->is_failing || clock_mono_ms() >= issuer->copy_ms))
         has_changed = use_copy(issuer);
@@ -128,8 +128,8 @@ bool issuer_turn(struct issuer *issuer)
 
 bool issuer_demand(struct issuer *issuer)
 {
-    if (issuer->call == NULL)
+    if (issuer->call == nullptr)
         refresh_plan_demand(&issuer->plan, clock_mono_ms());
     begin_if_due(issuer);
-    return issuer->call != NULL;
+    return issuer->call != nullptr;
 }

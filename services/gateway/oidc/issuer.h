@@ -13,13 +13,13 @@
 
 struct issuer {
     struct key_source source;
-    json_t *keys; /* NULL: none are known */
+    json_t *keys; /* nullptr: none are known */
     bool is_failing;
 
     char *copy_path;
     uint64_t copy_ms; /* when the copy is used; 0: it has been, or is not needed */
     struct refresh_plan plan;
-    struct blocking_call *call; /* NULL: no fetch is under way */
+    struct blocking_call *call; /* nullptr: no fetch is under way */
     struct issuer_fetch *fetch;
 };
 

@@ -7,7 +7,6 @@
 #ifndef APM2_GATEWAY_REFRESH_PLAN_H
 #define APM2_GATEWAY_REFRESH_PLAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define REFRESH_EVERY_MS 300000u

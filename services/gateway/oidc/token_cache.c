@@ -5,7 +5,7 @@
 
 #include "common/platform/os/mem.h"
 
-#define TAIL_BYTES 32u
+constexpr unsigned TAIL_BYTES = 32;
 
 struct cached_token {
     struct token_meaning meaning;
@@ -32,19 +32,19 @@ const struct token_meaning *token_cache_find(const struct token_cache *cache, st
 
     for (uint32_t way = 0; way < TOKEN_CACHE_WAYS; way++) {
         const struct cached_token *entry = cache->sets[hash % TOKEN_CACHE_SETS][way];
-        if (entry != NULL && entry->hash == hash && now_ms < entry->meaning.ends_ms &&
+        if (entry != nullptr && entry->hash == hash && now_ms < entry->meaning.ends_ms &&
             span_eq(token, span_of(entry->text, entry->size)))
             return &entry->meaning;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void forget(struct cached_token **entry)
 {
-    if (*entry != NULL)
+    if (*entry != nullptr)
         sodium_memzero((*entry)->text, (*entry)->size);
     free(*entry);
-    *entry = NULL;
+    *entry = nullptr;
 }
 
 const struct token_meaning *token_cache_add(struct token_cache *cache, struct span token,

@@ -25,7 +25,7 @@ struct token_cache {
     struct cached_token *sets[TOKEN_CACHE_SETS][TOKEN_CACHE_WAYS]; /* each with its newest first */
 };
 
-/* Both results are valid until the cache changes. NULL: it is not there, or has expired. */
+/* Both results are valid until the cache changes. nullptr: it is not there, or has expired. */
 const struct token_meaning *token_cache_find(const struct token_cache *cache, struct span token,
                                              uint64_t now_ms);
 const struct token_meaning *token_cache_add(struct token_cache *cache, struct span token,

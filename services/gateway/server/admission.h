@@ -11,7 +11,7 @@
 /* Keeps other web sites from using a browser's credentials, or its access to loopback: by a form or
  * a script (Origin, Sec-Fetch-Site), or by a name of theirs that resolves to the gateway (Host).
  * Sets the exchange's base URL. */
-bool admission_check_site(struct exchange *exchange, struct span host); /* data NULL: none */
+bool admission_check_site(struct exchange *exchange, struct span host); /* data nullptr: none */
 
 /* Only sets the base URL. Browsers cannot speak gRPC here, and its clients may name any host. */
 void admission_name_site(struct exchange *exchange, struct span host);

@@ -15,16 +15,16 @@
 #include "services/gateway/server/token_check.h"
 #include "common/platform/os/mem.h"
 
-#define KEYS_WAIT_MS 4000u
-#define KEYS_LOOK_MS 20u
-#define KEYS_WAITING_MAX 1024u
-#define CREDENTIAL_LOOK_MS 5000u
+constexpr unsigned KEYS_WAIT_MS = 4000;
+constexpr unsigned KEYS_LOOK_MS = 20;
+constexpr unsigned KEYS_WAITING_MAX = 1024;
+constexpr unsigned CREDENTIAL_LOOK_MS = 5000;
 
 /* ---- credentials ---- */
 
 struct finding {
     struct caller *caller;
-    const char *kind; /* of the credentials that were shown; NULL: none */
+    const char *kind; /* of the credentials that were shown; nullptr: none */
     const char *trouble;
     enum jwt_verdict verdict; /* of an OIDC token that is refused */
 };
@@ -40,13 +40,13 @@ static void log_wrong(const struct exchange *exchange, const char *kind, const c
     LOG_WARN("wrong_credentials", F_STR("peer", peer), F_STR("kind", kind), F_STR("cause", cause));
 }
 
-/* NULL: the header has another scheme. */
+/* nullptr: the header has another scheme. */
 static const char *after_scheme(const char *header, const char *scheme)
 {
     size_t size = strlen(scheme);
 
     if (strncasecmp(header, scheme, size) != 0 || header[size] != ' ')
-        return NULL;
+        return nullptr;
     return header + size + strspn(header + size, " ");
 }
 
@@ -61,7 +61,7 @@ static void look_for_keys(void *state)
         clock_mono_ms() < exchange->keys_until_ms)
         timer_set(&exchange->credential_end, exchange->server, KEYS_LOOK_MS, look_for_keys,
                   exchange);
-    else if (exchange->retry_sign_in != NULL)
+    else if (exchange->retry_sign_in != nullptr)
         exchange->retry_sign_in(exchange->state);
     else
         exchange->transport->on_turn(exchange);
@@ -95,7 +95,7 @@ static struct finding find_by_jwt(struct exchange *exchange, struct span token)
     struct token_result result;
 
     token_check(exchange->server, token, exchange->keys_until_ms == 0, &result);
-    if (result.meaning != NULL) {
+    if (result.meaning != nullptr) {
         exchange->credential = (struct caller_credential){.hash = result.meaning->credential};
         exchange->credential_ends_ms = result.meaning->ends_ms;
         free(exchange->subject);
@@ -105,7 +105,7 @@ static struct finding find_by_jwt(struct exchange *exchange, struct span token)
     if (!result.may_change || !await_keys(exchange))
         LOG_WARN("token_refused", F_STR("cause", jwt_verdict_text(result.verdict)),
                  F_STR("detail", result.detail));
-    return (struct finding){NULL, "oidc", jwt_verdict_text(result.verdict), result.verdict};
+    return (struct finding){nullptr, "oidc", jwt_verdict_text(result.verdict), result.verdict};
 }
 
 /* A token that was read from a file may bring its line's end along. */
@@ -120,7 +120,7 @@ static struct finding find_by_token(struct exchange *exchange, struct span token
 {
     token = without_line_end(token);
     /* Our own tokens are short, and have no dot. */
-    if (token.size > JWT_BYTES_MAX || memchr(token.data, '.', token.size) != NULL)
+    if (token.size > JWT_BYTES_MAX || memchr(token.data, '.', token.size) != nullptr)
         return find_by_jwt(exchange, token);
     struct finding found = unknown_token;
     exchange->credential = (struct caller_credential){.hash = caller_token_hash(token)};
@@ -135,9 +135,10 @@ static struct finding find_by_password(struct exchange *exchange, struct span us
     char name[CALLER_NAME_MAX + 1];
     const struct caller *named = span_to_text(user, name, sizeof(name))
                                      ? callers_find_name(&exchange->server->callers, name)
-                                     : NULL;
+                                     : nullptr;
 
-    if (named == NULL || named->issuers[0] == NULL || memchr(token.data, '.', token.size) == NULL)
+    if (named == nullptr || named->issuers[0] == nullptr ||
+        memchr(token.data, '.', token.size) == nullptr)
         return find_by_token(exchange, token);
     char *both = mem_printf("%s:%.*s", name, (int)token.size, (const char *)token.data);
     const struct span credentials = without_line_end(span_of_text(both));
@@ -158,10 +159,10 @@ static struct finding find_by_basic(struct exchange *exchange, const char *encod
     struct finding found = {.kind = "token",
                             .trouble = "Basic credentials are USER:TOKEN in base64"};
 
-    const bool is_base64 = sodium_base642bin(plain, capacity, encoded, capacity, " \t", &size, NULL,
-                                             sodium_base64_VARIANT_ORIGINAL) == 0;
-    const uint8_t *colon = is_base64 ? memchr(plain, ':', size) : NULL;
-    if (colon != NULL)
+    const bool is_base64 = sodium_base642bin(plain, capacity, encoded, capacity, " \t", &size,
+                                             nullptr, sodium_base64_VARIANT_ORIGINAL) == 0;
+    const uint8_t *colon = is_base64 ? memchr(plain, ':', size) : nullptr;
+    if (colon != nullptr)
         found = find_by_password(exchange, span_of(plain, (size_t)(colon - plain)),
                                  span_of(colon + 1, size - (size_t)(colon + 1 - plain)));
     free(plain);
@@ -172,9 +173,9 @@ static struct finding find_by_basic(struct exchange *exchange, const char *encod
 static struct finding find_by_header(struct exchange *exchange, const char *header)
 {
     const char *basic = after_scheme(header, "Basic"), *bearer = after_scheme(header, "Bearer");
-    const char *token = bearer != NULL ? bearer : header;
+    const char *token = bearer != nullptr ? bearer : header;
 
-    if (basic != NULL)
+    if (basic != nullptr)
         return find_by_basic(exchange, basic);
     return find_by_token(exchange, span_of(token, strcspn(token, " \t")));
 }
@@ -182,7 +183,7 @@ static struct finding find_by_header(struct exchange *exchange, const char *head
 /* Parsing it would cost more than the rest of a request, so the connection keeps the result. */
 static enum tls_client look_at_certificate(struct connection *connection)
 {
-    if (connection->tls == NULL)
+    if (connection->tls == nullptr)
         return TLS_CLIENT_NONE;
     if (clock_wall_ms() < connection->certificate_ends_ms)
         return TLS_CLIENT_SHOWN;
@@ -200,16 +201,16 @@ static struct finding find_by_certificate(struct exchange *exchange)
     exchange->credential = (struct caller_credential){true, connection->fingerprint};
     exchange->credential_ends_ms = connection->certificate_ends_ms;
     struct caller *caller = callers_find_credential(callers, &exchange->credential);
-    if (caller != NULL)
+    if (caller != nullptr)
         return (struct finding){.caller = caller};
     if (connection->n_changes_judged != callers->n_changes || clock_wall_ms() >= verdict->ends_ms) {
         const struct client_chain chain = tls_client_chain(connection->tls_session);
         *verdict = callers_judge_chain(callers, &chain);
         connection->n_changes_judged = callers->n_changes;
-        if (verdict->flaw != NULL)
+        if (verdict->flaw != nullptr)
             verdict->ends_ms = clock_wall_ms() + CREDENTIAL_LOOK_MS;
     }
-    if (verdict->flaw != NULL)
+    if (verdict->flaw != nullptr)
         return (struct finding){.kind = "certificate", .trouble = verdict->flaw};
     exchange->credential.hash = verdict->id;
     exchange->credential_ends_ms = verdict->ends_ms;
@@ -224,9 +225,9 @@ static struct finding find_caller(struct exchange *exchange)
     const struct callers *callers = &exchange->server->callers;
     const char *header = exchange_header(exchange, "Authorization");
 
-    if (header == NULL)
+    if (header == nullptr)
         header = exchange_header(exchange, "Grpc-Metadata-Token");
-    if (header != NULL && header[0] != 0)
+    if (header != nullptr && header[0] != 0)
         return find_by_header(exchange, header);
     const enum tls_client certificate = look_at_certificate(exchange->connection);
     exchange->showed_certificate = certificate != TLS_CLIENT_NONE;
@@ -264,10 +265,10 @@ static bool needs_name(struct exchange *exchange, const struct caller *caller, s
 {
     struct token_result alone;
 
-    if (memchr(token.data, '.', token.size) == NULL)
+    if (memchr(token.data, '.', token.size) == nullptr)
         return false;
     token_check(exchange->server, without_line_end(token), false, &alone);
-    return alone.meaning == NULL || alone.meaning->caller != caller;
+    return alone.meaning == nullptr || alone.meaning->caller != caller;
 }
 
 enum sign_in exchange_sign_in(struct exchange *exchange, const char *name, const char *password,
@@ -280,13 +281,13 @@ enum sign_in exchange_sign_in(struct exchange *exchange, const char *name, const
 
     if (exchange->awaits_keys)
         return SIGN_IN_TAKEN_OVER;
-    if (found.caller != NULL && strcmp(found.caller->file.name, name) == 0)
+    if (found.caller != nullptr && strcmp(found.caller->file.name, name) == 0)
         return needs_name(exchange, found.caller, span_of_text(password)) ? SIGN_IN_NAMED
                                                                           : SIGN_IN_ACCEPTED;
     if (found.verdict != JWT_NO_KEYS)
         log_wrong(exchange, "password",
-                  found.caller != NULL ? "the user is not the caller whose token is the password"
-                                       : found.trouble);
+                  found.caller != nullptr ? "the user is not the caller whose token is the password"
+                                          : found.trouble);
     return refuse_for_other_cause(exchange, &found) ? SIGN_IN_TAKEN_OVER : SIGN_IN_WRONG;
 }
 
@@ -297,7 +298,7 @@ bool exchange_is_meant_for_us(const struct exchange *exchange, const char *name,
         return false; /* without credentials, the client is the very caller that it names */
     return strncmp(password, CALLER_TOKEN_BEGINNING, strlen(CALLER_TOKEN_BEGINNING)) == 0 ||
            strncmp(password, JWT_BEGINNING, strlen(JWT_BEGINNING)) == 0 ||
-           callers_find_name(&exchange->server->callers, name) != NULL;
+           callers_find_name(&exchange->server->callers, name) != nullptr;
 }
 
 /* ---- limits ---- */
@@ -323,7 +324,7 @@ void admission_watch_credential(void *state)
 {
     struct exchange *exchange = state;
 
-    if (exchange->caller == NULL || hash_is_zero(&exchange->credential.hash))
+    if (exchange->caller == nullptr || hash_is_zero(&exchange->credential.hash))
         return;
     uint64_t now_ms = clock_wall_ms(),
              end_ms = caller_file_accepts_until(&exchange->caller->file, &exchange->credential);
@@ -344,18 +345,18 @@ bool admission_check_caller(struct exchange *exchange)
 
     if (exchange->awaits_keys)
         return false;
-    if (found.caller != NULL && found.caller->file.key_rights.n > 0 &&
+    if (found.caller != nullptr && found.caller->file.key_rights.n > 0 &&
         !exchange->api->checks_key_rights)
         found = (struct finding){
             .trouble =
                 "this caller has rights by key, which only etcd's API knows; use another caller"};
-    if (found.caller != NULL && admit(exchange, found.caller))
+    if (found.caller != nullptr && admit(exchange, found.caller))
         admission_watch_credential(exchange);
-    if (found.caller != NULL)
+    if (found.caller != nullptr)
         return !exchange->is_over;
     if ((exchange->route->flags & ROUTE_OPEN) != 0)
         return true;
-    if (found.kind != NULL && found.verdict != JWT_NO_KEYS)
+    if (found.kind != nullptr && found.verdict != JWT_NO_KEYS)
         log_wrong(exchange, found.kind, found.trouble);
     if (exchange->credential.is_certificate)
         exchange_refuse(exchange, REFUSAL_WRONG_CREDENTIALS,
@@ -363,7 +364,7 @@ bool admission_check_caller(struct exchange *exchange)
                         found.trouble);
     else if (!refuse_for_other_cause(exchange, &found))
         exchange_refuse(exchange,
-                        found.kind != NULL ? REFUSAL_WRONG_CREDENTIALS : REFUSAL_NO_CREDENTIALS,
+                        found.kind != nullptr ? REFUSAL_WRONG_CREDENTIALS : REFUSAL_NO_CREDENTIALS,
                         "%s", found.trouble);
     return false;
 }

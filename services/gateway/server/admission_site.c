@@ -27,7 +27,7 @@ static bool is_own_host(const struct exchange *exchange, const struct url *named
         if (strcmp(urls->list[i].host, named->host) == 0)
             return true;
     return url_is_loopback(named) || host_is_number(named->host) ||
-           (connection->tls != NULL && tls_names_host(connection->tls, named->host));
+           (connection->tls != nullptr && tls_names_host(connection->tls, named->host));
 }
 
 static bool is_own_origin(const struct exchange *exchange, const struct url *named,
@@ -45,7 +45,8 @@ static bool is_own_origin(const struct exchange *exchange, const struct url *nam
      * name rules out DNS rebinding. */
     const char *site = exchange_header(exchange, "Sec-Fetch-Site");
     return url_is_same_origin(&origin, named) ||
-           (site != NULL && strcasecmp(site, "same-origin") == 0 && is_own_host(exchange, &origin));
+           (site != nullptr && strcasecmp(site, "same-origin") == 0 &&
+            is_own_host(exchange, &origin));
 }
 
 /* Following a link is harmless, as from the status page to the console. */
@@ -54,9 +55,9 @@ static bool is_fetched_by_other_site(const struct exchange *exchange)
     const char *site = exchange_header(exchange, "Sec-Fetch-Site");
     const char *mode = exchange_header(exchange, "Sec-Fetch-Mode");
 
-    if (site == NULL || strcasecmp(site, "same-origin") == 0 || strcasecmp(site, "none") == 0)
+    if (site == nullptr || strcasecmp(site, "same-origin") == 0 || strcasecmp(site, "none") == 0)
         return false;
-    return !exchange->is_read || mode == NULL || strcasecmp(mode, "navigate") != 0;
+    return !exchange->is_read || mode == nullptr || strcasecmp(mode, "navigate") != 0;
 }
 
 bool admission_check_site(struct exchange *exchange, struct span host)
@@ -64,9 +65,9 @@ bool admission_check_site(struct exchange *exchange, struct span host)
     const char *origin = exchange_header(exchange, "Origin");
     struct url named;
 
-    if (host.data == NULL) {
+    if (host.data == nullptr) {
         named = local_url(exchange->connection);
-    } else if (!url_read_host(host, exchange->connection->tls != NULL, &named)) {
+    } else if (!url_read_host(host, exchange->connection->tls != nullptr, &named)) {
         exchange_refuse(exchange, REFUSAL_MALFORMED, "the Host header is not HOST or HOST:PORT");
         return false;
     }
@@ -81,7 +82,7 @@ bool admission_check_site(struct exchange *exchange, struct span host)
     if (is_fetched_by_other_site(exchange))
         exchange_refuse(exchange, REFUSAL_FOREIGN_SITE,
                         "web pages of another Origin may not use this gateway");
-    else if (origin != NULL && !is_own_origin(exchange, &named, origin))
+    else if (origin != nullptr && !is_own_origin(exchange, &named, origin))
         exchange_refuse(exchange, REFUSAL_FOREIGN_SITE,
                         "web pages of another Origin may not use this gateway; if %s is a proxy in "
                         "front of it, add that URL to gateway_urls",
@@ -93,7 +94,7 @@ void admission_name_site(struct exchange *exchange, struct span host)
 {
     struct url named;
 
-    if (!url_read_host(host, exchange->connection->tls != NULL, &named) ||
+    if (!url_read_host(host, exchange->connection->tls != nullptr, &named) ||
         !is_own_host(exchange, &named))
         named = local_url(exchange->connection);
     url_print(&named, exchange->base_url);

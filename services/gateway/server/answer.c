@@ -15,9 +15,9 @@
 #include "services/gateway/server/exchange_life.h"
 
 /* Such an answer leaves in one write with its head, and does not count as its caller's memory. */
-#define SMALL_BYTES_MAX (8u * 1024u)
-#define BULK_BUDGETS_MAX 4u
-#define MESSAGE_BYTES_MAX 4096u
+constexpr unsigned SMALL_BYTES_MAX = 8u * 1024u;
+constexpr unsigned BULK_BUDGETS_MAX = 4;
+constexpr unsigned MESSAGE_BYTES_MAX = 4096;
 
 void exchange_add_header(struct exchange *exchange, const char *name, const char *value)
 {
@@ -63,7 +63,7 @@ static void refuse_unread(struct exchange *exchange)
 /* For handlers that do not wait for exchange_has_bulk_room. */
 static bool is_swamped(const struct exchange *exchange, size_t size)
 {
-    return size > EXCHANGE_BULK_BYTES && exchange->caller != NULL &&
+    return size > EXCHANGE_BULK_BYTES && exchange->caller != nullptr &&
            exchange->caller->flow.n_bytes[ACCOUNT_BULK] >
                BULK_BUDGETS_MAX * exchange->server->limits.flow.n_bytes;
 }
@@ -81,7 +81,8 @@ void exchange_answer_bytes(struct exchange *exchange, unsigned status, const cha
         exchange->transport->answer(exchange, status, content_type, body);
     } else if (!is_swamped(exchange, body.size)) {
         backlog_append(exchange, body);
-        exchange->transport->answer(exchange, status, content_type, (struct span){NULL, body.size});
+        exchange->transport->answer(exchange, status, content_type,
+                                    (struct span){nullptr, body.size});
     } else {
         refuse_unread(exchange);
     }
@@ -100,16 +101,16 @@ void exchange_answer_large(struct exchange *exchange, const char *content_type, 
         refuse_unread(exchange);
     } else {
         backlog_adopt(exchange, body);
-        exchange->transport->answer(exchange, 200, content_type, (struct span){NULL, size});
+        exchange->transport->answer(exchange, 200, content_type, (struct span){nullptr, size});
     }
     exchange_finish(exchange);
 }
 
 void answer_print(json_t *json, struct buf *text)
 {
-    MUST(json != NULL);
+    MUST(json != nullptr);
     char *shown = json_show(json, JSON_COMPACT);
-    (void)buf_text(text, shown != NULL ? shown : "");
+    (void)buf_text(text, shown != nullptr ? shown : "");
     free(shown);
     (void)buf_char(text, '\n');
     json_decref(json);
@@ -149,7 +150,7 @@ static const char *challenge_of(const struct exchange *exchange)
     if (scheme == SCHEME_BEARER)
         return "Bearer realm=\"apm2\", error=\"invalid_token\"";
     if (scheme == SCHEME_NONE && exchange_showed_certificate(exchange) &&
-        exchange_header(exchange, "Sec-Fetch-Mode") != NULL &&
+        exchange_header(exchange, "Sec-Fetch-Mode") != nullptr &&
         (exchange->route->flags & ROUTE_PROMPTS) == 0)
         return "Bearer realm=\"apm2\"";
     return EXCHANGE_BASIC_CHALLENGE;
@@ -182,7 +183,7 @@ void exchange_refuse(struct exchange *exchange, enum exchange_refusal_kind kind,
         exchange_add_header(exchange, "WWW-Authenticate", challenge_of(exchange));
     if (kind == REFUSAL_TOO_MANY || kind == REFUSAL_UNAVAILABLE)
         exchange_add_header(exchange, "Retry-After", "1");
-    if (exchange->api != NULL && exchange->api->refuse != NULL)
+    if (exchange->api != nullptr && exchange->api->refuse != nullptr)
         exchange->api->refuse(exchange, &refusal);
     else
         exchange_answer(exchange, refusal.status,
@@ -211,9 +212,9 @@ void exchange_interrupt(struct exchange *exchange)
 
 void exchanges_end_caller(struct caller *caller)
 {
-    for (struct list_link *link = caller->exchanges.first; link != NULL; link = link->next)
+    for (struct list_link *link = caller->exchanges.first; link != nullptr; link = link->next)
         exchange_interrupt(OWNER_OF(link, struct exchange, of_caller));
     exchanges_release(caller->server);
-    while (caller->exchanges.first != NULL)
+    while (caller->exchanges.first != nullptr)
         budget_detach(OWNER_OF(caller->exchanges.first, struct exchange, of_caller));
 }

@@ -7,7 +7,6 @@
 #ifndef APM2_GATEWAY_API_H
 #define APM2_GATEWAY_API_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define EXCHANGE_ARGUMENTS_MAX 4u
@@ -42,7 +41,7 @@ struct exchange_refusal {
 };
 
 enum route_flag {
-    ROUTE_OPEN = 1,       /* needs no credentials: exchange_caller may be NULL */
+    ROUTE_OPEN = 1,       /* needs no credentials: exchange_caller may be nullptr */
     ROUTE_RAW_BODY = 2,   /* the body is not parsed: see exchange_body */
     ROUTE_WATCH = 4,      /* a caller with too many watches is refused before the handler runs */
     ROUTE_LARGE_BODY = 8, /* the body may have EXCHANGE_LARGE_BODY_BYTES_MAX */
@@ -66,23 +65,23 @@ struct api {
     const struct route *routes; /* the last row has a NULL path */
     const struct route
         *grpc_routes; /* likewise, with exact paths and no methods; of one API only */
-    /* Beginnings of paths, up to a NULL. `refuse` also answers unknown paths that begin so. */
+    /* Beginnings of paths, up to a nullptr. `refuse` also answers unknown paths that begin so. */
     const char *const *realms;
     /* Answers at once with exchange_answer, in the API's own form; it may choose another status.
-     * The server adds WWW-Authenticate, Allow and Retry-After. NULL: {"code", "message"}. */
+     * The server adds WWW-Authenticate, Allow and Retry-After. nullptr: {"code", "message"}. */
     void (*refuse)(struct exchange *exchange, const struct exchange_refusal *refusal);
 
     bool checks_key_rights; /* otherwise it gets no caller that has some */
 
     size_t state_size; /* for all callers together; zeroed at first, and freed by the server */
-    /* Runs a few times a second. False: it is still loading, and /readyz fails. May be NULL. */
+    /* Runs a few times a second. False: it is still loading, and /readyz fails. May be nullptr. */
     bool (*tend)(void *state, const struct service_env *env);
 
     size_t caller_state_size; /* see caller_state */
-    /* The caller's session has been opened, before any of its requests. May be NULL. */
+    /* The caller's session has been opened, before any of its requests. May be nullptr. */
     void (*open_caller)(struct caller *caller, void *api_state);
     /* The caller is revoked, or the gateway stops. Its exchanges have been released. Cancel the
-     * remaining calls, watches and timers: its session closes next. May be NULL. */
+     * remaining calls, watches and timers: its session closes next. May be nullptr. */
     void (*close_caller)(struct caller *caller, void *state);
 };
 

@@ -8,12 +8,12 @@
 #include "services/gateway/server/exchange.h"
 #include "services/gateway/server/timers.h"
 
-#define PARK_AFTER_MS 1000u
+constexpr unsigned PARK_AFTER_MS = 1000;
 
 struct piece {
     struct list_link link;
     size_t size, n_taken;
-    uint8_t *adopted; /* if not NULL, it takes the place of `bytes` */
+    uint8_t *adopted; /* if not nullptr, it takes the place of `bytes` */
     uint8_t bytes[];
 };
 
@@ -42,7 +42,7 @@ static bool holds_up_others(const struct exchange *exchange, enum charge_kind ki
 static void look_at_reader(void *state)
 {
     struct exchange *exchange = state;
-    const bool may_pause = exchange->caller != NULL && exchange->connection->n_streams > 0 &&
+    const bool may_pause = exchange->caller != nullptr && exchange->connection->n_streams > 0 &&
                            !exchange->server->is_draining;
 
     if (may_pause && budget_fits(exchange, ACCOUNT_PARKED, exchange->backlog_bytes)) {
@@ -76,7 +76,7 @@ static void begin_backlog(struct exchange *exchange)
 
 static void add_piece(struct exchange *exchange, struct piece *piece)
 {
-    if (exchange->backlog.first == NULL)
+    if (exchange->backlog.first == nullptr)
         begin_backlog(exchange);
     list_append(&exchange->backlog, &piece->link);
     count_as_unread(exchange); /* a parked backlog that grows has to fit anew */
@@ -85,7 +85,7 @@ static void add_piece(struct exchange *exchange, struct piece *piece)
 
 uint8_t *backlog_extend(struct exchange *exchange, size_t size)
 {
-    struct piece *piece = mem_resize(NULL, sizeof(*piece) + size);
+    struct piece *piece = mem_resize(nullptr, sizeof(*piece) + size);
 
     *piece = (struct piece){.size = size};
     add_piece(exchange, piece);
@@ -113,13 +113,13 @@ static void drop(struct exchange *exchange, struct piece *piece)
     list_remove(&piece->link);
     free(piece->adopted);
     free(piece);
-    if (exchange->backlog.first == NULL)
+    if (exchange->backlog.first == nullptr)
         timer_cancel(&exchange->stall);
 }
 
 void backlog_drop(struct exchange *exchange)
 {
-    for (struct list_link *link = exchange->backlog.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = exchange->backlog.first, *next; link != nullptr; link = next) {
         next = link->next;
         drop(exchange, OWNER_OF(link, struct piece, link));
     }
@@ -129,7 +129,7 @@ size_t backlog_take(struct exchange *exchange, void *out, size_t capacity)
 {
     struct piece *piece = OWNER_OF(exchange->backlog.first, struct piece, link);
     size_t left = piece->size - piece->n_taken, size = left < capacity ? left : capacity;
-    memcpy(out, (piece->adopted != NULL ? piece->adopted : piece->bytes) + piece->n_taken, size);
+    memcpy(out, (piece->adopted != nullptr ? piece->adopted : piece->bytes) + piece->n_taken, size);
     piece->n_taken += size;
     exchange->taken_ms = clock_mono_ms();
     if (size == left)

@@ -4,7 +4,7 @@
 #include "services/gateway/server/exchange.h"
 
 /* Such a message is no larger than the stream's own state. */
-#define TINY_BYTES 1024u
+constexpr unsigned TINY_BYTES = 1024;
 
 void budget_attach(struct exchange *exchange, struct caller *caller)
 {
@@ -24,7 +24,7 @@ void budget_detach(struct exchange *exchange)
 {
     struct caller *caller = exchange->caller;
 
-    if (caller == NULL)
+    if (caller == nullptr)
         return;
     budget_dequeue(exchange);
     budget_end_request(exchange);
@@ -33,7 +33,7 @@ void budget_detach(struct exchange *exchange)
     for (size_t i = 0; i < CHARGES; i++)
         caller->flow.n_bytes[exchange->charges[i].account] -= exchange->charges[i].n_bytes;
     list_remove(&exchange->of_caller);
-    exchange->caller = NULL;
+    exchange->caller = nullptr;
 }
 
 /* ---- queues ---- */
@@ -42,7 +42,7 @@ void budget_enqueue(struct exchange *exchange, enum flow_queue queue)
 {
     struct caller *caller = exchange->caller;
 
-    if (exchange->in_queue.list != NULL)
+    if (exchange->in_queue.list != nullptr)
         return;
     exchange->queued_ms = clock_mono_ms();
     list_append(&caller->queues[queue], &exchange->in_queue);
@@ -55,7 +55,7 @@ void budget_dequeue(struct exchange *exchange)
 {
     struct caller *caller = exchange->caller;
 
-    if (exchange->in_queue.list == NULL)
+    if (exchange->in_queue.list == nullptr)
         return;
     list_remove(&exchange->in_queue);
     caller->n_queued_connections -= !exchange_is_grpc(exchange);
@@ -69,7 +69,7 @@ void budget_set(struct exchange *exchange, enum charge_kind kind, uint64_t n_byt
 {
     struct charge *charge = &exchange->charges[kind];
 
-    if (exchange->caller != NULL)
+    if (exchange->caller != nullptr)
         exchange->caller->flow.n_bytes[charge->account] += n_bytes - charge->n_bytes;
     charge->n_bytes = n_bytes;
 }
@@ -85,7 +85,7 @@ void budget_move(struct exchange *exchange, enum charge_kind kind, enum flow_acc
 
 bool budget_fits(const struct exchange *exchange, enum flow_account account, uint64_t n_bytes)
 {
-    return exchange->caller == NULL ||
+    return exchange->caller == nullptr ||
            flow_fits(&exchange->caller->flow, &exchange->server->limits.flow, account, n_bytes);
 }
 
@@ -102,7 +102,7 @@ void exchange_refund(struct exchange *exchange, uint64_t n_bytes)
 /* Half of a stream's account stays free for new streams and waits. */
 bool exchange_fits(const struct exchange *exchange, uint64_t n_bytes)
 {
-    return exchange->caller == NULL ||
+    return exchange->caller == nullptr ||
            exchange->caller->flow.n_bytes[exchange->charges[CHARGE_STATE].account] + n_bytes <=
                exchange->server->limits.flow.n_bytes;
 }

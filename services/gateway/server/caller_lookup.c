@@ -7,7 +7,7 @@ struct caller *callers_find_name(const struct callers *callers, const char *name
     for (uint32_t i = 0; i < callers->n; i++)
         if (callers->list[i]->is_usable && strcmp(callers->list[i]->file.name, name) == 0)
             return callers->list[i];
-    return NULL;
+    return nullptr;
 }
 
 struct caller *callers_find_credential(const struct callers *callers,
@@ -19,7 +19,7 @@ struct caller *callers_find_credential(const struct callers *callers,
         if (callers->list[i]->is_usable &&
             now_ms < caller_file_accepts_until(&callers->list[i]->file, credential))
             return callers->list[i];
-    return NULL;
+    return nullptr;
 }
 
 bool callers_use_certificates(const struct callers *callers)
@@ -51,7 +51,7 @@ static bool accepts(const struct caller_file *file, const struct shown *shown,
         const struct client_verdict own = client_authorities_verify(both[i], shown->chain, now_ms);
         if (own.is_issued || !verdict->is_issued)
             *verdict = own;
-        if (own.flaw == NULL)
+        if (own.flaw == nullptr)
             return true;
     }
     return false;

@@ -6,7 +6,7 @@
 
 #include "services/gateway/server/server_state.h"
 
-/* NULL: no usable caller has it. */
+/* nullptr: no usable caller has it. */
 struct caller *callers_find_name(const struct callers *callers, const char *name);
 struct caller *callers_find_credential(const struct callers *callers,
                                        const struct caller_credential *credential);

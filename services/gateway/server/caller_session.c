@@ -15,7 +15,7 @@
 #include "services/libapm2/apm2_command.h"
 
 /* After this, the sockets and the other callers have their turn. */
-#define SLICE_US 1000u
+constexpr unsigned SLICE_US = 1000;
 
 struct closing {
     struct list_link link;
@@ -83,22 +83,22 @@ void *caller_state(struct caller *caller, const struct api *api)
     size_t i = 0;
 
     while (caller->server->apis[i] != api)
-        MUST(caller->server->apis[i++] != NULL);
+        MUST(caller->server->apis[i++] != nullptr);
     MUST(i < APIS_MAX);
-    if (caller->states[i] == NULL)
+    if (caller->states[i] == nullptr)
         caller->states[i] = mem_new(1, api->caller_state_size + 1);
     return caller->states[i];
 }
 
 void *exchange_caller_state(const struct exchange *exchange)
 {
-    return exchange->caller != NULL ? caller_state(exchange->caller, exchange->api) : NULL;
+    return exchange->caller != nullptr ? caller_state(exchange->caller, exchange->api) : nullptr;
 }
 
 /* A list or a write needs a quorum, which the probe can miss if it lasts only for a moment. */
 static void note_quorum(struct probe *probe, const struct apm2_call *call)
 {
-    if (apm2_call_objects(call) == NULL && apm2_call_revision(call) == 0)
+    if (apm2_call_objects(call) == nullptr && apm2_call_revision(call) == 0)
         return;
     probe->confirmed_ms = clock_mono_ms();
     probe->lacks_quorum = false;
@@ -109,10 +109,10 @@ static void pendings_turn(struct caller *caller)
     uint64_t until_us = clock_mono_us() + SLICE_US;
     struct apm2_call *call;
 
-    while (clock_mono_us() < until_us && (call = apm2_session_next(caller->session)) != NULL) {
+    while (clock_mono_us() < until_us && (call = apm2_session_next(caller->session)) != nullptr) {
         struct pending *pending = apm2_call_context(call);
-        MUST(pending != NULL && pending->call == call);
-        pending->call = NULL;
+        MUST(pending != nullptr && pending->call == call);
+        pending->call = nullptr;
         note_quorum(&caller->server->probe, call);
         pending->done(pending->state, call);
         apm2_call_close(&call);
@@ -120,9 +120,8 @@ static void pendings_turn(struct caller *caller)
     }
 }
 
-static bool on_calls_done(void *caller, short revents)
+static bool on_calls_done(void *caller, short)
 {
-    (void)revents;
     pendings_turn(caller);
     return false; /* the descriptor stays readable while there are more */
 }
@@ -146,9 +145,9 @@ static void follow_timeout(struct caller *caller)
 bool caller_connect(struct caller *caller, struct apm2_error_detail *ret_detail)
 {
     const struct server *server = caller->server;
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
 
-    if (caller->session != NULL) {
+    if (caller->session != nullptr) {
         follow_timeout(caller);
         return true;
     }
@@ -172,8 +171,8 @@ bool caller_connect(struct caller *caller, struct apm2_error_detail *ret_detail)
     caller->session_fd = apm2_session_fd(session);
     loop_add_fd(server->env->loop, caller->session_fd, POLLIN,
                 (struct loop_fn){on_calls_done, caller});
-    for (size_t i = 0; server->apis[i] != NULL; i++)
-        if (server->apis[i]->open_caller != NULL)
+    for (size_t i = 0; server->apis[i] != nullptr; i++)
+        if (server->apis[i]->open_caller != nullptr)
             server->apis[i]->open_caller(caller, server->api_states[i]);
     return true;
 }
@@ -181,7 +180,7 @@ bool caller_connect(struct caller *caller, struct apm2_error_detail *ret_detail)
 static void *close_session(void *closing)
 {
     apm2_session_close(&((struct closing *)closing)->session);
-    return NULL;
+    return nullptr;
 }
 
 /* Closing may take seconds, for which the other callers must not wait. */
@@ -200,10 +199,10 @@ static void close_in_background(struct callers *callers, struct apm2_session *se
 
 void callers_collect(struct callers *callers, bool must_wait)
 {
-    for (struct list_link *link = callers->closing.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = callers->closing.first, *next; link != nullptr; link = next) {
         struct closing *closing = OWNER_OF(link, struct closing, link);
         next = link->next;
-        if ((must_wait ? pthread_join : pthread_tryjoin_np)(closing->thread, NULL) != 0)
+        if ((must_wait ? pthread_join : pthread_tryjoin_np)(closing->thread, nullptr) != 0)
             continue;
         list_remove(link);
         free(closing);
@@ -215,14 +214,14 @@ void caller_close(struct caller **caller)
     struct caller *self = *caller;
     struct server *server = self->server;
 
-    *caller = NULL;
+    *caller = nullptr;
     exchanges_end_caller(self);
-    for (size_t i = 0; server->apis[i] != NULL; i++) {
-        if (self->states[i] != NULL && server->apis[i]->close_caller != NULL)
+    for (size_t i = 0; server->apis[i] != nullptr; i++) {
+        if (self->states[i] != nullptr && server->apis[i]->close_caller != nullptr)
             server->apis[i]->close_caller(self, self->states[i]);
         free(self->states[i]);
     }
-    if (self->session != NULL) {
+    if (self->session != nullptr) {
         loop_remove_fd(server->env->loop, self->session_fd);
         close_in_background(&server->callers, self->session);
     }

@@ -18,7 +18,7 @@
 #include "services/gateway/server/timers.h"
 #include "services/gateway/server/token_check.h"
 
-#define LOOK_MS 1000u
+constexpr unsigned LOOK_MS = 1000;
 
 static void drop_caller(struct caller **caller)
 {
@@ -31,7 +31,7 @@ static struct caller **place_of(struct callers *callers, const char *name)
     for (uint32_t i = 0; i < callers->n; i++)
         if (strcmp(callers->list[i]->file.name, name) == 0)
             return &callers->list[i];
-    return NULL;
+    return nullptr;
 }
 
 /* ---- reading the folder ---- */
@@ -62,13 +62,13 @@ static bool read_files(const char *dir, const char *name, struct caller_file *re
     char *key_path = caller_path(dir, name, CALLER_KEY);
     struct error_detail detail = {""};
     struct apm2_error_detail key_detail = {"", ""};
-    struct apm2_key *key = NULL;
+    struct apm2_key *key = nullptr;
 
     bool is_usable = apm2_key_read(key_path, &key, &key_detail) &&
                      caller_file_read(path, name, ret_file, &detail) == APM_OK;
     if (!is_usable)
         LOG_ERROR("caller_unusable", F_STR("caller", name),
-                  F_STR("detail", key == NULL ? key_detail.text : detail.text));
+                  F_STR("detail", key == nullptr ? key_detail.text : detail.text));
     apm2_key_close(&key);
     free(key_path);
     free(path);
@@ -112,7 +112,7 @@ static void update(struct caller *caller, const struct caller *fresh)
 {
     caller->version = fresh->version;
     caller->file = fresh->file;
-    for (struct list_link *link = caller->exchanges.first; link != NULL; link = link->next)
+    for (struct list_link *link = caller->exchanges.first; link != nullptr; link = link->next)
         admission_watch_credential(OWNER_OF(link, struct exchange, of_caller));
     exchanges_release(caller->server);
 }
@@ -120,12 +120,12 @@ static void update(struct caller *caller, const struct caller *fresh)
 /* A request ends only if its credentials do. The library takes up a rotated key itself. */
 static void replace(struct caller **place, struct caller *fresh)
 {
-    if (*place != NULL && is_same_caller(*place, fresh)) {
+    if (*place != nullptr && is_same_caller(*place, fresh)) {
         update(*place, fresh);
         free(fresh);
         return;
     }
-    if (*place != NULL)
+    if (*place != nullptr)
         drop_caller(place);
     *place = fresh;
     if (fresh->is_usable)
@@ -141,13 +141,13 @@ static bool look_at(struct server *server, const char *name)
     struct caller **place = place_of(callers, name);
     const struct hash version = version_of(callers->dir, name);
 
-    if (place == NULL && callers->n == CALLERS_MAX)
+    if (place == nullptr && callers->n == CALLERS_MAX)
         return false;
-    if (place == NULL || !hash_eq(&version, &(*place)->version)) {
+    if (place == nullptr || !hash_eq(&version, &(*place)->version)) {
         callers->have_changed = true;
         callers->n_changes++;
         struct caller *fresh = load(server, name, &version);
-        replace(place != NULL ? place : &callers->list[callers->n++], fresh);
+        replace(place != nullptr ? place : &callers->list[callers->n++], fresh);
     }
     (*place_of(callers, name))->is_seen = true;
     return true;
@@ -165,16 +165,16 @@ static void drop_unseen(struct callers *callers)
         callers->n_changes++;
         LOG_INFO("caller_removed", F_STR("caller", caller->file.name));
         callers->list[i] = callers->list[--callers->n];
-        callers->list[callers->n] = NULL;
+        callers->list[callers->n] = nullptr;
         drop_caller(&caller);
     }
 }
 
 static void complain(struct callers *callers, const char *trouble)
 {
-    if (trouble != NULL && !callers->has_complained)
+    if (trouble != nullptr && !callers->has_complained)
         LOG_ERROR("callers_not_read", F_STR("dir", callers->dir), F_STR("detail", trouble));
-    callers->has_complained = trouble != NULL;
+    callers->has_complained = trouble != nullptr;
 }
 
 static void look(void *state)
@@ -182,13 +182,13 @@ static void look(void *state)
     struct server *server = state;
     struct callers *callers = &server->callers;
     DIR *dir = opendir(callers->dir);
-    int why = dir == NULL ? errno : 0;
+    int why = dir == nullptr ? errno : 0;
     char name[CALLER_NAME_MAX + 1];
     bool has_room = true;
 
-    while (dir != NULL && caller_next_name(dir, CALLER_IN_FORCE, name))
+    while (dir != nullptr && caller_next_name(dir, CALLER_IN_FORCE, name))
         has_room &= look_at(server, name);
-    if (dir != NULL)
+    if (dir != nullptr)
         (void)closedir(dir);
     /* A shortage says nothing about the folder. Any other failure revokes all callers. */
     if (why != EMFILE && why != ENFILE && why != ENOMEM)
@@ -196,7 +196,7 @@ static void look(void *state)
     if (callers->have_changed)
         tokens_follow_callers(server);
     callers->have_changed = false;
-    complain(callers, why != 0 ? strerror(why) : has_room ? NULL : "it has too many callers");
+    complain(callers, why != 0 ? strerror(why) : has_room ? nullptr : "it has too many callers");
     if (callers->inotify_fd >= 0)
         (void)inotify_add_watch(callers->inotify_fd, callers->dir,
                                 IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ATTRIB);
@@ -204,11 +204,10 @@ static void look(void *state)
     timer_set(&callers->timer, server, LOOK_MS, look, server);
 }
 
-static bool on_change(void *server, short revents)
+static bool on_change(void *server, short)
 {
     char events[4096];
 
-    (void)revents;
     while (read(((struct server *)server)->callers.inotify_fd, events, sizeof(events)) > 0)
         continue;
     look(server);
@@ -220,9 +219,9 @@ enum apm_err callers_start(struct server *server, const char *dir, struct error_
     struct callers *callers = &server->callers;
     DIR *folder = opendir(dir);
 
-    if (folder != NULL)
+    if (folder != nullptr)
         (void)closedir(folder);
-    if (folder == NULL || access(dir, X_OK) != 0)
+    if (folder == nullptr || access(dir, X_OK) != 0)
         return explain(ret_detail, APM_ERR_CONFIG, "gateway_callers: cannot read %s: %s; %s", dir,
                        strerror(errno),
                        errno == EACCES ? "give it and its files to the gateway's user with chown -R"
@@ -243,7 +242,7 @@ void callers_stop(struct server *server)
 {
     struct callers *callers = &server->callers;
 
-    if (callers->dir == NULL)
+    if (callers->dir == nullptr)
         return;
     timer_cancel(&callers->timer);
     while (callers->n > 0)
@@ -255,5 +254,5 @@ void callers_stop(struct server *server)
         (void)close(callers->inotify_fd);
     }
     free(callers->dir);
-    callers->dir = NULL;
+    callers->dir = nullptr;
 }

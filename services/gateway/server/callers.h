@@ -10,8 +10,8 @@
 #include "services/gateway/server/server_state.h"
 
 /* CONFIG: the folder cannot be read. */
-WARN_UNUSED enum apm_err callers_start(struct server *server, const char *dir,
-                                       struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err callers_start(struct server *server, const char *dir,
+                                         struct error_detail *ret_detail);
 void callers_stop(struct server *server);
 
 #endif

@@ -13,10 +13,10 @@
 #include "services/gateway/server/handshakes.h"
 #include "services/gateway/server/timers.h"
 
-#define VANISHED_MS 55000u
-#define VANISHED_TRIES 3u
-#define LINGER_MS 2000u
-#define LINGER_READ_BYTES (256u * 1024u)
+constexpr unsigned VANISHED_MS = 55000;
+constexpr unsigned VANISHED_TRIES = 3;
+constexpr unsigned LINGER_MS = 2000;
+constexpr unsigned LINGER_READ_BYTES = 256u * 1024u;
 
 void connection_set_rank(struct connection *connection, enum connection_rank rank)
 {
@@ -24,7 +24,7 @@ void connection_set_rank(struct connection *connection, enum connection_rank ran
 
     if (connection->rank == RANK_CUT)
         return;
-    connections->n[connection->rank] -= connection->link.list != NULL;
+    connections->n[connection->rank] -= connection->link.list != nullptr;
     connections->n[rank]++;
     connection->rank = rank;
     list_append(&connections->ranks[rank], &connection->link);
@@ -38,7 +38,7 @@ void connection_free(struct connection *connection)
     list_remove(&connection->link);
     timer_cancel(&connection->deadline);
     tls_unref(&connection->tls);
-    if (connection->http == NULL && connection->fd >= 0)
+    if (connection->http == nullptr && connection->fd >= 0)
         (void)close(connection->fd);
     free(connection);
 }
@@ -47,8 +47,8 @@ void connection_wake(struct connection *connection)
 {
     struct connections *connections = &connection->server->connections;
 
-    if (connection->http2 != NULL) {
-        if (connection->in_due.list == NULL)
+    if (connection->http2 != nullptr) {
+        if (connection->in_due.list == nullptr)
             list_append(&connections->due, &connection->in_due);
         return;
     }
@@ -63,16 +63,16 @@ static void cut_open(struct connection *connection)
     connection_set_rank(connection, RANK_CUT);
     timer_cancel(&connection->deadline);
     handshake_abandon(connection);
-    if (connection->exchange != NULL)
+    if (connection->exchange != nullptr)
         exchange_finish(connection->exchange);
-    if (connection->http2 == NULL) /* which says goodbye first */
+    if (connection->http2 == nullptr) /* which says goodbye first */
         (void)shutdown(connection->fd, SHUT_RDWR);
     connection_wake(connection);
 }
 
 void connection_cut(struct connection *connection)
 {
-    if (connection->http == NULL && connection->http2 == NULL)
+    if (connection->http == nullptr && connection->http2 == nullptr)
         connection_free(connection);
     else
         cut_open(connection);
@@ -92,15 +92,16 @@ void connection_suspend(struct connection *connection)
 void connection_send_last(struct connection *connection, unsigned status, enum apm_err err,
                           const char *message)
 {
-    if (connection->http2 != NULL || (connection->listener->url.is_tls &&
-                                      (connection->tls == NULL || connection->handshake.is_open)))
+    if (connection->http2 != nullptr ||
+        (connection->listener->url.is_tls &&
+         (connection->tls == nullptr || connection->handshake.is_open)))
         return;
     char *body = mem_printf("{\"code\":\"%s\",\"message\":\"%s\"}\n", apm_err_name(err), message);
     char *text = mem_printf("HTTP/1.1 %u %s\r\nConnection: close\r\n"
                             "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
                             status, MHD_get_reason_phrase_for(status), strlen(body), body);
 
-    if (connection->tls != NULL)
+    if (connection->tls != nullptr)
         (void)gnutls_record_send(connection->tls_session, text, strlen(text));
     else
         (void)send(connection->fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -202,7 +203,7 @@ void connection_linger(struct connection *connection)
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = connection};
 
     handshake_abandon(connection);
-    (void)epoll_ctl(peers_fd, EPOLL_CTL_DEL, connection->fd, NULL);
+    (void)epoll_ctl(peers_fd, EPOLL_CTL_DEL, connection->fd, nullptr);
     int fd = connection->rank != RANK_CUT && drop_input(connection->fd)
                  ? fcntl(connection->fd, F_DUPFD_CLOEXEC, 0)
                  : -1;
@@ -211,7 +212,7 @@ void connection_linger(struct connection *connection)
         return;
     }
     connection->fd = fd;
-    connection->http = NULL;
+    connection->http = nullptr;
     (void)shutdown(fd, SHUT_WR);
     (void)epoll_ctl(peers_fd, EPOLL_CTL_ADD, fd, &event);
     connection_set_rank(connection, RANK_STRANGER);

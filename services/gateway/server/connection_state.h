@@ -66,10 +66,10 @@ struct connection {
     struct timer deadline;
 
     int fd;
-    struct MHD_Connection *http; /* NULL while it lingers, and unless it speaks HTTP/1 */
+    struct MHD_Connection *http; /* nullptr while it lingers, and unless it speaks HTTP/1 */
     struct http_daemon *daemon;  /* which has `http` */
-    struct http2 *http2;         /* NULL unless it speaks gRPC */
-    struct tls *tls;             /* NULL: plain */
+    struct http2 *http2;         /* nullptr unless it speaks gRPC */
+    struct tls *tls;             /* nullptr: plain */
     gnutls_session_t tls_session;
     struct list_link in_due;   /* only for gRPC */
     struct retries retries[2]; /* likewise; of calls with one message, and of streams */
@@ -80,7 +80,7 @@ struct connection {
     uint64_t n_changes_judged;     /* of the callers, at that verdict */
     union socket_address peer;
     socklen_t peer_size;
-    struct exchange *exchange;     /* NULL between requests */
+    struct exchange *exchange;     /* nullptr between requests */
     struct MHD_Response *response; /* its answer, until that is queued */
     uint32_t n_streams;            /* of callers; with one, its client may pause for any time */
     bool awaits_turn;              /* before the body of its request is read */
@@ -89,7 +89,7 @@ struct connection {
 };
 
 struct http_daemon {
-    struct MHD_Daemon *daemon; /* NULL: no listener needs it */
+    struct MHD_Daemon *daemon; /* nullptr: no listener needs it */
     int fd;
     bool is_due;
 };

@@ -20,27 +20,27 @@
 
 /* It holds a request's head, and then one chunk of a stream. libmicrohttpd clears all of it after
  * each request, so it is most of what a watch costs. */
-#define CONNECTION_BYTES (28u * 1024u)
+constexpr unsigned CONNECTION_BYTES = 28u * 1024u;
 /* In its place behind single sign-on. The proxy sends a token of up to 12 KiB, the groups, and its
  * own cookies with three tokens in them. libmicrohttpd also makes a copy of the cookies. */
-#define ROOMY_CONNECTION_BYTES (128u * 1024u)
+constexpr unsigned ROOMY_CONNECTION_BYTES = 128u * 1024u;
 /* Among more connections than these, a new one gets that room only if it shows that it needs it. */
-#define ROOMY_CONNECTIONS_MAX 1024u
+constexpr unsigned ROOMY_CONNECTIONS_MAX = 1024;
 /* The kernel doubles it. Left alone, it grows to megabytes for a client that never reads. */
-#define SEND_BUFFER_BYTES (64 * 1024)
+constexpr int SEND_BUFFER_BYTES = 64 * 1024;
 /* Connections without credentials get this many places, or an eighth of all if that is more. */
-#define STRANGERS_MAX 4096u
-#define EVENTS_PER_TURN 64
+constexpr unsigned STRANGERS_MAX = 4096;
+constexpr int EVENTS_PER_TURN = 64;
 /* An answer to a suspended request takes one run to be queued, and more to be written. */
-#define RUNS_PER_TURN 3u
+constexpr unsigned RUNS_PER_TURN = 3;
 /* After this, and the step that is under way, the requests have their turn. */
-#define HANDSHAKES_SLICE_US 500u
+constexpr unsigned HANDSHAKES_SLICE_US = 500;
 /* For the callers' sessions, the probes and files. */
-#define DESCRIPTORS_SPARE 512u
+constexpr unsigned DESCRIPTORS_SPARE = 512;
 /* MHD_USE_NO_THREAD_SAFETY of libmicrohttpd 1.0. Without it, MHD_add_connection only queues the
  * connection, whereas begin_http1 needs on_connection to run at once. Version 1.0 has the
  * soname of 0.9, so a program that was built with the older header needs the flag too. */
-#define USE_NO_THREAD_SAFETY (1u << 19)
+constexpr unsigned USE_NO_THREAD_SAFETY = 1u << 19;
 
 uint64_t connections_count(const struct connections *connections)
 {
@@ -60,7 +60,7 @@ static bool make_room(struct connections *connections, const union socket_addres
         connections->n[RANK_IDLE] == 0 || connections->n[RANK_STRANGER] > connections->max / 8;
     struct list_link *oldest = connections->ranks[takes_stranger ? RANK_STRANGER : RANK_IDLE].first;
 
-    if (oldest == NULL)
+    if (oldest == nullptr)
         return false;
     connection_cut(OWNER_OF(oldest, struct connection, link));
     return true;
@@ -140,13 +140,13 @@ static void begin_http1(struct connection *connection, struct span first)
     connections->added = connection;
     bool is_added = MHD_add_connection(http->daemon, connection->fd, &connection->peer.any,
                                        connection->peer_size) == MHD_YES;
-    if (connections->added != NULL) { /* it has failed early, and closed the descriptor */
+    if (connections->added != nullptr) { /* it has failed early, and closed the descriptor */
         connection->fd = -1;
         connection_free(connection);
-    } else if (is_added && connection->tls != NULL && connection->rank != RANK_CUT) {
+    } else if (is_added && connection->tls != nullptr && connection->rank != RANK_CUT) {
         handshake_begin(connection);
     }
-    connections->added = NULL;
+    connections->added = nullptr;
     http->is_due = true;
 }
 
@@ -176,7 +176,7 @@ static void on_connection(void *state, struct MHD_Connection *http, void **conte
     }
     struct connection *connection = server->connections.added;
     struct epoll_event event = {.events = EPOLLRDHUP | EPOLLONESHOT, .data.ptr = connection};
-    server->connections.added = NULL;
+    server->connections.added = nullptr;
     connection->http = http;
     *context = connection;
     if (connection->listener->url.is_tls) {
@@ -193,22 +193,21 @@ static void on_connection(void *state, struct MHD_Connection *http, void **conte
 
 static void hear(struct connection *connection, uint32_t events)
 {
-    if (connection->http2 != NULL && !connection->handshake.is_open)
+    if (connection->http2 != nullptr && !connection->handshake.is_open)
         http2_hear(connection->http2, events);
-    else if (connection->http2 == NULL && connection->http == NULL &&
+    else if (connection->http2 == nullptr && connection->http == nullptr &&
              connection->phase == PHASE_NEW)
         choose_protocol(connection, events);
     else
         connection_hear(connection, events);
 }
 
-static bool on_peers(void *state, short revents)
+static bool on_peers(void *state, short)
 {
     struct server *server = state;
     struct epoll_event events[EVENTS_PER_TURN];
     int n = epoll_wait(server->connections.peers_fd, events, EVENTS_PER_TURN, 0);
 
-    (void)revents;
     for (int i = 0; i < n; i++)
         hear(events[i].data.ptr, events[i].events);
     exchanges_release(server);
@@ -216,9 +215,8 @@ static bool on_peers(void *state, short revents)
 }
 
 /* The run comes after all sources of the turn, so that a revocation precedes the requests. */
-static bool on_sockets(void *http, short revents)
+static bool on_sockets(void *http, short)
 {
-    (void)revents;
     ((struct http_daemon *)http)->is_due = true;
     return false;
 }
@@ -239,7 +237,7 @@ static void run_handshakes(struct connections *connections)
 
     while (handshakes_resume_next(&connections->handshakes)) {
         connection_wake(connections->handshakes.resumed);
-        if (connections->handshakes.resumed->http2 != NULL)
+        if (connections->handshakes.resumed->http2 != nullptr)
             http2_shake_hands(connections->handshakes.resumed->http2);
         else
             (void)MHD_run(connections->handshakes.resumed->daemon->daemon);
@@ -260,9 +258,9 @@ void connections_turn(struct connections *connections)
 void connections_drain(struct connections *connections)
 {
     for (enum connection_rank rank = 0; rank < RANK_CUT; rank++)
-        for (struct list_link *link = connections->ranks[rank].first; link != NULL;
+        for (struct list_link *link = connections->ranks[rank].first; link != nullptr;
              link = link->next)
-            if (OWNER_OF(link, struct connection, link)->http2 != NULL)
+            if (OWNER_OF(link, struct connection, link)->http2 != nullptr)
                 http2_drain(OWNER_OF(link, struct connection, link)->http2);
 }
 
@@ -271,7 +269,7 @@ bool connections_are_due(const struct connections *connections)
     for (unsigned i = 0; i < DAEMONS; i++)
         if (connections->daemons[i].is_due)
             return true;
-    return connections->due.first != NULL || connections->handshakes.lines.first != NULL;
+    return connections->due.first != nullptr || connections->handshakes.lines.first != nullptr;
 }
 
 /* ---- start and stop ---- */
@@ -284,9 +282,9 @@ static int no_certificate(gnutls_session_t session, const gnutls_datum_t *issuer
                           gnutls_pcert_st **ret_chain, unsigned *ret_n, gnutls_privkey_t *ret_key)
 {
     (void)session, (void)issuers, (void)n_issuers, (void)algorithms, (void)n_algorithms;
-    *ret_chain = NULL;
+    *ret_chain = nullptr;
     *ret_n = 0;
-    *ret_key = NULL;
+    *ret_key = nullptr;
     return 0;
 }
 
@@ -297,19 +295,19 @@ static bool start_daemon(struct server *server, unsigned kind)
     const size_t room = (kind & DAEMON_ROOMY) != 0 ? ROOMY_CONNECTION_BYTES : CONNECTION_BYTES;
     unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME;
 
-    if (strtoul(MHD_get_version(), NULL, 10) >= 1)
+    if (strtoul(MHD_get_version(), nullptr, 10) >= 1)
         flags |= USE_NO_THREAD_SAFETY;
 
     /* Without TLS, the options end where those of TLS begin. */
     http->daemon = MHD_start_daemon(
-        flags | (is_tls ? MHD_USE_TLS : 0), 0, NULL, NULL, http1_on_data, NULL,
+        flags | (is_tls ? MHD_USE_TLS : 0), 0, nullptr, nullptr, http1_on_data, nullptr,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)INT32_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT, room,
         MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_URI_LOG_CALLBACK,
-        http1_on_line, NULL, MHD_OPTION_UNESCAPE_CALLBACK, http1_keep_escapes, NULL,
-        MHD_OPTION_NOTIFY_COMPLETED, http1_on_end, NULL,
+        http1_on_line, nullptr, MHD_OPTION_UNESCAPE_CALLBACK, http1_keep_escapes, nullptr,
+        MHD_OPTION_NOTIFY_COMPLETED, http1_on_end, nullptr,
         is_tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, TLS_PRIORITIES,
         MHD_OPTION_HTTPS_CERT_CALLBACK, no_certificate, MHD_OPTION_END);
-    if (http->daemon == NULL)
+    if (http->daemon == nullptr)
         return false;
     http->fd = MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     loop_add_fd(server->env->loop, http->fd, POLLIN, (struct loop_fn){on_sockets, http});
@@ -346,7 +344,7 @@ enum apm_err connections_start(struct server *server, struct error_detail *ret_d
     loop_add_fd(server->env->loop, connections->peers_fd, POLLIN,
                 (struct loop_fn){on_peers, server});
     for (unsigned i = 0; i < DAEMONS; i++)
-        if (((i & DAEMON_TLS) == 0 || server->tls != NULL) && !start_daemon(server, i))
+        if (((i & DAEMON_TLS) == 0 || server->tls != nullptr) && !start_daemon(server, i))
             return explain(ret_detail, APM_ERR_FAILED,
                            "libmicrohttpd does not start; it needs epoll, and TLS for https");
     return APM_OK;
@@ -354,11 +352,11 @@ enum apm_err connections_start(struct server *server, struct error_detail *ret_d
 
 static void stop_daemon(struct server *server, struct http_daemon *http)
 {
-    if (http->daemon == NULL)
+    if (http->daemon == nullptr)
         return;
     loop_remove_fd(server->env->loop, http->fd);
     MHD_stop_daemon(http->daemon);
-    http->daemon = NULL;
+    http->daemon = nullptr;
 }
 
 void connections_stop(struct server *server)
@@ -368,11 +366,11 @@ void connections_stop(struct server *server)
     if (connections->max == 0)
         return;
     for (enum connection_rank rank = 0; rank < RANK_CUT; rank++)
-        while (connections->ranks[rank].first != NULL)
+        while (connections->ranks[rank].first != nullptr)
             connection_cut(OWNER_OF(connections->ranks[rank].first, struct connection, link));
     exchanges_release(server);
     connections_turn(connections); /* libmicrohttpd aborts if one is still suspended */
-    while (connections->due.first != NULL)
+    while (connections->due.first != nullptr)
         http2_turn(&connections->due);
     for (unsigned i = 0; i < DAEMONS; i++)
         stop_daemon(server, &connections->daemons[i]);

@@ -11,7 +11,8 @@
 
 #include "services/gateway/server/connection_state.h"
 
-WARN_UNUSED enum apm_err connections_start(struct server *server, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err connections_start(struct server *server,
+                                             struct error_detail *ret_detail);
 void connections_stop(struct server *server);
 /* Takes the descriptor. False: it was turned away, which costs next to nothing. */
 bool connections_add(const struct listener *listener, int fd, const union socket_address *peer,

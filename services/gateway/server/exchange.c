@@ -10,7 +10,7 @@
 
 bool exchange_is_grpc(const struct exchange *exchange)
 {
-    return exchange->transport->end_call != NULL;
+    return exchange->transport->end_call != nullptr;
 }
 
 bool exchange_next_message(struct exchange *exchange, struct span *ret_message)
@@ -47,7 +47,7 @@ enum exchange_scheme exchange_scheme(const struct exchange *exchange)
 {
     const char *header = exchange_header(exchange, "Authorization");
 
-    if (header == NULL || header[0] == 0)
+    if (header == nullptr || header[0] == 0)
         return SCHEME_NONE;
     return strncasecmp(header, "Basic ", strlen("Basic ")) == 0 ? SCHEME_BASIC : SCHEME_BEARER;
 }
@@ -57,9 +57,9 @@ const char *exchange_sign_out_url(const struct exchange *exchange)
     const char *url = conf_str(exchange_conf(exchange), SETTING_gateway_sign_out_url);
 
     if (exchange_scheme(exchange) != SCHEME_BEARER || url[0] == 0)
-        return NULL;
+        return nullptr;
     /* Our own tokens have no dot. */
-    return strchr(exchange_header(exchange, "Authorization"), '.') != NULL ? url : NULL;
+    return strchr(exchange_header(exchange, "Authorization"), '.') != nullptr ? url : nullptr;
 }
 
 const struct route *exchange_route(const struct exchange *exchange)
@@ -69,7 +69,7 @@ const struct route *exchange_route(const struct exchange *exchange)
 
 const char *exchange_argument(const struct exchange *exchange, unsigned i)
 {
-    MUST(i < EXCHANGE_ARGUMENTS_MAX && exchange->arguments[i] != NULL);
+    MUST(i < EXCHANGE_ARGUMENTS_MAX && exchange->arguments[i] != nullptr);
     return exchange->arguments[i];
 }
 

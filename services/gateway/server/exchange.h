@@ -25,29 +25,30 @@ struct exchange;
 
 /* ---- the request ---- */
 
-/* NULL only for ROUTE_OPEN, and in an API's `refuse`. */
+/* nullptr only for ROUTE_OPEN, and in an API's `refuse`. */
 struct caller *exchange_caller(const struct exchange *exchange);
-/* The caller_state of the API that serves this exchange. NULL: it has no caller. */
+/* The caller_state of the API that serves this exchange. nullptr: it has no caller. */
 void *exchange_caller_state(const struct exchange *exchange);
-/* The subject of its OIDC token, as oidc_rule_subject. NULL: it showed other credentials. */
+/* The subject of its OIDC token, as oidc_rule_subject. nullptr: it showed other credentials. */
 const char *exchange_subject(const struct exchange *exchange);
 /* Its credentials are a client certificate, accepted or not. */
 bool exchange_showed_certificate(const struct exchange *exchange);
 enum exchange_scheme { SCHEME_NONE, SCHEME_BASIC, SCHEME_BEARER };
 /* How its header Authorization carries a token. */
 enum exchange_scheme exchange_scheme(const struct exchange *exchange);
-/* The setting gateway_sign_out_url, if a JWT came as a proxy sends it, accepted or not; or NULL. */
+/* The setting gateway_sign_out_url, if a JWT came as a proxy sends it, accepted or not; or nullptr.
+ */
 const char *exchange_sign_out_url(const struct exchange *exchange);
-/* NULL only in an API's `refuse`. */
+/* nullptr only in an API's `refuse`. */
 const struct route *exchange_route(const struct exchange *exchange);
 /* What the route's i-th "{}" or "{*}" has matched. It is decoded, and UTF-8 without a 0 byte. */
 const char *exchange_argument(const struct exchange *exchange, unsigned i);
 /* The query's parameters as an object of strings, decoded likewise. A repeated one is refused. */
 json_t *exchange_query(const struct exchange *exchange);
-/* NULL: there is none. */
+/* nullptr: there is none. */
 const char *exchange_header(const struct exchange *exchange, const char *name);
 /* The body, whatever its Content-Type: always an object, and empty if there was no body. Borrowed,
- * and the handler may change it. NULL for ROUTE_RAW_BODY. */
+ * and the handler may change it. nullptr for ROUTE_RAW_BODY. */
 json_t *exchange_json(const struct exchange *exchange);
 struct span exchange_body(const struct exchange *exchange);
 /* When the whole request had been read, by clock_mono_ms. */
@@ -73,7 +74,7 @@ bool exchange_is_listener_bound(const struct exchange *exchange);
 
 /* This gateway's base URL as the client has named it: "http://127.0.0.1:2379". */
 const char *exchange_base_url(const struct exchange *exchange);
-/* The base URLs of the organisation's gateways, up to a NULL: the setting gateway_urls. If there
+/* The base URLs of the organisation's gateways, up to a nullptr: the setting gateway_urls. If there
  * are none, exchange_base_url is the only one. */
 const char *const *exchange_gateway_urls(const struct exchange *exchange);
 /* The settings in force. A reload replaces them, so do not keep the pointer. */
@@ -99,7 +100,7 @@ void exchange_note_revision(struct exchange *exchange, uint64_t revision);
 
 /* ---- state ---- */
 
-/* `size` zeroed bytes, at most once. `release` (may be NULL) cancels what the state still waits
+/* `size` zeroed bytes, at most once. `release` (may be nullptr) cancels what the state still waits
  * for, and is the only notice of a hang-up. The server frees the bytes. */
 void *exchange_keep(struct exchange *exchange, size_t size, void (*release)(void *state));
 
@@ -149,7 +150,7 @@ bool exchange_client_is_stuck(const struct exchange *exchange);
 
 struct stream_options {
     const char *content_type;
-    /* exchange_has_room is true again. Gets the exchange's state. May be NULL. */
+    /* exchange_has_room is true again. Gets the exchange's state. May be nullptr. */
     void (*has_room)(void *state);
     void (*has_input)(void *state); /* for ROUTE_STREAMED: more has come, or its end */
     bool is_not_watch;              /* it does not count as one of the caller's watches */
@@ -181,7 +182,7 @@ bool exchange_is_grpc(const struct exchange *exchange);
  */
 bool exchange_next_message(struct exchange *exchange, struct span *ret_message);
 bool exchange_has_read_all(const struct exchange *exchange);
-/* Room for the next message, to be filled at once. NULL: the exchange is over. */
+/* Room for the next message, to be filled at once. nullptr: the exchange is over. */
 uint8_t *exchange_add_message(struct exchange *exchange, size_t size);
 void exchange_end_call(struct exchange *exchange, unsigned code, const char *message);
 

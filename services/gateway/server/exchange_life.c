@@ -9,7 +9,7 @@
 #include "services/gateway/server/exchange.h"
 #include "services/gateway/server/write_log.h"
 
-#define HEADERS_BYTES_MAX 8192u
+constexpr unsigned HEADERS_BYTES_MAX = 8192;
 
 struct exchange *exchange_new(struct connection *connection, const struct transport *transport)
 {
@@ -27,7 +27,7 @@ struct exchange *exchange_new(struct connection *connection, const struct transp
 
 void *exchange_keep(struct exchange *exchange, size_t size, void (*release)(void *state))
 {
-    MUST(exchange->state == NULL);
+    MUST(exchange->state == nullptr);
     exchange->state = mem_new(1, size + 1);
     exchange->release = release;
     return exchange->state;
@@ -45,7 +45,7 @@ void exchange_finish(struct exchange *exchange)
 static void drop_request(struct exchange *exchange)
 {
     json_decref(exchange->json);
-    exchange->json = NULL;
+    exchange->json = nullptr;
     buf_release(&exchange->body);
     budget_set(exchange, CHARGE_INPUT, 0);
     budget_set(exchange, CHARGE_BODY, 0);
@@ -55,15 +55,15 @@ static void drop_request(struct exchange *exchange)
 
 void exchanges_release(struct server *server)
 {
-    while (server->over.first != NULL) {
+    while (server->over.first != nullptr) {
         struct exchange *exchange = OWNER_OF(server->over.first, struct exchange, in_over);
         list_remove(&exchange->in_over);
         MUST(server->over.first != &exchange->in_over);
         write_log_finish(exchange);
-        if (exchange->release != NULL)
+        if (exchange->release != nullptr)
             exchange->release(exchange->state);
         free(exchange->state);
-        exchange->state = NULL;
+        exchange->state = nullptr;
         drop_request(exchange);
     }
 }

@@ -26,7 +26,7 @@ struct exchange {
     struct connection *connection;
     const struct transport *transport;
     void *call;            /* the transport's own */
-    const struct api *api; /* NULL: the path is in no API's realm */
+    const struct api *api; /* nullptr: the path is in no API's realm */
     const struct route *route;
     bool is_head, is_read; /* HEAD; GET or HEAD */
     char base_url[URL_BYTES];
@@ -71,14 +71,14 @@ struct exchange {
     uint64_t credential_ends_ms; /* when its certificate or OIDC token expires; 0: it showed none */
     bool showed_certificate;     /* also one that has expired */
     struct timer credential_end;
-    char *subject;            /* of its OIDC token, or NULL */
-    struct write_note *write; /* NULL: it writes nothing, or has no such token */
+    char *subject;            /* of its OIDC token, or nullptr */
+    struct write_note *write; /* nullptr: it writes nothing, or has no such token */
 
     /* No known key fits its OIDC token, and the issuer's keys are being fetched. */
     bool awaits_keys;
     uint64_t keys_until_ms; /* 0: it has never waited */
     uint64_t n_news_seen;
-    void (*retry_sign_in)(void *state); /* NULL: the token is in the head */
+    void (*retry_sign_in)(void *state); /* nullptr: the token is in the head */
 };
 
 #endif

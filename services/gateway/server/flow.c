@@ -2,7 +2,7 @@
 
 #include "common/pure/base/limits.h"
 
-#define SECOND_US UINT64_C(1000000)
+constexpr uint64_t SECOND_US = 1000000;
 #define WAITING_BYTES_MIN (UINT64_C(16) * MIB)
 
 bool flow_fits(const struct flow *flow, const struct flow_limits *limits, enum flow_account account,

@@ -21,9 +21,9 @@
 #include "services/gateway/server/timers.h"
 
 /* Of a header that stays in memory while the call lasts. */
-#define LASTING_VALUE_BYTES_MAX 512u
+constexpr unsigned LASTING_VALUE_BYTES_MAX = 512;
 /* What a call takes here and in nghttp2, roughly. */
-#define CALL_BYTES 1536u
+constexpr unsigned CALL_BYTES = 1536;
 #define METADATA "Grpc-Metadata-"
 
 static const char *const header_names[GRPC_HEADERS] = {
@@ -60,7 +60,7 @@ bool grpc_call_on_header(struct grpc_call *call, struct span name, struct span v
 
     while (i < GRPC_HEADERS && !span_eq(name, log_text(header_names[i])))
         i++;
-    const bool is_kept = i < GRPC_HEADERS && call->headers[i] == NULL;
+    const bool is_kept = i < GRPC_HEADERS && call->headers[i] == nullptr;
     call->n_header_bytes += name.size + value.size;
     call->is_too_large |=
         call->n_header_bytes > GRPC_HEADER_BYTES_MAX ||
@@ -70,7 +70,7 @@ bool grpc_call_on_header(struct grpc_call *call, struct span name, struct span v
     /* RFC 9113, 8.2 and 8.3. http2.c has to turn nghttp2's own checks off. */
     call->is_malformed |= (is_pseudo && (!is_kept || call->has_plain_header)) ||
                           !nghttp2_check_header_name(name.data, name.size) ||
-                          memchr(value.data, 0, value.size) != NULL ||
+                          memchr(value.data, 0, value.size) != nullptr ||
                           span_eq(name, log_text("connection")) ||
                           span_eq(name, log_text("transfer-encoding"));
     call->has_plain_header |= !is_pseudo;
@@ -85,7 +85,7 @@ static const char *header(const struct exchange *exchange, const char *name)
     for (size_t i = 0; i < GRPC_HEADERS; i++)
         if (strcasecmp(name, header_names[i]) == 0)
             return call_of(exchange)->headers[i];
-    return NULL;
+    return nullptr;
 }
 
 static void on_deadline(void *exchange)
@@ -107,7 +107,7 @@ static void set_deadline(struct grpc_call *call, const char *text)
         if (text[n_digits] != units[i].unit)
             continue;
         /* Rounded up, so that the client's own deadline comes first. */
-        const uint64_t left_ms = strtoull(text, NULL, 10) * units[i].times / units[i].per + 2;
+        const uint64_t left_ms = strtoull(text, nullptr, 10) * units[i].times / units[i].per + 2;
         call->exchange->client_deadline_ms = clock_mono_ms() + left_ms;
         timer_set(&call->deadline, call->exchange->server, left_ms, on_deadline, call->exchange);
     }
@@ -115,9 +115,9 @@ static void set_deadline(struct grpc_call *call, const char *text)
 
 static bool find_route(struct exchange *exchange, const char *path)
 {
-    for (const struct api *const *api = exchange->server->apis; *api != NULL; api++) {
-        for (const struct route *route = (*api)->grpc_routes; route != NULL && route->path != NULL;
-             route++) {
+    for (const struct api *const *api = exchange->server->apis; *api != nullptr; api++) {
+        for (const struct route *route = (*api)->grpc_routes;
+             route != nullptr && route->path != nullptr; route++) {
             exchange->api = *api;
             if (strcmp(route->path, path) == 0) {
                 exchange->route = route;
@@ -138,9 +138,9 @@ static unsigned judge_head(const struct grpc_call *call)
 {
     const char *type = call->headers[GRPC_CONTENT_TYPE], *method = call->headers[GRPC_METHOD];
 
-    if (call->is_malformed || method == NULL || call->headers[GRPC_PATH] == NULL)
+    if (call->is_malformed || method == nullptr || call->headers[GRPC_PATH] == nullptr)
         return MHD_HTTP_BAD_REQUEST;
-    if (type == NULL || strcspn(type, "+;") != strlen(GRPC_MEDIA_TYPE) ||
+    if (type == nullptr || strcspn(type, "+;") != strlen(GRPC_MEDIA_TYPE) ||
         strncmp(type, GRPC_MEDIA_TYPE, strlen(GRPC_MEDIA_TYPE)) != 0)
         return MHD_HTTP_UNSUPPORTED_MEDIA_TYPE;
     return strcmp(method, "POST") != 0 ? MHD_HTTP_METHOD_NOT_ALLOWED : 0;
@@ -178,12 +178,12 @@ static void admit(struct grpc_call *call)
     }
     admission_name_site(
         exchange,
-        log_text(call->headers[GRPC_AUTHORITY] != NULL ? call->headers[GRPC_AUTHORITY] : ""));
+        log_text(call->headers[GRPC_AUTHORITY] != nullptr ? call->headers[GRPC_AUTHORITY] : ""));
     if (exchange->server->is_draining)
         exchange_interrupt(exchange);
     if (exchange->is_over || !admission_check_caller(exchange))
         return;
-    if (call->headers[GRPC_TIMEOUT] != NULL)
+    if (call->headers[GRPC_TIMEOUT] != nullptr)
         set_deadline(call, call->headers[GRPC_TIMEOUT]);
     go_on(call);
 }
@@ -197,7 +197,7 @@ void grpc_call_on_head(struct grpc_call *call)
         admit(call);
     for (size_t i = 0; i < GRPC_FIRST_LASTING && !call->exchange->awaits_keys; i++) {
         free(call->headers[i]);
-        call->headers[i] = NULL;
+        call->headers[i] = nullptr;
     }
 }
 
@@ -205,7 +205,8 @@ void grpc_call_on_head(struct grpc_call *call)
 
 static size_t message_max(const struct exchange *exchange)
 {
-    return exchange->caller != NULL ? GRPC_MESSAGE_BYTES_MAX : request_stranger_bytes_max(exchange);
+    return exchange->caller != nullptr ? GRPC_MESSAGE_BYTES_MAX
+                                       : request_stranger_bytes_max(exchange);
 }
 
 static void refuse_size(struct exchange *exchange)
@@ -265,7 +266,7 @@ static struct span take_message(struct grpc_call *call)
         return message;
     buf_release(&call->inflated);
     buf_init(&call->inflated, message_max(exchange));
-    if (prefix[0] != 1 || encoding == NULL || strcmp(encoding, "identity") == 0)
+    if (prefix[0] != 1 || encoding == nullptr || strcmp(encoding, "identity") == 0)
         grpc_answer_end(exchange, GRPC_CODE_INTERNAL,
                         "apm2: the message's flag does not match grpc-encoding");
     else if (strcmp(encoding, "gzip") != 0 && strcmp(encoding, "deflate") != 0)
@@ -293,7 +294,7 @@ static void decode(struct exchange *exchange)
     (void)take_message(call);
     buf_release(&exchange->body);
     exchange->body = call->inflated;
-    call->inflated = (struct buf){.data = NULL};
+    call->inflated = (struct buf){.data = nullptr};
 }
 
 static void drop_read(void *state)
@@ -363,7 +364,7 @@ static void go_on(struct grpc_call *call)
         (void)request_hold_input(exchange, CALL_BYTES + n_unread(call));
     } else if (is_unary && !call->has_ended) {
         open_window(call);
-    } else if (exchange->has_input == NULL) {
+    } else if (exchange->has_input == nullptr) {
         timer_cancel(&call->stall);
         request_handle(exchange);
     } else {
@@ -383,7 +384,7 @@ void grpc_call_on_data(struct grpc_call *call, struct span part)
 {
     struct exchange *exchange = call->exchange;
 
-    if (exchange->is_over || exchange->route == NULL)
+    if (exchange->is_over || exchange->route == nullptr)
         return;
     drop_read(call);
     exchange->n_received += part.size;
@@ -397,7 +398,7 @@ void grpc_call_on_data(struct grpc_call *call, struct span part)
 void grpc_call_on_end(struct grpc_call *call)
 {
     call->has_ended = true;
-    if (!call->exchange->is_over && call->exchange->route != NULL)
+    if (!call->exchange->is_over && call->exchange->route != nullptr)
         go_on(call);
 }
 

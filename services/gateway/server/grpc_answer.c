@@ -12,7 +12,7 @@
 #include "services/gateway/server/stream.h"
 #include "services/gateway/server/timers.h"
 
-#define STATUS_TEXT_BYTES_MAX 2048u
+constexpr unsigned STATUS_TEXT_BYTES_MAX = 2048;
 #define ENCODINGS "identity,gzip,deflate"
 
 /* Clients take a closed connection and REFUSED_STREAM for "unavailable", and resume their watches.
@@ -62,9 +62,10 @@ static void send_status(struct grpc_call *call, bool is_alone)
     const nghttp2_nv headers[] = {
         header_of(":status", "200"), header_of("content-type", GRPC_MEDIA_TYPE),
         header_of("grpc-accept-encoding", ENCODINGS), header_of("grpc-status", code),
-        header_of("grpc-message", call->message != NULL ? call->message : "")};
+        header_of("grpc-message", call->message != nullptr ? call->message : "")};
     if (is_alone)
-        (void)nghttp2_submit_response(call->session, call->id, headers, N_ELEMENTS(headers), NULL);
+        (void)nghttp2_submit_response(call->session, call->id, headers, N_ELEMENTS(headers),
+                                      nullptr);
     else
         (void)nghttp2_submit_trailer(call->session, call->id, headers + 3, call->code != 0 ? 2 : 1);
 }
@@ -78,10 +79,10 @@ static ssize_t on_writable(nghttp2_session *session, int32_t id, uint8_t *out, s
     size_t size = 0;
 
     (void)session, (void)id, (void)state;
-    while (size < capacity && exchange->backlog.first != NULL)
+    while (size < capacity && exchange->backlog.first != nullptr)
         size += backlog_take(exchange, out + size, capacity - size);
     stream_refill(exchange);
-    if (exchange->backlog.first != NULL)
+    if (exchange->backlog.first != nullptr)
         return (ssize_t)size;
     timer_cancel(&call->stall);
     if (!exchange->is_over)
@@ -91,7 +92,7 @@ static ssize_t on_writable(nghttp2_session *session, int32_t id, uint8_t *out, s
     return (ssize_t)size;
 }
 
-void grpc_answer_begin(struct exchange *exchange, const char *content_type)
+void grpc_answer_begin(struct exchange *exchange, const char *)
 {
     struct grpc_call *call = exchange->call;
     const nghttp2_nv headers[] = {header_of(":status", "200"),
@@ -99,7 +100,6 @@ void grpc_answer_begin(struct exchange *exchange, const char *content_type)
                                   header_of("grpc-accept-encoding", ENCODINGS)};
     const nghttp2_data_provider provider = {.source.ptr = call, .read_callback = on_writable};
 
-    (void)content_type;
     answer_count(exchange, MHD_HTTP_OK);
     (void)nghttp2_submit_response(call->session, call->id, headers, N_ELEMENTS(headers), &provider);
     connection_wake(call->exchange->connection);
@@ -108,7 +108,7 @@ void grpc_answer_begin(struct exchange *exchange, const char *content_type)
 /* Before something is added to what the client has to read. */
 static void resume(struct grpc_call *call)
 {
-    if (call->exchange->backlog.first != NULL)
+    if (call->exchange->backlog.first != nullptr)
         return;
     (void)nghttp2_session_resume_data(call->session, call->id);
     connection_wake(call->exchange->connection);
@@ -119,9 +119,9 @@ uint8_t *grpc_answer_add(struct exchange *exchange, size_t size)
     const uint32_t length = htobe32((uint32_t)size);
 
     if (exchange->is_over)
-        return NULL;
+        return nullptr;
     if (exchange->status == 0)
-        grpc_answer_begin(exchange, NULL);
+        grpc_answer_begin(exchange, nullptr);
     resume(exchange->call);
     uint8_t *out = backlog_extend(exchange, GRPC_PREFIX_BYTES + size);
     stream_note_backlog(exchange);
@@ -149,7 +149,7 @@ void grpc_answer_end(struct exchange *exchange, unsigned code, const char *messa
                                    : MHD_HTTP_BAD_REQUEST);
         send_status(call, true);
     }
-    if (exchange->backlog.first == NULL)
+    if (exchange->backlog.first == nullptr)
         grpc_expect_progress(call, CONNECTION_STALL_MS);
     resume(call);
     exchange_finish(exchange);
@@ -162,6 +162,6 @@ void grpc_answer_refuse(struct grpc_call *call, unsigned status)
     (void)snprintf(text, sizeof(text), "%u", status);
     const nghttp2_nv headers[] = {header_of(":status", text), header_of("allow", "POST")};
     answer_count(call->exchange, status);
-    (void)nghttp2_submit_response(call->session, call->id, headers, N_ELEMENTS(headers), NULL);
+    (void)nghttp2_submit_response(call->session, call->id, headers, N_ELEMENTS(headers), nullptr);
     exchange_finish(call->exchange);
 }

@@ -20,7 +20,7 @@ enum {
 };
 
 void grpc_answer_begin(struct exchange *exchange, const char *content_type);
-/* Room for the next message. NULL: the call is over. */
+/* Room for the next message. nullptr: the call is over. */
 uint8_t *grpc_answer_add(struct exchange *exchange, size_t size);
 void grpc_answer_end(struct exchange *exchange, unsigned code, const char *message);
 /* With a status of HTTP, for a request that is no gRPC call. */

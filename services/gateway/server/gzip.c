@@ -4,7 +4,7 @@
 
 #include "common/pure/base/must.h"
 
-#define DETECT_FORMAT 32 /* added to the window's bits */
+constexpr int DETECT_FORMAT = 32; /* added to the window's bits */
 
 enum gzip_result gzip_inflate(struct span packed, struct buf *plain)
 {

@@ -8,7 +8,8 @@
 #include "common/platform/os/mem.h"
 #include "services/gateway/server/server_state.h"
 
-#define NETWORK_BYTES 8u /* of an IPv6 address: one host can use all that begin alike */
+constexpr unsigned NETWORK_BYTES =
+    8; /* of an IPv6 address: one host can use all that begin alike */
 
 struct line {
     struct list_link link;
@@ -35,12 +36,12 @@ static struct in6_addr address_of(const union socket_address *peer)
 
 static struct line *find_line(const struct handshakes *handshakes, struct in6_addr address)
 {
-    for (struct list_link *link = handshakes->lines.first; link != NULL; link = link->next) {
+    for (struct list_link *link = handshakes->lines.first; link != nullptr; link = link->next) {
         struct line *line = OWNER_OF(link, struct line, link);
         if (memcmp(line->address.s6_addr, address.s6_addr, sizeof(address.s6_addr)) == 0)
             return line;
     }
-    return NULL;
+    return nullptr;
 }
 
 uint64_t handshakes_count_waiting(const struct handshakes *handshakes,
@@ -48,7 +49,7 @@ uint64_t handshakes_count_waiting(const struct handshakes *handshakes,
 {
     const struct line *line = find_line(handshakes, address_of(peer));
 
-    return line != NULL ? line->n_waiting : 0;
+    return line != nullptr ? line->n_waiting : 0;
 }
 
 void handshake_line_up(struct connection *connection)
@@ -57,7 +58,7 @@ void handshake_line_up(struct connection *connection)
     const struct in6_addr address = address_of(&connection->peer);
     struct line *line = find_line(handshakes, address);
 
-    if (line == NULL) {
+    if (line == nullptr) {
         line = mem_new(1, sizeof(*line));
         line->address = address;
         list_append(&handshakes->lines, &line->link);
@@ -68,7 +69,7 @@ void handshake_line_up(struct connection *connection)
 
 static void leave_line(struct handshake *handshake)
 {
-    if (handshake->in_line.list == NULL)
+    if (handshake->in_line.list == nullptr)
         return;
     struct line *line = OWNER_OF(handshake->in_line.list, struct line, waiting);
 
@@ -110,7 +111,7 @@ static void listen_for(struct connection *connection, uint32_t events)
  * be in use or freed. Between two runs of our one thread it is neither. */
 static void suspend(struct connection *connection, uint32_t events)
 {
-    connection->is_suspended = connection->http != NULL;
+    connection->is_suspended = connection->http != nullptr;
     if (connection->is_suspended)
         MHD_suspend_connection(connection->http);
     listen_for(connection, events);
@@ -135,14 +136,14 @@ void handshake_abandon(struct connection *connection)
     leave_line(&connection->handshake);
     connection->handshake.is_open = false;
     if (handshakes->resumed == connection)
-        handshakes->resumed = NULL;
+        handshakes->resumed = nullptr;
 }
 
 /* ---- steps ---- */
 
 bool handshakes_resume_next(struct handshakes *handshakes)
 {
-    if (handshakes->lines.first == NULL)
+    if (handshakes->lines.first == nullptr)
         return false;
     struct line *line = OWNER_OF(handshakes->lines.first, struct line, link);
 
@@ -156,8 +157,8 @@ void handshakes_pause(struct handshakes *handshakes)
 {
     struct connection *connection = handshakes->resumed;
 
-    handshakes->resumed = NULL;
-    if (connection == NULL)
+    handshakes->resumed = nullptr;
+    if (connection == nullptr)
         return;
     gnutls_session_t session = connection->tls_session;
     connection->handshake.is_open = !tls_is_established(session);

@@ -8,7 +8,6 @@
 #ifndef APM2_GATEWAY_HANDSHAKES_H
 #define APM2_GATEWAY_HANDSHAKES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "services/gateway/server/connection_state.h"

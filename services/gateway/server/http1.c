@@ -20,7 +20,7 @@ void *http1_on_line(void *unused, const char *uri, struct MHD_Connection *http)
 {
     (void)unused, (void)uri;
     connection_enter(connection_of(http), PHASE_READING);
-    return NULL;
+    return nullptr;
 }
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): libmicrohttpd's type */
@@ -41,15 +41,15 @@ static bool is_for_monitoring(const char *path)
 static bool check_route(struct exchange *exchange, const struct route_match *match,
                         const char *method, const char *path)
 {
-    if (match->route == NULL && match->allowed[0] == 0) {
+    if (match->route == nullptr && match->allowed[0] == 0) {
         exchange_refuse(exchange, REFUSAL_NO_ROUTE, "this gateway has no route %.200s%s", path,
                         is_for_monitoring(path) ? " at this port; see gateway_health_port" : "");
-    } else if (match->route == NULL) {
+    } else if (match->route == nullptr) {
         exchange_add_header(exchange, "Allow", match->allowed);
         exchange_refuse(exchange, REFUSAL_WRONG_METHOD, "%.200s takes %s, not %.20s", path,
                         match->allowed, method);
     }
-    return match->route != NULL;
+    return match->route != nullptr;
 }
 
 static void refuse_encoding(struct exchange *exchange)
@@ -58,22 +58,21 @@ static void refuse_encoding(struct exchange *exchange)
                     "the URL must be percent-encoded UTF-8 without %%00; write %% itself as %%25");
 }
 
-static enum MHD_Result read_parameter(void *state, enum MHD_ValueKind kind, const char *raw_name,
+static enum MHD_Result read_parameter(void *state, enum MHD_ValueKind, const char *raw_name,
                                       const char *raw_value)
 {
     struct exchange *exchange = state;
-    const char *given = raw_value != NULL ? raw_value : "";
+    const char *given = raw_value != nullptr ? raw_value : "";
     char *name = url_decode(span_of(raw_name, strlen(raw_name)));
     char *value = url_decode(span_of(given, strlen(given)));
     const char *earlier =
-        name != NULL ? json_string_value(json_object_get(exchange->query, name)) : NULL;
+        name != nullptr ? json_string_value(json_object_get(exchange->query, name)) : nullptr;
 
-    (void)kind;
-    if (name == NULL || value == NULL)
+    if (name == nullptr || value == nullptr)
         refuse_encoding(exchange);
-    else if (earlier != NULL && (exchange->route->flags & ROUTE_REPEATS) != 0)
+    else if (earlier != nullptr && (exchange->route->flags & ROUTE_REPEATS) != 0)
         (void)json_object_set_new(exchange->query, name, json_sprintf("%s,%s", earlier, value));
-    else if (earlier != NULL)
+    else if (earlier != nullptr)
         exchange_refuse(exchange, REFUSAL_MALFORMED, "the parameter %.100s is given twice", name);
     else if (name[0] != 0 || value[0] != 0)
         (void)json_object_set_new(exchange->query, name, json_string(value));
@@ -86,7 +85,7 @@ static void read_target(struct exchange *exchange, const struct route_match *mat
 {
     for (unsigned i = 0; i < match->n_arguments; i++) {
         exchange->arguments[i] = url_decode(match->arguments[i]);
-        if (exchange->arguments[i] == NULL)
+        if (exchange->arguments[i] == nullptr)
             refuse_encoding(exchange);
     }
     exchange->query = json_object();
@@ -96,7 +95,7 @@ static void read_target(struct exchange *exchange, const struct route_match *mat
 
 static unsigned body_max(const struct exchange *exchange)
 {
-    return exchange->route != NULL && (exchange->route->flags & ROUTE_LARGE_BODY) != 0
+    return exchange->route != nullptr && (exchange->route->flags & ROUTE_LARGE_BODY) != 0
                ? EXCHANGE_LARGE_BODY_BYTES_MAX
                : EXCHANGE_BODY_BYTES_MAX;
 }
@@ -106,7 +105,7 @@ static void check_size(struct exchange *exchange, uint64_t size)
     if (size > body_max(exchange))
         exchange_refuse(exchange, REFUSAL_TOO_LARGE, "a request's body may have %u KiB at most",
                         body_max(exchange) / KIB);
-    else if (size > request_stranger_bytes_max(exchange) && exchange->caller == NULL &&
+    else if (size > request_stranger_bytes_max(exchange) && exchange->caller == nullptr &&
              !request_refuse_large_sign_in(exchange))
         exchange_refuse(exchange, REFUSAL_TOO_LARGE,
                         "without credentials, a request's body may have %u KiB at most",
@@ -119,26 +118,25 @@ struct framing {
     const char *flaw;
 };
 
-static enum MHD_Result count_header(void *state, enum MHD_ValueKind kind, const char *name,
+static enum MHD_Result count_header(void *state, enum MHD_ValueKind, const char *name,
                                     const char *value)
 {
     struct framing *framing = state;
 
-    (void)kind;
     framing->n_hosts += strcasecmp(name, "Host") == 0;
     framing->n_codings += strcasecmp(name, "Transfer-Encoding") == 0;
-    if (strpbrk(name, " \t") != NULL)
+    if (strpbrk(name, " \t") != nullptr)
         framing->flaw = "a header's name must not contain a space";
-    if (strcasecmp(name, "Content-Length") != 0 || value == NULL)
+    if (strcasecmp(name, "Content-Length") != 0 || value == nullptr)
         return MHD_YES;
-    if (framing->length != NULL && strcmp(framing->length, value) != 0)
+    if (framing->length != nullptr && strcmp(framing->length, value) != 0)
         framing->flaw = "the request has two different values of Content-Length";
     framing->length = value;
     return MHD_YES;
 }
 
 /* What RFC 9112 (3.2, 5.1, 6.3) has a server refuse, because a proxy might read it in another way.
- * NULL: nothing. */
+ * nullptr: nothing. */
 static const char *find_framing_flaw(const struct exchange *exchange, const char *version)
 {
     const char *coding = exchange_header(exchange, "Transfer-Encoding");
@@ -149,8 +147,8 @@ static const char *find_framing_flaw(const struct exchange *exchange, const char
                                     &framing);
     if (framing.n_hosts > 1 || (framing.n_hosts == 0 && !is_1_0))
         return "the request needs exactly one Host header";
-    if (coding != NULL && (framing.length != NULL || framing.n_codings > 1 || is_1_0 ||
-                           strcasecmp(coding, "chunked") != 0))
+    if (coding != nullptr && (framing.length != nullptr || framing.n_codings > 1 || is_1_0 ||
+                              strcasecmp(coding, "chunked") != 0))
         return "send either Content-Length or \"Transfer-Encoding: chunked\"";
     return framing.flaw;
 }
@@ -162,7 +160,7 @@ static const char *split_target(const struct exchange *exchange, const char *tar
     const char *host = exchange_header(exchange, "Host");
 
     if (strncasecmp(target, "http://", 7) != 0 && strncasecmp(target, "https://", 8) != 0) {
-        *ret_host = span_of(host, host != NULL ? strlen(host) : 0);
+        *ret_host = span_of(host, host != nullptr ? strlen(host) : 0);
         return target;
     }
     host = target + strcspn(target, "/") + 2;
@@ -180,13 +178,13 @@ static bool read_head(struct exchange *exchange, const char *method, const char 
     const struct route_match match = router_find(exchange->server->apis, method, path);
     const char *length = exchange_header(exchange, "Content-Length");
     const char *coding = exchange_header(exchange, "Transfer-Encoding");
-    uint64_t size = length != NULL ? strtoull(length, NULL, 10) : 0;
+    uint64_t size = length != nullptr ? strtoull(length, nullptr, 10) : 0;
 
     exchange->api = match.api;
     exchange->route = match.route;
     exchange->is_head = strcmp(method, "HEAD") == 0;
     exchange->is_read = exchange->is_head || strcmp(method, "GET") == 0;
-    if (flaw != NULL)
+    if (flaw != nullptr)
         exchange_refuse(exchange, REFUSAL_MALFORMED, "%s", flaw);
     else if (exchange->server->is_draining)
         exchange_interrupt(exchange);
@@ -197,9 +195,10 @@ static bool read_head(struct exchange *exchange, const char *method, const char 
         return false;
     check_size(exchange, size);
     if (!exchange->is_over)
-        (void)request_line_up(exchange, coding != NULL ? body_max(exchange) : size, coding == NULL);
-    return size > body_max(exchange) || coding != NULL || flaw != NULL ||
-           exchange_header(exchange, "Expect") != NULL;
+        (void)request_line_up(exchange, coding != nullptr ? body_max(exchange) : size,
+                              coding == nullptr);
+    return size > body_max(exchange) || coding != nullptr || flaw != nullptr ||
+           exchange_header(exchange, "Expect") != nullptr;
 }
 
 /* ---- the body ---- */
@@ -218,7 +217,7 @@ static bool read_body(struct exchange *exchange, struct span part)
     check_size(exchange, exchange->n_received);
     if (!exchange->is_over)
         (void)buf_append_span(&exchange->body, part);
-    if (!exchange->is_over && exchange->caller != NULL && part.size >= KIB)
+    if (!exchange->is_over && exchange->caller != nullptr && part.size >= KIB)
         connection_enter(exchange->connection, PHASE_READING); /* a slow link gets more time */
     return true;
 }
@@ -230,11 +229,11 @@ static enum MHD_Result answer_or_wait(struct exchange *exchange)
     struct connection *connection = exchange->connection;
     struct MHD_Response *response = connection->response;
 
-    if (response == NULL) {
+    if (response == nullptr) {
         connection_suspend(connection);
         return connection->is_suspended ? MHD_YES : MHD_NO;
     }
-    connection->response = NULL;
+    connection->response = nullptr;
     connection_enter(connection, PHASE_WRITING);
     enum MHD_Result result = MHD_queue_response(connection->http, exchange->status, response);
     MHD_destroy_response(response);
@@ -276,11 +275,11 @@ enum MHD_Result http1_on_data(void *unused, struct MHD_Connection *http, const c
     (void)unused, (void)context;
     if (connection->rank == RANK_CUT)
         return MHD_NO;
-    if (connection->exchange != NULL && connection->awaits_turn) {
+    if (connection->exchange != nullptr && connection->awaits_turn) {
         if (connection->exchange->awaits_keys && !connection->exchange->is_over)
             connection->answers_early = read_head(connection->exchange, method, path, version);
         result = await_turn(connection->exchange);
-    } else if (connection->exchange != NULL) {
+    } else if (connection->exchange != nullptr) {
         result = go_on(connection->exchange, span_of(data, *size));
         *size = 0;
     } else {
@@ -298,12 +297,12 @@ void http1_on_end(void *unused, struct MHD_Connection *http, void **context,
     struct connection *connection = connection_of(http);
 
     (void)unused, (void)context, (void)code;
-    if (connection->exchange != NULL)
+    if (connection->exchange != nullptr)
         exchange_free(connection->exchange);
-    connection->exchange = NULL;
-    if (connection->response != NULL)
+    connection->exchange = nullptr;
+    if (connection->response != nullptr)
         MHD_destroy_response(connection->response);
-    connection->response = NULL;
+    connection->response = nullptr;
     connection_set_rank(connection, connection->rank == RANK_STRANGER ? RANK_STRANGER : RANK_IDLE);
     connection_enter(connection, PHASE_IDLE);
 }

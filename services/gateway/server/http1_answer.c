@@ -12,8 +12,8 @@
 #include "services/gateway/server/stream.h"
 
 /* libmicrohttpd allocates a block for each response, but does not use it for chunks. */
-#define STREAM_BLOCK_BYTES 1024u
-#define ANSWER_BLOCK_BYTES (32u * 1024u)
+constexpr unsigned STREAM_BLOCK_BYTES = 1024;
+constexpr unsigned ANSWER_BLOCK_BYTES = 32u * 1024u;
 
 static void add_headers(const struct exchange *exchange, const char *content_type,
                         struct MHD_Response *response)
@@ -32,7 +32,8 @@ static void add_headers(const struct exchange *exchange, const char *content_typ
         name = value + strlen(value) + 1;
     }
     for (size_t i = 0; i < N_ELEMENTS(defaults); i++)
-        if (defaults[i][1] != NULL && MHD_get_response_header(response, defaults[i][0]) == NULL)
+        if (defaults[i][1] != nullptr &&
+            MHD_get_response_header(response, defaults[i][0]) == nullptr)
             (void)MHD_add_response_header(response, defaults[i][0], defaults[i][1]);
     if (exchange->server->is_draining)
         (void)MHD_add_response_header(response, "Connection", "close");
@@ -41,7 +42,7 @@ static void add_headers(const struct exchange *exchange, const char *content_typ
 static void give(struct exchange *exchange, unsigned status, const char *content_type,
                  struct MHD_Response *response)
 {
-    MUST(response != NULL && exchange->status == 0);
+    MUST(response != nullptr && exchange->status == 0);
     add_headers(exchange, content_type, response);
     exchange->connection->response = response;
     answer_count(exchange, status);
@@ -50,17 +51,16 @@ static void give(struct exchange *exchange, unsigned status, const char *content
 }
 
 /* One call makes one chunk, so it never takes from two pieces. */
-static ssize_t on_writable(void *state, uint64_t position, char *out, size_t capacity)
+static ssize_t on_writable(void *state, uint64_t, char *out, size_t capacity)
 {
     struct exchange *exchange = state;
 
-    (void)position;
     stream_refill(exchange);
     if (exchange->connection->rank == RANK_CUT)
         return MHD_CONTENT_READER_END_WITH_ERROR;
-    if (exchange->backlog.first == NULL && exchange->is_over)
+    if (exchange->backlog.first == nullptr && exchange->is_over)
         return MHD_CONTENT_READER_END_OF_STREAM;
-    if (exchange->backlog.first == NULL) {
+    if (exchange->backlog.first == nullptr) {
         connection_suspend(exchange->connection);
         exchanges_release(exchange->server);
         return 0;
@@ -73,14 +73,14 @@ static struct MHD_Response *backlog_response(struct exchange *exchange, uint64_t
 {
     return MHD_create_response_from_callback(
         size, size == MHD_SIZE_UNKNOWN ? STREAM_BLOCK_BYTES : ANSWER_BLOCK_BYTES, on_writable,
-        exchange, NULL);
+        exchange, nullptr);
 }
 
 static void answer(struct exchange *exchange, unsigned status, const char *content_type,
                    struct span body)
 {
     give(exchange, status, content_type,
-         body.data == NULL && body.size > 0
+         body.data == nullptr && body.size > 0
              ? backlog_response(exchange, body.size)
              : MHD_create_response_from_buffer(body.size, (void *)(uintptr_t)body.data,
                                                MHD_RESPMEM_MUST_COPY));
@@ -108,7 +108,7 @@ static void decode(struct exchange *exchange)
         return;
     }
     /* A caller's body may hold a payload, however dense. */
-    bool is_caller = exchange->caller != NULL;
+    bool is_caller = exchange->caller != nullptr;
     if (json_check_cost(text, is_caller ? JSON_COST_PAYLOAD : JSON_COST_BASE, &detail) != APM_OK) {
         exchange_refuse(exchange, REFUSAL_TOO_LARGE, "the body: %s", detail.text);
         return;

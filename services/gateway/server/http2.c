@@ -14,20 +14,20 @@
 #include "services/gateway/server/grpc.h"
 #include "services/gateway/server/handshakes.h"
 
-#define SLICE_US 1000u
+constexpr unsigned SLICE_US = 1000;
 #define READ_BYTES (16u * KIB) /* one record of TLS, so that GnuTLS keeps none back */
-#define READS_PER_TURN 4u
+constexpr unsigned READS_PER_TURN = 4;
 #define WRITE_BYTES (64u * KIB)
-#define WRITES_PER_TURN 8u
+constexpr unsigned WRITES_PER_TURN = 8;
 #define KEPT_BYTES (8u * KIB)
 #define CONNECTION_WINDOW_BYTES (8 * MIB)
-#define PING_GAP_MS 1000u
+constexpr unsigned PING_GAP_MS = 1000;
 #define UPLOAD_BYTES (16u * KIB)
 
 struct http2 {
     struct connection *connection;
-    nghttp2_session *session; /* NULL until the handshake of TLS is over */
-    gnutls_session_t tls;     /* NULL: plain */
+    nghttp2_session *session; /* nullptr until the handshake of TLS is over */
+    gnutls_session_t tls;     /* nullptr: plain */
     struct list calls;
     uint32_t n_calls;
     struct buf output;
@@ -46,7 +46,7 @@ void http2_hear(struct http2 *http2, uint32_t events)
 
 /* ---- nghttp2's callbacks ---- */
 
-static int on_frame_begun(nghttp2_session *session, const nghttp2_frame_hd *head, void *state)
+static int on_frame_begun(nghttp2_session *, const nghttp2_frame_hd *head, void *state)
 {
     struct http2 *http2 = state;
     bool is_stranger = http2->connection->rank == RANK_STRANGER;
@@ -55,7 +55,6 @@ static int on_frame_begun(nghttp2_session *session, const nghttp2_frame_hd *head
                    (head->type == NGHTTP2_DATA &&
                     (head->length > 0 || (head->flags & NGHTTP2_FLAG_END_STREAM) != 0));
 
-    (void)session;
     http2->has_greeted = true;
     if (is_work && !is_stranger)
         return 0;
@@ -91,8 +90,9 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     struct grpc_call *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 
     (void)flags, (void)state;
-    return call == NULL || (is_request(frame) && grpc_call_on_header(call, span_of(name, name_size),
-                                                                     span_of(value, value_size)))
+    return call == nullptr ||
+                   (is_request(frame) &&
+                    grpc_call_on_header(call, span_of(name, name_size), span_of(value, value_size)))
                ? 0
                : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 }
@@ -106,19 +106,18 @@ static void ping_during_upload(struct http2 *http2, size_t size)
         return;
     http2->n_received = 0;
     http2->pinged_ms = clock_mono_ms();
-    (void)nghttp2_submit_ping(http2->session, NGHTTP2_FLAG_NONE, NULL);
+    (void)nghttp2_submit_ping(http2->session, NGHTTP2_FLAG_NONE, nullptr);
 }
 
 /* NOLINTNEXTLINE(readability-function-size): nghttp2 chooses the parameters */
-static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *bytes,
-                   size_t size, void *state)
+static int on_data(nghttp2_session *session, uint8_t, int32_t id, const uint8_t *bytes, size_t size,
+                   void *state)
 {
     struct grpc_call *call = nghttp2_session_get_stream_user_data(session, id);
 
-    (void)flags;
     ping_during_upload(state, size);
     (void)nghttp2_session_consume_connection(session, size); /* no call holds up another */
-    if (call != NULL)
+    if (call != nullptr)
         grpc_call_on_data(call, span_of(bytes, size));
     exchanges_release(((struct http2 *)state)->connection->server);
     return 0;
@@ -134,35 +133,33 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
 {
     struct grpc_call *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 
-    if (call != NULL && is_request(frame))
+    if (call != nullptr && is_request(frame))
         grpc_call_on_head(call);
-    if (call != NULL && frame->hd.type == NGHTTP2_DATA && frame->data.padlen > 0)
+    if (call != nullptr && frame->hd.type == NGHTTP2_DATA && frame->data.padlen > 0)
         (void)nghttp2_submit_window_update(session, 0, call->id, (int32_t)frame->data.padlen);
-    if (call != NULL && ends_stream(frame))
+    if (call != nullptr && ends_stream(frame))
         grpc_call_on_end(call);
     exchanges_release(((struct http2 *)state)->connection->server);
     return 0;
 }
 
 /* After the status, the client need not send the rest of its request. */
-static int on_sent(nghttp2_session *session, const nghttp2_frame *frame, void *state)
+static int on_sent(nghttp2_session *session, const nghttp2_frame *frame, void *)
 {
-    (void)state;
     if (ends_stream(frame) &&
         nghttp2_session_get_stream_remote_close(session, frame->hd.stream_id) == 0)
         (void)nghttp2_submit_rst_stream(session, 0, frame->hd.stream_id, NGHTTP2_NO_ERROR);
     return 0;
 }
 
-static int on_closed(nghttp2_session *session, int32_t id, uint32_t code, void *state)
+static int on_closed(nghttp2_session *session, int32_t id, uint32_t, void *state)
 {
     struct grpc_call *call = nghttp2_session_get_stream_user_data(session, id);
 
-    (void)code;
-    if (call == NULL)
+    if (call == nullptr)
         return 0;
     ((struct http2 *)state)->n_calls--;
-    (void)nghttp2_session_set_stream_user_data(session, id, NULL);
+    (void)nghttp2_session_set_stream_user_data(session, id, nullptr);
     grpc_call_free(call);
     return 0;
 }
@@ -214,7 +211,7 @@ void http2_begin(struct connection *connection)
         return;
     }
     MUST(gnutls_init(&http2->tls, GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL) == 0);
-    MUST(gnutls_priority_set_direct(http2->tls, TLS_PRIORITIES, NULL) == 0);
+    MUST(gnutls_priority_set_direct(http2->tls, TLS_PRIORITIES, nullptr) == 0);
     MUST(gnutls_alpn_set_protocols(http2->tls, &(gnutls_datum_t){name, sizeof(name) - 1}, 1, 0) ==
          0);
     gnutls_transport_set_int(http2->tls, connection->fd);
@@ -237,11 +234,11 @@ void http2_shake_hands(struct http2 *http2)
 
 void http2_drain(struct http2 *http2)
 {
-    if (http2->session == NULL)
+    if (http2->session == nullptr)
         return;
     (void)nghttp2_submit_goaway(http2->session, 0,
                                 nghttp2_session_get_last_proc_stream_id(http2->session),
-                                NGHTTP2_NO_ERROR, NULL, 0);
+                                NGHTTP2_NO_ERROR, nullptr, 0);
     connection_wake(http2->connection);
 }
 
@@ -252,7 +249,7 @@ static ssize_t progress_of(const struct http2 *http2, ssize_t n)
 {
     if (n >= 0)
         return n > 0 ? n : -1;
-    if (http2->tls != NULL)
+    if (http2->tls != nullptr)
         return n == GNUTLS_E_AGAIN || n == GNUTLS_E_INTERRUPTED ? 0 : -1;
     return errno == EAGAIN || errno == EINTR ? 0 : -1;
 }
@@ -266,14 +263,14 @@ static bool read_input(struct http2 *http2)
     for (uint32_t i = 0; i < READS_PER_TURN && http2->is_readable && clock_mono_us() < until_us;
          i++) {
         ssize_t n = progress_of(
-            http2, http2->tls != NULL
+            http2, http2->tls != nullptr
                        ? gnutls_record_recv(http2->tls, bytes, sizeof(bytes))
                        : recv(http2->connection->fd, bytes, sizeof(bytes), MSG_DONTWAIT));
         ssize_t result = n > 0 ? nghttp2_session_mem_recv(http2->session, bytes, (size_t)n) : n;
         http2->is_flooded |= result == NGHTTP2_ERR_FLOODED;
         if (result < 0)
             return false;
-        http2->is_readable = http2->tls != NULL ? n > 0 : n == sizeof(bytes);
+        http2->is_readable = http2->tls != nullptr ? n > 0 : n == sizeof(bytes);
     }
     return true;
 }
@@ -298,7 +295,7 @@ static bool send_output(struct http2 *http2)
 
     while (at < output->size && n > 0) {
         n = progress_of(http2,
-                        http2->tls != NULL
+                        http2->tls != nullptr
                             ? gnutls_record_send(http2->tls, output->data + at, output->size - at)
                             : send(http2->connection->fd, output->data + at, output->size - at,
                                    MSG_NOSIGNAL | MSG_DONTWAIT));
@@ -335,15 +332,15 @@ static void close_connection(struct http2 *http2)
     if (http2->is_flooded)
         metric_add(connection->server->env->metrics, METRIC_gateway_refused_total, LABEL_too_many,
                    1);
-    if (http2->session != NULL) {
+    if (http2->session != nullptr) {
         (void)nghttp2_session_terminate_session(
             http2->session, http2->is_flooded ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_NO_ERROR);
         (void)write_output(http2);
     }
-    while (http2->calls.first != NULL)
+    while (http2->calls.first != nullptr)
         grpc_call_free(OWNER_OF(http2->calls.first, struct grpc_call, link));
     nghttp2_session_del(http2->session);
-    if (http2->tls != NULL)
+    if (http2->tls != nullptr)
         gnutls_deinit(http2->tls);
     buf_release(&http2->output);
     list_remove(&http2->connection->in_due);
@@ -375,7 +372,7 @@ static void wait_for_socket(struct http2 *http2)
 
 static bool serve(struct http2 *http2)
 {
-    if (http2->session == NULL)
+    if (http2->session == nullptr)
         return true;
     if (!write_output(http2) ||
         (http2->output.size == 0 && !(read_input(http2) && write_output(http2))))
@@ -388,7 +385,7 @@ static bool serve(struct http2 *http2)
 void http2_turn(struct list *due)
 {
     for (uint64_t until_us = clock_mono_us() + SLICE_US;
-         due->first != NULL && clock_mono_us() < until_us;) {
+         due->first != nullptr && clock_mono_us() < until_us;) {
         struct list_link *link = due->first;
         struct http2 *http2 = OWNER_OF(link, struct connection, in_due)->http2;
         list_remove(link);

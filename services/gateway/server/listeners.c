@@ -11,11 +11,11 @@
 #include "services/gateway/server/server_state.h"
 #include "services/gateway/server/timers.h"
 
-#define BACKLOG 4096
-#define ACCEPTS_PER_TURN 32u
+constexpr int BACKLOG = 4096;
+constexpr unsigned ACCEPTS_PER_TURN = 32;
 /* A flood must not fill the backlog, where the kernel drops everybody's connections alike. */
-#define REFUSALS_PER_TURN 512u
-#define PAUSE_MS 100u
+constexpr unsigned REFUSALS_PER_TURN = 512;
+constexpr unsigned PAUSE_MS = 100;
 
 /* 0: the host is no address. */
 static socklen_t address_of(const struct url *url, union socket_address *ret_address)
@@ -108,11 +108,10 @@ static void pause_for_shortage(struct listener *listener)
     timer_set(&listener->pause, listener->server, PAUSE_MS, end_pause, listener);
 }
 
-static bool on_connections(void *state, short revents)
+static bool on_connections(void *state, short)
 {
     struct listener *listener = state;
 
-    (void)revents;
     for (uint32_t i = 0, n_added = 0; n_added < ACCEPTS_PER_TURN && i < REFUSALS_PER_TURN; i++) {
         union socket_address peer = {0};
         socklen_t size = sizeof(peer);

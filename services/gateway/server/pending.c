@@ -4,7 +4,7 @@
 
 void pending_start(struct pending *pending, struct apm2_call *call, pending_fn *done, void *state)
 {
-    MUST(pending->call == NULL && call != NULL);
+    MUST(pending->call == nullptr && call != nullptr);
     *pending = (struct pending){call, done, state};
     apm2_call_set_context(call, pending);
 }

@@ -15,7 +15,7 @@
 typedef void pending_fn(void *state, struct apm2_call *call);
 
 struct pending {
-    struct apm2_call *call; /* NULL: idle */
+    struct apm2_call *call; /* nullptr: idle */
     pending_fn *done;
     void *state;
 };

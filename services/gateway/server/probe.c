@@ -10,24 +10,24 @@
 #include "common/platform/os/log.h"
 #include "services/libapm2/apm2_command.h"
 
-#define PROBE_TIMEOUT_MS 5000u
-#define PROBE_PAUSE_MS 5000u
-#define PROBE_RETRY_MS 1000u
+constexpr unsigned PROBE_TIMEOUT_MS = 5000;
+constexpr unsigned PROBE_PAUSE_MS = 5000;
+constexpr unsigned PROBE_RETRY_MS = 1000;
 /* A longer path would not leave room for the rest of a hint in a health check. */
-#define HINT_PATH_MAX 80u
-#define OUTAGE_MS 12000u
-#define OUTAGE_MIN_MS (OUTAGE_MS - PROBE_PAUSE_MS)
+constexpr unsigned HINT_PATH_MAX = 80;
+constexpr unsigned OUTAGE_MS = 12000;
+constexpr unsigned OUTAGE_MIN_MS = OUTAGE_MS - PROBE_PAUSE_MS;
 
 static void ask(void *state);
 
 static void conclude(struct probe *probe, bool is_ok, const char *detail)
 {
-    if (is_ok || probe->caller == NULL) {
+    if (is_ok || probe->caller == nullptr) {
         probe->lacks_quorum = false;
         probe->patient_until_ms = clock_mono_ms() + OUTAGE_MS +
                                   (is_ok ? apm2_session_stretch_ms(probe->caller->session) : 0);
     }
-    probe->caller = NULL;
+    probe->caller = nullptr;
     probe->is_ok = is_ok;
     (void)snprintf(probe->detail, sizeof(probe->detail), "%.159s", detail);
     timer_set(&probe->timer, probe->server, is_ok ? PROBE_PAUSE_MS : PROBE_RETRY_MS, ask, probe);
@@ -35,7 +35,7 @@ static void conclude(struct probe *probe, bool is_ok, const char *detail)
 
 static void note_rules(struct probe *probe, const char *answer)
 {
-    json_t *json = json_loads(answer, 0, NULL);
+    json_t *json = json_loads(answer, 0, nullptr);
 
     probe->rules = (uint64_t)json_integer_value(
         json_object_get(json_object_get(json, "parameters"), "rules_version"));
@@ -83,18 +83,18 @@ static struct caller *choose(const struct probe *probe)
         if (caller->is_usable)
             return caller;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void ask(void *state)
 {
     struct probe *probe = state;
-    const struct apm2_question question = {"parameters", NULL, PROBE_TIMEOUT_MS};
+    const struct apm2_question question = {"parameters", nullptr, PROBE_TIMEOUT_MS};
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     probe->caller = choose(probe);
-    if (probe->caller == NULL)
+    if (probe->caller == nullptr)
         conclude(probe, false, "there is no caller: add one with `apm2 gateway add`");
     else if (caller_connect(probe->caller, &why) &&
              apm2_call_ask(probe->caller->session, &question, &call, &why))
@@ -115,7 +115,7 @@ void probe_stop(struct probe *probe)
 {
     pending_cancel(&probe->pending);
     timer_cancel(&probe->timer);
-    probe->caller = NULL;
+    probe->caller = nullptr;
 }
 
 void probe_forget(struct probe *probe, const struct caller *caller)

@@ -7,10 +7,10 @@
 
 #include "common/platform/os/log.h"
 
-#define RECORD_HEAD_BYTES 5u
-#define MESSAGE_HEAD_BYTES 4u
-#define RECORD_HANDSHAKE 22u
-#define EXTENSION_ALPN 16u
+constexpr unsigned RECORD_HEAD_BYTES = 5;
+constexpr unsigned MESSAGE_HEAD_BYTES = 4;
+constexpr unsigned RECORD_HANDSHAKE = 22;
+constexpr unsigned EXTENSION_ALPN = 16;
 
 struct offers {
     bool has_http1, has_http2;
@@ -68,7 +68,7 @@ bool protocol_may_bring_cookies(struct span first)
     static const char *const signs[] = {"\r\nCookie:", "\r\nX-Forwarded-"};
     const uint8_t *end = memmem(first.data, first.size, "\r\n\r\n", 4);
 
-    if (end == NULL)
+    if (end == nullptr)
         return true;
     for (const uint8_t *at = first.data; at < end; at++)
         for (size_t i = 0; *at == '\r' && i < N_ELEMENTS(signs); i++)

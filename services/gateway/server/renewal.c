@@ -10,7 +10,7 @@
 #include "services/gateway/server/server_state.h"
 #include "services/gateway/server/timers.h"
 
-#define POLL_MS 1000u
+constexpr unsigned POLL_MS = 1000;
 
 static struct renewal_stamp stamp_now(const struct conf *conf)
 {
@@ -58,7 +58,7 @@ static void warn_if_out_of_date(struct server *server)
 {
     struct error_detail state;
 
-    if (server->tls == NULL || server->renewal.has_warned || is_in_date(server->tls, &state))
+    if (server->tls == nullptr || server->renewal.has_warned || is_in_date(server->tls, &state))
         return;
     server->renewal.has_warned = true;
     LOG_WARN("certificate_out_of_date",
@@ -70,7 +70,7 @@ void renewal_report(const struct server *server, struct health *health)
 {
     struct error_detail state;
 
-    if (server->tls == NULL)
+    if (server->tls == nullptr)
         return;
     bool is_ok = is_in_date(server->tls, &state) || !listeners_use_only_tls(&server->listeners);
     health_add(health, "certificate", is_ok, "%s", state.text);
@@ -99,7 +99,7 @@ static void poll_files(void *state)
 enum apm_err renewal_load(struct server *server, struct error_detail *ret_detail)
 {
     const struct conf *conf = server->env->conf;
-    struct tls *tls = NULL;
+    struct tls *tls = nullptr;
 
     server->renewal.tried = stamp_now(conf);
     timer_set(&server->renewal.timer, server, POLL_MS, poll_files, server);

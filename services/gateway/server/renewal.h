@@ -11,7 +11,7 @@
 
 /* Replaces server->tls with the files that the settings name, and watches them from then on.
  * CONFIG: the old certificate stays. */
-WARN_UNUSED enum apm_err renewal_load(struct server *server, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err renewal_load(struct server *server, struct error_detail *ret_detail);
 
 /* Adds the check "certificate", if the gateway has one. A certificate that is out of date fails it
  * only if no listener works without TLS, because the callers of such a listener are still served.

@@ -10,8 +10,8 @@
 
 /* A larger body takes up to milliseconds to parse, and hundreds may be complete at one moment. */
 #define PARSED_AT_ONCE_BYTES_MAX (4u * KIB)
-#define PROBE_BYTES_MAX 256u
-#define SLICE_US 1000u
+constexpr unsigned PROBE_BYTES_MAX = 256;
+constexpr unsigned SLICE_US = 1000;
 
 static void spend(struct exchange *exchange, uint64_t n)
 {
@@ -34,7 +34,7 @@ static struct exchange *first_of(const struct caller *caller, enum flow_queue qu
 /* A probe of the gateway's health must not fail because its caller is busy. */
 static bool is_exempt(const struct exchange *exchange)
 {
-    return exchange->caller == NULL ||
+    return exchange->caller == nullptr ||
            ((exchange->route->flags & ROUTE_OPEN) != 0 && exchange->n_expected <= PROBE_BYTES_MAX);
 }
 
@@ -42,12 +42,12 @@ static bool is_exempt(const struct exchange *exchange)
 
 static bool is_sign_in(const struct exchange *exchange)
 {
-    return exchange->route != NULL && (exchange->route->flags & ROUTE_SIGN_IN) != 0;
+    return exchange->route != nullptr && (exchange->route->flags & ROUTE_SIGN_IN) != 0;
 }
 
 unsigned request_stranger_bytes_max(const struct exchange *exchange)
 {
-    _Static_assert(REQUEST_SIGN_IN_BYTES_MAX > JWT_BYTES_MAX + KIB, "a token and a name fit");
+    static_assert(REQUEST_SIGN_IN_BYTES_MAX > JWT_BYTES_MAX + KIB, "a token and a name fit");
     return is_sign_in(exchange) ? REQUEST_SIGN_IN_BYTES_MAX : REQUEST_STRANGER_BYTES_MAX;
 }
 
@@ -120,7 +120,7 @@ bool request_line_up(struct exchange *exchange, uint64_t size, bool is_exact)
 static void handle(struct exchange *exchange)
 {
     exchange->transport->decode(exchange);
-    if (exchange->caller != NULL && (!exchange_is_grpc(exchange) || exchange->n_expected > 0)) {
+    if (exchange->caller != nullptr && (!exchange_is_grpc(exchange) || exchange->n_expected > 0)) {
         /* Chunks and compression have hidden the size until now. */
         const uint64_t size = exchange->body.size;
         if (size / KIB > exchange->n_paid_kib)
@@ -175,7 +175,8 @@ static bool serve_queue(struct caller *caller, enum flow_queue queue)
 {
     struct exchange *exchange = first_of(caller, queue);
 
-    if (exchange == NULL || (!waits_in_vain(exchange) && due_us(exchange, queue) > clock_mono_us()))
+    if (exchange == nullptr ||
+        (!waits_in_vain(exchange) && due_us(exchange, queue) > clock_mono_us()))
         return false;
     budget_dequeue(exchange);
     if (waits_in_vain(exchange)) {
@@ -205,15 +206,15 @@ static bool serve_caller(struct caller *caller)
 void requests_turn(struct server *server)
 {
     const uint64_t until_us = clock_mono_us() + SLICE_US;
-    const struct list_link *first_idle = NULL;
+    const struct list_link *first_idle = nullptr;
 
-    while (server->crowded.first != NULL && server->crowded.first != first_idle &&
+    while (server->crowded.first != nullptr && server->crowded.first != first_idle &&
            clock_mono_us() < until_us) {
         struct list_link *link = server->crowded.first;
         list_append(&server->crowded, link);
         if (serve_caller(OWNER_OF(link, struct caller, in_crowded)))
-            first_idle = NULL;
-        else if (first_idle == NULL)
+            first_idle = nullptr;
+        else if (first_idle == nullptr)
             first_idle = link;
     }
 }
@@ -222,11 +223,11 @@ uint64_t requests_deadline_ms(const struct server *server)
 {
     uint64_t first_us = FLOW_NEVER;
 
-    for (struct list_link *link = server->crowded.first; link != NULL; link = link->next) {
+    for (struct list_link *link = server->crowded.first; link != nullptr; link = link->next) {
         for (enum flow_queue queue = 0; queue < FLOW_QUEUES; queue++) {
             const struct exchange *first =
                 first_of(OWNER_OF(link, struct caller, in_crowded), queue);
-            if (first != NULL && due_us(first, queue) < first_us)
+            if (first != nullptr && due_us(first, queue) < first_us)
                 first_us = due_us(first, queue);
         }
     }

@@ -2,7 +2,7 @@
 
 /* The network delays each attempt differently. It is below RETRIES_MIN_MS, so that a client which
  * polls with one request does not look stuck. */
-#define DEADLINE_JITTER_MS 100u
+constexpr unsigned DEADLINE_JITTER_MS = 100;
 
 static bool is_followed(const struct retries *retries, struct retried_call call)
 {

@@ -8,7 +8,6 @@
 #ifndef APM2_GATEWAY_RETRIES_H
 #define APM2_GATEWAY_RETRIES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The balancer of a busy client picks one of two gateways as if by chance. One call in a million

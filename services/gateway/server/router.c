@@ -40,14 +40,14 @@ static void allow(struct route_match *match, const char *method)
 {
     size_t size = strlen(match->allowed);
 
-    if (strstr(match->allowed, method) == NULL)
+    if (strstr(match->allowed, method) == nullptr)
         (void)snprintf(match->allowed + size, sizeof(match->allowed) - size, "%s%s%s",
                        size > 0 ? ", " : "", method, strcmp(method, "GET") == 0 ? ", HEAD" : "");
 }
 
 static bool is_in_realm(const struct api *api, const char *path)
 {
-    for (const char *const *realm = api->realms; realm != NULL && *realm != NULL; realm++)
+    for (const char *const *realm = api->realms; realm != nullptr && *realm != nullptr; realm++)
         if (begins_with(path, *realm))
             return true;
     return false;
@@ -57,8 +57,8 @@ struct route_match router_find(const struct api *const *apis, const char *method
 {
     struct route_match match = {0};
 
-    for (const struct api *const *api = apis; *api != NULL; api++) {
-        for (const struct route *route = (*api)->routes; route->path != NULL; route++) {
+    for (const struct api *const *api = apis; *api != nullptr; api++) {
+        for (const struct route *route = (*api)->routes; route->path != nullptr; route++) {
             if (!match_path(route->path, path, &match))
                 continue;
             match.api = *api;
@@ -70,7 +70,7 @@ struct route_match router_find(const struct api *const *apis, const char *method
         }
     }
     match.n_arguments = 0;
-    for (const struct api *const *api = apis; *api != NULL && match.api == NULL; api++)
+    for (const struct api *const *api = apis; *api != nullptr && match.api == nullptr; api++)
         if (is_in_realm(*api, path))
             match.api = *api;
     return match;

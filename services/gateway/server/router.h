@@ -7,14 +7,14 @@
 #include "services/gateway/server/exchange.h"
 
 struct route_match {
-    const struct api *api;     /* NULL: the path is in no API's realm */
-    const struct route *route; /* NULL: none matches */
+    const struct api *api;     /* nullptr: the path is in no API's realm */
+    const struct route *route; /* nullptr: none matches */
     char allowed[64];          /* without a route: the methods that the path has, as for Allow */
     unsigned n_arguments;
     struct span arguments[EXCHANGE_ARGUMENTS_MAX]; /* parts of the path, still encoded */
 };
 
-/* `apis` ends with NULL. */
+/* `apis` ends with nullptr. */
 struct route_match router_find(const struct api *const *apis, const char *method, const char *path);
 
 #endif

@@ -17,11 +17,11 @@
 #include "services/gateway/server/caller_session.h"
 #include "services/gateway/server/token_check.h"
 
-#define TIMERS_SLICE_US 1000u
-#define TEND_MS 250u
+constexpr unsigned TIMERS_SLICE_US = 1000;
+constexpr unsigned TEND_MS = 250;
 /* Enough for a call. A wait for a lease may take hours, and goes on at another gateway. */
-#define DRAIN_PATIENCE_MS 2000u
-#define TRIM_AFTER_CONNECTIONS 256u
+constexpr unsigned DRAIN_PATIENCE_MS = 2000;
+constexpr unsigned TRIM_AFTER_CONNECTIONS = 256;
 
 /* ---- settings ---- */
 
@@ -51,7 +51,7 @@ static enum apm_err apply_settings(struct server *server, struct error_detail *r
         url_print(&urls.list[i], server->url_texts[i]);
         server->url_list[i] = server->url_texts[i];
     }
-    server->url_list[urls.n] = NULL;
+    server->url_list[urls.n] = nullptr;
     server->limits = (struct server_limits){
         .timeout_ms = conf_ms(conf, SETTING_gateway_timeout),
         .is_timeout_default = strcmp(conf_origin(conf, SETTING_gateway_timeout), "default") == 0,
@@ -128,8 +128,8 @@ static void tend(void *state)
     tokens_turn(server);
     probe_tend(&server->probe);
     server->has_loaded = true;
-    for (size_t i = 0; server->apis[i] != NULL; i++)
-        if (server->apis[i]->tend != NULL)
+    for (size_t i = 0; server->apis[i] != nullptr; i++)
+        if (server->apis[i]->tend != nullptr)
             server->has_loaded &= server->apis[i]->tend(server->api_states[i], server->env);
     set_gauges(server);
     trim_after_crowd(server);
@@ -142,7 +142,7 @@ static void timers_turn(struct server *server, uint64_t now_ms)
     struct heap_timer *alarm;
 
     while (clock_mono_us() < until_us &&
-           (alarm = timer_heap_take(&server->agenda, now_ms)) != NULL) {
+           (alarm = timer_heap_take(&server->agenda, now_ms)) != nullptr) {
         struct timer *timer = OWNER_OF(alarm, struct timer, alarm);
         timer->fire(timer->state);
         exchanges_release(server);
@@ -213,7 +213,7 @@ enum apm_err server_start(struct server *server, struct service_env *env,
 
     server->env = env;
     server->apis = apis;
-    for (size_t i = 0; apis[i] != NULL; i++)
+    for (size_t i = 0; apis[i] != nullptr; i++)
         server->api_states[i] = mem_new(1, apis[i]->state_size + 1);
     enum apm_err err =
         listeners_read(conf_str(env->conf, SETTING_gateway_listen), &server->listeners, &detail);
@@ -240,10 +240,10 @@ static void interrupt(struct server *server, bool only_streams)
 {
     for (uint32_t i = 0; i < server->callers.n; i++) {
         const struct list *exchanges = &server->callers.list[i]->exchanges;
-        for (struct list_link *link = exchanges->first; link != NULL; link = link->next) {
+        for (struct list_link *link = exchanges->first; link != nullptr; link = link->next) {
             struct exchange *exchange = OWNER_OF(link, struct exchange, of_caller);
             if (exchange->is_stream ? !exchange->is_over
-                                    : !only_streams || exchange->in_queue.list != NULL)
+                                    : !only_streams || exchange->in_queue.list != nullptr)
                 exchange_interrupt(exchange);
         }
     }

@@ -10,8 +10,8 @@
 #include "services/gateway/server/server_state.h"
 
 /* `server` is zeroed. Logs why it fails. Call server_stop in any case. */
-WARN_UNUSED enum apm_err server_start(struct server *server, struct service_env *env,
-                                      const struct api *const *apis);
+[[nodiscard]] enum apm_err server_start(struct server *server, struct service_env *env,
+                                        const struct api *const *apis);
 
 /* For struct service. The state is the server. */
 void server_turn(void *state, uint64_t now_ms);

@@ -21,8 +21,8 @@ struct caller {
     bool is_usable;      /* otherwise it is only kept so that its fault is logged once */
     bool is_seen;        /* by the present look at the folder */
 
-    struct issuer *issuers[2];    /* of its OIDC rule and of the previous one, or NULL */
-    struct apm2_session *session; /* NULL until it is needed */
+    struct issuer *issuers[2];    /* of its OIDC rule and of the previous one, or nullptr */
+    struct apm2_session *session; /* nullptr until it is needed */
     bool was_preconnected;
     int session_fd;
     bool stretches; /* the session's timeouts grow with the round trip */
@@ -94,7 +94,7 @@ struct server_limits {
 
 struct server {
     struct service_env *env;
-    const struct api *const *apis; /* up to a NULL; at most APIS_MAX */
+    const struct api *const *apis; /* up to a nullptr; at most APIS_MAX */
     void *api_states[APIS_MAX];
     bool has_loaded; /* all APIs say so */
     char *genesis;
@@ -102,7 +102,7 @@ struct server {
 
     /* A reload replaces these. */
     struct server_limits limits;
-    struct tls *tls; /* NULL: no listener needs it */
+    struct tls *tls; /* nullptr: no listener needs it */
     struct urls urls;
     char url_texts[URLS_MAX][URL_BYTES];
     const char *url_list[URLS_MAX + 1];

@@ -8,8 +8,8 @@
 #include "services/gateway/server/exchange.h"
 #include "services/gateway/server/exchange_life.h"
 
-#define BULK_BUDGETS_MAX 8u
-#define ROOM_BYTES (16u * 1024u)
+constexpr unsigned BULK_BUDGETS_MAX = 8;
+constexpr unsigned ROOM_BYTES = 16u * 1024u;
 
 /* Other requests must not wait for its end. */
 static void make_lasting(struct exchange *exchange)
@@ -23,7 +23,7 @@ bool exchange_count_watch(struct exchange *exchange)
 {
     struct caller *caller = exchange->caller;
 
-    if (caller == NULL || caller->n_watches >= exchange->server->limits.n_watches)
+    if (caller == nullptr || caller->n_watches >= exchange->server->limits.n_watches)
         return false;
     if (exchange->is_request && !budget_fits(exchange, ACCOUNT_LASTING, 0))
         return false;
@@ -48,7 +48,7 @@ void stream_note_backlog(struct exchange *exchange)
 /* For streams that do not ask exchange_has_bulk_room: each could hold a large value. */
 static bool is_swamped(const struct exchange *exchange, size_t size)
 {
-    return size > EXCHANGE_BULK_BYTES && exchange->caller != NULL &&
+    return size > EXCHANGE_BULK_BYTES && exchange->caller != nullptr &&
            exchange->caller->flow.n_bytes[ACCOUNT_BULK] >
                BULK_BUDGETS_MAX * exchange->server->limits.flow.n_bytes;
 }
@@ -59,7 +59,7 @@ void stream_refuse_watch(struct exchange *exchange)
         exchange, REFUSAL_TOO_MANY,
         "this caller has %llu watches and waits open: close some, or raise "
         "%s",
-        (unsigned long long)(exchange->caller != NULL ? exchange->caller->n_watches : 0),
+        (unsigned long long)(exchange->caller != nullptr ? exchange->caller->n_watches : 0),
         budget_fits(exchange, ACCOUNT_LASTING, 0) ? "gateway_caller_watches"
                                                   : "gateway_caller_memory");
 }
@@ -78,7 +78,7 @@ bool exchange_begin_stream(struct exchange *exchange, const struct stream_option
     }
     make_lasting(exchange);
     exchange->is_stream = true;
-    exchange->connection->n_streams += exchange->caller != NULL;
+    exchange->connection->n_streams += exchange->caller != nullptr;
     exchange->has_room = options->has_room;
     exchange->has_input = options->has_input;
     exchange->transport->begin_stream(exchange, options->content_type);
@@ -133,10 +133,10 @@ void exchange_end_stream(struct exchange *exchange)
 
 void stream_refill(struct exchange *exchange)
 {
-    if (exchange->backlog.first != NULL || !exchange->is_full)
+    if (exchange->backlog.first != nullptr || !exchange->is_full)
         return;
     exchange->is_full = false;
-    if (exchange->is_over || exchange->has_room == NULL)
+    if (exchange->is_over || exchange->has_room == nullptr)
         return;
     exchange->has_room(exchange->state);
     exchanges_release(exchange->server);

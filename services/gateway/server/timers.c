@@ -30,6 +30,6 @@ void timer_start_for(struct timer *timer, struct exchange *exchange, uint64_t de
 
 void timer_cancel(struct timer *timer)
 {
-    if (timer->agenda != NULL)
+    if (timer->agenda != nullptr)
         timer_heap_set(timer->agenda, &timer->alarm, CLOCK_NEVER);
 }

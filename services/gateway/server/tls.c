@@ -13,8 +13,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define CLIENT_KEY_BITS_MAX 8192u
-#define CLIENT_EXPONENT_BYTES_MAX 8u
+constexpr unsigned CLIENT_KEY_BITS_MAX = 8192;
+constexpr unsigned CLIENT_EXPONENT_BYTES_MAX = 8;
 
 struct tls {
     uint32_t n_references;
@@ -44,7 +44,7 @@ static enum apm_err check_readable(const char *setting, const char *path,
 
 static bool has_certificate(const char *path)
 {
-    gnutls_datum_t text = {NULL, 0};
+    gnutls_datum_t text = {nullptr, 0};
     gnutls_x509_crt_t certificate;
 
     if (gnutls_load_file(path, &text) < 0)
@@ -139,8 +139,8 @@ void tls_unref(struct tls **tls)
 {
     struct tls *self = *tls;
 
-    *tls = NULL;
-    if (self == NULL || --self->n_references > 0)
+    *tls = nullptr;
+    if (self == nullptr || --self->n_references > 0)
         return;
     gnutls_x509_crt_deinit(self->certificate);
     gnutls_certificate_free_credentials(self->credentials);
@@ -150,10 +150,10 @@ void tls_unref(struct tls **tls)
 static bool is_cheap(gnutls_pubkey_t key)
 {
     unsigned n_bits = 0;
-    gnutls_datum_t exponent = {NULL, 0};
+    gnutls_datum_t exponent = {nullptr, 0};
 
     (void)gnutls_pubkey_get_pk_algorithm(key, &n_bits);
-    if (gnutls_pubkey_export_rsa_raw(key, NULL, &exponent) == 0)
+    if (gnutls_pubkey_export_rsa_raw(key, nullptr, &exponent) == 0)
         gnutls_free(exponent.data);
     return n_bits <= CLIENT_KEY_BITS_MAX && exponent.size <= CLIENT_EXPONENT_BYTES_MAX;
 }
@@ -167,7 +167,7 @@ static int check_client_key(gnutls_session_t session, unsigned type, unsigned wh
     gnutls_pubkey_t key;
 
     (void)type, (void)when, (void)message;
-    if (!is_incoming || chain == NULL || n == 0)
+    if (!is_incoming || chain == nullptr || n == 0)
         return 0;
     MUST(gnutls_pubkey_init(&key) == 0);
     bool is_usable =
@@ -191,7 +191,7 @@ struct tls *tls_serve(struct tls *tls, gnutls_session_t session, bool asks_for_c
 bool tls_is_established(gnutls_session_t session)
 {
     char *description = gnutls_session_get_desc(session);
-    bool is_established = description != NULL;
+    bool is_established = description != nullptr;
 
     gnutls_free(description);
     return is_established;
@@ -220,7 +220,7 @@ enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *re
     gnutls_x509_crt_t certificate;
     size_t size = sizeof(ret_fingerprint->b);
 
-    if (chain == NULL || n == 0)
+    if (chain == nullptr || n == 0)
         return TLS_CLIENT_NONE;
     MUST(gnutls_x509_crt_init(&certificate) == 0);
     bool is_valid = gnutls_x509_crt_import(certificate, chain, GNUTLS_X509_FMT_DER) == 0 &&
@@ -240,7 +240,7 @@ struct client_chain tls_client_chain(gnutls_session_t session)
     unsigned n = 0;
     const gnutls_datum_t *shown = gnutls_certificate_get_peers(session, &n);
 
-    for (; shown != NULL && chain.n < n && chain.n < CLIENT_CHAIN_MAX; chain.n++)
+    for (; shown != nullptr && chain.n < n && chain.n < CLIENT_CHAIN_MAX; chain.n++)
         chain.list[chain.n] = span_of(shown[chain.n].data, shown[chain.n].size);
     return chain;
 }

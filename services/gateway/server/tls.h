@@ -19,8 +19,8 @@
 struct tls;
 
 /* It has one reference. CONFIG. */
-WARN_UNUSED enum apm_err tls_read(const char *certificate_path, const char *key_path,
-                                  struct tls **ret_tls, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err tls_read(const char *certificate_path, const char *key_path,
+                                    struct tls **ret_tls, struct error_detail *ret_detail);
 void tls_unref(struct tls **tls);
 
 /* Before the handshake. Returns a new reference, which has to outlive the session. */

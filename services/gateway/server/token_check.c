@@ -65,7 +65,7 @@ void tokens_follow_callers(struct server *server)
     for (uint32_t i = 0; i < server->callers.n; i++) {
         struct caller *caller = server->callers.list[i];
         const struct caller_file *file = &caller->file;
-        caller->issuers[0] = caller->issuers[1] = NULL;
+        caller->issuers[0] = caller->issuers[1] = nullptr;
         if (!caller->is_usable || file->oidc.issuer[0] == 0)
             continue;
         caller->issuers[0] = issuer_for(server, &file->oidc.keys, &n_used);
@@ -91,10 +91,10 @@ void tokens_turn(struct server *server)
         tokens_follow_callers(server);
     for (uint32_t i = 0; i < tokens->n_issuers; i++) {
         struct issuer *issuer = tokens->issuers[i];
-        const bool was_fetching = issuer->call != NULL, has_changed = issuer_turn(issuer);
+        const bool was_fetching = issuer->call != nullptr, has_changed = issuer_turn(issuer);
         if (has_changed)
             token_cache_clear(&tokens->cache);
-        tokens->n_news += has_changed || (was_fetching && issuer->call == NULL);
+        tokens->n_news += has_changed || (was_fetching && issuer->call == nullptr);
         n_failing += issuer->is_failing;
     }
     metric_set(server->env->metrics, METRIC_gateway_issuers_failing, n_failing);
@@ -115,7 +115,7 @@ struct search {
 static struct span take_name(struct span token, char ret_name[CALLER_NAME_MAX + 1])
 {
     const uint8_t *colon = memchr(token.data, ':', min_u64(token.size, CALLER_NAME_MAX + 1));
-    const size_t size = colon != NULL ? (size_t)(colon - token.data) : 0;
+    const size_t size = colon != nullptr ? (size_t)(colon - token.data) : 0;
 
     if (span_to_text(span_of(token.data, size), ret_name, CALLER_NAME_MAX + 1) &&
         caller_name_is_valid(ret_name))
@@ -136,14 +136,14 @@ static enum jwt_verdict prove(void *state, const struct token_fit *fit)
     struct issuer *issuer = ((struct caller *)fit->owner)->issuers[is_previous(fit)];
     struct search *search = state;
 
-    if (issuer == NULL) /* the clock has been set back into an overlap */
+    if (issuer == nullptr) /* the clock has been set back into an overlap */
         return JWT_UNKNOWN_KEY;
     if (search->tried != issuer)
         search->signature = jwt_verify(&search->jwt, issuer->keys);
     search->tried = issuer;
     if (search->signature == JWT_GOOD || !token_fit_matches(fit))
         return search->signature;
-    const bool is_fetching = search->may_fetch ? issuer_demand(issuer) : issuer->call != NULL;
+    const bool is_fetching = search->may_fetch ? issuer_demand(issuer) : issuer->call != nullptr;
     search->may_change |= is_fetching;
     return search->signature == JWT_UNKNOWN_KEY && (issuer->is_failing || is_fetching)
                ? JWT_NO_KEYS
@@ -160,7 +160,8 @@ static void explain_refusal(const struct search *search, struct token_result *re
 
     (void)snprintf(text, room, "it names %.100s at %.80s", json_text(claims, "sub"),
                    json_text(claims, "iss"));
-    json_t *sentences = search->fits.n > 0 ? token_fits_explain(&search->fits, search->name) : NULL;
+    json_t *sentences =
+        search->fits.n > 0 ? token_fits_explain(&search->fits, search->name) : nullptr;
     for (size_t i = 0; i < json_array_size(sentences); i++) {
         const json_t *sentence = json_array_get(sentences, i);
         const size_t size = strlen(text);
@@ -189,24 +190,24 @@ static void check_anew(struct server *server, struct span token, struct search *
 {
     const uint64_t now_ms = clock_wall_ms();
     struct token_choice choice = {jwt_read(take_name(token, search->name), now_ms, &search->jwt),
-                                  NULL};
+                                  nullptr};
 
     search->fits.claims = search->jwt.claims;
     if (choice.verdict == JWT_GOOD) {
         for (uint32_t i = 0; i < server->callers.n; i++) {
             struct caller *caller = server->callers.list[i];
-            if (caller->issuers[0] != NULL)
+            if (caller->issuers[0] != nullptr)
                 token_fits_add(&search->fits, &caller->file, caller, now_ms);
         }
         choice = token_choose(&search->fits, search->name, (struct token_prover){prove, search});
     }
     result->verdict = choice.verdict;
-    result->has_claims = choice.fit != NULL;
+    result->has_claims = choice.fit != nullptr;
     if (choice.verdict == JWT_GOOD) {
-        MUST(choice.fit != NULL);
+        MUST(choice.fit != nullptr);
         const struct token_meaning meaning = meaning_of(search, choice.fit);
         result->meaning = token_cache_add(&server->tokens.cache, token, &meaning);
-    } else if (search->jwt.claims != NULL) {
+    } else if (search->jwt.claims != nullptr) {
         result->may_change = search->may_change;
         explain_refusal(search, result);
     }
@@ -221,7 +222,7 @@ void token_check(struct server *server, struct span token, bool may_fetch,
     ret_result->has_claims = true;
     ret_result->may_change = false;
     ret_result->detail[0] = 0;
-    if (ret_result->meaning != NULL)
+    if (ret_result->meaning != nullptr)
         return;
     struct search *search = mem_new(1, sizeof(*search));
     search->may_fetch = may_fetch;

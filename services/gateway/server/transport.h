@@ -29,7 +29,7 @@ struct transport {
     /* Ends the exchange so that the client cannot take its answer for complete. */
     void (*cut)(struct exchange *exchange);
 
-    /* Only for HTTP/1. If `body.data` is NULL, the backlog has the body. */
+    /* Only for HTTP/1. If `body.data` is nullptr, the backlog has the body. */
     void (*answer)(struct exchange *exchange, unsigned status, const char *content_type,
                    struct span body);
 

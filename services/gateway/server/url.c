@@ -18,9 +18,9 @@ static struct span span_from(struct span text, size_t at)
 /* text.size: it is not there. */
 static size_t position_of(struct span text, char c)
 {
-    const uint8_t *found = text.size > 0 ? memchr(text.data, c, text.size) : NULL;
+    const uint8_t *found = text.size > 0 ? memchr(text.data, c, text.size) : nullptr;
 
-    return found != NULL ? (size_t)(found - text.data) : text.size;
+    return found != nullptr ? (size_t)(found - text.data) : text.size;
 }
 
 static bool skip(struct span *text, const char *beginning)
@@ -66,7 +66,7 @@ static bool read_name(struct span name, bool is_ipv6, char host[URL_HOST_MAX + 1
         host[i] = lower(c);
     }
     return !is_ipv6 || (inet_pton(AF_INET6, host, &address) == 1 &&
-                        inet_ntop(AF_INET6, &address, host, URL_HOST_MAX + 1) != NULL);
+                        inet_ntop(AF_INET6, &address, host, URL_HOST_MAX + 1) != nullptr);
 }
 
 bool url_read_host(struct span text, bool is_tls, struct url *ret_url)
@@ -130,7 +130,7 @@ enum apm_err urls_read(const char *text, struct urls *ret_urls, struct error_det
 
 void url_print(const struct url *url, char ret_text[URL_BYTES])
 {
-    bool is_ipv6 = strchr(url->host, ':') != NULL;
+    bool is_ipv6 = strchr(url->host, ':') != nullptr;
 
     (void)snprintf(ret_text, URL_BYTES, "%s://%s%s%s:%u", url->is_tls ? "https" : "http",
                    is_ipv6 ? "[" : "", url->host, is_ipv6 ? "]" : "", url->port);
@@ -171,5 +171,5 @@ char *url_decode(struct span text)
     if (is_good && utf8_is_valid(span_of(result, size)))
         return result;
     free(result);
-    return NULL;
+    return nullptr;
 }

@@ -30,8 +30,8 @@ bool url_read(struct span text, struct url *ret_url);
 bool url_read_host(struct span text, bool is_tls, struct url *ret_url);
 /* URLs between commas or blanks. CONFIG; the detail names the position, since a URL that is wrong
  * may hold a password. */
-WARN_UNUSED enum apm_err urls_read(const char *text, struct urls *ret_urls,
-                                   struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err urls_read(const char *text, struct urls *ret_urls,
+                                     struct error_detail *ret_detail);
 
 /* Without the caller and a final slash. */
 void url_print(const struct url *url, char ret_text[URL_BYTES]);
@@ -39,8 +39,8 @@ bool url_is_same_origin(const struct url *a, const struct url *b);
 /* Its host is an address of 127.0.0.0/8, ::1 or "localhost". */
 bool url_is_loopback(const struct url *url);
 
-/* Replaces each %XX. NULL: a '%' lacks its digits, or the result is not UTF-8 or has a 0 byte. Free
- * it with free(). */
+/* Replaces each %XX. nullptr: a '%' lacks its digits, or the result is not UTF-8 or has a 0 byte.
+ * Free it with free(). */
 char *url_decode(struct span text);
 
 #endif

@@ -16,9 +16,9 @@ struct write_note {
 
 void exchange_note_write(struct exchange *exchange, struct span first_name, uint64_t n_names)
 {
-    if (exchange->subject == NULL || exchange->caller == NULL || !log_is_on(LOG_LEVEL_INFO))
+    if (exchange->subject == nullptr || exchange->caller == nullptr || !log_is_on(LOG_LEVEL_INFO))
         return;
-    if (exchange->write == NULL)
+    if (exchange->write == nullptr)
         exchange->write = mem_new(1, sizeof(*exchange->write));
     struct write_note *note = exchange->write;
     if (note->revision != 0) /* what follows a write only tidies up after it */
@@ -32,7 +32,7 @@ void exchange_note_write(struct exchange *exchange, struct span first_name, uint
 
 void exchange_note_revision(struct exchange *exchange, uint64_t revision)
 {
-    if (exchange->write != NULL && exchange->write->revision == 0)
+    if (exchange->write != nullptr && exchange->write->revision == 0)
         exchange->write->revision = revision;
 }
 
@@ -40,7 +40,7 @@ void write_log_finish(struct exchange *exchange)
 {
     struct write_note *note = exchange->write;
 
-    if (note == NULL)
+    if (note == nullptr)
         return;
     const struct log_field fields[] = {F_STR("caller", note->caller),
                                        F_STR("subject", exchange->subject),
@@ -54,5 +54,5 @@ void write_log_finish(struct exchange *exchange)
     log_write_always("token_write", fields);
     free(note->name);
     free(note);
-    exchange->write = NULL;
+    exchange->write = nullptr;
 }

@@ -13,7 +13,7 @@
 #include "common/pure/stream/stream_party.h"
 #include "common/platform/json/party_json.h"
 
-#define READ_MS 4000u
+constexpr unsigned READ_MS = 4000;
 
 static void take_vote(struct approval_ballots *ballots, const struct key *signer,
                       const struct party *party, struct span payload)
@@ -28,7 +28,7 @@ static void take_vote(struct approval_ballots *ballots, const struct key *signer
     json_t *ballot = json_pack(
         "{s:o, s:o*, s:s, s:o*}", "key", key, "party", party_json(party), "vote",
         step_vote_name(envelope.vote), "reason",
-        reason.size > 0 && value_kind(reason) == READER_STR ? json_of_value(reason) : NULL);
+        reason.size > 0 && value_kind(reason) == READER_STR ? json_of_value(reason) : nullptr);
     (void)json_object_set(ballots->all, json_string_value(key), ballot);
     (void)json_object_set_new(ballots->all, "last", ballot);
     ballots->unseated = ballot;
@@ -80,9 +80,9 @@ static void take_record(struct approval_ballots *ballots, struct span bytes,
         /* A record omits a high number, which the request has. */
         if (payload.ObjectStepped.votes_version == 0)
             payload.ObjectStepped.votes_version = request->votes_version;
-        if (ballots->unseated != NULL)
+        if (ballots->unseated != nullptr)
             seat_ballot(ballots, &payload.ObjectStepped);
-        ballots->unseated = NULL;
+        ballots->unseated = nullptr;
         ballots->yes = payload.ObjectStepped.yes;
         ballots->no = payload.ObjectStepped.no;
     }
@@ -110,14 +110,14 @@ bool approval_ballots_read(struct approval_ballots *ballots, struct task *owner,
     const uint64_t now_ms = io_now_ms();
     struct taken_item item;
 
-    if (ballots->all == NULL) {
+    if (ballots->all == nullptr) {
         ballots->all = json_object();
         ballots->subscription = subscribe(owner, space, request);
         ballots->until_ms = now_ms + min_u64(READ_MS + engine_allowance_ms(owner->engine),
                                              (max_u64(deadline_ms, now_ms) - now_ms) / 2);
     }
     struct subscription *subscription = ballots->subscription;
-    if (subscription == NULL)
+    if (subscription == nullptr)
         return true;
     while (subscription_take(subscription, &item)) {
         if (item.cursor.offset + item.cursor.next == request->created_revision)
@@ -127,7 +127,7 @@ bool approval_ballots_read(struct approval_ballots *ballots, struct task *owner,
     }
     const bool is_complete = subscription->has_begun &&
                              subscription_revision(subscription) >= request->revision &&
-                             ballots->unseated == NULL;
+                             ballots->unseated == nullptr;
     if (!is_complete && !subscription_has_failed(subscription) && now_ms < ballots->until_ms) {
         if (subscription->has_begun && subscription->hurry_revision == 0)
             channel_hurry(subscription, request->revision);
@@ -146,5 +146,5 @@ void approval_ballots_release(struct approval_ballots *ballots)
     json_decref(ballots->all);
     for (size_t i = 0; i < N_ELEMENTS(ballots->of_seat); i++)
         json_decref(ballots->of_seat[i]);
-    *ballots = (struct approval_ballots){.all = NULL};
+    *ballots = (struct approval_ballots){.all = nullptr};
 }

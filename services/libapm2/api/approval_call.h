@@ -19,11 +19,12 @@ struct approval {
 
     struct policy_versions versions;
     bool has_versions;
-    struct policy_version *asked; /* whose definition the call's request is for; NULL: the list */
-    size_t at;                    /* how many versions are dealt with */
-    bool has_policy;              /* one of them was meant */
+    struct policy_version
+        *asked;      /* whose definition the call's request is for; nullptr: the list */
+    size_t at;       /* how many versions are dealt with */
+    bool has_policy; /* one of them was meant */
     struct listing *listing;
-    json_t *names;        /* NULL: they have not been read */
+    json_t *names;        /* nullptr: they have not been read */
     bool has_moved_names; /* a named key has been rotated */
     struct approval_ballots ballots;
     struct apm2_objects *objects;
@@ -68,7 +69,7 @@ void approval_fail_absent(struct apm2_call *call);
 /* ---- approval_call_read.c. False means that a question is under way, or the call has ended. ----
  */
 
-/* For a definition, or with NULL for the list of versions. */
+/* For a definition, or with nullptr for the list of versions. */
 void approval_ask_for(struct apm2_call *call, struct policy_version *version);
 /* The call's question is done. */
 void approval_take_answer(struct apm2_call *call);

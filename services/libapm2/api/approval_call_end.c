@@ -7,7 +7,7 @@
 #include "services/libapm2/confirm/quorum_read.h"
 
 /* The step has taken effect by then, and the caller may have to act on it. */
-#define NUMBER_MS 2000u
+constexpr unsigned NUMBER_MS = 2000;
 
 /* A revision is a token plus one. Tokens equal their records' numbers until a recovery or a raise,
  * and both begin an epoch. The library may not have heard of that yet, so it asks first. */
@@ -22,12 +22,12 @@ static void end_with_result(struct apm2_call *call)
     struct approval *approval = approval_of(call);
 
     request_free(&call->request); /* so that the call keeps the write's receipt */
-    if (json_object_get(approval->result, "seq") == NULL && can_derive_number(call, approval))
+    if (json_object_get(approval->result, "seq") == nullptr && can_derive_number(call, approval))
         (void)json_object_set_new(approval->result, "seq",
                                   json_integer((json_int_t)approval->revision - 1));
     call->json = json_show(approval->result, JSON_COMPACT);
-    MUST(call->json != NULL);
-    call_end(call, NULL);
+    MUST(call->json != nullptr);
+    call_end(call, nullptr);
 }
 
 void approval_succeed(struct apm2_call *call)
@@ -55,9 +55,9 @@ void approval_await_number(struct apm2_call *call, uint64_t now_ms)
         task_at(&call->task, approval->number_by_ms);
         return;
     }
-    json_t *record = is_done && call->request->answer != NULL
-                         ? json_loads(call->request->answer, JSON_ALLOW_NUL, NULL)
-                         : NULL;
+    json_t *record = is_done && call->request->answer != nullptr
+                         ? json_loads(call->request->answer, JSON_ALLOW_NUL, nullptr)
+                         : nullptr;
     if (json_is_integer(json_object_get(record, "seq")))
         (void)json_object_set(approval->result, "seq", json_object_get(record, "seq"));
     json_decref(record);
@@ -71,7 +71,7 @@ void approval_fail(struct apm2_call *call, const struct apm2_error_detail *why)
 
     if (!approval_of(call)->has_written) {
         call_end(call, why);
-    } else if (approval_of(call)->result != NULL) {
+    } else if (approval_of(call)->result != nullptr) {
         end_with_result(call);
     } else {
         (void)apm2_fail(&undecided, APM_ERR_UNDECIDED,
@@ -87,8 +87,8 @@ void approval_fail_absent(struct apm2_call *call)
     char text[sizeof(why.text)];
 
     (void)snprintf(text, sizeof(text), "there is no %s %.170s in %.64s%s",
-                   task->id != NULL ? "request" : "policy",
-                   task->id != NULL ? task->id : task->policy, task->space,
+                   task->id != nullptr ? "request" : "policy",
+                   task->id != nullptr ? task->id : task->policy, task->space,
                    approval_of(call)->is_pruned
                        ? ", nor in the history that is left; older records are pruned"
                        : "");

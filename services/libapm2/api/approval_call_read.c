@@ -9,9 +9,9 @@
 #include "services/libapm2/confirm/quorum_read.h"
 #include "common/pure/event/party.h"
 
-#define AGAIN_MS 250u
+constexpr unsigned AGAIN_MS = 250;
 /* A name is not worth delaying a list of very many requesters. */
-#define NAME_LOOKUPS_MAX 64u
+constexpr unsigned NAME_LOOKUPS_MAX = 64;
 
 /* ---- definitions ---- */
 
@@ -19,7 +19,7 @@ void approval_ask_for(struct apm2_call *call, struct policy_version *version)
 {
     json_t *args = json_pack("{s:s, s:b}", "namespace", approval_of(call)->task.space, "groups", 1);
 
-    if (version != NULL)
+    if (version != nullptr)
         (void)json_object_update_new(args, json_pack("{s:b, s:s, s:s}", "standing", 1, "resource",
                                                      version->row.prefix, "digest",
                                                      hash_to_text(&version->row.digest).text));
@@ -32,12 +32,12 @@ static void take_definitions(struct apm2_call *call)
     struct approval *approval = approval_of(call);
     const char *answer = call->request->answer;
     struct apm2_error_detail why;
-    bool is_read = answer != NULL &&
-                   (approval->asked != NULL
+    bool is_read = answer != nullptr &&
+                   (approval->asked != nullptr
                         ? policy_version_learn(approval->asked, answer)
                         : policy_versions_read(&approval->versions, approval->task.space, answer));
 
-    if (answer == NULL)
+    if (answer == nullptr)
         request_explain(call->request, &why);
     else if (!is_read)
         (void)apm2_fail(&why, APM_ERR_CORRUPT, "a definition cannot be read by this version");
@@ -51,19 +51,20 @@ static void take_definitions(struct apm2_call *call)
 static void take_extra(struct apm2_call *call)
 {
     struct approval *approval = approval_of(call);
-    json_t *answer = call->request->answer != NULL ? answer_read(call->request->answer) : NULL;
+    json_t *answer =
+        call->request->answer != nullptr ? answer_read(call->request->answer) : nullptr;
 
     for (size_t i = 0; i < json_array_size(json_object_get(answer, "key_names")); i++)
         approval->has_moved_names |=
             json_object_get(json_array_get(json_object_get(answer, "key_names"), i),
-                            "current_key") != NULL;
-    if (approval->names == NULL)
+                            "current_key") != nullptr;
+    if (approval->names == nullptr)
         approval->names = policy_names_of(answer);
     else if (strcmp(call->request->verb, "key_names") == 0)
         (void)json_object_update_new(approval->names, policy_names_of(answer));
     else
         approval_version_in_turn(approval)->proposal =
-            answer != NULL ? json_incref(answer) : json_null();
+            answer != nullptr ? json_incref(answer) : json_null();
     json_decref(answer);
     request_free(&call->request);
 }
@@ -73,15 +74,15 @@ bool approval_has_extras(struct apm2_call *call, const struct policy_version *ve
     const struct approval *approval = approval_of(call);
     json_t *seq = json_object_get(json_object_get(version->standing, "proposal"), "seq");
 
-    if (version->standing != NULL && approval->names == NULL)
+    if (version->standing != nullptr && approval->names == nullptr)
         call->request = quorum_request(&call->task, "key_names",
                                        json_pack("{s:s}", "namespace", approval->task.space));
-    else if (approval->task.verb == APM2_APPROVAL_POLICIES && seq != NULL &&
-             version->proposal == NULL)
+    else if (approval->task.verb == APM2_APPROVAL_POLICIES && seq != nullptr &&
+             version->proposal == nullptr)
         call->request =
             quorum_request(&call->task, "event_get",
                            json_pack("{s:s, s:O}", "namespace", approval->task.space, "seq", seq));
-    return call->request == NULL;
+    return call->request == nullptr;
 }
 
 /* ---- reading requests ---- */
@@ -94,16 +95,16 @@ static bool has_objects(struct apm2_call *call, const struct policy_version *new
     const struct apm2_selection selection = {
         .size = sizeof(selection),
         .name = approval->task.id,
-        .prefix = approval->task.id == NULL ? newest->row.prefix : NULL};
+        .prefix = approval->task.id == nullptr ? newest->row.prefix : nullptr};
     struct apm2_error_detail why;
 
-    if (approval->objects != NULL)
+    if (approval->objects != nullptr)
         return true;
-    if (approval->listing == NULL && now_ms < approval->again_ms) {
+    if (approval->listing == nullptr && now_ms < approval->again_ms) {
         task_at(&call->task, approval->again_ms);
         return false;
     }
-    if (approval->listing == NULL)
+    if (approval->listing == nullptr)
         approval->listing =
             listing_start(&call->task, &(struct listing_plan){.space = approval->task.space,
                                                               .objects = &selection});
@@ -141,15 +142,16 @@ struct approval_view approval_view_at(const struct approval *approval, struct ap
 {
     const struct approval_history *history = &approval->history;
 
-    view.past = i < history->n ? &history->removed[i] : NULL;
-    view.object = view.past != NULL ? view.past->object : approval->objects->list[i - history->n];
+    view.past = i < history->n ? &history->removed[i] : nullptr;
+    view.object =
+        view.past != nullptr ? view.past->object : approval->objects->list[i - history->n];
     view.voted = policy_versions_find(&approval->versions, view.newest, view.object->votes_version);
     view.names = approval->names;
     view.ballots = approval->ballots.all;
     view.seat_ballots = approval->ballots.of_seat;
     view.creators = approval->creators;
-    view.parties = view.past != NULL ? view.past->parties
-                                     : json_object_get(approval->parties, view.object->name);
+    view.parties = view.past != nullptr ? view.past->parties
+                                        : json_object_get(approval->parties, view.object->name);
     return view;
 }
 
@@ -160,7 +162,7 @@ void approval_drop_requests(struct approval *approval)
     approval->n_looked_up = 0;
     approval->n_named = 0;
     json_decref(approval->parties);
-    approval->parties = NULL;
+    approval->parties = nullptr;
     approval->n_with_parties = 0;
 }
 
@@ -178,7 +180,7 @@ static bool has_history(struct apm2_call *call, const struct policy_version *ver
                                                              : APM2_FOREVER};
     struct apm2_error_detail why = {"", ""};
 
-    if (!task->includes_history || (task->id != NULL && count_present(approval, version) > 0))
+    if (!task->includes_history || (task->id != nullptr && count_present(approval, version) > 0))
         return true;
     if (approval_history_read(&approval->history, &search, &why)) {
         approval->is_pruned |= approval->history.is_pruned;
@@ -203,9 +205,9 @@ static bool has_voters(struct apm2_call *call, const struct approval_view *of_ty
         const uint64_t number = approval_view_at(approval, *of_type, i).object->votes_version;
         struct policy_version *voted =
             policy_versions_find(&approval->versions, of_type->newest, number);
-        if (voted != NULL ? voted->definition != NULL : number < of_type->newest->row.version)
+        if (voted != nullptr ? voted->definition != nullptr : number < of_type->newest->row.version)
             continue;
-        if (voted == NULL) {
+        if (voted == nullptr) {
             approval->at = 0;
             approval_drop_requests(approval);
             (void)json_array_clear(json_object_get(approval->result, "approvals"));
@@ -218,7 +220,7 @@ static bool has_voters(struct apm2_call *call, const struct approval_view *of_ty
 
 static bool is_shown(const struct approval *approval, const struct approval_view *view)
 {
-    return approval->task.id != NULL || approval->task.includes_ended ||
+    return approval->task.id != nullptr || approval->task.includes_ended ||
            !approval_view_has_ended(view);
 }
 
@@ -237,7 +239,7 @@ static bool has_login_names(struct apm2_call *call, const struct approval_view *
         const struct approval_view view = approval_view_at(approval, *of_type, approval->n_named);
         struct hash_text hex;
         hex_encode(view.object->creator, APM2_HASH_BYTES, hex.text);
-        if (is_shown(approval, &view) && json_object_get(approval->names, hex.text) == NULL)
+        if (is_shown(approval, &view) && json_object_get(approval->names, hex.text) == nullptr)
             (void)json_array_append_new(keys, json_string(hex.text));
     }
     if (json_array_size(keys) > 0)
@@ -245,7 +247,7 @@ static bool has_login_names(struct apm2_call *call, const struct approval_view *
             &call->task, "key_names",
             json_pack("{s:s, s:O}", "namespace", approval->task.space, "logins", keys));
     json_decref(keys);
-    return call->request == NULL;
+    return call->request == nullptr;
 }
 
 /* Validators of older versions answer without them. */
@@ -269,17 +271,18 @@ static bool has_parties(struct apm2_call *call, const struct approval_view *of_t
             quorum_request(&call->task, "creator",
                            json_pack("{s:s, s:O, s:b}", "namespace", approval->task.space,
                                      "resources", names, "parties", 1));
-    approval->asks_for_parties = call->request != NULL;
+    approval->asks_for_parties = call->request != nullptr;
     json_decref(names);
-    return call->request == NULL;
+    return call->request == nullptr;
 }
 
 static void take_parties(struct apm2_call *call)
 {
     struct approval *approval = approval_of(call);
-    json_t *answer = call->request->answer != NULL ? answer_read(call->request->answer) : NULL;
+    json_t *answer =
+        call->request->answer != nullptr ? answer_read(call->request->answer) : nullptr;
 
-    if (approval->parties == NULL)
+    if (approval->parties == nullptr)
         approval->parties = json_object();
     (void)json_object_update(approval->parties, json_object_get(answer, "parties"));
     approval->asks_for_parties = false;
@@ -302,12 +305,12 @@ static bool needs_creator(const struct approval *approval, const struct approval
     if (!policy_version_follows_rotations(view->newest))
         return false;
     const struct hash_text creator = creator_in_turn(approval);
-    if (json_object_get(approval->creators, creator.text) != NULL)
+    if (json_object_get(approval->creators, creator.text) != nullptr)
         return false;
     if (approval->task.verb == APM2_APPROVAL_CANCEL || approval_view_may_be_own(view))
         return true;
     return is_shown(approval, view) && approval->has_moved_names &&
-           json_object_get(approval->names, creator.text) == NULL &&
+           json_object_get(approval->names, creator.text) == nullptr &&
            json_object_size(approval->creators) < NAME_LOOKUPS_MAX;
 }
 
@@ -333,7 +336,8 @@ static bool has_creators(struct apm2_call *call, const struct approval_view *of_
 static void take_creator(struct apm2_call *call)
 {
     struct approval *approval = approval_of(call);
-    json_t *answer = call->request->answer != NULL ? answer_read(call->request->answer) : NULL;
+    json_t *answer =
+        call->request->answer != nullptr ? answer_read(call->request->answer) : nullptr;
 
     if (json_is_string(json_object_get(answer, "creator")))
         (void)json_object_set(approval->creators, creator_in_turn(approval).text,

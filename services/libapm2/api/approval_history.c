@@ -14,12 +14,12 @@
 #define REMOVED_BYTES_MAX (64u * MIB)
 #define BYTES_BESIDE_VALUE (2u * KIB)
 
-/* For NULL, a request without an object. */
+/* For nullptr, a request without an object. */
 static struct past_request unwrap(const json_t *wrapped)
 {
-    struct past_request request = {.object = NULL};
+    struct past_request request = {.object = nullptr};
 
-    if (wrapped != NULL)
+    if (wrapped != nullptr)
         memcpy(&request, json_string_value(wrapped), sizeof(request));
     return request;
 }
@@ -45,13 +45,13 @@ static struct past_request take_out(struct approval_history *history, struct spa
  * dropped with all before it, the oldest that is kept stands in for it. */
 static bool belongs_to(const struct past_request *request, const struct history_search *search)
 {
-    const struct policy_version *found = NULL;
+    const struct policy_version *found = nullptr;
 
     for (size_t i = 0; i < search->versions->n; i++) {
         const struct policy_version *version = &search->versions->all[i];
         if (policy_version_governs(version, request->object->name) &&
             (version->row.seq < request->changed_seq ||
-             (found != NULL ? !found->row.is_retired : version->row.version > 1)))
+             (found != nullptr ? !found->row.is_retired : version->row.version > 1)))
             found = version;
     }
     return found == search->version;
@@ -63,7 +63,7 @@ static void keep_removed(struct approval_history *history, struct past_request *
         history->removed = mem_resize(history->removed, (2 * history->n + 1) * sizeof(*request));
     history->removed[history->n++] = *request;
     history->n_bytes += request->object->value_size + BYTES_BESIDE_VALUE;
-    *request = (struct past_request){.object = NULL};
+    *request = (struct past_request){.object = nullptr};
 }
 
 static void release_request(struct past_request request)
@@ -86,11 +86,11 @@ static json_t *follow_parties(const struct past_request *before, const struct ap
                               const struct party *party)
 {
     json_t *parties =
-        before->parties != NULL
+        before->parties != nullptr
             ? json_incref(before->parties)
             : json_pack("{s:I, s:[]}", "created", (json_int_t)now->created_revision, "voters");
     json_t *voters = json_object_get(parties, "voters");
-    const uint64_t vote = before->object != NULL ? new_vote(before->object, now) : 0;
+    const uint64_t vote = before->object != nullptr ? new_vote(before->object, now) : 0;
 
     while (json_array_size(voters) < DEFINITION_APPROVERS_MAX)
         (void)json_array_append_new(voters, json_null());
@@ -108,7 +108,7 @@ static void take_change(struct approval_history *history, const struct history_s
     const struct wire_stream_objects *record = &item->record;
     struct past_request before = take_out(history, change.fact.name);
 
-    if (before.object != NULL && change.fact.omits_value) {
+    if (before.object != nullptr && change.fact.omits_value) {
         change.fact.value = span_of(before.object->value, before.object->value_size);
         change.fact.omits_value = false;
     }
@@ -116,10 +116,10 @@ static void take_change(struct approval_history *history, const struct history_s
         !change.fact.omits_value) {
         struct past_request now = {object_copy(&change.fact), record->position,
                                    .changed_ms = record->time_ms};
-        if (before.parties != NULL || party_is_set(&item->party))
+        if (before.parties != nullptr || party_is_set(&item->party))
             now.parties = follow_parties(&before, now.object, &item->party);
         put_in(history, now);
-    } else if (change.kind != OBJECT_WAS_PUT && before.object != NULL &&
+    } else if (change.kind != OBJECT_WAS_PUT && before.object != nullptr &&
                belongs_to(&before, search) &&
                after_ms(before.changed_ms, search->age_max_ms) >= io_wall_ms()) {
         before.removed_ms = record->time_ms;
@@ -131,7 +131,7 @@ static void take_change(struct approval_history *history, const struct history_s
 
 static void take_items(struct approval_history *history, const struct history_search *search)
 {
-    struct stream_item *item = mem_resize(NULL, sizeof(*item));
+    struct stream_item *item = mem_resize(nullptr, sizeof(*item));
     struct taken_item taken;
 
     while (subscription_take(history->subscription, &taken)) {
@@ -149,16 +149,16 @@ static struct subscription *subscribe(const struct history_search *search)
     const struct schema_row *row = &search->version->row;
     const struct policy_version *first = policy_versions_find(search->versions, search->version, 1);
     struct subscription_plan plan = {.kind = STREAM_OBJECTS,
-                                     .is_prefix = search->id == NULL,
+                                     .is_prefix = search->id == nullptr,
                                      .from = {.epoch = search->owner->engine->cluster->epoch,
-                                              .next = first != NULL ? first->row.seq : 0},
+                                              .next = first != nullptr ? first->row.seq : 0},
                                      .skips_pruned = true,
                                      .end = UINT64_MAX,
                                      .lag_max_ms = APM2_FOREVER};
 
     (void)snprintf(plan.space, sizeof(plan.space), "%s", row->space);
     (void)snprintf(plan.name, sizeof(plan.name), "%s",
-                   search->id != NULL ? search->id : row->prefix);
+                   search->id != nullptr ? search->id : row->prefix);
     return subscription_new(search->owner, &plan);
 }
 
@@ -168,10 +168,10 @@ bool approval_history_read(struct approval_history *history, const struct histor
     if (history->is_complete)
         return true;
     /* If pruning has overtaken the search, it begins again with the records that are left. */
-    if (history->subscription != NULL && subscription_has_failed(history->subscription) &&
+    if (history->subscription != nullptr && subscription_has_failed(history->subscription) &&
         refusal_in(&history->subscription->error).err == APM_ERR_PRUNED)
         approval_history_release(history);
-    if (history->subscription == NULL) {
+    if (history->subscription == nullptr) {
         history->subscription = subscribe(search);
         history->existing = json_object();
     }
@@ -199,7 +199,7 @@ bool approval_history_read(struct approval_history *history, const struct histor
 void approval_history_release(struct approval_history *history)
 {
     subscription_free(&history->subscription);
-    for (void *at = json_object_iter(history->existing); at != NULL;
+    for (void *at = json_object_iter(history->existing); at != nullptr;
          at = json_object_iter_next(history->existing, at))
         release_request(unwrap(json_object_iter_value(at)));
     json_decref(history->existing);

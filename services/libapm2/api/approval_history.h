@@ -15,7 +15,7 @@ struct history_search {
     const struct policy_versions *versions;
     const struct policy_version
         *version;        /* one of them, which is in force or has retired its type */
-    const char *id;      /* NULL: all requests */
+    const char *id;      /* nullptr: all requests */
     uint64_t revision;   /* where the search ends */
     uint64_t age_max_ms; /* of a request's last change */
 };

@@ -22,7 +22,7 @@ json_t *policy_voter_json(const struct policy_version *version, uint32_t i, cons
         json_of_hex(definition_approvers(version->definition).keys[i].b, sizeof(struct key));
     json_t *voter = person(key, names), *current = json_object_get(seat, "current_key");
 
-    if (json_object_get(voter, "name") == NULL)
+    if (json_object_get(voter, "name") == nullptr)
         (void)policy_name_set(voter, "name", names, json_string_value(current));
     (void)json_object_set_new(voter, "group", policy_group_json(version->definition, i));
     (void)json_object_set(voter, "current_key", current);
@@ -53,11 +53,12 @@ static void add_content(const struct policy_version *version, json_t *change)
     const json_t *payload = json_object_get(json_object_get(version->proposal, "event"), "payload");
     struct schema_row row = {.size =
                                  json_string_length(json_object_get(payload, "definition")) / 2};
-    struct definition *proposed = NULL;
+    struct definition *proposed = nullptr;
 
     (void)json_field_hex(change, "digest", sizeof(row.digest.b), row.digest.b);
     uint8_t *bytes = schema_row_take_definition(&row, payload);
-    if (bytes != NULL && definition_of_bytes(span_of(bytes, row.size), &proposed, NULL) == APM_OK)
+    if (bytes != nullptr &&
+        definition_of_bytes(span_of(bytes, row.size), &proposed, nullptr) == APM_OK)
         (void)json_object_update_new(
             change,
             json_pack("{s:o, s:o}", "changes", definition_diff(version->definition, proposed),

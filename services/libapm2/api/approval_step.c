@@ -14,7 +14,7 @@
 static json_t *refuse(enum apm_err err, const char *text, struct apm2_error_detail *ret_detail)
 {
     (void)apm2_fail(ret_detail, err, text);
-    return NULL;
+    return nullptr;
 }
 
 /* Consumes the envelope. */
@@ -56,7 +56,7 @@ json_t *approval_step_to_ask(const struct apm2_approval_task *task,
                              struct apm2_error_detail *ret_detail)
 {
     struct error_detail detail = {""};
-    json_t *data = NULL;
+    json_t *data = nullptr;
 
     if (task->needs_use && view->policy->use == DEFINITION_UNKNOWN)
         return refuse(APM_ERR_NOT_FOUND,
@@ -88,7 +88,7 @@ bool approval_step_check_digest(const struct apm2_approval_task *task,
     const struct hash digest = approval_view_digest(object);
     struct hash meant;
 
-    if (task->digest == NULL ||
+    if (task->digest == nullptr ||
         (text_hex_read(task->digest, sizeof(meant.b), meant.b) && hash_eq(&meant, &digest)))
         return true;
     (void)apm2_fail(ret_detail, APM_ERR_REJECTED,
@@ -110,7 +110,7 @@ json_t *approval_step_on(const struct apm2_approval_task *task, const struct app
     const struct hash digest = approval_view_digest(object);
     const struct hash of_value = hash_bytes(span_of(object->value, object->value_size));
     const char *vote = votes[task->verb];
-    const bool is_vote = vote != NULL, takes_back = task->verb >= APM2_APPROVAL_WITHDRAW;
+    const bool is_vote = vote != nullptr, takes_back = task->verb >= APM2_APPROVAL_WITHDRAW;
     const uint32_t step = is_vote                           ? view->policy->vote
                           : task->verb == APM2_APPROVAL_USE ? view->policy->use
                                                             : view->policy->withdraw;
@@ -118,10 +118,10 @@ json_t *approval_step_on(const struct apm2_approval_task *task, const struct app
     if (step == DEFINITION_UNKNOWN)
         return refuse(APM_ERR_NOT_FOUND, "the type of this request has no step for that",
                       ret_detail);
-    if (is_vote && takes_back && view->newest->standing == NULL)
+    if (is_vote && takes_back && view->newest->standing == nullptr)
         return refuse(APM_ERR_REJECTED, "a vote is final until version 4 of the rules is in force",
                       ret_detail);
-    if (task->digest == NULL && !takes_back &&
+    if (task->digest == nullptr && !takes_back &&
         !approval_name_is_bound(log_text(object->name), &digest))
         return refuse(APM_ERR_BAD_INPUT,
                       "digest: needed, because this id does not determine its request", ret_detail);

@@ -1,7 +1,7 @@
 /*
  * approval_step - the step that an approval's task sends, as step_json.h has it.
  *
- * No I/O. Both functions return a new reference, or NULL with the reason.
+ * No I/O. Both functions return a new reference, or nullptr with the reason.
  */
 #ifndef APM2_LIBAPM2_APPROVAL_STEP_H
 #define APM2_LIBAPM2_APPROVAL_STEP_H

@@ -35,8 +35,8 @@ bool policy_version_learn(struct policy_version *version, const char *answer)
     json_t *body = answer_read(answer);
     uint8_t *bytes = schema_row_take_definition(
         &version->row, json_array_get(json_object_get(body, "definitions"), 0));
-    bool is_read = bytes != NULL && definition_of_bytes(span_of(bytes, version->row.size),
-                                                        &version->definition, NULL) == APM_OK;
+    bool is_read = bytes != nullptr && definition_of_bytes(span_of(bytes, version->row.size),
+                                                           &version->definition, nullptr) == APM_OK;
 
     if (is_read)
         version->answer = mem_strdup(answer);
@@ -86,7 +86,7 @@ struct policy_version *policy_versions_find(const struct policy_versions *versio
         if (versions->all[i].row.version == number &&
             strcmp(versions->all[i].row.prefix, newest->row.prefix) == 0)
             return &versions->all[i];
-    return NULL;
+    return nullptr;
 }
 
 /* ---- where a request stands ---- */
@@ -106,7 +106,7 @@ static const json_t *seat_of(const struct policy_version *version, uint32_t appr
 
 bool policy_version_follows_rotations(const struct policy_version *version)
 {
-    return json_object_get(seat_of(version, 0), "current_key") != NULL;
+    return json_object_get(seat_of(version, 0), "current_key") != nullptr;
 }
 
 /* A request that was removed while it was still open has no state. */
@@ -115,7 +115,7 @@ static uint32_t stored_state(const struct approval_view *view)
     const struct definition *definition = view->newest->definition;
     const uint32_t state = definition_find_state(definition, log_text(view->object->state));
 
-    if (view->past != NULL && state < DEFINITION_NONE &&
+    if (view->past != nullptr && state < DEFINITION_NONE &&
         (state == view->policy->approved || definition_takes_votes(definition, state) ||
          definition_reopened(definition, state) != DEFINITION_UNKNOWN))
         return DEFINITION_NONE;
@@ -132,7 +132,7 @@ static uint64_t counting_yes(const struct approval_view *view)
     if (state >= DEFINITION_NONE || (!definition_takes_votes(definition, state) &&
                                      definition_reopened(definition, state) == DEFINITION_UNKNOWN))
         return yes;
-    if (view->voted == NULL)
+    if (view->voted == nullptr)
         return 0;
     for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++) {
         const json_t *seat = seat_of(view->voted, i);
@@ -149,7 +149,7 @@ static uint32_t state_of(const struct approval_view *view)
     const uint64_t yes = counting_yes(view);
 
     if (yes == view->object->yes_votes || definition_takes_votes(view->newest->definition, state) ||
-        (view->voted != NULL &&
+        (view->voted != nullptr &&
          count_bits(yes) >= definition_approvers(view->voted->definition).need))
         return state;
     return definition_reopened(view->newest->definition, state);
@@ -181,7 +181,7 @@ static const char *end_of(const struct approval_view *view)
     const struct definition_state approved = definition_state(definition, policy->approved);
     const uint32_t state = state_of(view);
 
-    if (view->past != NULL && state >= DEFINITION_NONE)
+    if (view->past != nullptr && state >= DEFINITION_NONE)
         return view->past->has_lapsed && state == DEFINITION_NONE ? "expired" : "other";
     if (leads_to(definition, policy->use, state))
         return "used";
@@ -199,8 +199,8 @@ static const char *end_of(const struct approval_view *view)
  * change. */
 static bool has_votes(const struct approval_view *view)
 {
-    if (view->voted == NULL || !is_pending(view))
-        return view->voted != NULL;
+    if (view->voted == nullptr || !is_pending(view))
+        return view->voted != nullptr;
     return definition_has_same_policy(view->voted->definition, view->newest->definition) &&
            (json_int_t)view->object->votes_version >=
                json_integer_value(json_object_get(view->newest->standing, "votes_since"));
@@ -227,7 +227,8 @@ static uint64_t seats_of_reader(const struct approval_view *view,
 
     for (uint32_t i = 0; i < approvers.n_keys; i++) {
         const json_t *current = json_object_get(seat_of(version, i), "current_key");
-        if (current != NULL ? is_reader(view, current) : key_eq(&approvers.keys[i], view->reader))
+        if (current != nullptr ? is_reader(view, current)
+                               : key_eq(&approvers.keys[i], view->reader))
             bits |= UINT64_C(1) << i;
     }
     return bits;
@@ -256,7 +257,7 @@ bool approval_view_may_be_own(const struct approval_view *view)
 /* The parties are read after the object, so they may be those of a later state of it. */
 static bool has_parties_of(const struct approval_view *view, const char *field, uint64_t revision)
 {
-    return view->parties != NULL && json_u64(view->parties, field) == revision;
+    return view->parties != nullptr && json_u64(view->parties, field) == revision;
 }
 
 /* A key that holds several seats votes once, with the first that is not revoked. */
@@ -280,8 +281,8 @@ static bool waits_for_reader(const struct approval_view *view, uint64_t yes, uin
 static const json_t *ballot_of(const struct approval_view *view,
                                const struct policy_version *version, uint32_t i, const char *key)
 {
-    const json_t *ballot = view->seat_ballots != NULL ? view->seat_ballots[i] : NULL;
-    const bool counts = ballot != NULL && version->standing != NULL &&
+    const json_t *ballot = view->seat_ballots != nullptr ? view->seat_ballots[i] : nullptr;
+    const bool counts = ballot != nullptr && version->standing != nullptr &&
                         json_integer_value(json_object_get(ballot, "version")) >=
                             json_integer_value(json_object_get(version->standing, "votes_since"));
 
@@ -293,7 +294,7 @@ static json_t *requester_party(const struct approval_view *view)
 {
     json_t *party = json_object_get(view->ballots, "requester");
 
-    if (party == NULL && has_parties_of(view, "created", view->object->created_revision))
+    if (party == nullptr && has_parties_of(view, "created", view->object->created_revision))
         party = json_object_get(view->parties, "author");
     return party;
 }
@@ -302,9 +303,9 @@ static json_t *voter_party(const struct approval_view *view, const json_t *ballo
 {
     json_t *party = json_object_get(ballot, "party");
 
-    if (party == NULL && has_parties_of(view, "revision", view->object->revision))
+    if (party == nullptr && has_parties_of(view, "revision", view->object->revision))
         party = json_array_get(json_object_get(view->parties, "voters"), i);
-    return json_is_object(party) ? party : NULL;
+    return json_is_object(party) ? party : nullptr;
 }
 
 static json_t *approver_json(const struct approval_view *view, const struct policy_version *version,
@@ -313,21 +314,22 @@ static json_t *approver_json(const struct approval_view *view, const struct poli
     json_t *json = policy_voter_json(version, i, view->names);
     const json_t *ballot =
         ballot_of(view, version, i, json_string_value(json_object_get(json, "key")));
-    const bool has_retracted = vote == NULL && is_ballot(ballot, "retract");
-    const bool is_cancel_as_no = vote != NULL && strcmp(vote, "no") == 0 &&
+    const bool has_retracted = vote == nullptr && is_ballot(ballot, "retract");
+    const bool is_cancel_as_no = vote != nullptr && strcmp(vote, "no") == 0 &&
                                  is_ballot(ballot, "cancel") &&
                                  definition_approvers(version->definition).bars_veto;
     const bool is_its_ballot =
-        has_retracted || is_cancel_as_no || (vote != NULL && is_ballot(ballot, vote));
+        has_retracted || is_cancel_as_no || (vote != nullptr && is_ballot(ballot, vote));
     const bool is_revoked = json_is_true(json_object_get(seat_of(version, i), "revoked"));
 
-    (void)json_object_update_new(json,
-                                 json_pack("{s:s?, s:O*, s:o*, s:o*}", "vote", vote, "reason",
-                                           is_its_ballot ? json_object_get(ballot, "reason") : NULL,
-                                           "retracted", has_retracted ? json_true() : NULL,
-                                           "revoked", is_revoked ? json_true() : NULL));
-    if (vote != NULL || has_retracted)
-        (void)json_object_set(json, "party", voter_party(view, is_its_ballot ? ballot : NULL, i));
+    (void)json_object_update_new(
+        json, json_pack("{s:s?, s:O*, s:o*, s:o*}", "vote", vote, "reason",
+                        is_its_ballot ? json_object_get(ballot, "reason") : nullptr, "retracted",
+                        has_retracted ? json_true() : nullptr, "revoked",
+                        is_revoked ? json_true() : nullptr));
+    if (vote != nullptr || has_retracted)
+        (void)json_object_set(json, "party",
+                              voter_party(view, is_its_ballot ? ballot : nullptr, i));
     return json;
 }
 
@@ -340,7 +342,7 @@ static void add_votes(const struct approval_view *view, json_t *json)
     json_t *list = json_array();
 
     for (uint32_t i = 0; i < approvers.n_keys; i++) {
-        const char *vote = (yes >> i & 1) != 0 ? "yes" : (no >> i & 1) != 0 ? "no" : NULL;
+        const char *vote = (yes >> i & 1) != 0 ? "yes" : (no >> i & 1) != 0 ? "no" : nullptr;
         (void)json_array_append_new(list, approver_json(view, version, i, vote));
     }
     (void)json_object_update_new(
@@ -354,7 +356,7 @@ static void add_unlisted_votes(const struct approval_view *view, json_t *json)
 {
     const struct apm2_object *object = view->object;
 
-    if (view->voted == NULL && object->votes_version != 0 && !is_pending(view))
+    if (view->voted == nullptr && object->votes_version != 0 && !is_pending(view))
         (void)json_object_update_new(json, json_pack("{s:i, s:i, s:[], s:b}", "yes",
                                                      __builtin_popcountll(object->yes_votes), "no",
                                                      __builtin_popcountll(object->no_votes),
@@ -368,7 +370,7 @@ static void add_people(const struct approval_view *view, json_t *json)
     const char *requester = json_string_value(json_object_get(json, "requester"));
     const bool bars_veto = definition_approvers(view->newest->definition).bars_veto;
 
-    if (json_object_get(view->names, requester) == NULL)
+    if (json_object_get(view->names, requester) == nullptr)
         requester = json_string_value(json_object_get(view->creators, requester));
     (void)policy_name_set(json, "requester_name", view->names, requester);
     (void)json_object_set(json, "requester_party", requester_party(view));
@@ -408,7 +410,7 @@ static json_t *request_json(const struct apm2_object *object)
 {
     json_t *request = json_of_value(span_of(object->value, object->value_size));
 
-    if (request != NULL && !has_nul_in_name(request))
+    if (request != nullptr && !has_nul_in_name(request))
         return request;
     char *hex = mem_new(2 * object->value_size + 1, 1);
     hex_encode(object->value, object->value_size, hex);
@@ -429,7 +431,7 @@ json_t *approval_view_json(const struct approval_view *view)
         json_pack("{s:s, s:s, s:s%, s:s, s:s, s:s, s:s*, s:o, s:o, s:o, s:b, s:I, s:I}", "id",
                   object->name, "namespace", view->newest->row.space, "policy",
                   (const char *)policy.data, policy.size, "type", view->newest->row.type, "state",
-                  object->state, "stage", stage, "end", has_ended ? end_of(view) : NULL,
+                  object->state, "stage", stage, "end", has_ended ? end_of(view) : nullptr,
                   "requester", json_of_hex(object->creator, sizeof(object->creator)), "request",
                   request_json(object), "digest", json_of_hex(digest.b, sizeof(digest.b)), "bound",
                   approval_name_is_bound(log_text(object->name), &digest), "revision",
@@ -440,7 +442,7 @@ json_t *approval_view_json(const struct approval_view *view)
     add_people(view, json);
     if (definition_approvers(view->newest->definition).bars_veto)
         (void)json_object_set_new(json, "veto", json_false());
-    if (view->past != NULL) {
+    if (view->past != nullptr) {
         (void)json_object_del(json, "lapses_ms");
         (void)json_object_set_new(json, "ended_ms",
                                   json_integer((json_int_t)view->past->changed_ms));

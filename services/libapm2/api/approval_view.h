@@ -15,10 +15,11 @@
 struct policy_version {
     struct schema_row row;
     bool is_newest;
-    struct definition *definition; /* NULL: it has not been read */
+    struct definition *definition; /* nullptr: it has not been read */
     char *answer;                  /* in which it came */
-    json_t *standing;              /* of its approvers, from that answer; NULL under rules 3 */
-    json_t *proposal; /* the record of the proposed version, or null; NULL: it has not been read */
+    json_t *standing;              /* of its approvers, from that answer; nullptr under rules 3 */
+    json_t
+        *proposal; /* the record of the proposed version, or null; nullptr: it has not been read */
 };
 
 /* Zeroed: there are none. */
@@ -37,7 +38,7 @@ bool policy_version_governs(const struct policy_version *version, const char *na
 bool policy_version_is_named(const struct policy_version *version, const char *policy);
 /* Do its seats follow rotations, as they do from rules 5 on? Its definition has been read. */
 bool policy_version_follows_rotations(const struct policy_version *version);
-/* Another version of the same type. NULL: it is not in the list. */
+/* Another version of the same type. nullptr: it is not in the list. */
 struct policy_version *policy_versions_find(const struct policy_versions *versions,
                                             const struct policy_version *newest, uint64_t number);
 
@@ -46,22 +47,23 @@ struct past_request {
     struct apm2_object *object;
     uint64_t changed_seq, changed_ms, removed_ms;
     bool has_lapsed; /* otherwise a step has deleted it */
-    json_t *parties; /* as in struct approval_view, and owned; NULL: the records name none */
+    json_t *parties; /* as in struct approval_view, and owned; nullptr: the records name none */
 };
 
 /* The definitions have been read. */
 struct approval_view {
     const struct apm2_object *object;
-    const struct past_request *past; /* NULL: the object exists */
+    const struct past_request *past; /* nullptr: the object exists */
     const struct policy_version *newest;
     const struct approval_policy *policy;
-    const struct policy_version *voted; /* of object->votes_version; NULL: none, or dropped */
+    const struct policy_version *voted; /* of object->votes_version; nullptr: none, or dropped */
     const struct key *reader;
-    const json_t *names;         /* by key in hex; may be NULL */
-    const json_t *ballots;       /* see approval_ballots.h; NULL: they were not read */
+    const json_t *names;         /* by key in hex; may be nullptr */
+    const json_t *ballots;       /* see approval_ballots.h; nullptr: they were not read */
     json_t *const *seat_ballots; /* likewise */
     const json_t *creators; /* the current keys of those creators that were looked up, all in hex */
-    /* {"created", "revision", "author", "voters", "barred"} of an object with this name, or NULL.
+    /* {"created", "revision", "author", "voters", "barred"} of an object with this name, or
+     * nullptr.
      */
     const json_t *parties;
 };

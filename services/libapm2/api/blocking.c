@@ -10,29 +10,29 @@
 #include "common/platform/proof/proof.h"
 #include "services/libapm2/apm2_observe.h"
 
-#define LOOK_EVERY_MS 250u
-#define LOOK_TIMEOUT_MS 30000u
+constexpr unsigned LOOK_EVERY_MS = 250;
+constexpr unsigned LOOK_TIMEOUT_MS = 30000;
 
-/* The call is NULL if it could not be started. This thread has just started it, so the public
+/* The call is nullptr if it could not be started. This thread has just started it, so the public
  * functions' test for a fork, which is a system call, is not needed. */
 static bool succeeds(struct apm2_call *call, struct apm2_error_detail *ret_detail)
 {
-    return call != NULL && latch_wait(&call->done, CLOCK_NEVER) &&
+    return call != nullptr && latch_wait(&call->done, CLOCK_NEVER) &&
            (call->has_succeeded || apm2_pass_on(ret_detail, &call->why));
 }
 
-/* Closes the call, which is NULL if it could not be started. `ret_json` and `ret_held` are NULL
- * for calls without such a result. */
+/* Closes the call, which is nullptr if it could not be started. `ret_json` and `ret_held` are
+ * nullptr for calls without such a result. */
 static bool finish(struct apm2_call *call, char **ret_json, struct apm2_held **ret_held,
                    struct apm2_error_detail *ret_detail)
 {
     bool has_succeeded = succeeds(call, ret_detail);
 
-    if (has_succeeded && ret_json != NULL) {
+    if (has_succeeded && ret_json != nullptr) {
         *ret_json = call->json;
-        call->json = NULL;
+        call->json = nullptr;
     }
-    if (has_succeeded && ret_held != NULL)
+    if (has_succeeded && ret_held != nullptr)
         *ret_held = apm2_call_held(call);
     apm2_call_close(&call);
     return has_succeeded;
@@ -41,29 +41,29 @@ static bool finish(struct apm2_call *call, char **ret_json, struct apm2_held **r
 bool apm2_session_ask(struct apm2_session *session, const struct apm2_question *question,
                       char **ret_json, struct apm2_error_detail *ret_detail)
 {
-    return finish(call_ask(session, question, READ_FOR_BLOCKING, ret_detail), ret_json, NULL,
+    return finish(call_ask(session, question, READ_FOR_BLOCKING, ret_detail), ret_json, nullptr,
                   ret_detail);
 }
 
 bool apm2_session_record(struct apm2_session *session, const struct apm2_place *place,
                          char **ret_json, struct apm2_error_detail *ret_detail)
 {
-    return finish(call_record(session, place, CALL_BLOCKING, ret_detail), ret_json, NULL,
+    return finish(call_record(session, place, CALL_BLOCKING, ret_detail), ret_json, nullptr,
                   ret_detail);
 }
 
 bool apm2_session_proof(struct apm2_session *session, const struct apm2_proof_options *options,
                         char **ret_text, struct apm2_error_detail *ret_detail)
 {
-    return finish(call_proof(session, options, CALL_BLOCKING, ret_detail), ret_text, NULL,
+    return finish(call_proof(session, options, CALL_BLOCKING, ret_detail), ret_text, nullptr,
                   ret_detail);
 }
 
 bool apm2_session_apply(struct apm2_session *session, const char *json, uint64_t timeout_ms,
                         struct apm2_error_detail *ret_detail)
 {
-    return finish(call_apply(session, json, timeout_ms, CALL_BLOCKING, ret_detail), NULL, NULL,
-                  ret_detail);
+    return finish(call_apply(session, json, timeout_ms, CALL_BLOCKING, ret_detail), nullptr,
+                  nullptr, ret_detail);
 }
 
 bool apm2_lease_take(struct apm2_session *session, const struct apm2_wish *wish,
@@ -74,19 +74,19 @@ bool apm2_lease_take(struct apm2_session *session, const struct apm2_wish *wish,
                                                .holder = wish->holder,
                                                .wait_ms = wish->wait_ms};
 
-    return finish(call_take(session, &options, CALL_BLOCKING, ret_detail), NULL, ret_held,
+    return finish(call_take(session, &options, CALL_BLOCKING, ret_detail), nullptr, ret_held,
                   ret_detail);
 }
 
 bool apm2_lease_check(struct apm2_held *held, struct apm2_error_detail *ret_detail)
 {
-    return finish(call_check(held, 0, CALL_BLOCKING, ret_detail), NULL, NULL, ret_detail);
+    return finish(call_check(held, 0, CALL_BLOCKING, ret_detail), nullptr, nullptr, ret_detail);
 }
 
 bool apm2_lease_release(struct apm2_held **held, struct apm2_error_detail *ret_detail)
 {
-    return *held == NULL ||
-           finish(call_release(held, 0, CALL_BLOCKING, ret_detail), NULL, NULL, ret_detail);
+    return *held == nullptr ||
+           finish(call_release(held, 0, CALL_BLOCKING, ret_detail), nullptr, nullptr, ret_detail);
 }
 
 /* By what the validators have in memory: this only says when another attempt is worth it. */
@@ -94,12 +94,12 @@ static bool is_taken(struct apm2_session *session, const char *resource)
 {
     json_t *json = json_pack("{s:s, s:b}", "resource", resource, "stale", 1);
     char *args = json_dumps(json, JSON_COMPACT);
-    char *answer = NULL;
+    char *answer = nullptr;
     const struct apm2_question question = {"leases", args, LOOK_TIMEOUT_MS};
 
-    bool is_told = args != NULL &&
-                   finish(call_ask(session, &question, READ_FOR_LOOK, NULL), &answer, NULL, NULL);
-    json_t *body = is_told ? answer_read(answer) : NULL;
+    bool is_told = args != nullptr && finish(call_ask(session, &question, READ_FOR_LOOK, nullptr),
+                                             &answer, nullptr, nullptr);
+    json_t *body = is_told ? answer_read(answer) : nullptr;
     bool is_held = json_array_size(json_object_get(body, "leases")) > 0;
     json_decref(body);
     free(answer);
@@ -127,7 +127,7 @@ static bool finish_write(struct apm2_call *call, uint64_t *ret_revision,
 {
     bool has_succeeded = succeeds(call, ret_detail);
 
-    if (has_succeeded && ret_revision != NULL)
+    if (has_succeeded && ret_revision != nullptr)
         *ret_revision = call->receipt.revision;
     apm2_call_close(&call);
     return has_succeeded;
@@ -158,7 +158,7 @@ bool apm2_object_delete(struct apm2_session *session, const char *name, uint64_t
                         struct apm2_error_detail *ret_detail)
 {
     return apm2_object_put(session, &(struct apm2_change){.name = name, .is_delete = true},
-                           if_revision, NULL, ret_detail);
+                           if_revision, nullptr, ret_detail);
 }
 
 bool apm2_object_step(struct apm2_session *session, const struct apm2_step *step,
@@ -176,7 +176,7 @@ bool apm2_objects_list(struct apm2_session *session, const struct apm2_selection
 
     if (has_succeeded) {
         *ret_objects = call->objects;
-        call->objects = NULL;
+        call->objects = nullptr;
     }
     apm2_call_close(&call);
     return has_succeeded;
@@ -186,8 +186,8 @@ bool apm2_object_get(struct apm2_session *session, const char *name,
                      struct apm2_object **ret_object, struct apm2_error_detail *ret_detail)
 {
     const struct apm2_selection selection = {
-        .size = sizeof(selection), .name = name != NULL ? name : "", .skips_revision = true};
-    struct apm2_objects *objects = NULL;
+        .size = sizeof(selection), .name = name != nullptr ? name : "", .skips_revision = true};
+    struct apm2_objects *objects = nullptr;
 
     if (!apm2_objects_list(session, &selection, &objects, ret_detail))
         return false;
@@ -201,7 +201,7 @@ bool apm2_object_get(struct apm2_session *session, const char *name,
 bool apm2_observe_report(struct apm2_session *session, const struct apm2_report *report,
                          char **ret_json, struct apm2_error_detail *ret_detail)
 {
-    return finish(call_report(session, report, CALL_BLOCKING, ret_detail), ret_json, NULL,
+    return finish(call_report(session, report, CALL_BLOCKING, ret_detail), ret_json, nullptr,
                   ret_detail);
 }
 
@@ -209,11 +209,11 @@ static uint32_t report_one(struct apm2_session *session, struct apm2_observation
                            struct apm2_error_detail *ret_detail)
 {
     const struct apm2_report report = {.size = sizeof(report), .items = &item, .n_items = 1};
-    char *text = NULL;
+    char *text = nullptr;
 
     if (!apm2_observe_report(session, &report, &text, ret_detail))
         return 0;
-    json_t *result = json_loads(text, 0, NULL);
+    json_t *result = json_loads(text, 0, nullptr);
     const uint32_t n_nodes = (uint32_t)json_u64(result, "nodes");
     json_decref(result);
     free(text);
@@ -256,14 +256,14 @@ uint32_t apm2_observe_remove(struct apm2_session *session, const char *id, const
 bool apm2_observe_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
                           char **ret_json, struct apm2_error_detail *ret_detail)
 {
-    return finish(call_cleanup(session, cleanup, CALL_BLOCKING, ret_detail), ret_json, NULL,
+    return finish(call_cleanup(session, cleanup, CALL_BLOCKING, ret_detail), ret_json, nullptr,
                   ret_detail);
 }
 
 bool apm2_observe_read(struct apm2_session *session, const struct apm2_observe_query *query,
                        char **ret_json, struct apm2_error_detail *ret_detail)
 {
-    return finish(call_observations(session, query, CALL_BLOCKING, ret_detail), ret_json, NULL,
+    return finish(call_observations(session, query, CALL_BLOCKING, ret_detail), ret_json, nullptr,
                   ret_detail);
 }
 
@@ -281,15 +281,15 @@ bool apm2_observe_file(struct apm2_session *session, const struct apm2_observe_q
 {
     struct apm2_observe_query of_file;
     struct buf bytes = {.max = APM2_FILE_BYTES_MAX};
-    char *text = NULL;
+    char *text = nullptr;
 
     call_copy_options(query, sizeof(of_file), &of_file);
     of_file.what = APM2_OBSERVE_FILE;
     if (!apm2_observe_read(session, &of_file, &text, ret_detail))
         return false;
-    json_t *result = json_loads(text, 0, NULL);
+    json_t *result = json_loads(text, 0, nullptr);
     (void)proof_base64_read(json_object_get(result, "base64"), &bytes);
-    *ret_bytes = bytes.data != NULL ? bytes.data : mem_new(1, 1);
+    *ret_bytes = bytes.data != nullptr ? bytes.data : mem_new(1, 1);
     *ret_size = bytes.size;
     json_decref(result);
     free(text);

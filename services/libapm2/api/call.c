@@ -7,9 +7,9 @@
 
 static const struct apm2_receipt *last_receipt(struct apm2_call *call)
 {
-    if (!call->is_done && call->kind->receipt != NULL)
+    if (!call->is_done && call->kind->receipt != nullptr)
         return call->kind->receipt(call);
-    return call->request != NULL ? request_receipt(call->request) : &call->receipt;
+    return call->request != nullptr ? request_receipt(call->request) : &call->receipt;
 }
 
 static void copy_receipt(struct apm2_call *call, struct apm2_receipt *ret_receipt)
@@ -28,7 +28,7 @@ static void stop(struct apm2_call *call)
         return;
     copy_receipt(call, &call->receipt);
     call->is_done = true;
-    if (call->kind->stop != NULL)
+    if (call->kind->stop != nullptr)
         call->kind->stop(call);
     request_free(&call->request);
     task_cancel(&call->task);
@@ -36,8 +36,8 @@ static void stop(struct apm2_call *call)
 
 void call_end(struct apm2_call *call, const struct apm2_error_detail *why)
 {
-    call->has_succeeded = why == NULL;
-    if (why != NULL)
+    call->has_succeeded = why == nullptr;
+    if (why != nullptr)
         call->why = *why;
     stop(call);
     if (call->mode == CALL_PUBLIC)
@@ -67,8 +67,8 @@ void calls_end_all(struct apm2_session *session)
 {
     struct apm2_error_detail why;
 
-    (void)apm2_fail(&why, APM_ERR_CLOSED, NULL);
-    while (session->calls.first != NULL)
+    (void)apm2_fail(&why, APM_ERR_CLOSED, nullptr);
+    while (session->calls.first != nullptr)
         call_end(OWNER_OF(session->calls.first, struct apm2_call, link), &why);
 }
 
@@ -76,9 +76,9 @@ static void end_late(struct apm2_call *call)
 {
     struct apm2_error_detail why;
 
-    if (call->kind->explain != NULL)
+    if (call->kind->explain != nullptr)
         call->kind->explain(call, &why);
-    else if (call->request != NULL)
+    else if (call->request != nullptr)
         request_explain(call->request, &why);
     else
         seats_fail(engine_seats(call->task.engine), APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, &why);
@@ -102,11 +102,11 @@ static void step(struct task *task, uint64_t now_ms)
 {
     struct apm2_call *call = OWNER_OF(task, struct apm2_call, task);
 
-    if (call->kind->step != NULL)
+    if (call->kind->step != nullptr)
         call->kind->step(call, now_ms);
     if (call->is_done)
         return;
-    if (call->request != NULL)
+    if (call->request != nullptr)
         call->request->deadline_ms = deadline_ms(call);
     if (call_is_late(call, now_ms))
         end_late(call);
@@ -141,9 +141,9 @@ void call_await_request(struct apm2_call *call)
 
 bool call_hand_out(struct apm2_call *call, struct apm2_call **ret_call)
 {
-    if (call != NULL)
+    if (call != nullptr)
         *ret_call = call;
-    return call != NULL;
+    return call != nullptr;
 }
 
 /* ---- for programs ---- */
@@ -179,23 +179,23 @@ bool apm2_call_result(const struct apm2_call *call, struct apm2_error_detail *re
 
 const char *apm2_call_json(const struct apm2_call *call)
 {
-    if (!apm2_call_result(call, NULL))
-        return NULL;
+    if (!apm2_call_result(call, nullptr))
+        return nullptr;
     /* Few callers want it of a list, and the engine's thread has no time for it. */
-    if (call->json == NULL && call->objects != NULL)
+    if (call->json == nullptr && call->objects != nullptr)
         ((struct apm2_call *)(uintptr_t)call)->json = objects_json(call->objects);
     return call->json;
 }
 
 const struct apm2_objects *apm2_call_objects(const struct apm2_call *call)
 {
-    return apm2_call_result(call, NULL) ? call->objects : NULL;
+    return apm2_call_result(call, nullptr) ? call->objects : nullptr;
 }
 
 const uint8_t *apm2_call_codes(const struct apm2_call *call)
 {
     engine_lock(call->task.engine);
-    const uint8_t *codes = call->request != NULL ? call->request->codes : call->codes;
+    const uint8_t *codes = call->request != nullptr ? call->request->codes : call->codes;
     engine_unlock(call->task.engine);
     return codes;
 }
@@ -221,12 +221,12 @@ void apm2_call_close(struct apm2_call **call)
 {
     struct apm2_call *self = *call;
 
-    *call = NULL;
-    if (self == NULL || !lock(self))
+    *call = nullptr;
+    if (self == nullptr || !lock(self))
         return;
     struct engine *engine = self->task.engine;
     stop(self);
-    if (self->kind->release != NULL)
+    if (self->kind->release != nullptr)
         self->kind->release(self);
     session_update_fd(self->session);
     session_unref(self->session);
@@ -239,10 +239,10 @@ void apm2_call_close(struct apm2_call **call)
 
 struct apm2_call *apm2_session_next(struct apm2_session *session)
 {
-    if (!session_enter(session, NULL))
-        return NULL;
+    if (!session_enter(session, nullptr))
+        return nullptr;
     struct list_link *first = session->finished.first;
-    if (first != NULL)
+    if (first != nullptr)
         list_remove(first);
     session_update_fd(session);
     engine_unlock(session->engine);

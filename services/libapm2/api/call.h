@@ -2,7 +2,7 @@
  * call - something that a program has asked for: its deadline, its result, and who waits for it.
  *
  * Each kind of call has a step of its own, which runs in the engine's thread. The functions that
- * start a call return NULL on failure. They lock; the others need the engine's mutex.
+ * start a call return nullptr on failure. They lock; the others need the engine's mutex.
  */
 #ifndef APM2_LIBAPM2_CALL_H
 #define APM2_LIBAPM2_CALL_H
@@ -16,13 +16,13 @@ enum call_mode {
     CALL_BLOCKING, /* the program never sees it, so apm2_session_next does not return it */
 };
 
-/* What one kind of call does. Any function may be NULL. */
+/* What one kind of call does. Any function may be nullptr. */
 struct call_kind {
     size_t state_size;
     void (*step)(struct apm2_call *call, uint64_t now_ms);
-    /* Why it is not done at its deadline. NULL: its request says so. */
+    /* Why it is not done at its deadline. nullptr: its request says so. */
     void (*explain)(struct apm2_call *call, struct apm2_error_detail *ret_detail);
-    /* As far as it has come. NULL: that of its request. */
+    /* As far as it has come. nullptr: that of its request. */
     const struct apm2_receipt *(*receipt)(struct apm2_call *call);
     /* Ends all work, once. It may take the call's request over. */
     void (*stop)(struct apm2_call *call);
@@ -41,7 +41,7 @@ struct apm2_call {
     bool has_default_timeout; /* it grows with the round trip */
     void *context;
 
-    struct request *request; /* NULL: none is under way */
+    struct request *request; /* nullptr: none is under way */
 
     struct latch done; /* once it is open, the result is read without the mutex */
     bool is_done, has_succeeded;
@@ -57,7 +57,7 @@ struct apm2_call *call_new(struct apm2_session *session, enum call_mode mode,
 bool call_is_late(const struct apm2_call *call, uint64_t now_ms);
 /* Its step has nothing to do until its request is done, so the thread is not woken for it. */
 void call_await_request(struct apm2_call *call);
-/* `why` NULL: it has succeeded. */
+/* `why` nullptr: it has succeeded. */
 void call_end(struct apm2_call *call, const struct apm2_error_detail *why);
 void call_fail(struct apm2_call *call, enum apm_err err, const char *text);
 /* Copies a struct that begins with its size. Members that an older program lacks are zero. */
@@ -123,7 +123,7 @@ struct apm2_call *call_report(struct apm2_session *session, const struct apm2_re
 struct apm2_call *call_observations(struct apm2_session *session,
                                     const struct apm2_observe_query *query, enum call_mode mode,
                                     struct apm2_error_detail *ret_detail);
-/* What is wrong with a query that has all members, or NULL. Needs no lock. */
+/* What is wrong with a query that has all members, or nullptr. Needs no lock. */
 const char *call_observations_flaw(const struct apm2_observe_query *query);
 /* Takes a query without such a flaw. */
 struct apm2_call *call_observation_proof(struct apm2_session *session,

@@ -29,27 +29,27 @@ static struct acquisition *acquisition_of(const struct apm2_call *call)
     return call->state;
 }
 
-/* The request, the claim or the withdrawal that is under way or was the last. May be NULL. */
+/* The request, the claim or the withdrawal that is under way or was the last. May be nullptr. */
 static struct request *last_request(const struct apm2_call *call)
 {
     const struct queue_wait *queue = acquisition_of(call)->queue;
 
-    return queue != NULL ? queue->claim : call->request;
+    return queue != nullptr ? queue->claim : call->request;
 }
 
 static const struct apm2_receipt *receipt_of(struct apm2_call *call)
 {
-    return last_request(call) != NULL ? request_receipt(last_request(call)) : &call->receipt;
+    return last_request(call) != nullptr ? request_receipt(last_request(call)) : &call->receipt;
 }
 
 static void explain_last(struct apm2_call *call, struct apm2_error_detail *ret_detail)
 {
-    if (last_request(call) != NULL)
+    if (last_request(call) != nullptr)
         request_explain_as_outcome(last_request(call), ret_detail);
     else
         outcome_explain(acquisition_of(call)->queue->lacks_key ? OUTCOME_KEY_ROTATED_AWAY
                                                                : OUTCOME_LEASE_CONFLICT,
-                        NULL, ret_detail);
+                        nullptr, ret_detail);
 }
 
 static void stop(struct apm2_call *call)
@@ -66,7 +66,7 @@ static void stop(struct apm2_call *call)
     } else if (!is_wanted && request_was_sent(call->request)) {
         request_lease_id(call->request, self->name.id);
         plan.request = call->request;
-        call->request = NULL;
+        call->request = nullptr;
         release_start(call->session, &plan);
     }
     queue_wait_free(&self->queue);
@@ -105,14 +105,14 @@ static void on_queued(struct apm2_call *call, uint64_t now_ms)
     enum queue_news news = queue_wait_step(self->queue, now_ms);
 
     if (news == QUEUE_GRANTED) {
-        end(call, NULL);
+        end(call, nullptr);
     } else if (news == QUEUE_GONE) {
         end_lost(call);
     } else if (news == QUEUE_REFUSED) {
         end_refused(call);
     } else if (now_ms < self->wait_until_ms) {
         task_at(&call->task, self->wait_until_ms);
-    } else if (self->queue->claim == NULL) {
+    } else if (self->queue->claim == nullptr) {
         queue_wait_free(&self->queue);
         self->state = ACQUIRE_LEAVING;
         call->request = lease_submit_event(&call->task, EVENT_LeaseAbandoned, &self->name,
@@ -136,7 +136,7 @@ static void on_asked(struct apm2_call *call, uint64_t now_ms)
         request_free(&call->request);
         on_queued(call, now_ms);
     } else if (plan.is_granted) {
-        end(call, NULL);
+        end(call, nullptr);
     } else {
         end_lost(call);
     }
@@ -148,10 +148,10 @@ static void on_left(struct apm2_call *call)
     const struct apm2_receipt *receipt = &call->request->receipt;
     struct apm2_error_detail why;
 
-    outcome_explain(OUTCOME_LEASE_CONFLICT, receipt->has_lease ? &receipt->lease : NULL, &why);
+    outcome_explain(OUTCOME_LEASE_CONFLICT, receipt->has_lease ? &receipt->lease : nullptr, &why);
     if (request_had(call->request, OUTCOME_APPLIED) ||
         request_had(call->request, OUTCOME_LEASE_LOST))
-        end(call, lease_name_is(&acquisition_of(call)->name, receipt) ? NULL : &why);
+        end(call, lease_name_is(&acquisition_of(call)->name, receipt) ? nullptr : &why);
     else
         end_refused(call);
 }
@@ -167,14 +167,14 @@ static void step(struct apm2_call *call, uint64_t now_ms)
 }
 
 static const struct call_kind kind = {
-    sizeof(struct acquisition), step, explain_last, receipt_of, stop, NULL};
+    sizeof(struct acquisition), step, explain_last, receipt_of, stop, nullptr};
 
 static void ask(struct apm2_call *call, const struct apm2_acquisition *options)
 {
     json_t *payload =
         json_pack("{s:s, s:I}", "holder", options->holder, "ttl_ms", (json_int_t)options->ttl_ms);
 
-    if (options->session != NULL)
+    if (options->session != nullptr)
         (void)json_object_set_new(payload, "session",
                                   json_of_hex(options->session, APM2_HASH_BYTES));
     call->request = lease_submit_named(
@@ -189,7 +189,7 @@ bool apm2_call_acquire(struct apm2_session *session, const struct apm2_acquisiti
                                              .resource = options->resource,
                                              .holder = options->holder,
                                              .ttl_ms = options->ttl_ms};
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (!session_enter(session, ret_detail))
         return false;
@@ -198,7 +198,7 @@ bool apm2_call_acquire(struct apm2_session *session, const struct apm2_acquisiti
             call_new(session, CALL_PUBLIC, &kind, after_ms(options->wait_ms, options->timeout_ms));
         struct acquisition *acquisition = acquisition_of(call);
         acquisition->ttl_ms = options->ttl_ms;
-        acquisition->is_named = options->request_id != NULL;
+        acquisition->is_named = options->request_id != nullptr;
         if (options->wait_ms > 0)
             acquisition->wait_until_ms = after_ms(io_now_ms(), options->wait_ms);
         memcpy(acquisition->name.space, session->space, sizeof(acquisition->name.space));

@@ -15,15 +15,15 @@
 #include "services/libapm2/cluster/build_objects.h"
 #include "services/libapm2/confirm/listing.h"
 
-#define TIMEOUT_MS 30000u
+constexpr unsigned TIMEOUT_MS = 30000;
 
-_Static_assert(sizeof(void *) != 8 || sizeof(struct apm2_approval_task) == 96,
-               "as in release 0.3.0");
+static_assert(sizeof(void *) != 8 || sizeof(struct apm2_approval_task) == 96,
+              "as in release 0.3.0");
 
 static const char *keep(struct approval *approval, const char *text)
 {
     MUST(approval->n_texts < N_ELEMENTS(approval->texts));
-    return text != NULL ? (approval->texts[approval->n_texts++] = mem_strdup(text)) : NULL;
+    return text != nullptr ? (approval->texts[approval->n_texts++] = mem_strdup(text)) : nullptr;
 }
 
 static bool is_list(const struct apm2_approval_task *task)
@@ -48,29 +48,29 @@ static void stop(struct apm2_call *call)
 
 /* ---- writing ---- */
 
-/* Consumes the step. If that is NULL, `why` says why. */
+/* Consumes the step. If that is nullptr, `why` says why. */
 static void send_step(struct apm2_call *call, json_t *step, struct apm2_error_detail *why)
 {
     struct approval *approval = approval_of(call);
     const struct apm2_approval_task *task = &approval->task;
     struct apm2_cluster *cluster = call->task.engine->cluster;
-    const bool is_named = task->verb != APM2_APPROVAL_REQUEST && task->request_id != NULL;
-    struct apm2_event *event = NULL;
+    const bool is_named = task->verb != APM2_APPROVAL_REQUEST && task->request_id != nullptr;
+    struct apm2_event *event = nullptr;
 
-    if (step != NULL && apm2_cluster_learn_type(cluster, task->space,
-                                                approval_version_in_turn(approval)->answer, why))
+    if (step != nullptr && apm2_cluster_learn_type(cluster, task->space,
+                                                   approval_version_in_turn(approval)->answer, why))
         event = step_event(cluster, step, why);
-    if (event != NULL && task->id == NULL)
+    if (event != nullptr && task->id == nullptr)
         approval->task.id =
             keep(approval,
                  json_string_value(json_object_get(json_object_get(step, "payload"), "resource")));
     json_decref(step);
-    if (event == NULL) {
+    if (event == nullptr) {
         approval_fail(call, why);
         return;
     }
     call->request =
-        request_event(&call->task, event, is_named ? task->request_id : NULL, REQUEST_CONFIRMED);
+        request_event(&call->task, event, is_named ? task->request_id : nullptr, REQUEST_CONFIRMED);
 }
 
 /* A request that exists already is the same one, as its name shows. */
@@ -182,9 +182,9 @@ static bool is_meant(const struct apm2_approval_task *task, const struct policy_
 {
     if (!version->is_newest && !(version->row.is_retired && task->includes_history))
         return false;
-    if (task->id != NULL)
+    if (task->id != nullptr)
         return policy_version_governs(version, task->id);
-    return task->policy == NULL || policy_version_is_named(version, task->policy);
+    return task->policy == nullptr || policy_version_is_named(version, task->policy);
 }
 
 /* True: this version is dealt with, and the next may follow. */
@@ -198,7 +198,7 @@ static bool visit(struct apm2_call *call, struct policy_version *version, uint64
                                        .reader = &call->task.engine->key.key.pair.public_key};
     struct apm2_error_detail why;
 
-    if (version->definition == NULL) {
+    if (version->definition == nullptr) {
         approval_ask_for(call, version);
         return false;
     }
@@ -236,7 +236,7 @@ static void go_on(struct apm2_call *call, uint64_t now_ms)
     struct approval *approval = approval_of(call);
 
     if (!approval->has_versions) {
-        approval_ask_for(call, NULL);
+        approval_ask_for(call, nullptr);
         return;
     }
     for (; approval->at < approval->versions.n; approval->at++) {
@@ -244,7 +244,7 @@ static void go_on(struct apm2_call *call, uint64_t now_ms)
         if (is_meant(&approval->task, version) && !visit(call, version, now_ms))
             return;
     }
-    if (is_list(&approval->task) && (approval->has_policy || approval->task.policy == NULL))
+    if (is_list(&approval->task) && (approval->has_policy || approval->task.policy == nullptr))
         approval_succeed(call);
     else
         approval_fail_absent(call);
@@ -256,14 +256,14 @@ static void advance(struct apm2_call *call, uint64_t now_ms)
 
     if (approval_of(call)->number_by_ms != 0)
         approval_await_number(call, now_ms);
-    else if (request_is_done(call->request) && call->request->verb != NULL)
+    else if (request_is_done(call->request) && call->request->verb != nullptr)
         approval_take_answer(call);
     else if (request_is_done(call->request))
         take_outcome(call);
-    if (!call->is_done && call->request == NULL)
+    if (!call->is_done && call->request == nullptr)
         go_on(call, now_ms);
     if (!call->is_done && call_is_late(call, now_ms) && approval_of(call)->has_written) {
-        (void)apm2_fail(&why, APM_ERR_TIMED_OUT, NULL);
+        (void)apm2_fail(&why, APM_ERR_TIMED_OUT, nullptr);
         approval_fail(call, &why);
     }
 }
@@ -282,14 +282,14 @@ static bool check(const struct apm2_approval_task *task, const char *space,
     if (!space_name_check(space, ret_detail) ||
         (has_id &&
          !object_name_check(task->id, EVENT_RESOURCE_MAX, "a request's id", ret_detail)) ||
-        ((is_request || (!has_id && task->policy != NULL)) &&
+        ((is_request || (!has_id && task->policy != nullptr)) &&
          !object_name_check(task->policy, EVENT_RESOURCE_MAX, "a policy's name", ret_detail)))
         return false;
-    if (is_request && task->payload == NULL)
+    if (is_request && task->payload == nullptr)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a request needs a payload");
-    if (task->reason != NULL && !utf8_is_valid(log_text(task->reason)))
+    if (task->reason != nullptr && !utf8_is_valid(log_text(task->reason)))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "reason: must be UTF-8");
-    return task->request_id == NULL || task->request_id[0] != 0 ||
+    return task->request_id == nullptr || task->request_id[0] != 0 ||
            apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a request id is not empty");
 }
 
@@ -305,10 +305,10 @@ static void approval_init(struct approval *approval, const struct apm2_approval_
     *own = *task;
     own->space = keep(approval, space);
     own->policy = keep(approval, task->policy);
-    own->id = is_request || is_list(task) ? NULL : keep(approval, task->id);
+    own->id = is_request || is_list(task) ? nullptr : keep(approval, task->id);
     own->payload = keep(approval, task->payload);
     own->request_id =
-        keep(approval, task->request_id == NULL && is_request ? salt.text : task->request_id);
+        keep(approval, task->request_id == nullptr && is_request ? salt.text : task->request_id);
     own->reason = keep(approval, task->reason);
     own->digest = keep(approval, task->digest);
     if (task->verb != APM2_APPROVAL_LIST)
@@ -323,11 +323,11 @@ static void approval_init(struct approval *approval, const struct apm2_approval_
 bool apm2_call_approval(struct apm2_session *session, const struct apm2_approval_task *task,
                         struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
 {
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (!session_enter(session, ret_detail))
         return false;
-    const char *space = task->space != NULL ? task->space : session->space;
+    const char *space = task->space != nullptr ? task->space : session->space;
     if (check(task, space, ret_detail)) {
         call = call_new(session, CALL_PUBLIC, &kind,
                         task->timeout_ms != 0 ? task->timeout_ms : TIMEOUT_MS);

@@ -12,9 +12,9 @@
 #include "services/libapm2/observe/delivery.h"
 
 /* A removal by age is stamped up to so much earlier, to spare writes that are still spreading. */
-#define SPARED_MS 60000u
-#define REMOVAL_TIMEOUT_MS 180000u
-_Static_assert(SPARED_MS + REMOVAL_TIMEOUT_MS < REPORT_AGE_MAX_MS, "nodes must still take it");
+constexpr unsigned SPARED_MS = 60000;
+constexpr unsigned REMOVAL_TIMEOUT_MS = 180000;
+static_assert(SPARED_MS + REMOVAL_TIMEOUT_MS < REPORT_AGE_MAX_MS, "nodes must still take it");
 
 struct cleanup_call {
     struct entry_key after;
@@ -88,11 +88,11 @@ static void succeed(struct apm2_call *call)
     json_t *result = json_pack("{s:O, s:I, s:I, s:I, s:o*}", "values", plan->values, "listed",
                                (json_int_t)plan->n_listed, "undated", (json_int_t)plan->n_undated,
                                "newer", (json_int_t)plan->n_newer, "next",
-                               plan->cursor.size > 0 ? cursor_json(&plan->cursor) : NULL);
+                               plan->cursor.size > 0 ? cursor_json(&plan->cursor) : nullptr);
 
     call->json = json_dumps(result, JSON_COMPACT);
     json_decref(result);
-    call_end(call, NULL);
+    call_end(call, nullptr);
 }
 
 static void begin_removal(struct apm2_call *call)
@@ -202,11 +202,11 @@ static const char *find_flaw(const struct apm2_cleanup *cleanup, struct entry_ke
         return "prefix: is empty; to clean up the whole namespace, give `all` in its place";
     if (log_text(cleanup->prefix).size > 0 && cleanup->all)
         return "give a prefix or `all`, not both";
-    if (cleanup->kind != NULL && cleanup->kind[0] == 0)
+    if (cleanup->kind != nullptr && cleanup->kind[0] == 0)
         return "kind: is empty";
-    if (cleanup->space != NULL && cleanup->space[0] == 0)
+    if (cleanup->space != nullptr && cleanup->space[0] == 0)
         return "namespace: is empty";
-    if (!cleanup_cursor_read(cleanup->after != NULL ? cleanup->after : "", ret_after))
+    if (!cleanup_cursor_read(cleanup->after != nullptr ? cleanup->after : "", ret_after))
         return "after: is not from an earlier answer";
     return call_observations_flaw(
         &(struct apm2_observe_query){.size = sizeof(struct apm2_observe_query),
@@ -225,9 +225,9 @@ struct apm2_call *call_cleanup(struct apm2_session *session, const struct apm2_c
     struct entry_key after = {.size = 0};
     const char *flaw = find_flaw(cleanup, &after);
 
-    if (flaw != NULL ? !apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw)
-                     : !session_enter(session, ret_detail))
-        return NULL;
+    if (flaw != nullptr ? !apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw)
+                        : !session_enter(session, ret_detail))
+        return nullptr;
     struct apm2_call *call = call_new(session, mode, &kind, OBSERVE_TIMEOUT_MS);
     struct cleanup_call *self = call->state;
     call->has_default_timeout = cleanup->timeout_ms == 0;
@@ -237,7 +237,7 @@ struct apm2_call *call_cleanup(struct apm2_session *session, const struct apm2_c
                                   .is_dry_run = cleanup->dry_run,
                                   .spared_ms = min_u64(cleanup->older_than_ms, SPARED_MS)};
     self->listing.args = json_pack("{s:s, s:s, s:s*, s:s*}", "op", "list", "namespace",
-                                   cleanup->space != NULL ? cleanup->space : session->space,
+                                   cleanup->space != nullptr ? cleanup->space : session->space,
                                    "prefix", cleanup->prefix, "kind", cleanup->kind);
     begin_listing(call);
     engine_unlock(session->engine);

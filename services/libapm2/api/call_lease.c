@@ -5,9 +5,9 @@
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/lease/take.h"
 
-#define TIMEOUT_MS 30000u
+constexpr unsigned TIMEOUT_MS = 30000;
 /* For the answer to a request that was made just before the wait was over. */
-#define ALLOWANCE_MS 5000u
+constexpr unsigned ALLOWANCE_MS = 5000;
 
 /* ---- take ---- */
 
@@ -22,17 +22,16 @@ static struct take_call *take_of(const struct apm2_call *call)
     return call->state;
 }
 
-static void await_take(struct apm2_call *call, uint64_t now_ms)
+static void await_take(struct apm2_call *call, uint64_t)
 {
     struct take_call *self = take_of(call);
 
-    (void)now_ms;
     if (self->take->state != TAKE_DONE)
         return;
     self->held = take_collect(self->take);
-    if (self->held != NULL)
+    if (self->held != nullptr)
         list_append(&call->session->helds, &self->held->link);
-    call_end(call, self->held != NULL ? NULL : &self->take->why);
+    call_end(call, self->held != nullptr ? nullptr : &self->take->why);
 }
 
 static void explain_take(struct apm2_call *call, struct apm2_error_detail *ret_detail)
@@ -62,10 +61,10 @@ static const struct call_kind take_kind = {sizeof(struct take_call), await_take,
 struct apm2_held *apm2_call_held(struct apm2_call *call)
 {
     if (call->kind != &take_kind || engine_is_inherited(call->task.engine))
-        return NULL;
+        return nullptr;
     engine_lock(call->task.engine);
     struct apm2_held *held = take_of(call)->held;
-    take_of(call)->held = NULL;
+    take_of(call)->held = nullptr;
     engine_unlock(call->task.engine);
     return held;
 }
@@ -73,7 +72,7 @@ struct apm2_held *apm2_call_held(struct apm2_call *call)
 void apm2_call_take_state(const struct apm2_call *call, struct apm2_take_state *ret_state)
 {
     engine_lock(call->task.engine);
-    *ret_state = take_of(call)->take != NULL ? take_of(call)->take->shown : take_of(call)->shown;
+    *ret_state = take_of(call)->take != nullptr ? take_of(call)->take->shown : take_of(call)->shown;
     engine_unlock(call->task.engine);
 }
 
@@ -109,15 +108,15 @@ static uint64_t take_timeout_ms(const struct apm2_lease_options *options)
 struct apm2_call *call_take(struct apm2_session *session, const struct apm2_lease_options *options,
                             enum call_mode mode, struct apm2_error_detail *ret_detail)
 {
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     char holder[EVENT_HOLDER_MAX + 1];
 
     if (!has_known_size(options, ret_detail) || !session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     struct take_plan plan = {.options = *options, .period_max_ms = CLOCK_NEVER};
     name_holder(holder);
-    plan.options.holder = options->holder != NULL ? options->holder : holder;
-    plan.options.space = options->space != NULL ? options->space : session->space;
+    plan.options.holder = options->holder != nullptr ? options->holder : holder;
+    plan.options.space = options->space != nullptr ? options->space : session->space;
     plan.options.ttl_ms = options->ttl_ms != 0 ? options->ttl_ms : session->ttl_ms;
     if (lease_options_check(session->engine, &plan.options, ret_detail)) {
         call = call_new(session, mode, &take_kind, take_timeout_ms(options));
@@ -180,7 +179,7 @@ static void end_lost(struct apm2_call *call)
 static void await_check(struct apm2_call *call, uint64_t now_ms)
 {
     struct apm2_error_detail why;
-    bool is_answered = request_is_done(call->request) && call->request->answer != NULL;
+    bool is_answered = request_is_done(call->request) && call->request->answer != nullptr;
 
     if (is_answered)
         held_hear(subject_of(call), call->request->answer);
@@ -188,7 +187,7 @@ static void await_check(struct apm2_call *call, uint64_t now_ms)
         end_lost(call);
     } else if (request_is_done(call->request)) {
         request_explain(call->request, &why);
-        call_end(call, is_answered ? NULL : &why);
+        call_end(call, is_answered ? nullptr : &why);
     }
 }
 
@@ -199,7 +198,7 @@ struct apm2_call *call_check(struct apm2_held *held, uint64_t timeout_ms, enum c
                              struct apm2_error_detail *ret_detail)
 {
     if (!session_enter(held->session, ret_detail))
-        return NULL;
+        return nullptr;
     uint64_t left_ms = held_left_ms(held, io_now_ms());
     struct apm2_call *call =
         call_new(held->session, mode, &check_kind, timeout_ms != 0 ? timeout_ms : left_ms);
@@ -215,13 +214,12 @@ bool apm2_call_check(struct apm2_held *held, uint64_t timeout_ms, struct apm2_ca
     return call_hand_out(call_check(held, timeout_ms, CALL_PUBLIC, ret_detail), ret_call);
 }
 
-static void await_loss(struct apm2_call *call, uint64_t now_ms)
+static void await_loss(struct apm2_call *call, uint64_t)
 {
-    (void)now_ms;
     if (subject_of(call)->is_lost)
         end_lost(call);
     else if (subject_of(call)->is_released)
-        call_end(call, NULL);
+        call_end(call, nullptr);
 }
 
 static const struct call_kind loss_kind = {
@@ -250,8 +248,8 @@ static void await_release(struct apm2_call *call, uint64_t now_ms)
         release_report_close(report);
     bool is_applied =
         report->receipt.fate == APM2_FATE_FINAL && report->receipt.code == OUTCOME_APPLIED;
-    if (report->release == NULL)
-        call_end(call, is_applied ? NULL : &report->why);
+    if (report->release == nullptr)
+        call_end(call, is_applied ? nullptr : &report->why);
 }
 
 static void stop_release(struct apm2_call *call)
@@ -272,21 +270,21 @@ struct apm2_call *call_release(struct apm2_held **held, uint64_t timeout_ms, enu
 {
     struct apm2_session *session = (*held)->session;
     struct engine *engine = session->engine;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (engine_is_inherited(engine)) {
-        *held = NULL;
+        *held = nullptr;
         (void)apm2_fail_forked(ret_detail);
-        return NULL;
+        return nullptr;
     }
     engine_lock(engine);
     if (session->is_closed) {
-        (void)apm2_fail(ret_detail, APM_ERR_CLOSED, NULL);
+        (void)apm2_fail(ret_detail, APM_ERR_CLOSED, nullptr);
     } else {
         call = call_new(session, mode, &release_kind, timeout_ms != 0 ? timeout_ms : TIMEOUT_MS);
         ((struct release_report *)call->state)->task = &call->task;
     }
-    held_release(held, call != NULL ? call->state : NULL);
+    held_release(held, call != nullptr ? call->state : nullptr);
     engine_unlock(engine);
     return call;
 }
@@ -294,7 +292,7 @@ struct apm2_call *call_release(struct apm2_held **held, uint64_t timeout_ms, enu
 bool apm2_call_release(struct apm2_held **held, uint64_t timeout_ms, struct apm2_call **ret_call,
                        struct apm2_error_detail *ret_detail)
 {
-    if (*held == NULL)
+    if (*held == nullptr)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "there is no lease to release");
     return call_hand_out(call_release(held, timeout_ms, CALL_PUBLIC, ret_detail), ret_call);
 }

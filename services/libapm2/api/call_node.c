@@ -6,7 +6,7 @@
 #include "services/libapm2/engine/height.h"
 
 /* For the first node, once a quorum has answered. */
-#define FIRST_MS 100u
+constexpr unsigned FIRST_MS = 100;
 
 /* ---- account ---- */
 
@@ -42,7 +42,7 @@ static void step_account(struct apm2_call *call, uint64_t now_ms)
 
     if (account_poll_step(self->poll, now_ms) && settle_first(call, self->poll, now_ms)) {
         (void)apm2_fail(&why, APM_ERR_DENIED, NO_ACTOR_TEXT);
-        call_end(call, self->poll->is_known ? NULL : &why);
+        call_end(call, self->poll->is_known ? nullptr : &why);
     } else if (refusal_in(&self->poll->refusal).err == APM_ERR_NOT_CURRENT) {
         call->deadline_ms = max_u64(call->deadline_ms, self->busy_until_ms);
     }
@@ -95,13 +95,13 @@ static void reset(struct fanout *fanout, uint64_t now_ms)
     fanout_call(fanout, seat_bit(engine_seats(fanout->owner->engine)->first), now_ms);
 }
 
-static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+static struct fanout_query query(struct fanout *fanout, uint32_t)
 {
     const struct apm2_question *question = OWNER_OF(fanout, struct query_call, fanout)->question;
 
-    (void)seat;
-    return (struct fanout_query){
-        question->verb, question->args != NULL ? mem_strdup(question->args) : NULL, 0, NULL};
+    return (struct fanout_query){question->verb,
+                                 question->args != nullptr ? mem_strdup(question->args) : nullptr,
+                                 0, nullptr};
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
@@ -109,7 +109,7 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
 {
     (void)seat, (void)now_ms;
     OWNER_OF(fanout, struct query_call, fanout)->call->request = *reply;
-    *reply = NULL;
+    *reply = nullptr;
     return FANOUT_HEARD;
 }
 
@@ -119,12 +119,12 @@ static void step_query(struct apm2_call *call, uint64_t now_ms)
 
     fanout_collect(&self->fanout, now_ms);
     const struct request *reply = call->request;
-    if (reply == NULL) {
+    if (reply == nullptr) {
         fanout_send(&self->fanout, now_ms);
         return;
     }
-    call->json = mem_strdup(reply->answer != NULL ? reply->answer : reply->refusal);
-    call_end(call, reply->answer != NULL ? NULL : &reply->receipt.detail);
+    call->json = mem_strdup(reply->answer != nullptr ? reply->answer : reply->refusal);
+    call_end(call, reply->answer != nullptr ? nullptr : &reply->receipt.detail);
 }
 
 static void explain_query(struct apm2_call *call, struct apm2_error_detail *ret_detail)
@@ -134,7 +134,7 @@ static void explain_query(struct apm2_call *call, struct apm2_error_detail *ret_
     seats_explain_unsent(engine_seats(call->task.engine), ret_detail);
     if (apm_err_named(ret_detail->error) == APM_ERR_UNREACHABLE)
         (void)apm2_fail(ret_detail, APM_ERR_UNREACHABLE,
-                        trouble != NULL ? trouble : "no reply in time");
+                        trouble != nullptr ? trouble : "no reply in time");
 }
 
 static void stop_query(struct apm2_call *call)
@@ -150,7 +150,7 @@ bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *questi
                                           .step = step_query,
                                           .explain = explain_query,
                                           .stop = stop_query};
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
 
     setup.is_only_node = setup.trusts_node = true;
     if (!apm2_session_adopt(&setup, &session, ret_detail) || !session_enter(session, ret_detail))
@@ -160,7 +160,7 @@ bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *questi
         (struct query_call){{.owner = &call->task, .rules = &rules}, question, call};
     bool is_answered = await(call, ret_detail);
     *ret_json = call->json;
-    call->json = NULL;
+    call->json = nullptr;
     apm2_call_close(&call);
     apm2_session_close(&session);
     return is_answered;
@@ -173,8 +173,8 @@ bool apm2_session_is_connected(struct apm2_session *session, const char *node)
     engine_lock(session->engine);
     uint32_t index = member_index(members, node);
     const struct link *link =
-        index < members->n ? seats_link_of(engine_seats(session->engine), index) : NULL;
-    bool is_up = link != NULL && link_is_up(link);
+        index < members->n ? seats_link_of(engine_seats(session->engine), index) : nullptr;
+    bool is_up = link != nullptr && link_is_up(link);
     engine_unlock(session->engine);
     return is_up;
 }

@@ -15,9 +15,9 @@
 #include "services/libapm2/observe/report_build.h"
 
 /* A node may wait so long for an anchor before its first page. */
-#define FIRST_PAGE_HOLD_MS 8000u
+constexpr unsigned FIRST_PAGE_HOLD_MS = 8000;
 /* Its path among the buckets and its layout make every entry of a file larger than this. */
-#define ENTRY_BYTES_LEAST 700u
+constexpr unsigned ENTRY_BYTES_LEAST = 700;
 
 struct proof_call {
     struct canvass canvass;
@@ -29,7 +29,7 @@ struct proof_call {
     uint32_t n_restarts;
 
     struct proof_fetch *fetch;
-    char *record; /* the anchor's proof; NULL: the next page is a first one */
+    char *record; /* the anchor's proof; nullptr: the next page is a first one */
     struct observation_check check;
     json_t *entries, *size;
     size_t n_bytes;
@@ -40,8 +40,8 @@ static void forget_pages(struct proof_call *self)
     free(self->record);
     json_decref(self->entries);
     json_decref(self->size);
-    self->record = NULL;
-    self->entries = self->size = NULL;
+    self->record = nullptr;
+    self->entries = self->size = nullptr;
     self->n_bytes = 0;
     json_object_del(self->canvass.args, "after");
 }
@@ -107,16 +107,16 @@ static void finish(struct apm2_call *call)
     struct proof_call *self = call->state;
 
     if (self->check.n_entries == 0 ||
-        (self->size != NULL && self->check.n_entries != self->check.n_expected)) {
+        (self->size != nullptr && self->check.n_entries != self->check.n_expected)) {
         shun_as_false(call);
         return;
     }
-    call->json =
-        observation_proof_text(self->record, self->entries, self->is_complete ? self->size : NULL);
+    call->json = observation_proof_text(self->record, self->entries,
+                                        self->is_complete ? self->size : nullptr);
     if (strlen(call->json) > PROOF_FILE_BYTES_MAX)
         fail_as_too_large(call);
     else
-        call_end(call, NULL);
+        call_end(call, nullptr);
 }
 
 static void add_page(struct apm2_call *call)
@@ -125,14 +125,14 @@ static void add_page(struct apm2_call *call)
     json_t *entries = json_object_get(self->page, "entries");
     const bool is_last = json_text(self->page, "next")[0] == 0;
 
-    if (observation_check_entries(&self->check, entries, NULL) != PROOF_VALID ||
+    if (observation_check_entries(&self->check, entries, nullptr) != PROOF_VALID ||
         (json_array_size(entries) == 0 && !is_last) ||
         strlen(json_text(self->page, "next")) > 2 * ENTRY_KEY_BYTES_MAX) {
         shun_as_false(call);
         return;
     }
     json_array_extend(self->entries, entries);
-    self->n_bytes += json_dumpb(entries, NULL, 0, JSON_COMPACT);
+    self->n_bytes += json_dumpb(entries, nullptr, 0, JSON_COMPACT);
     if (self->n_bytes > PROOF_FILE_BYTES_MAX ||
         self->check.n_expected > PROOF_FILE_BYTES_MAX / ENTRY_BYTES_LEAST) {
         fail_as_too_large(call);
@@ -164,7 +164,7 @@ static void add_first_page(struct apm2_call *call)
 {
     struct proof_call *self = call->state;
     json_t *report = proof_verify(log_text(self->record), call->task.engine->cluster->genesis,
-                                  &(struct proof_demands){NULL, 0});
+                                  &(struct proof_demands){nullptr, 0});
     const bool is_anchor = observation_check_begin(report, &self->check);
 
     json_decref(report);
@@ -173,9 +173,9 @@ static void add_first_page(struct apm2_call *call)
     self->entries = json_array();
     self->size = json_incref(json_object_get(self->page, "size"));
     if (!is_anchor || self->check.anchor < json_u64(self->canvass.args, "anchor") ||
-        (self->size != NULL && observation_check_size(&self->check, self->size) != PROOF_VALID))
+        (self->size != nullptr && observation_check_size(&self->check, self->size) != PROOF_VALID))
         shun_as_false(call);
-    else if (self->is_complete && self->size == NULL)
+    else if (self->is_complete && self->size == nullptr)
         shun(call, APM_ERR_REJECTED,
              "a complete proof needs an anchor under version 5 of the rules: see `apm2 consensus "
              "status` and docs/upgrade.md");
@@ -211,7 +211,7 @@ static void take_page(struct apm2_call *call, uint64_t now_ms)
     struct proof_call *self = call->state;
     const uint64_t anchor = json_u64(self->page, "anchor");
 
-    if (self->record == NULL) {
+    if (self->record == nullptr) {
         const struct proof_question question = {
             .owner = &call->task,
             .began_ms = now_ms,
@@ -238,11 +238,11 @@ static void step(struct apm2_call *call, uint64_t now_ms)
     struct canvass *canvass = &self->canvass;
     struct apm2_error_detail why;
 
-    if (self->fetch != NULL) {
+    if (self->fetch != nullptr) {
         await_record(call, now_ms);
         return;
     }
-    canvass->hold_ms = self->record == NULL ? FIRST_PAGE_HOLD_MS : 0;
+    canvass->hold_ms = self->record == nullptr ? FIRST_PAGE_HOLD_MS : 0;
     canvass_collect(canvass, now_ms);
     if (!canvass_gather(canvass, 1, now_ms))
         return;
@@ -264,14 +264,14 @@ static void explain_proof(struct apm2_call *call, struct apm2_error_detail *ret_
     const struct proof_call *self = call->state;
     struct error_detail text;
 
-    if (self->record != NULL || self->n_restarts > 0) {
+    if (self->record != nullptr || self->n_restarts > 0) {
         (void)explain(
             &text, APM_OK,
             "only %zu entries have come in time, after %u restarts for newer anchors: allow "
             "more time, or prove one member",
             json_array_size(self->entries), self->n_restarts);
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, text.text);
-    } else if (self->fetch != NULL) {
+    } else if (self->fetch != nullptr) {
         proof_fetch_explain(self->fetch, ret_detail);
     } else {
         (void)canvass_explain(&self->canvass, ret_detail);
@@ -287,17 +287,17 @@ static bool select_keys(const struct apm2_observe_query *query, const char *spac
     struct buf member = {.max = OBSERVATION_BYTES_MAX};
     struct error_detail detail;
 
-    if (query->complete && (query->member != NULL || (rule != FOLD_SET && rule != FOLD_COUNTER)))
+    if (query->complete && (query->member != nullptr || (rule != FOLD_SET && rule != FOLD_COUNTER)))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "a complete proof is of one whole set or counter: give its kind, such as "
                          "counter:rows, and no member");
-    if (query->member != NULL && rule != FOLD_SET)
+    if (query->member != nullptr && rule != FOLD_SET)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "only a set has members: give its kind, such as set:hosts");
     const enum apm_err err =
         report_encode_value(&(struct apm2_observation){.json = query->member}, &member, &detail);
     names.value = buf_span(&member);
-    if (query->member != NULL)
+    if (query->member != nullptr)
         entry_key_value(ret_prefix, &names);
     else
         entry_key_object(ret_prefix, RANGE_VALUE, &names);
@@ -313,18 +313,18 @@ struct apm2_call *call_observation_proof(struct apm2_session *session,
                                           .step = step,
                                           .explain = explain_proof,
                                           .stop = stop};
-    const char *space = query->space != NULL ? query->space : session->space;
+    const char *space = query->space != nullptr ? query->space : session->space;
     struct entry_key prefix = {.size = 0};
 
     if (!select_keys(query, space, &prefix, ret_detail) || !session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     struct apm2_call *call = call_new(
         session, mode, &kind, query->timeout_ms != 0 ? query->timeout_ms : OBSERVE_TIMEOUT_MS);
     struct proof_call *self = call->state;
     call->has_default_timeout = query->timeout_ms == 0;
     self->prefix = prefix;
     self->is_complete = query->complete;
-    self->is_of_member = query->member != NULL;
+    self->is_of_member = query->member != nullptr;
     self->canvass.args = json_pack("{s:s, s:s, s:s, s:s*, s:b}", "op", "proof", "namespace", space,
                                    "id", query->id, "kind", query->kind, "paged", 1);
     if (self->is_of_member)

@@ -12,12 +12,12 @@
 #include "services/libapm2/observe/canvass.h"
 #include "common/platform/proof/entry_json.h"
 
-#define AGAIN_MS 100u
-#define FILE_AGAIN_MS 1000u
-#define FILE_RESTARTS_MAX 8u
-#define WAIT_MAX_MS 10000u
-#define PIECE_HOLD_MS 4000u
-#define PAGES_OF_ONE_MAX 512u
+constexpr unsigned AGAIN_MS = 100;
+constexpr unsigned FILE_AGAIN_MS = 1000;
+constexpr unsigned FILE_RESTARTS_MAX = 8;
+constexpr unsigned WAIT_MAX_MS = 10000;
+constexpr unsigned PIECE_HOLD_MS = 4000;
+constexpr unsigned PAGES_OF_ONE_MAX = 512;
 
 struct observe_call {
     struct canvass canvass;
@@ -46,7 +46,7 @@ static void succeed(struct apm2_call *call, json_t *result)
     json_object_set_new(result, "nodes",
                         json_integer(((struct observe_call *)call->state)->n_nodes));
     call->json = json_show(result, JSON_COMPACT);
-    call_end(call, NULL);
+    call_end(call, nullptr);
 }
 
 static void begin_round(struct apm2_call *call, uint64_t at_ms)
@@ -110,32 +110,33 @@ static json_t *find_description(const json_t *values)
     for (size_t i = 0; i < json_array_size(values); i++) {
         json_t *value = json_object_get(json_array_get(values, i), "value");
         value = json_is_array(value) ? json_array_get(value, 0) : value;
-        if (json_object_get(value, "sha256") != NULL && json_object_get(value, "size") != NULL)
+        if (json_object_get(value, "sha256") != nullptr &&
+            json_object_get(value, "size") != nullptr)
             return value;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void choose_file(struct apm2_call *call, uint64_t now_ms)
 {
     struct observe_call *self = call->state;
     const json_t *values = json_object_get(self->result, "values");
-    json_t *newest = NULL;
+    json_t *newest = nullptr;
     char text[320];
 
     for (size_t i = 0; i < json_array_size(values); i++) {
         json_t *file = json_object_get(json_array_get(values, i), "file");
-        if (file != NULL && json_u64(file, "time_ms") >= json_u64(newest, "time_ms"))
+        if (file != nullptr && json_u64(file, "time_ms") >= json_u64(newest, "time_ms"))
             newest = file;
     }
-    const bool is_held = newest != NULL;
+    const bool is_held = newest != nullptr;
     newest = is_held ? newest : find_description(values);
-    if (newest == NULL || json_u64(newest, "size") > (is_held ? APM2_FILE_BYTES_MAX : 0)) {
+    if (newest == nullptr || json_u64(newest, "size") > (is_held ? APM2_FILE_BYTES_MAX : 0)) {
         (void)snprintf(text, sizeof(text),
                        "only the file's hash and size are recorded; it is kept at %s",
                        json_text(newest, "location"));
         call_fail(call, APM_ERR_NOT_FOUND,
-                  newest != NULL ? text : "no file is recorded for this id");
+                  newest != nullptr ? text : "no file is recorded for this id");
         return;
     }
     newest = json_pack("{s:s, s:I}", "sha256", json_text(newest, "sha256"), "size",
@@ -170,7 +171,7 @@ static void restart_file(struct apm2_call *call, uint64_t now_ms)
     buf_release(&self->file);
     self->file = (struct buf){0};
     json_decref(self->result);
-    self->result = NULL;
+    self->result = nullptr;
     self->n_pages = self->n_nodes = 0;
     self->n_restarts++;
     self->canvass.hold_ms = 0;
@@ -185,7 +186,7 @@ static void take_page_of_one(struct apm2_call *call, const json_t *answer, uint6
 {
     struct observe_call *self = call->state;
 
-    if (self->result == NULL)
+    if (self->result == nullptr)
         self->result = json_pack("{s:[]}", "values");
     values_json_extend(json_object_get(self->result, "values"), json_object_get(answer, "values"));
     if (++self->n_pages > PAGES_OF_ONE_MAX) {
@@ -331,21 +332,22 @@ const char *call_observations_flaw(const struct apm2_observe_query *query)
     if (query->size < offsetof(struct apm2_observe_query, member) ||
         query->what > APM2_OBSERVE_USAGE)
         return "size: set it to sizeof(struct apm2_observe_query), and `what` to one of its values";
-    if (query->what != APM2_OBSERVE_PROOF && (query->member != NULL || query->complete))
+    if (query->what != APM2_OBSERVE_PROOF && (query->member != nullptr || query->complete))
         return "member and complete: are only for proofs";
     const bool needs_id = query->what == APM2_OBSERVE_GET || query->what == APM2_OBSERVE_FILE ||
                           query->what == APM2_OBSERVE_PROOF;
-    if (query->id != NULL ? query->id[0] == 0 || !feed_id_is_valid(log_text(query->id)) : needs_id)
+    if (query->id != nullptr ? query->id[0] == 0 || !feed_id_is_valid(log_text(query->id))
+                             : needs_id)
         return "id: must be 1 to 512 printable ASCII characters, without spaces";
     if (!feed_id_is_valid(log_text(query->prefix)))
         return "prefix: must be at most 512 printable ASCII characters, without spaces";
-    if (query->id != NULL && log_text(query->prefix).size > 0)
+    if (query->id != nullptr && log_text(query->prefix).size > 0)
         return "give an id or a prefix, not both";
     if (!feed_text_is_valid(log_text(query->kind), ID_BYTES_MAX, true) ||
         !feed_text_is_valid(log_text(query->space), ID_BYTES_MAX, true))
         return "kind and namespace: must be at most 64 letters, digits and . _ - : /";
     return feed_text_is_valid(log_text(query->after), 2u * KIB, true)
-               ? NULL
+               ? nullptr
                : "after: is not from an earlier answer";
 }
 
@@ -361,10 +363,10 @@ static struct apm2_call *begin_read(struct apm2_session *session,
                                       "late", "list", "proof", "usage"};
 
     if (!session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     const bool is_watch = query->what == APM2_OBSERVE_WATCH;
     const uint64_t wait_ms = is_watch ? min_u64(query->wait_ms, WAIT_MAX_MS) : 0;
-    const char *colon = is_watch && query->after != NULL ? strchr(query->after, ':') : NULL;
+    const char *colon = is_watch && query->after != nullptr ? strchr(query->after, ':') : nullptr;
     struct apm2_call *call = call_new(
         session, mode, &kind,
         after_ms(wait_ms, query->timeout_ms != 0 ? query->timeout_ms : OBSERVE_TIMEOUT_MS));
@@ -375,11 +377,11 @@ static struct apm2_call *begin_read(struct apm2_session *session,
     self->canvass.hold_ms = wait_ms;
     self->canvass.args = json_pack(
         "{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:I, s:I, s:I}", "op", ops[query->what], "namespace",
-        query->space != NULL ? query->space : session->space, "id", query->id, "prefix",
+        query->space != nullptr ? query->space : session->space, "id", query->id, "prefix",
         query->prefix, "kind", query->kind, is_watch ? "cursor" : "after",
-        colon != NULL ? colon + 1 : query->after, "limit", (json_int_t)query->limit, "since_ms",
+        colon != nullptr ? colon + 1 : query->after, "limit", (json_int_t)query->limit, "since_ms",
         (json_int_t)query->since_ms, "hold_ms", (json_int_t)wait_ms);
-    if (colon != NULL)
+    if (colon != nullptr)
         (void)span_to_text(span_of(query->after, (size_t)(colon - query->after)),
                            self->canvass.preferred, sizeof(self->canvass.preferred));
     canvass_begin(&self->canvass, &call->task);
@@ -395,9 +397,9 @@ struct apm2_call *call_observations(struct apm2_session *session,
 
     call_copy_options(query, sizeof(whole), &whole);
     const char *flaw = call_observations_flaw(&whole);
-    if (flaw != NULL) {
+    if (flaw != nullptr) {
         (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw);
-        return NULL;
+        return nullptr;
     }
     return (whole.what == APM2_OBSERVE_PROOF ? call_observation_proof
                                              : begin_read)(session, &whole, mode, ret_detail);

@@ -10,8 +10,8 @@
 #include "services/libapm2/confirm/proof_fetch.h"
 #include "common/platform/json/json_show.h"
 
-#define PROOF_TIMEOUT_MS 10000u
-#define NONCE_BYTES 16u
+constexpr unsigned PROOF_TIMEOUT_MS = 10000;
+constexpr unsigned NONCE_BYTES = 16;
 
 static struct proof_fetch **fetch_of(const struct apm2_call *call)
 {
@@ -29,7 +29,7 @@ static void await_proof(struct apm2_call *call, uint64_t now_ms)
     struct apm2_error_detail why;
 
     if (state == PROOF_FETCH_DONE) {
-        call_end(call, NULL);
+        call_end(call, nullptr);
     } else if (state == PROOF_FETCH_REFUSED || call_is_late(call, now_ms)) {
         proof_fetch_explain(*fetch_of(call), &why);
         call_end(call, &why);
@@ -57,16 +57,16 @@ static bool name_present(const struct apm2_proof_options *options, struct claim 
 {
     uint8_t random[NONCE_BYTES];
 
-    claim->kind = options->object != NULL ? CLAIM_OBJECT : CLAIM_LEASE;
-    if (options->bundle != NULL || options->with_content)
+    claim->kind = options->object != nullptr ? CLAIM_OBJECT : CLAIM_LEASE;
+    if (options->bundle != nullptr || options->with_content)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "the proof of a lease or an object has neither a bundle nor content");
     io_random(random, sizeof(random));
     hex_encode(random, sizeof(random), claim->nonce);
-    if (options->nonce != NULL &&
+    if (options->nonce != nullptr &&
         !take_word(options->nonce, "a nonce", claim->nonce, sizeof(claim->nonce), ret_detail))
         return false;
-    if (options->object != NULL)
+    if (options->object != nullptr)
         return take_word(options->object, "an object's name", claim->object.name,
                          sizeof(claim->object.name), ret_detail);
     return take_word(options->resource, "a resource's name", claim->resource,
@@ -90,15 +90,15 @@ static bool name_claim(const struct apm2_proof_options *options, const char *spa
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "a proof with parties has its voters, and needs a newer verifier; ask "
                          "for it without parties, or with voters");
-    if (!take_word(options->space != NULL ? options->space : space, "a namespace's name",
+    if (!take_word(options->space != nullptr ? options->space : space, "a namespace's name",
                    claim->space, sizeof(claim->space), ret_detail))
         return false;
-    if (options->resource != NULL || options->object != NULL)
+    if (options->resource != nullptr || options->object != nullptr)
         return name_present(options, claim, ret_detail);
-    if (options->nonce != NULL)
+    if (options->nonce != nullptr)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "only the proof of a lease or an object has a nonce");
-    if (options->bundle != NULL) {
+    if (options->bundle != nullptr) {
         claim->kind = CLAIM_BUNDLE;
         return text_hex_read(options->bundle, sizeof(claim->subject.b), claim->subject.b) ||
                apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a bundle's id has 64 hex digits");
@@ -113,10 +113,10 @@ struct apm2_call *call_proof(struct apm2_session *session, const struct apm2_pro
                              enum call_mode mode, struct apm2_error_detail *ret_detail)
 {
     struct proof_question question = {.began_ms = io_now_ms()};
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (!session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     if (name_claim(options, session->space, &question.claim, ret_detail)) {
         uint64_t timeout_ms = options->timeout_ms != 0 ? options->timeout_ms : PROOF_TIMEOUT_MS;
         call = call_new(session, mode, &kind, timeout_ms);
@@ -147,12 +147,12 @@ bool apm2_proof_verify(const struct apm2_cluster *cluster, const struct apm2_pro
     json_t *report = proof_verify(span_of(check->text, check->text_size), cluster->genesis,
                                   &(struct proof_demands){check->nonce, check->min_epoch});
     const char *cause = json_string_value(json_object_get(report, "cause"));
-    bool is_valid = cause == NULL;
+    bool is_valid = cause == nullptr;
 
-    if (is_valid && ret_json != NULL) {
+    if (is_valid && ret_json != nullptr) {
         *ret_json = json_show(report, JSON_COMPACT);
-        MUST(*ret_json != NULL);
-    } else if (!is_valid && ret_detail != NULL) {
+        MUST(*ret_json != nullptr);
+    } else if (!is_valid && ret_detail != nullptr) {
         (void)snprintf(ret_detail->error, sizeof(ret_detail->error), "%s", cause);
         (void)snprintf(ret_detail->text, sizeof(ret_detail->text), "%s",
                        json_string_value(json_object_get(report, "sentence")));

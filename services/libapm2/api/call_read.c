@@ -12,9 +12,9 @@
 #include "services/libapm2/confirm/object_pages.h"
 #include "services/libapm2/base/failure.h"
 
-#define RECORD_TIMEOUT_MS 10000u
-#define RECORD_EVERY_MS 100u /* while it does not exist */
-#define OBJECTS_TIMEOUT_MS 30000u
+constexpr unsigned RECORD_TIMEOUT_MS = 10000;
+constexpr unsigned RECORD_EVERY_MS = 100; /* while it does not exist */
+constexpr unsigned OBJECTS_TIMEOUT_MS = 30000;
 #define MARK_BYTES_MAX (8u * KIB)
 
 struct call_read {
@@ -65,7 +65,7 @@ static char *mark(const struct engine *engine, char *json, bool is_confirmed)
     uint32_t n_doubted = 0;
     struct buf members;
 
-    while (size > 0 && strchr(" \t\r\n", json[size - 1]) != NULL)
+    while (size > 0 && strchr(" \t\r\n", json[size - 1]) != nullptr)
         size--;
     if (size < 2 || json[size - 1] != '}')
         return json;
@@ -85,14 +85,15 @@ static char *mark(const struct engine *engine, char *json, bool is_confirmed)
     return json;
 }
 
-/* Takes the text, which is NULL after a failure. A record that is still to come is asked for again.
+/* Takes the text, which is nullptr after a failure. A record that is still to come is asked for
+ * again.
  */
 static void end_read(struct apm2_call *call, char *json, const struct apm2_error_detail *why,
                      uint64_t now_ms)
 {
     struct call_read *read = read_of(call);
 
-    if (json == NULL && why != NULL && now_ms < read->wait_until_ms &&
+    if (json == nullptr && why != nullptr && now_ms < read->wait_until_ms &&
         apm_err_named(why->error) == APM_ERR_NOT_FOUND) {
         stop(call);
         request_free(&call->request);
@@ -101,10 +102,10 @@ static void end_read(struct apm2_call *call, char *json, const struct apm2_error
         task_at(&call->task, read->again_ms);
         return;
     }
-    if (json != NULL && read_rule_find(read->verb) != NULL)
+    if (json != nullptr && read_rule_find(read->verb) != nullptr)
         json = mark(call->task.engine, json, read->end == APM2_READ_CONFIRMED);
     call->json = json;
-    call_end(call, json != NULL ? NULL : why);
+    call_end(call, json != nullptr ? nullptr : why);
 }
 
 static void ask_one_node(struct apm2_call *call)
@@ -122,7 +123,7 @@ static void await_one_node(struct apm2_call *call, uint64_t now_ms)
         return;
     char *answer = call->request->answer;
     request_explain(call->request, &why);
-    call->request->answer = NULL;
+    call->request->answer = nullptr;
     end_read(call, answer, &why, now_ms);
 }
 
@@ -131,11 +132,11 @@ static void end_with_agreed(struct apm2_call *call, struct agreed_answer *agreed
     const struct apm2_error_detail why = agreed->refusal;
     char *text = agreed->text;
 
-    agreed->text = NULL;
+    agreed->text = nullptr;
     if (why.error[0] != 0) {
         free(read_of(call)->refusal);
         read_of(call)->refusal = text;
-        text = NULL;
+        text = nullptr;
     }
     end_read(call, text, &why, now_ms);
 }
@@ -163,13 +164,13 @@ static void await_quorum_read(struct apm2_call *call, uint64_t now_ms)
 
 static void start_listing(struct apm2_call *call, enum row_table table)
 {
-    json_t *args = read_of(call)->args != NULL ? answer_read(read_of(call)->args) : NULL;
+    json_t *args = read_of(call)->args != nullptr ? answer_read(read_of(call)->args) : nullptr;
     const char *space = json_string_value(json_object_get(args, "namespace"));
     bool is_for_command = read_of(call)->is_for_command;
     const struct listing_plan plan = {
         .table = table,
-        .space = space != NULL ? space : NAMESPACE_KERNEL,
-        .prefix = is_for_command ? json_string_value(json_object_get(args, "prefix")) : NULL,
+        .space = space != nullptr ? space : NAMESPACE_KERNEL,
+        .prefix = is_for_command ? json_string_value(json_object_get(args, "prefix")) : nullptr,
         .wants_json = !is_for_command,
         .is_for_command = is_for_command,
     };
@@ -183,17 +184,17 @@ static void end_listed(struct apm2_call *call, uint64_t now_ms)
     struct call_read *read = read_of(call);
 
     call->objects = listing_take_objects(read->listing);
-    if (call->objects != NULL) {
-        call_end(call, NULL);
+    if (call->objects != nullptr) {
+        call_end(call, nullptr);
         return;
     }
     if (!read->is_for_command) {
-        end_read(call, listing_take_json(read->listing), NULL, now_ms);
+        end_read(call, listing_take_json(read->listing), nullptr, now_ms);
         return;
     }
     read->listed = read->listing;
-    read->listing = NULL;
-    call_end(call, NULL);
+    read->listing = nullptr;
+    call_end(call, nullptr);
 }
 
 /* The timeout counts anew with each page, as it does for a program that asks for page after page.
@@ -212,11 +213,11 @@ static void await_listing(struct apm2_call *call, uint64_t now_ms)
         call->deadline_ms = after_ms(now_ms, read->timeout_ms);
     read->n_pages = position.n_pages;
     read->n_rows = position.n_rows;
-    read->end = last != NULL ? quorum_read_end(last) : APM2_READ_OPEN;
+    read->end = last != nullptr ? quorum_read_end(last) : APM2_READ_OPEN;
 
     if (state == LISTING_DONE) {
         end_listed(call, now_ms);
-    } else if (state == LISTING_REFUSED && last != NULL &&
+    } else if (state == LISTING_REFUSED && last != nullptr &&
                quorum_read_answer(last)->refusal.error[0] != 0) {
         end_with_agreed(call, quorum_read_answer(last), now_ms);
     } else if (state == LISTING_TOO_FEW && read->trust == APM2_READS_DEFAULT) {
@@ -260,11 +261,11 @@ static void step(struct apm2_call *call, uint64_t now_ms)
 {
     struct call_read *read = read_of(call);
 
-    if (read->quorum != NULL) {
+    if (read->quorum != nullptr) {
         await_quorum_read(call, now_ms);
-    } else if (read->listing != NULL) {
+    } else if (read->listing != nullptr) {
         await_listing(call, now_ms);
-    } else if (call->request != NULL) {
+    } else if (call->request != nullptr) {
         await_one_node(call, now_ms);
     } else if (now_ms >= read->again_ms) {
         call->deadline_ms = after_ms(now_ms, read->timeout_ms);
@@ -297,22 +298,23 @@ static bool asks_for_list(const char *verb, const char *text, const json_t *args
     enum row_table table;
 
     return row_table_named(verb, &table) &&
-           (text == NULL || text[0] == 0 || json_is_object(args)) &&
-           json_object_get(args, row_layout(table)->key) == NULL &&
-           (space == NULL || (json_is_string(space) && json_string_length(space) <= ID_BYTES_MAX));
+           (text == nullptr || text[0] == 0 || json_is_object(args)) &&
+           json_object_get(args, row_layout(table)->key) == nullptr &&
+           (space == nullptr ||
+            (json_is_string(space) && json_string_length(space) <= ID_BYTES_MAX));
 }
 
 /* A cursor is one node's. */
 static bool choose_trust(const char *text, struct call_read *read,
                          struct apm2_error_detail *ret_detail)
 {
-    json_t *args = text != NULL ? answer_read(text) : NULL;
+    json_t *args = text != nullptr ? answer_read(text) : nullptr;
     bool is_strict = json_flag(args, "confirmed");
 
     read->is_list = asks_for_list(read->verb, text, args);
     bool is_for_one =
         json_flag(args, "stale") || json_flag(args, "trust_node") ||
-        (read_rule_find(read->verb) == NULL && !(is_strict && read->is_for_command)) ||
+        (read_rule_find(read->verb) == nullptr && !(is_strict && read->is_for_command)) ||
         (read->is_list && json_integer_value(json_object_get(args, "cursor")) != 0);
     json_decref(args);
     if (is_strict || is_for_one)
@@ -326,9 +328,9 @@ static bool choose_trust(const char *text, struct call_read *read,
 /* What can never be sent would block all later requests. */
 static bool can_be_sent(const char *verb, const char *args, struct apm2_error_detail *ret_detail)
 {
-    if (verb == NULL || verb[0] == 0)
+    if (verb == nullptr || verb[0] == 0)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the question has no verb");
-    if (strlen(verb) > ID_BYTES_MAX || (args != NULL && strlen(args) > READ_ARGS_BYTES_MAX))
+    if (strlen(verb) > ID_BYTES_MAX || (args != nullptr && strlen(args) > READ_ARGS_BYTES_MAX))
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
                          "a question's verb may have 64 bytes, and its arguments 4 KiB");
     return true;
@@ -339,12 +341,12 @@ struct apm2_call *call_ask(struct apm2_session *session, const struct apm2_quest
 {
     struct call_read read = {.timeout_ms = question->timeout_ms,
                              .is_for_command = purpose == READ_FOR_COMMAND};
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (!session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     char *args = session_with_namespace(session, question->args);
-    if (args == NULL && question->args != NULL)
+    if (args == nullptr && question->args != nullptr)
         args = mem_strdup(question->args);
     read.trust = read.is_for_command ? APM2_READS_CONFIRMED : session->reads;
     if (can_be_sent(question->verb, args, ret_detail) &&
@@ -368,18 +370,18 @@ bool apm2_call_ask(struct apm2_session *session, const struct apm2_question *que
 struct apm2_call *call_record(struct apm2_session *session, const struct apm2_place *place,
                               enum call_mode mode, struct apm2_error_detail *ret_detail)
 {
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (!session_enter(session, ret_detail))
-        return NULL;
-    const char *space = place->space != NULL ? place->space : session->space;
+        return nullptr;
+    const char *space = place->space != nullptr ? place->space : session->space;
     const struct call_read read = {.verb = "event_get",
                                    .trust = session->reads,
                                    .timeout_ms = RECORD_TIMEOUT_MS,
                                    .wait_until_ms = after_ms(io_now_ms(), place->wait_ms)};
     json_t *json =
         json_pack("{s:s, s:I, s:b}", "namespace", space, "seq", (json_int_t)place->seq, "stale", 1);
-    if (json != NULL && strlen(space) <= ID_BYTES_MAX)
+    if (json != nullptr && strlen(space) <= ID_BYTES_MAX)
         call = start(session, &read, json_dumps(json, JSON_COMPACT), mode);
     else
         (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
@@ -416,17 +418,17 @@ bool apm2_call_window(struct apm2_session *session, const struct apm2_window *wi
 struct apm2_call *call_list(struct apm2_session *session, const struct apm2_selection *selection,
                             enum call_mode mode, struct apm2_error_detail *ret_detail)
 {
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     if (selection->size < sizeof(*selection)) {
         (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                         "size: set it to sizeof(struct apm2_selection)");
-        return NULL;
+        return nullptr;
     }
     if (!session_enter(session, ret_detail))
-        return NULL;
-    const struct listing_plan plan = {.space = selection->space != NULL ? selection->space
-                                                                        : session->space,
+        return nullptr;
+    const struct listing_plan plan = {.space = selection->space != nullptr ? selection->space
+                                                                           : session->space,
                                       .objects = selection};
     uint64_t timeout_ms = selection->timeout_ms != 0 ? selection->timeout_ms : OBJECTS_TIMEOUT_MS;
     if (selection_check(selection, plan.space, ret_detail)) {
@@ -466,7 +468,7 @@ char *apm2_call_next_page(struct apm2_call *call, bool *ret_is_last)
     struct call_read *read = read_of(call);
 
     *ret_is_last = true;
-    if (read->listed == NULL)
+    if (read->listed == nullptr)
         return mem_strdup(call->json);
     char *json = listing_json_page(read->listed, &read->cursor, ret_is_last);
     engine_lock(call->task.engine);

@@ -25,7 +25,7 @@ static void step(struct apm2_call *call, uint64_t now_ms)
         json_decref(result);
     }
     if (state != DELIVERY_OPEN)
-        call_end(call, state == DELIVERY_STORED ? NULL : &why);
+        call_end(call, state == DELIVERY_STORED ? nullptr : &why);
 }
 
 struct apm2_call *call_report(struct apm2_session *session, const struct apm2_report *report,
@@ -36,16 +36,16 @@ struct apm2_call *call_report(struct apm2_session *session, const struct apm2_re
                                           .explain = explain_report,
                                           .stop = stop};
     struct apm2_report whole;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     struct built_report built;
     struct delivery delivery;
 
     call_copy_options(report, sizeof(whole), &whole);
     if (!report_build(&whole, &built, ret_detail) || !session_enter(session, ret_detail)) {
         buf_release(&built.items);
-        return NULL;
+        return nullptr;
     }
-    whole.space = whole.space != NULL ? whole.space : session->space;
+    whole.space = whole.space != nullptr ? whole.space : session->space;
     if (delivery_prepare(session->engine, &whole, &built, &delivery, ret_detail)) {
         call = call_new(session, mode, &kind,
                         whole.timeout_ms != 0 ? whole.timeout_ms : OBSERVE_TIMEOUT_MS);

@@ -9,20 +9,18 @@ static void end_with_request(struct apm2_call *call, bool has_succeeded)
 
     request_explain(request, &why);
     call->codes = request->codes;
-    request->codes = NULL;
-    call_end(call, has_succeeded ? NULL : &why);
+    request->codes = nullptr;
+    call_end(call, has_succeeded ? nullptr : &why);
 }
 
-static void await_final(struct apm2_call *call, uint64_t now_ms)
+static void await_final(struct apm2_call *call, uint64_t)
 {
-    (void)now_ms;
     if (request_is_done(call->request))
         end_with_request(call, call->request->receipt.fate == APM2_FATE_FINAL);
 }
 
-static void await_applied(struct apm2_call *call, uint64_t now_ms)
+static void await_applied(struct apm2_call *call, uint64_t)
 {
-    (void)now_ms;
     if (request_is_done(call->request))
         end_with_request(call, request_had(call->request, OUTCOME_APPLIED));
 }
@@ -33,7 +31,7 @@ static const struct call_kind apply_kind = {.step = await_applied};
 static bool is_step(const char *text)
 {
     json_t *json = step_json_read(span_of(text, strlen(text)));
-    bool is_one = json != NULL;
+    bool is_one = json != nullptr;
 
     json_decref(json);
     return is_one;
@@ -44,17 +42,17 @@ struct apm2_call *call_apply(struct apm2_session *session, const char *json, uin
 {
     const struct apm2_event_options as_step = {
         .size = sizeof(as_step), .json = json, .timeout_ms = timeout_ms > 0 ? timeout_ms : 1};
-    struct apm2_event *event = NULL;
-    struct apm2_call *call = NULL;
+    struct apm2_event *event = nullptr;
+    struct apm2_call *call = nullptr;
 
     if (is_step(json))
         return call_event(session, &as_step, mode, ret_detail);
     if (!session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     if (session_event_new(session, json, &event, ret_detail)) {
         call = call_new(session, mode, &apply_kind, timeout_ms);
         call->request =
-            request_event(&call->task, event, NULL,
+            request_event(&call->task, event, nullptr,
                           session->reads == APM2_READS_CONFIRMED ? REQUEST_CONFIRMED : 0);
         call_await_request(call);
     }

@@ -2,7 +2,7 @@
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/watch/watch.h"
 
-#define TIMEOUT_MS 30000u
+constexpr unsigned TIMEOUT_MS = 30000;
 
 struct watch_call {
     struct watch_waiter waiter;
@@ -20,7 +20,7 @@ static void stop(struct apm2_call *call)
 {
     struct watch_call *self = call->state;
 
-    if (self->waiter.link.list != NULL && self->waiter.revision != 0)
+    if (self->waiter.link.list != nullptr && self->waiter.revision != 0)
         task_soon(&self->watch->task); /* it need not hurry any more */
     list_remove(&self->waiter.link);
 }
@@ -38,7 +38,7 @@ static struct apm2_call *start(struct apm2_watch *watch, uint64_t revision, uint
                                struct apm2_error_detail *ret_detail)
 {
     if (!session_enter(watch->session, ret_detail))
-        return NULL;
+        return nullptr;
     struct apm2_call *call = call_new(watch->session, CALL_PUBLIC, &kind, timeout_ms);
     struct watch_call *self = call->state;
     *self = (struct watch_call){{.revision = revision, .notify = notify}, watch, call};

@@ -9,14 +9,14 @@
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/confirm/quorum_read.h"
 
-#define WRITE_TIMEOUT_MS 30000u
+constexpr unsigned WRITE_TIMEOUT_MS = 30000;
 
 struct write {
     char *request_id;
-    json_t *step;                /* NULL: the event is built in */
+    json_t *step;                /* nullptr: the event is built in */
     bool is_from_cache;          /* the step was encoded without asking for its definition */
     struct step_address address; /* borrows from `step` */
-    char *expected;              /* what REVISION_MISMATCH means here; NULL: no more than that */
+    char *expected;              /* what REVISION_MISMATCH means here; nullptr: no more than that */
 };
 
 struct write_terms {
@@ -46,13 +46,14 @@ static void end_with_outcome(struct apm2_call *call)
     struct apm2_error_detail why;
 
     if (request_had(request, OUTCOME_APPLIED)) {
-        call_end(call, NULL);
+        call_end(call, nullptr);
         return;
     }
     request_explain_as_outcome(request, &why);
-    if (request_had(request, OUTCOME_REVISION_MISMATCH) && write->expected != NULL)
+    if (request_had(request, OUTCOME_REVISION_MISMATCH) && write->expected != nullptr)
         (void)snprintf(why.text, sizeof(why.text), "%.319s", write->expected);
-    if (write->step != NULL) /* a newer version may be the reason, or a recovery has cut this one */
+    if (write->step !=
+        nullptr) /* a newer version may be the reason, or a recovery has cut this one */
         known_types_forget(&call->task.engine->cluster->types, &write->address);
     call_end(call, &why);
 }
@@ -69,15 +70,15 @@ static void take_definition(struct apm2_call *call)
 {
     struct apm2_cluster *cluster = call->task.engine->cluster;
     const char *answer = call->request->answer;
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
     struct apm2_error_detail why;
 
-    if (answer == NULL)
+    if (answer == nullptr)
         request_explain(call->request, &why);
     else if (apm2_cluster_learn_type(cluster, write_of(call)->address.space, answer, &why))
         event = step_event(cluster, write_of(call)->step, &why);
     request_free(&call->request);
-    if (event != NULL)
+    if (event != nullptr)
         send_event(call, event);
     else
         call_end(call, &why);
@@ -88,7 +89,7 @@ static bool asks_anew(struct apm2_call *call)
 {
     struct write *write = write_of(call);
 
-    if (!write->is_from_cache || write->request_id != NULL ||
+    if (!write->is_from_cache || write->request_id != nullptr ||
         (!request_had(call->request, OUTCOME_UNKNOWN_SCHEMA) &&
          !request_had(call->request, OUTCOME_BAD_PAYLOAD)))
         return false;
@@ -100,12 +101,11 @@ static bool asks_anew(struct apm2_call *call)
     return true;
 }
 
-static void advance(struct apm2_call *call, uint64_t now_ms)
+static void advance(struct apm2_call *call, uint64_t)
 {
-    (void)now_ms;
     if (!request_is_done(call->request))
         return;
-    if (call->request->verb != NULL)
+    if (call->request->verb != nullptr)
         take_definition(call);
     else if (!asks_anew(call))
         end_with_outcome(call);
@@ -121,25 +121,25 @@ static struct apm2_call *new_write(struct apm2_session *session, const struct wr
     struct apm2_call *call = call_new(
         session, terms->mode, &kind, terms->timeout_ms != 0 ? terms->timeout_ms : WRITE_TIMEOUT_MS);
 
-    if (terms->request_id != NULL)
+    if (terms->request_id != nullptr)
         write_of(call)->request_id = mem_strdup(terms->request_id);
     return call;
 }
 
-/* Takes the event, which is NULL if it could not be made. */
+/* Takes the event, which is nullptr if it could not be made. */
 static struct apm2_call *start_event(struct apm2_session *session, struct apm2_event *event,
                                      const struct write_terms *terms)
 {
-    struct apm2_call *call = event != NULL ? new_write(session, terms) : NULL;
+    struct apm2_call *call = event != nullptr ? new_write(session, terms) : nullptr;
 
-    if (call == NULL)
-        return NULL;
+    if (call == nullptr)
+        return nullptr;
     send_event(call, event);
     call_await_request(call);
     return call;
 }
 
-/* Takes the JSON, which is NULL if it could not be made. */
+/* Takes the JSON, which is nullptr if it could not be made. */
 static struct apm2_call *start_step(struct apm2_session *session, json_t *json,
                                     const struct write_terms *terms,
                                     struct apm2_error_detail *ret_detail)
@@ -147,20 +147,20 @@ static struct apm2_call *start_step(struct apm2_session *session, json_t *json,
     struct error_detail detail = {""};
     struct step_address address;
 
-    if (json == NULL)
-        return NULL;
+    if (json == nullptr)
+        return nullptr;
     enum apm_err err = step_json_address(json, &address, &detail);
     if (err != APM_OK) {
         json_decref(json);
         (void)apm2_fail(ret_detail, err, detail.text);
-        return NULL;
+        return nullptr;
     }
     struct apm2_call *call = new_write(session, terms);
-    struct apm2_event *event = step_event(session->engine->cluster, json, NULL);
+    struct apm2_event *event = step_event(session->engine->cluster, json, nullptr);
     write_of(call)->step = json;
     write_of(call)->address = address;
-    write_of(call)->is_from_cache = event != NULL;
-    if (event != NULL)
+    write_of(call)->is_from_cache = event != nullptr;
+    if (event != nullptr)
         send_event(call, event);
     else
         call->request = quorum_request(&call->task, "definitions", known_types_question(&address));
@@ -172,7 +172,7 @@ static bool check_options(size_t size, size_t size_needed, const char *request_i
 {
     if (size < size_needed)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "size: set it to the size of its struct");
-    return request_id == NULL || request_id[0] != 0 ||
+    return request_id == nullptr || request_id[0] != 0 ||
            apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a request's id is not empty");
 }
 
@@ -182,7 +182,7 @@ static char *describe_expectation(const struct apm2_transaction *transaction)
     const struct apm2_expectation *only = transaction->expectations;
 
     if (transaction->n_expectations != 1 || transaction->n_ranges > 0)
-        return NULL;
+        return nullptr;
     return only->revision == 0 ? mem_printf("%.256s exists already", only->name)
                                : mem_printf("%.256s does not have revision %llu", only->name,
                                             (unsigned long long)only->revision);
@@ -195,13 +195,13 @@ struct apm2_call *call_change(struct apm2_session *session,
     if (!check_options(transaction->size, offsetof(struct apm2_transaction, range_deletes),
                        transaction->request_id, ret_detail) ||
         !session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     const struct write_terms terms = {mode, transaction->timeout_ms, transaction->request_id};
-    const char *space = transaction->space != NULL ? transaction->space : session->space;
+    const char *space = transaction->space != nullptr ? transaction->space : session->space;
     struct apm2_call *call = start_event(
         session, transaction_event(session->engine->cluster, space, transaction, ret_detail),
         &terms);
-    if (call != NULL)
+    if (call != nullptr)
         write_of(call)->expected = describe_expectation(transaction);
     engine_unlock(session->engine);
     return call;
@@ -212,9 +212,9 @@ struct apm2_call *call_step(struct apm2_session *session, const struct apm2_step
 {
     if (!check_options(options->size, sizeof(*options), options->request_id, ret_detail) ||
         !session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     const struct write_terms terms = {mode, options->timeout_ms, options->request_id};
-    const char *space = options->space != NULL ? options->space : session->space;
+    const char *space = options->space != nullptr ? options->space : session->space;
     struct apm2_call *call =
         start_step(session, step_event_json(space, options, ret_detail), &terms, ret_detail);
     engine_unlock(session->engine);
@@ -226,10 +226,10 @@ static struct apm2_call *start_json(struct apm2_session *session, const char *te
                                     struct apm2_error_detail *ret_detail)
 {
     json_t *json = step_json_read(log_text(text));
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
 
-    if (json != NULL) {
-        if (json_object_get(json, "namespace") == NULL)
+    if (json != nullptr) {
+        if (json_object_get(json, "namespace") == nullptr)
             (void)json_object_set_new(json, "namespace", json_string(session->space));
         return start_step(session, json, terms, ret_detail);
     }
@@ -242,10 +242,10 @@ struct apm2_call *call_event(struct apm2_session *session, const struct apm2_eve
 {
     if (!check_options(options->size, sizeof(*options), options->request_id, ret_detail) ||
         !session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     const struct write_terms terms = {mode, options->timeout_ms, options->request_id};
     struct apm2_call *call =
-        start_json(session, options->json != NULL ? options->json : "", &terms, ret_detail);
+        start_json(session, options->json != nullptr ? options->json : "", &terms, ret_detail);
     engine_unlock(session->engine);
     return call;
 }
@@ -293,7 +293,7 @@ static struct apm2_event *renewal_event(const struct apm2_session *session,
 bool apm2_call_renewal(struct apm2_session *session, const struct apm2_renewal *renewal,
                        struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
 {
-    const struct write_terms terms = {CALL_PUBLIC, renewal->timeout_ms, NULL};
+    const struct write_terms terms = {CALL_PUBLIC, renewal->timeout_ms, nullptr};
 
     if (!session_enter(session, ret_detail))
         return false;
@@ -307,7 +307,7 @@ struct apm2_event *apm2_transaction_event(struct apm2_session *session,
                                           struct apm2_error_detail *ret_detail)
 {
     if (!session_enter(session, ret_detail))
-        return NULL;
+        return nullptr;
     struct apm2_event *event =
         transaction_event(session->engine->cluster, session->space, transaction, ret_detail);
     engine_unlock(session->engine);
@@ -328,5 +328,5 @@ bool apm2_call_event(struct apm2_session *session, const struct apm2_event_optio
 
 uint64_t apm2_call_revision(const struct apm2_call *call)
 {
-    return apm2_call_result(call, NULL) ? call->receipt.revision : 0;
+    return apm2_call_result(call, nullptr) ? call->receipt.revision : 0;
 }

@@ -8,9 +8,9 @@
 #include "services/libapm2/lease/held.h"
 #include "services/libapm2/watch/watch.h"
 
-#define TTL_DEFAULT_MS 10000u
+constexpr unsigned TTL_DEFAULT_MS = 10000;
 /* What is not released in this time expires. */
-#define CLOSE_MS 2000u
+constexpr unsigned CLOSE_MS = 2000;
 
 static struct apm2_session *new_session(struct engine *engine)
 {
@@ -21,14 +21,14 @@ static struct apm2_session *new_session(struct engine *engine)
                                      .space = NAMESPACE_KERNEL,
                                      .ttl_ms = TTL_DEFAULT_MS,
                                      .fd = -1};
-    MUST(pthread_cond_init(&session->released, NULL) == 0);
+    MUST(pthread_cond_init(&session->released, nullptr) == 0);
     return session;
 }
 
 bool apm2_session_open(const char *genesis_path, const char *key_path,
                        struct apm2_session **ret_session, struct apm2_error_detail *ret_detail)
 {
-    struct engine *engine = NULL;
+    struct engine *engine = nullptr;
 
     if (!engine_pool_join(genesis_path, key_path, &engine, ret_detail))
         return false;
@@ -39,7 +39,7 @@ bool apm2_session_open(const char *genesis_path, const char *key_path,
 bool apm2_session_adopt(const struct apm2_setup *setup, struct apm2_session **ret_session,
                         struct apm2_error_detail *ret_detail)
 {
-    struct engine *engine = NULL;
+    struct engine *engine = nullptr;
 
     if (!engine_start(setup, &engine, ret_detail))
         return false;
@@ -68,8 +68,8 @@ void apm2_session_close(struct apm2_session **session)
 {
     struct apm2_session *self = *session;
 
-    *session = NULL;
-    if (self == NULL || !session_enter(self, NULL))
+    *session = nullptr;
+    if (self == nullptr || !session_enter(self, nullptr))
         return;
     struct engine *engine = self->engine;
     end_work(self);
@@ -87,7 +87,7 @@ void apm2_session_close(struct apm2_session **session)
 
 void apm2_session_prefer(struct apm2_session *session, uint32_t node)
 {
-    if (!session_enter(session, NULL))
+    if (!session_enter(session, nullptr))
         return;
     session->engine->preferred = node + 1;
     engine_unlock(session->engine);
@@ -95,7 +95,7 @@ void apm2_session_prefer(struct apm2_session *session, uint32_t node)
 
 void apm2_session_set_ttl(struct apm2_session *session, uint64_t ttl_ms)
 {
-    if (!session_enter(session, NULL))
+    if (!session_enter(session, nullptr))
         return;
     session->ttl_ms = ttl_ms != 0 ? ttl_ms : TTL_DEFAULT_MS;
     engine_unlock(session->engine);
@@ -103,7 +103,7 @@ void apm2_session_set_ttl(struct apm2_session *session, uint64_t ttl_ms)
 
 void apm2_session_set_reads(struct apm2_session *session, enum apm2_reads reads)
 {
-    if (!session_enter(session, NULL))
+    if (!session_enter(session, nullptr))
         return;
     /* A value of a later version must not weaken a read. */
     session->reads = (unsigned)reads <= APM2_READS_TRUST_NODE ? reads : APM2_READS_CONFIRMED;
@@ -113,7 +113,7 @@ void apm2_session_set_reads(struct apm2_session *session, enum apm2_reads reads)
 bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
                                 struct apm2_error_detail *ret_detail)
 {
-    const struct apm2_lease_options any = {.space = space != NULL ? space : NAMESPACE_KERNEL,
+    const struct apm2_lease_options any = {.space = space != nullptr ? space : NAMESPACE_KERNEL,
                                            .resource = "any",
                                            .holder = "any",
                                            .ttl_ms = TTL_DEFAULT_MS};
@@ -133,7 +133,7 @@ bool apm2_session_is_in_touch(struct apm2_session *session, struct apm2_error_de
         return false;
     const struct seats *seats = engine_seats(session->engine);
     const bool is_outage = seats->is_outage;
-    if (is_outage && ret_detail != NULL)
+    if (is_outage && ret_detail != nullptr)
         seats_explain_outage(seats, ret_detail);
     engine_unlock(session->engine);
     return !is_outage;

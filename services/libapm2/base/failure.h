@@ -13,7 +13,7 @@
 #define NO_ANSWER_TEXT "no node has answered in time"
 #define TOO_FEW_TEXT "too few validators answered to be sure"
 
-/* Fills ret_detail (NULL is fine); returns false. */
+/* Fills ret_detail (nullptr is fine); returns false. */
 bool apm2_fail(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text);
 /* The same with a reason that is here already. */
 bool apm2_pass_on(struct apm2_error_detail *ret_detail, const struct apm2_error_detail *why);
@@ -27,7 +27,7 @@ static inline struct refusal refusal_in(const struct apm2_error_detail *detail)
 
 /* A query is refused with {"message", "hint"}, a bundle with plain text. */
 void refusal_read(const char *error, const char *text, struct apm2_error_detail *ret_detail);
-/* A node's answer as a new reference. NULL: it is no JSON, or would take too much memory. */
+/* A node's answer as a new reference. nullptr: it is no JSON, or would take too much memory. */
 json_t *answer_read(const char *text);
 /* Replaces control characters, with which a node could write on a terminal what it likes. */
 void make_printable(char *text);

@@ -4,7 +4,6 @@
 #ifndef APM2_FILE_VERSION_H
 #define APM2_FILE_VERSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Zeroed: the file cannot be seen. */

@@ -8,7 +8,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define GREETING_MS 3000
+constexpr int GREETING_MS = 3000;
 
 struct io_socket {
     struct client_connection *connection;
@@ -53,14 +53,14 @@ enum apm_err io_connect(struct io_network **network, const struct client_target 
                         const char *local_path, struct io_socket **ret_socket,
                         struct error_detail *ret_detail)
 {
-    struct client_connection *connection = NULL;
+    struct client_connection *connection = nullptr;
     void *context = *network;
-    enum apm_err err = context == NULL ? zmq_hooks_context_new(1, &context, ret_detail) : APM_OK;
+    enum apm_err err = context == nullptr ? zmq_hooks_context_new(1, &context, ret_detail) : APM_OK;
 
     *network = context;
     if (err == APM_OK)
-        err = local_path != NULL ? client_connection_new_local(context, local_path, &connection)
-                                 : client_connection_new(context, target, &connection);
+        err = local_path != nullptr ? client_connection_new_local(context, local_path, &connection)
+                                    : client_connection_new(context, target, &connection);
     if (err != APM_OK)
         return err;
     *ret_socket = mem_new(1, sizeof(**ret_socket));
@@ -195,10 +195,10 @@ struct io_greeting *io_greeting_start(const char *host)
 
     memcpy(fetch->host, host, size);
     fetch->call = blocking_call_start(fetch_greeting, free, fetch);
-    if (fetch->call != NULL)
+    if (fetch->call != nullptr)
         return fetch;
     free(fetch);
-    return NULL;
+    return nullptr;
 }
 
 bool io_greeting_is_done(const struct io_greeting *fetch)
@@ -208,13 +208,13 @@ bool io_greeting_is_done(const struct io_greeting *fetch)
 
 const struct greeting *io_greeting_result(const struct io_greeting *fetch)
 {
-    return fetch->has_greeting ? &fetch->greeting : NULL;
+    return fetch->has_greeting ? &fetch->greeting : nullptr;
 }
 
 void io_greeting_end(struct io_greeting **fetch)
 {
-    struct blocking_call *call = *fetch != NULL ? (*fetch)->call : NULL;
+    struct blocking_call *call = *fetch != nullptr ? (*fetch)->call : nullptr;
 
     blocking_call_end(&call);
-    *fetch = NULL;
+    *fetch = nullptr;
 }

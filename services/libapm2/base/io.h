@@ -24,11 +24,12 @@ struct io_network;
 struct io_socket;
 
 /* Can this process use the network at all? Starts no thread, so the program may still fork. */
-WARN_UNUSED enum apm_err io_check(struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err io_check(struct error_detail *ret_detail);
 /* Creates the network with the first socket. A `local_path` replaces the target. */
-WARN_UNUSED enum apm_err io_connect(struct io_network **network, const struct client_target *target,
-                                    const char *local_path, struct io_socket **ret_socket,
-                                    struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err io_connect(struct io_network **network,
+                                      const struct client_target *target, const char *local_path,
+                                      struct io_socket **ret_socket,
+                                      struct error_detail *ret_detail);
 void io_close(struct io_socket *socket);
 /* After its last socket is closed. */
 void io_network_close(struct io_network *network);
@@ -46,12 +47,12 @@ int io_descriptor(struct io_socket *socket);
 /* Fetches the greeting at a host's default greeting port, on a thread that ends within seconds. */
 struct io_greeting;
 
-/* NULL: no thread or descriptor is to be had. */
+/* nullptr: no thread or descriptor is to be had. */
 struct io_greeting *io_greeting_start(const char *host);
 bool io_greeting_is_done(const struct io_greeting *fetch);
-/* Once it is done. NULL: no greeting has come. */
+/* Once it is done. nullptr: no greeting has come. */
 const struct greeting *io_greeting_result(const struct io_greeting *fetch);
-/* At any time. NULL is fine. */
+/* At any time. nullptr is fine. */
 void io_greeting_end(struct io_greeting **fetch);
 
 #define IO_WAIT_MAX (2u * VALIDATORS_MAX)

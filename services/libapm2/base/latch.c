@@ -11,7 +11,7 @@
 #include "common/platform/os/clock.h"
 
 /* Further waiters are woken before the mutex is free. */
-#define WOKEN_LATER_MAX 256u
+constexpr unsigned WOKEN_LATER_MAX = 256;
 
 enum state { STATE_SHUT, STATE_AWAITED, STATE_OPEN };
 
@@ -19,7 +19,7 @@ enum state { STATE_SHUT, STATE_AWAITED, STATE_OPEN };
  * has to expect a spurious wake-up. */
 static void wake(atomic_uint *state)
 {
-    (void)syscall(SYS_futex, state, FUTEX_WAKE_PRIVATE, INT32_MAX, NULL, NULL, 0);
+    (void)syscall(SYS_futex, state, FUTEX_WAKE_PRIVATE, INT32_MAX, nullptr, nullptr, 0);
 }
 
 /* Returns how many have waiters that are not woken yet: `capacity` at most. */
@@ -27,7 +27,7 @@ static size_t open_all(struct list *latches, atomic_uint **ret_awaited, size_t c
 {
     size_t n = 0;
 
-    while (latches->first != NULL) {
+    while (latches->first != nullptr) {
         struct latch *latch = OWNER_OF(latches->first, struct latch, link);
         list_remove(&latch->link);
         if (atomic_exchange(&latch->state, STATE_OPEN) != STATE_AWAITED)
@@ -42,7 +42,7 @@ static size_t open_all(struct list *latches, atomic_uint **ret_awaited, size_t c
 
 void latches_open(struct list *latches)
 {
-    (void)open_all(latches, NULL, 0);
+    (void)open_all(latches, nullptr, 0);
 }
 
 void latches_open_and_unlock(struct list *latches, pthread_mutex_t *mutex)
@@ -70,7 +70,7 @@ bool latch_wait(struct latch *latch, uint64_t timeout_ms)
     (void)atomic_compare_exchange_strong(&latch->state, &shut, STATE_AWAITED);
     while (!latch_is_open(latch)) {
         if (syscall(SYS_futex, &latch->state, FUTEX_WAIT_BITSET_PRIVATE, STATE_AWAITED, &until,
-                    NULL, FUTEX_BITSET_MATCH_ANY) == 0)
+                    nullptr, FUTEX_BITSET_MATCH_ANY) == 0)
             continue;
         MUST(errno == ETIMEDOUT || errno == EAGAIN || errno == EINTR);
         if (errno == ETIMEDOUT)

@@ -7,13 +7,13 @@
 #include "common/pure/base/must.h"
 
 static pthread_once_t mapped_once = PTHREAD_ONCE_INIT;
-/* The kernel clears it in a child, even if no fork handler runs. NULL: the kernel cannot. */
+/* The kernel clears it in a child, even if no fork handler runs. nullptr: the kernel cannot. */
 static _Atomic pid_t *known;
 
 static void map_page(void)
 {
     void *page =
-        mmap(NULL, sizeof(pid_t), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof(pid_t), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
     if (page == MAP_FAILED)
         return;
@@ -26,7 +26,7 @@ static void map_page(void)
 pid_t process_id(void)
 {
     MUST(pthread_once(&mapped_once, map_page) == 0);
-    if (known == NULL)
+    if (known == nullptr)
         return getpid();
     if (*known == 0)
         *known = getpid();

@@ -4,7 +4,6 @@
 #ifndef APM2_SEAT_SET_H
 #define APM2_SEAT_SET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 static inline uint64_t seat_bit(uint32_t seat)

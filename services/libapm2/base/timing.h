@@ -4,7 +4,6 @@
 #ifndef APM2_TIMING_H
 #define APM2_TIMING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/pure/base/deadline.h"

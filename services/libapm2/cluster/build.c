@@ -12,8 +12,8 @@
 #include "services/libapm2/cluster/build_objects.h"
 
 /* Body, signature and headers beside the events themselves. */
-#define BUNDLE_OVERHEAD_BYTES 1024u
-#define EVENT_OVERHEAD_BYTES 5u
+constexpr unsigned BUNDLE_OVERHEAD_BYTES = 1024;
+constexpr unsigned EVENT_OVERHEAD_BYTES = 5;
 
 static bool schema_of(const void *context, enum event_type type, struct hash *ret_digest)
 {
@@ -27,7 +27,7 @@ static bool schema_of(const void *context, enum event_type type, struct hash *re
 
 struct apm2_event *event_with_room(const char *space, size_t capacity)
 {
-    struct apm2_event *event = mem_resize(NULL, sizeof(*event) + capacity);
+    struct apm2_event *event = mem_resize(nullptr, sizeof(*event) + capacity);
 
     *event = (struct apm2_event){.size = 0};
     MUST(span_to_text(span_of(space, strlen(space)), event->space, sizeof(event->space)));
@@ -50,9 +50,9 @@ static bool new_step(struct apm2_cluster *cluster, json_t *step, struct apm2_eve
     struct apm2_event *event = step_event(cluster, step, ret_detail);
 
     json_decref(step);
-    if (event != NULL)
+    if (event != nullptr)
         *ret_event = event;
-    return event != NULL;
+    return event != nullptr;
 }
 
 bool apm2_event_new(struct apm2_cluster *cluster, const char *json, size_t n,
@@ -70,8 +70,8 @@ bool apm2_event_new(struct apm2_cluster *cluster, const char *json, size_t n,
     enum apm_err err = event_json_parse(span_of(json, n), &context, &draft, &detail);
     if (err != APM_OK) {
         json_t *step = step_json_read(span_of(json, n));
-        return step != NULL ? new_step(cluster, step, ret_event, ret_detail)
-                            : apm2_fail(ret_detail, err, detail.text);
+        return step != nullptr ? new_step(cluster, step, ret_event, ret_detail)
+                               : apm2_fail(ret_detail, err, detail.text);
     }
     *ret_event = event_of_record(draft.space, span_of(draft.bytes, draft.size));
     return true;
@@ -85,7 +85,7 @@ struct apm2_event *apm2_event_of_record(const char *space, const uint8_t *bytes,
 void apm2_event_free(struct apm2_event **event)
 {
     free(*event);
-    *event = NULL;
+    *event = nullptr;
 }
 
 const char *apm2_event_namespace(const struct apm2_event *event)
@@ -125,7 +125,7 @@ bool apm2_duration_read(const char *text, uint64_t *ret_ms, struct apm2_error_de
     const char *flaw = quantity_flaw(text, duration_units);
     enum apm_err err = explain(&detail, APM_ERR_BAD_INPUT,
                                "\"%.64s\" is not a duration like " QUANTITY_DURATION_FORMS "%s%s",
-                               text, flaw != NULL ? ": " : "", flaw != NULL ? flaw : "");
+                               text, flaw != nullptr ? ": " : "", flaw != nullptr ? flaw : "");
     return apm2_fail(ret_detail, err, detail.text);
 }
 
@@ -191,7 +191,7 @@ bool apm2_bundle_new(const struct apm2_cluster *cluster, const struct apm2_key *
     if (!key_sign(key, span_of(statement, sizeof(statement)), &signature, ret_detail))
         return false;
 
-    struct apm2_bundle *bundle = mem_resize(NULL, sizeof(*bundle) + capacity);
+    struct apm2_bundle *bundle = mem_resize(nullptr, sizeof(*bundle) + capacity);
     bundle->size = bundle_assemble(&draft, &signature, bundle->bytes, capacity);
     if (bundle->size == 0) {
         free(bundle);

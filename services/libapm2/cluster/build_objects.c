@@ -11,15 +11,15 @@
 #include "common/pure/base/utf8.h"
 #include "common/pure/object/object_edit.h"
 
-_Static_assert(APM2_LARGE_VALUE_BYTES_MAX == OBJECT_VALUE_MAX &&
-                   APM2_LARGE_CHANGES_MAX == OBJECT_WRITES_MAX &&
-                   APM2_RANGE_OBJECTS_MAX == OBJECT_RANGE_MAX,
-               "apm2_objects.h states the limits");
+static_assert(APM2_LARGE_VALUE_BYTES_MAX == OBJECT_VALUE_MAX &&
+                  APM2_LARGE_CHANGES_MAX == OBJECT_WRITES_MAX &&
+                  APM2_RANGE_OBJECTS_MAX == OBJECT_RANGE_MAX,
+              "apm2_objects.h states the limits");
 
 #define STEP_TEXT_BYTES_MAX (1u * MIB)
 /* What an ObjectsChanged and each of its edits take beside names and values, generously. */
-#define EVENT_HEAD_BYTES_MAX 256u
-#define EDIT_HEAD_BYTES_MAX 192u
+constexpr unsigned EVENT_HEAD_BYTES_MAX = 256;
+constexpr unsigned EDIT_HEAD_BYTES_MAX = 192;
 
 bool object_name_check(const char *name, size_t max, const char *what,
                        struct apm2_error_detail *ret_detail)
@@ -43,8 +43,8 @@ bool space_name_check(const char *space, struct apm2_error_detail *ret_detail)
 
 static bool check_lease(const char *lease, const uint8_t *id, struct apm2_error_detail *ret_detail)
 {
-    if (lease == NULL)
-        return id == NULL ||
+    if (lease == nullptr)
+        return id == nullptr ||
                apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a lease's id needs the lease's resource");
     return object_name_check(lease, EVENT_RESOURCE_MAX, "a lease's resource", ret_detail);
 }
@@ -63,12 +63,12 @@ static bool add_change(const struct apm2_change *change, struct object_edits *ed
         return true;
     if (change->value_size > OBJECT_VALUE_MAX)
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, "a value may have 1572864 bytes at most");
-    if (change->value == NULL && change->value_size > 0)
+    if (change->value == nullptr && change->value_size > 0)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a value has a size, and is NULL");
     edit->action = OBJECT_PUT;
     edit->value = span_of(change->value, change->value_size);
     edit->lease = log_text(change->lease);
-    if (change->lease_id != NULL)
+    if (change->lease_id != nullptr)
         memcpy(edit->lease_id.b, change->lease_id, sizeof(edit->lease_id.b));
     return check_lease(change->lease, change->lease_id, ret_detail);
 }
@@ -136,8 +136,8 @@ static bool list_edits(const struct apm2_transaction *transaction, struct object
                                                        .to = log_text(range->to),
                                                        .count = range->count_max};
     }
-    const char *flaw = is_good ? object_edits_repetition(edits) : NULL;
-    return is_good && (flaw == NULL || apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw));
+    const char *flaw = is_good ? object_edits_repetition(edits) : nullptr;
+    return is_good && (flaw == nullptr || apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw));
 }
 
 /* Asking for the maximum each time would make the allocator sort and trim its heap. */
@@ -158,14 +158,14 @@ struct event_head event_head_now(struct apm2_cluster *cluster, enum event_type t
     return (struct event_head){type, cluster->genesis->digests[type], stamp.wall_ms, stamp.counter};
 }
 
-/* NULL: it is too large for this type. */
+/* nullptr: it is too large for this type. */
 static struct apm2_event *encode_edits(struct apm2_cluster *cluster, const char *space,
                                        enum event_type type, const struct object_edits *edits,
                                        uint64_t before_ms)
 {
     const struct event_head head = event_head_now(cluster, type);
     size_t capacity = event_bytes_at_most(edits);
-    uint8_t *room = mem_resize(NULL, capacity);
+    uint8_t *room = mem_resize(nullptr, capacity);
     struct apm2_event *event = event_with_room(space, capacity);
     struct writer writer = writer_of(room, capacity);
 
@@ -182,19 +182,19 @@ struct apm2_event *edits_event(struct apm2_cluster *cluster, const char *space,
                                const struct object_edits *edits, uint64_t before_ms,
                                struct apm2_error_detail *ret_detail)
 {
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
 
-    if (object_edits_flaw(edits, SMALL_EDITS_MAX) == NULL)
+    if (object_edits_flaw(edits, SMALL_EDITS_MAX) == nullptr)
         event = encode_edits(cluster, space, EVENT_ObjectsChanged, edits, before_ms);
-    if (event != NULL)
+    if (event != nullptr)
         return event;
     const char *flaw = object_edits_flaw(edits, OBJECT_EDITS_MAX);
-    if (flaw != NULL) {
+    if (flaw != nullptr) {
         (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw);
-        return NULL;
+        return nullptr;
     }
     event = encode_edits(cluster, space, EVENT_ObjectsTransacted, edits, before_ms);
-    if (event == NULL)
+    if (event == nullptr)
         (void)apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
                         "a transaction may have 1792 KiB at most, with its names; divide it");
     return event;
@@ -207,7 +207,7 @@ struct apm2_event *transaction_event(struct apm2_cluster *cluster, const char *s
     UNCLEARED struct object_edits edits;
 
     if (!space_name_check(space, ret_detail) || !list_edits(transaction, &edits, ret_detail))
-        return NULL;
+        return nullptr;
     return edits_event(cluster, space, &edits, transaction->before_ms, ret_detail);
 }
 
@@ -222,15 +222,15 @@ static void set_if(json_t *object, bool is_given, const char *name, json_t *valu
 
 static json_t *parse(struct span text, struct error_detail *ret_detail)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     if (text.size > STEP_TEXT_BYTES_MAX) {
         (void)explain(ret_detail, APM_ERR_TOO_LARGE, "more than 1 MiB of text");
-        return NULL;
+        return nullptr;
     }
     return json_input_parse(text, JSON_INPUT_DENSE | JSON_INPUT_NUL, &json, ret_detail) == APM_OK
                ? json
-               : NULL;
+               : nullptr;
 }
 
 static bool check_step(const char *space, const struct apm2_step *step,
@@ -239,7 +239,7 @@ static bool check_step(const char *space, const struct apm2_step *step,
     if (!space_name_check(space, ret_detail) ||
         !object_name_check(step->name, EVENT_RESOURCE_MAX, "a typed object's name", ret_detail) ||
         !object_name_check(step->event, ID_BYTES_MAX, "a step's name", ret_detail) ||
-        (step->state != NULL &&
+        (step->state != nullptr &&
          !object_name_check(step->state, ID_BYTES_MAX, "a state's name", ret_detail)) ||
         !check_lease(step->lease, step->lease_id, ret_detail))
         return false;
@@ -256,19 +256,20 @@ json_t *step_event_json(const char *space, const struct apm2_step *step,
     char text[sizeof(ret_detail->text)];
 
     if (!check_step(space, step, ret_detail))
-        return NULL;
-    json_t *data = step->payload != NULL ? parse(log_text(step->payload), &detail) : json_object();
-    if (data == NULL) {
+        return nullptr;
+    json_t *data =
+        step->payload != nullptr ? parse(log_text(step->payload), &detail) : json_object();
+    if (data == nullptr) {
         (void)snprintf(text, sizeof(text), "the step's data: %.280s", detail.text);
         (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT, text);
-        return NULL;
+        return nullptr;
     }
     json_t *payload = json_pack("{s:s, s:o, s:s*, s:s*}", "resource", step->name, "data", data,
                                 "state", step->state, "lease", step->lease);
     set_if(payload, step->has_condition, "if_revision",
            json_integer((json_int_t)step->if_revision));
     set_if(payload, step->ttl_ms != 0, "ttl_ms", json_integer((json_int_t)step->ttl_ms));
-    if (step->lease_id != NULL)
+    if (step->lease_id != nullptr)
         set_if(payload, true, "lease_id", json_of_hex(step->lease_id, APM2_HASH_BYTES));
     return json_pack("{s:s, s:s, s:o}", "type", step->event, "namespace", space, "payload",
                      payload);
@@ -282,7 +283,7 @@ json_t *step_json_read(struct span text)
     if (step_json_is_step(json))
         return json;
     json_decref(json);
-    return NULL;
+    return nullptr;
 }
 
 static struct apm2_event *wrap_envelope(struct apm2_cluster *cluster, const struct known_type *type,
@@ -290,7 +291,7 @@ static struct apm2_event *wrap_envelope(struct apm2_cluster *cluster, const stru
 {
     const struct hlc stamp = hlc_now(&cluster->hlc, io_wall_ms());
     const struct step_head head = {log_text(name), type->digest, stamp.wall_ms, stamp.counter};
-    uint8_t *out = mem_resize(NULL, EVENT_BYTES_MAX);
+    uint8_t *out = mem_resize(nullptr, EVENT_BYTES_MAX);
     size_t size = step_event_encode(&head, envelope, out, EVENT_BYTES_MAX);
 
     MUST(size > 0); /* the data has 32 KiB at most */
@@ -302,9 +303,9 @@ static struct apm2_event *wrap_envelope(struct apm2_cluster *cluster, const stru
 struct apm2_event *step_event(struct apm2_cluster *cluster, const json_t *step,
                               struct apm2_error_detail *ret_detail)
 {
-    const struct known_type *type = NULL;
+    const struct known_type *type = nullptr;
     struct error_detail detail = {""};
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
     struct step_address address;
     struct buf envelope;
 
@@ -312,13 +313,13 @@ struct apm2_event *step_event(struct apm2_cluster *cluster, const json_t *step,
     enum apm_err err = step_json_address(step, &address, &detail);
     if (err == APM_OK)
         type = known_types_find(&cluster->types, &address);
-    if (type != NULL)
+    if (type != nullptr)
         err = step_json_envelope(step, type->definition, &envelope, &detail);
     else if (err == APM_OK)
         err = explain(&detail, APM_ERR_BAD_INPUT,
                       "type: %.64s: its definition is not known here; see apm2_event_needs_type",
                       address.event);
-    if (err == APM_OK && type != NULL)
+    if (err == APM_OK && type != nullptr)
         event = wrap_envelope(cluster, type, address.event, buf_span(&envelope));
     else
         (void)apm2_fail(ret_detail, err, detail.text);
@@ -328,12 +329,12 @@ struct apm2_event *step_event(struct apm2_cluster *cluster, const json_t *step,
 
 char *apm2_event_needs_type(const struct apm2_cluster *cluster, const char *json, size_t n)
 {
-    json_t *step = step_json_read(span_of(json, n)), *question = NULL;
+    json_t *step = step_json_read(span_of(json, n)), *question = nullptr;
     struct step_address address;
     struct error_detail ignored;
 
-    if (step != NULL && step_json_address(step, &address, &ignored) == APM_OK &&
-        known_types_find(&cluster->types, &address) == NULL)
+    if (step != nullptr && step_json_address(step, &address, &ignored) == APM_OK &&
+        known_types_find(&cluster->types, &address) == nullptr)
         question = known_types_question(&address);
     char *args = json_dumps(question, JSON_COMPACT);
     json_decref(question);

@@ -1,7 +1,7 @@
 /*
  * build_objects - the events that change objects, made from what a program passes.
  *
- * The functions that return a pointer return NULL on failure: BAD_INPUT or TOO_LARGE.
+ * The functions that return a pointer return nullptr on failure: BAD_INPUT or TOO_LARGE.
  */
 #ifndef APM2_LIBAPM2_BUILD_OBJECTS_H
 #define APM2_LIBAPM2_BUILD_OBJECTS_H
@@ -29,7 +29,7 @@ struct apm2_event *edits_event(struct apm2_cluster *cluster, const char *space,
 json_t *step_event_json(const char *space, const struct apm2_step *step,
                         struct apm2_error_detail *ret_detail);
 
-/* The text as JSON, if it is a step: a new reference. NULL: it is anything else. */
+/* The text as JSON, if it is a step: a new reference. nullptr: it is anything else. */
 json_t *step_json_read(struct span text);
 
 /* With the definition that the cluster knows. It fails if there is none. */

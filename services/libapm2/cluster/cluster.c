@@ -12,7 +12,7 @@
 #include "services/libapm2/apm2_command.h"
 #include "services/libapm2/cluster/cluster.h"
 
-#define EXPIRY_HEIGHTS 5000u
+constexpr unsigned EXPIRY_HEIGHTS = 5000;
 
 uint32_t member_index(const struct membership *members, const char *node)
 {
@@ -39,9 +39,9 @@ bool cluster_fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err
  * node's, or what was learned last time. The program may change its directory afterwards. */
 static void follow_beside(struct apm2_cluster *cluster, const char *genesis_path)
 {
-    char *current = genesis_path[0] != '/' ? getcwd(NULL, 0) : NULL;
-    const bool is_prefixed = current != NULL && strlen(current) + strlen(genesis_path) <
-                                                    sizeof(cluster->beside_genesis.dir) - 1;
+    char *current = genesis_path[0] != '/' ? getcwd(nullptr, 0) : nullptr;
+    const bool is_prefixed = current != nullptr && strlen(current) + strlen(genesis_path) <
+                                                       sizeof(cluster->beside_genesis.dir) - 1;
     char *path =
         is_prefixed ? mem_printf("%s/%s", current, genesis_path) : mem_strdup(genesis_path);
 
@@ -57,7 +57,7 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
                        struct apm2_error_detail *ret_detail)
 {
     struct error_detail detail = {""};
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     if (sodium_init() < 0)
         return apm2_fail(ret_detail, APM_ERR_FAILED, "cannot initialise libsodium");
     enum apm_err err = io_check(&detail);
@@ -99,7 +99,7 @@ void apm2_cluster_follow(struct apm2_cluster *cluster, const char *run_dir)
 
 void apm2_cluster_close(struct apm2_cluster **cluster)
 {
-    if (*cluster == NULL)
+    if (*cluster == nullptr)
         return;
     genesis_destroy(&(*cluster)->genesis);
     free((*cluster)->newest);
@@ -107,10 +107,10 @@ void apm2_cluster_close(struct apm2_cluster **cluster)
     free((*cluster)->of_node.later);
     lineage_release(&(*cluster)->lineage);
     known_types_release(&(*cluster)->types);
-    if ((*cluster)->network != NULL && !cluster_is_inherited(*cluster))
+    if ((*cluster)->network != nullptr && !cluster_is_inherited(*cluster))
         io_network_close((*cluster)->network);
     free(*cluster);
-    *cluster = NULL;
+    *cluster = nullptr;
 }
 
 const uint8_t *apm2_cluster_chain(const struct apm2_cluster *cluster)

@@ -42,8 +42,8 @@ struct apm2_cluster {
     bool writes_file;           /* the one beside genesis */
     bool is_unkept;             /* that file lacks what has been learned, because writing failed */
     struct lineage lineage;     /* the epochs of the last proof; n = 0: there was none */
-    struct io_network *network; /* NULL until the first client */
-    const char *local_socket;   /* of the only node that is asked; NULL: its client port */
+    struct io_network *network; /* nullptr until the first client */
+    const char *local_socket;   /* of the only node that is asked; nullptr: its client port */
     pid_t process;              /* that has opened clients; 0: none has */
     bool is_lone_host;          /* see apm2_cluster_of_host */
     enum client_queue queue;    /* of each client */
@@ -87,7 +87,7 @@ bool cluster_fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err
 /* Only a key with a signer can fail or block. */
 bool key_sign(const struct apm2_key *key, struct span statement, struct sig *ret_sig,
               struct apm2_error_detail *ret_detail);
-/* The pair that this key's connections must use. NULL if any will do, or if `key` is NULL. */
+/* The pair that this key's connections must use. nullptr if any will do, or if `key` is nullptr. */
 const struct curve_pair *key_connection_pair(const struct apm2_key *key);
 /* Returns the proof with which that connection reads as this key. */
 struct sig key_sign_in(const struct apm2_key *key, const struct hash *chain,
@@ -105,7 +105,7 @@ void cluster_begin_with_file(struct apm2_cluster *cluster, const char *dir,
 void cluster_inherit(struct apm2_cluster *cluster, const struct membership *learned);
 /* Reads the files that have changed, unless it has looked within this time. */
 void cluster_look(struct apm2_cluster *cluster, uint64_t interval_ms);
-/* The validators of a later epoch that a file names, and no node has proved yet. NULL: none. */
+/* The validators of a later epoch that a file names, and no node has proved yet. nullptr: none. */
 const struct membership *cluster_unproven(const struct apm2_cluster *cluster);
 
 enum hearing {

@@ -15,7 +15,7 @@
 void cluster_begin(struct apm2_cluster *cluster, const struct membership *known)
 {
     cluster->members = *known;
-    if (cluster->newest == NULL)
+    if (cluster->newest == nullptr)
         cluster->newest = mem_new(1, sizeof(*cluster->newest));
     succession_begin(known, cluster->newest);
     cluster->epoch = known->set.epoch;
@@ -121,16 +121,16 @@ static void read_again(struct apm2_cluster *cluster, struct validators_file *fil
     membership_follow(file->dir, cluster->genesis, view);
     take_cards(cluster, &view->members);
     free(file->later);
-    file->later = NULL;
+    file->later = nullptr;
     if (view->members.set.epoch > cluster->epoch)
-        file->later =
-            memcpy(mem_resize(NULL, sizeof(view->members)), &view->members, sizeof(view->members));
+        file->later = memcpy(mem_resize(nullptr, sizeof(view->members)), &view->members,
+                             sizeof(view->members));
     free(view);
 }
 
 static bool is_ahead(const struct apm2_cluster *cluster, const struct validators_file *file)
 {
-    return file->later != NULL && file->later->set.epoch > cluster->epoch;
+    return file->later != nullptr && file->later->set.epoch > cluster->epoch;
 }
 
 void cluster_look(struct apm2_cluster *cluster, uint64_t interval_ms)
@@ -150,7 +150,7 @@ const struct membership *cluster_unproven(const struct apm2_cluster *cluster)
 {
     if (is_ahead(cluster, &cluster->of_node))
         return cluster->of_node.later;
-    return is_ahead(cluster, &cluster->beside_genesis) ? cluster->beside_genesis.later : NULL;
+    return is_ahead(cluster, &cluster->beside_genesis) ? cluster->beside_genesis.later : nullptr;
 }
 
 /* ---- answers ---- */
@@ -179,7 +179,7 @@ enum hearing cluster_hear(struct apm2_cluster *cluster, struct span answer)
 {
     struct succession *newest = cluster->newest;
     struct error_detail detail;
-    json_t *news = NULL;
+    json_t *news = nullptr;
     uint64_t before = newest->members.set.epoch, theirs = 0;
     bool is_good = json_read(answer, &news, &detail) == APM_OK &&
                    json_field_u64(news, "epoch", INT64_MAX, &theirs) &&

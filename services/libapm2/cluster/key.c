@@ -12,7 +12,7 @@
 bool apm2_key_read(const char *pem_path, struct apm2_key **ret_key,
                    struct apm2_error_detail *ret_detail)
 {
-    return apm2_key_open(pem_path, NULL, ret_key, ret_detail);
+    return apm2_key_open(pem_path, nullptr, ret_key, ret_detail);
 }
 
 bool apm2_key_open(const char *pem_path, const char *passphrase, struct apm2_key **ret_key,
@@ -20,7 +20,7 @@ bool apm2_key_open(const char *pem_path, const char *passphrase, struct apm2_key
 {
     struct error_detail detail = {""};
     struct passphrase given = {""};
-    if (passphrase != NULL &&
+    if (passphrase != nullptr &&
         snprintf(given.text, sizeof(given.text), "%s", passphrase) >= (int)sizeof(given.text))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the passphrase is too long");
     if (sodium_init() < 0)
@@ -29,8 +29,8 @@ bool apm2_key_open(const char *pem_path, const char *passphrase, struct apm2_key
     struct key_content content;
     enum apm_err err = key_content_read(pem_path, PRIVATE_FILE_PROVIDED, &content, &detail);
     if (err == APM_OK)
-        err = key_content_open(pem_path, &content, passphrase != NULL ? &given : NULL, &key->pair,
-                               &detail);
+        err = key_content_open(pem_path, &content, passphrase != nullptr ? &given : nullptr,
+                               &key->pair, &detail);
     sodium_memzero(&content, sizeof(content));
     passphrase_wipe(&given);
     if (err != APM_OK) {
@@ -43,11 +43,11 @@ bool apm2_key_open(const char *pem_path, const char *passphrase, struct apm2_key
 
 void apm2_key_close(struct apm2_key **key)
 {
-    if (*key == NULL)
+    if (*key == nullptr)
         return;
     key_wipe(*key);
     free(*key);
-    *key = NULL;
+    *key = nullptr;
 }
 
 const uint8_t *apm2_key_public(const struct apm2_key *key)
@@ -72,11 +72,11 @@ struct apm2_key *apm2_key_of_secret(const uint8_t *secret)
 bool key_sign(const struct apm2_key *key, struct span statement, struct sig *ret_sig,
               struct apm2_error_detail *ret_detail)
 {
-    if (key->signer != NULL)
+    if (key->signer != nullptr)
         return key->signer(key->pair.public_key.b, statement.data, statement.size, ret_sig->b,
                            ret_detail);
-    MUST(crypto_sign_detached(ret_sig->b, NULL, statement.data, statement.size, key->pair.secret) ==
-         0);
+    MUST(crypto_sign_detached(ret_sig->b, nullptr, statement.data, statement.size,
+                              key->pair.secret) == 0);
     return true;
 }
 
@@ -110,7 +110,7 @@ bool apm2_key_of_signer(const struct apm2_cluster *cluster, const uint8_t *publi
 
 const struct curve_pair *key_connection_pair(const struct apm2_key *key)
 {
-    return key != NULL && key->signer != NULL ? &key->connection : NULL;
+    return key != nullptr && key->signer != nullptr ? &key->connection : nullptr;
 }
 
 struct sig key_sign_in(const struct apm2_key *key, const struct hash *chain,
@@ -118,8 +118,8 @@ struct sig key_sign_in(const struct apm2_key *key, const struct hash *chain,
 {
     struct sig proof = key->proof;
 
-    if (key->signer == NULL)
-        MUST(sign_connection(key, chain, connection, &proof, NULL));
+    if (key->signer == nullptr)
+        MUST(sign_connection(key, chain, connection, &proof, nullptr));
     return proof;
 }
 

@@ -19,7 +19,7 @@ const struct known_type *known_types_find(const struct known_types *types,
 {
     const struct known_type *type = types->first;
 
-    while (type != NULL && !governs(type, address))
+    while (type != nullptr && !governs(type, address))
         type = type->next;
     return type;
 }
@@ -35,7 +35,7 @@ static void drop(struct known_type **link)
 
 void known_types_forget(struct known_types *types, const struct step_address *address)
 {
-    for (struct known_type **link = &types->first; *link != NULL;) {
+    for (struct known_type **link = &types->first; *link != nullptr;) {
         if (governs(*link, address))
             drop(link);
         else
@@ -45,7 +45,7 @@ void known_types_forget(struct known_types *types, const struct step_address *ad
 
 void known_types_release(struct known_types *types)
 {
-    while (types->first != NULL)
+    while (types->first != nullptr)
         drop(&types->first);
 }
 
@@ -77,7 +77,7 @@ enum apm_err known_types_learn(struct known_types *types, const char *space, con
 {
     json_t *body = answer_read(answer);
     const json_t *list = json_object_get(body, "definitions");
-    struct known_type type = {.next = NULL};
+    struct known_type type = {.next = nullptr};
     enum apm_err err;
 
     if (json_is_array(list) && json_array_size(list) == 0)

@@ -21,7 +21,7 @@ struct known_types {
     struct known_type *first;
 };
 
-/* The one that governs the object. NULL: none is known. */
+/* The one that governs the object. nullptr: none is known. */
 const struct known_type *known_types_find(const struct known_types *types,
                                           const struct step_address *address);
 void known_types_forget(struct known_types *types, const struct step_address *address);
@@ -30,7 +30,7 @@ void known_types_release(struct known_types *types);
 /* The arguments of the question "definitions" that finds it. A new reference. */
 json_t *known_types_question(const struct step_address *address);
 /* From the answer to that question. NOT_FOUND: no type is registered there. */
-WARN_UNUSED enum apm_err known_types_learn(struct known_types *types, const char *space,
-                                           const char *answer, struct error_detail *ret_detail);
+[[nodiscard]] enum apm_err known_types_learn(struct known_types *types, const char *space,
+                                             const char *answer, struct error_detail *ret_detail);
 
 #endif

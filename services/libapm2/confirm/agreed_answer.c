@@ -11,7 +11,7 @@
 #include "services/libapm2/base/failure.h"
 #include "common/platform/json/json_show.h"
 
-/* What each validator has at one place of its answer; NULL: nothing. */
+/* What each validator has at one place of its answer; nullptr: nothing. */
 struct versions {
     json_t *of[VALIDATORS_MAX];
 };
@@ -33,7 +33,7 @@ static json_t *find_voted(const struct merging *merging, const struct versions *
         if (n_equal >= merging->n_needed)
             return json_incref(values->of[i]);
     }
-    return NULL;
+    return nullptr;
 }
 
 static uint32_t count_of_type(const struct merging *merging, const struct versions *values,
@@ -42,7 +42,7 @@ static uint32_t count_of_type(const struct merging *merging, const struct versio
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < merging->n; i++)
-        n += values->of[i] != NULL && json_typeof(values->of[i]) == type;
+        n += values->of[i] != nullptr && json_typeof(values->of[i]) == type;
     return n;
 }
 
@@ -51,7 +51,7 @@ static uint64_t number_of(const struct row_field *field, const json_t *value)
 {
     if (field->kind == ROW_FLAG)
         return json_is_true(value);
-    for (uint64_t i = 0; field->kind == ROW_CHOICE && field->choices[i] != NULL; i++)
+    for (uint64_t i = 0; field->kind == ROW_CHOICE && field->choices[i] != nullptr; i++)
         if (span_eq(log_text(json_string_value(value)), log_text(field->choices[i])))
             return i;
     if (field->kind != ROW_NUMBER || json_integer_value(value) < 0)
@@ -68,7 +68,7 @@ static json_t *merge_number(const struct merging *merging, const struct row_fiel
         numbers[i] = number_of(field, values->of[i]);
     uint64_t number = vouched_number(field->role, numbers, merging->n, merging->n_needed);
     if (number == 0 && field->presence != SHOWN_ALWAYS)
-        return NULL;
+        return nullptr;
     if (field->kind == ROW_CHOICE)
         return json_string(row_choice_name(field, number));
     return field->kind == ROW_FLAG ? json_true() : json_integer((json_int_t)number);
@@ -89,7 +89,7 @@ static json_t *merge_list(const struct merging *merging, const struct versions *
 }
 
 /* A node shows 32 waiters. */
-#define QUEUE_MAX 64u
+constexpr unsigned QUEUE_MAX = 64;
 
 static uint64_t index_in(const json_t *queue, const json_t *waiter)
 {
@@ -108,7 +108,7 @@ static json_t *merge_queue(const struct merging *merging, const struct versions 
     for (size_t k = 0; k < (size_t)merging->n * QUEUE_MAX; k++) {
         json_t *waiter = json_array_get(queues->of[k / QUEUE_MAX], k % QUEUE_MAX);
         size_t at = json_array_size(merged);
-        if (waiter == NULL || at == QUEUE_MAX || index_in(merged, waiter) < QUEUE_MAX)
+        if (waiter == nullptr || at == QUEUE_MAX || index_in(merged, waiter) < QUEUE_MAX)
             continue;
         for (uint32_t i = 0; i < merging->n; i++)
             indexes[i] = index_in(queues->of[i], waiter);
@@ -123,28 +123,28 @@ static json_t *merge_queue(const struct merging *merging, const struct versions 
     return merged;
 }
 
-/* NULL: the member is left out. */
+/* nullptr: the member is left out. */
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than an honest validator's answer. */
 static json_t *merge_member(const struct merging *merging, const char *name,
                             const struct versions *values, bool is_in_list)
 {
-    static const struct row_field counter = {"", ROW_NUMBER, ROLE_LOWER, SHOWN_ALWAYS, NULL};
+    static const struct row_field counter = {"", ROW_NUMBER, ROLE_LOWER, SHOWN_ALWAYS, nullptr};
     const struct row_field *field = read_rule_field(merging->rule, name, is_in_list);
     const char *list = read_rule_list(merging->rule);
     json_t *voted = find_voted(merging, values);
 
-    if (voted != NULL)
+    if (voted != nullptr)
         return voted;
-    if (field != NULL)
-        return field->role != ROLE_FACT ? merge_number(merging, field, values) : NULL;
+    if (field != nullptr)
+        return field->role != ROLE_FACT ? merge_number(merging, field, values) : nullptr;
     if (count_of_type(merging, values, JSON_INTEGER) >= merging->n_needed)
         return merge_number(merging, &counter, values);
     if (count_of_type(merging, values, JSON_OBJECT) >= merging->n_needed)
         return merge_object(merging, values, false);
     if (count_of_type(merging, values, JSON_ARRAY) < merging->n_needed)
-        return NULL;
-    return list != NULL && strcmp(name, list) == 0 ? merge_list(merging, values)
-                                                   : merge_queue(merging, values);
+        return nullptr;
+    return list != nullptr && strcmp(name, list) == 0 ? merge_list(merging, values)
+                                                      : merge_queue(merging, values);
 }
 
 static json_t *merge_object(const struct merging *merging, const struct versions *objects,
@@ -157,11 +157,11 @@ static json_t *merge_object(const struct merging *merging, const struct versions
     for (uint32_t speaker = 0; speaker < merging->n; speaker++) {
         json_object_foreach(objects->of[speaker], name, value)
         {
-            if (json_object_get(merged, name) != NULL)
+            if (json_object_get(merged, name) != nullptr)
                 continue;
             for (uint32_t i = 0; i < merging->n; i++)
                 values.of[i] = json_object_get(objects->of[i], name);
-            /* jansson takes no member whose value is NULL. */
+            /* jansson takes no member whose value is nullptr. */
             (void)json_object_set_new(merged, name,
                                       merge_member(merging, name, &values, is_in_list));
         }
@@ -188,7 +188,7 @@ static char *merge_answers(const struct read_rule *rule, const struct agreeing *
         answers.of[i] = answer_read(agreeing->statements[i].text);
     json_t *merged = merge_object(&merging, &answers, false);
     char *text = json_show(merged, JSON_COMPACT);
-    MUST(text != NULL);
+    MUST(text != nullptr);
     json_decref(merged);
     for (uint32_t i = 0; i < agreeing->n; i++)
         json_decref(answers.of[i]);
@@ -205,18 +205,18 @@ static bool is_less(const char *text, const char *other)
 /* The words that f + 1 use, with the lowest of their heights. */
 static const char *choose_words(const struct agreeing *agreeing)
 {
-    const char *words = NULL;
+    const char *words = nullptr;
 
     for (uint32_t i = 0; i < agreeing->n; i++) {
         const char *text = agreeing->statements[i].text;
         uint32_t n_equal = 0;
         for (uint32_t j = 0; j < agreeing->n; j++)
             n_equal += hash_eq(&agreeing->digests[i]->all, &agreeing->digests[j]->all);
-        if (n_equal >= agreeing->n_needed && (words == NULL || is_less(text, words)))
+        if (n_equal >= agreeing->n_needed && (words == nullptr || is_less(text, words)))
             words = text;
     }
-    return words != NULL ? words
-                         : "{\"message\":\"the validators refuse, each for another reason\"}";
+    return words != nullptr ? words
+                            : "{\"message\":\"the validators refuse, each for another reason\"}";
 }
 
 static struct agreed_answer of_refusals(const struct agreeing *agreeing)
@@ -232,7 +232,7 @@ static struct agreed_answer of_refusals(const struct agreeing *agreeing)
 /* Only a node that is believed alone can bring this about. */
 static struct agreed_answer of_malformed(void)
 {
-    struct agreed_answer agreed = {.text = NULL};
+    struct agreed_answer agreed = {.text = nullptr};
 
     (void)apm2_fail(&agreed.refusal, APM_ERR_FAILED, "the validators sent no valid page");
     return agreed;
@@ -254,11 +254,11 @@ static uint64_t choose_number(enum row_role role, uint64_t *numbers,
 static struct agreed_answer of_positions(const struct agreeing *agreeing)
 {
     uint64_t heights[VALIDATORS_MAX], times_ms[VALIDATORS_MAX];
-    struct agreed_answer agreed = {.text = NULL};
+    struct agreed_answer agreed = {.text = nullptr};
 
     for (uint32_t i = 0; i < agreeing->n; i++) {
         const struct typed_reply *reply = agreeing->statements[i].typed;
-        if (reply == NULL || reply->kind != REPLY_POSITION)
+        if (reply == nullptr || reply->kind != REPLY_POSITION)
             return of_malformed();
         heights[i] = reply->position.at_height;
         times_ms[i] = reply->position.time_ms;
@@ -272,7 +272,7 @@ static struct agreed_answer of_pages(const struct read_context *context,
                                      const struct agreeing *agreeing)
 {
     struct span details[VALIDATORS_MAX];
-    struct agreed_answer agreed = {.text = NULL};
+    struct agreed_answer agreed = {.text = nullptr};
 
     for (uint32_t i = 0; i < agreeing->n; i++) {
         if (agreeing->digests[i]->proves_nothing)
@@ -285,7 +285,7 @@ static struct agreed_answer of_pages(const struct read_context *context,
     const struct span facts = agreed.page.facts;
     bool has_details = context->form == PAGE_OF_ROWS;
     size_t details_max = has_details ? agreed.page.n_rows * ROW_DETAILS_BYTES_MAX : 0;
-    agreed.page_bytes = mem_resize(NULL, facts.size + details_max + 1);
+    agreed.page_bytes = mem_resize(nullptr, facts.size + details_max + 1);
     if (facts.size > 0)
         memcpy(agreed.page_bytes, facts.data, facts.size);
     struct writer writer = writer_of(agreed.page_bytes + facts.size, details_max);
@@ -313,5 +313,5 @@ void agreed_answer_release(struct agreed_answer *agreed)
 {
     free(agreed->text);
     free(agreed->page_bytes);
-    *agreed = (struct agreed_answer){.text = NULL};
+    *agreed = (struct agreed_answer){.text = nullptr};
 }

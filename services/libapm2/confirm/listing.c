@@ -12,9 +12,9 @@
 #include "services/libapm2/confirm/row_window.h"
 
 /* When the validators no longer remember the height. */
-#define ATTEMPTS_MAX 3u
+constexpr unsigned ATTEMPTS_MAX = 3;
 #define ROWS_BYTES_MAX (SIZE_MAX / 8)
-#define JSON_PAGE_ROWS 1000u
+constexpr unsigned JSON_PAGE_ROWS = 1000;
 /* Beyond this only the oldest list goes on, so that many large ones are not all held at once. */
 #define UNFINISHED_BYTES_MAX (32u * MIB)
 #define UNREADABLE_TEXT "the validators sent a page that this version cannot read"
@@ -25,7 +25,7 @@ struct engine_listings {
     uint64_t n_bytes;       /* of their pages */
 };
 
-static const struct engine_part listings_part = {sizeof(struct engine_listings), NULL};
+static const struct engine_part listings_part = {sizeof(struct engine_listings), nullptr};
 
 struct listing {
     struct task task;
@@ -46,7 +46,7 @@ struct listing {
     struct buf rows; /* encoded, or as JSON */
     struct row_window *window;
     enum answer_form form;
-    struct object_pages *objects; /* NULL: it is of rows */
+    struct object_pages *objects; /* nullptr: it is of rows */
     struct apm2_error_detail why;
 
     struct list_link in_unfinished;
@@ -65,12 +65,12 @@ static void leave_unfinished(struct listing *listing)
 {
     struct engine_listings *all = engine_part(listing->task.engine, &listings_part);
 
-    if (listing->in_unfinished.list == NULL)
+    if (listing->in_unfinished.list == nullptr)
         return;
     list_remove(&listing->in_unfinished);
     all->n_bytes -= listing->n_bytes;
     listing->n_bytes = 0;
-    for (struct list_link *link = all->unfinished.first; link != NULL; link = link->next) {
+    for (struct list_link *link = all->unfinished.first; link != nullptr; link = link->next) {
         struct listing *other = OWNER_OF(link, struct listing, in_unfinished);
         if (other->is_paused && may_go_on(other))
             task_soon(&other->task);
@@ -106,7 +106,7 @@ static struct wire_page_request request_for_rows(const struct listing *listing)
 
 static struct wire_page_request next_request(const struct listing *listing)
 {
-    struct wire_page_request request = listing->objects != NULL
+    struct wire_page_request request = listing->objects != nullptr
                                            ? object_pages_request(listing->objects)
                                            : request_for_rows(listing);
 
@@ -124,7 +124,7 @@ static void ask(struct listing *listing)
 {
     const struct wire_page_request request = next_request(listing);
     const enum answer_form position =
-        listing->objects != NULL ? POSITION_OF_OBJECTS : POSITION_OF_ROWS;
+        listing->objects != nullptr ? POSITION_OF_OBJECTS : POSITION_OF_ROWS;
     const struct quorum_read_plan plan = {
         .verb = "page",
         .form = listing->has_position ? listing->form : position,
@@ -148,9 +148,9 @@ static void begin(struct listing *listing)
     listing->position.n_rows = 0;
     listing->position.n_bytes = 0;
     buf_clear(&listing->rows);
-    if (listing->window != NULL)
+    if (listing->window != nullptr)
         row_window_clear(listing->window);
-    if (listing->objects != NULL)
+    if (listing->objects != nullptr)
         object_pages_clear(listing->objects);
     if (listing->plan.wants_json)
         buf_printf(&listing->rows, "{\"%s\":[", row_layout(listing->plan.table)->name);
@@ -169,7 +169,7 @@ static void keep_row(struct listing *listing, const struct row *row)
 {
     const size_t size_max = ROW_FACTS_BYTES_MAX + ROW_DETAILS_BYTES_MAX;
 
-    if (listing->window != NULL) {
+    if (listing->window != nullptr) {
         row_window_take(listing->window, row);
     } else if (!listing->plan.wants_json) {
         struct writer writer = writer_of(buf_reserve(&listing->rows, size_max), size_max);
@@ -201,11 +201,11 @@ static void go_on(struct listing *listing, const struct wire_page *page, bool is
         return;
     }
     struct engine_listings *all = engine_part(listing->task.engine, &listings_part);
-    if (listing->in_unfinished.list == NULL)
+    if (listing->in_unfinished.list == nullptr)
         list_append(&all->unfinished, &listing->in_unfinished);
     all->n_bytes -= listing->n_bytes;
     listing->n_bytes =
-        listing->window != NULL ? row_window_bytes(listing->window) : listing->position.n_bytes;
+        listing->window != nullptr ? row_window_bytes(listing->window) : listing->position.n_bytes;
     all->n_bytes += listing->n_bytes;
     ask_or_pause(listing);
     task_soon(listing->owner);
@@ -252,25 +252,24 @@ static void take_agreed(struct listing *listing, const struct agreed_answer *agr
     } else if (!listing->has_position) {
         listing->epoch = listing->task.engine->cluster->epoch;
         take_position(listing, &agreed->position);
-    } else if (listing->objects != NULL) {
+    } else if (listing->objects != nullptr) {
         take_objects(listing, &agreed->page);
     } else {
         take_page(listing, &agreed->page);
     }
 }
 
-static void step(struct task *task, uint64_t now_ms)
+static void step(struct task *task, uint64_t)
 {
     struct listing *listing = OWNER_OF(task, struct listing, task);
 
-    (void)now_ms;
     if (listing->state != LISTING_OPEN)
         return;
     if (!listing->has_valid_texts)
         fail(listing, APM_ERR_BAD_INPUT, "a namespace, prefix or name is no valid text");
     else if (listing->is_paused)
         ask_or_pause(listing);
-    else if (listing->quorum == NULL)
+    else if (listing->quorum == nullptr)
         begin(listing);
     else if (quorum_read_end(listing->quorum) == APM2_READ_CONFIRMED)
         take_agreed(listing, quorum_read_answer(listing->quorum));
@@ -278,17 +277,17 @@ static void step(struct task *task, uint64_t now_ms)
         end(listing, LISTING_TOO_FEW);
 }
 
-/* NULL counts as empty. False: the text is too long, or not UTF-8. */
+/* nullptr counts as empty. False: the text is too long, or not UTF-8. */
 static bool keep_text(const char *text, char *ret_text, size_t capacity)
 {
-    return text == NULL || text[0] == 0 ||
+    return text == nullptr || text[0] == 0 ||
            (utf8_is_valid(log_text(text)) && span_to_text(log_text(text), ret_text, capacity));
 }
 
 /* One object needs no common height, unless the namespace's revision has to be confirmed too. */
 static enum answer_form form_of(const struct apm2_selection *selection)
 {
-    return selection->name != NULL && selection->skips_revision && !selection->is_stale
+    return selection->name != nullptr && selection->skips_revision && !selection->is_stale
                ? PAGE_OF_PRESENT_OBJECT
                : PAGE_OF_OBJECTS;
 }
@@ -302,16 +301,16 @@ struct listing *listing_start(struct task *owner, const struct listing_plan *pla
     listing->plan = (struct listing_plan){.table = plan->table,
                                           .wants_json = plan->wants_json,
                                           .is_for_command = plan->is_for_command};
-    listing->form = plan->objects != NULL ? form_of(plan->objects) : PAGE_OF_ROWS;
-    if (plan->objects != NULL)
+    listing->form = plan->objects != nullptr ? form_of(plan->objects) : PAGE_OF_ROWS;
+    if (plan->objects != nullptr)
         listing->objects = object_pages_new(plan->objects, plan->space);
-    listing->is_for_one_row = plan->name != NULL;
+    listing->is_for_one_row = plan->name != nullptr;
     const char *name = listing->is_for_one_row ? plan->name : plan->prefix;
     listing->has_valid_texts =
         keep_text(plan->space, listing->space, sizeof(listing->space)) &&
-        (plan->objects != NULL || keep_text(name, listing->name, sizeof(listing->name)));
+        (plan->objects != nullptr || keep_text(name, listing->name, sizeof(listing->name)));
     buf_init(&listing->rows, ROWS_BYTES_MAX);
-    listing->window = plan->window != NULL ? row_window_new(plan->window) : NULL;
+    listing->window = plan->window != nullptr ? row_window_new(plan->window) : nullptr;
     task_soon(&listing->task);
     return listing;
 }
@@ -319,7 +318,7 @@ struct listing *listing_start(struct task *owner, const struct listing_plan *pla
 void listing_free(struct listing **listing)
 {
     struct listing *self = *listing;
-    if (self == NULL)
+    if (self == nullptr)
         return;
 
     leave_unfinished(self);
@@ -329,12 +328,12 @@ void listing_free(struct listing **listing)
     row_window_free(&self->window);
     object_pages_free(&self->objects);
     free(self);
-    *listing = NULL;
+    *listing = nullptr;
 }
 
 void listing_hurry(struct listing *listing)
 {
-    if (listing->quorum == NULL)
+    if (listing->quorum == nullptr)
         return;
     quorum_read_hurry(listing->quorum);
     step(&listing->task, io_now_ms());
@@ -354,7 +353,7 @@ void listing_explain(const struct listing *listing, struct apm2_error_detail *re
 {
     if (listing->state == LISTING_REFUSED)
         *ret_detail = listing->why;
-    else if (listing->quorum != NULL)
+    else if (listing->quorum != nullptr)
         quorum_read_explain(listing->quorum, ret_detail);
     else
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT);
@@ -367,9 +366,9 @@ struct listing_position listing_position(const struct listing *listing)
 
 struct apm2_objects *listing_take_objects(struct listing *listing)
 {
-    return listing->objects != NULL
+    return listing->objects != nullptr
                ? object_pages_collect(listing->objects, engine_confirms(listing->task.engine))
-               : NULL;
+               : nullptr;
 }
 
 /* ---- the rows ---- */
@@ -424,7 +423,7 @@ static char *close_json(const struct listing *listing, struct buf *text)
     buf_printf(text, "],\"height\":%llu", (unsigned long long)listing->position.height);
     if (row_layout(listing->plan.table)->is_in_namespace)
         buf_printf(text, ",\"next_seq\":%llu", (unsigned long long)listing->position.n_records);
-    if (listing->window != NULL)
+    if (listing->window != nullptr)
         row_window_print_position(listing->window, text);
     buf_char(text, '}');
 
@@ -435,7 +434,7 @@ static char *close_json(const struct listing *listing, struct buf *text)
 
 char *listing_take_json(struct listing *listing)
 {
-    if (listing->window != NULL)
+    if (listing->window != nullptr)
         row_window_print_rows(listing->window, &listing->rows);
     return close_json(listing, &listing->rows);
 }

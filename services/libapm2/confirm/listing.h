@@ -20,18 +20,18 @@ struct listing;
 struct listing_plan {
     enum row_table table;
     const char *space;
-    const char *prefix;  /* of the rows' names; NULL: all */
+    const char *prefix;  /* of the rows' names; nullptr: all */
     const char *name;    /* only the row of this name, which costs no search; NULL: all */
     bool wants_json;     /* for listing_take_json, instead of listing_next_lease */
     bool is_for_command; /* see apm2_call_confirm */
-    /* With `wants_json`: only this page of the rows. NULL: all. */
+    /* With `wants_json`: only this page of the rows. nullptr: all. */
     const struct apm2_window *window;
     /* Instead of a table's rows: a selection that has passed selection_check. */
     const struct apm2_selection *objects;
 };
 
 struct listing *listing_start(struct task *owner, const struct listing_plan *plan);
-/* NULL is fine. */
+/* nullptr is fine. */
 void listing_free(struct listing **listing);
 
 enum listing_state {
@@ -43,7 +43,7 @@ enum listing_state {
 enum listing_state listing_state(const struct listing *listing);
 /* As quorum_read_hurry. */
 void listing_hurry(struct listing *listing);
-/* The newest one; NULL: there is none yet. */
+/* The newest one; nullptr: there is none yet. */
 struct quorum_read *listing_quorum_read(const struct listing *listing);
 /* Why it is not LISTING_DONE. */
 void listing_explain(const struct listing *listing, struct apm2_error_detail *ret_detail);
@@ -71,7 +71,7 @@ struct listed_lease {
 bool listing_next_lease(const struct listing *listing, size_t *cursor,
                         struct listed_lease *ret_lease);
 
-/* Of a listing that is done; free them with apm2_objects_free. NULL: it is one of rows. */
+/* Of a listing that is done; free them with apm2_objects_free. nullptr: it is one of rows. */
 struct apm2_objects *listing_take_objects(struct listing *listing);
 
 /* The answer to the table's question, without leases that are over. Free it with free(). */

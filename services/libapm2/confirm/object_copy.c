@@ -12,7 +12,7 @@
 #include "services/libapm2/cluster/cluster.h"
 #include "common/platform/json/json_show.h"
 
-#define N_TEXTS 5u
+constexpr unsigned N_TEXTS = 5;
 /* A byte of a typed value can be the six characters of "false,". */
 #define OBJECT_JSON_BYTES_MAX (16u * MIB)
 
@@ -28,13 +28,13 @@ static char *put_bytes(char **at, struct span bytes)
     return copy;
 }
 
-/* NULL for an empty text. Only a node that is trusted alone could send control characters. */
+/* nullptr for an empty text. Only a node that is trusted alone could send control characters. */
 static const char *put_text(char **at, struct span text)
 {
     char *copy = put_bytes(at, text);
 
     make_printable(copy);
-    return text.size > 0 ? copy : NULL;
+    return text.size > 0 ? copy : nullptr;
 }
 
 struct apm2_object *object_copy(const struct object_fact *fact)
@@ -42,7 +42,7 @@ struct apm2_object *object_copy(const struct object_fact *fact)
     const struct object_typed *typed = &fact->typed;
     size_t size = fact->name.size + fact->value.size + fact->lease.size + typed->type.size +
                   typed->state.size + N_TEXTS;
-    struct apm2_object *object = mem_resize(NULL, sizeof(*object) + size);
+    struct apm2_object *object = mem_resize(nullptr, sizeof(*object) + size);
     char *at = (char *)(object + 1);
 
     *object = (struct apm2_object){.revision = fact->revision,
@@ -71,7 +71,7 @@ struct apm2_object *object_copy(const struct object_fact *fact)
 
 static void add_text(struct buf *json, const char *name, const char *text)
 {
-    if (text != NULL && buf_printf(json, ",\"%s\":", name))
+    if (text != nullptr && buf_printf(json, ",\"%s\":", name))
         (void)buf_json_string(json, log_text(text));
 }
 
@@ -92,7 +92,7 @@ static void add_json(struct buf *json, const char *name, json_t *value)
 {
     char *text = json_show(value, JSON_COMPACT);
 
-    MUST(text != NULL);
+    MUST(text != nullptr);
     (void)buf_printf(json, ",\"%s\":%s", name, text);
     free(text);
     json_decref(value);
@@ -102,9 +102,9 @@ static void add_json(struct buf *json, const char *name, json_t *value)
 static void add_value(struct buf *json, const struct apm2_object *object)
 {
     const struct span value = span_of(object->value, object->value_size);
-    json_t *data = object->state != NULL ? json_of_value(value) : NULL;
+    json_t *data = object->state != nullptr ? json_of_value(value) : nullptr;
 
-    if (data != NULL)
+    if (data != nullptr)
         add_json(json, "data", data);
     else if (strlen(object->value) == value.size && utf8_is_valid(value))
         add_text(json, "value", object->value);
@@ -132,7 +132,7 @@ void object_json_members(const struct apm2_object *object, struct buf *json)
         add_number(json, "no", object->no_votes);
         add_number(json, "votes_version", object->votes_version);
     }
-    if (object->value != NULL)
+    if (object->value != nullptr)
         add_value(json, object);
 }
 

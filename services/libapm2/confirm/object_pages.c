@@ -8,7 +8,7 @@
 #include "services/libapm2/cluster/build_objects.h"
 #include "services/libapm2/confirm/object_copy.h"
 
-#define PAGE_OBJECTS_MAX 1024u
+constexpr unsigned PAGE_OBJECTS_MAX = 1024;
 
 struct found {
     struct apm2_objects shown; /* first, so that a program's pointer is one to this struct */
@@ -29,7 +29,7 @@ struct object_pages {
 
 static bool is_given(const char *text)
 {
-    return text != NULL && text[0] != 0;
+    return text != nullptr && text[0] != 0;
 }
 
 static bool check_if_given(const char *text, size_t max, const char *what,
@@ -42,25 +42,25 @@ bool selection_check(const struct apm2_selection *selection, const char *space,
                      struct apm2_error_detail *ret_detail)
 {
     const char *name = selection->name, *lease = selection->lease;
-    bool is_range = selection->from != NULL || selection->to != NULL;
+    bool is_range = selection->from != nullptr || selection->to != nullptr;
 
-    if ((name != NULL) + (selection->prefix != NULL) + is_range > 1)
+    if ((name != nullptr) + (selection->prefix != nullptr) + is_range > 1)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "select objects by one of a name, a prefix and a range");
     return space_name_check(space, ret_detail) &&
-           (name == NULL ||
+           (name == nullptr ||
             object_name_check(name, OBJECT_NAME_MAX, "an object's name", ret_detail)) &&
-           (lease == NULL ||
+           (lease == nullptr ||
             object_name_check(lease, EVENT_RESOURCE_MAX, "a lease's resource", ret_detail)) &&
            check_if_given(selection->prefix, OBJECT_NAME_MAX, "a prefix", ret_detail) &&
            check_if_given(selection->from, OBJECT_BOUND_MAX, "a range's start", ret_detail) &&
-           (selection->to == NULL ||
+           (selection->to == nullptr ||
             object_name_check(selection->to, OBJECT_BOUND_MAX, "a range's end", ret_detail));
 }
 
 static uint64_t flags_of(const struct apm2_selection *selection)
 {
-    uint64_t flags = selection->name != NULL ? READ_BY_NAME : 0;
+    uint64_t flags = selection->name != nullptr ? READ_BY_NAME : 0;
 
     if (selection->omits_values)
         flags |= READ_KEYS_ONLY;
@@ -132,7 +132,7 @@ static void drop_objects(struct found *found)
     for (size_t i = 0; i < found->shown.n; i++)
         free(found->list[i]);
     free((void *)found->list);
-    found->list = NULL;
+    found->list = nullptr;
     found->shown = (struct apm2_objects){.n = 0};
 }
 
@@ -144,11 +144,11 @@ void object_pages_clear(struct object_pages *pages)
 
 void object_pages_free(struct object_pages **pages)
 {
-    if (*pages == NULL)
+    if (*pages == nullptr)
         return;
     drop_objects(&(*pages)->found);
     free(*pages);
-    *pages = NULL;
+    *pages = nullptr;
 }
 
 /* Only a node that is trusted alone could send names out of order, and so never end the list. */
@@ -192,23 +192,23 @@ struct apm2_objects *object_pages_collect(struct object_pages *pages, bool is_co
     *found = pages->found;
     found->shown.list = (const struct apm2_object *const *)found->list;
     found->is_confirmed = is_confirmed;
-    pages->found = (struct found){.list = NULL};
+    pages->found = (struct found){.list = nullptr};
     return &found->shown;
 }
 
 void apm2_objects_free(struct apm2_objects **objects)
 {
-    if (*objects != NULL)
+    if (*objects != nullptr)
         drop_objects((struct found *)*objects);
     free(*objects);
-    *objects = NULL;
+    *objects = nullptr;
 }
 
 struct apm2_object *objects_take_only(struct apm2_objects *objects)
 {
     struct found *found = (struct found *)objects;
 
-    return objects->n > 0 ? found->list[--objects->n] : NULL;
+    return objects->n > 0 ? found->list[--objects->n] : nullptr;
 }
 
 char *objects_json(const struct apm2_objects *objects)

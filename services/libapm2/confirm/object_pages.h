@@ -15,7 +15,7 @@ bool selection_check(const struct apm2_selection *selection, const char *space,
 
 /* Of a selection that has passed the check. Nothing is borrowed. */
 struct object_pages *object_pages_new(const struct apm2_selection *selection, const char *space);
-/* NULL is fine. */
+/* nullptr is fine. */
 void object_pages_free(struct object_pages **pages);
 
 /* The request for the next page, without a height. It borrows until the pages are cleared. */
@@ -36,7 +36,7 @@ enum object_pages_verdict object_pages_take(struct object_pages *pages,
 /* Once, when it is done. The caller frees the result with apm2_objects_free. */
 struct apm2_objects *object_pages_collect(struct object_pages *pages, bool is_confirmed);
 
-/* Of a result with one object at most: the caller frees it with free(). NULL: there is none. */
+/* Of a result with one object at most: the caller frees it with free(). nullptr: there is none. */
 struct apm2_object *objects_take_only(struct apm2_objects *objects);
 
 /* What apm2_call_json gives for such a result. Free it with free(). */

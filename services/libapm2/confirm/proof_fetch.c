@@ -11,12 +11,12 @@
 
 /* Both count from the first query that could be sent, and grow with the round trip.
  * Until all seats are asked, and f + 1 signers will do although their times or ends differ. */
-#define GRACE_MS 300u
+constexpr unsigned GRACE_MS = 300;
 /* Until silent validators are not waited for any more. */
-#define PATIENCE_MS 3000u
-#define PIECE_MAX_MS 30000u
+constexpr unsigned PATIENCE_MS = 3000;
+constexpr unsigned PIECE_MAX_MS = 30000;
 /* Of a certified proof without content and epochs. Signatures take much less. */
-#define SMALL_PROOF_BYTES 4000u
+constexpr unsigned SMALL_PROOF_BYTES = 4000;
 
 struct proof_fetch {
     struct proof_question question;
@@ -66,13 +66,14 @@ static const struct lineage *lineage_of(const struct proof_fetch *fetch, uint32_
     return proof_witness_lineage(&fetch->witnesses[seat], engine_of(fetch)->cluster);
 }
 
-/* NULL: none, or one of an epoch that is known to be over, whose keys may have been given away. */
+/* nullptr: none, or one of an epoch that is known to be over, whose keys may have been given away.
+ */
 static const struct proof *answer_of(const struct proof_fetch *fetch, uint32_t seat)
 {
     const struct proof *answer = fetch->witnesses[seat].answer;
     uint64_t newest = engine_of(fetch)->cluster->newest->members.set.epoch;
 
-    return answer != NULL && answer->epoch >= newest ? answer : NULL;
+    return answer != nullptr && answer->epoch >= newest ? answer : nullptr;
 }
 
 /* A certificate is also good for history that a recovery has cut, so the later epochs are asked. */
@@ -82,7 +83,7 @@ static bool has_certificate(const struct proof_fetch *fetch, uint32_t seat)
     const struct proof *proof = witness->certified;
     const struct lineage *lineage = lineage_of(fetch, seat);
 
-    if (answer_of(fetch, seat) == NULL || proof == NULL || !proof->has_certificate ||
+    if (answer_of(fetch, seat) == nullptr || proof == nullptr || !proof->has_certificate ||
         fetch->question.with_party || !claim_eq(&proof->claim, &witness->answer->claim) ||
         (proof->claim.kind == CLAIM_BUNDLE && !fetch->wants_content))
         return false;
@@ -91,7 +92,7 @@ static bool has_certificate(const struct proof_fetch *fetch, uint32_t seat)
             lineage->epochs[i].height < proof->claim.height)
             return false;
     const struct lineage_epoch *epoch = lineage_find(lineage, proof->epoch);
-    return epoch != NULL && proof_check_evidence(proof, epoch) == PROOF_VALID;
+    return epoch != nullptr && proof_check_evidence(proof, epoch) == PROOF_VALID;
 }
 
 static bool is_small(const struct proof *proof)
@@ -109,11 +110,11 @@ static void begin_draft(struct proof_fetch *fetch, struct proof **proof, uint32_
 {
     struct proof *draft = *proof;
 
-    *proof = NULL;
+    *proof = nullptr;
     draft->chain = engine_of(fetch)->cluster->genesis->chain;
     if (draft->claim.kind == CLAIM_OBJECT)
         MUST(buf_append_span(&fetch->content, draft->content));
-    draft->content = span_of(NULL, 0);
+    draft->content = span_of(nullptr, 0);
     json_decref(draft->epochs);
     draft->epochs = lineage_proofs(lineage_of(fetch, seat), draft->epoch, 0);
     fanout_cancel(&fetch->fanout, UINT64_MAX);
@@ -129,7 +130,7 @@ static void doubt_others(const struct proof_fetch *fetch, const struct claim *ag
     const bool is_fixed = agreed->kind == CLAIM_RECORD && !fetch->question.with_party;
 
     for (uint32_t i = 0; i < fetch->fanout.n_seats && is_fixed; i++)
-        if (answer_of(fetch, i) != NULL && !claim_eq(&answer_of(fetch, i)->claim, agreed))
+        if (answer_of(fetch, i) != nullptr && !claim_eq(&answer_of(fetch, i)->claim, agreed))
             seats_doubt(engine_seats(engine_of(fetch)), i);
 }
 
@@ -140,7 +141,7 @@ static void draft_agreed(struct proof_fetch *fetch, uint64_t seats)
     doubt_others(fetch, &fetch->witnesses[first].answer->claim);
     for (uint64_t left = seats; left != 0; left &= left - 1) {
         struct proof_witness *witness = &fetch->witnesses[__builtin_ctzll(left)];
-        if (witness->certified != NULL && witness->certified->epoch == witness->answer->epoch &&
+        if (witness->certified != nullptr && witness->certified->epoch == witness->answer->epoch &&
             is_small(witness->certified) && has_certificate(fetch, witness->seat)) {
             begin_draft(fetch, &witness->certified, witness->seat, seats);
             return;
@@ -154,14 +155,14 @@ static void draft_agreed(struct proof_fetch *fetch, uint64_t seats)
 
 static void draft_alone(struct proof_fetch *fetch)
 {
-    for (uint32_t i = 0; i < fetch->fanout.n_seats && fetch->draft == NULL; i++) {
+    for (uint32_t i = 0; i < fetch->fanout.n_seats && fetch->draft == nullptr; i++) {
         struct proof_witness *witness = &fetch->witnesses[i];
         if (has_certificate(fetch, i)) {
             begin_draft(fetch, &witness->certified, i, UINT64_C(1) << i);
             return;
         }
         proof_destroy(&witness->certified);
-        if (strcmp(witness->certificate, "any") != 0 && witness->answer != NULL) {
+        if (strcmp(witness->certificate, "any") != 0 && witness->answer != nullptr) {
             fanout_cancel(&fetch->fanout, seat_bit(i));
             fanout_call(&fetch->fanout, seat_bit(i), 0);
         }
@@ -173,13 +174,13 @@ static void draft_alone(struct proof_fetch *fetch)
 
 static struct proof_pick pick(const struct proof_fetch *fetch)
 {
-    struct proof_vote votes[VALIDATORS_MAX] = {{NULL, 0}};
+    struct proof_vote votes[VALIDATORS_MAX] = {{nullptr, 0}};
 
     for (uint32_t i = 0; i < fetch->fanout.n_seats; i++) {
         const struct proof *answer = answer_of(fetch, i);
         const struct lineage_epoch *epoch =
-            answer != NULL ? lineage_find(lineage_of(fetch, i), answer->epoch) : NULL;
-        if (epoch != NULL)
+            answer != nullptr ? lineage_find(lineage_of(fetch, i), answer->epoch) : nullptr;
+        if (epoch != nullptr)
             votes[i] = (struct proof_vote){answer, faulty_max(epoch->set.n) + 1};
     }
     return proof_pick(votes, fetch->fanout.n_seats);
@@ -191,7 +192,7 @@ static uint64_t heard_seats(const struct proof_fetch *fetch)
     uint64_t seats = 0;
 
     for (uint32_t i = 0; i < fetch->fanout.n_seats; i++)
-        if (fetch->witnesses[i].answer != NULL || fetch->witnesses[i].has_failed)
+        if (fetch->witnesses[i].answer != nullptr || fetch->witnesses[i].has_failed)
             seats |= seat_bit(i);
     return seats;
 }
@@ -201,7 +202,7 @@ static uint32_t count_answers(const struct proof_fetch *fetch)
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < fetch->fanout.n_seats; i++)
-        n += answer_of(fetch, i) != NULL;
+        n += answer_of(fetch, i) != nullptr;
     return n;
 }
 
@@ -251,7 +252,7 @@ static bool gather(struct proof_fetch *fetch, uint64_t now_ms)
     else if (is_exhausted && !claim_is_of_present(&question->claim) && !question->with_party)
         draft_alone(fetch);
     /* A liar's signed answer must not put a refusal off for ever. */
-    return fetch->draft != NULL ||
+    return fetch->draft != nullptr ||
            !is_refused(fetch, is_exhausted && (count_answers(fetch) == 0 ||
                                                now_ms >= patience_ms + fetch->patience_ms / 2));
 }
@@ -270,7 +271,7 @@ static struct fanout_query ask_piece(const struct proof_fetch *fetch)
 /* False: the answer is no such piece. Only full pieces count, or a liar could send byte by byte. */
 static bool take_piece(struct proof_fetch *fetch, const char *answer)
 {
-    json_t *body = answer != NULL ? answer_read(answer) : NULL;
+    json_t *body = answer != nullptr ? answer_read(answer) : nullptr;
     size_t before = fetch->content.size;
     uint64_t size = 0;
     bool is_piece = json_field_u64(body, "size", LARGE_BUNDLE_BYTES_MAX, &size) && size > before &&
@@ -296,7 +297,7 @@ static void change_source(struct proof_fetch *fetch, uint64_t now_ms)
         fetch->source = (uint32_t)__builtin_ctzll(fetch->sources);
     else
         drop_draft(fetch);
-    for (; fetch->draft == NULL && fetch->failed_sources != 0;
+    for (; fetch->draft == nullptr && fetch->failed_sources != 0;
          fetch->failed_sources &= fetch->failed_sources - 1)
         fanout_retry(&fetch->fanout, seats_first(fetch->failed_sources), now_ms);
     task_soon(fetch->question.owner);
@@ -316,11 +317,10 @@ static void fetch_content(struct proof_fetch *fetch, uint64_t now_ms)
 
 /* ---- the fanout: it asks for claims until there is a draft, and then for the content ---- */
 
-static void reset(struct fanout *fanout, uint64_t now_ms)
+static void reset(struct fanout *fanout, uint64_t)
 {
     struct proof_fetch *fetch = OWNER_OF(fanout, struct proof_fetch, fanout);
 
-    (void)now_ms;
     fetch->failed_sources = 0;
     seat_witnesses(fetch);
 }
@@ -329,8 +329,8 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
 {
     const struct proof_fetch *fetch = OWNER_OF(fanout, struct proof_fetch, fanout);
 
-    return fetch->draft != NULL ? ask_piece(fetch)
-                                : proof_witness_query(&fetch->witnesses[seat], &fetch->question);
+    return fetch->draft != nullptr ? ask_piece(fetch)
+                                   : proof_witness_query(&fetch->witnesses[seat], &fetch->question);
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
@@ -338,7 +338,7 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
 {
     struct proof_fetch *fetch = OWNER_OF(fanout, struct proof_fetch, fanout);
 
-    if (fetch->draft != NULL) {
+    if (fetch->draft != nullptr) {
         fetch->piece_by_ms = take_piece(fetch, (*reply)->answer) ? 0 : now_ms;
         return FANOUT_HEARD;
     }
@@ -369,46 +369,46 @@ struct proof_fetch *proof_fetch_new(const struct proof_question *question, bool 
 
 void proof_fetch_free(struct proof_fetch **fetch)
 {
-    if (*fetch == NULL)
+    if (*fetch == nullptr)
         return;
     seat_witnesses(*fetch);
     fanout_release(&(*fetch)->fanout);
     buf_release(&(*fetch)->content);
     free(*fetch);
-    *fetch = NULL;
+    *fetch = nullptr;
 }
 
 /* ---- the end ---- */
 
-/* NULL: the draft does not verify. */
+/* nullptr: the draft does not verify. */
 static char *verified_text(struct proof_fetch *fetch)
 {
     fetch->draft->content = buf_span(&fetch->content);
     char *text = proof_to_text(fetch->draft);
     json_t *report = proof_verify(span_of(text, strlen(text)), engine_of(fetch)->cluster->genesis,
-                                  &(struct proof_demands){NULL, 0});
+                                  &(struct proof_demands){nullptr, 0});
     bool is_valid = json_is_true(json_object_get(report, "valid"));
 
     json_decref(report);
     if (is_valid)
         return text;
     free(text);
-    return NULL;
+    return nullptr;
 }
 
 enum proof_fetch_state proof_fetch_step(struct proof_fetch *fetch, uint64_t now_ms, char **ret_text)
 {
     fanout_collect(&fetch->fanout, now_ms);
-    if (fetch->draft == NULL && !gather(fetch, now_ms))
+    if (fetch->draft == nullptr && !gather(fetch, now_ms))
         return PROOF_FETCH_REFUSED;
-    if (fetch->draft == NULL || (fetch->wants_content && !fetch->has_content)) {
-        if (fetch->draft != NULL)
+    if (fetch->draft == nullptr || (fetch->wants_content && !fetch->has_content)) {
+        if (fetch->draft != nullptr)
             fetch_content(fetch, now_ms);
         fanout_send(&fetch->fanout, now_ms);
         return PROOF_FETCH_OPEN;
     }
     char *text = verified_text(fetch);
-    if (text == NULL) {
+    if (text == nullptr) {
         change_source(fetch, now_ms);
         return PROOF_FETCH_OPEN;
     }
@@ -435,7 +435,7 @@ void proof_fetch_explain(const struct proof_fetch *fetch, struct apm2_error_deta
 
     if (fetch->refusal.error[0] != 0) {
         *ret_detail = fetch->refusal;
-    } else if (fetch->draft != NULL) {
+    } else if (fetch->draft != nullptr) {
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, "no validator sent the content in time");
     } else if (heard_seats(fetch) == 0) {
         seats_fail(engine_seats(engine_of(fetch)), APM_ERR_UNREACHABLE,

@@ -15,7 +15,7 @@ struct proof_fetch;
 
 struct proof_fetch *proof_fetch_new(const struct proof_question *question, bool wants_content,
                                     uint64_t timeout_ms);
-/* NULL is fine. */
+/* nullptr is fine. */
 void proof_fetch_free(struct proof_fetch **fetch);
 
 enum proof_fetch_state { PROOF_FETCH_OPEN, PROOF_FETCH_DONE, PROOF_FETCH_REFUSED };

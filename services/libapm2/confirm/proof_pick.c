@@ -10,7 +10,7 @@ static bool may_join(const struct proof *first, const struct proof *other)
 {
     uint64_t from_ms = first->signatures[0].time_ms;
 
-    return other != NULL && other->epoch == first->epoch &&
+    return other != nullptr && other->epoch == first->epoch &&
            other->signatures[0].time_ms >= from_ms &&
            other->signatures[0].time_ms <= from_ms + PROOF_PICK_SPREAD_MAX_MS &&
            claim_eq(&other->claim, &first->claim);
@@ -76,7 +76,7 @@ struct proof_pick proof_pick(const struct proof_vote *votes, uint32_t n)
     struct group group;
 
     for (uint32_t first = 0; first < n; first++) {
-        if (votes[first].proof == NULL || !gather(votes, n, first, &group))
+        if (votes[first].proof == nullptr || !gather(votes, n, first, &group))
             continue;
         const struct claim_times times = claim_times_of(group.signatures, group.n);
         if (pick.seats == 0 || is_stronger(times, best)) {

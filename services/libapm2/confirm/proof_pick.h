@@ -16,7 +16,7 @@
 
 /* What one seat has answered. */
 struct proof_vote {
-    const struct proof *proof; /* with its own signature, verified; NULL: nothing */
+    const struct proof *proof; /* with its own signature, verified; nullptr: nothing */
     uint32_t n_needed;         /* f + 1 in its epoch */
 };
 

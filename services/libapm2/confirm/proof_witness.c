@@ -7,8 +7,8 @@
 #include "common/platform/json/json_field.h"
 
 /* Between questions while the answers differ. A holder may change quickly, a record never. */
-#define PRESENT_AGAIN_MS 100u
-#define RECORD_AGAIN_MS 1000u
+constexpr unsigned PRESENT_AGAIN_MS = 100;
+constexpr unsigned RECORD_AGAIN_MS = 1000;
 
 json_t *proof_question_args(const struct proof_question *question)
 {
@@ -48,7 +48,7 @@ static bool is_about(const struct claim *claim, const struct claim *asked)
 struct fanout_query proof_witness_query(const struct proof_witness *witness,
                                         const struct proof_question *question)
 {
-    if (witness->unchecked != NULL)
+    if (witness->unchecked != nullptr)
         return fanout_query_of(
             "epochs", json_pack("{s:I}", "after", (json_int_t)lineage_newest(&witness->epochs)));
     json_t *args = proof_question_args(question);
@@ -57,7 +57,7 @@ struct fanout_query proof_witness_query(const struct proof_witness *witness,
 
     if (is_final && !witness->asks_current)
         MUST(json_object_set_new(args, "stale", json_true()) == 0);
-    if (is_final && witness->certificate != NULL)
+    if (is_final && witness->certificate != nullptr)
         MUST(json_object_set_new(args, "certificate", json_string(witness->certificate)) == 0);
     return fanout_query_of(is_final ? "record_proof" : verb, args);
 }
@@ -75,8 +75,8 @@ static bool holds_under(const struct proof *proof, const struct lineage *lineage
 {
     const struct lineage_epoch *epoch = lineage_find(lineage, proof->epoch);
 
-    return epoch != NULL && claim_verify((struct claim_signers){&epoch->set, epoch->ids},
-                                         &proof->claim, proof->signatures, 1, 1) == PROOF_VALID;
+    return epoch != nullptr && claim_verify((struct claim_signers){&epoch->set, epoch->ids},
+                                            &proof->claim, proof->signatures, 1, 1) == PROOF_VALID;
 }
 
 const struct lineage *proof_witness_lineage(const struct proof_witness *witness,
@@ -93,7 +93,7 @@ static uint64_t take_claim(struct proof_witness *witness, const struct proof_que
 
     proof_destroy(&witness->answer);
     witness->answer = witness->unchecked;
-    witness->unchecked = NULL;
+    witness->unchecked = nullptr;
     witness->refusal = (struct apm2_error_detail){"", ""};
     every_ms += engine_seats(question->owner->engine)->distance_ms / 2;
     return now_ms + every_ms - (now_ms - question->began_ms) % every_ms;
@@ -120,7 +120,7 @@ static bool take_value(struct proof *proof, const json_t *hex)
     size_t size = json_string_length(hex) / 2;
 
     if (proof->claim.object.revision == 0) {
-        proof->content = span_of(NULL, 0);
+        proof->content = span_of(nullptr, 0);
         return true;
     }
     if (!json_is_string(hex) || size > OBJECT_VALUE_MAX)
@@ -139,12 +139,12 @@ static bool read_answer(struct proof_witness *witness, const struct proof_questi
                         const json_t *body)
 {
     const char *node = engine_seats(question->owner->engine)->seated[witness->seat]->node;
-    struct proof *proof = proof_from_json(json_object_get(body, "signed"), NULL);
+    struct proof *proof = proof_from_json(json_object_get(body, "signed"), nullptr);
 
     witness->unchecked = proof;
     proof_destroy(&witness->certified);
-    witness->certified = proof_from_json(json_object_get(body, "certified"), NULL);
-    return proof != NULL && proof->n_signatures == 1 &&
+    witness->certified = proof_from_json(json_object_get(body, "certified"), nullptr);
+    return proof != nullptr && proof->n_signatures == 1 &&
            strcmp(proof->signatures[0].validator, node) == 0 &&
            is_about(&proof->claim, &question->claim) &&
            take_value(proof, json_object_get(body, "value"));
@@ -187,10 +187,10 @@ static bool lacks_party(const struct claim *claim)
 uint64_t proof_witness_hear(struct proof_witness *witness, const struct proof_question *question,
                             const struct request *reply, uint64_t now_ms)
 {
-    if (reply->answer == NULL)
+    if (reply->answer == nullptr)
         return hear_refusal(witness, question, &reply->receipt.detail, now_ms);
     json_t *body = answer_read(reply->answer);
-    const bool is_claim = witness->unchecked == NULL;
+    const bool is_claim = witness->unchecked == nullptr;
     bool is_sound = is_claim ? read_answer(witness, question, body) : read_epochs(witness, body);
     const bool knows_parties = json_flag(body, "knows_parties");
     json_decref(body);

@@ -23,10 +23,10 @@ struct proof_question {
 /* All zero but for `seat` at first. */
 struct proof_witness {
     uint32_t seat;
-    const char *certificate; /* the size to ask for, as in reads/prove/prove.h; NULL: none */
+    const char *certificate; /* the size to ask for, as in reads/prove/prove.h; nullptr: none */
 
-    struct proof *answer;             /* the newest signed claim, verified; NULL: none */
-    struct proof *certified;          /* the same claim with a certificate, unverified; or NULL */
+    struct proof *answer;    /* the newest signed claim, verified; nullptr: none */
+    struct proof *certified; /* the same claim with a certificate, unverified; or nullptr */
     struct apm2_error_detail refusal; /* the newest, if no answer came since; empty: none */
     bool has_failed;                  /* it has refused, or was of no use in another way */
 

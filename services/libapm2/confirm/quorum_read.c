@@ -8,20 +8,20 @@
 
 /* The waits in this file are those of a fast network, and grow with the measured round trip.
  * For the first answer; and for the others, beyond twice the time that the first one took. */
-#define FIRST_ANSWER_MS 100u
-#define SLACK_MS 5u
-#define PAGE_SLACK_MS 25u
-#define SLACK_MAX_MS 200u
+constexpr unsigned FIRST_ANSWER_MS = 100;
+constexpr unsigned SLACK_MS = 5;
+constexpr unsigned PAGE_SLACK_MS = 25;
+constexpr unsigned SLACK_MAX_MS = 200;
 /* From then on the details of f + 1 will do. */
-#define OVERDUE_MS 2000u
+constexpr unsigned OVERDUE_MS = 2000;
 /* An honest validator that is connected says something within 4 s (READ 5). */
-#define SILENT_MS 4500u
+constexpr unsigned SILENT_MS = 4500;
 /* For a sender whose page is arriving slowly, before others are asked for it too. */
-#define ARRIVING_MS 1000u
-#define LINGER_MS 40u
-#define HEARING_ROUND_MS 150u
+constexpr unsigned ARRIVING_MS = 1000;
+constexpr unsigned LINGER_MS = 40;
+constexpr unsigned HEARING_ROUND_MS = 150;
 /* A hearing delays its read, and on a busy resource most find no liar. */
-#define HEARING_EVERY_MS 1000u
+constexpr unsigned HEARING_EVERY_MS = 1000;
 
 enum phase { GATHERING, LINGERING, HEARING, ENDED };
 
@@ -38,7 +38,7 @@ struct quorum_read {
     char *verb, *args;
     struct witnesses witnesses;
     enum phase phase;
-    struct request *request; /* that it works for; NULL: its owner takes the answer */
+    struct request *request; /* that it works for; nullptr: its owner takes the answer */
     struct request_delegate delegate;
     uint64_t began_ms, overdue_ms;
     uint64_t latency_ms; /* of the first answer; CLOCK_NEVER: there was none */
@@ -66,7 +66,7 @@ static uint64_t all_seats(const struct quorum_read *quorum)
 
 static struct read_history *history_of(const struct quorum_read *quorum)
 {
-    static const struct engine_part part = {sizeof(struct read_history), NULL};
+    static const struct engine_part part = {sizeof(struct read_history), nullptr};
 
     return engine_part(quorum->task.engine, &part);
 }
@@ -88,7 +88,7 @@ static void end_request(struct request *request, struct agreed_answer *agreed)
 
     request->receipt.detail = agreed->refusal;
     *(is_refused ? &request->refusal : &request->answer) = agreed->text;
-    agreed->text = NULL;
+    agreed->text = nullptr;
     request_end(request, is_refused ? APM2_FATE_REFUSED : APM2_FATE_FINAL);
 }
 
@@ -99,7 +99,7 @@ static void finish(struct quorum_read *quorum, enum apm2_read_end end)
     witnesses_forget(&quorum->witnesses);
     list_remove(&quorum->witnesses.fanout.on_seats.link);
     task_cancel(&quorum->task);
-    if (quorum->request != NULL)
+    if (quorum->request != nullptr)
         end_request(quorum->request, &quorum->agreed);
     else
         task_soon(quorum->owner);
@@ -373,14 +373,14 @@ static void step(struct task *task, uint64_t now_ms)
 
 static struct read_context context_of(const struct quorum_read_plan *plan)
 {
-    json_t *args = plan->args != NULL ? answer_read(plan->args) : NULL;
+    json_t *args = plan->args != nullptr ? answer_read(plan->args) : nullptr;
     const struct read_context context = {
         .rule = read_rule_for(plan->verb),
         .form = plan->form,
         .table = plan->table,
-        .is_stale = plan->page != NULL ? (plan->page->flags & READ_STALE) != 0
-                                       : json_is_true(json_object_get(args, "stale")),
-        .is_for_bundle = json_object_get(args, "bundle") != NULL,
+        .is_stale = plan->page != nullptr ? (plan->page->flags & READ_STALE) != 0
+                                          : json_is_true(json_object_get(args, "stale")),
+        .is_for_bundle = json_object_get(args, "bundle") != nullptr,
     };
 
     json_decref(args);
@@ -389,7 +389,7 @@ static struct read_context context_of(const struct quorum_read_plan *plan)
 
 static char *copy_or_null(const char *text)
 {
-    return text != NULL ? mem_strdup(text) : NULL;
+    return text != nullptr ? mem_strdup(text) : nullptr;
 }
 
 struct quorum_read *quorum_read_start(struct task *owner, const struct quorum_read_plan *plan)
@@ -405,7 +405,7 @@ struct quorum_read *quorum_read_start(struct task *owner, const struct quorum_re
                                    .began_ms = io_now_ms()};
     quorum->witnesses =
         (struct witnesses){.context = context_of(plan), .verb = quorum->verb, .args = quorum->args};
-    if (plan->page != NULL) {
+    if (plan->page != nullptr) {
         quorum->witnesses.for_senders.page = quorum->witnesses.for_witnesses.page = *plan->page;
         quorum->witnesses.for_witnesses.page.flags |= READ_WITNESS;
     }
@@ -439,7 +439,7 @@ struct request *quorum_request(struct task *owner, const char *verb, json_t *arg
 void quorum_read_free(struct quorum_read **quorum)
 {
     struct quorum_read *self = *quorum;
-    if (self == NULL)
+    if (self == nullptr)
         return;
 
     witnesses_release(&self->witnesses);
@@ -449,7 +449,7 @@ void quorum_read_free(struct quorum_read **quorum)
     free(self->verb);
     free(self->args);
     free(self);
-    *quorum = NULL;
+    *quorum = nullptr;
 }
 
 void quorum_read_hurry(struct quorum_read *quorum)

@@ -18,7 +18,7 @@ struct quorum_read;
 /* The texts are copied, except for those of `page`, which are borrowed until the read ends. */
 struct quorum_read_plan {
     const char *verb;
-    const char *args; /* NULL: none */
+    const char *args; /* nullptr: none */
     enum answer_form form;
     const struct wire_page_request *page; /* replaces `args`, unless the form is ANSWER_IN_JSON */
     enum row_table table;
@@ -30,7 +30,7 @@ struct quorum_read_plan {
 struct quorum_read *quorum_read_start(struct task *owner, const struct quorum_read_plan *plan);
 /* A request that a quorum read answers. Consumes `args`, which holds only valid text. */
 struct request *quorum_request(struct task *owner, const char *verb, json_t *args);
-/* NULL is fine. */
+/* nullptr is fine. */
 void quorum_read_free(struct quorum_read **quorum);
 
 /* The owner's time is over. The quorum read ends now if the plan allows that; validators to which

@@ -11,11 +11,11 @@
 #include "common/pure/read/query_table.h"
 
 /* How far the clocks of two honest validators and this host's may be apart. */
-#define CLOCKS_APART_MS 5000
+constexpr int CLOCKS_APART_MS = 5000;
 
-#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define NAMES(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
-static const char *const no_names[] = {NULL};
+static const char *const no_names[] = {nullptr};
 
 /* The column `confirmation` of schemas/queries.def. */
 #define RULE_ROWS .facts = no_names, .is_public = true
@@ -23,7 +23,7 @@ static const char *const no_names[] = {NULL};
 #define RULE_MEMBERS(...) .facts = NAMES(__VA_ARGS__), .is_public = true
 #define RULE_RECORD(a, b) RULE_MEMBERS a, .element_facts = NAMES b, .is_immutable = true
 #define RULE_PAGE .facts = no_names
-#define RULE_WHOLE .facts = NULL
+#define RULE_WHOLE .facts = nullptr
 #define RULE_OWN RULE_WHOLE
 #define RULE_NONE RULE_WHOLE
 #define RULE(name, audience, handler, rule, summary) {.verb = #name, RULE_##rule},
@@ -31,14 +31,14 @@ static const struct read_rule rules[] = {QUERIES(RULE){.verb = ""}};
 
 static const struct row_field other_fields[] = {
     {"state", ROW_CHOICE, ROLE_LOWER, SHOWN_ALWAYS, NAMES("ordered", "executed")},
-    {"age_ms", ROW_NUMBER, ROLE_UPPER, SHOWN_IF_SET, NULL},
+    {"age_ms", ROW_NUMBER, ROLE_UPPER, SHOWN_IF_SET, nullptr},
 };
 
 const struct read_rule *read_rule_find(const char *verb)
 {
     const struct read_rule *rule = read_rule_for(verb);
 
-    return rule->is_public ? rule : NULL;
+    return rule->is_public ? rule : nullptr;
 }
 
 const struct read_rule *read_rule_for(const char *verb)
@@ -50,7 +50,7 @@ const char *read_rule_list(const struct read_rule *rule)
 {
     if (rule->is_immutable)
         return "events";
-    return rule->is_public && rule->facts == no_names ? rule->verb : NULL;
+    return rule->is_public && rule->facts == no_names ? rule->verb : nullptr;
 }
 
 const struct row_field *read_rule_field(const struct read_rule *rule, const char *name,
@@ -59,30 +59,31 @@ const struct row_field *read_rule_field(const struct read_rule *rule, const char
     enum row_table table;
 
     if (is_in_list)
-        return row_table_named(read_rule_list(rule), &table) ? row_field_named(table, name) : NULL;
+        return row_table_named(read_rule_list(rule), &table) ? row_field_named(table, name)
+                                                             : nullptr;
     for (size_t i = 0; i < N_ELEMENTS(other_fields); i++)
         if (strcmp(other_fields[i].name, name) == 0 &&
             (other_fields[i].kind != ROW_CHOICE || rule->is_immutable))
             return &other_fields[i];
-    return NULL;
+    return nullptr;
 }
 
 /* ---- answers ---- */
 
 static bool is_among(const char *name, const char *const *names)
 {
-    while (*names != NULL && strcmp(*names, name) != 0)
+    while (*names != nullptr && strcmp(*names, name) != 0)
         names++;
-    return *names != NULL;
+    return *names != nullptr;
 }
 
 static bool is_element_fact(const struct read_rule *rule, const char *name)
 {
     const struct row_field *field = read_rule_field(rule, name, true);
 
-    if (rule->element_facts != NULL)
+    if (rule->element_facts != nullptr)
         return is_among(name, rule->element_facts);
-    return field != NULL && field->role == ROLE_FACT && field->presence != SHOWN_IF_NEW;
+    return field != nullptr && field->role == ROLE_FACT && field->presence != SHOWN_IF_NEW;
 }
 
 static void drop_element_details(const struct read_rule *rule, json_t *element)
@@ -106,10 +107,10 @@ static void drop_details(const struct read_rule *rule, json_t *body)
 
     json_object_foreach_safe(body, next, name, value)
     {
-        if (read_rule_list(rule) != NULL && strcmp(name, read_rule_list(rule)) == 0)
+        if (read_rule_list(rule) != nullptr && strcmp(name, read_rule_list(rule)) == 0)
             for (size_t i = 0; i < json_array_size(value); i++)
                 drop_element_details(rule, json_array_get(value, i));
-        else if (rule->facts != NULL && !is_among(name, rule->facts))
+        else if (rule->facts != nullptr && !is_among(name, rule->facts))
             (void)json_object_del(body, name);
     }
 }
@@ -118,7 +119,7 @@ static struct hash hash_json(const json_t *json)
 {
     char *text = json_dumps(json, JSON_COMPACT | JSON_SORT_KEYS);
 
-    MUST(text != NULL);
+    MUST(text != nullptr);
     const struct span part = log_text(text);
     const struct hash hash = hash_tagged("apm2/answer/1", &part, 1);
     free(text);
@@ -147,7 +148,7 @@ static void note_presence(const struct read_context *context, const json_t *body
     if (!row_table_named(context->rule->verb, &table))
         return;
     const json_t *row = json_array_get(json_object_get(body, read_rule_list(context->rule)), 0);
-    answer->is_present = table == ROWS_CAPABILITIES ? has_state(row, "live") : row != NULL;
+    answer->is_present = table == ROWS_CAPABILITIES ? has_state(row, "live") : row != nullptr;
     answer->is_near_end =
         has_state(row, "ending") ||
         is_near(row, table == ROWS_LEASES ? "free_ms" : "expires_ms", context->wall_ms);
@@ -167,7 +168,7 @@ static struct answer_digest of_answer(const struct read_context *context, const 
     const struct read_rule *rule = context->rule;
     json_t *body = answer_read(text);
     struct answer_digest answer = {.is_told = true,
-                                   .proves_nothing = rule->facts == NULL ||
+                                   .proves_nothing = rule->facts == nullptr ||
                                                      (context->is_stale && !rule->is_immutable)};
 
     if (!json_is_object(body)) {
@@ -221,8 +222,8 @@ static struct answer_digest of_malformed(void)
 static struct answer_digest of_position(const struct read_context *context,
                                         const struct typed_reply *reply)
 {
-    if (reply == NULL || reply->kind != REPLY_POSITION || reply->position.at_height > INT64_MAX ||
-        reply->position.time_ms > INT64_MAX)
+    if (reply == nullptr || reply->kind != REPLY_POSITION ||
+        reply->position.at_height > INT64_MAX || reply->position.time_ms > INT64_MAX)
         return of_malformed();
     const uint64_t details[] = {reply->position.at_height,
                                 context->form == POSITION_OF_ROWS ? reply->position.time_ms : 0};
@@ -238,7 +239,7 @@ static struct answer_digest of_page(const struct read_context *context,
 {
     bool is_of_present = context->form == PAGE_OF_PRESENT_OBJECT;
 
-    if (reply == NULL || reply->kind != REPLY_PAGE)
+    if (reply == nullptr || reply->kind != REPLY_PAGE)
         return of_malformed();
     const struct wire_page page = reply->page;
     if (!(context->form == PAGE_OF_ROWS

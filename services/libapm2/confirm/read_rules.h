@@ -13,20 +13,20 @@
 
 struct read_rule {
     const char *verb;
-    const char *const *facts;         /* members of the answer; NULL: all but its height and age */
+    const char *const *facts; /* members of the answer; nullptr: all but its height and age */
     const char *const *element_facts; /* NULL: the list is a table of row.h */
     bool is_public;                   /* programs may have this query confirmed */
     bool is_immutable;                /* what exists never changes */
 };
 
-/* NULL: one node's answer to this question is passed on as it is. */
+/* nullptr: one node's answer to this question is passed on as it is. */
 const struct read_rule *read_rule_find(const char *verb);
-/* Never NULL. */
+/* Never nullptr. */
 const struct read_rule *read_rule_for(const char *verb);
 
-/* The member whose elements have facts too. NULL: there is none. */
+/* The member whose elements have facts too. nullptr: there is none. */
 const char *read_rule_list(const struct read_rule *rule);
-/* The role of a member, of an element of the list or of anything else. NULL: it has none. */
+/* The role of a member, of an element of the list or of anything else. nullptr: it has none. */
 const struct row_field *read_rule_field(const struct read_rule *rule, const char *name,
                                         bool is_in_list);
 
@@ -34,7 +34,7 @@ const struct row_field *read_rule_field(const struct read_rule *rule, const char
 struct statement {
     const char *error;               /* "OK" */
     const char *text;                /* JSON */
-    const struct typed_reply *typed; /* in its place; both NULL: the reply is malformed */
+    const struct typed_reply *typed; /* in its place; both nullptr: the reply is malformed */
 };
 
 enum answer_form {

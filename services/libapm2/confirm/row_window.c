@@ -32,8 +32,8 @@ struct row_window *row_window_new(const struct apm2_window *options)
     struct row_window *window = mem_new(1, sizeof(*window));
 
     MUST(options->limit > 0);
-    window->after = mem_strdup(options->after != NULL ? options->after : "");
-    window->scope = mem_strdup(options->scope != NULL ? options->scope : "");
+    window->after = mem_strdup(options->after != nullptr ? options->after : "");
+    window->scope = mem_strdup(options->scope != nullptr ? options->scope : "");
     window->limit = options->limit;
     window->rows = mem_new(2 * (size_t)options->limit, sizeof(*window->rows));
     return window;
@@ -55,7 +55,7 @@ void row_window_clear(struct row_window *window)
 void row_window_free(struct row_window **window)
 {
     struct row_window *self = *window;
-    if (self == NULL)
+    if (self == nullptr)
         return;
 
     keep_first(self, 0);
@@ -63,7 +63,7 @@ void row_window_free(struct row_window **window)
     free(self->after);
     free(self->scope);
     free(self);
-    *window = NULL;
+    *window = nullptr;
 }
 
 static int compare_rows(const void *a, const void *b)
@@ -94,7 +94,7 @@ static struct kept_row *encode(const struct row *row)
 
     row_write(row, &writer, &writer);
     if (writer.overflow)
-        return NULL;
+        return nullptr;
     struct kept_row *kept = mem_new(1, sizeof(*kept) + writer.size);
     kept->table = row->table;
     kept->size = writer.size;
@@ -125,7 +125,7 @@ void row_window_take(struct row_window *window, const struct row *row)
     if (window->is_bounded && span_cmp(name, window->rows[window->limit - 1]->name) > 0)
         return;
     struct kept_row *kept = encode(row);
-    if (kept != NULL)
+    if (kept != nullptr)
         window->rows[window->n++] = kept;
     if (window->n == 2 * window->limit)
         sort_and_trim(window);

@@ -15,7 +15,7 @@ struct row_window;
 
 /* Uses `after`, `limit` and `scope`, and copies them. */
 struct row_window *row_window_new(const struct apm2_window *options);
-/* NULL is fine. */
+/* nullptr is fine. */
 void row_window_free(struct row_window **window);
 
 /* Forgets all rows, because the list is read again. */

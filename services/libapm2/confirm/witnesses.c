@@ -6,7 +6,7 @@
 #include "common/platform/os/mem.h"
 
 /* A node that reaches no quorum says so after 2 s. */
-#define PATIENCE_MS 2500u
+constexpr unsigned PATIENCE_MS = 2500;
 
 void witnesses_forget(struct witnesses *witnesses)
 {
@@ -30,11 +30,10 @@ void witnesses_release(struct witnesses *witnesses)
     fanout_release(&witnesses->fanout);
 }
 
-static void reset(struct fanout *fanout, uint64_t now_ms)
+static void reset(struct fanout *fanout, uint64_t)
 {
     struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
 
-    (void)now_ms;
     free_statements(witnesses);
     witnesses->n_seats = fanout->n_seats;
     witnesses->said = mem_new(fanout->n_seats, sizeof(struct request *));
@@ -50,13 +49,13 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
     if (witnesses->context.form != ANSWER_IN_JSON)
         query.read = seats_have(witnesses->senders, seat) ? &witnesses->for_senders
                                                           : &witnesses->for_witnesses;
-    else if (witnesses->args != NULL)
+    else if (witnesses->args != nullptr)
         query.args = mem_strdup(witnesses->args);
     return query;
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
-                                uint64_t now_ms)
+                                uint64_t)
 {
     struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
     const struct apm2_error_detail *detail = &(*reply)->receipt.detail;
@@ -64,7 +63,6 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
                                        ? refusal_in(detail)
                                        : (struct refusal){.err = APM_OK};
 
-    (void)now_ms;
     witnesses->not_current &= ~seat_bit(seat);
     if (refusal.is_transient) {
         witnesses->put_off = *detail;
@@ -80,7 +78,7 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
     request_free(&witnesses->said[seat]);
     witnesses->said[seat] = *reply;
     witnesses->examined &= ~seat_bit(seat);
-    *reply = NULL;
+    *reply = nullptr;
     return FANOUT_HEARD;
 }
 
@@ -94,7 +92,7 @@ void witnesses_init(struct witnesses *witnesses, struct task *owner)
 static struct statement statement_of(const struct request *said)
 {
     if (said->receipt.fate != APM2_FATE_FINAL)
-        return (struct statement){said->receipt.detail.error, said->refusal, NULL};
+        return (struct statement){said->receipt.detail.error, said->refusal, nullptr};
     return (struct statement){apm_err_name(APM_OK), said->answer, said->typed};
 }
 
@@ -103,7 +101,7 @@ uint64_t witnesses_told(const struct witnesses *witnesses)
     uint64_t seats = 0;
 
     for (uint32_t i = 0; i < witnesses->n_seats; i++)
-        if (witnesses->said[i] != NULL)
+        if (witnesses->said[i] != nullptr)
             seats |= seat_bit(i);
     return seats;
 }
@@ -114,7 +112,7 @@ bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t seats)
 
     for (; seats != 0; seats &= seats - 1) {
         const char *answer = witnesses->said[seats_first(seats)]->answer;
-        if (first == NULL || answer == NULL || strcmp(answer, first) != 0)
+        if (first == nullptr || answer == nullptr || strcmp(answer, first) != 0)
             return false;
     }
     return true;
@@ -124,7 +122,7 @@ struct tally witnesses_examine(struct witnesses *witnesses)
 {
     witnesses->context.wall_ms = io_wall_ms();
     for (uint32_t i = 0; i < witnesses->n_seats; i++) {
-        if (witnesses->said[i] == NULL || seats_have(witnesses->examined, i))
+        if (witnesses->said[i] == nullptr || seats_have(witnesses->examined, i))
             continue;
         const struct statement statement = statement_of(witnesses->said[i]);
         witnesses->digests[i] = answer_digest_of(&witnesses->context, &statement);

@@ -13,8 +13,8 @@
 
 /* poll does not count the time for which the machine is suspended, and names are looked up only
  * while the connections are used. */
-#define SLEEP_MAX_MS 250u
-#define BLOCKED_SLEEP_MS 20u
+constexpr unsigned SLEEP_MAX_MS = 250;
+constexpr unsigned BLOCKED_SLEEP_MS = 20;
 
 /* ---- tasks ---- */
 
@@ -35,7 +35,7 @@ void task_cancel(struct task *task)
 
 void tasks_soon(const struct list *tasks)
 {
-    for (struct list_link *link = tasks->first; link != NULL; link = link->next)
+    for (struct list_link *link = tasks->first; link != nullptr; link = link->next)
         task_soon(OWNER_OF(link, struct task_link, link)->task);
 }
 
@@ -66,11 +66,11 @@ void *engine_part(struct engine *engine, const struct engine_part *part)
 {
     uint32_t i = 0;
 
-    while (engine->parts[i].part != NULL && engine->parts[i].part != part) {
+    while (engine->parts[i].part != nullptr && engine->parts[i].part != part) {
         i++;
         MUST(i < ENGINE_PARTS_MAX);
     }
-    if (engine->parts[i].part == NULL) {
+    if (engine->parts[i].part == nullptr) {
         engine->parts[i].part = part;
         engine->parts[i].state = mem_new(1, part->size);
     }
@@ -145,7 +145,7 @@ static struct failover_nodes survey(const struct engine *engine)
 
     for (uint32_t i = 0; i < seats->n_links; i++) {
         const struct link *link = seats->links[i];
-        uint32_t node = link_is_up(link) || (link->client == NULL && !link->is_over_limit)
+        uint32_t node = link_is_up(link) || (link->client == nullptr && !link->is_over_limit)
                             ? nodes.n
                             : member_index(&cluster->members, link->node);
         nodes.down |= node < nodes.n ? seat_bit(node) : 0;
@@ -226,7 +226,7 @@ static void choose_node(struct engine *engine)
 
 static void tell_of_outage(struct engine *engine)
 {
-    if (engine->is_outage != engine_seats(engine)->is_outage && engine->outage_listener != NULL)
+    if (engine->is_outage != engine_seats(engine)->is_outage && engine->outage_listener != nullptr)
         session_tell_news(engine->outage_listener);
     engine->is_outage = engine_seats(engine)->is_outage;
 }
@@ -249,7 +249,7 @@ static bool run_tasks(struct engine *engine)
 {
     uint64_t now_ms = io_now_ms(), until_ms = now_ms + CLIENT_TURN_MS;
 
-    for (struct heap_timer *timer; (timer = timer_heap_take(&engine->timers, now_ms)) != NULL;) {
+    for (struct heap_timer *timer; (timer = timer_heap_take(&engine->timers, now_ms)) != nullptr;) {
         struct task *task = OWNER_OF(timer, struct task, timer);
         task->step(task, now_ms);
         now_ms = io_now_ms();
@@ -266,7 +266,7 @@ static uint64_t idle_ms(struct engine *engine, uint64_t now_ms)
 
     engine->failover.owes = engine->requests.n_owed > 0;
     due_ms = min_u64(due_ms, failover_silent_ms(&engine->failover, &nodes));
-    if (engine->requests.unsent.first != NULL)
+    if (engine->requests.unsent.first != nullptr)
         due_ms = min_u64(due_ms, now_ms + BLOCKED_SLEEP_MS);
     return due_ms <= now_ms ? 0 : min_u64(due_ms - now_ms, SLEEP_MAX_MS);
 }
@@ -321,13 +321,13 @@ static struct engine *new_engine(const struct apm2_setup *setup)
                                  ? setup->expiry_heights
                                  : apm2_cluster_limits(setup->cluster).expiry_heights;
     setup->cluster->local_socket = setup->local_socket;
-    if (setup->key != NULL)
+    if (setup->key != nullptr)
         engine->key.key = *setup->key;
-    engine->key.path = setup->key_path != NULL ? mem_strdup(setup->key_path) : NULL;
+    engine->key.path = setup->key_path != nullptr ? mem_strdup(setup->key_path) : nullptr;
     requests_init(engine);
     height_init(engine);
     atomic_init(&engine->n_references, 1);
-    MUST(pthread_mutex_init(&engine->mutex, NULL) == 0);
+    MUST(pthread_mutex_init(&engine->mutex, nullptr) == 0);
     return engine;
 }
 
@@ -343,7 +343,7 @@ bool engine_start(const struct apm2_setup *setup, struct engine **ret_engine,
     struct engine *engine = new_engine(setup);
     const struct seats seats = {
         .cluster = engine->cluster,
-        .key = setup->key != NULL || setup->local_socket != NULL ? &engine->key.key : NULL,
+        .key = setup->key != nullptr || setup->local_socket != nullptr ? &engine->key.key : nullptr,
         .trusts_first = setup->trusts_node};
 
     if (!panel_new(&seats, engine->node, &engine->panel, ret_detail) ||
@@ -364,8 +364,8 @@ void engine_stop(struct engine *engine)
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the caller's reference keeps the engine. */
     engine_thread_join(engine);
     engine_lock(engine);
-    for (uint32_t i = 0; i < ENGINE_PARTS_MAX && engine->parts[i].part != NULL; i++)
-        if (engine->parts[i].part->stop != NULL)
+    for (uint32_t i = 0; i < ENGINE_PARTS_MAX && engine->parts[i].part != nullptr; i++)
+        if (engine->parts[i].part->stop != nullptr)
             engine->parts[i].part->stop(engine->parts[i].state);
     account_poll_free(&engine->height.poll);
     disconnect(engine);
@@ -378,7 +378,7 @@ void engine_unref(struct engine *engine)
         return;
     (void)pthread_mutex_destroy(&engine->mutex);
     timer_heap_release(&engine->timers);
-    hash_table_release(&engine->requests.by_number, NULL);
+    hash_table_release(&engine->requests.by_number, nullptr);
     for (uint32_t i = 0; i < ENGINE_PARTS_MAX; i++)
         free(engine->parts[i].state);
     free(engine->key.path);

@@ -39,7 +39,7 @@ struct task_link {
 
 struct engine_key {
     struct apm2_key key;
-    char *path; /* NULL: it is never read again */
+    char *path; /* nullptr: it is never read again */
     struct file_version stamp;
     uint64_t n_changes;
 };
@@ -73,7 +73,7 @@ struct engine_height {
 /* State that a higher layer keeps once for each engine. */
 struct engine_part {
     size_t size;
-    void (*stop)(void *state); /* after the thread has ended; may be NULL */
+    void (*stop)(void *state); /* after the thread has ended; may be nullptr */
 };
 
 #define ENGINE_PARTS_MAX 8u
@@ -116,7 +116,7 @@ struct engine {
     uint64_t seats_version; /* the seats' generation plus n_connects, when `on_seats` last ran */
     struct list on_seats;   /* of task_link: they run when a link comes up or the seats change */
     bool is_outage;         /* the seats', as of the last turn */
-    struct apm2_session *outage_listener; /* gets news when that changes; NULL: nobody does */
+    struct apm2_session *outage_listener; /* gets news when that changes; nullptr: nobody does */
 
     struct engine_key key;
     struct engine_height height;

@@ -26,7 +26,7 @@ static void unlock_pool(void)
 
 static void forget_parent(void)
 {
-    pool = (struct list){NULL, NULL};
+    pool = (struct list){nullptr, nullptr};
     fork_count++;
     unlock_pool();
 }
@@ -50,8 +50,8 @@ bool engine_is_inherited(const struct engine *engine)
  */
 static char *absolute_path(const char *path)
 {
-    char *directory = path[0] != '/' ? getcwd(NULL, 0) : NULL;
-    char *result = directory != NULL ? mem_printf("%s/%s", directory, path) : mem_strdup(path);
+    char *directory = path[0] != '/' ? getcwd(nullptr, 0) : nullptr;
+    char *result = directory != nullptr ? mem_printf("%s/%s", directory, path) : mem_strdup(path);
 
     free(directory);
     return result;
@@ -77,14 +77,14 @@ static bool has_files(struct engine *engine, const struct engine_files *files)
 
 static struct engine *find(const struct engine_files *files)
 {
-    for (struct list_link *link = pool.first; link != NULL; link = link->next) {
+    for (struct list_link *link = pool.first; link != nullptr; link = link->next) {
         struct engine *engine = OWNER_OF(link, struct engine, in_pool);
         if (has_files(engine, files)) {
             atomic_fetch_add(&engine->n_references, 1);
             return engine;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* What engines have learned of the validators and could not write beside genesis, as in a read-only
@@ -98,13 +98,13 @@ struct lesson {
 
 static struct lesson *find_lesson(const char *genesis_path, const struct apm2_cluster *cluster)
 {
-    for (struct list_link *link = lessons.first; link != NULL; link = link->next) {
+    for (struct list_link *link = lessons.first; link != nullptr; link = link->next) {
         struct lesson *lesson = OWNER_OF(link, struct lesson, link);
         if (lesson->process == process_id() && strcmp(lesson->genesis_path, genesis_path) == 0 &&
             hash_eq(&lesson->validators.members.set.chain, &cluster->genesis->chain))
             return lesson;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void add_to_lesson(const char *genesis_path, const struct apm2_cluster *cluster)
@@ -112,7 +112,7 @@ static void add_to_lesson(const char *genesis_path, const struct apm2_cluster *c
     const struct membership *learned = &cluster->newest->members;
     struct lesson *lesson = find_lesson(genesis_path, cluster);
 
-    if (lesson == NULL) {
+    if (lesson == nullptr) {
         lesson = mem_new(1, sizeof(*lesson) + strlen(genesis_path) + 1);
         lesson->process = process_id();
         memcpy(lesson->genesis_path, genesis_path, strlen(genesis_path) + 1);
@@ -137,10 +137,10 @@ static void learn_from(struct engine *engine)
 
 static void teach(const char *genesis_path, struct apm2_cluster *cluster)
 {
-    for (struct list_link *link = pool.first; link != NULL; link = link->next)
+    for (struct list_link *link = pool.first; link != nullptr; link = link->next)
         learn_from(OWNER_OF(link, struct engine, in_pool));
     const struct lesson *lesson = find_lesson(genesis_path, cluster);
-    if (lesson != NULL)
+    if (lesson != nullptr)
         cluster_inherit(cluster, &lesson->validators.members);
 }
 
@@ -154,7 +154,7 @@ static void choose_first(struct apm2_setup *setup)
 
     for (uint32_t i = 0; i < members->n; i++)
         validators |= seat_bit(i) & ~setup->cluster->departed;
-    setup->first_node = name != NULL ? member_index(members, name) : members->n;
+    setup->first_node = name != nullptr ? member_index(members, name) : members->n;
     if (setup->first_node < members->n && seats_have(validators, setup->first_node))
         return;
     MUST(validators != 0);
@@ -168,8 +168,8 @@ static struct engine *start(const char *genesis_path, const char *key_path,
                             const struct engine_files *files, struct apm2_error_detail *ret_detail)
 {
     struct apm2_setup setup = {.key_path = files->key};
-    struct apm2_key *key = NULL;
-    struct engine *engine = NULL;
+    struct apm2_key *key = nullptr;
+    struct engine *engine = nullptr;
 
     if (apm2_cluster_open(genesis_path, &setup.cluster, ret_detail) &&
         apm2_key_read(key_path, &key, ret_detail)) {
@@ -180,9 +180,9 @@ static struct engine *start(const char *genesis_path, const char *key_path,
         (void)engine_start(&setup, &engine, ret_detail);
     }
     apm2_key_close(&key);
-    if (engine == NULL) {
+    if (engine == nullptr) {
         apm2_cluster_close(&setup.cluster);
-        return NULL;
+        return nullptr;
     }
     engine->genesis_path = mem_strdup(files->genesis);
     engine->genesis_stamp = files->genesis_stamp;
@@ -200,16 +200,16 @@ bool engine_pool_join(const char *genesis_path, const char *key_path, struct eng
     MUST(pthread_once(&fork_handlers_once, set_fork_handlers) == 0);
     lock_pool();
     struct engine *engine = find(&files);
-    if (engine == NULL)
+    if (engine == nullptr)
         engine = start(genesis_path, key_path, &files, ret_detail);
-    if (engine != NULL) {
+    if (engine != nullptr) {
         engine->n_open_sessions++;
         *ret_engine = engine;
     }
     unlock_pool();
     free(files.genesis);
     free(files.key);
-    return engine != NULL;
+    return engine != nullptr;
 }
 
 void engine_pool_leave(struct engine *engine)

@@ -8,8 +8,8 @@
 #include "common/platform/os/thread.h"
 #include "services/libapm2/engine/engine.h"
 
-#define YIELDS_MAX 100u
-#define WAKER_PAUSE_US 100u
+constexpr unsigned YIELDS_MAX = 100;
+constexpr unsigned WAKER_PAUSE_US = 100;
 
 /* The mutex is not fair, so a busy engine yields until others have had it. */
 static void *run(void *argument)
@@ -24,7 +24,7 @@ static void *run(void *argument)
         for (uint32_t i = 0; i < YIELDS_MAX && atomic_load(&engine->n_at_mutex) > 0; i++)
             (void)sched_yield();
     }
-    return NULL;
+    return nullptr;
 }
 
 bool engine_thread_start(struct engine *engine, struct apm2_error_detail *ret_detail)
@@ -47,7 +47,7 @@ void engine_thread_wake(struct engine *engine)
 
 void engine_thread_join(struct engine *engine)
 {
-    MUST(pthread_join(engine->thread, NULL) == 0);
+    MUST(pthread_join(engine->thread, nullptr) == 0);
     while (atomic_load(&engine->n_waking) > 0)
         (void)usleep(WAKER_PAUSE_US);
     (void)close(engine->wake_fd);

@@ -5,12 +5,12 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define PAUSE_MIN_MS 20u
-#define PAUSE_MAX_MS 1000u
-#define PATIENCE_MAX_MS 10000u
+constexpr unsigned PAUSE_MIN_MS = 20;
+constexpr unsigned PAUSE_MAX_MS = 1000;
+constexpr unsigned PATIENCE_MAX_MS = 10000;
 /* A link that comes up runs the owner, so these pauses only serve to notice a refusal. */
-#define CONNECT_MIN_MS 10u
-#define CONNECT_MAX_MS 400u
+constexpr unsigned CONNECT_MIN_MS = 10;
+constexpr unsigned CONNECT_MAX_MS = 400;
 
 static const struct seats *seats_of(const struct fanout *fanout)
 {
@@ -19,9 +19,9 @@ static const struct seats *seats_of(const struct fanout *fanout)
 
 struct fanout_query fanout_query_of(const char *verb, json_t *args)
 {
-    const struct fanout_query query = {verb, json_dumps(args, JSON_COMPACT), 0, NULL};
+    const struct fanout_query query = {verb, json_dumps(args, JSON_COMPACT), 0, nullptr};
 
-    MUST(query.args != NULL);
+    MUST(query.args != nullptr);
     json_decref(args);
     return query;
 }
@@ -36,7 +36,7 @@ void fanout_call(struct fanout *fanout, uint64_t seats, uint64_t at_ms)
     for (uint32_t i = 0; i < fanout->n_seats; i++) {
         struct fanout_seat *seat = &fanout->seats[i];
         fanout->called |= seats & seat_bit(i);
-        if (seats_have(seats, i) && seat->request == NULL && seat->ask_ms == CLOCK_NEVER)
+        if (seats_have(seats, i) && seat->request == nullptr && seat->ask_ms == CLOCK_NEVER)
             seat->ask_ms = at_ms;
     }
 }
@@ -98,7 +98,7 @@ static uint64_t due_ms(const struct fanout *fanout, uint32_t i)
     const struct link *link = seats_of(fanout)->seated[i];
     uint32_t n_timeouts = seats_have(fanout->silent, i) ? seat->n_failures : 0;
 
-    if (link->client == NULL || link->changed_ms > seat->asked_ms)
+    if (link->client == nullptr || link->changed_ms > seat->asked_ms)
         return seat->asked_ms + CONNECT_MAX_MS;
     return seat->asked_ms + seat->hold_ms + seat_allowance_ms(seats_of(fanout), i) +
            retry_pause_ms(fanout->rules->patience_ms, n_timeouts, PATIENCE_MAX_MS);
@@ -114,7 +114,7 @@ static void hear(struct fanout *fanout, uint32_t i, uint64_t now_ms)
     struct fanout_seat *seat = &fanout->seats[i];
     struct request *reply = seat->request;
 
-    seat->request = NULL;
+    seat->request = nullptr;
     fanout->silent &= ~seat_bit(i);
     fanout->failing &= ~seat_bit(i);
     if (fanout->rules->hear(fanout, i, &reply, now_ms) == FANOUT_RETRY)
@@ -154,7 +154,7 @@ void fanout_collect(struct fanout *fanout, uint64_t now_ms)
         const struct link *link = seats_of(fanout)->seated[i];
         if (request_is_done(fanout->seats[i].request))
             hear(fanout, i, now_ms);
-        else if (fanout->seats[i].request != NULL && now_ms >= timeout_ms(fanout, i))
+        else if (fanout->seats[i].request != nullptr && now_ms >= timeout_ms(fanout, i))
             time_out(fanout, i, now_ms);
         else if (seats_have(fanout->unsent, i) && link_is_failing(link))
             fanout->failing |= seat_bit(i);
@@ -197,6 +197,6 @@ void fanout_send(struct fanout *fanout, uint64_t now_ms)
         if (now_ms >= seat->ask_ms ||
             (seats_have(fanout->unsent, i) && link_is_up(seats_of(fanout)->seated[i])))
             ask(fanout, i, now_ms);
-        task_at(fanout->owner, seat->request != NULL ? timeout_ms(fanout, i) : seat->ask_ms);
+        task_at(fanout->owner, seat->request != nullptr ? timeout_ms(fanout, i) : seat->ask_ms);
     }
 }

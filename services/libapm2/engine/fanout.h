@@ -15,9 +15,9 @@ struct fanout;
 
 struct fanout_query {
     const char *verb;
-    char *args;       /* the fanout frees it; NULL: none */
+    char *args;       /* the fanout frees it; nullptr: none */
     uint64_t hold_ms; /* for so long the node may wait for news before it answers */
-    /* Sent in place of `args`, and borrowed while the query is under way. NULL: none. */
+    /* Sent in place of `args`, and borrowed while the query is under way. nullptr: none. */
     const struct typed_read *read;
 };
 
@@ -32,7 +32,7 @@ struct fanout_rules {
     /* The seats are numbered anew, and none is being asked. Also called at the beginning. */
     void (*reset)(struct fanout *fanout, uint64_t now_ms);
     struct fanout_query (*query)(struct fanout *fanout, uint32_t seat);
-    /* An answer or a refusal. To keep the request, set the pointer to NULL. */
+    /* An answer or a refusal. To keep the request, set the pointer to nullptr. */
     enum fanout_verdict (*hear)(struct fanout *fanout, uint32_t seat, struct request **reply,
                                 uint64_t now_ms);
 };

@@ -7,10 +7,10 @@
 #include "common/platform/json/json_field.h"
 
 /* Both get the allowance for a round trip on top. Until the other seats are asked: */
-#define WIDEN_MS 50u
+constexpr unsigned WIDEN_MS = 50;
 /* From the first answer until fewer than a quorum will do. Calling a key unknown takes longer. */
-#define QUORUM_MS 500u
-#define UNKNOWN_MS 2000u
+constexpr unsigned QUORUM_MS = 500;
+constexpr unsigned UNKNOWN_MS = 2000;
 
 static struct account_poll *poll_of(struct fanout *fanout)
 {
@@ -29,21 +29,20 @@ static void reset(struct fanout *fanout, uint64_t now_ms)
 
 static bool has_renewal(const struct engine *engine)
 {
-    for (struct list_link *link = engine->requests.unsigned_ones.first; link != NULL;
+    for (struct list_link *link = engine->requests.unsigned_ones.first; link != nullptr;
          link = link->next)
         if (request_is_priority(OWNER_OF(link, struct request, link)))
             return true;
     return engine->is_for_renewal;
 }
 
-static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+static struct fanout_query query(struct fanout *fanout, uint32_t)
 {
     const uint8_t *actor = apm2_key_public(&fanout->owner->engine->key.key);
 
-    (void)seat;
     return fanout_query_of(
         "account", json_pack("{s:o, s:o*}", "actor", json_of_hex(actor, APM2_HASH_BYTES), "renewal",
-                             has_renewal(fanout->owner->engine) ? json_true() : NULL));
+                             has_renewal(fanout->owner->engine) ? json_true() : nullptr));
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
@@ -51,7 +50,7 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
 {
     struct account_poll *poll = poll_of(fanout);
 
-    if ((*reply)->answer == NULL) {
+    if ((*reply)->answer == nullptr) {
         poll->refusal = (*reply)->receipt.detail;
         fanout->owner->engine->failover.has_refused |= fanout->n_seats == 1;
         return FANOUT_RETRY;
@@ -82,10 +81,10 @@ struct account_poll *account_poll_new(struct task *owner)
 
 void account_poll_free(struct account_poll **poll)
 {
-    if (*poll != NULL)
+    if (*poll != nullptr)
         fanout_release(&(*poll)->fanout);
     free(*poll);
-    *poll = NULL;
+    *poll = nullptr;
 }
 
 /* A bundle that was sent through the last free node could not be confirmed. */
@@ -159,19 +158,19 @@ static void step(struct task *task, uint64_t now_ms)
     struct account_poll **poll = &engine->height.poll;
     const struct list *waiting = &engine->requests.unsigned_ones;
 
-    if (*poll == NULL)
+    if (*poll == nullptr)
         *poll = account_poll_new(task);
-    bool is_done = waiting->first != NULL && account_poll_step(*poll, now_ms);
+    bool is_done = waiting->first != nullptr && account_poll_step(*poll, now_ms);
     bool is_busy =
         apm_err_named((*poll)->refusal.error) == APM_ERR_BUSY || are_too_many_full(*poll);
-    for (struct list_link *link = waiting->first, *next; link != NULL && (is_done || is_busy);
+    for (struct list_link *link = waiting->first, *next; link != nullptr && (is_done || is_busy);
          link = next) {
         struct request *request = OWNER_OF(link, struct request, link);
         next = link->next;
         if (is_done || (request_is_priority(request) && engine->height.newest != 0))
             request_proceed(request, !is_done || (*poll)->is_known, now_ms);
     }
-    if (waiting->first == NULL)
+    if (waiting->first == nullptr)
         account_poll_free(poll);
 }
 

@@ -21,7 +21,7 @@ struct account_poll {
 };
 
 struct account_poll *account_poll_new(struct task *owner);
-/* NULL is fine. */
+/* nullptr is fine. */
 void account_poll_free(struct account_poll **poll);
 /* True: the answers will do, and the engine has the height. */
 bool account_poll_step(struct account_poll *poll, uint64_t now_ms);

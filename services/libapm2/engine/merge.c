@@ -15,7 +15,7 @@ struct merge {
     struct task task; /* runs when the carrier has failed */
     struct request *carrier;
     uint32_t n, n_left;
-    struct request *members[MERGE_EVENTS_MAX]; /* by position; NULL: given up */
+    struct request *members[MERGE_EVENTS_MAX]; /* by position; nullptr: given up */
 };
 
 static enum event_type type_of(const struct request *request)
@@ -38,7 +38,7 @@ static bool is_cheap(const struct request *request)
 /* A single node cannot confirm a refusal, without which no member may be signed again. */
 bool merge_takes(const struct request *request)
 {
-    return request->own_event != NULL && (request->flags & REQUEST_NAMED) == 0 &&
+    return request->own_event != nullptr && (request->flags & REQUEST_NAMED) == 0 &&
            !request->task.engine->is_only_node && merge_takes_type(type_of(request)) &&
            is_cheap(request);
 }
@@ -50,13 +50,13 @@ static void merge_free(struct merge *merge)
     free(merge);
 }
 
-/* NULL: it was given up. */
+/* nullptr: it was given up. */
 static struct request *detach(struct merge *merge, uint32_t position)
 {
     struct request *member = merge->members[position];
 
-    if (member != NULL)
-        member->merge = NULL;
+    if (member != nullptr)
+        member->merge = nullptr;
     return member;
 }
 
@@ -74,20 +74,20 @@ void merge_inform(struct request *member)
 void merge_note_sent(struct merge *merge)
 {
     for (uint32_t i = 0; i < merge->n; i++)
-        if (merge->members[i] != NULL)
+        if (merge->members[i] != nullptr)
             merge->members[i]->receipt.sent_us = merge->carrier->receipt.sent_us;
 }
 
 void merge_settle(struct merge *merge, const struct apm2_reply *reply)
 {
     struct apm2_reply rest = *reply;
-    struct apm2_leases leases = reply->leases != NULL ? *reply->leases : (struct apm2_leases){0};
+    struct apm2_leases leases = reply->leases != nullptr ? *reply->leases : (struct apm2_leases){0};
 
     rest.leases = &leases;
     merge_line_answer(&merge->task.engine->requests.line, merge->n_left, io_now_ms());
     for (uint32_t i = 0; i < merge->n; i++) {
         struct request *member = detach(merge, i);
-        if (member != NULL)
+        if (member != nullptr)
             request_settle(member, &rest);
         leases_skip(&leases);
     }
@@ -96,7 +96,7 @@ void merge_settle(struct merge *merge, const struct apm2_reply *reply)
 
 /* A node that refuses a bundle for one event may still pass it on, and a faulty leader may order
  * it. The other events then take effect, so they are neither refused nor signed again. */
-static void share_failure(struct task *task, uint64_t now_ms)
+static void share_failure(struct task *task, uint64_t)
 {
     struct merge *merge = OWNER_OF(task, struct merge, task);
     const struct apm2_receipt *failure = &merge->carrier->receipt;
@@ -104,9 +104,8 @@ static void share_failure(struct task *task, uint64_t now_ms)
                            ? merge_refused_position(failure->detail.text)
                            : MERGE_ALL;
 
-    (void)now_ms;
     for (uint32_t i = 0; i < merge->n; i++) {
-        if (merge->members[i] == NULL)
+        if (merge->members[i] == nullptr)
             continue;
         merge_inform(merge->members[i]);
         struct request *member = detach(merge, i);
@@ -125,13 +124,13 @@ void merge_leave(struct request *member)
 {
     struct merge *merge = member->merge;
 
-    member->merge = NULL;
-    merge->members[member->receipt.position] = NULL;
+    member->merge = nullptr;
+    merge->members[member->receipt.position] = nullptr;
     if (--merge->n_left > 0 && request_was_sent(merge->carrier))
         return;
     for (uint32_t i = 0; i < merge->n; i++) {
         struct request *other = detach(merge, i);
-        if (other != NULL)
+        if (other != nullptr)
             request_unsign(other);
     }
     merge_free(merge);
@@ -151,7 +150,7 @@ static uint32_t pick(const struct engine *engine, const struct list *queue,
     uint32_t n = 0;
 
     ret_members[0] = first;
-    for (uint32_t i = 0; link != NULL && i < SEARCHED_MAX && merge_takes(first);
+    for (uint32_t i = 0; link != nullptr && i < SEARCHED_MAX && merge_takes(first);
          link = link->next, i++) {
         struct request *request = OWNER_OF(link, struct request, link);
         if (!merge_takes(request) || type_of(request) != type_of(first) ||
@@ -194,7 +193,7 @@ static struct request *oldest_in(const struct list *queue)
 
 static uint64_t due_ms_of(const struct engine_requests *requests, const struct list *queue)
 {
-    if (queue->first == NULL)
+    if (queue->first == nullptr)
         return CLOCK_NEVER;
     return merge_line_due_ms(&requests->line, oldest_in(queue)->since_ms);
 }
@@ -220,7 +219,7 @@ static void shed_late(struct engine_requests *requests, uint64_t now_ms)
     uint64_t needed_ms = 2 * requests->window.latency_ms + WINDOW_QUEUE_MS;
     struct apm2_error_detail why;
 
-    for (struct request *oldest; (oldest = oldest_in(&requests->gathered)) != NULL;) {
+    for (struct request *oldest; (oldest = oldest_in(&requests->gathered)) != nullptr;) {
         uint64_t waited_ms = now_ms - oldest->since_ms;
         if (oldest->deadline_ms == 0 ||
             now_ms + min_u64(needed_ms, 3 * waited_ms) < oldest->deadline_ms)
@@ -237,12 +236,12 @@ static bool sign_next(struct engine *engine, uint64_t now_ms)
     const struct list *queue = &requests->renewals;
     UNCLEARED struct request *members[MERGE_EVENTS_MAX];
 
-    if (queue->first == NULL && window_is_open(&requests->window)) {
+    if (queue->first == nullptr && window_is_open(&requests->window)) {
         queue = &requests->gathered;
         if (requests->is_backlogged)
             shed_late(requests, now_ms);
     }
-    if (queue->first == NULL)
+    if (queue->first == nullptr)
         return false;
     uint32_t n = pick(engine, queue, members);
     if (n == 1)
@@ -265,7 +264,7 @@ void merge_flush(struct engine *engine)
         while (sign_next(engine, now_ms))
             continue;
     requests->is_backlogged =
-        requests->gathered.first != NULL && !window_is_open(&requests->window);
+        requests->gathered.first != nullptr && !window_is_open(&requests->window);
     task_cancel(&requests->departure);
     task_at(&requests->departure, due_ms(requests));
 }

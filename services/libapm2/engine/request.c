@@ -34,7 +34,7 @@ static void count(const struct request *request, int change)
     requests->line.n_urgent += request_is_priority(request) ? one : 0;
 }
 
-/* `list` may be NULL. */
+/* `list` may be nullptr. */
 static void move(struct request *request, enum request_state state, struct list *list)
 {
     struct engine *engine = request->task.engine;
@@ -56,7 +56,7 @@ static void move(struct request *request, enum request_state state, struct list 
             task_soon(&engine->requests.departure);
     }
     list_remove(&request->link);
-    if (list != NULL)
+    if (list != nullptr)
         list_append(list, &request->link);
 }
 
@@ -79,7 +79,7 @@ void request_end(struct request *request, enum apm2_fate fate)
 {
     request->receipt.fate = fate;
     apm2_panel_forget(request->task.engine->panel, request->entry.key);
-    move(request, REQUEST_DONE, NULL);
+    move(request, REQUEST_DONE, nullptr);
     task_cancel(&request->task);
     task_soon(request->owner);
 }
@@ -130,11 +130,11 @@ void request_sign_again(struct request *request, uint64_t pause_ms)
     request_lease_id(request, id);
     engine_disown(request->task.engine, id);
     free(request->bundle);
-    request->bundle = NULL;
+    request->bundle = nullptr;
     request->receipt = (struct apm2_receipt){.detail = request->receipt.detail};
     drop_number(request); /* late refusals are about the old bundle */
     take_number(request);
-    move(request, REQUEST_NEW, NULL);
+    move(request, REQUEST_NEW, nullptr);
     task_cancel(&request->task);
     task_at(&request->task, io_now_ms() + pause_ms);
 }
@@ -159,7 +159,8 @@ void request_sign(struct request *request, uint64_t now_ms)
     struct engine *engine = request->task.engine;
     struct apm2_error_detail why;
 
-    while (request->own_event != NULL && !has_flag(request, REQUEST_NAMED) && request->nonce == 0)
+    while (request->own_event != nullptr && !has_flag(request, REQUEST_NAMED) &&
+           request->nonce == 0)
         request->nonce = apm2_nonce();
     const struct apm2_draft draft = {request->nonce, engine->height.newest + engine->expiry_heights,
                                      request->events, request->n_events};
@@ -174,7 +175,7 @@ void request_sign(struct request *request, uint64_t now_ms)
     memcpy(request->receipt.bundle, request->bundle->id, APM2_HASH_BYTES);
     request->began_ms = request->since_ms = now_ms;
     request->signed_ms = has_flag(request, REQUEST_NAMED) ? 0 : now_ms;
-    request->is_under_way = request->state == REQUEST_GATHERED || request->carries != NULL;
+    request->is_under_way = request->state == REQUEST_GATHERED || request->carries != nullptr;
     engine->requests.line.n_under_way += request->is_under_way;
     request->is_in_window = needs_window(request);
     if (request->is_in_window)
@@ -190,14 +191,14 @@ void request_join(struct request *request, const struct request *carrier, uint32
     request->receipt = carrier->receipt;
     request->receipt.fate = APM2_FATE_OPEN;
     request->receipt.position = position;
-    move(request, REQUEST_MERGED, NULL);
+    move(request, REQUEST_MERGED, nullptr);
 }
 
 void request_unsign(struct request *request)
 {
     request->n_signatures--;
     request->receipt = (struct apm2_receipt){.fate = APM2_FATE_OPEN};
-    move(request, REQUEST_NEW, NULL);
+    move(request, REQUEST_NEW, nullptr);
     task_soon(&request->task);
 }
 
@@ -280,15 +281,15 @@ bool request_send(struct request *request)
         .may_take_shortcut = true,
     };
 
-    if (!panel_send(engine->panel, &message, NULL))
+    if (!panel_send(engine->panel, &message, nullptr))
         return false;
     if (request->receipt.sent_us == 0)
         request->receipt.sent_us = io_now_us();
-    if (request->carries != NULL)
+    if (request->carries != nullptr)
         merge_note_sent(request->carries);
-    if (request->verb != NULL)
+    if (request->verb != nullptr)
         request->key_changes = engine->signed_in;
-    move(request, REQUEST_SENT, has_flag(request, REQUEST_ONCE) ? NULL : &engine->requests.sent);
+    move(request, REQUEST_SENT, has_flag(request, REQUEST_ONCE) ? nullptr : &engine->requests.sent);
     return true;
 }
 
@@ -297,13 +298,13 @@ void requests_flush(struct engine *engine)
     struct engine_requests *requests = &engine->requests;
 
     merge_flush(engine);
-    while (requests->unsent.first != NULL &&
+    while (requests->unsent.first != nullptr &&
            request_send(OWNER_OF(requests->unsent.first, struct request, link)))
         continue;
     /* A connection that was closed for the node's limit opens for a renewal. */
-    requests->has_unsent_renewal &= requests->unsent.first != NULL;
+    requests->has_unsent_renewal &= requests->unsent.first != nullptr;
     if (requests->has_unsent_renewal)
-        (void)link_open(engine_seats(engine)->seated[engine_seats(engine)->first], true, NULL);
+        (void)link_open(engine_seats(engine)->seated[engine_seats(engine)->first], true, nullptr);
 }
 
 const struct apm2_receipt *request_receipt(struct request *request)
@@ -314,7 +315,7 @@ const struct apm2_receipt *request_receipt(struct request *request)
 
     if (n_told > request->receipt.n_told)
         request->receipt.n_told = n_told;
-    if (request->merge != NULL)
+    if (request->merge != nullptr)
         merge_inform(request);
     return &request->receipt;
 }
@@ -326,7 +327,7 @@ void requests_send_again(struct engine *engine)
 
     /* Those that never left go behind those that did. */
     list_append_all(&requests->sent, &requests->unsent);
-    for (struct list_link *link = requests->sent.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = requests->sent.first, *next; link != nullptr; link = next) {
         struct request *request = OWNER_OF(link, struct request, link);
         next = link->next;
         (void)request_receipt(request);
@@ -338,7 +339,7 @@ void requests_send_again(struct engine *engine)
 
 static void begin(struct request *request, uint64_t now_ms)
 {
-    if (request->verb == NULL) {
+    if (request->verb == nullptr) {
         sign_when_height_is_known(request, now_ms);
         return;
     }
@@ -385,7 +386,7 @@ struct request *request_question(struct task *owner, const char *verb, const cha
     struct request *request = new_request(owner, 0);
 
     request->verb = mem_strdup(verb);
-    request->args = args != NULL ? mem_strdup(args) : NULL;
+    request->args = args != nullptr ? mem_strdup(args) : nullptr;
     return request;
 }
 
@@ -402,7 +403,7 @@ struct request *request_for_seat(struct task *owner, uint32_t seat, const char *
 struct request *request_delegated(struct task *owner, const char *verb,
                                   struct request_delegate *delegate)
 {
-    struct request *request = request_for_seat(owner, SEAT_NONE, verb, NULL);
+    struct request *request = request_for_seat(owner, SEAT_NONE, verb, nullptr);
 
     request->state = REQUEST_DELEGATED;
     request->delegate = delegate;
@@ -433,7 +434,7 @@ struct request *request_event(struct task *owner, struct apm2_event *event, cons
     request->own_type = apm2_event_type(event);
     if (event_renews((enum event_type)request->own_type))
         request->flags |= REQUEST_RENEWAL;
-    if (request_id != NULL) {
+    if (request_id != nullptr) {
         request->flags |= REQUEST_NAMED;
         request->nonce = apm2_request_nonce(request_id, 0);
     }
@@ -456,15 +457,15 @@ struct request *request_refused(struct task *owner, const struct apm2_error_deta
 void request_free(struct request **request)
 {
     struct request *self = *request;
-    if (self == NULL)
+    if (self == nullptr)
         return;
 
-    if (self->merge != NULL)
+    if (self->merge != nullptr)
         merge_leave(self);
     drop_number(self);
-    move(self, REQUEST_DONE, NULL);
+    move(self, REQUEST_DONE, nullptr);
     task_cancel(&self->task);
-    if (self->delegate != NULL)
+    if (self->delegate != nullptr)
         self->delegate->release(self->delegate);
     apm2_event_free(&self->own_event);
     free((void *)self->events);
@@ -476,5 +477,5 @@ void request_free(struct request **request)
     free(self->typed);
     free(self->codes);
     free(self);
-    *request = NULL;
+    *request = nullptr;
 }

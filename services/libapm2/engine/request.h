@@ -69,7 +69,7 @@ struct request {
     bool confirms_refusal;
     bool is_actor_doubted; /* a node has said that the key is unknown */
 
-    char *verb; /* NULL: a bundle */
+    char *verb; /* nullptr: a bundle */
     char *args;
     struct span report;            /* of its fanout */
     const struct typed_read *read; /* likewise */
@@ -90,12 +90,13 @@ struct request {
     /* The result. A question is FINAL when it has an answer. */
     struct apm2_receipt receipt;
     char *answer;
-    char *refusal;             /* of a question: the JSON */
-    struct typed_reply *typed; /* the answer to `read`; NULL: there is none, or it is malformed */
+    char *refusal; /* of a question: the JSON */
+    struct typed_reply
+        *typed; /* the answer to `read`; nullptr: there is none, or it is malformed */
     uint8_t *codes;
 };
 
-/* A question that the first node answers. `args` may be NULL. */
+/* A question that the first node answers. `args` may be nullptr. */
 struct request *request_question(struct task *owner, const char *verb, const char *args);
 /* Takes `args` over. Nothing is sent until request_send. */
 struct request *request_for_seat(struct task *owner, uint32_t seat, const char *verb, char *args);
@@ -108,17 +109,17 @@ struct request *request_event(struct task *owner, struct apm2_event *event, cons
                               unsigned flags);
 /* One that is done already, because it could not be made. */
 struct request *request_refused(struct task *owner, const struct apm2_error_detail *why);
-/* NULL is fine. */
+/* nullptr is fine. */
 void request_free(struct request **request);
 
 static inline bool request_is_done(const struct request *request)
 {
-    return request != NULL && request->state == REQUEST_DONE;
+    return request != nullptr && request->state == REQUEST_DONE;
 }
 
 static inline bool request_was_sent(const struct request *request)
 {
-    return request != NULL && request->receipt.sent_us != 0;
+    return request != nullptr && request->receipt.sent_us != 0;
 }
 
 static inline bool request_is_priority(const struct request *request)
@@ -140,7 +141,7 @@ const struct apm2_receipt *request_receipt(struct request *request);
 void request_explain(struct request *request, struct apm2_error_detail *ret_detail);
 /* The same, but a refusal that names an outcome gets that name as its error. */
 void request_explain_as_outcome(struct request *request, struct apm2_error_detail *ret_detail);
-/* Like a refusal: the outcome's name and meaning, and who holds the resource (NULL: nobody). */
+/* Like a refusal: the outcome's name and meaning, and who holds the resource (nullptr: nobody). */
 void outcome_explain(uint8_t code, const struct apm2_lease *lease,
                      struct apm2_error_detail *ret_detail);
 

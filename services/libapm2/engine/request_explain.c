@@ -7,10 +7,10 @@ void outcome_explain(uint8_t code, const struct apm2_lease *lease,
                      struct apm2_error_detail *ret_detail)
 {
     if (code == OUTCOME_NO_RIGHT)
-        lease = NULL;
+        lease = nullptr;
     (void)snprintf(ret_detail->error, sizeof(ret_detail->error), "%s", outcome_name(code));
     (void)snprintf(ret_detail->text, sizeof(ret_detail->text), "%s%s%s", outcome_text(code),
-                   lease != NULL ? ", to " : "", lease != NULL ? lease->holder : "");
+                   lease != nullptr ? ", to " : "", lease != nullptr ? lease->holder : "");
 }
 
 /* A node that says BUSY may pass the bundle on all the same, so its outcome stays open. */
@@ -36,13 +36,13 @@ static void explain_open(struct request *request, struct apm2_error_detail *ret_
 
     if (request->state == REQUEST_DELEGATED)
         request->delegate->explain(request->delegate, ret_detail);
-    else if (request->state == REQUEST_UNSIGNED && engine->height.poll != NULL)
+    else if (request->state == REQUEST_UNSIGNED && engine->height.poll != nullptr)
         account_poll_explain(engine->height.poll, ret_detail);
     else if (request_is_done(request) && apm_err_named(receipt->detail.error) == APM_ERR_UNDECIDED)
         *ret_detail = receipt->detail;
     else if (receipt->n_told > 0)
         seats_fail(seats, APM_ERR_UNDECIDED, TOO_FEW_TEXT, ret_detail);
-    else if (request->verb == NULL && request_was_sent(request))
+    else if (request->verb == nullptr && request_was_sent(request))
         explain_undecided(seats, &receipt->detail, ret_detail);
     else if (receipt->detail.error[0] != 0)
         *ret_detail = receipt->detail;
@@ -66,7 +66,7 @@ void request_explain(struct request *request, struct apm2_error_detail *ret_deta
         explain_open(request, ret_detail);
         return;
     case APM2_FATE_FINAL:
-        outcome_explain(receipt->code, receipt->has_lease ? &receipt->lease : NULL, ret_detail);
+        outcome_explain(receipt->code, receipt->has_lease ? &receipt->lease : nullptr, ret_detail);
         if (receipt->note[0] != 0)
             (void)snprintf(ret_detail->text, sizeof(ret_detail->text), "%s", receipt->note);
         return;

@@ -9,12 +9,12 @@
 #include "services/libapm2/base/failure.h"
 #include "services/libapm2/engine/request.h"
 
-#define PAUSE_MIN_MS 30u
-#define PAUSE_MAX_MS 1400u
-#define RENEWAL_PAUSE_MAX_MS 400u
-#define OVERTAKEN_MAX 3u
-#define SIGNATURES_MAX 5u
-#define SIGN_AGAIN_MS 100u /* times the number of earlier attempts */
+constexpr unsigned PAUSE_MIN_MS = 30;
+constexpr unsigned PAUSE_MAX_MS = 1400;
+constexpr unsigned RENEWAL_PAUSE_MAX_MS = 400;
+constexpr unsigned OVERTAKEN_MAX = 3;
+constexpr unsigned SIGNATURES_MAX = 5;
+constexpr unsigned SIGN_AGAIN_MS = 100; /* times the number of earlier attempts */
 
 static bool has_new_key(const struct request *request)
 {
@@ -110,7 +110,7 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
     if (request->is_in_window)
         window_on_outcome(&request->task.engine->requests.window, window_places(request->n_events),
                           request->began_ms, height->told_ms);
-    if (request->carries != NULL)
+    if (request->carries != nullptr)
         merge_settle(request->carries, reply);
     else
         request_settle(request, reply);
@@ -118,16 +118,16 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
 
 static struct typed_reply *keep_typed(const struct typed_read *read, const struct apm2_reply *reply)
 {
-    const struct typed_reply *typed = reply->leases != NULL ? reply->leases->typed : NULL;
+    const struct typed_reply *typed = reply->leases != nullptr ? reply->leases->typed : nullptr;
 
-    if (typed == NULL)
+    if (typed == nullptr)
         return read_json_parse_reply(read, log_text(reply->detail));
-    return typed_reply_copy(typed, mem_resize(NULL, typed_reply_size(typed)));
+    return typed_reply_copy(typed, mem_resize(nullptr, typed_reply_size(typed)));
 }
 
 static void on_answer(struct request *request, const struct apm2_reply *reply)
 {
-    if (request->read != NULL)
+    if (request->read != nullptr)
         request->typed = keep_typed(request->read, reply);
     else
         request->answer = mem_strdup(reply->detail);
@@ -170,12 +170,12 @@ static void on_refusal(struct request *request, struct apm2_reply *reply)
     reply_resolve_pruned(reply, request->signed_ms); /* a panel of one node has not done it */
     refusal_read(reply->error, reply->detail, &request->receipt.detail);
     free(request->refusal);
-    request->refusal = request->verb != NULL ? mem_strdup(reply->detail) : NULL;
+    request->refusal = request->verb != nullptr ? mem_strdup(reply->detail) : nullptr;
     const struct refusal refusal = refusal_in(&request->receipt.detail);
     if ((request->flags & REQUEST_ONCE) == 0 &&
         (refusal.is_transient || is_overtaken(request, &refusal))) {
         back_off(request, &refusal);
-    } else if (request->verb != NULL) {
+    } else if (request->verb != nullptr) {
         on_question_refused(request);
     } else {
         request_fail(request, APM2_FATE_REFUSED);
@@ -188,7 +188,7 @@ void requests_hear(struct engine *engine, const struct apm2_reply *reply)
     struct request *request = OWNER_OF(entry, struct request, entry);
 
     if (!request_was_sent(request) || request->state == REQUEST_DONE ||
-        (reply->kind == APM2_ANSWER) != (request->verb != NULL))
+        (reply->kind == APM2_ANSWER) != (request->verb != nullptr))
         return;
     /* A node that is loading says BUSY for as long as that takes, and another one may serve. */
     bool is_of_first =

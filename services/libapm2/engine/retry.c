@@ -2,9 +2,9 @@
 #include "services/libapm2/base/seat_set.h"
 #include "common/pure/base/must.h"
 
-#define STAY_MS 500u
+constexpr unsigned STAY_MS = 500;
 /* A chain that takes less than this for a height uses up an expiry before its height is renewed. */
-#define HEIGHT_MS 2u
+constexpr unsigned HEIGHT_MS = 2;
 
 uint64_t retry_height_age_ms(uint64_t expiry_heights)
 {

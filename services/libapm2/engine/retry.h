@@ -6,7 +6,6 @@
 #ifndef APM2_LIBAPM2_RETRY_H
 #define APM2_LIBAPM2_RETRY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include "services/libapm2/base/timing.h"
 

@@ -13,7 +13,7 @@ bool session_enter(struct apm2_session *session, struct apm2_error_detail *ret_d
     if (!session->is_closed)
         return true;
     engine_unlock(session->engine);
-    return apm2_fail(ret_detail, APM_ERR_CLOSED, NULL);
+    return apm2_fail(ret_detail, APM_ERR_CLOSED, nullptr);
 }
 
 struct apm2_session *session_ref(struct apm2_session *session)
@@ -34,11 +34,11 @@ void session_unref(struct apm2_session *session)
 char *session_with_namespace(const struct apm2_session *session, const char *text)
 {
     if (strcmp(session->space, NAMESPACE_KERNEL) == 0)
-        return NULL;
-    json_t *json = text != NULL ? answer_read(text) : json_object();
-    bool lacks_it = json_is_object(json) && json_object_get(json, "namespace") == NULL &&
-                    json_object_get(json, "bundle") == NULL;
-    char *result = NULL;
+        return nullptr;
+    json_t *json = text != nullptr ? answer_read(text) : json_object();
+    bool lacks_it = json_is_object(json) && json_object_get(json, "namespace") == nullptr &&
+                    json_object_get(json, "bundle") == nullptr;
+    char *result = nullptr;
 
     if (lacks_it && json_object_set_new(json, "namespace", json_string(session->space)) == 0)
         result = json_dumps(json, JSON_COMPACT);
@@ -50,7 +50,7 @@ bool session_event_new(const struct apm2_session *session, const char *json,
                        struct apm2_event **ret_event, struct apm2_error_detail *ret_detail)
 {
     char *completed = session_with_namespace(session, json);
-    const char *text = completed != NULL ? completed : json;
+    const char *text = completed != nullptr ? completed : json;
     bool is_made =
         apm2_event_new(session->engine->cluster, text, strlen(text), ret_event, ret_detail);
 
@@ -62,7 +62,7 @@ bool session_event_new(const struct apm2_session *session, const char *json,
 
 void session_update_fd(struct apm2_session *session)
 {
-    bool is_readable = session->finished.first != NULL || session->has_news;
+    bool is_readable = session->finished.first != nullptr || session->has_news;
     eventfd_t count;
 
     if (session->fd < 0 || is_readable == session->is_readable)
@@ -106,7 +106,7 @@ void apm2_session_extend_later(struct apm2_session *session)
 
 int apm2_session_fd(struct apm2_session *session)
 {
-    if (!session_enter(session, NULL))
+    if (!session_enter(session, nullptr))
         return -1;
     if (session->fd < 0)
         session->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -39,7 +39,7 @@ struct apm2_session *session_ref(struct apm2_session *session);
 void session_unref(struct apm2_session *session);
 
 /* The object with the session's namespace, unless it names one or a bundle, which has its own.
- * NULL: the text stays as it is, and whoever reads it says what is wrong with it. */
+ * nullptr: the text stays as it is, and whoever reads it says what is wrong with it. */
 char *session_with_namespace(const struct apm2_session *session, const char *text);
 
 /* As apm2_event_new, in the session's namespace unless the event names one. */

@@ -1,7 +1,7 @@
 #include "services/libapm2/engine/window.h"
 
-#define UNLOADED_MAX_MS 1000u
-#define CAUTIOUS_MS 10000u
+constexpr unsigned UNLOADED_MAX_MS = 1000;
+constexpr unsigned CAUTIOUS_MS = 10000;
 
 static void halve(struct window *window, uint64_t sent_ms, uint64_t now_ms)
 {

@@ -7,13 +7,13 @@
 
 static bool try_to_count(struct apm2_session *session, struct apm2_error_detail *why)
 {
-    struct apm2_object *old = NULL;
+    struct apm2_object *old = nullptr;
     char text[24];
 
     if (!apm2_object_get(session, "counters/visits", &old, why))
         return false;
-    uint64_t revision = old != NULL ? old->revision : 0;
-    unsigned long long count = old != NULL ? strtoull(old->value, NULL, 10) : 0;
+    uint64_t revision = old != nullptr ? old->revision : 0;
+    unsigned long long count = old != nullptr ? strtoull(old->value, nullptr, 10) : 0;
     free(old);
 
     (void)snprintf(text, sizeof(text), "%llu", count + 1);
@@ -28,7 +28,7 @@ static bool try_to_count(struct apm2_session *session, struct apm2_error_detail 
 int main(int argc, char **argv)
 {
     struct apm2_error_detail why;
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
     bool is_counted = false;
 
     if (argc != 3) {

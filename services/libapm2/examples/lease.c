@@ -5,8 +5,8 @@
 int main(int argc, char **argv)
 {
     struct apm2_error_detail why;
-    struct apm2_session *session = NULL;
-    struct apm2_held *lease = NULL;
+    struct apm2_session *session = nullptr;
+    struct apm2_held *lease = nullptr;
     const struct apm2_wish wish = {.resource = "jobs/report", .wait_ms = 60000};
 
     if (argc != 3) {
@@ -27,7 +27,7 @@ int main(int argc, char **argv)
                      (unsigned long long)apm2_held_left_ms(lease));
     if (step < 3)
         (void)fprintf(stderr, "%s: %s\n", why.error, why.text);
-    (void)apm2_lease_release(&lease, NULL);
+    (void)apm2_lease_release(&lease, nullptr);
     apm2_session_close(&session);
     return step < 3 ? 1 : 0;
 }

@@ -7,16 +7,16 @@
 #include "services/libapm2/engine/session.h"
 #include "services/libapm2/confirm/quorum_read.h"
 
-#define LOOKS_IN_TTL 4u
+constexpr unsigned LOOKS_IN_TTL = 4;
 /* Between two looks of an engine, on average, at leases that the program has not asked about. */
-#define UNASKED_LOOK_MS 25u
+constexpr unsigned UNASKED_LOOK_MS = 25;
 /* A holder that is done by then saves the claim, and its release does not wait behind one. */
-#define CLAIM_DELAY_MS 50u
+constexpr unsigned CLAIM_DELAY_MS = 50;
 
 /* How many leases of the engine end with a session lease. */
 static uint64_t *n_in_sessions(const struct apm2_held *held)
 {
-    static const struct engine_part part = {sizeof(uint64_t), NULL};
+    static const struct engine_part part = {sizeof(uint64_t), nullptr};
 
     return engine_part(held->task.engine, &part);
 }
@@ -45,7 +45,7 @@ uint64_t held_left_ms(const struct apm2_held *held, uint64_t now_ms)
 {
     uint64_t ends_ms = held->term.ends_ms;
 
-    if (held->use.lease != NULL)
+    if (held->use.lease != nullptr)
         ends_ms = min_u64(ends_ms, session_lease_ends_ms(held->use.lease));
     return !held->is_lost && !held->is_released && now_ms < ends_ms ? ends_ms - now_ms : 0;
 }
@@ -56,7 +56,7 @@ uint64_t held_left_ms(const struct apm2_held *held, uint64_t now_ms)
  * such a lease has its full ttl, only its session lease limits it. */
 static void set_term(struct apm2_held *held, uint64_t span_ms, uint64_t latest_ms)
 {
-    bool follows_session = held->use.lease != NULL && span_ms == held->ttl_ms;
+    bool follows_session = held->use.lease != nullptr && span_ms == held->ttl_ms;
     const struct lease_news_times times = {.span_ms = span_ms,
                                            .latest_ms = latest_ms,
                                            .expires_ms = follows_session ? CLOCK_NEVER
@@ -115,7 +115,7 @@ void held_hear(struct apm2_held *held, const char *answer)
     const json_t *token =
         json_object_get(json_array_get(json_object_get(body, "leases"), 0), "token");
 
-    if (token == NULL || json_integer_value(token) != (json_int_t)held->lease.token)
+    if (token == nullptr || json_integer_value(token) != (json_int_t)held->lease.token)
         lose(held);
     json_decref(body);
 }
@@ -124,8 +124,8 @@ static void finish_look(struct apm2_held *held)
 {
     struct request *look = held->look;
 
-    held->look = NULL;
-    if (look->answer != NULL)
+    held->look = nullptr;
+    if (look->answer != nullptr)
         held_hear(held, look->answer);
     request_free(&look);
 }
@@ -134,7 +134,7 @@ static void finish_look(struct apm2_held *held)
  * apm2_held_left_ms does not wait, and its first answer after a pause has to be true as well. */
 static uint64_t look_ms(const struct apm2_held *held)
 {
-    if (held->use.lease == NULL || held->look != NULL)
+    if (held->use.lease == nullptr || held->look != nullptr)
         return CLOCK_NEVER;
     uint64_t period_ms = held->use.lease->ttl_ms / LOOKS_IN_TTL;
     uint64_t round_ms = (*n_in_sessions(held)) * UNASKED_LOOK_MS;
@@ -147,7 +147,7 @@ static uint64_t look_ms(const struct apm2_held *held)
 
 static uint64_t renew_ms(const struct apm2_held *held)
 {
-    return held->renewal == NULL && !held->is_paused ? held->term.renew_ms : CLOCK_NEVER;
+    return held->renewal == nullptr && !held->is_paused ? held->term.renew_ms : CLOCK_NEVER;
 }
 
 static void keep(struct apm2_held *held, uint64_t now_ms)
@@ -174,7 +174,7 @@ static void step(struct task *task, uint64_t now_ms)
         finish_renewal(held, now_ms);
     if (request_is_done(held->look))
         finish_look(held);
-    if (held->is_lost || has_run_out || (held->use.lease != NULL && held->use.lease->is_over))
+    if (held->is_lost || has_run_out || (held->use.lease != nullptr && held->use.lease->is_over))
         lose(held);
     else if (held->is_in_use)
         keep(held, now_ms);
@@ -198,7 +198,7 @@ struct apm2_held *held_new(struct apm2_session *session, const struct held_grant
                                .claimed_ms = grant->claimed_ms,
                                .looked_ms = io_now_ms()};
     uint64_t span_ms = grant->span_ms;
-    if (grant->session_lease != NULL) {
+    if (grant->session_lease != nullptr) {
         session_lease_share(grant->session_lease, &held->task, &held->use);
         (*n_in_sessions(held))++;
         if (span_ms < grant->ttl_ms)
@@ -236,7 +236,7 @@ static void let_go(struct apm2_held *held)
 {
     held->is_released = true;
     list_remove(&held->link);
-    if (held->use.lease != NULL)
+    if (held->use.lease != nullptr)
         (*n_in_sessions(held))--;
     session_lease_leave(&held->use);
     stop(held);
@@ -261,32 +261,32 @@ void held_release(struct apm2_held **held, struct release_report *report)
         let_go(*held);
     }
     held_unref(*held);
-    *held = NULL;
+    *held = nullptr;
 }
 
 void held_take_back(struct apm2_held **held)
 {
     struct apm2_held *self = *held;
-    if (self == NULL)
+    if (self == nullptr)
         return;
 
     /* Abandoning needs no right but the one to ask for the lease. */
-    bool is_unclaimed = self->is_provisional && self->renewal == NULL && self->claimed_ms == 0;
+    bool is_unclaimed = self->is_provisional && self->renewal == nullptr && self->claimed_ms == 0;
     bool has_ended =
         self->receipt.fate == APM2_FATE_FINAL && self->receipt.code == OUTCOME_LEASE_LOST;
     if (!self->is_released && !has_ended)
-        start_release(self, is_unclaimed ? EVENT_LeaseAbandoned : EVENT_LeaseReleased, NULL);
+        start_release(self, is_unclaimed ? EVENT_LeaseAbandoned : EVENT_LeaseReleased, nullptr);
     let_go(self);
     held_unref(self);
-    *held = NULL;
+    *held = nullptr;
 }
 
 void helds_end_all(struct apm2_session *session)
 {
-    while (session->helds.first != NULL) {
+    while (session->helds.first != nullptr) {
         struct apm2_held *held = OWNER_OF(session->helds.first, struct apm2_held, link);
-        if (held->use.lease == NULL)
-            start_release(held, EVENT_LeaseReleased, NULL);
+        if (held->use.lease == nullptr)
+            start_release(held, EVENT_LeaseReleased, nullptr);
         let_go(held);
     }
 }
@@ -313,7 +313,7 @@ uint64_t apm2_held_left_ms(const struct apm2_held *held)
     /* The handle is const for the program; what the engine knows of the lease is not. */
     struct apm2_held *self = (struct apm2_held *)held;
 
-    if (!session_enter(self->session, NULL))
+    if (!session_enter(self->session, nullptr))
         return 0;
     uint64_t left_ms = held_left_ms(self, io_now_ms());
     if (left_ms > 0) {
@@ -345,5 +345,5 @@ void apm2_held_leave(struct apm2_held **held)
     let_go(*held);
     held_unref(*held);
     engine_unlock(engine);
-    *held = NULL;
+    *held = nullptr;
 }

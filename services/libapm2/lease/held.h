@@ -14,7 +14,7 @@
 struct held_grant {
     const struct lease_name *name;
     const struct apm2_lease *lease;
-    struct session_lease *session_lease; /* NULL: standalone */
+    struct session_lease *session_lease; /* nullptr: standalone */
     uint64_t ttl_ms;                     /* that a renewal asks for */
     uint64_t period_max_ms;              /* between two renewals */
     uint64_t span_ms, latest_ms;         /* as in lease_news_times */
@@ -67,9 +67,9 @@ struct request *held_ask(const struct apm2_held *held, struct task *owner);
 /* Takes the answer in: the lease is lost if it is not there. */
 void held_hear(struct apm2_held *held, const char *answer);
 
-/* These end the lease and drop the owner's reference. `report` may be NULL. */
+/* These end the lease and drop the owner's reference. `report` may be nullptr. */
 void held_release(struct apm2_held **held, struct release_report *report);
-/* For a lease that no program has used. NULL is fine. */
+/* For a lease that no program has used. nullptr is fine. */
 void held_take_back(struct apm2_held **held);
 
 /* When the session closes. The handles stay valid. */

@@ -8,16 +8,16 @@
 #include "services/libapm2/base/failure.h"
 #include "services/libapm2/confirm/quorum_read.h"
 
-/* Consumes the payload, which is NULL if a text in it was not UTF-8. */
+/* Consumes the payload, which is nullptr if a text in it was not UTF-8. */
 static struct apm2_event *make(struct engine *engine, const char *space, enum event_type type,
                                json_t *payload, struct apm2_error_detail *ret_detail)
 {
     json_t *json = json_pack("{s:s, s:s, s:o}", "type", event_info(type)->name, "namespace", space,
                              "payload", payload);
     char *text = json_dumps(json, JSON_COMPACT);
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
 
-    if (text != NULL)
+    if (text != nullptr)
         (void)apm2_event_new(engine->cluster, text, strlen(text), &event, ret_detail);
     else
         (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a name is no UTF-8 text");
@@ -38,7 +38,7 @@ static bool is_resource(const char *name)
 bool lease_options_check(struct engine *engine, const struct apm2_lease_options *options,
                          struct apm2_error_detail *ret_detail)
 {
-    if (options->resource == NULL || options->resource[0] == 0)
+    if (options->resource == nullptr || options->resource[0] == 0)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the lease's resource has no name");
     if (!is_resource(options->resource))
         return apm2_fail(
@@ -48,7 +48,7 @@ bool lease_options_check(struct engine *engine, const struct apm2_lease_options 
         json_pack("{s:s, s:s, s:I}", "resource", options->resource, "holder", options->holder,
                   "ttl_ms", (json_int_t)min_u64(options->ttl_ms, INT64_MAX));
     struct apm2_event *event = make(engine, options->space, EVENT_LeaseIssued, payload, ret_detail);
-    bool is_valid = event != NULL;
+    bool is_valid = event != nullptr;
     apm2_event_free(&event);
     return is_valid;
 }
@@ -56,7 +56,7 @@ bool lease_options_check(struct engine *engine, const struct apm2_lease_options 
 struct request *lease_submit_event(struct task *owner, enum event_type type,
                                    const struct lease_name *name, json_t *payload)
 {
-    return lease_submit_named(owner, type, name, payload, NULL);
+    return lease_submit_named(owner, type, name, payload, nullptr);
 }
 
 enum outcome lease_outcome_of(const struct apm2_receipt *receipt)
@@ -76,7 +76,7 @@ struct request *lease_submit_named(struct task *owner, enum event_type type,
 
     MUST(json_object_set_new(payload, "resource", json_string(name->resource)) == 0);
     struct apm2_event *event = make(owner->engine, name->space, type, payload, &why);
-    if (event == NULL) /* genesis need not have every type in force */
+    if (event == nullptr) /* genesis need not have every type in force */
         return request_refused(owner, &why);
     return request_event(owner, event, request_id,
                          REQUEST_CONFIRMED | (is_request ? 0 : REQUEST_URGENT));
@@ -109,7 +109,7 @@ struct request *lease_ask_terms(struct task *owner, const struct lease_name *nam
 
 struct lease_terms lease_read_terms(const char *answer, const char *resource)
 {
-    json_t *body = answer != NULL ? answer_read(answer) : NULL;
+    json_t *body = answer != nullptr ? answer_read(answer) : nullptr;
     const json_t *bytes = json_object_get(body, "prefix_bytes");
     const json_t *may_renew = json_object_get(body, "may_renew");
     struct lease_terms terms = {

@@ -29,7 +29,7 @@ bool lease_options_check(struct engine *engine, const struct apm2_lease_options 
 /* Submits an event about the resource, whose refusal has to be confirmed. Consumes the payload. */
 struct request *lease_submit_event(struct task *owner, enum event_type type,
                                    const struct lease_name *name, json_t *payload);
-/* The same under a request id, which may be NULL. */
+/* The same under a request id, which may be nullptr. */
 struct request *lease_submit_named(struct task *owner, enum event_type type,
                                    const struct lease_name *name, json_t *payload,
                                    const char *request_id);
@@ -42,7 +42,7 @@ json_t *lease_question_args(const struct lease_name *name);
 
 struct request *lease_ask_terms(struct task *owner, const struct lease_name *name,
                                 bool may_be_stale);
-/* Without an answer (NULL), the whole resource is the scope, which is safe. */
+/* Without an answer (nullptr), the whole resource is the scope, which is safe. */
 struct lease_terms lease_read_terms(const char *answer, const char *resource);
 
 #endif

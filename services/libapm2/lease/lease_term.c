@@ -3,9 +3,9 @@
 #include "common/pure/base/ids.h"
 #include "services/libapm2/base/timing.h"
 
-#define LAPSE_MS 9000u
+constexpr unsigned LAPSE_MS = 9000;
 /* On a slow cluster no answer ever looks fresh. */
-#define EXTENSIONS_MAX 2u
+constexpr unsigned EXTENSIONS_MAX = 2;
 
 struct lease_term lease_term_of(const struct lease_news_times *times, uint64_t period_max_ms)
 {

@@ -7,7 +7,6 @@
 #ifndef APM2_LIBAPM2_LEASE_TERM_H
 #define APM2_LIBAPM2_LEASE_TERM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LEASE_FIRST_TTL_MS 8000u

@@ -7,12 +7,12 @@
 #include "common/pure/base/must.h"
 
 /* A node that restarts forgets the query, so a grant must last longer than this and a silence. */
-#define PARKED_MS 3000u
+constexpr unsigned PARKED_MS = 3000;
 /* Between two queries to a node that answers at once. */
-#define INTERVAL_MIN_MS 250u
+constexpr unsigned INTERVAL_MIN_MS = 250;
 /* A place lasts ten minutes. */
-#define REFRESH_MS 180000u
-#define REFRESH_MIN_MS 1000u
+constexpr unsigned REFRESH_MS = 180000;
+constexpr unsigned REFRESH_MIN_MS = 1000;
 
 static struct place_report read_report(const struct request *question)
 {
@@ -24,7 +24,7 @@ static struct place_report read_report(const struct request *question)
                                   .expires_ms = json_u64(body, "expires_at_ms"),
                                   .latest_ms = question->began_ms + json_u64(body, "left_ms")};
 
-    for (enum place_state i = PLACE_CALLED; state != NULL && i <= PLACE_GONE; i++)
+    for (enum place_state i = PLACE_CALLED; state != nullptr && i <= PLACE_GONE; i++)
         if (strcmp(state, names[i]) == 0)
             report.state = i;
     json_decref(body);
@@ -36,21 +36,19 @@ static struct queue_wait *wait_of(struct fanout *fanout)
     return OWNER_OF(fanout, struct queue_wait, fanout);
 }
 
-static void reset(struct fanout *fanout, uint64_t now_ms)
+static void reset(struct fanout *fanout, uint64_t)
 {
     struct queue_wait *wait = wait_of(fanout);
 
-    (void)now_ms;
-    MUST(wait != NULL);
+    MUST(wait != nullptr);
     memset(wait->reports, 0, sizeof(wait->reports));
 }
 
-static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+static struct fanout_query query(struct fanout *fanout, uint32_t)
 {
     const struct queue_plan *plan = &wait_of(fanout)->plan;
     json_t *args = lease_question_args(plan->name);
 
-    (void)seat;
     (void)json_object_update_new(args, lease_id_payload(plan->name));
     (void)json_object_update_new(args, json_pack("{s:I, s:I}", "height", (json_int_t)plan->height,
                                                  "wait_ms", (json_int_t)PARKED_MS));
@@ -60,12 +58,11 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
-                                uint64_t now_ms)
+                                uint64_t)
 {
     struct place_report *report = &wait_of(fanout)->reports[seat];
 
-    (void)now_ms;
-    if ((*reply)->answer != NULL) {
+    if ((*reply)->answer != nullptr) {
         *report = read_report(*reply);
         fanout_call(fanout, seat_bit(seat), (*reply)->began_ms + INTERVAL_MIN_MS);
         return FANOUT_HEARD;
@@ -90,12 +87,12 @@ struct queue_wait *queue_wait_new(struct task *owner, const struct queue_plan *p
 
 void queue_wait_free(struct queue_wait **wait)
 {
-    if (*wait == NULL)
+    if (*wait == nullptr)
         return;
     fanout_release(&(*wait)->fanout);
     request_free(&(*wait)->claim);
     free(*wait);
-    *wait = NULL;
+    *wait = nullptr;
 }
 
 static enum queue_news note_grant(struct queue_wait *wait)
@@ -153,9 +150,9 @@ static void claim_after_recovery(struct queue_wait *wait)
 
 enum queue_news queue_wait_step(struct queue_wait *wait, uint64_t now_ms)
 {
-    if (wait->claim != NULL && !request_is_done(wait->claim))
+    if (wait->claim != nullptr && !request_is_done(wait->claim))
         return QUEUE_WAITING;
-    enum queue_news news = wait->claim != NULL ? judge_claim(wait, now_ms) : QUEUE_WAITING;
+    enum queue_news news = wait->claim != nullptr ? judge_claim(wait, now_ms) : QUEUE_WAITING;
     if (news != QUEUE_WAITING)
         return news;
     request_free(&wait->claim);

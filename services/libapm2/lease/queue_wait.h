@@ -16,7 +16,7 @@
 
 enum queue_news {
     QUEUE_WAITING,
-    QUEUE_GRANTED, /* see `claim`, or `report` if that is NULL */
+    QUEUE_GRANTED, /* see `claim`, or `report` if that is nullptr */
     QUEUE_GONE,
     QUEUE_REFUSED, /* `claim` has failed; the place may still exist */
 };
@@ -39,7 +39,7 @@ struct queue_wait {
 };
 
 struct queue_wait *queue_wait_new(struct task *owner, const struct queue_plan *plan);
-/* NULL is fine. */
+/* nullptr is fine. */
 void queue_wait_free(struct queue_wait **wait);
 /* In each step of the owner, until it returns something other than QUEUE_WAITING. */
 enum queue_news queue_wait_step(struct queue_wait *wait, uint64_t now_ms);

@@ -9,10 +9,10 @@
 #include "services/libapm2/lease/session_lease.h"
 
 /* Doubled after each failure: a refusal may stand in the ledger. */
-#define PAUSE_MIN_MS 500u
-#define PAUSE_MAX_MS 60000u
+constexpr unsigned PAUSE_MIN_MS = 500;
+constexpr unsigned PAUSE_MAX_MS = 60000;
 /* For an attempt whose lease has ended with its session's. */
-#define PATIENCE_MS 30000u
+constexpr unsigned PATIENCE_MS = 30000;
 
 struct release {
     struct task task;
@@ -51,23 +51,23 @@ static void explain_attempt(struct release *release, struct apm2_error_detail *r
 void release_report_close(struct release_report *report)
 {
     struct release *release = report->release;
-    if (release == NULL)
+    if (release == nullptr)
         return;
 
-    if (release->attempt != NULL) {
+    if (release->attempt != nullptr) {
         report->receipt = *request_receipt(release->attempt);
         explain_attempt(release, &report->why);
     } else {
         (void)apm2_fail(&report->why, APM_ERR_TIMED_OUT, "no node has answered in time");
     }
-    release->report = NULL;
-    report->release = NULL;
+    release->report = nullptr;
+    report->release = nullptr;
     task_soon(report->task);
 }
 
 static void stop_being_awaited(struct release *release)
 {
-    if (release->report != NULL)
+    if (release->report != nullptr)
         release_report_close(release->report);
     session_lease_leave(&release->use);
     if (release->is_awaited && --release->session->n_releasing == 0)
@@ -108,10 +108,10 @@ static bool judge_attempt(struct release *release, uint64_t now_ms)
 
 static bool is_pointless(const struct release *release, uint64_t now_ms)
 {
-    bool has_failed = release->attempt == NULL && release->n_failures > 0;
+    bool has_failed = release->attempt == nullptr && release->n_failures > 0;
 
     if (release->session_lease_number == 0)
-        return has_failed && release->undecided == NULL && now_ms >= release->until_ms;
+        return has_failed && release->undecided == nullptr && now_ms >= release->until_ms;
     return (has_failed || now_ms >= release->attempt_ms + PATIENCE_MS) &&
            !session_lease_exists(release->session, release->session_lease_number);
 }
@@ -139,14 +139,14 @@ static void step(struct task *task, uint64_t now_ms)
         return;
     }
     task_at(task, now_ms + PATIENCE_MS);
-    if (release->attempt != NULL || (release->undecided != NULL && release->is_attempt_early))
+    if (release->attempt != nullptr || (release->undecided != nullptr && release->is_attempt_early))
         return;
     if (now_ms < release->attempt_ms) {
         task_at(task, release->attempt_ms);
         return;
     }
     release->attempt_ms = now_ms;
-    release->is_attempt_early = release->undecided != NULL;
+    release->is_attempt_early = release->undecided != nullptr;
     release->attempt =
         lease_submit_event(task, release->type, &release->name, lease_id_payload(&release->name));
 }
@@ -155,7 +155,7 @@ static void drop_all(void *state)
 {
     const struct list *releases = state;
 
-    for (struct list_link *link = releases->first, *next; link != NULL; link = next) {
+    for (struct list_link *link = releases->first, *next; link != nullptr; link = next) {
         next = link->next;
         end(OWNER_OF(link, struct release, link));
     }
@@ -178,15 +178,15 @@ void release_start(struct apm2_session *session, const struct release_plan *plan
         .undecided = plan->request,
         .attempt_ms = io_now_ms(),
     };
-    if (plan->session_lease != NULL) {
+    if (plan->session_lease != nullptr) {
         release->session_lease_number = plan->session_lease->number;
         session_lease_share(plan->session_lease, &release->task, &release->use);
     }
-    if (plan->request != NULL) {
+    if (plan->request != nullptr) {
         plan->request->owner = &release->task;
         plan->request->flags |= REQUEST_GIVEN_UP;
     }
-    if (plan->report != NULL)
+    if (plan->report != nullptr)
         plan->report->release = release;
     session->n_releasing++;
     list_append(engine_part(session->engine, &releases_part), &release->link);

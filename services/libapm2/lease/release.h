@@ -15,7 +15,7 @@ struct session_lease;
 /* Where the result of the first attempt goes. */
 struct release_report {
     struct task *task;       /* is run then */
-    struct release *release; /* NULL: the result is here */
+    struct release *release; /* nullptr: the result is here */
     struct apm2_receipt receipt;
     struct apm2_error_detail why;
 };
@@ -23,12 +23,12 @@ struct release_report {
 struct release_plan {
     const struct lease_name *name;
     enum event_type type; /* LeaseReleased or LeaseAbandoned */
-    /* The lease ends with this one. If that is NULL, it has ended by `until_ms`. */
+    /* The lease ends with this one. If that is nullptr, it has ended by `until_ms`. */
     struct session_lease *session_lease;
     uint64_t until_ms;
-    /* The undecided request that may still create it, or NULL. The release takes it over. */
+    /* The undecided request that may still create it, or nullptr. The release takes it over. */
     struct request *request;
-    struct release_report *report; /* may be NULL */
+    struct release_report *report; /* may be nullptr */
 };
 
 void release_start(struct apm2_session *session, const struct release_plan *plan);

@@ -12,7 +12,7 @@
 #include "services/libapm2/lease/take.h"
 
 /* A release of it by somebody else shows after this time, however long its ttl is. */
-#define RENEW_MAX_MS 20000u
+constexpr unsigned RENEW_MAX_MS = 20000;
 #define SUFFIX_BYTES (LEASE_SESSION_DIGITS / 2u)
 #define PREFIX_BYTES_MAX (EVENT_RESOURCE_MAX - 1u - 2u * SUFFIX_BYTES)
 
@@ -23,7 +23,7 @@ static struct session_lease *lease_of(struct list_link *link)
 
 static void free_if_unused(struct session_lease *lease)
 {
-    if (!lease->is_over || lease->users.first != NULL)
+    if (!lease->is_over || lease->users.first != nullptr)
         return;
     task_cancel(&lease->task);
     free(lease);
@@ -44,7 +44,7 @@ void session_lease_end(struct session_lease *lease)
 
 void session_leases_end_all(struct apm2_session *session)
 {
-    for (struct list_link *link = session->leases.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = session->leases.first, *next; link != nullptr; link = next) {
         next = link->next;
         session_lease_end(lease_of(link));
     }
@@ -53,11 +53,11 @@ void session_leases_end_all(struct apm2_session *session)
 static void collect(struct session_lease *lease)
 {
     lease->held = take_collect(lease->take);
-    lease->has_failed = lease->held == NULL;
+    lease->has_failed = lease->held == nullptr;
     lease->outcome = lease->take->outcome;
     lease->why = lease->take->why;
     take_free(&lease->take);
-    if (lease->held == NULL)
+    if (lease->held == nullptr)
         return;
     lease->name = lease->held->name;
     list_append(&lease->held->watchers, &lease->on_held.link);
@@ -66,9 +66,9 @@ static void collect(struct session_lease *lease)
 
 static bool has_purpose(struct session_lease *lease, uint64_t now_ms)
 {
-    bool is_used = lease->users.first != NULL;
+    bool is_used = lease->users.first != nullptr;
 
-    if (lease->held == NULL)
+    if (lease->held == nullptr)
         return is_used && !lease->has_failed;
     if (lease->held->is_lost)
         return false;
@@ -82,7 +82,7 @@ static void step(struct task *task, uint64_t now_ms)
 {
     struct session_lease *lease = OWNER_OF(task, struct session_lease, task);
 
-    if (lease->take != NULL && lease->take->state == TAKE_DONE)
+    if (lease->take != nullptr && lease->take->state == TAKE_DONE)
         collect(lease);
     if (!lease->is_over && !has_purpose(lease, now_ms))
         session_lease_end(lease);
@@ -123,34 +123,34 @@ static bool fits(const struct session_lease *lease, const struct session_lease_n
     return lease->ttl_ms == need->ttl_ms && lease->scope_bytes == need->terms->scope_bytes &&
            strcmp(lease->name.space, need->name->space) == 0 &&
            strncmp(lease->name.resource, need->name->resource, lease->scope_bytes) == 0 &&
-           (lease->held == NULL || held_left_ms(lease->held, io_now_ms()) > 0);
+           (lease->held == nullptr || held_left_ms(lease->held, io_now_ms()) > 0);
 }
 
 bool session_lease_join(struct apm2_session *session, const struct session_lease_need *need,
                         struct task *user, struct session_lease_use *use)
 {
-    struct session_lease *found = NULL;
+    struct session_lease *found = nullptr;
     bool has_released = false;
 
     session_lease_leave(use);
-    for (struct list_link *link = session->leases.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = session->leases.first, *next; link != nullptr; link = next) {
         struct session_lease *lease = lease_of(link);
         next = link->next;
-        if (found == NULL && fits(lease, need)) {
+        if (found == nullptr && fits(lease, need)) {
             found = lease;
-        } else if (lease->users.first == NULL) {
+        } else if (lease->users.first == nullptr) {
             session_lease_end(lease);
             has_released = true;
         }
     }
-    session_lease_share(found != NULL ? found : begin(session, need), user, use);
+    session_lease_share(found != nullptr ? found : begin(session, need), user, use);
     return has_released;
 }
 
 void session_lease_share(struct session_lease *lease, struct task *user,
                          struct session_lease_use *ret_use)
 {
-    if (lease->users.first == NULL)
+    if (lease->users.first == nullptr)
         task_soon(&lease->task);
     ret_use->lease = lease;
     ret_use->link.task = user;
@@ -160,26 +160,26 @@ void session_lease_share(struct session_lease *lease, struct task *user,
 void session_lease_leave(struct session_lease_use *use)
 {
     struct session_lease *lease = use->lease;
-    if (lease == NULL)
+    if (lease == nullptr)
         return;
 
-    use->lease = NULL;
+    use->lease = nullptr;
     list_remove(&use->link.link);
-    if (lease->users.first == NULL)
+    if (lease->users.first == nullptr)
         task_soon(&lease->task);
     free_if_unused(lease);
 }
 
 uint64_t session_lease_ends_ms(const struct session_lease *lease)
 {
-    return lease->held != NULL && !lease->held->is_lost ? lease->held->term.ends_ms : 0;
+    return lease->held != nullptr && !lease->held->is_lost ? lease->held->term.ends_ms : 0;
 }
 
 bool session_lease_exists(const struct apm2_session *session, uint64_t number)
 {
     struct list_link *link = session->leases.first;
 
-    while (link != NULL && lease_of(link)->number != number)
+    while (link != nullptr && lease_of(link)->number != number)
         link = link->next;
-    return link != NULL;
+    return link != nullptr;
 }

@@ -12,11 +12,11 @@
 /* It ends with its session lease anyway. */
 #define MEMBER_TTL_MS EVENT_TTL_MAX_MS
 /* For the release of idle session leases, and between looks whether that is over. */
-#define ROOM_MS 2000u
-#define ROOM_POLL_MS 5u
-#define POLL_MS 250u
-#define QUEUED_LOOK_MS 5000u
-#define REVIEW_MS 30000u
+constexpr unsigned ROOM_MS = 2000;
+constexpr unsigned ROOM_POLL_MS = 5;
+constexpr unsigned POLL_MS = 250;
+constexpr unsigned QUEUED_LOOK_MS = 5000;
+constexpr unsigned REVIEW_MS = 30000;
 
 /* Each function of a state returns true if the take has entered a state, the same one or another,
  * and false if it waits. */
@@ -60,10 +60,10 @@ static void take_back(struct take *take)
     if (take->state == TAKE_ASKING && request_was_sent(take->request)) {
         request_lease_id(take->request, take->name.id);
         release_start(take->session, &plan);
-        take->request = NULL;
+        take->request = nullptr;
     } else if (take->state == TAKE_QUEUED) {
         release_place(take->session, plan,
-                      request_is_done(take->queue->claim) ? NULL : take->queue->claim);
+                      request_is_done(take->queue->claim) ? nullptr : take->queue->claim);
     }
 }
 
@@ -172,7 +172,7 @@ static bool on_terms(struct take *take, uint64_t now_ms)
 {
     if (take->has_given_terms)
         return join_session(take, now_ms);
-    if (take->request == NULL) {
+    if (take->request == nullptr) {
         /* The scope decides which leases end together, so a session needs the current one. */
         take->request = lease_ask_terms(&take->task, &take->name, take->is_standalone);
         take->terms_key = take->task.engine->key.n_changes;
@@ -201,7 +201,7 @@ static bool ask(struct take *take, uint64_t now_ms)
     take->asked_ttl_ms = is_short ? LEASE_FIRST_TTL_MS : full_ttl_ms(take);
     json_t *payload =
         json_pack("{s:s, s:I}", "holder", take->holder, "ttl_ms", (json_int_t)take->asked_ttl_ms);
-    if (take->use.lease != NULL) {
+    if (take->use.lease != nullptr) {
         hex_encode(take->use.lease->name.id, APM2_HASH_BYTES, id);
         (void)json_object_set_new(payload, "session", json_string(id));
     }
@@ -213,7 +213,7 @@ static bool on_session(struct take *take, uint64_t now_ms)
 {
     const struct session_lease *lease = take->use.lease;
 
-    if (lease == NULL)
+    if (lease == nullptr)
         return ask(take, now_ms);
     if (lease->has_failed) {
         take->outcome = lease->outcome;
@@ -223,7 +223,7 @@ static bool on_session(struct take *take, uint64_t now_ms)
     if (lease->is_over)
         return lose_grant(take, APM_ERR_LEASE_LOST, "the session's own lease has ended already",
                           now_ms);
-    if (lease->held == NULL)
+    if (lease->held == nullptr)
         return false;
     if (take->session->n_releasing > 0 && now_ms < take->next_ms)
         return wait_until(take, now_ms + ROOM_POLL_MS);
@@ -307,7 +307,7 @@ static bool on_asking(struct take *take, uint64_t now_ms)
                    ? watch_place(take, receipt->height, now_ms)
                    : lose_grant(take, APM_ERR_FAILED, TAKE_EXPIRED_TEXT, now_ms);
     /* Somebody else has released the session's lease. The next attempt gets another. */
-    if (take->outcome == OUTCOME_LEASE_NO_SESSION && take->use.lease != NULL)
+    if (take->outcome == OUTCOME_LEASE_NO_SESSION && take->use.lease != nullptr)
         session_lease_end(take->use.lease);
     /* A validator that lies may keep a refused bundle, and have it ordered later. */
     if (receipt->fate != APM2_FATE_FINAL && receipt->is_signed)
@@ -323,22 +323,22 @@ enum sight { SIGHT_NONE, SIGHT_TAKEN, SIGHT_FREE };
  * could keep the waiter from a free resource. */
 static enum sight look(struct take *take, uint64_t interval_ms, uint64_t now_ms)
 {
-    if (take->look == NULL && now_ms >= take->look_ms) {
+    if (take->look == nullptr && now_ms >= take->look_ms) {
         json_t *args = lease_question_args(&take->name);
         (void)json_object_set_new(args, "stale", json_true());
         take->look = quorum_request(&take->task, "leases", args);
     }
     if (!request_is_done(take->look)) {
-        task_at(&take->task, take->look == NULL ? take->look_ms : CLOCK_NEVER);
+        task_at(&take->task, take->look == nullptr ? take->look_ms : CLOCK_NEVER);
         return SIGHT_NONE;
     }
-    json_t *body = take->look->answer != NULL ? answer_read(take->look->answer) : NULL;
+    json_t *body = take->look->answer != nullptr ? answer_read(take->look->answer) : nullptr;
     const json_t *lease = json_array_get(json_object_get(body, "leases"), 0);
     const char *holder = json_string_value(json_object_get(lease, "holder"));
-    if (holder != NULL)
+    if (holder != nullptr)
         show_blocker(take, holder,
                      (uint64_t)json_integer_value(json_object_get(lease, "expires_ms")));
-    enum sight sight = lease != NULL ? SIGHT_TAKEN : SIGHT_FREE;
+    enum sight sight = lease != nullptr ? SIGHT_TAKEN : SIGHT_FREE;
     json_decref(body);
     request_free(&take->look);
     take->look_ms = min_u64(now_ms + interval_ms, take->wait_until_ms);
@@ -370,7 +370,7 @@ static bool on_granted(struct take *take)
     const struct request *claim = take->queue->claim;
     struct apm2_lease lease = {.token = report->token, .expires_ms = report->expires_ms};
 
-    if (claim != NULL)
+    if (claim != nullptr)
         return settle(take, &claim->receipt.lease, claim->began_ms + granted_ttl_ms(take),
                       claim->began_ms);
     memcpy(lease.id, take->name.id, sizeof(lease.id));
@@ -393,7 +393,7 @@ static bool on_queued(struct take *take, uint64_t now_ms)
     }
     if (now_ms >= take->wait_until_ms)
         return end_wait(take);
-    if (take->use.lease != NULL && take->use.lease->is_over) {
+    if (take->use.lease != nullptr && take->use.lease->is_over) {
         take_note_early_end(take);
         take_back(take);
         return enter(take, TAKE_TERMS);
@@ -425,7 +425,7 @@ static enum grant_verdict judge_grant(const struct take *take, uint64_t now_ms)
 /* Nobody may begin to work with a lease that has ended by this host's clock. */
 static bool on_settling(struct take *take, uint64_t now_ms)
 {
-    if (take->held->renewal != NULL)
+    if (take->held->renewal != nullptr)
         return false;
     switch (judge_grant(take, now_ms)) {
     case GRANT_READY:
@@ -494,10 +494,10 @@ struct take *take_start(struct apm2_session *session, const struct take_plan *pl
         .period_max_ms = plan->period_max_ms,
         .wait_until_ms = options->wait_ms > 0 ? after_ms(io_now_ms(), options->wait_ms) : 0,
         .is_standalone = options->is_standalone,
-        .has_given_terms = plan->terms != NULL,
+        .has_given_terms = plan->terms != nullptr,
         .on_held = {.task = &take->task},
     };
-    if (plan->terms != NULL)
+    if (plan->terms != nullptr)
         take->terms = *plan->terms;
     (void)snprintf(take->name.space, sizeof(take->name.space), "%s", options->space);
     (void)snprintf(take->name.resource, sizeof(take->name.resource), "%s", options->resource);
@@ -510,14 +510,14 @@ struct apm2_held *take_collect(struct take *take)
 {
     struct apm2_held *held = take->held;
 
-    take->held = NULL;
+    take->held = nullptr;
     return held;
 }
 
 void take_free(struct take **take)
 {
     struct take *self = *take;
-    if (self == NULL)
+    if (self == nullptr)
         return;
 
     take_back(self);
@@ -525,7 +525,7 @@ void take_free(struct take **take)
     session_lease_leave(&self->use);
     task_cancel(&self->task);
     free(self);
-    *take = NULL;
+    *take = nullptr;
 }
 
 const struct apm2_receipt *take_receipt(struct take *take)

@@ -15,7 +15,7 @@
 
 struct take_plan {
     struct apm2_lease_options options; /* checked, and with all defaults filled in */
-    const struct lease_terms *terms;   /* NULL: it asks for them */
+    const struct lease_terms *terms;   /* nullptr: it asks for them */
     uint64_t period_max_ms;            /* between two renewals */
 };
 
@@ -71,12 +71,12 @@ struct take {
 
 struct take *take_start(struct apm2_session *session, const struct take_plan *plan,
                         struct task *owner);
-/* Of a take that is done. NULL: it has failed, and `why` says why. */
+/* Of a take that is done. nullptr: it has failed, and `why` says why. */
 struct apm2_held *take_collect(struct take *take);
 /* Why it has no lease yet. */
 void take_explain(struct take *take, struct apm2_error_detail *ret_detail);
 const struct apm2_receipt *take_receipt(struct take *take);
-/* NULL is fine. */
+/* nullptr is fine. */
 void take_free(struct take **take);
 
 /* ---- between take.c and take_explain.c ---- */

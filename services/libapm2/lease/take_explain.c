@@ -6,7 +6,7 @@
 #include "services/libapm2/lease/take.h"
 
 /* If a session lease with a shorter ttl ends during a take, the ttl is the likely cause. */
-#define BRIEF_TTL_MS 1000u
+constexpr unsigned BRIEF_TTL_MS = 1000;
 
 void take_note_early_end(struct take *take)
 {
@@ -37,13 +37,14 @@ void take_explain_conflict(const struct take *take, struct apm2_error_detail *re
         (void)apm2_fail(ret_detail, APM_ERR_FAILED, TAKE_EXPIRED_TEXT);
     else
         outcome_explain(OUTCOME_LEASE_CONFLICT,
-                        take->shown.is_blocked ? &take->shown.blocker : NULL, ret_detail);
+                        take->shown.is_blocked ? &take->shown.blocker : nullptr, ret_detail);
 }
 
 /* What it is waiting for, if that is a request. A session lease's take has no session lease. */
 static struct request *pending_request(const struct take *take)
 {
-    if (take->state == TAKE_SESSION && take->use.lease != NULL && take->use.lease->take != NULL)
+    if (take->state == TAKE_SESSION && take->use.lease != nullptr &&
+        take->use.lease->take != nullptr)
         take = take->use.lease->take;
     return take->state == TAKE_SETTLING ? take->held->renewal : take->request;
 }
@@ -56,7 +57,7 @@ void take_explain(struct take *take, struct apm2_error_detail *ret_detail)
         take_explain_conflict(take, ret_detail);
     else if (take->state == TAKE_PAUSED)
         *ret_detail = take->why;
-    else if (request != NULL && !request_is_done(request))
+    else if (request != nullptr && !request_is_done(request))
         request_explain(request, ret_detail);
     else
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, "no node has answered in time");

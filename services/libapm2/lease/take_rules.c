@@ -5,9 +5,9 @@
 #include "services/libapm2/lease/lease_term.h"
 #include "services/libapm2/base/timing.h"
 
-#define RETRIES_MAX 2u
-#define PAUSE_MIN_MS 250u
-#define PAUSE_MAX_MS 4000u
+constexpr unsigned RETRIES_MAX = 2;
+constexpr unsigned PAUSE_MIN_MS = 250;
+constexpr unsigned PAUSE_MAX_MS = 4000;
 
 bool take_begins_short(const struct lease_terms *terms, uint64_t ttl_ms)
 {

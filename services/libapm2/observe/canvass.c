@@ -8,11 +8,11 @@
 #include "services/libapm2/base/failure.h"
 
 /* After so long another node is asked too, and after PATIENT times that fewer answers will do. */
-#define SLOW_MS 1000u
-#define PATIENT 3u
+constexpr unsigned SLOW_MS = 1000;
+constexpr unsigned PATIENT = 3;
 /* A node that was silent is asked last for a while, and is hardly waited for. */
-#define SUSPECT_MS 15000u
-#define SUSPECT_SLOW_MS 50u
+constexpr unsigned SUSPECT_MS = 15000;
+constexpr unsigned SUSPECT_SLOW_MS = 50;
 
 struct suspects {
     uint64_t until_ms[VALIDATORS_MAX];
@@ -40,29 +40,28 @@ static void forget(struct canvass *canvass)
     for (; canvass->known != 0; canvass->known &= canvass->known - 1)
         json_decref(canvass->seats[seats_first(canvass->known)].answer);
     free(canvass->seats);
-    canvass->seats = NULL;
+    canvass->seats = nullptr;
     canvass->answered = canvass->refused = canvass->busy = canvass->unsure = 0;
 }
 
-static void reset(struct fanout *fanout, uint64_t now_ms)
+static void reset(struct fanout *fanout, uint64_t)
 {
     struct canvass *canvass = OWNER_OF(fanout, struct canvass, fanout);
 
-    (void)now_ms;
     canvass->was_reseated |= canvass->report.size > 0 && (canvass->answered | canvass->unsure) != 0;
     forget(canvass);
     canvass->seats = mem_new(fanout->n_seats, sizeof(*canvass->seats));
 }
 
-static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+static struct fanout_query query(struct fanout *fanout, uint32_t)
 {
     const struct canvass *canvass = OWNER_OF(fanout, struct canvass, fanout);
 
-    (void)seat;
     fanout->report = canvass->report;
-    return (struct fanout_query){
-        "observations", canvass->args != NULL ? json_dumps(canvass->args, JSON_COMPACT) : NULL,
-        canvass->hold_ms, NULL};
+    return (struct fanout_query){"observations",
+                                 canvass->args != nullptr ? json_dumps(canvass->args, JSON_COMPACT)
+                                                          : nullptr,
+                                 canvass->hold_ms, nullptr};
 }
 
 /* This allows more than answer_read: a full page may end with a value and a defect that each
@@ -72,8 +71,8 @@ static json_t *read_answer(const char *text)
     struct error_detail detail;
 
     return json_check_cost(log_text(text), 96u * MIB, &detail) == APM_OK
-               ? json_loads(text, JSON_ALLOW_NUL, NULL)
-               : NULL;
+               ? json_loads(text, JSON_ALLOW_NUL, nullptr)
+               : nullptr;
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
@@ -91,7 +90,7 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
     if (seats_have(canvass->known, seat))
         json_decref(own->answer);
     canvass->known &= ~seat_bit(seat);
-    own->answer = (*reply)->answer != NULL ? read_answer((*reply)->answer) : NULL;
+    own->answer = (*reply)->answer != nullptr ? read_answer((*reply)->answer) : nullptr;
     if (json_is_object(own->answer)) {
         canvass->answered |= seat_bit(seat);
         canvass->known |= seat_bit(seat);
@@ -99,7 +98,7 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
     }
     json_decref(own->answer);
     own->why = (*reply)->receipt.detail;
-    if ((*reply)->answer != NULL)
+    if ((*reply)->answer != nullptr)
         (void)apm2_fail(&own->why, APM_ERR_FAILED, "a node sent an unreadable answer");
     const struct refusal refusal = refusal_in(&own->why);
     if (refusal.kind == REFUSAL_UNKNOWN_QUERY)
@@ -134,7 +133,7 @@ void canvass_release(struct canvass *canvass)
 {
     canvass_begin(canvass, canvass->fanout.owner);
     json_decref(canvass->args);
-    canvass->args = NULL;
+    canvass->args = nullptr;
 }
 
 void canvass_collect(struct canvass *canvass, uint64_t now_ms)
@@ -151,7 +150,7 @@ static uint64_t find_awaited(const struct canvass *canvass, uint32_t patience, u
 
     for (uint32_t i = 0; i < fanout->n_seats; i++) {
         const struct fanout_seat *seat = &fanout->seats[i];
-        const bool is_sent = seat->request != NULL && !seats_have(canvass->busy, i);
+        const bool is_sent = seat->request != nullptr && !seats_have(canvass->busy, i);
         const uint64_t since_ms =
             is_sent ? seat->asked_ms + seat->hold_ms : canvass->seats[i].called_ms;
         const bool is_suspect = now_ms < *suspicion_of(canvass, i);
@@ -202,7 +201,7 @@ bool canvass_gather(struct canvass *canvass, uint32_t n_wanted, uint64_t now_ms)
     if (seats_count(canvass->answered) < n_wanted) {
         fanout_send(fanout, now_ms);
         for (uint32_t i = 0; i < fanout->n_seats; i++)
-            canvass->unsure |= fanout->seats[i].request != NULL ? seat_bit(i) : 0;
+            canvass->unsure |= fanout->seats[i].request != nullptr ? seat_bit(i) : 0;
         if ((find_awaited(canvass, 1, now_ms) | find_awaited(canvass, PATIENT, now_ms)) != 0)
             return false;
     }

@@ -105,7 +105,7 @@ static struct row *collect_rows(const struct cleanup_plan *plan, const json_t *p
 /* Nodes of 0.3.0 tell only `time_ms`, which is the last write only where the last writer wins. */
 static void add_vote(const struct cleanup_plan *plan, const struct row *row, struct votes *votes)
 {
-    const bool has_update = json_object_get(row->value, "updated_ms") != NULL;
+    const bool has_update = json_object_get(row->value, "updated_ms") != nullptr;
     const bool is_whole = !json_flag(row->value, "partial");
     const uint64_t bit = UINT64_C(1) << row->page;
     const uint64_t written_ms = json_u64(row->value, has_update ? "updated_ms" : "time_ms");

@@ -8,10 +8,10 @@
 #include "services/libapm2/base/failure.h"
 
 /* Of one engine. Others wait their turn, so that a burst is not taken for a slow node. */
-#define UNDER_WAY_MAX 64u
+constexpr unsigned UNDER_WAY_MAX = 64;
 #define UNDER_WAY_BYTES_MAX (2u * MIB)
 /* The slowest link on which a large report is not sent twice. */
-#define BYTES_PER_MS 100u
+constexpr unsigned BYTES_PER_MS = 100;
 #define SMALL_BYTES_MAX (16u * KIB)
 
 struct reporter {
@@ -30,7 +30,7 @@ static struct reporter *reporter_of(struct engine *engine)
 
 static void wake_next(const struct reporter *reporter)
 {
-    if (reporter->waiting.first != NULL)
+    if (reporter->waiting.first != nullptr)
         task_soon(OWNER_OF(reporter->waiting.first, struct task_link, link)->task);
 }
 
@@ -51,7 +51,7 @@ static bool take_turn(struct reporter *reporter, struct delivery *self)
 
 void delivery_release(struct delivery *self)
 {
-    if (self->turn.task == NULL)
+    if (self->turn.task == nullptr)
         return;
     struct reporter *reporter = reporter_of(self->turn.task->engine);
     list_remove(&self->turn.link);
@@ -144,7 +144,7 @@ static enum delivery_state await_rules(struct delivery *self, uint64_t now_ms,
 {
     struct canvass *canvass = &self->canvass;
 
-    if (canvass->args == NULL)
+    if (canvass->args == nullptr)
         canvass->args = json_pack("{s:s, s:s%, s:i}", "op", "late", "namespace",
                                   self->report.space.data, self->report.space.size, "limit", 1);
     if (!canvass_gather(canvass, canvass->fanout.n_needed, now_ms) ||

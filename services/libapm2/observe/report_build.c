@@ -14,11 +14,11 @@
 #define JSON_INPUT_BYTES_MAX (64u * (size_t)OBSERVATION_BYTES_MAX)
 #define TOO_LARGE_TEXT "a report has at most 1 MiB, and with a file of that size 3 KiB beside it"
 
-_Static_assert(APM2_REPORT_ITEMS_MAX == SIGNED_REPORT_ITEMS_MAX &&
-                   APM2_FILE_BYTES_MAX == OBSERVATION_FILE_BYTES_MAX &&
-                   (int)APM2_OBSERVE_REMOVE == REPORT_REMOVE &&
-                   (int)APM2_OBSERVE_SUBTRACT == REPORT_SUBTRACT,
-               "as apm2_observe.h says");
+static_assert(APM2_REPORT_ITEMS_MAX == SIGNED_REPORT_ITEMS_MAX &&
+                  APM2_FILE_BYTES_MAX == OBSERVATION_FILE_BYTES_MAX &&
+                  (int)APM2_OBSERVE_REMOVE == REPORT_REMOVE &&
+                  (int)APM2_OBSERVE_SUBTRACT == REPORT_SUBTRACT,
+              "as apm2_observe.h says");
 
 static enum apm_err describe_file(const struct apm2_observation *item, json_t *value,
                                   struct error_detail *detail)
@@ -39,21 +39,23 @@ static enum apm_err describe_file(const struct apm2_observation *item, json_t *v
 enum apm_err report_encode_value(const struct apm2_observation *item, struct buf *bytes,
                                  struct error_detail *detail)
 {
-    const struct span text = log_text(item->json == NULL && item->file != NULL ? "{}" : item->json);
-    json_t *value = report_op_is_amount(item->op) ? json_integer((json_int_t)item->amount) : NULL;
+    const struct span text =
+        log_text(item->json == nullptr && item->file != nullptr ? "{}" : item->json);
+    json_t *value =
+        report_op_is_amount(item->op) ? json_integer((json_int_t)item->amount) : nullptr;
     struct error_detail cause = {"too long"};
     enum apm_err err = APM_OK;
 
-    if (value == NULL && item->json == NULL && item->file == NULL)
+    if (value == nullptr && item->json == nullptr && item->file == nullptr)
         return APM_OK;
-    if (value == NULL)
+    if (value == nullptr)
         err = text.size > JSON_INPUT_BYTES_MAX
                   ? APM_ERR_TOO_LARGE
                   : json_input_parse(text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE | JSON_INPUT_NUL,
                                      &value, &cause);
     if (err != APM_OK)
         return explain(detail, err, "the value is %s", cause.text);
-    if (item->file != NULL)
+    if (item->file != nullptr)
         err = describe_file(item, value, detail);
     json_sort_members(value);
     if (err == APM_OK && msgpack_of_json(value, bytes) != APM_OK)
@@ -70,14 +72,14 @@ static enum apm_err add_item(const struct apm2_observation *item, struct buf scr
     const enum apm_err err = report_encode_value(item, &scratch[0], detail);
     const struct wire_reported reported = {
         item->op, log_text(item->kind), log_text(item->id), buf_span(&scratch[0]),
-        span_of(item->file, item->file != NULL ? item->file_size : 0)};
+        span_of(item->file, item->file != nullptr ? item->file_size : 0)};
 
     if (err != APM_OK)
         return err;
     /* An empty kind, as from a variable that is not set, must not remove all kinds. */
-    const char *flaw =
-        item->kind != NULL && item->kind[0] == 0 ? "kind: is empty" : report_item_flaw(&reported);
-    if (flaw != NULL)
+    const char *flaw = item->kind != nullptr && item->kind[0] == 0 ? "kind: is empty"
+                                                                   : report_item_flaw(&reported);
+    if (flaw != nullptr)
         return explain(detail, APM_ERR_BAD_INPUT, "%s", flaw);
     const size_t max = wire_encoded_max(WIRE_reported, &reported);
     uint8_t *out = buf_reserve(&scratch[1], max);
@@ -125,17 +127,18 @@ bool report_assemble(const struct apm2_report *report, const struct built_report
 {
     head.space = log_text(report->space);
     head.instance = log_text(report->instance);
-    head.writer =
-        report->request_id != NULL ? mark_of(log_text(report->request_id)) << 1 : head.writer | 1;
+    head.writer = report->request_id != nullptr ? mark_of(log_text(report->request_id)) << 1
+                                                : head.writer | 1;
     head.items = (struct blobs){.n = built->n, .raw = buf_span(&built->items)};
     buf_init(ret_bytes, FRAME_BYTES_MAX);
     if (!feed_text_is_valid(head.space, ID_BYTES_MAX, false))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "namespace: is not the name of one");
-    if (report->instance != NULL && (head.instance.size == 0 || head.instance.size > ID_BYTES_MAX ||
-                                     !feed_id_is_valid(head.instance)))
+    if (report->instance != nullptr &&
+        (head.instance.size == 0 || head.instance.size > ID_BYTES_MAX ||
+         !feed_id_is_valid(head.instance)))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "instance: must be 1 to 64 printable ASCII characters, without spaces");
-    if (report->request_id != NULL && report->request_id[0] == 0)
+    if (report->request_id != nullptr && report->request_id[0] == 0)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the request id is empty");
     const size_t max = wire_encoded_max(WIRE_signed_report, &head);
     buf_grow(ret_bytes, wire_encode(WIRE_signed_report, &head, buf_reserve(ret_bytes, max), max));

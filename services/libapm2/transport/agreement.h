@@ -6,8 +6,6 @@
 #ifndef APM2_LIBAPM2_AGREEMENT_H
 #define APM2_LIBAPM2_AGREEMENT_H
 
-#include <stdbool.h>
-
 #include "common/pure/base/ids.h"
 
 /* What one validator says of one matter, as hashes. */

@@ -18,7 +18,7 @@
 #define TIMED_BYTES_MAX (16u * KIB)
 /* For so long after a typed reply, reads are sent as typed messages. libzmq reconnects unnoticed,
  * so after a longer pause the node may have gone back to a version that would drop them. */
-#define TYPED_FOR_MS 1000u
+constexpr unsigned TYPED_FOR_MS = 1000;
 /* The library's own; callers number theirs from below. */
 #define FOLLOW_REQUEST UINT64_MAX
 
@@ -40,7 +40,7 @@ struct apm2_client {
     char error[ID_BYTES_MAX + 1];
     struct blobs batch; /* in the last frame; none: it is no batch */
     size_t batch_cursor;
-    uint8_t *staged; /* the messages of a batch under construction; NULL until the first */
+    uint8_t *staged; /* the messages of a batch under construction; nullptr until the first */
 };
 
 bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
@@ -50,7 +50,7 @@ bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
     if (cluster_is_inherited(cluster))
         return apm2_fail_forked(ret_detail);
     cluster->process = getpid();
-    struct io_socket *socket = NULL;
+    struct io_socket *socket = nullptr;
     const struct client_target target = {
         card->address,  card->client_port,   &card->services[CARD_CONSENSUS].curve,
         cluster->queue, options.is_observed, key_connection_pair(options.key)};
@@ -68,9 +68,9 @@ bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
     client->chain = cluster->genesis->chain;
     client->inquiry.wants_news = options.is_observed;
     /* Not cleared, so that only the pages in use take memory. */
-    client->out = mem_resize(NULL, CLIENT_LISTENER_FRAME_BYTES_MAX);
-    client->detail = mem_resize(NULL, DETAIL_BYTES_MAX);
-    if (options.key != NULL)
+    client->out = mem_resize(nullptr, CLIENT_LISTENER_FRAME_BYTES_MAX);
+    client->detail = mem_resize(nullptr, DETAIL_BYTES_MAX);
+    if (options.key != nullptr)
         apm2_client_sign_in(client, options.key);
     *ret_client = client;
     return true;
@@ -102,7 +102,7 @@ const struct client_traffic *client_traffic(const struct apm2_client *client)
 
 void apm2_client_close(struct apm2_client **client)
 {
-    if (*client == NULL)
+    if (*client == nullptr)
         return;
     if (!cluster_is_inherited((*client)->cluster))
         io_close((*client)->socket);
@@ -110,7 +110,7 @@ void apm2_client_close(struct apm2_client **client)
     free((*client)->staged);
     free((*client)->detail);
     free(*client);
-    *client = NULL;
+    *client = nullptr;
 }
 
 static bool transmit(struct apm2_client *client, enum wire_id id, const void *message,
@@ -120,11 +120,11 @@ static bool transmit(struct apm2_client *client, enum wire_id id, const void *me
         return apm2_fail_forked(ret_detail);
     size_t size = wire_encode(id, message, client->out, CLIENT_LISTENER_FRAME_BYTES_MAX);
     if (size == 0)
-        return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, NULL);
+        return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, nullptr);
     struct client_traffic *traffic = &client->traffic;
     if (!io_send(client->socket, span_of(client->out, size))) {
         client->timed_ms = client->typed_until_ms = traffic->unanswered_ms = 0;
-        return apm2_fail(ret_detail, APM_ERR_BUSY, NULL);
+        return apm2_fail(ret_detail, APM_ERR_BUSY, nullptr);
     }
     if (traffic->unanswered_ms == 0 && id != WIRE_await_outcome)
         traffic->unanswered_ms = io_now_ms();
@@ -188,7 +188,7 @@ void client_follow(struct apm2_client *client)
         .verb = span_of("epochs", strlen("epochs")),
         .args = span_of(args, (size_t)size),
     };
-    if (!send_query(client, &query, NULL))
+    if (!send_query(client, &query, nullptr))
         return;
     start_timing(client, FOLLOW_REQUEST);
     inquiry_note_asked(&client->inquiry, client->cluster->members.n, now_ms);
@@ -232,7 +232,7 @@ bool client_await_outcome(struct apm2_client *client, uint64_t request,
 
     memcpy(message.bundle.b, bundle->id, sizeof(message.bundle.b));
     client_follow(client);
-    return transmit(client, WIRE_await_outcome, &message, NULL);
+    return transmit(client, WIRE_await_outcome, &message, nullptr);
 }
 
 /* Encodes as many as fit one batch, and returns their number. */
@@ -241,7 +241,7 @@ static uint32_t stage(struct apm2_client *client, uint64_t first_request,
 {
     uint32_t i = 0;
 
-    if (client->staged == NULL)
+    if (client->staged == nullptr)
         client->staged = mem_new(1, BATCH_BYTES_MAX);
     for (size_t used = 0; i < n && i < BATCH_MESSAGES_MAX; used += ret_messages[i++].size) {
         const struct wire_submit submit = {first_request + i,
@@ -302,7 +302,7 @@ bool apm2_client_query(struct apm2_client *client, uint64_t request, const char 
     struct wire_query query = {
         .request = request,
         .verb = span_of(verb, strlen(verb)),
-        .args = span_of(args, args != NULL ? strlen(args) : 0),
+        .args = span_of(args, args != nullptr ? strlen(args) : 0),
     };
     if (request == FOLLOW_REQUEST)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
@@ -393,16 +393,16 @@ static void take_submit_reply(struct apm2_client *client, const struct wire_subm
 void leases_skip(struct apm2_leases *leases)
 {
     if (leases->first < leases->list.n)
-        (void)blobs_next(&leases->list, &leases->cursor, &(struct span){NULL, 0});
+        (void)blobs_next(&leases->list, &leases->cursor, &(struct span){nullptr, 0});
     leases->first++;
 }
 
 /* What the outcome tells of an event besides its code. Empty: nothing. */
 static struct span blob_of(const struct apm2_reply *reply, uint32_t event)
 {
-    struct span bytes = {NULL, 0};
+    struct span bytes = {nullptr, 0};
 
-    if (reply->leases == NULL || event >= reply->leases->list.n)
+    if (reply->leases == nullptr || event >= reply->leases->list.n)
         return bytes;
     size_t cursor = reply->leases->cursor;
     for (uint32_t i = reply->leases->first; i <= event; i++)

@@ -10,7 +10,7 @@
 /* What a reply holds beyond its public fields. */
 struct apm2_leases {
     struct blobs list;
-    const struct typed_reply *typed; /* of an answer; NULL: it is JSON */
+    const struct typed_reply *typed; /* of an answer; nullptr: it is JSON */
     uint32_t first; /* the event whose blob is at `cursor`; those before it are out of reach */
     size_t cursor;
 };
@@ -33,7 +33,7 @@ void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, 
 
 struct client_options {
     bool is_observed; /* as in struct client_target; the node then also sends new cards unasked */
-    const struct apm2_key *key; /* the client signs in with it, unless it is NULL */
+    const struct apm2_key *key; /* the client signs in with it, unless it is nullptr */
 };
 
 /* As apm2_client_new. */

@@ -5,24 +5,24 @@
 #include "services/libapm2/base/seat_set.h"
 
 /* How long a link may be down in each state before its node counts as out of reach. */
-#define REFUSED_MS 1500u
-#define DIALING_MS 2000u
-#define HANDSHAKING_MS 3000u
-#define OBSERVE_MIN_MS 5u
-#define OBSERVE_MAX_MS 250u
+constexpr unsigned REFUSED_MS = 1500;
+constexpr unsigned DIALING_MS = 2000;
+constexpr unsigned HANDSHAKING_MS = 3000;
+constexpr unsigned OBSERVE_MIN_MS = 5;
+constexpr unsigned OBSERVE_MAX_MS = 250;
 /* A proxy may acknowledge bytes and drop them, and libzmq stops dialling after some errors. */
-#define STALLED_MS 10000u
-#define STALLED_MAX_MS 40000u
-#define SLOWEST_BYTES_PER_MS 8u
-#define ABANDONED_MS 15000u
-#define CLOSED_MIN_MS 1000u
-#define CLOSED_MAX_MS 8000u
-#define HOLDER_MS 60000u
+constexpr unsigned STALLED_MS = 10000;
+constexpr unsigned STALLED_MAX_MS = 40000;
+constexpr unsigned SLOWEST_BYTES_PER_MS = 8;
+constexpr unsigned ABANDONED_MS = 15000;
+constexpr unsigned CLOSED_MIN_MS = 1000;
+constexpr unsigned CLOSED_MAX_MS = 8000;
+constexpr unsigned HOLDER_MS = 60000;
 /* A node without a quorum takes 2 s to say so. */
-#define ANSWERING_MS 2500u
-#define MUTE_MS 6000u
+constexpr unsigned ANSWERING_MS = 2500;
+constexpr unsigned MUTE_MS = 6000;
 /* Round trips that differ by less count as equal, as do those between the zones of one region. */
-#define NEAR_US 2000u
+constexpr unsigned NEAR_US = 2000;
 
 static struct hash endpoint_of(const struct link *link)
 {
@@ -45,7 +45,7 @@ bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_
 
     if (is_urgent)
         link->urgent_ms = io_now_ms();
-    if (link->client != NULL)
+    if (link->client != nullptr)
         return true;
     if (!is_urgent && io_now_ms() < link->closed_until_ms)
         return apm2_fail(ret_detail, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT);
@@ -84,7 +84,7 @@ bool link_observe(struct link *link)
 {
     bool was_up = link_is_up(link);
 
-    if (link->client != NULL)
+    if (link->client != nullptr)
         link->status = io_status(client_socket(link->client));
     if (link_is_up(link) != was_up) {
         link->changed_ms = io_now_ms();
@@ -148,16 +148,16 @@ static bool is_dead(const struct link *link, uint64_t now_ms)
 
 uint64_t link_maintain(struct link *link, uint64_t now_ms)
 {
-    if (link->client != NULL && link->closed_until_ms != 0) {
+    if (link->client != nullptr && link->closed_until_ms != 0) {
         link_close(link);
-    } else if (link->client != NULL && is_dead(link, now_ms)) {
+    } else if (link->client != nullptr && is_dead(link, now_ms)) {
         uint64_t down_ms = link_is_up(link) ? 0 : link->changed_ms;
         link->n_stalls += link_is_up(link);
         link_close(link);
         link->changed_ms = down_ms;
-        (void)link_open(link, false, NULL);
+        (void)link_open(link, false, nullptr);
     }
-    if (link->client == NULL || link_is_up(link))
+    if (link->client == nullptr || link_is_up(link))
         return CLOCK_NEVER;
     return now_ms + min_u64(OBSERVE_MIN_MS + (io_now_ms() - link->changed_ms) / 16, OBSERVE_MAX_MS);
 }
@@ -205,7 +205,7 @@ bool link_is_failing(const struct link *link)
 {
     if (link_is_up(link))
         return false;
-    bool was_lost = link->client != NULL && client_traffic(link->client)->heard_ms != 0;
+    bool was_lost = link->client != nullptr && client_traffic(link->client)->heard_ms != 0;
     return was_lost || link->is_over_limit || link_is_refused(link) || link_is_out_of_reach(link);
 }
 
@@ -262,8 +262,8 @@ const char *link_trouble(const struct link *link)
         return "at its limit of client connections";
     if (link_is_receiving(link))
         return "its answer is still arriving";
-    if (link->client == NULL || (link_is_up(link) && is_answering(link)))
-        return NULL;
+    if (link->client == nullptr || (link_is_up(link) && is_answering(link)))
+        return nullptr;
     if (link_is_refused(link) && link->scout.finding == SCOUT_OTHER_CLUSTER)
         return "a node of another cluster answers there";
     if (link_is_refused(link) && link->scout.finding == SCOUT_OTHER_KEYS)

@@ -14,11 +14,11 @@
 /* The caller sets the first four members, and zeroes the rest. */
 struct link {
     struct apm2_cluster *cluster;
-    const struct apm2_key *key; /* NULL: it does not sign in */
+    const struct apm2_key *key; /* nullptr: it does not sign in */
     char node[ID_BYTES_MAX + 1];
     uint32_t seat;
 
-    struct apm2_client *client; /* NULL: closed */
+    struct apm2_client *client; /* nullptr: closed */
     struct hash endpoint;       /* a digest of what it has dialled */
     struct connection_status status;
     uint64_t opened_ms;
@@ -75,7 +75,7 @@ struct round_trip link_round_trip(const struct link *link);
 bool link_is_distant(const struct link *link);
 /* Both are connected, and the difference is worth more than an even load on the nodes. */
 bool link_is_much_nearer(const struct link *link, const struct link *other);
-/* What was observed, to follow the node's name: "connection refused". NULL: nothing is wrong. */
+/* What was observed, to follow the node's name: "connection refused". nullptr: nothing is wrong. */
 const char *link_trouble(const struct link *link);
 
 #endif

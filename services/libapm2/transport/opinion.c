@@ -17,7 +17,7 @@ struct opinion opinion_of_outcome(const struct apm2_reply *reply)
 
     opinion.fact = hash_tagged("apm2/outcome/1", parts, N_ELEMENTS(parts));
     opinion.all = opinion.fact;
-    while (reply->leases != NULL && blobs_next(&reply->leases->list, &cursor, &lease)) {
+    while (reply->leases != nullptr && blobs_next(&reply->leases->list, &cursor, &lease)) {
         const struct span more[] = {span_of(opinion.all.b, sizeof(opinion.all.b)), lease};
         opinion.all = hash_tagged("apm2/outcome/1", more, N_ELEMENTS(more));
     }

@@ -8,31 +8,31 @@
 #include "common/pure/governance/rules.h"
 
 /* Between attempts to ask a node that is not connected, and one that is busy. */
-#define CONNECT_MS 5u
-#define ABSENT_MS 50u
-#define BUSY_MS 50u
-#define BUSY_MAX_MS 1000u
+constexpr unsigned CONNECT_MS = 5;
+constexpr unsigned ABSENT_MS = 50;
+constexpr unsigned BUSY_MS = 50;
+constexpr unsigned BUSY_MAX_MS = 1000;
 /* These get the allowance for a round trip on top. From the first word until all are asked: */
-#define ROUND_MS 400u
-#define ROUND_MAX_MS 6400u
+constexpr unsigned ROUND_MS = 400;
+constexpr unsigned ROUND_MAX_MS = 6400;
 /* Until the outcome of a bundle whose turn it is; then others are asked: */
-#define SILENT_MS 2000u
+constexpr unsigned SILENT_MS = 2000;
 /* Until the first node has accepted a renewal; then others are asked: */
-#define UNACCEPTED_MS 400u
+constexpr unsigned UNACCEPTED_MS = 400;
 /* Until a node gets a bundle that it should still have, in case it has restarted unnoticed: */
-#define REPEAT_MS 1500u
-#define REPEAT_MAX_MS 12000u
-#define REPEAT_BYTES_PER_MS 64u
+constexpr unsigned REPEAT_MS = 1500;
+constexpr unsigned REPEAT_MAX_MS = 12000;
+constexpr unsigned REPEAT_BYTES_PER_MS = 64;
 /* Usually f other seats are asked for a bundle's outcome at once, by its id. If they have not told
  * it this long after the first seat, 2f seats get the bundle. The time so far comes on top. */
-#define AWAIT_MS 5u
-#define AWAIT_MAX_MS 50u
+constexpr unsigned AWAIT_MS = 5;
+constexpr unsigned AWAIT_MAX_MS = 50;
 /* While outcomes take less than half of this, no acceptance is asked for, until this has passed. */
-#define QUIET_MS 200u
+constexpr unsigned QUIET_MS = 200;
 #define QUIET_BYTES_MAX (32u * KIB)
 /* A distant client sends the whole bundle to 2f other seats, because a second attempt would take
  * long. A delay lets the first node pass it on. */
-#define DISTANT_MS 100u
+constexpr unsigned DISTANT_MS = 100;
 #define DISTANT_BYTES_MAX (8u * KIB)
 
 bool panel_new(const struct seats *seats, uint32_t first, struct apm2_panel **ret_panel,
@@ -60,12 +60,12 @@ bool apm2_panel_new(struct apm2_cluster *cluster, uint32_t first, bool trusts_fi
 
 void apm2_panel_close(struct apm2_panel **panel)
 {
-    if (*panel == NULL)
+    if (*panel == nullptr)
         return;
     pending_end_all(&(*panel)->pending);
     seats_release(&(*panel)->seats);
     free(*panel);
-    *panel = NULL;
+    *panel = nullptr;
 }
 
 void panel_turn_to(struct apm2_panel *panel, uint32_t first)
@@ -86,7 +86,7 @@ uint32_t apm2_panel_told(struct apm2_panel *panel, uint64_t request)
     const struct pending *pending = pending_find(&panel->pending, request);
     uint32_t n_told = 0;
 
-    for (uint32_t i = 0; pending != NULL && i < panel->seats.n; i++)
+    for (uint32_t i = 0; pending != nullptr && i < panel->seats.n; i++)
         n_told += pending->opinions[i].is_told;
     return n_told;
 }
@@ -96,11 +96,11 @@ uint32_t apm2_panel_told(struct apm2_panel *panel, uint64_t request)
 static bool transmit(struct apm2_client *client, const struct panel_request *request, bool is_quiet,
                      struct apm2_error_detail *ret_detail)
 {
-    if (request->bundle != NULL && is_quiet)
+    if (request->bundle != nullptr && is_quiet)
         return client_submit_quietly(client, request->number, request->bundle, ret_detail);
-    if (request->bundle != NULL)
+    if (request->bundle != nullptr)
         return apm2_client_submit(client, request->number, request->bundle, ret_detail);
-    if (request->read != NULL)
+    if (request->read != nullptr)
         return client_read(client, request->number, request->read, ret_detail);
     if (request->report.size > 0)
         return client_report(client, request->number, request->report, ret_detail);
@@ -149,7 +149,7 @@ static uint64_t other_seats(const struct apm2_panel *panel, const struct pending
 /* A renewal asks more nodes sooner. */
 static bool has_shortcut(const struct apm2_panel *panel, const struct panel_request *request)
 {
-    return request->may_take_shortcut && request->bundle != NULL && !request->is_urgent &&
+    return request->may_take_shortcut && request->bundle != nullptr && !request->is_urgent &&
            panel->seats.n_needed > 1 &&
            panel->seats.cluster->newest->members.set.rules >= RULES_AWAITED_OUTCOMES;
 }
@@ -184,9 +184,9 @@ static struct pending *add_pending(struct apm2_panel *panel, const struct panel_
     const struct apm2_bundle *bundle = request->bundle;
 
     pending->first = request->seat;
-    if (bundle == NULL)
+    if (bundle == nullptr)
         return pending;
-    pending->bundle = memcpy(mem_resize(NULL, sizeof(*bundle) + bundle->size), bundle,
+    pending->bundle = memcpy(mem_resize(nullptr, sizeof(*bundle) + bundle->size), bundle,
                              sizeof(*bundle) + bundle->size);
     pending->signed_ms = request->signed_ms;
     pending->is_urgent = request->is_urgent;
@@ -221,18 +221,18 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
                 struct apm2_error_detail *ret_detail)
 {
     struct pending *pending = pending_find(&panel->pending, request->number);
-    bool is_deferred = request->may_defer && pending != NULL &&
+    bool is_deferred = request->may_defer && pending != nullptr &&
                        io_now_ms() < repeat_ms(panel, pending, request->seat);
-    bool is_quiet = pending == NULL && panel->is_prompt && has_shortcut(panel, request) &&
+    bool is_quiet = pending == nullptr && panel->is_prompt && has_shortcut(panel, request) &&
                     request->bundle->size <= QUIET_BYTES_MAX;
 
     if (!is_deferred && !send_to(panel, request, is_quiet, ret_detail))
         return false;
     if (panel->seats.n_needed == 1)
         return true;
-    if (pending == NULL)
+    if (pending == nullptr)
         pending = add_pending(panel, request);
-    if (request->bundle == NULL) {
+    if (request->bundle == nullptr) {
         pending->seats[request->seat].n_owed++;
         return true;
     }
@@ -268,7 +268,7 @@ static void ask_seat(struct apm2_panel *panel, struct pending *pending, uint32_t
     seat->ask_ms = repeat_ms(panel, pending, i);
     if (now_ms < seat->ask_ms)
         return;
-    if (!send_to(panel, &request, false, NULL)) {
+    if (!send_to(panel, &request, false, nullptr)) {
         seat->ask_ms =
             now_ms +
             (now_ms < panel->seats.seated[i]->opened_ms + ABSENT_MS ? CONNECT_MS : ABSENT_MS);
@@ -310,7 +310,8 @@ static void ask_due(struct apm2_panel *panel)
 {
     uint64_t now_ms = io_now_ms();
 
-    for (struct pending *pending; (pending = pending_take_due(&panel->pending, now_ms)) != NULL;) {
+    for (struct pending *pending;
+         (pending = pending_take_due(&panel->pending, now_ms)) != nullptr;) {
         if (!pending->is_spread && now_ms >= pending->spread_ms)
             spread_unless_in_line(panel, pending, now_ms);
         if (now_ms >= pending->round_ms)
@@ -474,14 +475,14 @@ static bool take(struct apm2_panel *panel, struct link *link, struct apm2_reply 
 {
     struct pending *pending = pending_find(&panel->pending, reply->request);
 
-    if (link->seat == SEAT_NONE || (pending == NULL && panel->seats.n_needed > 1))
+    if (link->seat == SEAT_NONE || (pending == nullptr && panel->seats.n_needed > 1))
         return false;
     /* Parsing answers that are not owed would keep us from the other seats. */
-    if (pending != NULL && (reply->kind == APM2_ANSWER ? pending->seats[link->seat].n_owed == 0
-                                                       : pending->bundle == NULL))
+    if (pending != nullptr && (reply->kind == APM2_ANSWER ? pending->seats[link->seat].n_owed == 0
+                                                          : pending->bundle == nullptr))
         return false;
     link_hear(link, reply);
-    if (pending == NULL)
+    if (pending == nullptr)
         return true;
     if (reply->kind == APM2_ANSWER) {
         pending->seats[link->seat].n_owed--;
@@ -490,7 +491,7 @@ static bool take(struct apm2_panel *panel, struct link *link, struct apm2_reply 
     reply_resolve_pruned(reply, pending->signed_ms);
     bool is_told = hear_of_bundle(panel, pending, link->seat, reply);
     pending = pending_find(&panel->pending, reply->request); /* an agreement has ended it */
-    if (pending != NULL)
+    if (pending != nullptr)
         pending_schedule(&panel->pending, pending);
     return is_told;
 }
@@ -503,7 +504,7 @@ bool panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
     ask_due(panel);
     for (uint32_t i = 0; i <= panel->seats.n_links; i++) {
         struct link *link = panel->seats.links[panel->speaker];
-        while (link->client != NULL && io_now_ms() < panel->speaker_until_ms &&
+        while (link->client != nullptr && io_now_ms() < panel->speaker_until_ms &&
                apm2_client_next(link->client, &reply)) {
             if (!take(panel, link, &reply))
                 continue;

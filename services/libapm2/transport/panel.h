@@ -23,11 +23,11 @@ struct apm2_panel {
 /* A bundle for the first seat, or a query for any. */
 struct panel_request {
     uint64_t number;
-    const struct apm2_bundle *bundle; /* NULL: a query */
+    const struct apm2_bundle *bundle; /* nullptr: a query */
     const char *verb;
-    const char *args;              /* NULL: none */
+    const char *args;              /* nullptr: none */
     struct span report;            /* a signed report, which is sent in place of the query */
-    const struct typed_read *read; /* likewise; NULL: none */
+    const struct typed_read *read; /* likewise; nullptr: none */
     uint32_t seat;
     enum refusal_rule refusal_rule;
     uint64_t signed_ms; /* for reply_resolve_pruned */

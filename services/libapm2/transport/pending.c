@@ -27,7 +27,7 @@ struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint6
 
 void pending_end(struct pending_table *table, struct pending *pending)
 {
-    if (pending == NULL)
+    if (pending == nullptr)
         return;
     list_remove(&pending->link);
     hash_table_remove(&table->by_request, &pending->request);
@@ -39,11 +39,11 @@ void pending_end(struct pending_table *table, struct pending *pending)
 
 void pending_end_all(struct pending_table *table)
 {
-    for (struct list_link *link = table->all.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = table->all.first, *next; link != nullptr; link = next) {
         next = link->next;
         pending_end(table, OWNER_OF(link, struct pending, link));
     }
-    hash_table_release(&table->by_request, NULL);
+    hash_table_release(&table->by_request, nullptr);
     timer_heap_release(&table->timers);
 }
 

@@ -32,7 +32,7 @@ struct pending {
     struct list_link link;
     struct heap_timer timer;
     uint64_t age_rank;          /* a newer request has a higher one */
-    struct apm2_bundle *bundle; /* NULL: a query, which one node's answer settles */
+    struct apm2_bundle *bundle; /* nullptr: a query, which one node's answer settles */
     uint64_t signed_ms;         /* as in struct panel_request */
     enum refusal_rule refusal_rule;
     bool is_urgent;
@@ -60,10 +60,10 @@ struct pending_table {
     uint64_t last_rank;
 };
 
-/* NULL: there is none. */
+/* nullptr: there is none. */
 struct pending *pending_find(const struct pending_table *table, uint64_t request);
 struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint64_t request);
-/* NULL is fine. */
+/* nullptr is fine. */
 void pending_end(struct pending_table *table, struct pending *pending);
 void pending_end_all(struct pending_table *table);
 
@@ -71,7 +71,7 @@ void pending_end_all(struct pending_table *table);
 void pending_ask(struct pending *pending, uint64_t seats, uint64_t at_ms);
 /* After one of its times has changed. */
 void pending_schedule(struct pending_table *table, struct pending *pending);
-/* One whose time has come; schedule it again. NULL: there is none. */
+/* One whose time has come; schedule it again. nullptr: there is none. */
 struct pending *pending_take_due(struct pending_table *table, uint64_t now_ms);
 
 #endif

@@ -2,7 +2,7 @@
 #include "common/pure/cert/cert.h"
 #include "services/libapm2/transport/panel.h"
 
-#define TURN_MS 10
+constexpr int TURN_MS = 10;
 
 static void count(const struct seats *seats, struct apm2_roll *ret_roll)
 {
@@ -30,7 +30,7 @@ static void turn(struct apm2_panel *panel)
     if (seats->epoch != seats->cluster->epoch)
         panel_turn_to(panel, seats_first(~seats->cluster->departed));
     for (uint32_t i = 0; i < seats->n; i++)
-        if (link_open(seats->seated[i], false, NULL) && link_is_up(seats->seated[i]))
+        if (link_open(seats->seated[i], false, nullptr) && link_is_up(seats->seated[i]))
             client_follow(seats->seated[i]->client);
     apm2_panel_wait(panel, TURN_MS);
     (void)panel_next(panel, &unasked);
@@ -41,8 +41,8 @@ bool apm2_roll_call(const char *genesis_path, struct succession *validators, uin
                     struct apm2_roll *ret_roll, struct apm2_error_detail *ret_detail)
 {
     const uint64_t until_ms = after_ms(io_now_ms(), wait_ms);
-    struct apm2_cluster *cluster = NULL;
-    struct apm2_panel *panel = NULL;
+    struct apm2_cluster *cluster = nullptr;
+    struct apm2_panel *panel = nullptr;
 
     if (!apm2_cluster_open(genesis_path, &cluster, ret_detail))
         return false;

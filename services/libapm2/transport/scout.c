@@ -1,9 +1,9 @@
 #include "services/libapm2/transport/scout.h"
 
 /* For the handshake and the answers. The scout that follows goes on where this one has ended. */
-#define ASK_MS 3000u
-#define ASK_ROUND_TRIPS 12u
-#define ASK_MAX_MS 20000u
+constexpr unsigned ASK_MS = 3000;
+constexpr unsigned ASK_ROUND_TRIPS = 12;
+constexpr unsigned ASK_MAX_MS = 20000;
 
 static void end(struct scout *scout)
 {
@@ -15,7 +15,7 @@ void scout_greet(struct scout *scout, const struct card *card)
 {
     scout->target = *card;
     scout->greeting = io_greeting_start(card->address);
-    if (scout->greeting == NULL)
+    if (scout->greeting == nullptr)
         end(scout);
 }
 
@@ -23,13 +23,13 @@ void scout_ask(struct scout *scout, struct apm2_cluster *cluster, const struct c
 {
     scout->asked_ms = io_now_ms();
     if (!client_open_at(cluster, card, (struct client_options){.is_observed = true}, &scout->client,
-                        NULL))
+                        nullptr))
         end(scout);
 }
 
 bool scout_is_out(const struct scout *scout)
 {
-    return scout->greeting != NULL || scout->client != NULL;
+    return scout->greeting != nullptr || scout->client != nullptr;
 }
 
 static void take_greeting(struct scout *scout, struct apm2_cluster *cluster,
@@ -39,11 +39,11 @@ static void take_greeting(struct scout *scout, struct apm2_cluster *cluster,
     struct curve_key *key = &target->services[CARD_CONSENSUS].curve;
 
     scout->finding = SCOUT_NOTHING;
-    if (greeting != NULL && !hash_eq(&greeting->chain, &cluster->genesis->chain))
+    if (greeting != nullptr && !hash_eq(&greeting->chain, &cluster->genesis->chain))
         scout->finding = SCOUT_OTHER_CLUSTER;
-    else if (greeting != NULL && !curve_key_eq(&greeting->curve, key))
+    else if (greeting != nullptr && !curve_key_eq(&greeting->curve, key))
         scout->finding = SCOUT_OTHER_KEYS;
-    if (greeting == NULL || scout->finding == SCOUT_OTHER_CLUSTER ||
+    if (greeting == nullptr || scout->finding == SCOUT_OTHER_CLUSTER ||
         (scout->finding == SCOUT_NOTHING && greeting->client_port == target->client_port)) {
         end(scout);
         return;
@@ -73,10 +73,10 @@ static bool has_finished(struct scout *scout)
 
 void scout_turn(struct scout *scout, struct apm2_cluster *cluster)
 {
-    if (scout->greeting != NULL && io_greeting_is_done(scout->greeting)) {
+    if (scout->greeting != nullptr && io_greeting_is_done(scout->greeting)) {
         take_greeting(scout, cluster, io_greeting_result(scout->greeting));
         io_greeting_end(&scout->greeting);
-    } else if (scout->client != NULL && has_finished(scout)) {
+    } else if (scout->client != nullptr && has_finished(scout)) {
         end(scout);
     }
 }

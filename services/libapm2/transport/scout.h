@@ -22,8 +22,8 @@ enum scout_finding {
 /* Zeroed: it has never been out. */
 struct scout {
     struct card target;
-    struct io_greeting *greeting; /* NULL: none is being fetched */
-    struct apm2_client *client;   /* NULL: no node is being asked */
+    struct io_greeting *greeting; /* nullptr: none is being fetched */
+    struct apm2_client *client;   /* nullptr: no node is being asked */
     uint64_t asked_ms, ended_ms;
     enum scout_finding finding;
 };

@@ -1,12 +1,12 @@
 #include "services/libapm2/transport/search.h"
 
-#define PAUSE_MAX_MS 10000u
-#define OUTAGE_PAUSE_MAX_MS 2000u
+constexpr unsigned PAUSE_MAX_MS = 10000;
+constexpr unsigned OUTAGE_PAUSE_MAX_MS = 2000;
 /* A pause lasts this fraction of the time for which the search has been in vain. */
-#define PAUSE_DIVISOR 8u
-#define LOOK_MS 1000u
+constexpr unsigned PAUSE_DIVISOR = 8;
+constexpr unsigned LOOK_MS = 1000;
 /* Within this time the other validators usually tell a node's new keys. */
-#define GREET_AFTER_MS 200u
+constexpr unsigned GREET_AFTER_MS = 200;
 
 static uint64_t pause_ms(const struct search_field *field, uint64_t since_ms, uint64_t now_ms)
 {
@@ -61,12 +61,12 @@ static bool scout_file(struct search *search, const struct search_field *field, 
     const struct membership *unproven = cluster_unproven(field->cluster);
     struct scout *scout = &search->scout;
 
-    if (unproven != NULL && unproven->set.epoch != search->unproven_epoch) {
+    if (unproven != nullptr && unproven->set.epoch != search->unproven_epoch) {
         scout_release(scout, field->cluster);
         search->unproven_epoch = unproven->set.epoch;
         search->unproven_ms = now_ms;
     }
-    if (unproven != NULL && !scout_is_out(scout) &&
+    if (unproven != nullptr && !scout_is_out(scout) &&
         now_ms >= scout->ended_ms + pause_ms(field, search->unproven_ms, now_ms))
         scout_ask(scout, field->cluster, &unproven->cards[search->n_scouted++ % unproven->n]);
     scout_turn(scout, field->cluster);

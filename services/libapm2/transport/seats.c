@@ -11,20 +11,20 @@
 #include "services/libapm2/transport/agreement.h"
 
 /* If a link takes longer to come up, or its node is distant, the other nodes are dialled too. */
-#define SPARE_AFTER_MS 100u
-#define DESCRIPTORS_TO_CONNECT 2u
+constexpr unsigned SPARE_AFTER_MS = 100;
+constexpr unsigned DESCRIPTORS_TO_CONNECT = 2;
 /* A shorter round trip is not worth mentioning in an error. */
-#define NOTABLE_MS 50u
+constexpr unsigned NOTABLE_MS = 50;
 /* Too few validators have to answer for so long, and for the round trips of a new connection. */
-#define TOO_FEW_MS 4000u
-#define TOO_FEW_ROUND_TRIPS 6u
+constexpr unsigned TOO_FEW_MS = 4000;
+constexpr unsigned TOO_FEW_ROUND_TRIPS = 6;
 
 static struct link *find_link(const struct seats *seats, const char *node)
 {
     for (uint32_t i = 0; i < seats->n_links; i++)
         if (strcmp(seats->links[i]->node, node) == 0)
             return seats->links[i];
-    return NULL;
+    return nullptr;
 }
 
 const struct link *seats_link_of(const struct seats *seats, uint32_t node)
@@ -36,7 +36,7 @@ static struct link *link_for(struct seats *seats, const char *node)
 {
     struct link *link = find_link(seats, node);
 
-    if (link != NULL)
+    if (link != nullptr)
         return link;
     MUST(seats->n_links < IO_WAIT_MAX);
     link = seats->links[seats->n_links++] = mem_new(1, sizeof(*link));
@@ -95,14 +95,14 @@ static void assign(struct seats *seats, uint32_t first)
 static void open_seats(struct seats *seats, uint64_t which)
 {
     for (; which != 0; which &= which - 1)
-        (void)link_open(seats->seated[seats_first(which)], false, NULL);
+        (void)link_open(seats->seated[seats_first(which)], false, nullptr);
 }
 
 bool seats_turn_to(struct seats *seats, uint32_t node)
 {
     const struct link *link = seats_link_of(seats, node);
     bool keeps_seats =
-        link != NULL && link->seat != SEAT_NONE && seats->epoch == seats->cluster->epoch &&
+        link != nullptr && link->seat != SEAT_NONE && seats->epoch == seats->cluster->epoch &&
         (link->seat == seats->first || !link_has_departed(seats->seated[seats->first]));
 
     if (keeps_seats)
@@ -168,7 +168,7 @@ static void open_all_validators(struct seats *seats)
 
     for (uint32_t i = 0; i < cluster->members.n && seats->n_links < VALIDATORS_MAX; i++)
         if (!seats_have(cluster->departed, i))
-            (void)link_open(link_for(seats, cluster->members.cards[i].id), false, NULL);
+            (void)link_open(link_for(seats, cluster->members.cards[i].id), false, nullptr);
 }
 
 /* A node that has moved keeps its seat, so a move disturbs no request to the others. */
@@ -176,16 +176,16 @@ static void follow_cards(struct seats *seats)
 {
     seats->n_cards_taken = seats->cluster->n_cards_taken;
     for (uint32_t i = 0; i < seats->n_links; i++) {
-        const bool was_open = seats->links[i]->client != NULL;
+        const bool was_open = seats->links[i]->client != nullptr;
         if (link_check_card(seats->links[i]) && was_open)
-            (void)link_open(seats->links[i], false, NULL);
+            (void)link_open(seats->links[i], false, nullptr);
     }
 }
 
 /* A node that has not been needed yet, or is only full, is not absent. */
 static bool is_absent(const struct link *link)
 {
-    return link->client != NULL && !link_is_over_limit(link) &&
+    return link->client != nullptr && !link_is_over_limit(link) &&
            (!link_is_up(link) || link_is_mute(link));
 }
 
@@ -215,7 +215,7 @@ static void judge_outage(struct seats *seats, uint64_t now_ms)
 
 static void search(struct seats *seats, bool needs_others, uint64_t now_ms)
 {
-    if (seats->cluster->is_lone_host || seats->cluster->local_socket != NULL)
+    if (seats->cluster->is_lone_host || seats->cluster->local_socket != nullptr)
         return;
     if (needs_others)
         open_all_validators(seats);
@@ -246,7 +246,7 @@ void seats_maintain(struct seats *seats)
             (is_new || link == first || !link_is_up(first) || has_first_departed))
             client_follow(link->client);
         seats->maintain_ms = min_u64(seats->maintain_ms, link_maintain(link, now_ms));
-        needs_spare |= link->client != NULL && !link_is_up(link) && !link->is_over_limit &&
+        needs_spare |= link->client != nullptr && !link_is_up(link) && !link->is_over_limit &&
                        now_ms >= link->changed_ms + SPARE_AFTER_MS;
         needs_spare |= link_is_distant(link);
     }
@@ -265,7 +265,7 @@ uint32_t seats_clients(const struct seats *seats, struct apm2_client **ret_clien
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < seats->n_links; i++)
-        if (seats->links[i]->client != NULL)
+        if (seats->links[i]->client != nullptr)
             ret_clients[n++] = seats->links[i]->client;
     return n;
 }
@@ -385,8 +385,8 @@ uint64_t seats_doubted(const struct seats *seats)
     uint64_t found = 0;
 
     for (uint32_t i = 0; i < seats->cluster->members.n; i++) {
-        const struct link *link = seats->cluster->is_doubted[i] ? seats_link_of(seats, i) : NULL;
-        if (link != NULL && link->seat != SEAT_NONE)
+        const struct link *link = seats->cluster->is_doubted[i] ? seats_link_of(seats, i) : nullptr;
+        if (link != nullptr && link->seat != SEAT_NONE)
             found |= seat_bit(link->seat);
     }
     return found;
@@ -402,7 +402,7 @@ static void describe(const struct seats *seats, struct buf *text)
     for (uint32_t i = 0; i < seats->n; i++) {
         const char *trouble = link_trouble(seats->seated[i]);
         trip_ms = max_u64(trip_ms, link_round_trip(seats->seated[i]).mean_us / 1000);
-        if (trouble == NULL || seats_have(done, i))
+        if (trouble == nullptr || seats_have(done, i))
             continue;
         for (uint32_t k = i; k < seats->n; k++) {
             if (link_trouble(seats->seated[k]) != trouble)
@@ -446,7 +446,7 @@ void seats_explain_outage(const struct seats *seats, struct apm2_error_detail *r
 
     if (seats->trusts_first && link_has_departed(seats->seated[seats->first]))
         (void)snprintf(hint, sizeof(hint), ". That node is no validator any more: name another");
-    else if (unproven != NULL)
+    else if (unproven != nullptr)
         (void)snprintf(hint, sizeof(hint),
                        ". " MEMBERSHIP_FILE " names other validators, but none of them answers "
                        "with a proof: check that this host reaches them, as %.60s",

@@ -13,7 +13,7 @@
 
 struct seats {
     struct apm2_cluster *cluster;
-    const struct apm2_key *key; /* NULL: not signed in */
+    const struct apm2_key *key; /* nullptr: not signed in */
     bool trusts_first;          /* then there is one seat */
 
     uint64_t generation;
@@ -62,7 +62,7 @@ uint64_t seats_best(const struct seats *seats, uint64_t candidates, uint32_t n);
 /* The first seat, unless another is connected while the first is much farther away or has not even
  * taken the connection. Then the next seat that is about as near as the nearest. */
 uint32_t seats_near(const struct seats *seats);
-/* NULL: the cluster's node of this index has no link. */
+/* nullptr: the cluster's node of this index has no link. */
 const struct link *seats_link_of(const struct seats *seats, uint32_t node);
 uint64_t seat_allowance_ms(const struct seats *seats, uint32_t seat);
 

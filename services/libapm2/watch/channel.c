@@ -8,9 +8,9 @@
 #include "services/libapm2/watch/watch_shared.h"
 
 /* So many records are probably still in the nodes' memory. */
-#define NEAR_RECORDS 10000u
+constexpr unsigned NEAR_RECORDS = 10000;
 /* Of one namespace and kind. Further readers of old records share these, however far apart. */
-#define BEHIND_MAX 8u
+constexpr unsigned BEHIND_MAX = 8;
 
 struct channel {
     struct task task;
@@ -63,7 +63,7 @@ static struct channel *new_channel(const struct subscription *subscription)
 
 static void free_if_unused(struct channel *channel)
 {
-    if (first_of(channel) != NULL || channel->is_stepping)
+    if (first_of(channel) != nullptr || channel->is_stepping)
         return;
     stream_free(&channel->stream);
     task_cancel(&channel->task);
@@ -76,8 +76,8 @@ static bool may_share(const struct channel *channel, const struct subscription *
 {
     const struct subscription *first = first_of(channel);
 
-    if (first == NULL || !(first->shares_folder || subscription->shares_folder ||
-                           stream_tells_prefix(channel->stream)))
+    if (first == nullptr || !(first->shares_folder || subscription->shares_folder ||
+                              stream_tells_prefix(channel->stream)))
         return true;
     return strncmp(first->plan.name, subscription->plan.name, strcspn(first->plan.name, "/") + 1) ==
            0;
@@ -105,15 +105,15 @@ static uint64_t distance(const struct channel *channel, uint64_t next)
     return is_at_tip(channel) ? 0 : next - channel->next;
 }
 
-/* NULL: it gets a new one. */
+/* nullptr: it gets a new one. */
 static struct channel *choose(const struct subscription *subscription)
 {
     struct list_link *link = watches_of(subscription->owner->engine)->channels.first;
-    struct channel *behind = NULL;
+    struct channel *behind = nullptr;
     uint64_t next = subscription->cursor.next;
     uint32_t n_behind = 0;
 
-    for (; link != NULL; link = link->next) {
+    for (; link != nullptr; link = link->next) {
         struct channel *channel = OWNER_OF(link, struct channel, link);
         if (!has_room(channel, subscription, subscription_n_keys(subscription)))
             continue;
@@ -122,10 +122,10 @@ static struct channel *choose(const struct subscription *subscription)
         if (is_at_tip(channel))
             continue;
         n_behind++;
-        if (behind == NULL || distance(channel, next) < distance(behind, next))
+        if (behind == nullptr || distance(channel, next) < distance(behind, next))
             behind = channel;
     }
-    return n_behind >= BEHIND_MAX ? behind : NULL;
+    return n_behind >= BEHIND_MAX ? behind : nullptr;
 }
 
 static void enter(struct channel *channel, struct subscription *subscription)
@@ -141,17 +141,17 @@ static void enter(struct channel *channel, struct subscription *subscription)
 
 void channel_join(struct subscription *subscription)
 {
-    struct channel *channel = subscription->plan.is_apart ? NULL : choose(subscription);
+    struct channel *channel = subscription->plan.is_apart ? nullptr : choose(subscription);
 
     subscription->heard_ms = io_now_ms();
-    enter(channel != NULL ? channel : new_channel(subscription), subscription);
+    enter(channel != nullptr ? channel : new_channel(subscription), subscription);
 }
 
 /* Its keys stay in the filter until the next change, unless it wanted everything. A prefix that
  * is told to the nodes has to follow at once, because they may deny the shorter one. */
 static void take_out(struct channel *channel, struct subscription *subscription)
 {
-    subscription->channel = NULL;
+    subscription->channel = nullptr;
     list_remove(&subscription->link);
     channel->n_keys -= subscription_n_keys(subscription);
     channel->needs_aim |=
@@ -161,7 +161,7 @@ static void take_out(struct channel *channel, struct subscription *subscription)
 void channel_leave(struct subscription *subscription)
 {
     struct channel *channel = subscription->channel;
-    if (channel == NULL)
+    if (channel == nullptr)
         return;
 
     take_out(channel, subscription);
@@ -171,7 +171,7 @@ void channel_leave(struct subscription *subscription)
 void channel_hurry(struct subscription *subscription, uint64_t revision)
 {
     subscription->hurry_revision = revision;
-    if (subscription->channel != NULL && revision != 0)
+    if (subscription->channel != nullptr && revision != 0)
         task_soon(&subscription->channel->task);
 }
 
@@ -179,7 +179,7 @@ void channel_explain(const struct subscription *subscription, struct apm2_error_
 {
     const struct stream *stream = subscription->channel->stream;
 
-    if (stream_eras(stream) != NULL && !subscription->is_judged)
+    if (stream_eras(stream) != nullptr && !subscription->is_judged)
         (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT,
                         "the cursor is from a later epoch than the validators that answer");
     else
@@ -190,7 +190,7 @@ void channel_explain(const struct subscription *subscription, struct apm2_error_
 
 static void judge_cursors(struct channel *channel, const struct eras *eras, bool are_eras_new)
 {
-    for (struct subscription *at = first_of(channel), *next; at != NULL; at = next) {
+    for (struct subscription *at = first_of(channel), *next; at != nullptr; at = next) {
         next = after(at);
         if (at->is_judged && !are_eras_new)
             continue;
@@ -212,7 +212,7 @@ static bool is_served(const struct subscription *subscription)
 
 static void fail_all(struct channel *channel, const struct apm2_error_detail *why)
 {
-    while (first_of(channel) != NULL)
+    while (first_of(channel) != nullptr)
         subscription_fail(first_of(channel), why, true);
 }
 
@@ -221,7 +221,7 @@ static void deliver(struct channel *channel, struct span bytes, const struct era
     uint64_t next = stream_position(channel->stream);
     struct stream_cursor cursor = {.next = next, .offset = eras_offset_of(eras, next - 1)};
     struct apm2_error_detail why;
-    struct large_item *large = NULL;
+    struct large_item *large = nullptr;
     UNCLEARED struct stream_item item;
 
     if (!stream_item_read(channel->kind, bytes, &item)) {
@@ -230,7 +230,7 @@ static void deliver(struct channel *channel, struct span bytes, const struct era
         return;
     }
     cursor.epoch = item.epoch;
-    for (struct subscription *at = first_of(channel), *following; at != NULL; at = following) {
+    for (struct subscription *at = first_of(channel), *following; at != nullptr; at = following) {
         following = after(at);
         if (is_served(at) && next > at->cursor.next && next <= at->plan.end &&
             subscription_wants(at, &item))
@@ -246,7 +246,7 @@ static void note_progress(struct channel *channel, const struct eras *eras)
 
     if (!channel->needs_aim)
         channel->next = next;
-    for (struct subscription *at = first_of(channel), *following; at != NULL; at = following) {
+    for (struct subscription *at = first_of(channel), *following; at != nullptr; at = following) {
         following = after(at);
         at->n_records = n_records;
         if (!is_served(at))
@@ -270,7 +270,7 @@ static void pass_pruned(struct channel *channel, uint64_t first_seq)
                    is_in_revisions ? "revisions" : "records",
                    (unsigned long long)(is_in_revisions ? revision : first_seq));
     (void)apm2_fail(&why, APM_ERR_PRUNED, text);
-    for (struct subscription *at = first_of(channel), *next; at != NULL; at = next) {
+    for (struct subscription *at = first_of(channel), *next; at != nullptr; at = next) {
         next = after(at);
         if (at->cursor.next >= first_seq)
             continue;
@@ -291,7 +291,7 @@ static void pass_pruned(struct channel *channel, uint64_t first_seq)
 static void split(struct channel *channel)
 {
     channel->is_apart = true;
-    for (struct subscription *at; (at = first_of(channel)) != NULL;) {
+    for (struct subscription *at; (at = first_of(channel)) != nullptr;) {
         take_out(channel, at);
         at->plan.is_apart = at->shares_folder;
         at->shares_folder = true;
@@ -310,10 +310,10 @@ static void pass_refusal(struct channel *channel, uint64_t now_ms)
 
     if (err == APM_ERR_PRUNED) {
         pass_pruned(channel, first_seq);
-    } else if (err == APM_ERR_DENIED && first_of(channel) != NULL &&
-               after(first_of(channel)) != NULL) {
+    } else if (err == APM_ERR_DENIED && first_of(channel) != nullptr &&
+               after(first_of(channel)) != nullptr) {
         split(channel);
-    } else if (is_lasting || (stream_eras(channel->stream) == NULL &&
+    } else if (is_lasting || (stream_eras(channel->stream) == nullptr &&
                               (err == APM_ERR_BUSY || err == APM_ERR_PROGRAM_TOO_OLD))) {
         stream_explain(channel->stream, channel->next, &why);
         fail_all(channel, &why);
@@ -324,13 +324,13 @@ static void merge_if_possible(struct channel *channel)
 {
     struct list_link *link = watches_of(channel->task.engine)->channels.first;
 
-    for (; link != NULL && first_of(channel) != NULL; link = link->next) {
+    for (; link != nullptr && first_of(channel) != nullptr; link = link->next) {
         struct channel *other = OWNER_OF(link, struct channel, link);
         if (other == channel || !has_room(other, first_of(channel), channel->n_keys) ||
             distance(other, channel->next) > NEAR_RECORDS || !is_at_tip(other) ||
             !is_at_tip(channel))
             continue;
-        for (struct subscription *at; (at = first_of(channel)) != NULL;) {
+        for (struct subscription *at; (at = first_of(channel)) != nullptr;) {
             take_out(channel, at);
             enter(other, at);
         }
@@ -341,7 +341,7 @@ static struct span common_prefix(const struct channel *channel)
 {
     struct span prefix = span_of("", 0);
 
-    for (const struct subscription *at = first_of(channel); at != NULL; at = after(at)) {
+    for (const struct subscription *at = first_of(channel); at != nullptr; at = after(at)) {
         const struct span name = span_of(at->plan.name, strlen(at->plan.name));
         if (at == first_of(channel))
             prefix = name;
@@ -357,7 +357,7 @@ static void aim(struct channel *channel)
     bool wants_all = false;
 
     channel->next = UINT64_MAX;
-    for (struct subscription *at = first_of(channel); at != NULL; at = after(at)) {
+    for (struct subscription *at = first_of(channel); at != nullptr; at = after(at)) {
         subscription_add_keys(at, &filter);
         wants_all |= subscription_n_keys(at) == 0;
         channel->next = min_u64(channel->next, at->cursor.next);
@@ -370,7 +370,7 @@ static void aim(struct channel *channel)
 
 static bool is_hurried(const struct channel *channel)
 {
-    for (const struct subscription *at = first_of(channel); at != NULL; at = after(at))
+    for (const struct subscription *at = first_of(channel); at != nullptr; at = after(at))
         if (at->plan.end != UINT64_MAX || at->hurry_revision != 0)
             return true;
     return false;
@@ -382,10 +382,10 @@ static void take_news(struct channel *channel, uint64_t now_ms)
     const struct eras *eras = stream_eras(channel->stream);
     struct span item;
 
-    if (eras == NULL)
+    if (eras == nullptr)
         return;
     judge_cursors(channel, eras, are_eras_new);
-    while (first_of(channel) != NULL && stream_next(channel->stream, &item))
+    while (first_of(channel) != nullptr && stream_next(channel->stream, &item))
         deliver(channel, item, eras);
     note_progress(channel, eras);
 }
@@ -400,7 +400,7 @@ static void step(struct task *task, uint64_t now_ms)
     if (!channel->is_apart)
         merge_if_possible(channel);
     channel->is_stepping = false;
-    if (first_of(channel) == NULL) {
+    if (first_of(channel) == nullptr) {
         free_if_unused(channel);
         return;
     }

@@ -19,10 +19,10 @@ struct large_item {
     uint8_t bytes[];
 };
 
-/* `known` has these bytes, or is NULL. Returns NULL if the engine holds too many others. */
+/* `known` has these bytes, or is nullptr. Returns nullptr if the engine holds too many others. */
 struct large_item *large_item_hold(struct engine_watches *shared, struct span bytes,
                                    struct large_item *known);
-/* NULL is fine. */
+/* nullptr is fine. */
 void large_item_release(struct large_item *item);
 
 #endif

@@ -13,15 +13,15 @@
 #include "services/libapm2/engine/fanout.h"
 
 /* Between two questions to a node whose answer has not helped: a liar cannot keep us busy. */
-#define IDLE_PAUSE_MS 100u
-#define SHORT_PAUSE_MS 10u
-#define LIAR_PAUSE_MS 5000u
-#define UNCONFIRMED_MS 200u
-#define ASKS_ALL_MS 30000u
+constexpr unsigned IDLE_PAUSE_MS = 100;
+constexpr unsigned SHORT_PAUSE_MS = 10;
+constexpr unsigned LIAR_PAUSE_MS = 5000;
+constexpr unsigned UNCONFIRMED_MS = 200;
+constexpr unsigned ASKS_ALL_MS = 30000;
 /* For nodes that have yet to execute a grant, and for a rotated key to reach its file. */
-#define REFUSED_MS 3000u
+constexpr unsigned REFUSED_MS = 3000;
 /* A node whose state is older than this may be missing blocks. */
-#define STALE_MS 5000u
+constexpr unsigned STALE_MS = 5000;
 
 struct stream {
     struct task *owner;
@@ -60,11 +60,10 @@ static void choose_sender(struct stream *stream, uint64_t candidates)
     stream->body_wait = (struct body_wait){.is_waiting = false};
 }
 
-static void take_seats(struct fanout *fanout, uint64_t now_ms)
+static void take_seats(struct fanout *fanout, uint64_t)
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
 
-    (void)now_ms;
     for (uint32_t i = 0; i < stream->tally.n; i++)
         stream_witness_clear(&stream->witnesses[i]);
     stream_tally_begin(&stream->tally, fanout->n_seats, fanout->n_needed, stream->tally.next);
@@ -73,12 +72,12 @@ static void take_seats(struct fanout *fanout, uint64_t now_ms)
 
 void stream_free(struct stream **stream)
 {
-    for (uint32_t i = 0; *stream != NULL && i < (*stream)->tally.n; i++)
+    for (uint32_t i = 0; *stream != nullptr && i < (*stream)->tally.n; i++)
         stream_witness_clear(&(*stream)->witnesses[i]);
-    if (*stream != NULL)
+    if (*stream != nullptr)
         fanout_release(&(*stream)->fanout);
     free(*stream);
-    *stream = NULL;
+    *stream = nullptr;
 }
 
 void stream_aim(struct stream *stream, uint64_t from, const struct stream_filter *filter,
@@ -101,7 +100,7 @@ void stream_aim(struct stream *stream, uint64_t from, const struct stream_filter
     stream_tally_begin(tally, tally->n, tally->needed, from);
     for (uint32_t i = 0; i < tally->n; i++) {
         struct stream_witness *witness = &stream->witnesses[i];
-        if (stream->fanout.seats[i].request != NULL)
+        if (stream->fanout.seats[i].request != nullptr)
             fanout_cancel(&stream->fanout, seat_bit(i));
         witness->is_set_aside = false;
         witness->refusal = APM_OK;
@@ -118,7 +117,7 @@ uint64_t stream_position(const struct stream *stream)
 
 const struct eras *stream_eras(const struct stream *stream)
 {
-    return stream->eras.n > 0 ? &stream->eras : NULL;
+    return stream->eras.n > 0 ? &stream->eras : nullptr;
 }
 
 bool stream_tells_prefix(const struct stream *stream)
@@ -146,7 +145,7 @@ bool stream_is_at_tip(const struct stream *stream)
 
     for (uint32_t i = 0; i < stream->tally.n; i++) {
         const struct stream_witness *witness = &stream->witnesses[i];
-        n += witness->reply != NULL && witness->page.n_records <= stream->tally.next;
+        n += witness->reply != nullptr && witness->page.n_records <= stream->tally.next;
     }
     return n >= stream->tally.needed && stream_n_records(stream) <= stream->tally.next;
 }
@@ -160,7 +159,7 @@ static uint32_t count_refusals(const struct stream *stream, enum apm_err err)
     return n;
 }
 
-/* One of f + 1 that refuse alike. NULL: there are not so many. */
+/* One of f + 1 that refuse alike. nullptr: there are not so many. */
 static const struct stream_witness *find_refuser(const struct stream *stream)
 {
     for (uint32_t i = 0; i < stream->tally.n; i++) {
@@ -169,7 +168,7 @@ static const struct stream_witness *find_refuser(const struct stream *stream)
             count_refusals(stream, witness->refusal) >= stream->tally.needed)
             return witness;
     }
-    return NULL;
+    return nullptr;
 }
 
 static uint32_t count_answering(const struct stream *stream, uint64_t now_ms)
@@ -178,7 +177,7 @@ static uint32_t count_answering(const struct stream *stream, uint64_t now_ms)
 
     for (uint32_t i = 0; i < stream->tally.n; i++) {
         const struct stream_witness *witness = &stream->witnesses[i];
-        n += witness->reply != NULL && !seats_have(stream->fanout.failing, i) &&
+        n += witness->reply != nullptr && !seats_have(stream->fanout.failing, i) &&
              (now_ms < witness->page_ms + LIAR_PAUSE_MS + STREAM_OVERDUE_MS ||
               stream_tally_is_waiting(&stream->tally, i));
     }
@@ -213,7 +212,7 @@ enum apm_err stream_refusal(const struct stream *stream, uint64_t now_ms, uint64
     const struct stream_tally *tally = &stream->tally;
     const struct stream_witness *refuser = find_refuser(stream);
 
-    if (refuser == NULL || stream->refused_ms == 0)
+    if (refuser == nullptr || stream->refused_ms == 0)
         return APM_OK;
     bool is_certain = count_refusals(stream, APM_OK) < tally->needed &&
                       (stream->heard_ms == 0 || refuser->refusal == APM_ERR_PRUNED);
@@ -232,16 +231,16 @@ void stream_explain(const struct stream *stream, uint64_t next,
     uint32_t n_answering = count_answering(stream, io_now_ms());
     char text[sizeof(ret_detail->text)];
 
-    if (refuser != NULL && refuser->refusal == APM_ERR_PROGRAM_TOO_OLD) {
+    if (refuser != nullptr && refuser->refusal == APM_ERR_PROGRAM_TOO_OLD) {
         (void)apm2_fail(ret_detail, APM_ERR_PROGRAM_TOO_OLD,
                         "too few validators run a version that has watches; upgrade them");
-    } else if (refuser != NULL && refuser->refusal == APM_ERR_PRUNED &&
+    } else if (refuser != nullptr && refuser->refusal == APM_ERR_PRUNED &&
                next >= confirmed_floor(stream)) {
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT,
                         "it has waited behind another watch, whose records are pruned");
-    } else if (refuser != NULL) {
+    } else if (refuser != nullptr) {
         (void)apm2_fail(ret_detail, refuser->refusal,
-                        refuser->refusal == APM_ERR_PRUNED ? NULL : refuser->refusal_text);
+                        refuser->refusal == APM_ERR_PRUNED ? nullptr : refuser->refusal_text);
     } else if (n_answering >= stream->tally.needed) {
         (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT,
                         "the validators that answer disagree, are behind, or hear no quorum");
@@ -405,7 +404,7 @@ bool stream_hear(struct stream *stream, uint64_t now_ms)
     for (uint32_t i = 0; i < stream->tally.n; i++)
         if (seats_have(stream->fanout.silent | stream->fanout.unsent, i))
             stream->witnesses[i].refusal = APM_OK;
-    if (find_refuser(stream) == NULL)
+    if (find_refuser(stream) == nullptr)
         stream->refused_ms = 0;
     else if (stream->refused_ms == 0)
         stream->refused_ms = now_ms;
@@ -446,7 +445,7 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
     struct stream_witness *witness = &stream->witnesses[seat];
-    bool may_wait = !stream->is_hurried && witness->reply != NULL && stream->eras.n > 0;
+    bool may_wait = !stream->is_hurried && witness->reply != nullptr && stream->eras.n > 0;
     /* A node that is a block behind would answer a hurried question with nothing. */
     bool wakes = stream->is_hurried && stream->eras.n > 0 && witness->page.rules >= RULES_WAKING;
     struct wire_stream_request request = {
@@ -471,7 +470,8 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
     if (stream->tells_within)
         witness->question.within = span_of(stream->within, strlen(stream->within));
     witness->asked_ms = io_now_ms();
-    return (struct fanout_query){"stream", NULL, may_wait ? STREAM_WAIT_MS : 0, &witness->question};
+    return (struct fanout_query){"stream", nullptr, may_wait ? STREAM_WAIT_MS : 0,
+                                 &witness->question};
 }
 
 /* False: the sender is in trouble, or has told something else about the next position. */
@@ -565,9 +565,9 @@ void stream_ask(struct stream *stream, bool is_hurried, uint64_t now_ms)
     for (uint32_t i = 0; i < stream->tally.n; i++) {
         const struct fanout_seat *seat = &stream->fanout.seats[i];
         /* A new query of the same stream replaces the one that waits at the node. */
-        if (is_hurried && seat->request != NULL && seat->hold_ms > 0)
+        if (is_hurried && seat->request != nullptr && seat->hold_ms > 0)
             fanout_cancel(&stream->fanout, seat_bit(i));
-        if (!seats_have(asked, i) || seat->request != NULL)
+        if (!seats_have(asked, i) || seat->request != nullptr)
             continue;
         if (now_ms >= ask_ms(stream, i))
             fanout_call(&stream->fanout, seat_bit(i), now_ms);

@@ -39,7 +39,7 @@ void stream_ask(struct stream *stream, bool is_hurried, uint64_t now_ms);
 
 /* All items below it have been returned. */
 uint64_t stream_position(const struct stream *stream);
-/* NULL: nothing has been confirmed yet. */
+/* nullptr: nothing has been confirmed yet. */
 const struct eras *stream_eras(const struct stream *stream);
 /* An honest validator has said that the namespace has at least so many. */
 uint64_t stream_n_records(const struct stream *stream);

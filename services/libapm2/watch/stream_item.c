@@ -6,7 +6,7 @@ static bool read_change(struct span bytes, struct stream_item *item)
 {
     struct wire_stream_change change;
 
-    if (wire_decode_as(WIRE_stream_change, stream_party_split(bytes, NULL), &change) != WIRE_OK)
+    if (wire_decode_as(WIRE_stream_change, stream_party_split(bytes, nullptr), &change) != WIRE_OK)
         return false;
     item->topic.resource = change.resource;
     item->epoch = change.epoch;
@@ -19,7 +19,7 @@ static bool read_record(struct span bytes, struct stream_item *item)
     struct wire_stream_record record;
     struct wire_event event;
 
-    if (wire_decode_as(WIRE_stream_record, stream_party_split(bytes, NULL), &record) != WIRE_OK)
+    if (wire_decode_as(WIRE_stream_record, stream_party_split(bytes, nullptr), &record) != WIRE_OK)
         return false;
     item->topic = stream_topic_of(record.event);
     item->epoch = record.epoch;
@@ -65,7 +65,7 @@ bool stream_item_read(enum stream_kind kind, struct span bytes, struct stream_it
     };
 
     ret_item->topic = (struct stream_topic){.type = EVENT_NONE};
-    ret_item->type_name = span_of(NULL, 0);
+    ret_item->type_name = span_of(nullptr, 0);
     ret_item->changes.n = 0;
     return readers[kind](bytes, ret_item) && ret_item->epoch <= INT64_MAX;
 }

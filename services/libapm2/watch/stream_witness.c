@@ -8,7 +8,7 @@
 static bool is_sound(const struct typed_reply *reply, const struct wire_stream_request *question,
                      struct eras *ret_eras)
 {
-    return reply != NULL && reply->kind == REPLY_STREAM &&
+    return reply != nullptr && reply->kind == REPLY_STREAM &&
            stream_page_is_sound(&reply->stream, question->from) &&
            ((question->flags & READ_WITNESS) != 0 || !stream_page_has_digests(&reply->stream)) &&
            eras_decode(reply->stream.eras, ret_eras) && reply->stream.first_seq <= INT64_MAX;
@@ -30,7 +30,7 @@ static enum witness_news take_page(struct stream_witness *witness, struct reques
     }
     free(witness->reply);
     witness->reply = reply->typed;
-    reply->typed = NULL;
+    reply->typed = nullptr;
     witness->page = page;
     witness->page_from = witness->question.stream.from;
     witness->page_ms = now_ms;
@@ -56,5 +56,5 @@ enum witness_news stream_witness_hear(struct stream_witness *witness, struct req
 void stream_witness_clear(struct stream_witness *witness)
 {
     free(witness->reply);
-    *witness = (struct stream_witness){.reply = NULL};
+    *witness = (struct stream_witness){.reply = nullptr};
 }

@@ -19,7 +19,7 @@ struct stream_witness {
     uint64_t asked_ms;
     uint64_t ask_ms; /* not again before */
 
-    struct typed_reply *reply; /* what `page` borrows from; NULL: it has sent none */
+    struct typed_reply *reply; /* what `page` borrows from; nullptr: it has sent none */
     struct wire_stream_page page;
     uint64_t page_from, page_ms;
     bool is_set_aside; /* the page names other eras than the stream's */

@@ -14,12 +14,12 @@
 struct item_head {
     struct stream_cursor cursor;
     size_t size;
-    struct large_item *large; /* NULL: the bytes follow */
+    struct large_item *large; /* nullptr: the bytes follow */
 };
 
 /* What is read is removed from the front only when that is half of the limit. */
 #define BUFFER_BYTES_MAX (2u * SUBSCRIPTION_BYTES_MAX + LARGE_ITEM_BYTES_MIN)
-#define BUFFER_KEPT_BYTES 1024u
+constexpr unsigned BUFFER_KEPT_BYTES = 1024;
 
 static struct engine_watches *shared(const struct subscription *subscription)
 {
@@ -45,7 +45,7 @@ static struct item_head pop(struct subscription *subscription)
     const struct item_head head = first_head(subscription);
 
     subscription->read_bytes += sizeof(head);
-    if (head.large != NULL)
+    if (head.large != nullptr)
         subscription->large_bytes -= head.size;
     else
         subscription->read_bytes += head.size;
@@ -81,14 +81,14 @@ struct subscription *subscription_new(struct task *owner, const struct subscript
 void subscription_free(struct subscription **subscription)
 {
     struct subscription *self = *subscription;
-    if (self == NULL)
+    if (self == nullptr)
         return;
 
     channel_leave(self);
     drop_unread(self);
     buf_release(&self->unread);
     free(self);
-    *subscription = NULL;
+    *subscription = nullptr;
 }
 
 /* ---- the reader's side ---- */
@@ -134,12 +134,12 @@ static bool has_room(const struct subscription *subscription, size_t bytes_max)
 
 bool subscription_next_is_large(const struct subscription *subscription)
 {
-    return subscription_has_unread(subscription) && first_head(subscription).large != NULL;
+    return subscription_has_unread(subscription) && first_head(subscription).large != nullptr;
 }
 
 void taken_item_release(const struct taken_item *item)
 {
-    if (item->large != NULL)
+    if (item->large != nullptr)
         large_item_release(item->large);
     else
         free(item->bytes);
@@ -151,15 +151,16 @@ bool subscription_take(struct subscription *subscription, struct taken_item *ret
         return false;
     const struct item_head head = pop(subscription);
     const uint8_t *end = subscription->unread.data + subscription->read_bytes;
-    uint8_t *bytes = head.large != NULL ? head.large->bytes
-                                        : memcpy(mem_new(1, head.size), end - head.size, head.size);
+    uint8_t *bytes = head.large != nullptr
+                         ? head.large->bytes
+                         : memcpy(mem_new(1, head.size), end - head.size, head.size);
     *ret_item = (struct taken_item){head.large, bytes, head.size, head.cursor};
     subscription->read = head.cursor;
     if (!subscription_has_unread(subscription)) {
         subscription->behind_ms = 0; /* whatever is missing now, the reader is not the cause */
         drop_unread(subscription);
     }
-    if (subscription->channel == NULL && !subscription_has_failed(subscription) &&
+    if (subscription->channel == nullptr && !subscription_has_failed(subscription) &&
         !has_reached_end(subscription) && has_room(subscription, SUBSCRIPTION_BYTES_MAX / 4))
         channel_join(subscription);
     return true;
@@ -338,7 +339,7 @@ static void append(struct subscription *subscription, struct span item,
         subscription->read_bytes = 0;
     }
     MUST(buf_append(&subscription->unread, &head, sizeof(head)));
-    if (large != NULL)
+    if (large != nullptr)
         subscription->large_bytes += item.size;
     else
         MUST(buf_append_span(&subscription->unread, item));
@@ -360,7 +361,7 @@ void subscription_put(struct subscription *subscription, struct span item,
 {
     if (item.size >= LARGE_ITEM_BYTES_MIN) {
         *large = large_item_hold(shared(subscription), item, *large);
-        if (*large == NULL) {
+        if (*large == nullptr) {
             fail_as_full(subscription);
             return;
         }

@@ -71,7 +71,7 @@ struct subscription {
     uint64_t oldest_revision;       /* that the validators have, after PRUNED; 0: not known */
 
     /* channel.c's. */
-    struct channel *channel; /* NULL: it is full, or has ended */
+    struct channel *channel; /* nullptr: it is full, or has ended */
     struct list_link link;
     bool is_covered;    /* the stream's filter and position are good for it */
     bool is_judged;     /* its cursor is valid in the stream's eras */
@@ -81,11 +81,11 @@ struct subscription {
 };
 
 struct subscription *subscription_new(struct task *owner, const struct subscription_plan *plan);
-/* NULL is fine. */
+/* nullptr is fine. */
 void subscription_free(struct subscription **subscription);
 
 struct taken_item {
-    struct large_item *large; /* owns the bytes; NULL: they are a copy */
+    struct large_item *large; /* owns the bytes; nullptr: they are a copy */
     uint8_t *bytes;
     size_t size;
     struct stream_cursor cursor; /* after it */
@@ -123,7 +123,7 @@ bool subscription_wants(const struct subscription *subscription, const struct st
 
 /* Checks its cursor. False: it has failed, or has to wait for newer eras or validators. */
 bool subscription_judge(struct subscription *subscription, const struct eras *eras);
-/* `*large` is NULL for an item's first subscription, and spares the others the search for it. */
+/* `*large` is nullptr for an item's first subscription, and spares the others the search for it. */
 void subscription_put(struct subscription *subscription, struct span item,
                       const struct stream_cursor *cursor, struct large_item **large);
 /* It has every item below this position. */

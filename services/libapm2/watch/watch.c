@@ -8,13 +8,13 @@
 #include "services/libapm2/watch/stream_witness.h"
 #include "services/libapm2/watch/watch_shared.h"
 
-#define LISTINGS_MAX 32u
-#define LIST_AGAIN_MS 200u
+constexpr unsigned LISTINGS_MAX = 32;
+constexpr unsigned LIST_AGAIN_MS = 200;
 /* A lease that has run out is listed until a block ends it, which takes this long. */
-#define ENDING_MS 300u
-#define LISTINGS_FOR_ENDS 6u
+constexpr unsigned ENDING_MS = 300;
+constexpr unsigned LISTINGS_FOR_ENDS = 6;
 /* No recovery fits into this time, so the list and the stream are of one history. */
-#define LIST_FRESH_MS 3000u
+constexpr unsigned LIST_FRESH_MS = 3000;
 
 /* ---- the end ---- */
 
@@ -27,10 +27,10 @@ static void stop_listing(struct apm2_watch *watch)
 {
     struct engine_watches *shared = watches_of(watch->task.engine);
 
-    shared->n_listing -= watch->listing != NULL;
+    shared->n_listing -= watch->listing != nullptr;
     listing_free(&watch->listing);
     list_remove(&watch->in_line.link);
-    if (shared->unlisted.first != NULL)
+    if (shared->unlisted.first != nullptr)
         task_soon(OWNER_OF(shared->unlisted.first, struct task_link, link)->task);
 }
 
@@ -43,7 +43,7 @@ static void end(struct apm2_watch *watch, const struct apm2_error_detail *why)
     watch->phase = WATCH_ENDED;
     stop_listing(watch);
     subscription_free(&watch->probe);
-    if (watch->subscription != NULL)
+    if (watch->subscription != nullptr)
         subscription_fail(watch->subscription, &watch->error, false);
     task_cancel(&watch->task);
     list_remove(&watch->link);
@@ -53,16 +53,16 @@ static void close_down(struct apm2_watch *watch)
 {
     struct apm2_error_detail why;
 
-    (void)apm2_fail(&why, APM_ERR_CLOSED, NULL);
+    (void)apm2_fail(&why, APM_ERR_CLOSED, nullptr);
     end(watch, &why);
-    while (watch->waiters.first != NULL)
+    while (watch->waiters.first != nullptr)
         waiter_of(watch->waiters.first)->notify(waiter_of(watch->waiters.first), &why);
     MUST(pthread_cond_broadcast(&watch->ready) == 0);
 }
 
 void watches_end_all(struct apm2_session *session)
 {
-    while (session->watches.first != NULL)
+    while (session->watches.first != nullptr)
         close_down(OWNER_OF(session->watches.first, struct apm2_watch, link));
 }
 
@@ -91,7 +91,7 @@ static void start_probe(struct apm2_watch *watch)
 
     plan.from = (struct stream_cursor){.next = ERAS_FAR - 1};
     plan.start = START_AT_RECORD;
-    if (watch->probe == NULL)
+    if (watch->probe == nullptr)
         watch->probe = subscription_new(&watch->task, &plan);
 }
 
@@ -120,20 +120,20 @@ static void start_listing(struct apm2_watch *watch)
     const struct subscription_plan *of = &watch->plan.subscription;
     struct listing_plan plan = {
         .table = ROWS_LEASES, .space = of->space, .name = READ_ANY_RESOURCE};
-    const struct apm2_selection selection = {.name = of->is_prefix ? NULL : of->name,
-                                             .prefix = of->is_prefix ? of->name : NULL};
+    const struct apm2_selection selection = {.name = of->is_prefix ? nullptr : of->name,
+                                             .prefix = of->is_prefix ? of->name : nullptr};
 
     if (shared->n_listing >= LISTINGS_MAX) {
-        if (watch->in_line.link.list == NULL)
+        if (watch->in_line.link.list == nullptr)
             list_append(&shared->unlisted, &watch->in_line.link);
         return;
     }
     stop_listing(watch); /* leaves the line, in which the next one may find room too */
     if (is_of_leases(watch)) {
-        plan.name = of->is_prefix ? NULL : of->name;
-        plan.prefix = of->is_prefix && of->name[0] != 0 ? of->name : NULL;
+        plan.name = of->is_prefix ? nullptr : of->name;
+        plan.prefix = of->is_prefix && of->name[0] != 0 ? of->name : nullptr;
     }
-    plan.objects = lists_objects(watch) ? &selection : NULL;
+    plan.objects = lists_objects(watch) ? &selection : nullptr;
     watch->listing = listing_start(&watch->task, &plan);
     watch->n_pages = 0;
     shared->n_listing++;
@@ -203,7 +203,7 @@ static void locate(struct apm2_watch *watch, uint64_t now_ms)
         subscribe(watch, 0);
     else if (watch->plan.is_stale)
         locate_by_probe(watch);
-    else if (watch->listing != NULL)
+    else if (watch->listing != nullptr)
         follow_listing(watch, now_ms);
     else if (now_ms >= watch->list_ms)
         start_listing(watch);
@@ -234,14 +234,14 @@ static void await_beginning(struct apm2_watch *watch, uint64_t now_ms)
 
 static void end_unbegun(struct apm2_watch *watch)
 {
-    const struct subscription *asking = watch->subscription != NULL ? watch->subscription
-                                        : watch->plan.is_stale      ? watch->probe
-                                                                    : NULL;
+    const struct subscription *asking = watch->subscription != nullptr ? watch->subscription
+                                        : watch->plan.is_stale         ? watch->probe
+                                                                       : nullptr;
     struct apm2_error_detail why = watch->trouble;
 
-    if (asking != NULL && asking->channel != NULL)
+    if (asking != nullptr && asking->channel != nullptr)
         channel_explain(asking, &why);
-    else if (why.error[0] == 0 && watch->listing != NULL)
+    else if (why.error[0] == 0 && watch->listing != nullptr)
         listing_explain(watch->listing, &why);
     else if (why.error[0] == 0)
         (void)apm2_fail(&why, APM_ERR_TIMED_OUT, "the present state was not listed in time");
@@ -252,9 +252,9 @@ uint64_t watch_silence_ms(const struct apm2_watch *watch, uint64_t now_ms)
 {
     const struct subscription *subscription = watch->subscription;
 
-    if (subscription == NULL)
+    if (subscription == nullptr)
         return now_ms - watch->made_ms;
-    bool is_paused = subscription->channel == NULL && !subscription_has_failed(subscription);
+    bool is_paused = subscription->channel == nullptr && !subscription_has_failed(subscription);
     return is_paused || now_ms < subscription->heard_ms ? 0 : now_ms - subscription->heard_ms;
 }
 
@@ -282,16 +282,17 @@ bool watch_is_ready(const struct apm2_watch *watch)
 
     if (watch->phase != WATCH_FOLLOWING)
         return watch->phase == WATCH_ENDED;
-    return watch->owes_present || watch->record != NULL || subscription_has_unread(subscription) ||
-           subscription_has_failed(subscription) || subscription_is_complete(subscription);
+    return watch->owes_present || watch->record != nullptr ||
+           subscription_has_unread(subscription) || subscription_has_failed(subscription) ||
+           subscription_is_complete(subscription);
 }
 
-/* NULL: it has not failed. */
+/* nullptr: it has not failed. */
 static const struct apm2_error_detail *failure_of(const struct apm2_watch *watch)
 {
     if (watch->phase != WATCH_FOLLOWING)
-        return watch->phase == WATCH_ENDED ? &watch->error : NULL;
-    return subscription_has_failed(watch->subscription) ? &watch->subscription->error : NULL;
+        return watch->phase == WATCH_ENDED ? &watch->error : nullptr;
+    return subscription_has_failed(watch->subscription) ? &watch->subscription->error : nullptr;
 }
 
 void watch_serve_waiters(struct apm2_watch *watch)
@@ -299,12 +300,12 @@ void watch_serve_waiters(struct apm2_watch *watch)
     bool is_following = watch->phase == WATCH_FOLLOWING;
     uint64_t reached = is_following ? subscription_revision(watch->subscription) : 0, wanted = 0;
 
-    for (struct list_link *link = watch->waiters.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = watch->waiters.first, *next; link != nullptr; link = next) {
         struct watch_waiter *waiter = waiter_of(link);
         next = link->next;
         if (waiter->revision == 0 ? watch_is_ready(watch) : reached >= waiter->revision)
-            waiter->notify(waiter, NULL);
-        else if (failure_of(watch) != NULL)
+            waiter->notify(waiter, nullptr);
+        else if (failure_of(watch) != nullptr)
             waiter->notify(waiter, failure_of(watch));
         else if (waiter->revision != 0 && (wanted == 0 || waiter->revision < wanted))
             wanted = waiter->revision;
@@ -355,7 +356,7 @@ static struct apm2_watch *new_watch(struct apm2_session *session, const struct w
     watch->in_line.task = &watch->task;
     watch->item.space = watch->plan.subscription.space;
     watch->item.is_confirmed = engine_confirms(engine);
-    MUST(pthread_cond_init(&watch->ready, NULL) == 0);
+    MUST(pthread_cond_init(&watch->ready, nullptr) == 0);
     list_append(&session->watches, &watch->link);
     watches_of(engine)->n++;
     task_soon(&watch->task);
@@ -403,9 +404,9 @@ void apm2_watch_keep_apart(struct apm2_watch *watch)
     engine_lock(watch->task.engine);
     struct subscription *subscription = watch->subscription;
     watch->plan.subscription.is_apart = true;
-    if (subscription != NULL)
+    if (subscription != nullptr)
         subscription->plan.is_apart = true;
-    if (subscription != NULL && subscription->channel != NULL) {
+    if (subscription != nullptr && subscription->channel != nullptr) {
         channel_leave(subscription);
         channel_join(subscription);
     }
@@ -416,14 +417,14 @@ void apm2_watch_close(struct apm2_watch **watch)
 {
     struct apm2_watch *self = *watch;
 
-    *watch = NULL;
-    if (self == NULL || engine_is_inherited(self->task.engine))
+    *watch = nullptr;
+    if (self == nullptr || engine_is_inherited(self->task.engine))
         return;
     struct engine *engine = self->task.engine;
     engine_lock(engine);
     close_down(self);
     subscription_free(&self->subscription);
-    if (self->record != NULL)
+    if (self->record != nullptr)
         taken_item_release(&self->record->taken);
     watches_of(engine)->n--;
     session_unref(self->session);

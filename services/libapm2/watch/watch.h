@@ -30,7 +30,7 @@ struct record_in_hand {
 struct watch_waiter {
     struct list_link link;
     uint64_t revision; /* the watch is hurried to it; 0: it waits until the watch is ready */
-    /* Has to remove the link. `why` is NULL for success. */
+    /* Has to remove the link. `why` is nullptr for success. */
     void (*notify)(struct watch_waiter *waiter, const struct apm2_error_detail *why);
 };
 
@@ -63,7 +63,7 @@ struct apm2_watch {
     size_t n_present_told;
     uint64_t present_bytes;
     bool owes_present;             /* holders or objects, or the item that closes their list */
-    struct record_in_hand *record; /* NULL: none has changes that are still to be told */
+    struct record_in_hand *record; /* nullptr: none has changes that are still to be told */
     struct watch_item item;
     struct stream_cursor_text cursor;
 };

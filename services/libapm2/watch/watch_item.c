@@ -19,7 +19,7 @@ void watch_item_release(struct watch_item *item)
 {
     buf_release(&item->json);
     free(item->object);
-    item->object = NULL;
+    item->object = nullptr;
 }
 
 /* ---- members of the object: written directly, because a busy watch makes many ---- */
@@ -36,7 +36,7 @@ static void put_text(struct watch_item *item, const char *name, const char *text
 {
     struct buf *json = put_name(item, name);
 
-    (void)(text != NULL ? buf_json_string(json, span_of_text(text)) : buf_text(json, "null"));
+    (void)(text != nullptr ? buf_json_string(json, span_of_text(text)) : buf_text(json, "null"));
 }
 
 static void put_u64(struct watch_item *item, const char *name, uint64_t value)
@@ -64,12 +64,12 @@ static void put_flag(struct watch_item *item, const char *name, bool is_set)
         (void)buf_text(put_name(item, name), "true");
 }
 
-/* NULL is left out. */
+/* nullptr is left out. */
 static void put_json(struct watch_item *item, const char *name, const json_t *value)
 {
     char *text = json_show(value, JSON_COMPACT);
 
-    if (text != NULL)
+    if (text != nullptr)
         (void)buf_text(put_name(item, name), text);
     free(text);
 }
@@ -93,11 +93,11 @@ static void put_issuer(struct watch_item *item, const struct party *party)
         put_text(item, "member", party->member.text);
 }
 
-/* NULL for an empty text. Only a node that is trusted alone could send control characters. */
+/* nullptr for an empty text. Only a node that is trusted alone could send control characters. */
 static const char *keep(struct span text, char *out, size_t capacity)
 {
     if (text.size == 0)
-        return NULL;
+        return nullptr;
     (void)snprintf(out, capacity, "%.*s", (int)text.size, (const char *)text.data);
     make_printable(out);
     return out;
@@ -158,13 +158,13 @@ void watch_item_of_holder(struct watch_item *item, const struct holder *holder)
 
 void watch_item_of_free(struct watch_item *item, const char *resource)
 {
-    begin_change(item, APM2_ITEM_FREE, span_of_text(resource), span_of(NULL, 0));
+    begin_change(item, APM2_ITEM_FREE, span_of_text(resource), span_of(nullptr, 0));
     end(item);
 }
 
 void watch_item_of_listed(struct watch_item *item, const char *prefix, size_t n_holders)
 {
-    begin(item, APM2_ITEM_LISTED, span_of(NULL, 0));
+    begin(item, APM2_ITEM_LISTED, span_of(nullptr, 0));
     put_text(item, "change", "listed");
     put_text(item, "namespace", item->space);
     put_text(item, "prefix", prefix);
@@ -187,7 +187,7 @@ void watch_item_of_change(struct watch_item *item, struct span bytes, uint64_t o
          change.kind < N_ELEMENTS(kinds));
     bool is_grant = kinds[change.kind] == APM2_ITEM_GRANTED;
     begin_change(item, kinds[change.kind], change.resource,
-                 is_grant ? change.holder : span_of(NULL, 0));
+                 is_grant ? change.holder : span_of(nullptr, 0));
     if (is_grant)
         put_u64(item, "token", item->shown.token = offset + change.seq);
     if (change.kind == CHANGE_EXPIRED)
@@ -318,5 +318,5 @@ void watch_item_of_record(struct watch_item *item, struct span bytes)
 
 void watch_item_of_end(struct watch_item *item)
 {
-    begin(item, APM2_ITEM_END, span_of(NULL, 0));
+    begin(item, APM2_ITEM_END, span_of(nullptr, 0));
 }

@@ -5,8 +5,8 @@
 #include "services/libapm2/cluster/build_objects.h"
 #include "services/libapm2/lease/lease_event.h"
 
-#define TIMEOUT_DEFAULT_MS 30000u
-#define LAG_DEFAULT_MS 30000u
+constexpr unsigned TIMEOUT_DEFAULT_MS = 30000;
+constexpr unsigned LAG_DEFAULT_MS = 30000;
 #define FROM_OLDEST "oldest"
 
 static bool refuse(struct apm2_error_detail *ret_detail, const char *text)
@@ -17,15 +17,15 @@ static bool refuse(struct apm2_error_detail *ret_detail, const char *text)
 static bool read_names(const struct apm2_session *session, const struct apm2_watch_options *options,
                        struct subscription_plan *plan, struct apm2_error_detail *ret_detail)
 {
-    bool has_prefix = options->prefix != NULL && options->prefix[0] != 0;
+    bool has_prefix = options->prefix != nullptr && options->prefix[0] != 0;
     const char *name = has_prefix ? options->prefix : options->resource;
-    const struct apm2_lease_options like = {.space = options->space != NULL ? options->space
-                                                                            : session->space,
-                                            .resource = name != NULL ? name : "any",
+    const struct apm2_lease_options like = {.space = options->space != nullptr ? options->space
+                                                                               : session->space,
+                                            .resource = name != nullptr ? name : "any",
                                             .holder = "any",
                                             .ttl_ms = 1};
 
-    if (options->resource != NULL && options->prefix != NULL)
+    if (options->resource != nullptr && options->prefix != nullptr)
         return refuse(ret_detail, "watch either a resource or a prefix, not both");
     if (plan->kind != STREAM_CHANGES
             ? !space_name_check(like.space, ret_detail) ||
@@ -33,8 +33,8 @@ static bool read_names(const struct apm2_session *session, const struct apm2_wat
             : !lease_options_check(session->engine, &like, ret_detail))
         return false;
     (void)snprintf(plan->space, sizeof(plan->space), "%s", like.space);
-    (void)snprintf(plan->name, sizeof(plan->name), "%s", name != NULL ? name : "");
-    plan->is_prefix = options->resource == NULL;
+    (void)snprintf(plan->name, sizeof(plan->name), "%s", name != nullptr ? name : "");
+    plan->is_prefix = options->resource == nullptr;
     return true;
 }
 
@@ -51,7 +51,7 @@ static bool read_types(const char *list, struct subscription_plan *plan,
 {
     char text[200];
 
-    for (const char *at = list; at != NULL; at = *at == ',' ? at + 1 : NULL) {
+    for (const char *at = list; at != nullptr; at = *at == ',' ? at + 1 : nullptr) {
         size_t size = strcspn(at, ",");
         enum event_type type = event_type_of(span_of(at, size));
         if (type == EVENT_NONE && !step_name_is_valid(span_of(at, size))) {
@@ -111,14 +111,14 @@ bool watch_options_read(const struct apm2_session *session, const struct apm2_wa
                         enum stream_kind kind, struct watch_plan *ret_plan,
                         struct apm2_error_detail *ret_detail)
 {
-    if (given == NULL || given->size < sizeof(*given))
+    if (given == nullptr || given->size < sizeof(*given))
         return refuse(ret_detail, "options: set `size` to sizeof(struct apm2_watch_options)");
-    if (kind == STREAM_CHANGES &&
-        (given->types != NULL || given->n_before != 0 || given->ends_at_newest || given->is_stale))
+    if (kind == STREAM_CHANGES && (given->types != nullptr || given->n_before != 0 ||
+                                   given->ends_at_newest || given->is_stale))
         return refuse(ret_detail,
                       "types, n_before, ends_at_newest and is_stale are only for records");
-    bool is_from_now = given->from == NULL || strcmp(given->from, WATCH_FROM_NOW) == 0;
-    if (kind == STREAM_OBJECTS && (given->types != NULL || given->n_before != 0 ||
+    bool is_from_now = given->from == nullptr || strcmp(given->from, WATCH_FROM_NOW) == 0;
+    if (kind == STREAM_OBJECTS && (given->types != nullptr || given->n_before != 0 ||
                                    (is_from_now && (given->ends_at_newest || given->is_stale))))
         return refuse(ret_detail, "types and n_before are only for records, and a watch of objects "
                                   "that is stale or ends at the newest cannot begin now");
@@ -135,7 +135,8 @@ bool watch_options_read(const struct apm2_session *session, const struct apm2_wa
 
     if (!read_names(session, given, &plan.subscription, ret_detail) ||
         !read_types(given->types, &plan.subscription, ret_detail) ||
-        !read_from(session, given->from != NULL ? given->from : WATCH_FROM_NOW, &plan, ret_detail))
+        !read_from(session, given->from != nullptr ? given->from : WATCH_FROM_NOW, &plan,
+                   ret_detail))
         return false;
     *ret_plan = plan;
     return true;

@@ -24,7 +24,8 @@ static struct stream_cursor_text text_of(const struct apm2_watch *watch,
 /* After what has been told. Only a whole record moves it. */
 static struct stream_cursor place_of(const struct apm2_watch *watch)
 {
-    return watch->record != NULL ? watch->record->before : subscription_cursor(watch->subscription);
+    return watch->record != nullptr ? watch->record->before
+                                    : subscription_cursor(watch->subscription);
 }
 
 /* Until all present holders or objects are told, a new watch has to list them again. */
@@ -39,10 +40,10 @@ static struct stream_cursor_text cursor_of(const struct apm2_watch *watch)
 /* Without the mutex. */
 static void release_taken(const struct apm2_watch *watch, const struct taken_item *taken)
 {
-    if (taken->large != NULL)
+    if (taken->large != nullptr)
         engine_lock(watch->task.engine);
     taken_item_release(taken);
-    if (taken->large != NULL)
+    if (taken->large != nullptr)
         engine_unlock(watch->task.engine);
 }
 
@@ -51,7 +52,7 @@ static bool take_record(struct apm2_watch *watch)
 {
     if (!subscription_has_unread(watch->subscription))
         return false;
-    struct record_in_hand *record = mem_resize(NULL, sizeof(*record));
+    struct record_in_hand *record = mem_resize(nullptr, sizeof(*record));
     struct object_changes *changes = &record->item.changes;
     uint32_t n_watched = 0;
 
@@ -76,7 +77,7 @@ static void tell_object_change(struct apm2_watch *watch)
     bool is_last = record->n_told == record->item.changes.n;
 
     if (is_last)
-        watch->record = NULL;
+        watch->record = nullptr;
     engine_unlock(watch->task.engine);
     if (!watch->item.is_bare)
         watch->item.cursor = text_of(watch, is_last ? &record->taken.cursor : &record->before);
@@ -171,10 +172,10 @@ static bool next_is_large(const struct apm2_watch *watch)
     const struct apm2_objects *objects = watch->objects;
 
     if (watch->owes_present)
-        return objects != NULL && watch->n_present_told < objects->n &&
+        return objects != nullptr && watch->n_present_told < objects->n &&
                objects->list[watch->n_present_told]->value_size >= LARGE_ITEM_BYTES_MIN;
-    return watch->record != NULL ? watch->record->taken.large != NULL
-                                 : subscription_next_is_large(watch->subscription);
+    return watch->record != nullptr ? watch->record->taken.large != nullptr
+                                    : subscription_next_is_large(watch->subscription);
 }
 
 bool apm2_watch_next_is_large(struct apm2_watch *watch)
@@ -198,7 +199,7 @@ bool apm2_watch_next(struct apm2_watch *watch, uint64_t wait_ms, const struct ap
         continue;
     if (!watch_is_ready(watch)) {
         engine_unlock(watch->task.engine);
-        *ret_item = NULL;
+        *ret_item = nullptr;
         return true;
     }
     if (watch->phase == WATCH_ENDED)
@@ -206,7 +207,7 @@ bool apm2_watch_next(struct apm2_watch *watch, uint64_t wait_ms, const struct ap
     bool is_of_objects = watch->plan.subscription.kind == STREAM_OBJECTS;
     if (watch->owes_present)
         (is_of_objects ? tell_object : tell_holder)(watch);
-    else if (is_of_objects && (watch->record != NULL || take_record(watch)))
+    else if (is_of_objects && (watch->record != nullptr || take_record(watch)))
         tell_object_change(watch);
     else if (subscription_take(watch->subscription, &taken))
         tell_item(watch, &taken);
@@ -246,7 +247,7 @@ uint64_t apm2_watch_oldest_revision(struct apm2_watch *watch)
 {
     if (!lock(watch))
         return 0;
-    uint64_t revision = watch->subscription != NULL ? watch->subscription->oldest_revision : 0;
+    uint64_t revision = watch->subscription != nullptr ? watch->subscription->oldest_revision : 0;
     engine_unlock(watch->task.engine);
     return revision;
 }

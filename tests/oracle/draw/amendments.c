@@ -14,11 +14,12 @@ static const struct model_capability *pick_amended(struct draw *draw)
     PICK(lease, draw, leases, it->resource, all[it->payer].depth > 0);
     PICK(waiter, draw, waiters, hash_span(&it->id), all[it->payer].depth > 0);
     const struct model_capability *const choices[] = {
-        child != NULL ? &all[child->parent] : any, child != NULL ? &all[child->parent] : any,
-        lease != NULL ? &all[lease->payer] : any, waiter != NULL ? &all[waiter->payer] : any, any};
+        child != nullptr ? &all[child->parent] : any, child != nullptr ? &all[child->parent] : any,
+        lease != nullptr ? &all[lease->payer] : any, waiter != nullptr ? &all[waiter->payer] : any,
+        any};
     const struct model_capability *chosen = choices[draw_below(draw, N_ELEMENTS(choices))];
-    return chosen != NULL && chosen->depth > 1 && draw_one_in(draw, 4) ? &all[chosen->parent]
-                                                                       : chosen;
+    return chosen != nullptr && chosen->depth > 1 && draw_one_in(draw, 4) ? &all[chosen->parent]
+                                                                          : chosen;
 }
 
 static void draw_changes(struct draw *draw, struct payload_CapabilityAmended *asked)
@@ -66,7 +67,7 @@ struct wire_event draw_amendment(struct draw *draw)
 
     PICK(login, draw, capabilities, it->id,
          it->identity.size > 0 && (takes_ended || it->state == ROW_LIVE));
-    if (login != NULL && draw_one_in(draw, 2))
+    if (login != nullptr && draw_one_in(draw, 2))
         return draw_extension(draw, login);
     const struct model_capability *all = draw->model->capabilities.at;
     const struct model_capability *amended = pick_amended(draw);
@@ -74,7 +75,7 @@ struct wire_event draw_amendment(struct draw *draw)
 
     draw_changes(draw, &asked);
     asked.descendants_max = draw_one_in(draw, 3) ? draw_below(draw, 4) : 200;
-    if (amended != NULL) {
+    if (amended != nullptr) {
         const struct model_capability *ancestor =
             amended->depth > 0 ? &all[amended->parent] : amended;
         if (ancestor->depth > 0 && draw_one_in(draw, 3))

@@ -75,13 +75,13 @@ struct wire_event draw_revocation(struct draw *draw)
     PICK(revoked, draw, capabilities, it->id,
          is_careless || (it->depth > 0 && it->state == ROW_LIVE));
     PICK(lease, draw, leases, it->resource, draw->model->capabilities.at[it->payer].depth > 0);
-    if (draw_one_in(draw, 2) && lease != NULL)
+    if (draw_one_in(draw, 2) && lease != nullptr)
         revoked = &draw->model->capabilities.at[lease->payer];
-    if (revoked != NULL && revoked->login_name.size > 0 && draw_one_in(draw, 2))
+    if (revoked != nullptr && revoked->login_name.size > 0 && draw_one_in(draw, 2))
         draw_sign_as(draw, &revoked->subject);
     else
-        draw_sign_as(draw, revoked != NULL ? &revoked->granter : NULL);
-    payload.CapabilityRevoked.capability_id = revoked != NULL ? revoked->id : draw_id(draw);
+        draw_sign_as(draw, revoked != nullptr ? &revoked->granter : nullptr);
+    payload.CapabilityRevoked.capability_id = revoked != nullptr ? revoked->id : draw_id(draw);
     return draw_encode(draw, EVENT_CapabilityRevoked, &payload);
 }
 

@@ -96,7 +96,7 @@ struct key draw_key(struct draw *draw)
 
 void draw_sign_as(struct draw *draw, const struct key *key)
 {
-    if (!draw_one_in(draw, draw->flavour->joint == JOINT_RIVALS ? 3 : 8) && key != NULL)
+    if (!draw_one_in(draw, draw->flavour->joint == JOINT_RIVALS ? 3 : 8) && key != nullptr)
         draw->signer = model_newest_key(draw->model, key);
 }
 

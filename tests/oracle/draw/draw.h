@@ -73,12 +73,12 @@ static inline bool draw_oddity(struct draw *draw)
     span_of_text((const char *[]){                                                                 \
         __VA_ARGS__}[draw_below(draw, N_ELEMENTS(((const char *[]){__VA_ARGS__})))])
 
-/* Sets `picked` to a random entry of this namespace for which the condition holds, or to NULL.
+/* Sets `picked` to a random entry of this namespace for which the condition holds, or to nullptr.
  * `name` and `condition` speak of the entry as `it`. */
 #define PICK(picked, draw, table, name, condition)                                                 \
     do {                                                                                           \
         uint64_t best = 0;                                                                         \
-        (picked) = NULL;                                                                           \
+        (picked) = nullptr;                                                                        \
         EACH (it, (draw)->model->table)                                                            \
             if (it->space == (draw)->space && (condition) && draw_beats(draw, name, &best))        \
                 (picked) = it;                                                                     \

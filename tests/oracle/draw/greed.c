@@ -14,7 +14,7 @@ static const struct model_capability *pick_filler(struct draw *draw)
                  0);
     PICK(any, draw, capabilities, it->id,
          it->state == ROW_LIVE && it->depth < 2 && !model_is_t0(&it->subject));
-    return with_quota != NULL && (draw->round == 0 || draw_one_in(draw, 6)) ? with_quota : any;
+    return with_quota != nullptr && (draw->round == 0 || draw_one_in(draw, 6)) ? with_quota : any;
 }
 
 /* T0 gives one of its grants small quotas, so that several fit into the room. */
@@ -24,7 +24,7 @@ static struct wire_event draw_quota(struct draw *draw)
 
     PICK(grant, draw, capabilities, it->id,
          it->state == ROW_LIVE && it->depth == 1 && model_is_t0(&it->granter));
-    if (grant == NULL)
+    if (grant == nullptr)
         return draw_grant(draw);
     draw->signer = grant->granter;
     const struct payload_CapabilityAmended asked = {grant->id, .leases_max = 1,
@@ -54,7 +54,7 @@ static struct wire_event draw_new_object(struct draw *draw, struct span name)
     const int size = draw_one_in(draw, 2) ? 1 : 256 * (int)draw_below(draw, 5);
 
     PICK(taken_over, draw, objects, it->fact.name, it->fact.name.size < 100);
-    if (taken_over != NULL && draw->round < 3 && draw_one_in(draw, 3))
+    if (taken_over != nullptr && draw->round < 3 && draw_one_in(draw, 3))
         name = taken_over->fact.name;
     edits.list[0] =
         (struct object_edit){OBJECT_PUT, .name = name, .value = text_of("%0*d", size, 0)};
@@ -70,7 +70,7 @@ struct wire_event draw_greed(struct draw *draw)
         return draw_quota(draw);
     const struct model_capability *filler = pick_filler(draw);
     const struct span label = text_of("g%u.%u", draw_below(draw, 1000), draw->round);
-    if (filler == NULL)
+    if (filler == nullptr)
         return draw_grant(draw);
     const struct span name = text_of("%.*s%s", SPAN_ARGS(filler->prefix), label.data);
     const uint32_t table = draw_below(draw, 7);

@@ -7,11 +7,11 @@ void draw_lease(struct draw *draw, struct span *ret_resource, struct hash *ret_i
     const bool is_by_payer = draw_one_in(draw, 4), is_last = draw_one_in(draw, 5);
 
     PICK(lease, draw, leases, it->resource, true);
-    *ret_resource = lease == NULL || is_last ? draw->last_resource : lease->resource;
-    *ret_id = lease == NULL || is_last ? draw->last_lease : lease->id;
-    draw_sign_as(draw, lease == NULL ? NULL
-                       : is_by_payer ? &draw->model->capabilities.at[lease->payer].granter
-                                     : &lease->issuer);
+    *ret_resource = lease == nullptr || is_last ? draw->last_resource : lease->resource;
+    *ret_id = lease == nullptr || is_last ? draw->last_lease : lease->id;
+    draw_sign_as(draw, lease == nullptr ? nullptr
+                       : is_by_payer    ? &draw->model->capabilities.at[lease->payer].granter
+                                        : &lease->issuer);
     if (draw_oddity(draw))
         *ret_resource = draw_name(draw);
     if (draw_one_in(draw, is_last ? 2 : 12))
@@ -79,7 +79,7 @@ struct wire_event draw_claim(struct draw *draw)
 
     draw_lease(draw, &payload.LeaseClaimed.resource, &payload.LeaseClaimed.lease_id);
     PICK(waiter, draw, waiters, hash_span(&it->id), true);
-    if (waiter != NULL && draw_one_in(draw, 2)) {
+    if (waiter != nullptr && draw_one_in(draw, 2)) {
         payload.LeaseClaimed = (struct payload_LeaseClaimed){waiter->asked.resource, waiter->id};
         draw_sign_as(draw, &waiter->issuer);
     }

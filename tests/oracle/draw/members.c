@@ -96,7 +96,7 @@ static void adapt_to_login(struct draw *draw, struct payload_KeyEnrolled *asked)
 
     PICK(first, draw, capabilities, it->id,
          it->identity.size > 0 && (takes_any || key_eq(&it->granter, &draw->signer)));
-    const bool is_further = first != NULL && draw_one_in(draw, 2);
+    const bool is_further = first != nullptr && draw_one_in(draw, 2);
     if (is_further)
         asked->subject = first->subject;
     if (is_further || draw_oddity(draw))
@@ -175,7 +175,8 @@ struct wire_event draw_assignment_to_member(struct draw *draw)
     PICK(child, draw, capabilities, it->id,
          is_careless || (it->depth == 1 && it->state == ROW_LIVE));
     /* Among rivals, T0 names no id that may be another member's by the time of the block. */
-    if (child == NULL || draw->flavour->joint == JOINT_NONE || !key_is_numbered(&child->subject) ||
+    if (child == nullptr || draw->flavour->joint == JOINT_NONE ||
+        !key_is_numbered(&child->subject) ||
         (draw->flavour->joint == JOINT_RIVALS && child->id.data[0] != '@'))
         return draw_grant(draw);
     struct payload_MemberAssigned asked = {child->id, .member = draw_member(draw, &child->subject)};

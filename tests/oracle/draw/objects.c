@@ -39,7 +39,7 @@ static struct object_fact present(const struct draw *draw, struct span name)
 {
     const struct model_object *object = model_object(draw->model, draw->space, name);
 
-    return object != NULL ? object->fact : (struct object_fact){.revision = 0};
+    return object != nullptr ? object->fact : (struct object_fact){.revision = 0};
 }
 
 static struct object_edit draw_single(struct draw *draw, enum object_action action)

@@ -8,7 +8,7 @@
 #include "tests/oracle/draw/draw.h"
 #include "tests/support/fake_sig.h"
 
-#define N_VARIANTS 4u
+constexpr unsigned N_VARIANTS = 4;
 
 /* With single quotes for double ones. Each also gets a step that creates an object as `open`. */
 static const struct shape {
@@ -55,7 +55,7 @@ static struct span make_variant(const struct flavour *flavour, uint32_t family, 
         keys,
         n_keys,
         need,
-        .groups = grouping < 2 ? groups[grouping] : NULL,
+        .groups = grouping < 2 ? groups[grouping] : nullptr,
         .veto = flavour->may_bar_votes && bars < 4 ? CHOICE_BARRED : CHOICE_KEPT,
         .own_member = flavour->may_bar_votes && bars % 4 == 0 ? CHOICE_BARRED : CHOICE_KEPT};
     const bool is_retired = variant == N_VARIANTS - 1 && rng_chance(&own, 600);
@@ -73,15 +73,15 @@ static struct span make_variant(const struct flavour *flavour, uint32_t family, 
                 shape->states, TICK_MS * (4 + rng_below(&own, 80)),
                 has_early_state ? "'x.Aside':{'from':'late','to':'aside'}," : "", shape->steps,
                 shape->first_step, has_union ? one_of : "", 9 + variant / 2);
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     struct error_detail detail = {""};
 
-    for (char *quote; (quote = strchr((const char *)text.data, '\'')) != NULL;)
+    for (char *quote; (quote = strchr((const char *)text.data, '\'')) != nullptr;)
         *quote = '"';
-    if (definition_of_json(json_loads((const char *)text.data, 0, NULL),
-                           shape != shapes ? &options : NULL, &definition, &detail) != APM_OK)
+    if (definition_of_json(json_loads((const char *)text.data, 0, nullptr),
+                           shape != shapes ? &options : nullptr, &definition, &detail) != APM_OK)
         puts(detail.text);
-    MUST(definition != NULL);
+    MUST(definition != nullptr);
     return definition_bytes(definition);
 }
 
@@ -92,7 +92,7 @@ static struct span draw_variant(struct draw *draw, struct span prefix,
     static struct span variants[3][N_VARIANTS];
     const uint32_t family = prefix.size > 2 ? prefix.data[2] % 3u : 0;
     const uint32_t variant = draw_one_in(draw, 3) ? draw_below(draw, N_VARIANTS)
-                             : type != NULL       ? type->number % N_VARIANTS
+                             : type != nullptr    ? type->number % N_VARIANTS
                                                   : 0;
 
     if (variants[family][variant].size == 0)
@@ -104,7 +104,7 @@ static struct hash draw_digest(struct draw *draw, const struct model_version *ty
 {
     if (draw_oddity(draw))
         PICK(type, draw, versions, hash_span(&it->digest), true);
-    return type != NULL ? type->digest : (struct hash){{0}};
+    return type != nullptr ? type->digest : (struct hash){{0}};
 }
 
 static struct key draw_approver(struct draw *draw, const struct model_version *type)
@@ -112,7 +112,7 @@ static struct key draw_approver(struct draw *draw, const struct model_version *t
     const struct key any = draw_key(draw);
     const uint32_t choice = draw_below(draw, 12);
 
-    if (type == NULL || definition_approvers(type->definition).n_keys == 0)
+    if (type == nullptr || definition_approvers(type->definition).n_keys == 0)
         return any;
     const struct definition_approvers listed = definition_approvers(type->definition);
     return (draw_one_in(draw, 6) ? listed.keys : type->holders)[choice % listed.n_keys];
@@ -135,10 +135,10 @@ struct wire_event draw_definition(struct draw *draw)
 static struct span plain_definition(bool is_retired)
 {
     json_t *json = json_pack("{s:s, s:o*, s:{s:{s:s}}}", "type", "x", "retired",
-                             is_retired ? json_true() : NULL, "steps", "x.Logged", "to", "none");
-    struct definition *definition = NULL;
+                             is_retired ? json_true() : nullptr, "steps", "x.Logged", "to", "none");
+    struct definition *definition = nullptr;
 
-    MUST(definition_of_json(json, NULL, &definition, NULL) == APM_OK);
+    MUST(definition_of_json(json, nullptr, &definition, nullptr) == APM_OK);
     json_decref(json);
     return definition_bytes(definition);
 }
@@ -148,14 +148,14 @@ static struct span padded(struct draw *draw, struct span bytes)
 {
     static char description[DEFINITION_BYTES_MAX];
     const int size = draw->round % 7 == 3 ? 900 : 44000 + 500 * (int)(draw->round % 3);
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
 
-    MUST(definition_of_bytes(bytes, &definition, NULL) == APM_OK);
+    MUST(definition_of_bytes(bytes, &definition, nullptr) == APM_OK);
     json_t *json = definition_json(definition);
     definition_free(definition);
     (void)snprintf(description, sizeof(description), "%0*u", size, draw->round);
     (void)json_object_set_new(json, "description", json_string(description));
-    MUST(definition_of_json(json, NULL, &definition, NULL) == APM_OK);
+    MUST(definition_of_json(json, nullptr, &definition, nullptr) == APM_OK);
     bytes = model_copy(definition_bytes(definition));
     definition_free(definition);
     json_decref(json);
@@ -176,7 +176,7 @@ struct wire_event draw_versions(struct draw *draw)
     const bool is_first = draw->round == 1 || (adds_types && (!retires || draw->round % 2 == 1));
     struct payload_SchemaDefined asked = {.resource = prefix, .breaking = 1};
 
-    if (type != NULL && !draw_one_in(draw, 4))
+    if (type != nullptr && !draw_one_in(draw, 4))
         draw->signer = model_newest_key(draw->model, &type->registrant);
     asked.definition =
         adds_types ? plain_definition(retires && !is_first) : draw_variant(draw, prefix, type);
@@ -264,7 +264,7 @@ static void draw_colleague(struct draw *draw, struct span member)
     PICK(held, draw, capabilities, it->id,
          it->state == ROW_LIVE &&
              span_eq(model_member_of(draw->model, INDEX(draw->model->capabilities, it)), member));
-    if (held != NULL && draw_one_in(draw, 2))
+    if (held != nullptr && draw_one_in(draw, 2))
         draw->signer = held->subject;
 }
 
@@ -276,15 +276,16 @@ static struct span draw_envelope(struct draw *draw, const struct model_version *
                                            STEP_VOTE_CANCEL};
     const struct definition *definition = type->definition;
     const struct model_object *object = model_object(draw->model, draw->space, asked->resource);
-    const struct object_fact now =
-        object != NULL ? object->fact : (struct object_fact){.typed.state = span_of_text("none")};
+    const struct object_fact now = object != nullptr
+                                       ? object->fact
+                                       : (struct object_fact){.typed.state = span_of_text("none")};
     const uint32_t from = definition_find_state(definition, now.typed.state),
-                   step =
-                       draw_rule(draw, definition, from,
-                                 object != NULL && object->member.size > 0 && draw->seed % 2 == 0);
+                   step = draw_rule(draw, definition, from,
+                                    object != nullptr && object->member.size > 0 &&
+                                        draw->seed % 2 == 0);
     const struct definition_step rule = definition_step(definition, step);
     const struct key approver = draw_approver(draw, type);
-    const struct key creator = object != NULL && !draw_one_in(draw, 6)
+    const struct key creator = object != nullptr && !draw_one_in(draw, 6)
                                    ? model_creator(draw->model, object)
                                    : now.typed.creator;
     uint32_t to = draw_below(draw, definition_n_states(definition));
@@ -294,22 +295,22 @@ static struct span draw_envelope(struct draw *draw, const struct model_version *
             to = (to + 1) % (DEFINITION_NONE + 1);
     if (!draw_one_in(draw, 4) && rule.to[from] != 0)
         asked->state = definition_state(definition, to).name;
-    draw_sign_as(draw, rule.needs_approval                      ? &approver
-                       : rule.is_creator_only && object != NULL ? &creator
-                                                                : NULL);
-    if (rule.is_creator_only && object != NULL && object->member.size > 0)
+    draw_sign_as(draw, rule.needs_approval                         ? &approver
+                       : rule.is_creator_only && object != nullptr ? &creator
+                                                                   : nullptr);
+    if (rule.is_creator_only && object != nullptr && object->member.size > 0)
         draw_colleague(draw, object->member);
     if (draw_oddity(draw) != rule.needs_approval) {
         asked->vote = votes[draw_below(draw, N_ELEMENTS(votes))];
         if (from == rule.only_target && draw_one_in(draw, 3))
             asked->vote = STEP_VOTE_CANCEL;
-        asked->request = now.typed.request_revision + (draw_oddity(draw) || object == NULL);
+        asked->request = now.typed.request_revision + (draw_oddity(draw) || object == nullptr);
     }
     if (draw_oddity(draw) != (definition_state(definition, to).lapses_with_lease && !rule.stays))
         draw_lease(draw, &asked->lease, &asked->lease_id);
     const struct span data = text_of("\x81\xa1n%c", 1 + (int)draw_below(draw, 10));
     if (draw_oddity(draw) !=
-        definition_check_payload(definition, step, span_of_text("\x81\xa1n\1"), NULL))
+        definition_check_payload(definition, step, span_of_text("\x81\xa1n\1"), nullptr))
         asked->data = data;
     if (!draw_oddity(draw) && definition_passes(definition, step) > 1)
         asked->passes = definition_passes(definition, step);
@@ -330,15 +331,15 @@ static struct span draw_derived_id(struct draw *draw, struct span prefix,
     return text_of("%s%s", prefix.data, name);
 }
 
-/* One with which the creator of a member's object could take its steps; NULL: there is none. */
+/* One with which the creator of a member's object could take its steps; nullptr: there is none. */
 static const struct model_capability *pick_capability_of_creator(struct draw *draw,
                                                                  struct span name)
 {
     const struct model_object *object = model_object(draw->model, draw->space, name);
     const struct model_capability *held;
 
-    if (object == NULL || object->member.size == 0)
-        return NULL;
+    if (object == nullptr || object->member.size == 0)
+        return nullptr;
     const struct key creator = model_creator(draw->model, object);
     PICK(held, draw, capabilities, it->id,
          it->state == ROW_LIVE && key_eq(&it->subject, &creator) && span_begins(name, it->prefix));
@@ -354,13 +355,13 @@ struct wire_event draw_step(struct draw *draw)
     struct wire_event event = {.type = span_of_text("x.Made"), .schema = draw_digest(draw, type)};
 
     const struct model_capability *of_creator = pick_capability_of_creator(draw, asked.resource);
-    if (of_creator != NULL && draw_one_in(draw, 4))
+    if (of_creator != nullptr && draw_one_in(draw, 4))
         return draw_loss_of(draw, of_creator);
-    if (type != NULL)
+    if (type != nullptr)
         event.type = draw_envelope(draw, type, &asked);
     else if (!draw_one_in(draw, 4))
         return draw_definition(draw);
-    if (model_object(draw->model, draw->space, asked.resource) == NULL && draw_one_in(draw, 10))
+    if (model_object(draw->model, draw->space, asked.resource) == nullptr && draw_one_in(draw, 10))
         asked.resource = draw_derived_id(draw, prefix, &asked);
     event.payload = span_of(bytes, step_envelope_encode(&asked, bytes, sizeof(bytes)));
     return event;

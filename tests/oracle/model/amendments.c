@@ -174,7 +174,7 @@ static bool is_named_as_session(struct span name)
 {
     const char *mark = strrchr((const char *)model_copy(name).data, '#');
 
-    return mark != NULL && strlen(mark + 1) == 16 && strspn(mark + 1, "0123456789abcdef") == 16;
+    return mark != nullptr && strlen(mark + 1) == 16 && strspn(mark + 1, "0123456789abcdef") == 16;
 }
 
 bool model_keeps_session(const struct model *model, struct model_need need)
@@ -182,7 +182,7 @@ bool model_keeps_session(const struct model *model, struct model_need need)
     const struct model_lease *session = model_lease(model, need.space, need.name);
     uint32_t n_leases = 0;
 
-    if (session == NULL || !hash_is_zero(&session->session) || !is_named_as_session(need.name))
+    if (session == nullptr || !hash_is_zero(&session->session) || !is_named_as_session(need.name))
         return false;
     const struct model_capability *payer = &model->capabilities.at[session->payer];
     EACH (lease, model->leases) {

@@ -6,7 +6,7 @@
 #include "common/platform/os/mem.h"
 #include "tests/oracle/model/attempt.h"
 
-#define ATTEMPTS_MAX 50000u
+constexpr unsigned ATTEMPTS_MAX = 50000;
 
 /* The path of a depth-first search. */
 struct choices {
@@ -20,7 +20,7 @@ uint32_t attempt_choose(struct attempt *attempt, uint32_t n)
 {
     struct choices *choices = attempt->choices;
 
-    if (n <= 1 || attempt->difference != NULL)
+    if (n <= 1 || attempt->difference != nullptr)
         return 0;
     const uint32_t i = attempt_grow(&choices->n_made);
     if (i >= choices->n_fixed)
@@ -45,7 +45,7 @@ void attempt_differ(struct attempt *attempt, const char *format, ...)
     char text[2048];
     va_list arguments;
 
-    if (attempt->difference != NULL)
+    if (attempt->difference != nullptr)
         return;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof(text), format, arguments);
@@ -91,7 +91,7 @@ uint64_t attempt_derive(struct attempt *attempt, uint32_t space, enum event_type
 
     if (told.type == type && told.space == space && span_eq(told.bytes, bytes))
         (void)outcomes_next(&attempt->outcomes, &attempt->cursor, &(struct outcomes_derived){0});
-    else if (attempt->difference == NULL)
+    else if (attempt->difference == nullptr)
         attempt_differ(attempt, "after %u events the model derives %s, and the product %s",
                        attempt->n_events, describe(type, bytes), describe(told.type, told.bytes));
     *APPEND(attempt->model->records) = (struct model_record){
@@ -103,7 +103,7 @@ void attempt_expect_no_record(struct attempt *attempt)
 {
     const struct told_record told = attempt_peek(attempt);
 
-    if (told.type != EVENT_NONE && attempt->difference == NULL)
+    if (told.type != EVENT_NONE && attempt->difference == nullptr)
         attempt_differ(attempt, "after %u events the model derives nothing, and the product %s",
                        attempt->n_events, describe(told.type, told.bytes));
 }
@@ -192,7 +192,7 @@ const struct model *model_apply(const struct model *before, const struct model_b
 {
     static struct choices choices;
     struct model_block own = *block;
-    struct attempt best = {.difference = NULL};
+    struct attempt best = {.difference = nullptr};
     uint32_t n_attempts = 0;
 
     own.bundles = copy_bundles(block);
@@ -202,17 +202,17 @@ const struct model *model_apply(const struct model *before, const struct model_b
         struct attempt attempt = {.model = &model, .block = &own, .choices = &choices};
         MUST(outcomes_parse(block->outcomes, &attempt.outcomes));
         model_execute(&attempt);
-        if (attempt.difference == NULL) {
+        if (attempt.difference == nullptr) {
             attempt.difference = block->compare(&model, block->context);
             attempt.n_agreed = UINT32_MAX;
         }
-        if (attempt.difference == NULL)
+        if (attempt.difference == nullptr)
             return freeze(&model, before);
-        if (best.difference == NULL || attempt.n_agreed > best.n_agreed)
+        if (best.difference == nullptr || attempt.n_agreed > best.n_agreed)
             best = attempt;
     } while (++n_attempts < ATTEMPTS_MAX && try_other_choices(&choices));
     *ret_difference = n_attempts < ATTEMPTS_MAX
                           ? best.difference
                           : mem_printf("%s (not all choices were tried)", best.difference);
-    return NULL;
+    return nullptr;
 }

@@ -191,7 +191,7 @@ bool model_descends(const struct model *model, uint32_t capability, uint32_t anc
 const struct model_capability *model_released_above(const struct model *model, uint32_t capability);
 /* Does the key hold this capability or one above it, live and with power over its leases? */
 bool model_is_valid_key_name(struct span name);
-/* NULL: the key has no login that is remembered. */
+/* nullptr: the key has no login that is remembered. */
 const struct model_capability *model_login(const struct model *model, uint32_t space,
                                            const struct key *key);
 bool model_is_above(const struct model *model, const struct key *key, uint32_t capability);
@@ -232,7 +232,7 @@ enum outcome model_grant(struct attempt *attempt);
 enum outcome model_delegate(struct attempt *attempt);
 enum outcome model_enrol(struct attempt *attempt);
 enum outcome model_revoke(struct attempt *attempt);
-/* The capability may be NULL. */
+/* The capability may be nullptr. */
 enum outcome model_check_live(const struct model_capability *capability);
 
 /* ---- amendments.c ---- */
@@ -336,7 +336,7 @@ enum outcome model_consent(struct attempt *attempt);
 
 /* ---- type_room.c ---- */
 
-/* `type` is the version in force, or NULL. */
+/* `type` is the version in force, or nullptr. */
 bool model_has_room_for_version(const struct model *model, const struct model_version *type,
                                 const struct model_version *next);
 void model_drop_versions(struct model *model, uint32_t space);

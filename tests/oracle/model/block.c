@@ -69,7 +69,7 @@ struct model_nonce {
 
 static bool is_replayed(const struct model *model, const struct wire_bundle_body *body)
 {
-    for (const struct model_nonce *used = model->nonces; used != NULL; used = used->older)
+    for (const struct model_nonce *used = model->nonces; used != nullptr; used = used->older)
         if (used->nonce == body->nonce && key_eq(&used->key, &body->actor) &&
             used->expiry_height >= model->height)
             return true;
@@ -78,7 +78,7 @@ static bool is_replayed(const struct model *model, const struct wire_bundle_body
 
 bool model_has_signed(const struct model *model, const struct key *key)
 {
-    for (const struct model_nonce *used = model->nonces; used != NULL; used = used->older)
+    for (const struct model_nonce *used = model->nonces; used != nullptr; used = used->older)
         if (key_eq(&used->key, key))
             return true;
     return false;
@@ -103,7 +103,7 @@ static enum outcome check_bundle(struct attempt *attempt)
     }
     if (is_repeat)
         return OUTCOME_REPLAYED;
-    if (model_actor(model, &body->actor) == NULL && !is_node)
+    if (model_actor(model, &body->actor) == nullptr && !is_node)
         return OUTCOME_UNKNOWN_ACTOR;
     if (model_is_rotated(model, &body->actor))
         return OUTCOME_KEY_ROTATED_AWAY;
@@ -112,7 +112,7 @@ static enum outcome check_bundle(struct attempt *attempt)
     if (model_space(model, body->space) == MODEL_NONE &&
         (attempt->type != EVENT_NamespaceCreated || attempt->bundle->events.n > 1))
         return OUTCOME_UNKNOWN_NAMESPACE;
-    if (model_actor(model, &body->actor) != NULL)
+    if (model_actor(model, &body->actor) != nullptr)
         model_actor(model, &body->actor)->is_unused = false;
     return OUTCOME_APPLIED;
 }
@@ -122,8 +122,9 @@ static enum outcome check_bundle(struct attempt *attempt)
 static bool is_step(const struct attempt *attempt, const struct wire_event *event)
 {
     return attempt->model->rules >= 3 &&
-           (attempt->type != EVENT_NONE ? event_info(attempt->type)->status == EVENT_LATER
-                                        : memchr(event->type.data, '.', event->type.size) != NULL);
+           (attempt->type != EVENT_NONE
+                ? event_info(attempt->type)->status == EVENT_LATER
+                : memchr(event->type.data, '.', event->type.size) != nullptr);
 }
 
 static enum outcome check_built_in(struct attempt *attempt, const struct wire_event *event)
@@ -134,7 +135,7 @@ static enum outcome check_built_in(struct attempt *attempt, const struct wire_ev
 
     if (type == EVENT_NONE || event_rules(type) > attempt->model->rules)
         return OUTCOME_UNKNOWN_TYPE;
-    if (handler->run == NULL)
+    if (handler->run == nullptr)
         return event_info(type)->status == EVENT_DERIVED ? OUTCOME_DERIVED_TYPE
                                                          : OUTCOME_UNKNOWN_TYPE;
     if (!hash_eq(&event->schema, &attempt->model->parameters.schemas[type]))
@@ -149,7 +150,7 @@ static enum outcome check_built_in(struct attempt *attempt, const struct wire_ev
         return OUTCOME_BAD_PAYLOAD;
     const struct span name = handler->has_resource ? payload->LeaseIssued.resource : NO_NAME;
     const bool may_be_session = handler->run == model_renew || handler->run == model_release;
-    if (handler->right != NULL &&
+    if (handler->right != nullptr &&
         !model_may(attempt->model, signer_needs(attempt, handler->right, name)) &&
         !(may_be_session &&
           model_keeps_session(attempt->model, signer_needs(attempt, handler->right, name))))
@@ -228,7 +229,7 @@ static void execute_bundle(struct attempt *attempt, const struct bundle_view *bu
     attempt->follows_approval = false;
     attempt->space = space != MODEL_NONE ? space : 0;
     attempt->bundle_seq = model_next_seq(attempt->model, attempt->space);
-    for (uint32_t i = 0; i < bundle->events.n && attempt->difference == NULL; i++) {
+    for (uint32_t i = 0; i < bundle->events.n && attempt->difference == nullptr; i++) {
         MUST(wire_decode_as(WIRE_event, bundle->events.items[i], &event) == WIRE_OK &&
              attempt->n_events < attempt->outcomes.codes.size);
         attempt->position = i;
@@ -283,7 +284,7 @@ void model_execute(struct attempt *attempt)
     begin_block(attempt);
     for (uint32_t i = 0; i < attempt->block->n_bundles; i++)
         execute_bundle(attempt, &attempt->block->bundles[i]);
-    if (attempt->difference != NULL)
+    if (attempt->difference != nullptr)
         return;
     if (attempt->model->rules >= 3) {
         model_settle_leases(attempt);
@@ -296,7 +297,7 @@ void model_execute(struct attempt *attempt)
 
 static bool has_ended(const struct model *model, const struct hash *lease_id)
 {
-    return !hash_is_zero(lease_id) && model_lease_by_id(model, lease_id) == NULL;
+    return !hash_is_zero(lease_id) && model_lease_by_id(model, lease_id) == nullptr;
 }
 
 struct model_next_block model_next_block(const struct model *model)

@@ -4,14 +4,14 @@
 
 #include "tests/oracle/model/reserved.h"
 
-#define DEPTH_MAX 16u
+constexpr unsigned DEPTH_MAX = 16;
 
 struct model_capability *model_capability(const struct model *model, uint32_t space, struct span id)
 {
     EACH (capability, model->capabilities)
         if (!capability->is_forgotten && capability->space == space && span_eq(capability->id, id))
             return capability;
-    return NULL;
+    return nullptr;
 }
 
 const struct model_capability *model_login(const struct model *model, uint32_t space,
@@ -21,7 +21,7 @@ const struct model_capability *model_login(const struct model *model, uint32_t s
         if (!capability->is_forgotten && capability->space == space &&
             capability->login_name.size > 0 && key_eq(&capability->subject, key))
             return capability;
-    return NULL;
+    return nullptr;
 }
 
 static bool has_leases(const struct model *model, const struct model_capability *capability)
@@ -82,7 +82,7 @@ void model_expire_capabilities(struct attempt *attempt)
 
 enum outcome model_check_live(const struct model_capability *capability)
 {
-    return capability == NULL                 ? OUTCOME_CAPABILITY_NOT_FOUND
+    return capability == nullptr              ? OUTCOME_CAPABILITY_NOT_FOUND
            : capability->state == ROW_REVOKED ? OUTCOME_CAPABILITY_REVOKED
            : capability->state == ROW_EXPIRED ? OUTCOME_CAPABILITY_EXPIRED
                                               : OUTCOME_APPLIED;
@@ -94,10 +94,10 @@ enum outcome model_revoke(struct attempt *attempt)
     struct model *model = attempt->model;
     struct model_capability *revoked =
         model_capability(model, attempt->space, asked->capability_id);
-    const bool releases = asked->release_leases && revoked != NULL &&
+    const bool releases = asked->release_leases && revoked != nullptr &&
                           key_is_zero(&revoked->releaser) && has_leases(model, revoked);
 
-    if ((revoked == NULL || revoked->login_name.size == 0 ||
+    if ((revoked == nullptr || revoked->login_name.size == 0 ||
          !key_eq(&revoked->subject, &attempt->signer)) &&
         !model_may(model, signer_needs(attempt, "capability/revoke", NO_NAME)))
         return OUTCOME_NO_RIGHT;
@@ -175,7 +175,7 @@ static struct model_demand demand_for(struct attempt *attempt, const struct key 
 {
     const struct model *model = attempt->model;
     const uint64_t actors_max = model->parameters.limits[LIMIT_actors_max];
-    const uint64_t n_actors = model_actor(model, subject) == NULL
+    const uint64_t n_actors = model_actor(model, subject) == nullptr
                                   ? model_count_free(model, LIMIT_actors_max)
                                   : actors_max - smaller(actors_max, model_count_live(model));
     uint64_t n_entries = model_count_free(model, LIMIT_capabilities_max);
@@ -195,11 +195,11 @@ enum outcome model_add_capability(struct attempt *attempt, struct model_capabili
         (model_count_live(model) >= actors_max ||
          !model_key_has_room(model, &capability.subject, capability.parent)))
         return OUTCOME_STATE_FULL;
-    if (model_actor(model, &capability.subject) == NULL &&
+    if (model_actor(model, &capability.subject) == nullptr &&
         model_count_actors(model) >= actors_max &&
         (capability.depth == 0 || !model_is_promised(model, LIMIT_actors_max, capability.parent)))
         return OUTCOME_STATE_FULL;
-    if (namesake != NULL)
+    if (namesake != nullptr)
         namesake->is_forgotten = true;
     if (model_count_free(model, LIMIT_capabilities_max) == 0 && !forget_one(attempt)) {
         remove_revoked(model);
@@ -287,7 +287,7 @@ static enum outcome check_login(const struct attempt *attempt, struct model_capa
         return model->rules >= 5 && span_begins(child->id, span_of_text("@login="))
                    ? OUTCOME_CAPABILITY_ID_RESERVED
                    : OUTCOME_APPLIED;
-    if (model_capability(model, child->space, child->id) != NULL)
+    if (model_capability(model, child->space, child->id) != nullptr)
         return OUTCOME_KEY_IN_USE;
     EACH (given, model->names)
         if (given->space == child->space &&
@@ -297,7 +297,7 @@ static enum outcome check_login(const struct attempt *attempt, struct model_capa
     child->made_ms = model->time_ms;
     if (child->id.size > FIRST_PART_BYTES)
         return check_further_part(model, child);
-    if (model_login(model, child->space, &child->subject) != NULL)
+    if (model_login(model, child->space, &child->subject) != nullptr)
         return OUTCOME_KEY_IN_USE;
     const struct span member = model_member_of(model, child->parent);
     (void)snprintf(name, sizeof(name), "%.*s (via %.*s%s%.*s)", SPAN_ARGS(identity),
@@ -326,7 +326,7 @@ static enum outcome grant_from(struct attempt *attempt, uint32_t from, const str
         return OUTCOME_CAPABILITY_EXPIRED;
     REQUIRE(check_login(attempt, &child));
     REQUIRE(model_check_members(attempt, &child));
-    if (namesake != NULL && !is_spare(attempt, namesake))
+    if (namesake != nullptr && !is_spare(attempt, namesake))
         return OUTCOME_CAPABILITY_EXISTS;
     if (model_is_rotated(model, &child.subject))
         return OUTCOME_KEY_ROTATED_AWAY;

@@ -45,7 +45,7 @@ static uint64_t willing_seats(const struct attempt *attempt, const struct model_
     return seats;
 }
 
-/* `after` is NULL if the vote has deleted the request. */
+/* `after` is nullptr if the vote has deleted the request. */
 static void expect_no_veto(struct attempt *attempt, const struct model_step *step,
                            const struct model_object *before, const struct model_object *after)
 {

@@ -126,7 +126,7 @@ enum outcome model_change_parameter(struct attempt *attempt)
     const char *name = strsep(&value, "=");
     if (!is_alone(attempt))
         return OUTCOME_NOT_ALONE;
-    if (value == NULL)
+    if (value == nullptr)
         return OUTCOME_BAD_PAYLOAD;
     const bool is_wall = strcmp(value, "wall") == 0;
     const uint32_t clock = strncmp(name, "clock.", 6) == 0 && (is_wall || strcmp(value, "hlc") == 0)
@@ -195,7 +195,7 @@ enum outcome model_replace_root(struct attempt *attempt)
         return OUTCOME_NOT_ALONE;
     if (!span_eq(asked->name, space->name))
         return OUTCOME_BAD_PAYLOAD;
-    if (root == NULL || root->depth > 0)
+    if (root == nullptr || root->depth > 0)
         return OUTCOME_CAPABILITY_NOT_FOUND;
     if (asked->number != space->n_root_changes + 1)
         return OUTCOME_ROOT_CHANGED;

@@ -44,7 +44,7 @@ static bool names_a_key(struct span holder)
 /* A lease is no safer than the session that its issuer has chosen. */
 static bool is_protected(const struct possessions *all, const struct model_lease *lease)
 {
-    for (; lease != NULL; lease = model_lease_by_id(all->model, &lease->session)) {
+    for (; lease != nullptr; lease = model_lease_by_id(all->model, &lease->session)) {
         if (lease->space != all->space || !is_foreign(all, &lease->issuer) ||
             names_a_key(lease->holder) || model_is_unsettled(all->model, lease))
             return false;
@@ -173,8 +173,8 @@ static bool is_crowded_out(const struct attempt *attempt, enum outcome outcome)
     if (outcome != OUTCOME_SCHEMA_FULL)
         return false;
     const struct model_version *type = model_type(attempt->model, attempt->space, asked->resource);
-    return type != NULL && !definition_is_retired(type->definition) &&
-           definition_weight(definition_read(asked->definition, &room, NULL)) <=
+    return type != nullptr && !definition_is_retired(type->definition) &&
+           definition_weight(definition_read(asked->definition, &room, nullptr)) <=
                definition_weight(type->definition);
 }
 
@@ -187,7 +187,7 @@ static void expect_expulsion_works(struct attempt *attempt, enum outcome outcome
     if (attempt->type == EVENT_CapabilityRevoked && model_is_t0(&attempt->signer)) {
         const struct model_capability *revoked = model_capability(
             model, attempt->space, attempt->payload.CapabilityRevoked.capability_id);
-        if (revoked != NULL && revoked->depth > 0 && revoked->state == ROW_LIVE)
+        if (revoked != nullptr && revoked->depth > 0 && revoked->state == ROW_LIVE)
             promise_break(attempt, PROMISE_expulsion, "cannot revoke %s: %s",
                           model_shorten(revoked->id), outcome_name((uint8_t)outcome));
     }
@@ -204,7 +204,7 @@ static void expect_expulsion_works(struct attempt *attempt, enum outcome outcome
 
 static bool is_of_a_company(const struct attempt *attempt)
 {
-    return attempt->model->parameters.companies != NULL && !model_is_t0(&attempt->signer) &&
+    return attempt->model->parameters.companies != nullptr && !model_is_t0(&attempt->signer) &&
            attempt->type != EVENT_NamespaceRootReplaced;
 }
 
@@ -228,11 +228,11 @@ static void expect_etcd_names_kept(struct attempt *attempt)
             fact->revision != model_revision(model, attempt->seq))
             continue;
         const struct model_lease *lease = model_lease_by_id(model, &fact->lease_id);
-        if (lease != NULL && has_at_end(lease->resource, "#etcd/", 16) &&
+        if (lease != nullptr && has_at_end(lease->resource, "#etcd/", 16) &&
             promise_is_foreign(attempt, &lease->issuer))
             promise_break(attempt, PROMISE_etcd_lock, "puts %s on another's etcd lease",
                           model_shorten(fact->name));
-        if (has_at_end(fact->name, "!!compacted", 0) && (lease != NULL || fact->value.size > 20))
+        if (has_at_end(fact->name, "!!compacted", 0) && (lease != nullptr || fact->value.size > 20))
             promise_break(attempt, PROMISE_compaction, "binds or inflates %s",
                           model_shorten(fact->name));
     }

@@ -4,21 +4,21 @@
 #include "common/pure/base/utf8.h"
 #include "tests/oracle/model/attempt.h"
 
-#define FORMER_KEYS 7u
+constexpr unsigned FORMER_KEYS = 7;
 
 struct model_actor *model_actor(const struct model *model, const struct key *key)
 {
     EACH (actor, model->actors)
         if (key_eq(&actor->key, key))
             return actor;
-    return NULL;
+    return nullptr;
 }
 
 bool model_is_rotated(const struct model *model, const struct key *key)
 {
     const struct model_actor *actor = model_actor(model, key);
 
-    return actor != NULL && !key_is_zero(&actor->successor);
+    return actor != nullptr && !key_is_zero(&actor->successor);
 }
 
 struct key model_newest_key(const struct model *model, const struct key *key)
@@ -67,14 +67,14 @@ bool model_is_holder(const struct model *model, const struct key *signer, struct
     struct key key;
 
     return holder.size == 2 * sizeof(key) &&
-           sodium_hex2bin(key.b, sizeof(key), (const char *)holder.data, holder.size, NULL, NULL,
-                          NULL) == 0 &&
+           sodium_hex2bin(key.b, sizeof(key), (const char *)holder.data, holder.size, nullptr,
+                          nullptr, nullptr) == 0 &&
            model_speaks_for(model, signer, &key);
 }
 
 void model_add_actor(struct model *model, const struct key *key)
 {
-    if (model_actor(model, key) == NULL)
+    if (model_actor(model, key) == nullptr)
         *APPEND(model->actors) =
             (struct model_actor){.key = *key, .origin = *key, .is_unused = model->rules >= 5};
 }
@@ -113,9 +113,9 @@ void model_forget_actors(struct model *model)
         if (!stays[i])
             REMOVE(model->actors, &model->actors.at[i]);
     EACH (object, model->objects) {
-        if (model_actor(model, &object->creator_now) == NULL)
+        if (model_actor(model, &object->creator_now) == nullptr)
             object->creator_now = (struct key){{0}};
-        if (model_actor(model, &object->requester_now) == NULL)
+        if (model_actor(model, &object->requester_now) == nullptr)
             object->requester_now = (struct key){{0}};
     }
 }
@@ -166,7 +166,7 @@ enum outcome model_rotate(struct attempt *attempt)
     if (!key_is_zero(&asked->old_key) &&
         !model_may(model, signer_needs(attempt, "key/rotate", NO_NAME)))
         return OUTCOME_NO_RIGHT;
-    if (model_actor(model, old) == NULL)
+    if (model_actor(model, old) == nullptr)
         return OUTCOME_UNKNOWN_ACTOR;
     if (model_is_rotated(model, old))
         return OUTCOME_KEY_ROTATED_AWAY;
@@ -178,7 +178,7 @@ enum outcome model_rotate(struct attempt *attempt)
             is_owner = false;
     if (!is_owner)
         return OUTCOME_KEY_NOT_OWNER;
-    if (model_actor(model, &asked->new_key) != NULL)
+    if (model_actor(model, &asked->new_key) != nullptr)
         REQUIRE(clear_new_key(attempt, old, &asked->new_key));
 
     model_add_actor(model, &asked->new_key);
@@ -200,7 +200,7 @@ enum outcome model_rotate(struct attempt *attempt)
 bool model_is_valid_key_name(struct span name)
 {
     for (size_t i = 0; i < name.size; i++)
-        if (name.data[i] < ' ' || strchr("()", name.data[i]) != NULL)
+        if (name.data[i] < ' ' || strchr("()", name.data[i]) != nullptr)
             return false;
     return utf8_is_valid(name);
 }
@@ -212,7 +212,7 @@ static bool may_name(const struct attempt *attempt, const struct model_name *pre
     uint32_t n_held = 0, n_from_signer = 0;
 
     if (model_speaks_for(model, &attempt->signer, subject) ||
-        model_login(model, attempt->space, subject) != NULL)
+        model_login(model, attempt->space, subject) != nullptr)
         return false;
     EACH (capability, model->capabilities) {
         if (capability->space != attempt->space || capability->state != ROW_LIVE)
@@ -225,15 +225,15 @@ static bool may_name(const struct attempt *attempt, const struct model_name *pre
         }
     }
     return n_from_signer == n_held &&
-           (present != NULL ? model_speaks_for(model, &attempt->signer, &present->named_by)
-                            : n_held > 0);
+           (present != nullptr ? model_speaks_for(model, &attempt->signer, &present->named_by)
+                               : n_held > 0);
 }
 
 enum outcome model_name_key(struct attempt *attempt)
 {
     const struct payload_KeyNamed *asked = &attempt->payload.KeyNamed;
     struct model *model = attempt->model;
-    struct model_name *present = NULL;
+    struct model_name *present = nullptr;
 
     EACH (name, model->names)
         if (name->space == attempt->space && key_eq(&name->key, &asked->subject))
@@ -242,8 +242,8 @@ enum outcome model_name_key(struct attempt *attempt)
         return OUTCOME_BAD_PAYLOAD;
     if (!may_name(attempt, present))
         return OUTCOME_NAME_NOT_ALLOWED;
-    const struct key now = present != NULL ? present->key_now : asked->subject;
-    if (present != NULL)
+    const struct key now = present != nullptr ? present->key_now : asked->subject;
+    if (present != nullptr)
         REMOVE(model->names, present);
     if (asked->name.size > 0)
         *APPEND(model->names) =

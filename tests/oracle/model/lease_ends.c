@@ -6,7 +6,7 @@ struct model_lease *model_lease_by_id(const struct model *model, const struct ha
     EACH (lease, model->leases)
         if (hash_eq(&lease->id, id))
             return lease;
-    return NULL;
+    return nullptr;
 }
 
 uint64_t model_free_ms(const struct model *model, const struct model_lease *lease)
@@ -20,9 +20,9 @@ void model_remove_lease(struct attempt *attempt, struct model_lease *lease,
     struct model *model = attempt->model;
     struct model_queue *queue = model_queue(model, lease->space, lease->resource);
 
-    if (queue != NULL && queue->ticket == 0)
+    if (queue != nullptr && queue->ticket == 0)
         queue->ticket = ++attempt->n_tickets;
-    if (queue != NULL && lease->unclaimed_ttl_ms > 0 &&
+    if (queue != nullptr && lease->unclaimed_ttl_ms > 0 &&
         model_free_ms(model, lease) <= model->time_ms)
         queue->calls_waiters = true;
     *APPEND(model->changes) = (struct model_change){kind, lease->space, seq, .lease = *lease};
@@ -42,7 +42,7 @@ static struct model_lease *peek_expired(const struct attempt *attempt)
 
     return told.type == EVENT_LeaseExpired
                ? model_lease_by_id(attempt->model, &told.payload.LeaseExpired.lease_id)
-               : NULL;
+               : nullptr;
 }
 
 /* ---- with a session or a capability ---- */
@@ -58,7 +58,7 @@ static bool may_inherit(const struct model *model, uint32_t capability, const vo
 
     return capability < ending->n_capabilities &&
            !model_is_above(model, &ending->ender, capability) &&
-           model_has_room_for_lease(model, capability, NULL);
+           model_has_room_for_lease(model, capability, nullptr);
 }
 
 uint32_t model_heir(const struct model *model, const struct model_lease *lease,
@@ -77,10 +77,11 @@ static uint32_t next_payer(const struct model *model, const struct model_lease *
     const struct model_capability *released = model_released_above(model, lease->payer);
 
     if (lease->is_released_by_t0 ||
-        (!hash_is_zero(&lease->session) && model_lease_by_id(model, &lease->session) == NULL))
+        (!hash_is_zero(&lease->session) && model_lease_by_id(model, &lease->session) == nullptr))
         return MODEL_NONE;
-    return released != NULL ? model_heir(model, lease, &released->releaser, released->n_at_release)
-                            : lease->payer;
+    return released != nullptr
+               ? model_heir(model, lease, &released->releaser, released->n_at_release)
+               : lease->payer;
 }
 
 struct span model_member_of_lease(const struct model *model, const struct model_lease *lease)
@@ -108,20 +109,20 @@ static bool settle_one(struct attempt *attempt)
 {
     static struct model_lease *options[MODEL_ENTRIES_MAX + 1];
     struct model *model = attempt->model;
-    struct model_lease *told = peek_expired(attempt), *overdue = NULL;
+    struct model_lease *told = peek_expired(attempt), *overdue = nullptr;
     uint32_t n = 0;
 
-    if (told != NULL && next_payer(model, told) == MODEL_NONE)
+    if (told != nullptr && next_payer(model, told) == MODEL_NONE)
         options[n++] = told;
     EACH (lease, model->leases) {
         if (model_is_unsettled(model, lease) && next_payer(model, lease) != MODEL_NONE)
             options[n++] = lease;
         overdue = lease->must_settle ? lease : overdue;
     }
-    if (overdue == NULL || n == 0)
+    if (overdue == nullptr || n == 0)
         options[n++] = overdue;
     struct model_lease *lease = options[attempt_choose(attempt, n)];
-    if (lease == NULL)
+    if (lease == nullptr)
         return false;
     lease->must_settle = false;
     if (next_payer(model, lease) == MODEL_NONE)
@@ -166,16 +167,16 @@ static struct model_lease *next_to_expire(const struct attempt *attempt)
     struct model_lease *first = peek_expired(attempt);
 
     EACH (lease, model->leases)
-        if (first == NULL || model_free_ms(model, lease) < model_free_ms(model, first))
+        if (first == nullptr || model_free_ms(model, lease) < model_free_ms(model, first))
             first = lease;
-    return first != NULL && model_free_ms(model, first) <= model->time_ms ? first : NULL;
+    return first != nullptr && model_free_ms(model, first) <= model->time_ms ? first : nullptr;
 }
 
 void model_expire_leases(struct attempt *attempt)
 {
     const struct model *model = attempt->model;
 
-    for (struct model_lease *lease; (lease = next_to_expire(attempt)) != NULL;) {
+    for (struct model_lease *lease; (lease = next_to_expire(attempt)) != nullptr;) {
         if (lease->wants_grace && lease->renewed_ms < model->outage_end_ms &&
             model_free_ms(model, lease) <= model->outage_end_ms + 5000) {
             lease->wants_grace = false;

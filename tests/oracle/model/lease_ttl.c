@@ -24,7 +24,7 @@ enum outcome model_check_ttl(const struct model *model, struct model_need need, 
 {
     const struct model_lease *session = model_lease_by_id(model, session_id);
 
-    if (session != NULL)
+    if (session != nullptr)
         ttl_ms = smaller(ttl_ms, session->unclaimed_ttl_ms > 0
                                      ? session->unclaimed_ttl_ms
                                      : session->expires_ms - session->renewed_ms);
@@ -36,7 +36,7 @@ void model_limit_session(struct model *model, struct model_need need, uint64_t t
 {
     struct model_lease *session = model_lease_by_id(model, session_id);
 
-    if (session != NULL && ttl_ms > longest_for(model, need))
+    if (session != nullptr && ttl_ms > longest_for(model, need))
         session->ttl_max_ms =
             smaller(model_longest_ttl_ms(session->ttl_max_ms), longest_for(model, need));
 }
@@ -58,10 +58,10 @@ void model_expect_ttl_within_grant(struct attempt *attempt, struct model_need ne
     const struct model *model = attempt->model;
     const struct model_lease *session = model_lease_by_id(model, &lease->session);
     const uint64_t end_ms =
-        smaller(lease->expires_ms, session != NULL ? session->expires_ms : UINT64_MAX);
+        smaller(lease->expires_ms, session != nullptr ? session->expires_ms : UINT64_MAX);
 
     if (!promises_apply(attempt) || need.space != attempt->space || end_ms <= model->time_ms ||
-        (session == NULL && !hash_is_zero(&lease->session)))
+        (session == nullptr && !hash_is_zero(&lease->session)))
         return;
     for (uint32_t i = 0; i < model->capabilities.n; i++) {
         const struct model_capability *grant = &model->capabilities.at[i];

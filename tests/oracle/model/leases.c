@@ -6,7 +6,7 @@ struct model_lease *model_lease(const struct model *model, uint32_t space, struc
     EACH (lease, model->leases)
         if (lease->space == space && span_eq(lease->resource, resource))
             return lease;
-    return NULL;
+    return nullptr;
 }
 
 struct hash model_lease_id(const struct attempt *attempt)
@@ -58,8 +58,8 @@ bool model_is_session(const struct model *model, const struct key *key, const st
 {
     const struct model_lease *session = model_lease_by_id(model, id);
 
-    return session != NULL && hash_is_zero(&session->session) && !model_is_lost(model, session) &&
-           may_renew(model, key, session);
+    return session != nullptr && hash_is_zero(&session->session) &&
+           !model_is_lost(model, session) && may_renew(model, key, session);
 }
 
 /* ---- new leases ---- */
@@ -88,7 +88,7 @@ enum outcome model_give_lease(struct attempt *attempt, const struct model_waiter
         return OUTCOME_LEASE_NO_SESSION;
     REQUIRE(model_check_ttl(model, need, asked->ttl_ms, &asked->session));
     model_settle_some_leases(attempt);
-    lease.payer = model_charge(model, need, model_has_room_for_lease, NULL);
+    lease.payer = model_charge(model, need, model_has_room_for_lease, nullptr);
     if (lease.payer == MODEL_NONE)
         return OUTCOME_LEASE_SHARE_FULL;
     if (model_count_free(model, LIMIT_leases_max) == 0)
@@ -128,7 +128,7 @@ void model_clear_resource(struct attempt *attempt)
     struct model_lease *lease =
         model_lease(attempt->model, attempt->space, attempt->payload.LeaseIssued.resource);
 
-    if (lease != NULL && model_is_lost(attempt->model, lease))
+    if (lease != nullptr && model_is_lost(attempt->model, lease))
         model_expire_lease(attempt, lease);
 }
 
@@ -144,10 +144,11 @@ enum outcome model_issue(struct attempt *attempt)
         model_clear_resource(attempt);
     const struct model_lease *held = model_lease(attempt->model, attempt->space, asked->resource);
     const struct model_queue *queue = model_queue(attempt->model, attempt->space, asked->resource);
-    if (held != NULL)
+    if (held != nullptr)
         DERIVE(attempt, held->space, LeaseConflict, held->resource, held->id, held->holder,
                asked->holder);
-    if (held != NULL || (queue != NULL && !hash_eq(&queue->released_by, &attempt->bundle->id)))
+    if (held != nullptr ||
+        (queue != nullptr && !hash_eq(&queue->released_by, &attempt->bundle->id)))
         return OUTCOME_LEASE_CONFLICT;
     return model_give_lease(attempt, &taker, false);
 }
@@ -160,9 +161,9 @@ static enum outcome find_named(const struct attempt *attempt, struct model_lease
     struct model_lease *lease = model_lease(attempt->model, attempt->space, asked->resource);
 
     if (hash_is_zero(&asked->lease_id)) {
-        if (lease == NULL || lease->seq < attempt->bundle_seq)
+        if (lease == nullptr || lease->seq < attempt->bundle_seq)
             return OUTCOME_LEASE_UNNAMED;
-    } else if (lease == NULL || !hash_eq(&lease->id, &asked->lease_id)) {
+    } else if (lease == nullptr || !hash_eq(&lease->id, &asked->lease_id)) {
         return OUTCOME_LEASE_LOST;
     }
     if (model_is_lost(attempt->model, lease))
@@ -189,7 +190,7 @@ enum outcome model_renew(struct attempt *attempt)
 {
     const struct payload_LeaseRenewed *asked = &attempt->payload.LeaseRenewed;
     const struct model_need need = signer_needs(attempt, "lease/renew", asked->resource);
-    struct model_lease *lease = NULL;
+    struct model_lease *lease = nullptr;
 
     REQUIRE(find_named(attempt, &lease));
     REQUIRE(model_check_ttl(attempt->model, need, asked->ttl_ms, &lease->session));
@@ -208,11 +209,11 @@ enum outcome model_renew(struct attempt *attempt)
 
 enum outcome model_release(struct attempt *attempt)
 {
-    struct model_lease *lease = NULL;
+    struct model_lease *lease = nullptr;
 
     REQUIRE(find_named(attempt, &lease));
     struct model_queue *queue = model_queue(attempt->model, lease->space, lease->resource);
-    if (queue != NULL)
+    if (queue != nullptr)
         queue->released_by = attempt->bundle->id;
     model_remove_lease(attempt, lease, LEASE_IS_RELEASED, attempt->seq);
     return OUTCOME_APPLIED;
@@ -220,7 +221,7 @@ enum outcome model_release(struct attempt *attempt)
 
 enum outcome model_claim_or_abandon_grant(struct attempt *attempt)
 {
-    struct model_lease *lease = NULL;
+    struct model_lease *lease = nullptr;
 
     REQUIRE(find_named(attempt, &lease));
     if (lease->unclaimed_ttl_ms == 0)

@@ -62,7 +62,7 @@ static bool works_for(const struct attempt *attempt, const struct key *key, stru
 static bool is_valid_name(struct span name)
 {
     for (size_t i = 0; i < name.size; i++)
-        if (strchr("abcdefghijklmnopqrstuvwxyz0123456789.-_", name.data[i]) == NULL)
+        if (strchr("abcdefghijklmnopqrstuvwxyz0123456789.-_", name.data[i]) == nullptr)
             return false;
     return name.size >= 1 && name.size <= 32 && !span_eq(name, span_of_text("t0"));
 }
@@ -123,7 +123,7 @@ enum outcome model_assign_member(struct attempt *attempt)
         return OUTCOME_NO_RIGHT;
     if (!is_valid_name(asked->member))
         return OUTCOME_BAD_PAYLOAD;
-    if (child == NULL || child->depth != 1 || child->state != ROW_LIVE)
+    if (child == nullptr || child->depth != 1 || child->state != ROW_LIVE)
         return OUTCOME_CAPABILITY_NOT_FOUND;
     if (child->member.size > 0 && !span_eq(child->member, asked->member))
         return OUTCOME_KEY_OF_OTHER_MEMBER;
@@ -187,7 +187,7 @@ bool model_may_step_on(const struct attempt *attempt, const struct model_object 
 {
     const struct model_lease *lease = model_lease_by_id(attempt->model, &object->fact.lease_id);
 
-    return !model_is_joint(attempt->model, attempt->space) || lease == NULL ||
+    return !model_is_joint(attempt->model, attempt->space) || lease == nullptr ||
            model_may_release(attempt, lease) ||
            works_for(attempt, &attempt->signer, model_member_of_lease(attempt->model, lease));
 }
@@ -197,7 +197,7 @@ void model_note_type_owner(const struct attempt *attempt, struct model_version *
     const struct model_need need = signer_needs(attempt, "schema/register", version->prefix);
 
     version->branch =
-        child_of_root_above(attempt->model, model_charge(attempt->model, need, NULL, NULL));
+        child_of_root_above(attempt->model, model_charge(attempt->model, need, nullptr, nullptr));
     version->member = model_member_of(attempt->model, version->branch);
 }
 

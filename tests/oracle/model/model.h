@@ -23,7 +23,7 @@
         type *at;                                                                                  \
     }
 #define EACH(entry, table)                                                                         \
-    for (__typeof__(*(table).at) *entry = (table).at; entry != (table).at + (table).n; entry++)
+    for (typeof(*(table).at) *entry = (table).at; entry != (table).at + (table).n; entry++)
 #define INDEX(table, entry) ((uint32_t)((entry) - (table).at))
 /* In place of an index into a table. */
 #define MODEL_NONE UINT32_MAX
@@ -123,7 +123,7 @@ struct model_object {
     uint64_t entered_ms;
     struct span member; /* to which it belongs */
     struct model_party author;
-    const struct model_party *voters; /* by approver; NULL: none has voted */
+    const struct model_party *voters; /* by approver; nullptr: none has voted */
 };
 
 /* What an approver's vote rests on. */
@@ -214,7 +214,7 @@ struct model_companies {
 };
 
 struct model_parameters {
-    const struct model_companies *companies; /* may be NULL */
+    const struct model_companies *companies; /* may be nullptr */
     uint64_t rules_version, reads_open, time_ahead_max_ms, expiry_heights_max;
     uint64_t limits[LIMITS];
     struct span t0_keys;
@@ -258,7 +258,7 @@ struct model_block {
     uint32_t n_bundles;
     struct span outcomes;      /* as in common/pure/ledger/records.h */
     const uint64_t *revisions; /* by event */
-    /* Says how the product's state differs from this one, or returns NULL. */
+    /* Says how the product's state differs from this one, or returns nullptr. */
     const char *(*compare)(const struct model *model, const void *context);
     const void *context;
     /* Does the product still store this capability? It only decides which choice is tried first. */
@@ -266,11 +266,11 @@ struct model_block {
                    const void *context);
 };
 
-/* Returns the next state, or NULL and the difference if the manual does not allow the result. */
+/* Returns the next state, or nullptr and the difference if the manual does not allow the result. */
 const struct model *model_apply(const struct model *before, const struct model_block *block,
                                 const char **ret_difference);
 
-/* ---- reading them. A search that fails returns NULL or MODEL_NONE. ---- */
+/* ---- reading them. A search that fails returns nullptr or MODEL_NONE. ---- */
 
 uint32_t model_space(const struct model *model, struct span name);
 struct model_actor *model_actor(const struct model *model, const struct key *key);
@@ -346,7 +346,7 @@ bool model_consents(const struct model *model, const struct model_version *versi
 
 /* ---- texts ---- */
 
-#define NO_NAME ((struct span){NULL, 0})
+#define NO_NAME ((struct span){nullptr, 0})
 /* The arguments for "%.*s". */
 #define SPAN_ARGS(span) (int)(span).size, (span).size > 0 ? (const char *)(span).data : ""
 

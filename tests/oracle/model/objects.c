@@ -8,7 +8,7 @@ struct model_object *model_object(const struct model *model, uint32_t space, str
     EACH (object, model->objects)
         if (object->space == space && span_eq(object->fact.name, name))
             return object;
-    return NULL;
+    return nullptr;
 }
 
 struct model_object model_next_object(const struct attempt *attempt, struct span name)
@@ -17,7 +17,7 @@ struct model_object model_next_object(const struct attempt *attempt, struct span
     const uint64_t revision = model_revision(attempt->model, attempt->seq);
     struct model_object next = {.space = attempt->space, .fact = {name, .created = revision}};
 
-    if (old != NULL)
+    if (old != nullptr)
         next = *old;
     next.fact.revision = revision;
     next.fact.n_changes++;
@@ -30,10 +30,10 @@ enum outcome model_bind_object(const struct attempt *attempt, struct span resour
     const struct model_lease *lease = model_lease(attempt->model, attempt->space, resource);
 
     object->lease = resource;
-    object->lease_id = lease != NULL ? lease->id : (struct hash){{0}};
+    object->lease_id = lease != nullptr ? lease->id : (struct hash){{0}};
     if (resource.size == 0)
         return OUTCOME_APPLIED;
-    if (lease == NULL || model_is_lost(attempt->model, lease) ||
+    if (lease == nullptr || model_is_lost(attempt->model, lease) ||
         (!hash_is_zero(id) && !hash_eq(id, &lease->id)))
         return OUTCOME_LEASE_LOST;
     if (model_may_release(attempt, lease))
@@ -54,10 +54,10 @@ static bool has_room_at(const struct model *model, const struct model_object *ol
 
     if (is_root && model_promised_grant(model, demand.limit, payer) != MODEL_NONE)
         return true;
-    if (is_root && old != NULL &&
+    if (is_root && old != nullptr &&
         model_promised_grant(model, demand.limit, old->payer) != MODEL_NONE)
         return model_is_free_for_root(model, at, demand);
-    if (old != NULL && model_descends(model, old->payer, at))
+    if (old != nullptr && model_descends(model, old->payer, at))
         demand.n -=
             smaller(demand.n, demand.limit == LIMIT_objects_max ? 1 : model_cells(&old->fact));
     return demand.n == 0 || model_fits_share(model, at, demand);
@@ -95,9 +95,9 @@ enum outcome model_store(struct attempt *attempt, struct model_object object, st
     const struct model_need need = {attempt->signer, object.space, right, object.fact.name};
 
     const bool is_full =
-        (at == NULL && model_count_free(model, LIMIT_objects_max) == 0) ||
+        (at == nullptr && model_count_free(model, LIMIT_objects_max) == 0) ||
         model_cells(&object.fact) > model_count_free(model, LIMIT_object_cells_max) +
-                                        (at != NULL ? model_cells(&at->fact) : 0);
+                                        (at != nullptr ? model_cells(&at->fact) : 0);
     object.payer = is_full ? MODEL_NONE : model_charge(model, need, has_room, &object);
     if (object.payer == MODEL_NONE) {
         model_expect_write_beyond_quota(attempt, &object, right);
@@ -105,7 +105,7 @@ enum outcome model_store(struct attempt *attempt, struct model_object object, st
     }
     if (object.type_prefix.size == 0)
         model_note_author(attempt, &object);
-    if (at == NULL)
+    if (at == nullptr)
         model_insert_object(model, &object);
     else
         *at = object;
@@ -141,22 +141,22 @@ static struct model_object *peek_object(const struct attempt *attempt)
 
     if (told.type != EVENT_ObjectExpired && told.type != EVENT_ObjectsRemoved &&
         told.type != EVENT_ObjectLapsed)
-        return NULL;
+        return nullptr;
     return model_object(attempt->model, told.space, told.payload.ObjectExpired.name);
 }
 
 /* An object whose lease has ended. With `lease_id`, only a plain object of that lease. */
 static struct model_object *next_orphan(const struct attempt *attempt, const struct hash *lease_id)
 {
-    struct model_object *told = peek_object(attempt), *found = NULL;
+    struct model_object *told = peek_object(attempt), *found = nullptr;
 
     EACH (object, attempt->model->objects) {
         if (object->fact.lease.size == 0 ||
-            model_lease_by_id(attempt->model, &object->fact.lease_id) != NULL ||
-            (lease_id != NULL &&
+            model_lease_by_id(attempt->model, &object->fact.lease_id) != nullptr ||
+            (lease_id != nullptr &&
              (object->type_prefix.size > 0 || !hash_eq(lease_id, &object->fact.lease_id))))
             continue;
-        if (found == NULL || object == told)
+        if (found == nullptr || object == told)
             found = object;
     }
     return found;
@@ -183,11 +183,11 @@ static void end_together(struct attempt *attempt, const struct model_object *one
 
 void model_end_leased_objects(struct attempt *attempt)
 {
-    for (struct model_object *object; (object = next_orphan(attempt, NULL)) != NULL;) {
+    for (struct model_object *object; (object = next_orphan(attempt, nullptr)) != nullptr;) {
         const struct told_record told = attempt_peek(attempt);
         const struct payload_ObjectsSettled *group = &told.payload.ObjectsSettled;
         if (told.type == EVENT_ObjectsSettled && group->following > 0 &&
-            next_orphan(attempt, &group->lease_id) != NULL)
+            next_orphan(attempt, &group->lease_id) != nullptr)
             end_together(attempt, next_orphan(attempt, &group->lease_id), group->following);
         else if (object->type_prefix.size > 0)
             model_lapse(attempt, object);
@@ -198,8 +198,8 @@ void model_end_leased_objects(struct attempt *attempt)
 
 static uint64_t lapse_time(const struct model_object *object)
 {
-    return object != NULL && object->fact.typed.lapses_ms > 0 ? object->fact.typed.lapses_ms
-                                                              : UINT64_MAX;
+    return object != nullptr && object->fact.typed.lapses_ms > 0 ? object->fact.typed.lapses_ms
+                                                                 : UINT64_MAX;
 }
 
 void model_lapse_objects(struct attempt *attempt)

@@ -75,7 +75,7 @@ void model_note_voter(const struct attempt *attempt, struct model_object *object
     if (attempt->model->rules < 6 || approver >= DEFINITION_APPROVERS_MAX)
         return;
     struct model_party *voters = mem_new(DEFINITION_APPROVERS_MAX, sizeof(*voters));
-    if (object->voters != NULL)
+    if (object->voters != nullptr)
         memcpy(voters, object->voters, DEFINITION_APPROVERS_MAX * sizeof(*voters));
     voters[approver] = party_now(attempt);
     object->voters = voters;

@@ -10,7 +10,7 @@ void promise_break(struct attempt *attempt, enum promise promise, const char *fo
 #undef PROMISE_ROW
     const struct model_companies *companies = attempt->model->parameters.companies;
     const struct span company =
-        companies != NULL ? companies->of_key(&attempt->signer) : span_of_text("some key");
+        companies != nullptr ? companies->of_key(&attempt->signer) : span_of_text("some key");
     char deed[1024];
     va_list arguments;
 
@@ -25,7 +25,7 @@ bool promises_apply(const struct attempt *attempt)
 {
     const struct model_companies *companies = attempt->model->parameters.companies;
 
-    return companies != NULL &&
+    return companies != nullptr &&
            attempt->space == model_space(attempt->model, span_of_text(companies->space));
 }
 

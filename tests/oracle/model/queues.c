@@ -1,15 +1,15 @@
 /* Waiting for a lease. */
 #include "tests/oracle/model/attempt.h"
 
-#define SILENT_MS 600000u
-#define CALLED_MS 8000u
+constexpr unsigned SILENT_MS = 600000;
+constexpr unsigned CALLED_MS = 8000;
 
 struct model_queue *model_queue(const struct model *model, uint32_t space, struct span resource)
 {
     EACH (queue, model->queues)
         if (queue->space == space && span_eq(queue->resource, resource))
             return queue;
-    return NULL;
+    return nullptr;
 }
 
 static struct model_queue *queue_of(const struct model *model, const struct model_waiter *waiter)
@@ -22,7 +22,7 @@ static struct model_waiter *first_in(const struct model *model, const struct mod
     EACH (waiter, model->waiters)
         if (queue_of(model, waiter) == queue)
             return waiter;
-    return NULL;
+    return nullptr;
 }
 
 static void leave(struct model *model, struct model_waiter *waiter)
@@ -30,7 +30,7 @@ static void leave(struct model *model, struct model_waiter *waiter)
     struct model_queue *queue = queue_of(model, waiter);
 
     REMOVE(model->waiters, waiter);
-    if (first_in(model, queue) == NULL)
+    if (first_in(model, queue) == nullptr)
         REMOVE(model->queues, queue);
 }
 
@@ -50,16 +50,16 @@ static struct key owner_of(const struct model *model, const struct model_waiter 
 static uint32_t find_payer(const struct attempt *attempt, struct span resource)
 {
     const struct model_need need = signer_needs(attempt, "lease/issue", resource);
-    const uint32_t payer = model_charge(attempt->model, need, model_has_room_for_lease, NULL);
+    const uint32_t payer = model_charge(attempt->model, need, model_has_room_for_lease, nullptr);
 
-    return payer != MODEL_NONE ? payer : model_charge(attempt->model, need, NULL, NULL);
+    return payer != MODEL_NONE ? payer : model_charge(attempt->model, need, nullptr, nullptr);
 }
 
 /* For a free resource. Leases that are still to be removed may yet make room. */
 static enum outcome check_room(struct attempt *attempt, uint32_t payer)
 {
     const struct model *model = attempt->model;
-    const bool has_share = model_has_room_for_lease(model, payer, NULL);
+    const bool has_share = model_has_room_for_lease(model, payer, nullptr);
 
     if (has_share && model_count_free(model, LIMIT_leases_max) > 0)
         return OUTCOME_APPLIED;
@@ -75,7 +75,7 @@ enum outcome model_await(struct attempt *attempt)
 {
     const struct payload_LeaseIssued *asked = &attempt->payload.LeaseIssued;
     struct model *model = attempt->model;
-    const bool is_free = model_lease(model, attempt->space, asked->resource) == NULL;
+    const bool is_free = model_lease(model, attempt->space, asked->resource) == nullptr;
     const struct model_waiter waiter = {.space = attempt->space,
                                         .payer = find_payer(attempt, asked->resource),
                                         .asked = *asked,
@@ -93,7 +93,7 @@ enum outcome model_await(struct attempt *attempt)
         REQUIRE(check_room(attempt, waiter.payer));
     if (!model_has_room_for_waiter(model, waiter.payer))
         return OUTCOME_LEASE_QUEUE_FULL;
-    if (queue_of(model, &waiter) == NULL)
+    if (queue_of(model, &waiter) == nullptr)
         *APPEND(model->queues) = (struct model_queue){attempt->space, asked->resource,
                                                       .ticket = is_free ? ++attempt->n_tickets : 0};
     *APPEND(model->waiters) = waiter;
@@ -104,13 +104,13 @@ enum outcome model_claim_or_abandon(struct attempt *attempt)
 {
     const struct payload_LeaseClaimed *asked = &attempt->payload.LeaseClaimed;
     struct model *model = attempt->model;
-    struct model_waiter *named = NULL;
+    struct model_waiter *named = nullptr;
 
     EACH (waiter, model->waiters)
         if (hash_eq(&waiter->id, &asked->lease_id) &&
             queue_of(model, waiter) == model_queue(model, attempt->space, asked->resource))
             named = waiter;
-    if (named == NULL)
+    if (named == nullptr)
         return model_claim_or_abandon_grant(attempt);
     const struct key owner = owner_of(model, named);
     if (!key_eq(&owner, &attempt->signer) &&
@@ -132,10 +132,10 @@ enum outcome model_claim_or_abandon(struct attempt *attempt)
 
 static struct model_queue *next_to_serve(const struct model *model)
 {
-    struct model_queue *next = NULL;
+    struct model_queue *next = nullptr;
 
     EACH (queue, model->queues)
-        if (queue->ticket > 0 && (next == NULL || queue->ticket < next->ticket))
+        if (queue->ticket > 0 && (next == nullptr || queue->ticket < next->ticket))
             next = queue;
     return next;
 }
@@ -146,7 +146,7 @@ static void serve(struct attempt *attempt, struct model_queue *queue)
     struct model_waiter *first = first_in(model, queue);
 
     queue->ticket = 0;
-    if (model_lease(model, queue->space, queue->resource) != NULL)
+    if (model_lease(model, queue->space, queue->resource) != nullptr)
         return;
     first->issuer = owner_of(model, first);
     if (key_is_zero(&first->issuer) || model_give_lease(attempt, first, true) != OUTCOME_APPLIED)
@@ -162,10 +162,10 @@ void model_serve_queues(struct attempt *attempt)
         struct model_waiter *waiter = &model->waiters.at[i];
         const struct hash *session = &waiter->asked.session;
         if (waiter->expires_ms <= model->time_ms ||
-            (!hash_is_zero(session) && model_lease_by_id(model, session) == NULL))
+            (!hash_is_zero(session) && model_lease_by_id(model, session) == nullptr))
             leave(model, waiter);
     }
-    for (struct model_queue *queue; (queue = next_to_serve(model)) != NULL;)
+    for (struct model_queue *queue; (queue = next_to_serve(model)) != nullptr;)
         serve(attempt, queue);
     EACH (waiter, model->waiters) {
         if (!queue_of(model, waiter)->calls_waiters)

@@ -79,7 +79,7 @@ static bool backs_limit(const struct model *model, enum limit limit)
 
 static struct model_parts parts_of_types(const struct model *model)
 {
-    return model_type_parts(model, &(struct model_version){.space = 0}, NULL, true);
+    return model_type_parts(model, &(struct model_version){.space = 0}, nullptr, true);
 }
 
 static bool backs(const struct model *model, uint32_t table)
@@ -131,7 +131,7 @@ static void expect_room_kept(struct attempt *attempt)
 /* ---- nobody within a quota is refused ---- */
 
 /* Do the member's grant, and the quotas that the member has set itself, allow `n` more? `old` is
- * the object that the entry replaces, or NULL. */
+ * the object that the entry replaces, or nullptr. */
 static bool is_within_quotas(const struct model *model, enum limit limit, uint32_t capability,
                              uint64_t n, const struct model_object *old)
 {
@@ -147,7 +147,7 @@ static bool is_within_quotas(const struct model *model, enum limit limit, uint32
                                                            : 16 * own->leases_max;
         uint64_t n_used = at == grant ? model_count_stored(model, limit, at)
                                       : model_count_charged(model, limit, at);
-        if (old != NULL && model_descends(model, old->payer, at))
+        if (old != nullptr && model_descends(model, old->payer, at))
             n_used -= limit == LIMIT_objects_max ? 1 : model_cells(&old->fact);
         if (quota > 0 && n_used + n > quota)
             return false;
@@ -163,7 +163,7 @@ static void note_refusal(struct attempt *attempt, uint32_t capability, const cha
 
 void model_expect_grant_beyond_quota(struct attempt *attempt, uint32_t parent)
 {
-    if (is_within_quotas(attempt->model, LIMIT_actors_max, parent, 1, NULL))
+    if (is_within_quotas(attempt->model, LIMIT_actors_max, parent, 1, nullptr))
         note_refusal(attempt, parent, "a capability");
 }
 
@@ -195,7 +195,7 @@ static void expect_lease_beyond_quota(struct attempt *attempt, bool is_place)
         const uint32_t grant = model_promised_grant(model, LIMIT_leases_max, i);
         if (is_place ? grant != MODEL_NONE && is_backed(model, BACKS_WAITERS) &&
                            model_count_promised_places(model, grant) > 0
-                     : is_within_quotas(model, LIMIT_leases_max, i, 1, NULL))
+                     : is_within_quotas(model, LIMIT_leases_max, i, 1, nullptr))
             within = i;
         else if (is_place)
             return;

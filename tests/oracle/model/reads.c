@@ -85,7 +85,7 @@ static bool sees_capability(const struct model *model, const struct model_read *
 {
     const struct model_capability *wanted = model_capability(model, read->space, read->name);
 
-    if (wanted == NULL)
+    if (wanted == nullptr)
         return false;
     const uint32_t index = INDEX(model->capabilities, wanted);
     EACH (own, model->capabilities)
@@ -118,7 +118,7 @@ static bool may_read_by_prefix(const struct model *model, const struct model_rea
 {
     const bool is_in_file = holds_grant_of_t0(model, &read->reader, read->space);
     const struct model_lease *lease =
-        read->kind == READS_LEASE ? model_lease(model, read->space, read->name) : NULL;
+        read->kind == READS_LEASE ? model_lease(model, read->space, read->name) : nullptr;
 
     switch (read->kind) {
     case READS_ACTIVITY:
@@ -129,7 +129,7 @@ static bool may_read_by_prefix(const struct model *model, const struct model_rea
     case READS_RANGE:
     case READS_LEASE:
         return has_prefix_for(model, read, *read) ||
-               (lease != NULL && is_reader(model, read, &lease->issuer));
+               (lease != nullptr && is_reader(model, read, &lease->issuer));
     case READS_TYPE:
         return has_prefix_for(model, read, *read) || (read->is_of_t0 && is_in_file);
     case READS_CAPABILITY:

@@ -34,7 +34,7 @@ struct model_parts {
     uint64_t n, own, of_others;
 };
 
-/* For the namespace and the member of `next`. `replaced` may be NULL. */
+/* For the namespace and the member of `next`. `replaced` may be nullptr. */
 struct model_parts model_type_parts(const struct model *model, const struct model_version *next,
                                     const struct model_version *replaced, bool counts_bytes);
 

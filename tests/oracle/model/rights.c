@@ -24,7 +24,7 @@ static bool is_star(struct span half)
 static bool is_valid_half(struct span half)
 {
     for (size_t i = 0; i < half.size; i++)
-        if (strchr("abcdefghijklmnopqrstuvwxyz0123456789_", half.data[i]) == NULL)
+        if (strchr("abcdefghijklmnopqrstuvwxyz0123456789_", half.data[i]) == nullptr)
             return is_star(half);
     return half.size > 0;
 }
@@ -144,7 +144,7 @@ const struct model_capability *model_released_above(const struct model *model, u
     for (; capability != MODEL_NONE; capability = model->capabilities.at[capability].parent)
         if (!key_is_zero(&model->capabilities.at[capability].releaser))
             return &model->capabilities.at[capability];
-    return NULL;
+    return nullptr;
 }
 
 bool model_is_above(const struct model *model, const struct key *key, uint32_t capability)
@@ -153,7 +153,7 @@ bool model_is_above(const struct model *model, const struct key *key, uint32_t c
 
     for (uint32_t at = capability; at != MODEL_NONE; at = all[at].parent)
         if (all[at].state == ROW_LIVE && key_eq(&all[at].subject, key))
-            return model_released_above(model, capability) == NULL;
+            return model_released_above(model, capability) == nullptr;
     return false;
 }
 
@@ -165,7 +165,7 @@ uint32_t model_charge(const struct model *model, struct model_need need, model_t
     uint32_t chosen = MODEL_NONE;
 
     for (uint32_t i = 0; i < model->capabilities.n; i++) {
-        if (!model_allows(&all[i], need) || (test != NULL && !test(model, i, context)))
+        if (!model_allows(&all[i], need) || (test != nullptr && !test(model, i, context)))
             continue;
         if (chosen == MODEL_NONE ||
             (all[i].depth < all[chosen].depth &&

@@ -147,12 +147,11 @@ bool model_fits_shares(const struct model *model, uint32_t capability, const voi
     return true;
 }
 
-bool model_has_room_for_lease(const struct model *model, uint32_t capability, const void *context)
+bool model_has_room_for_lease(const struct model *model, uint32_t capability, const void *)
 {
     const struct model_demand one = {LIMIT_leases_max, 1,
                                      model_count_free(model, LIMIT_leases_max)};
 
-    (void)context;
     return model_fits_shares(model, capability, &one);
 }
 

@@ -110,7 +110,7 @@ static void bring_up_to_date(struct attempt *attempt, struct model_object *objec
     const struct model *model = attempt->model;
     const struct model_lease *lease = model_lease_by_id(model, &object->fact.lease_id);
 
-    if (object->fact.lease.size > 0 && (lease == NULL || model_is_lost(model, lease))) {
+    if (object->fact.lease.size > 0 && (lease == nullptr || model_is_lost(model, lease))) {
         model_lapse(attempt, object);
     } else if (model_remaining_yeses(model, object) != object->fact.typed.yes) {
         begin_lapse(model, object);
@@ -133,7 +133,7 @@ static enum outcome check_payload(const struct definition *definition, struct sp
         definition_step(definition, step).needs_approval != (asked->vote != STEP_VOTE_NONE))
         return OUTCOME_BAD_PAYLOAD;
     return (takes_back && step_data(asked).size == 1) ||
-                   definition_check_payload(definition, step, step_data(asked), NULL)
+                   definition_check_payload(definition, step, step_data(asked), nullptr)
                ? OUTCOME_APPLIED
                : OUTCOME_BAD_PAYLOAD;
 }
@@ -153,12 +153,12 @@ enum outcome model_prepare_step(struct attempt *attempt, const struct wire_event
     if (form != PAYLOAD_OK || !model_is_canonical(event))
         return OUTCOME_BAD_PAYLOAD;
     step.type = model_type(model, attempt->space, step.asked.resource);
-    if (step.type == NULL)
+    if (step.type == nullptr)
         return OUTCOME_UNKNOWN_TYPE;
     const struct model_version *named = model_version_named(model, step.type, &event->schema);
-    if (named == NULL && !model_has_dropped_versions(model, step.type))
+    if (named == nullptr && !model_has_dropped_versions(model, step.type))
         return OUTCOME_UNKNOWN_SCHEMA;
-    if (named == NULL || named->number < step.type->compatible_since)
+    if (named == nullptr || named->number < step.type->compatible_since)
         named = step.type;
     REQUIRE(check_payload(named->definition, event->type, &step.asked));
     step.rule = definition_step(step.type->definition,
@@ -168,7 +168,7 @@ enum outcome model_prepare_step(struct attempt *attempt, const struct wire_event
     if (!step.rule.needs_approval && !model_may(model, need))
         return OUTCOME_NO_RIGHT;
     struct model_object *object = model_object(model, attempt->space, step.asked.resource);
-    if (object != NULL)
+    if (object != nullptr)
         bring_up_to_date(attempt, object);
     *ret_step = step;
     return OUTCOME_APPLIED;
@@ -193,7 +193,7 @@ static enum outcome check_start(const struct attempt *attempt, const struct mode
 {
     if (!(step->rule.from >> model_state_of(attempt->model, object) & 1))
         return OUTCOME_STEP_WRONG_STATE;
-    if (object == NULL)
+    if (object == nullptr)
         return check_creation(attempt, step);
     if (step->rule.is_creator_only && !model_acts_for_creator(attempt, object, step->rule.right))
         return OUTCOME_STEP_NOT_CREATOR;
@@ -202,10 +202,11 @@ static enum outcome check_start(const struct attempt *attempt, const struct mode
 
 static bool is_as_expected(const struct step_envelope *asked, const struct model_object *object)
 {
-    const struct hash digest = object != NULL ? hash_bytes(object->fact.value) : (struct hash){{0}};
+    const struct hash digest =
+        object != nullptr ? hash_bytes(object->fact.value) : (struct hash){{0}};
 
     return (!asked->has_if_revision ||
-            asked->if_revision == (object != NULL ? object->fact.revision : 0)) &&
+            asked->if_revision == (object != nullptr ? object->fact.revision : 0)) &&
            (hash_is_zero(&asked->if_digest) || hash_eq(&asked->if_digest, &digest));
 }
 
@@ -243,7 +244,7 @@ static void note_vote(struct attempt *attempt, const struct model_step *step,
     model_note_voter(attempt, next, voter);
     if (step->asked.vote == STEP_VOTE_YES)
         model_find_seat(attempt, step->type, voter);
-    if (tally->decision == NULL)
+    if (tally->decision == nullptr)
         reopen(attempt->model, next);
     else if (model_is_pending(step->type->definition, model_state_of(attempt->model, next)))
         begin_request(attempt->model, next);
@@ -257,13 +258,13 @@ static enum outcome move(struct attempt *attempt, const struct model_step *step,
     struct model_object next = model_next_object(attempt, step->asked.resource);
     /* A request that is approved once more keeps the time that it had for its use. */
     const bool stays = step->rule.needs_approval
-                           ? tally->decision == NULL || (to == step->rule.only_target &&
-                                                         to == model_state_of(model, object) &&
-                                                         !(step->rule.from >> to & 1))
+                           ? tally->decision == nullptr || (to == step->rule.only_target &&
+                                                            to == model_state_of(model, object) &&
+                                                            !(step->rule.from >> to & 1))
                            : step->rule.stays;
     const struct key followed = model->rules >= 5 ? attempt->signer : (struct key){{0}};
 
-    if (object == NULL) {
+    if (object == nullptr) {
         next.type_prefix = step->type->prefix;
         next.fact.typed.type = definition_name(step->type->definition);
         next.fact.typed.creator = attempt->signer;
@@ -299,7 +300,7 @@ static enum outcome take(struct attempt *attempt, const struct model_step *step)
     struct model_object *object = model_object(model, attempt->space, step->asked.resource);
     const struct model_object request = model_next_object(attempt, step->asked.resource);
     const uint32_t from = model_state_of(model, object);
-    struct model_tally tally = {.decision = NULL};
+    struct model_tally tally = {.decision = nullptr};
     uint32_t to = from;
 
     if (step->asked.before_ms > 0 && step->asked.before_ms <= model->time_ms)
@@ -314,22 +315,22 @@ static enum outcome take(struct attempt *attempt, const struct model_step *step)
     if (!is_as_expected(&step->asked, object))
         return OUTCOME_REVISION_MISMATCH;
     REQUIRE(find_target(step, from, &to));
-    if (step->rule.needs_approval && tally.decision == NULL)
+    if (step->rule.needs_approval && tally.decision == nullptr)
         to = from;
     else if (step->rule.needs_approval && strcmp(tally.decision, "approved") != 0)
         to = step->rule.denied;
 
     if (to != DEFINITION_NONE) {
         REQUIRE(move(attempt, step, to, &tally));
-    } else if (object != NULL) {
+    } else if (object != nullptr) {
         DERIVE(attempt, attempt->space, ObjectStepped, object->fact.name,
                .type = object->fact.typed.type);
         model_note_object(model, OBJECT_IS_DELETED, &request, attempt->seq);
         REMOVE(model->objects, object);
     }
-    if (tally.decision != NULL)
+    if (tally.decision != nullptr)
         model_record_decision(attempt, &request, &tally);
-    if (to != DEFINITION_NONE || object != NULL)
+    if (to != DEFINITION_NONE || object != nullptr)
         model_name_step(attempt);
     return OUTCOME_APPLIED;
 }
@@ -339,7 +340,7 @@ enum outcome model_take_step(struct attempt *attempt, const struct model_step *s
     const struct model_object *object =
         model_object(attempt->model, attempt->space, step->asked.resource);
 
-    if (object == NULL)
+    if (object == nullptr)
         return take(attempt, step);
     const struct model_object before = *object;
     const enum outcome outcome = take(attempt, step);

@@ -15,7 +15,7 @@ struct model_step {
 
 struct model_tally {
     uint64_t yes, no;
-    const char *decision; /* NULL: the vote is still open */
+    const char *decision; /* nullptr: the vote is still open */
 };
 
 static inline struct model_version *model_type_of(const struct model *model,
@@ -27,9 +27,9 @@ static inline struct model_version *model_type_of(const struct model *model,
 /* As numbered by the version in force. */
 static inline uint32_t model_state_of(const struct model *model, const struct model_object *object)
 {
-    return object == NULL ? DEFINITION_NONE
-                          : definition_find_state(model_type_of(model, object)->definition,
-                                                  object->fact.typed.state);
+    return object == nullptr ? DEFINITION_NONE
+                             : definition_find_state(model_type_of(model, object)->definition,
+                                                     object->fact.typed.state);
 }
 
 /* ---- steps.c ---- */

@@ -1,8 +1,8 @@
 /* ObjectsChanged and ObjectsTransacted: expectations, compares, branches, puts and deletes. */
 #include "tests/oracle/model/attempt.h"
 
-#define WRITES_MAX 128u
-#define NAMES_OF_RECORD 16u
+constexpr unsigned WRITES_MAX = 128;
+constexpr unsigned NAMES_OF_RECORD = 16;
 
 /* A put or a delete of one name that is not skipped. */
 struct write {
@@ -61,7 +61,7 @@ static enum outcome check_names(const struct attempt *attempt, const struct obje
             return OUTCOME_NO_RIGHT;
     for (edit = edits->list; edit < end; edit++) {
         const struct model_version *type = model_type(attempt->model, attempt->space, edit->name);
-        if (type != NULL && !model_is_t0(&attempt->signer) &&
+        if (type != nullptr && !model_is_t0(&attempt->signer) &&
             (edit->action == OBJECT_PUT ||
              (edit->action == OBJECT_DELETE && !definition_is_retired(type->definition))))
             return OUTCOME_OBJECT_TYPED;
@@ -94,7 +94,7 @@ static bool may_change(const struct attempt *attempt, const struct model_object 
 {
     const struct model_lease *lease = model_lease_by_id(attempt->model, &object->fact.lease_id);
 
-    return lease == NULL || model_is_lost(attempt->model, lease) ||
+    return lease == nullptr || model_is_lost(attempt->model, lease) ||
            model_may_release(attempt, lease);
 }
 
@@ -183,11 +183,11 @@ static enum outcome prepare_write(const struct attempt *attempt, struct write *w
         return OUTCOME_BAD_PAYLOAD;
     write->next = model_next_object(attempt, edit->name);
     write->next.fact.value = edit->value;
-    write->existed = old != NULL;
+    write->existed = old != nullptr;
     write->grows = edit->action == OBJECT_PUT &&
-                   (old == NULL || model_cells(&write->next.fact) > model_cells(&old->fact));
+                   (old == nullptr || model_cells(&write->next.fact) > model_cells(&old->fact));
     REQUIRE(model_bind_object(attempt, edit->lease, &edit->lease_id, &write->next.fact));
-    return old == NULL || may_change(attempt, old) ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
+    return old == nullptr || may_change(attempt, old) ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
 }
 
 /* ---- effects ---- */
@@ -198,7 +198,7 @@ static enum outcome write_one(struct attempt *attempt, const struct write *write
 
     if (write->edit->action == OBJECT_PUT)
         return model_store(attempt, write->next, span_of_text("object/write"));
-    if (old != NULL)
+    if (old != nullptr)
         REMOVE(attempt->model->objects, old);
     return OUTCOME_APPLIED;
 }

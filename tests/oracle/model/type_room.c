@@ -1,9 +1,9 @@
 /* The room for versions of types, and which old ones are dropped (docs/execution.md). */
 #include "tests/oracle/model/reserved.h"
 
-#define TYPES_MAX 256u
+constexpr unsigned TYPES_MAX = 256;
 #define TYPES_BYTES_MAX (1024u * KIB)
-#define KEPT_MAX 512u
+constexpr unsigned KEPT_MAX = 512;
 #define KEPT_BYTES_MAX (2064u * KIB)
 
 static uint64_t size_of(const struct model_version *version)
@@ -24,11 +24,11 @@ static bool share_tenant(const struct model *model, const struct model_version *
     return a->branch == b->branch || (is_of_root(model, a) && is_of_root(model, b));
 }
 
-/* `before` may be NULL. */
+/* `before` may be nullptr. */
 static bool is_free_retirement(const struct model *model, const struct model_version *before,
                                const struct model_version *next)
 {
-    return model->rules >= 5 && before != NULL && !definition_is_retired(before->definition) &&
+    return model->rules >= 5 && before != nullptr && !definition_is_retired(before->definition) &&
            definition_is_retired(next->definition) && size_of(next) <= size_of(before) + 64;
 }
 
@@ -51,7 +51,7 @@ static bool fits(struct model_parts parts, uint64_t n, uint64_t n_own, uint64_t 
 bool model_has_room_for_version(const struct model *model, const struct model_version *type,
                                 const struct model_version *next)
 {
-    const bool replaces = model->rules >= 6 && type != NULL;
+    const bool replaces = model->rules >= 6 && type != nullptr;
     uint64_t n = 1, size = size_of(next), n_own = 1, own_size = size_of(next);
 
     if (is_free_retirement(model, type, next) ||
@@ -114,7 +114,7 @@ static bool goes_before(const struct candidate *a, const struct candidate *b)
 static struct model_version *choose(const struct model *model, uint32_t space)
 {
     static struct model_version *old[MODEL_ENTRIES_MAX];
-    struct candidate best = {NULL, 0, false};
+    struct candidate best = {nullptr, 0, false};
     uint32_t n = 0;
 
     EACH (version, model->versions)
@@ -126,10 +126,10 @@ static struct model_version *choose(const struct model *model, uint32_t space)
             if (share_tenant(model, old[i], old[k]))
                 next.history += larger(size_of(old[k]), 4 * KIB);
         if (!is_newest_of_several(model, old[i]) &&
-            (best.version == NULL || goes_before(&next, &best)))
+            (best.version == nullptr || goes_before(&next, &best)))
             best = next;
     }
-    MUST(best.version != NULL);
+    MUST(best.version != nullptr);
     return best.version;
 }
 
@@ -155,7 +155,7 @@ void model_drop_versions(struct model *model, uint32_t space)
 bool model_has_dropped_versions(const struct model *model, const struct model_version *type)
 {
     for (uint32_t number = 1; number < type->number; number++)
-        if (model_version(model, type->space, type->prefix, number) == NULL)
+        if (model_version(model, type->space, type->prefix, number) == nullptr)
             return true;
     return false;
 }

@@ -5,7 +5,7 @@
 struct model_version *model_version(const struct model *model, uint32_t space, struct span prefix,
                                     uint64_t number)
 {
-    struct model_version *found = NULL;
+    struct model_version *found = nullptr;
 
     EACH (version, model->versions)
         if (version->space == space && span_eq(version->prefix, prefix) &&
@@ -20,10 +20,10 @@ struct model_version *model_version_named(const struct model *model,
 {
     for (uint32_t number = type->number; number > 0; number--) {
         struct model_version *version = model_version(model, type->space, type->prefix, number);
-        if (version != NULL && hash_eq(&version->digest, digest))
+        if (version != nullptr && hash_eq(&version->digest, digest))
             return version;
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool has_objects(const struct model *model, const struct model_version *type)
@@ -46,7 +46,7 @@ struct model_version *model_type(const struct model *model, uint32_t space, stru
         if (version->space == space && span_begins(name, version->prefix) &&
             model_is_in_force(model, version))
             return version;
-    return NULL;
+    return nullptr;
 }
 
 /* ---- consent ---- */
@@ -76,7 +76,7 @@ enum outcome model_consent(struct attempt *attempt)
     const struct payload_SchemaApproved *asked = &attempt->payload.SchemaApproved;
     struct model_version *type = model_type(attempt->model, attempt->space, asked->resource);
 
-    if (type == NULL || !span_eq(type->prefix, asked->resource) ||
+    if (type == nullptr || !span_eq(type->prefix, asked->resource) ||
         !hash_eq(&type->digest, &asked->replaces))
         return OUTCOME_SCHEMA_CHANGED;
     REQUIRE(model_check_approver(attempt, type));
@@ -110,10 +110,10 @@ static void give_seat(struct attempt *attempt, const struct model_version *type,
 {
     const struct model *model = attempt->model;
     const struct key *listed = &definition_approvers(next->definition).keys[i];
-    uint32_t before = type != NULL ? model_approver(type, listed) : MODEL_NONE;
+    uint32_t before = type != nullptr ? model_approver(type, listed) : MODEL_NONE;
 
     next->holders[i] = model->rules >= 5 ? model_newest_key(model, listed) : *listed;
-    if (type != NULL && before == MODEL_NONE && model_seats_of(type, &next->holders[i]) != 0)
+    if (type != nullptr && before == MODEL_NONE && model_seats_of(type, &next->holders[i]) != 0)
         before = (uint32_t)__builtin_ctzll(model_seats_of(type, &next->holders[i]));
     if (before != MODEL_NONE) {
         next->seats[i] = type->seats[before];
@@ -124,21 +124,21 @@ static void give_seat(struct attempt *attempt, const struct model_version *type,
     }
 }
 
-/* `type` is the version in force, or NULL. */
+/* `type` is the version in force, or nullptr. */
 static enum outcome add_version(struct attempt *attempt, const struct model_version *type,
                                 struct model_version next, bool is_breaking)
 {
     struct model *model = attempt->model;
     const struct model_version *last = model_version(model, next.space, next.prefix, 0);
     const struct definition_approvers approvers = definition_approvers(next.definition);
-    const bool continues = type != NULL && !is_breaking;
+    const bool continues = type != nullptr && !is_breaking;
 
     model_note_type_owner(attempt, &next);
     if (!model_has_room_for_version(model, type, &next))
         return OUTCOME_SCHEMA_FULL;
     next.definition =
         (const void *)model_copy(span_of(next.definition, definition_size(next.definition))).data;
-    next.number = last != NULL ? last->number + 1 : 1;
+    next.number = last != nullptr ? last->number + 1 : 1;
     next.compatible_since = continues ? type->compatible_since : next.number;
     next.votes_since = continues && has_same_approvers(type->definition, next.definition)
                            ? type->votes_since
@@ -157,9 +157,9 @@ static enum outcome replace_version(struct attempt *attempt, struct model_versio
     const struct model *model = attempt->model;
     const struct model_version *replaced = model_version_named(model, type, &asked->replaces);
     const bool is_breaking =
-        replaced != NULL &&
+        replaced != nullptr &&
         !(model->rules >= 5 ? definition_is_compatible : definition_is_compatible_in_rules_4)(
-            replaced->definition, next->definition, NULL);
+            replaced->definition, next->definition, nullptr);
 
     if (is_breaking && !asked->breaking)
         return OUTCOME_SCHEMA_INCOMPATIBLE;
@@ -170,7 +170,7 @@ static enum outcome replace_version(struct attempt *attempt, struct model_versio
     if (replaced != type)
         return OUTCOME_SCHEMA_CHANGED;
     if (has_objects(model, type) &&
-        !definition_keeps_states(type->definition, next->definition, NULL))
+        !definition_keeps_states(type->definition, next->definition, nullptr))
         return OUTCOME_SCHEMA_PREFIX_IN_USE;
     if (asked->proposal) {
         type->proposal = (struct model_consent){next->digest, model->time_ms};
@@ -195,7 +195,7 @@ enum outcome model_register(struct attempt *attempt)
         .prefix = asked.resource,
         .digest = definition_digest(asked.definition),
         .definition =
-            (is_basic ? definition_read_basic : definition_read)(asked.definition, &room, NULL),
+            (is_basic ? definition_read_basic : definition_read)(asked.definition, &room, nullptr),
         .registrant = attempt->signer,
         .time_ms = model->time_ms,
         .height = model->height,
@@ -203,7 +203,7 @@ enum outcome model_register(struct attempt *attempt)
 
     if (is_basic)
         asked.breaking = asked.proposal = 0;
-    if (next.definition == NULL ||
+    if (next.definition == nullptr ||
         (model->rules < 5 && definition_approvers(next.definition).n_groups > 0) ||
         (model->rules < 6 && (definition_approvers(next.definition).bars_veto ||
                               definition_approvers(next.definition).bars_own_member)))
@@ -213,12 +213,12 @@ enum outcome model_register(struct attempt *attempt)
             span_begins(other->prefix, next.prefix) != span_begins(next.prefix, other->prefix) &&
             model_is_in_force(model, other))
             return OUTCOME_SCHEMA_OVERLAPS;
-    if (type != NULL)
+    if (type != nullptr)
         return replace_version(attempt, type, &asked, &next);
     if (!hash_is_zero(&asked.replaces) || asked.proposal)
         return OUTCOME_SCHEMA_CHANGED;
     EACH (object, model->objects)
         if (object->space == next.space && span_begins(object->fact.name, next.prefix))
             return OUTCOME_SCHEMA_PREFIX_IN_USE;
-    return add_version(attempt, NULL, next, false);
+    return add_version(attempt, nullptr, next, false);
 }

@@ -35,7 +35,7 @@ uint32_t model_pending_state(const struct definition *definition, uint32_t state
                                                                  : MODEL_NONE;
 }
 
-/* The version that lists the voters. Without votes, that is the newest. NULL: it was dropped. */
+/* The version that lists the voters. Without votes, that is the newest. nullptr: it was dropped. */
 static const struct model_version *voters_of(const struct model *model,
                                              const struct model_object *object)
 {
@@ -53,7 +53,7 @@ uint64_t model_remaining_yeses(const struct model *model, const struct model_obj
     if (yes == 0 || (!model_is_pending(definition, state) &&
                      model_pending_state(definition, state) == MODEL_NONE))
         return yes;
-    if (voters == NULL)
+    if (voters == nullptr)
         return 0;
     for (uint32_t i = 0; i < definition_approvers(voters->definition).n_keys; i++)
         if (!model_has_vote(model, voters, i) ||
@@ -67,21 +67,22 @@ bool model_has_enough_yeses(const struct model *model, const struct model_object
 {
     const struct model_version *voters = voters_of(model, object);
 
-    return voters != NULL && model_count_groups(voters->definition, yes) >=
-                                 definition_approvers(voters->definition).need;
+    return voters != nullptr && model_count_groups(voters->definition, yes) >=
+                                    definition_approvers(voters->definition).need;
 }
 
 static bool has_present_votes(const struct model *model, const struct model_object *object)
 {
     return object->fact.typed.votes_version >= model_type_of(model, object)->votes_since &&
-           voters_of(model, object) != NULL;
+           voters_of(model, object) != nullptr;
 }
 
 struct model_tally model_tally(const struct model *model, const struct model_object *object)
 {
     if (!has_present_votes(model, object))
-        return (struct model_tally){0, 0, NULL};
-    return (struct model_tally){model_remaining_yeses(model, object), object->fact.typed.no, NULL};
+        return (struct model_tally){0, 0, nullptr};
+    return (struct model_tally){model_remaining_yeses(model, object), object->fact.typed.no,
+                                nullptr};
 }
 
 struct model_request model_request(const struct model *model, const struct model_object *object)
@@ -98,7 +99,7 @@ struct model_request model_request(const struct model *model, const struct model
     if (model_is_pending(definition, state))
         return (struct model_request){definition_state(definition, state).name,
                                       definition_approvers(definition), tally.yes, tally.no};
-    if (voters_of(model, object) == NULL)
+    if (voters_of(model, object) == nullptr)
         return (struct model_request){stored->state, definition_approvers(definition), 0, 0};
     return (struct model_request){
         stored->state, definition_approvers(voters_of(model, object)->definition), yes, stored->no};
@@ -224,9 +225,9 @@ static enum outcome check_vote(const struct attempt *attempt, const struct model
     const bool is_owner = is_cancel_of_owner(attempt, step);
 
     /* A retired type may just have lost its last object, and with it its approvers. */
-    if (!is_owner && model_type(model, attempt->space, step->asked.resource) != NULL)
+    if (!is_owner && model_type(model, attempt->space, step->asked.resource) != nullptr)
         REQUIRE(model_check_approver(attempt, step->type));
-    if (object == NULL || step->asked.request != object->fact.typed.request_revision)
+    if (object == nullptr || step->asked.request != object->fact.typed.request_revision)
         return OUTCOME_VOTE_TOO_LATE;
     const uint32_t state = model_state_of(model, object);
     if (step->rule.from >> state & 1)
@@ -240,7 +241,7 @@ static enum outcome check_vote(const struct attempt *attempt, const struct model
                        has_present_votes(model, object)
                    ? check_on_pending(attempt, step, object)
                    : OUTCOME_VOTE_TOO_LATE;
-    if (is_owner || (voters_of(model, object) != NULL &&
+    if (is_owner || (voters_of(model, object) != nullptr &&
                      (object->fact.typed.yes & model_own_votes(attempt, voters_of(model, object)))))
         return OUTCOME_APPLIED;
     return vote == STEP_VOTE_NO ? OUTCOME_VOTE_TOO_LATE : OUTCOME_VOTE_NO_YES;
@@ -268,7 +269,7 @@ enum outcome model_vote(const struct attempt *attempt, const struct model_step *
     tally.decision = vote == STEP_VOTE_CANCEL                       ? "cancelled"
                      : n_yes >= approvers.need                      ? "approved"
                      : tally.no != 0 && n_possible < approvers.need ? "denied"
-                                                                    : NULL;
+                                                                    : nullptr;
     *ret_tally = tally;
     return OUTCOME_APPLIED;
 }

@@ -5,9 +5,9 @@
 
 #include <stdlib.h>
 
-#define REPORT_MAY_LEAD_MS 10000u
-#define RECORD_MAY_LEAD_MS 500u
-#define OWN_COPY_SHOWN_MS 10000u
+constexpr unsigned REPORT_MAY_LEAD_MS = 10000;
+constexpr unsigned RECORD_MAY_LEAD_MS = 500;
+constexpr unsigned OWN_COPY_SHOWN_MS = 10000;
 #define NEVER UINT32_MAX
 
 /* ---- keeping items ---- */
@@ -16,13 +16,13 @@ static void *resized(void *memory, size_t size)
 {
     void *result = realloc(memory, size + 1);
 
-    MUST(result != NULL);
+    MUST(result != nullptr);
     return result;
 }
 
 static void own(struct span *span)
 {
-    void *copy = resized(NULL, span->size);
+    void *copy = resized(nullptr, span->size);
 
     span->data = span->size > 0 ? memcpy(copy, span->data, span->size) : copy;
 }
@@ -302,7 +302,7 @@ static uint32_t attribution(const struct question *q, const struct obs_item *ite
 {
     for (uint32_t number = q->first_remembered; number <= q->n_stages; number++) {
         const struct obs_stage *stage = stage_at(q, number);
-        const struct obs_claim *believed = NULL;
+        const struct obs_claim *believed = nullptr;
         for (uint32_t i = 0; i < q->model->n_claims; i++) {
             const struct obs_claim *claim = &q->model->claims[i];
             if (!key_eq(&claim->key, &item->key) || !span_eq(claim->space, item->name.space))
@@ -315,7 +315,7 @@ static uint32_t attribution(const struct question *q, const struct obs_item *ite
             if (stage->is_live && (nodes & bit(stage->self)) != 0)
                 believed = claim;
         }
-        if (believed != NULL) {
+        if (believed != nullptr) {
             *ret_origin = believed->origin;
             return number;
         }
@@ -494,7 +494,7 @@ static bool displaces(const struct question *q, const struct obs_value *value,
 
 static void keep_the_best(const struct question *q, struct obs_value *value)
 {
-    struct obs_live *parts = value->parts, *kept = resized(NULL, value->n_parts * sizeof(*kept));
+    struct obs_live *parts = value->parts, *kept = resized(nullptr, value->n_parts * sizeof(*kept));
     uint32_t n = 0;
 
     qsort(parts, value->n_parts, sizeof(*parts), best_first);

@@ -133,7 +133,7 @@ def declared_flags(build):
     options, ((common,),) = expand(build, includes, ["OPTIONS(ROW)", "ROW(COMMON_OPTIONS)"])
     spellings = {}
     for name, letter, argument, *_ in options:
-        has_value = argument != "NULL"
+        has_value = argument not in ("NULL", "nullptr")
         spellings[name] = ["--" + name.replace("_", "-") + ("=VALUE" if has_value else "")]
         if letter != "0":
             spellings[name].append("-" + letter[1] + (" VALUE" if has_value else ""))

@@ -16,7 +16,7 @@ EXPORTED int clock_gettime(clockid_t clock, struct timespec *ret_time)
     if (result != 0 || (clock != CLOCK_REALTIME && clock != CLOCK_REALTIME_COARSE))
         return (int)result;
     const char *seconds = getenv("SHIFTED_CLOCK_S");
-    ret_time->tv_sec += seconds != NULL ? strtol(seconds, NULL, 10) : 0;
+    ret_time->tv_sec += seconds != nullptr ? strtol(seconds, nullptr, 10) : 0;
     return 0;
 }
 
@@ -33,7 +33,7 @@ EXPORTED time_t time(time_t *ret_time)
 {
     struct timespec now = {0};
     (void)clock_gettime(CLOCK_REALTIME, &now);
-    if (ret_time != NULL)
+    if (ret_time != nullptr)
         *ret_time = now.tv_sec;
     return now.tv_sec;
 }

@@ -5,9 +5,9 @@
 #include <inttypes.h>
 
 /* Wall clocks differ by at most a second and a half; a voter allows five more. */
-#define AHEAD_MAX_MS 6500u
+constexpr unsigned AHEAD_MAX_MS = 6500;
 
-/* NULL: the term was rightly begun by this author. */
+/* nullptr: the term was rightly begun by this author. */
 static const char *first_block_fault(const struct world *world, const struct proposal *proposal)
 {
     const struct wire_header *header = &proposal->header;
@@ -36,7 +36,7 @@ static const char *first_block_fault(const struct world *world, const struct pro
             return "a handoff of another term";
         break;
     }
-    return header->author == scheduled ? NULL : "its author does not lead";
+    return header->author == scheduled ? nullptr : "its author does not lead";
 }
 
 /* RENEW: whoever voted for it knew that what it stands on is committed, or its parent is. */
@@ -68,7 +68,7 @@ static const char *fault_of(const struct world *world, const struct proposal *pr
     if (term_cmp(rank_term(header->rank), rank_term(parent->rank)) != 0 ||
         header->rank.seq != parent->rank.seq + 1)
         return "it does not continue its parent's term";
-    return proposal->entry.kind == ENTRY_NONE ? NULL : "an entry in the middle of a term";
+    return proposal->entry.kind == ENTRY_NONE ? nullptr : "an entry in the middle of a term";
 }
 
 void check_certified(struct world *world, uint32_t block)
@@ -80,7 +80,7 @@ void check_certified(struct world *world, uint32_t block)
     const char *fault = fault_of(world, proposal, parent);
 
     world->stats->checks[CHECK_LAWFUL]++;
-    if (fault != NULL)
+    if (fault != nullptr)
         check_fail(world, CHECK_LAWFUL, "term %" PRIu64 " seq %" PRIu64 ": %s", header->rank.term,
                    header->rank.seq, fault);
     world->stats->checks[CHECK_TIME]++;

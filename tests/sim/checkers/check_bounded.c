@@ -4,26 +4,26 @@
 
 #include <inttypes.h>
 
-#define WINDOW_MS 100u
+constexpr unsigned WINDOW_MS = 100;
 /* Messages of a core, to one or to all, in a window, for each validator of the set; with all that
  * goes wrong some ten are seen. */
-#define SENDS_MAX 25u
+constexpr unsigned SENDS_MAX = 25;
 
 /* For each pair of validators, in which one sends to the other: heartbeats a second, and other
  * messages for one request. Twice what is seen. */
-#define BEATS_MAX 5u
-#define MESSAGES_PER_REQUEST_MAX 6u
+constexpr unsigned BEATS_MAX = 5;
+constexpr unsigned MESSAGES_PER_REQUEST_MAX = 6;
 
 /* The same after healing, without heartbeats: for each block, and for each second in which votes
  * and certificates that were lost are sent again. */
-#define MESSAGES_PER_BLOCK_MAX 5u
-#define MESSAGES_PER_S_MAX 20u
+constexpr unsigned MESSAGES_PER_BLOCK_MAX = 5;
+constexpr unsigned MESSAGES_PER_S_MAX = 20;
 /* Of one of them, on average, and for each validator that may have signed in it. */
-#define BYTES_PER_MESSAGE_MAX 256u
-#define BYTES_PER_SIGNER_MAX 64u
+constexpr unsigned BYTES_PER_MESSAGE_MAX = 256;
+constexpr unsigned BYTES_PER_SIGNER_MAX = 64;
 
 /* Of a core, a second, on account of one that hears nothing; twice what is seen. */
-#define DEAF_MESSAGES_MAX 5u
+constexpr unsigned DEAF_MESSAGES_MAX = 5;
 
 bool check_fits(struct world *world, const struct host *host, const char *what, uint32_t n_max,
                 uint32_t n)

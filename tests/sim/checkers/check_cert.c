@@ -62,7 +62,7 @@ static struct text commit_text(const struct world *world, const struct cc *cc)
 /* Who is who in the epoch, from the proofs that were taken. */
 static const struct members *members_of(const struct world *world, uint64_t epoch)
 {
-    return &world->roster->epochs[set_of_epoch(world, epoch) != NULL ? epoch : 0].members;
+    return &world->roster->epochs[set_of_epoch(world, epoch) != nullptr ? epoch : 0].members;
 }
 
 static bool signed_by(const struct world *world, const struct members *members, uint32_t signer,
@@ -98,7 +98,7 @@ static bool is_root(const struct world *world, const struct qc *qc)
 {
     const struct validator_set *set = set_of_epoch(world, qc->rank.epoch);
 
-    return set != NULL && qc->rank.term == 0 && qc->rank.seq == 0 && qc->signers == 0 &&
+    return set != nullptr && qc->rank.term == 0 && qc->rank.seq == 0 && qc->signers == 0 &&
            memcmp(qc->block.b, set->root.b, 32) == 0;
 }
 
@@ -154,7 +154,7 @@ static bool is_of_later_epoch(const struct world *world, uint32_t certified, uin
     uint64_t ended = header_of(world, committed)->rank.epoch;
     const struct validator_set *set = set_of_epoch(world, ended + 1);
 
-    if (set == NULL || header_of(world, certified)->rank.epoch <= ended)
+    if (set == nullptr || header_of(world, certified)->rank.epoch <= ended)
         return false;
     uint32_t root = pool_find_block(&world->pool, &set->root);
     return root != NO_BLOCK && extends(world, certified, root) && extends(world, committed, root);

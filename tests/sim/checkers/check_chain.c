@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 /* That a request may wait once all has healed: up to f faulty leaders may come first. */
-#define SERVED_MS 20000u
+constexpr unsigned SERVED_MS = 20000;
 
 static const struct wire_header *header_of(const struct world *world, uint32_t block)
 {
@@ -75,7 +75,7 @@ void check_commit(struct world *world, const struct host *host, uint32_t block,
         return;
     }
     world->stats->checks[CHECK_PROOF]++;
-    if (proof != NULL && !proves(world, proof, block))
+    if (proof != nullptr && !proves(world, proof, block))
         check_fail(world, CHECK_PROOF, "r%u commits height %" PRIu64 " without a proof",
                    host->index, height);
     world->stats->checks[CHECK_AGREEMENT]++;

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 /* Such runs draw no smaller step. */
-#define JUMP_MS 3000000u
+constexpr unsigned JUMP_MS = 3000000;
 
 static const struct pool_block *block_at(const struct world *world, uint32_t block)
 {
@@ -25,7 +25,7 @@ static bool is_after_rewind(const struct world *world, const struct wire_header 
     return world->clocks.rewound_epoch != 0 && header->rank.epoch >= world->clocks.rewound_epoch;
 }
 
-/* NULL: the block may have its time. */
+/* nullptr: the block may have its time. */
 static const char *time_fault(const struct world *world, const struct pool_block *block)
 {
     const struct wire_header *header = &block->proposal.header;
@@ -43,7 +43,7 @@ static const char *time_fault(const struct world *world, const struct pool_block
     if (header->time_ms > true_ms && !may_be_ahead &&
         (rewinds || header->time_ms != parent->time_ms + 1))
         return "is ahead";
-    return NULL;
+    return nullptr;
 }
 
 void check_true_time(struct world *world, uint32_t block)
@@ -51,7 +51,7 @@ void check_true_time(struct world *world, uint32_t block)
     const struct wire_header *header = &block_at(world, block)->proposal.header;
     const char *fault = time_fault(world, block_at(world, block));
 
-    if (fault != NULL)
+    if (fault != nullptr)
         check_fail(world, CHECK_TIME, "height %" PRIu64 ": its time %s", header->height, fault);
 }
 

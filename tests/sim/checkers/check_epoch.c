@@ -10,7 +10,7 @@
 
 static const struct sim_epoch *epoch_at(const struct world *world, uint64_t epoch)
 {
-    return set_of_epoch(world, epoch) == NULL ? NULL : &world->roster->epochs[epoch];
+    return set_of_epoch(world, epoch) == nullptr ? nullptr : &world->roster->epochs[epoch];
 }
 
 /* The set that executing the config block makes, by the roster alone. */
@@ -20,7 +20,8 @@ static bool is_made_by(const struct world *world, uint32_t block, const struct m
     const struct change *change = change_in(world, root->requests);
     struct members next;
 
-    return change != NULL && change_apply(world, change, root->proposal.header.rank.epoch, &next) &&
+    return change != nullptr &&
+           change_apply(world, change, root->proposal.header.rank.epoch, &next) &&
            next.n == members->n &&
            memcmp(next.list, members->list, next.n * sizeof(next.list[0])) == 0;
 }
@@ -37,7 +38,7 @@ static bool is_committed_by(const struct world *world, const struct commit_proof
            proof->qc.parent_rank.seq + 1 == proof->qc.rank.seq && independent_qc(world, &proof->qc);
 }
 
-/* NULL: R, named by the old set, is committed by its own certificate or a descendant's. */
+/* nullptr: R, named by the old set, is committed by its own certificate or a descendant's. */
 static const char *commit_fault(const struct world *world, const struct epoch_proof *proof)
 {
     struct hash root_id = header_id(&proof->root);
@@ -55,7 +56,7 @@ static const char *commit_fault(const struct world *world, const struct epoch_pr
         return "no quorum of the epoch before signed it";
     if (!is_made_by(world, root, &proof->next))
         return "its set is not what the config block makes";
-    return NULL;
+    return nullptr;
 }
 
 static const char *recovery_fault(const struct world *world, const struct epoch_proof *proof)
@@ -69,7 +70,7 @@ static const char *recovery_fault(const struct world *world, const struct epoch_
         memcmp(proof->next.list, signed_one->next.list,
                proof->next.n * sizeof(proof->next.list[0])) != 0)
         return "T0 never signed it";
-    return NULL;
+    return nullptr;
 }
 
 static void learn_epoch(struct world *world, const struct epoch_proof *proof)
@@ -95,14 +96,14 @@ void check_epoch_proof(struct world *world, const struct host *host,
 
     check_enters(world, host, proof);
     world->stats->checks[CHECK_EPOCH_PROOF]++;
-    if (fault != NULL || number >= EPOCHS_MAX) {
+    if (fault != nullptr || number >= EPOCHS_MAX) {
         check_fail(world, CHECK_EPOCH_PROOF, "r%u: proof of epoch %" PRIu64 ": %s", host->index,
-                   number, fault != NULL ? fault : "too many epochs");
+                   number, fault != nullptr ? fault : "too many epochs");
         return;
     }
     const struct sim_epoch *known = epoch_at(world, number);
     world->stats->checks[CHECK_ONE_SET]++;
-    if (known == NULL) {
+    if (known == nullptr) {
         learn_epoch(world, proof);
         return;
     }
@@ -119,7 +120,7 @@ void check_pinned(struct world *world, const struct host *host, uint64_t epoch)
     uint32_t at = index_of(world, epoch, host->key);
 
     world->stats->checks[CHECK_PINNED]++;
-    if (known == NULL || at == VALIDATOR_NONE) {
+    if (known == nullptr || at == VALIDATOR_NONE) {
         check_fail(world, CHECK_PINNED, "r%u signs in epoch %" PRIu64 ", whose set it is not of",
                    host->index, epoch);
         return;
@@ -157,7 +158,7 @@ void check_config(struct world *world, uint32_t block)
         return;
     }
     world->stats->checks[CHECK_CONFIG]++;
-    bool is_right = change != NULL && change_apply(world, change, header->rank.epoch, &next);
+    bool is_right = change != nullptr && change_apply(world, change, header->rank.epoch, &next);
     if (is_right) {
         struct hash digest = members_digest(&next);
         is_right = hash_eq(&digest, &header->next_set);

@@ -109,7 +109,7 @@ static struct standings standings_of(const struct walk *walk)
 
 static void note_object_fault(const struct walk *walk, enum check what, const char *why)
 {
-    if (why != NULL)
+    if (why != nullptr)
         check_fail(walk->world, what, "height %" PRIu64 ": %s", walk->height, why);
 }
 
@@ -186,11 +186,11 @@ static void judge_derived(struct walk *walk, uint64_t n_events)
 
 /* ---- clients' events ---- */
 
-/* The place that a claim or an abandonment names; NULL: none. */
+/* The place that a claim or an abandonment names; nullptr: none. */
 static const struct checked_place *place_of(const struct walk *walk, const struct lease_call *call)
 {
     if (call->type != EVENT_LeaseClaimed && call->type != EVENT_LeaseAbandoned)
-        return NULL;
+        return nullptr;
     return checked_queue_find(&walk->leases->resources[call->resource].queue, &call->grant);
 }
 
@@ -202,7 +202,7 @@ static enum outcome due_outcome(const struct walk *walk, const struct lease_call
 
     if (call->type == EVENT_LeaseAwaited)
         return OUTCOME_APPLIED;
-    if (place != NULL)
+    if (place != nullptr)
         return client == place->client ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
     if (call->type == EVENT_LeaseIssued)
         return is_in_force(walk, lease) || checked_queue_bars(&lease->queue, walk->request)
@@ -222,7 +222,7 @@ static void apply(struct walk *walk, const struct lease_call *call, uint32_t cli
 
     if (call->type == EVENT_LeaseClaimed || call->type == EVENT_LeaseAbandoned)
         count(walk, call->type == EVENT_LeaseClaimed ? LEASE_CLAIMS : LEASE_ABANDONED);
-    if (call->type == EVENT_LeaseAwaited || place_of(walk, call) != NULL) {
+    if (call->type == EVENT_LeaseAwaited || place_of(walk, call) != nullptr) {
         checked_queue_apply(&lease->queue, call, client, walk->time_ms);
     } else if (call->type == EVENT_LeaseIssued) {
         grant(walk, call, client);
@@ -236,7 +236,7 @@ static void apply(struct walk *walk, const struct lease_call *call, uint32_t cli
         count(walk, LEASE_RENEWALS);
     } else {
         lease->is_held = false;
-        lease->queue.released_by = lease->queue.n > 0 ? walk->request : NULL;
+        lease->queue.released_by = lease->queue.n > 0 ? walk->request : nullptr;
         count(walk, LEASE_RELEASES);
     }
 }
@@ -347,7 +347,7 @@ static void judge_shown(struct walk *walk, uint32_t resource, const struct shown
 /* ---- blocks ---- */
 
 /* A lease that was renewed in what is now the future counts as renewed 30 s from now. */
-#define REWIND_MARGIN_MS 30000u
+constexpr unsigned REWIND_MARGIN_MS = 30000;
 
 static void follow_time(struct walk *walk)
 {

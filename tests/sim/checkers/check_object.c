@@ -2,14 +2,14 @@
 
 #include "tests/support/fake_sig.h"
 
-/* NULL: it has no lease that is in force. */
+/* nullptr: it has no lease that is in force. */
 static const struct lease_standing *lease_of(const struct shown_object *object,
                                              const struct lease_standing leases[N_RESOURCES])
 {
     for (uint32_t i = 0; i < N_RESOURCES; i++)
         if (leases[i].is_in_force && hash_eq(&leases[i].grant, &object->grant))
             return &leases[i];
-    return NULL;
+    return nullptr;
 }
 
 enum outcome checked_objects_due(const struct checked_objects *objects,
@@ -26,7 +26,7 @@ enum outcome checked_objects_due(const struct checked_objects *objects,
         if (wish->has_lease && !leases[wish->resource].is_in_force)
             return OUTCOME_LEASE_LOST;
         if ((wish->has_lease && leases[wish->resource].client != client) ||
-            (present != NULL && present->client != client))
+            (present != nullptr && present->client != client))
             return OUTCOME_LEASE_NOT_HOLDER;
     }
     return OUTCOME_APPLIED;
@@ -54,10 +54,10 @@ const char *checked_objects_expire(struct checked_objects *objects, struct span 
         struct shown_object *object = &objects->all[i];
         if (!span_eq(name, object_name_of(i)) || hash_is_zero(&object->grant))
             continue;
-        if (lease_of(object, leases) != NULL)
+        if (lease_of(object, leases) != nullptr)
             return "an object ends while its lease is in force";
         *object = (struct shown_object){.revision = 0};
-        return NULL;
+        return nullptr;
     }
     return "an object expires that does not exist, or has no lease";
 }
@@ -67,9 +67,9 @@ const char *checked_objects_compare(const struct checked_objects *objects,
                                     const struct lease_standing leases[N_RESOURCES])
 {
     for (uint32_t i = 0; i < N_OBJECTS; i++)
-        if (!hash_is_zero(&shown[i].grant) && lease_of(&shown[i], leases) == NULL)
+        if (!hash_is_zero(&shown[i].grant) && lease_of(&shown[i], leases) == nullptr)
             return "an object outlives its lease";
     return memcmp(objects->all, shown, sizeof(objects->all)) != 0
                ? "a query shows other objects than the outcomes"
-               : NULL;
+               : nullptr;
 }

@@ -34,7 +34,7 @@ enum outcome checked_objects_due(const struct checked_objects *objects,
 void checked_objects_apply(struct checked_objects *objects, const struct object_call *call,
                            uint64_t revision, const struct lease_standing leases[N_RESOURCES]);
 
-/* These two return what is wrong. NULL: nothing. */
+/* These two return what is wrong. nullptr: nothing. */
 const char *checked_objects_expire(struct checked_objects *objects, struct span name,
                                    const struct lease_standing leases[N_RESOURCES]);
 const char *checked_objects_compare(const struct checked_objects *objects,

@@ -1,14 +1,14 @@
 #include "tests/sim/checkers/check_queue.h"
 
-#define PLACE_MS 600000u
-#define CALLED_MS 8000u
+constexpr unsigned PLACE_MS = 600000;
+constexpr unsigned CALLED_MS = 8000;
 
 struct checked_place *checked_queue_find(struct checked_queue *queue, const struct hash *id)
 {
     for (uint32_t i = 0; i < queue->n; i++)
         if (hash_eq(&queue->places[i].call.grant, id))
             return &queue->places[i];
-    return NULL;
+    return nullptr;
 }
 
 static void remove_place(struct checked_queue *queue, struct checked_place *place)

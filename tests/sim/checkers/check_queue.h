@@ -23,7 +23,7 @@ struct checked_queue {
     bool is_called;                    /* an unclaimed grant has lapsed in this block */
 };
 
-/* NULL: there is no such place. */
+/* nullptr: there is no such place. */
 struct checked_place *checked_queue_find(struct checked_queue *queue, const struct hash *id);
 
 /* An applied LeaseAwaited, or a LeaseClaimed or LeaseAbandoned of a place. */

@@ -12,7 +12,7 @@
 struct forgery {
     struct wire_header header;
     const struct qc *justify;
-    const struct entry *entry; /* NULL = none */
+    const struct entry *entry; /* nullptr = none */
     uint64_t requests;
 };
 
@@ -30,7 +30,7 @@ static const struct qc *pick_qc(struct world *world, uint32_t newest)
 {
     uint32_t n = world->pool.n_qcs;
 
-    return n == 0 ? NULL
+    return n == 0 ? nullptr
                   : &world->pool.qcs[n - 1 - rng_below(&world->rng, n < newest ? n : newest)];
 }
 
@@ -38,7 +38,7 @@ static const struct entry *pick_entry(struct world *world)
 {
     uint32_t n = world->pool.n_entries;
 
-    return n == 0 ? NULL : &world->pool.entries[n - 1 - rng_below(&world->rng, n < 3 ? n : 3)];
+    return n == 0 ? nullptr : &world->pool.entries[n - 1 - rng_below(&world->rng, n < 3 ? n : 3)];
 }
 
 /* What the chain allows on that certificate, by whoever forges it. */
@@ -74,7 +74,7 @@ static bool forge_next(struct world *world, const struct host *liar, struct forg
 {
     const struct qc *qc = pick_qc(world, 3);
 
-    if (qc == NULL)
+    if (qc == nullptr)
         return false;
     begin(world, liar, forgery);
     build_on(world, liar, forgery, qc);
@@ -87,7 +87,7 @@ static bool forge_first(struct world *world, const struct host *liar, struct for
 {
     const struct entry *entry = pick_entry(world);
 
-    if (entry == NULL)
+    if (entry == nullptr)
         return false;
     bool is_tc = entry->kind == ENTRY_TC;
     struct term term = is_tc ? entry->tc.term : rank_term(entry->handoff_qc.rank);
@@ -131,7 +131,7 @@ static void forge_own(const struct world *world, struct forgery *forgery, uint32
 
     forgery->header = block->proposal.header;
     forgery->justify = &block->proposal.justify;
-    forgery->entry = block->proposal.entry.kind == ENTRY_NONE ? NULL : &block->proposal.entry;
+    forgery->entry = block->proposal.entry.kind == ENTRY_NONE ? nullptr : &block->proposal.entry;
     forgery->requests = block->requests;
 }
 
@@ -212,12 +212,12 @@ static bool change(struct world *world, const struct host *liar, enum lie lie,
         forgery->header.time_ms++;
         return true;
     case LIE_STALE_QC:
-        if (qc == NULL || rank_cmp(qc->rank, rank) >= 0)
+        if (qc == nullptr || rank_cmp(qc->rank, rank) >= 0)
             return false;
         build_on(world, liar, forgery, qc);
         return true;
     case LIE_PARENT:
-        if (qc == NULL || hash_eq(&qc->block, &forgery->header.parent))
+        if (qc == nullptr || hash_eq(&qc->block, &forgery->header.parent))
             return false;
         forgery->header.parent = qc->block;
         forgery->header.height = height_of(world, &qc->block) + 1;
@@ -282,7 +282,7 @@ static uint32_t publish(struct world *world, struct host *liar, struct forgery *
     forgery->header.author = index_of(world, forgery->header.rank.epoch, liar->key);
     copy_qc(&proposal->justify, forgery->justify);
     proposal->entry.kind = ENTRY_NONE;
-    if (forgery->entry != NULL)
+    if (forgery->entry != nullptr)
         copy_entry(&proposal->entry, forgery->entry);
     proposal->header = forgery->header;
     proposal->header.justify = qc_digest(&proposal->justify);

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 
 /* Enough to fill any window of open blocks, and not so many that a run takes long. */
-#define HURRIED_BLOCKS 60u
+constexpr unsigned HURRIED_BLOCKS = 60;
 
 const char *lie_name(enum lie lie)
 {
@@ -142,7 +142,7 @@ static void time_out_of_any(struct world *world, const struct host *liar)
             &message);
 }
 
-/* What opened the term, NULL: nobody has shown it. */
+/* What opened the term, nullptr: nobody has shown it. */
 static const struct entry *entry_of(const struct world *world, struct term term)
 {
     const struct pool *pool = &world->pool;
@@ -154,7 +154,7 @@ static const struct entry *entry_of(const struct world *world, struct term term)
         if (before.epoch == term.epoch && before.term + 1 == term.term)
             return entry;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* RENEW: all sign again what the leader signs first. Here that is an old block, perhaps one below
@@ -168,7 +168,7 @@ static void renew_any(struct world *world, const struct host *liar)
     uint32_t n = world->pool.n_qcs < 6 ? world->pool.n_qcs : 6;
 
     entry.entry = entry_of(world, term);
-    if (entry.entry == NULL || n == 0)
+    if (entry.entry == nullptr || n == 0)
         return;
     const struct qc *old = &world->pool.qcs[world->pool.n_qcs - 1 - rng_below(&world->rng, n)];
     uint32_t block = pool_find_block(&world->pool, &old->block);

@@ -4,7 +4,7 @@
 #include "tests/sim/faults/falsify.h"
 #include "tests/sim/world/world.h"
 
-#define CHANGE_PER_MILLE 250u
+constexpr unsigned CHANGE_PER_MILLE = 250;
 
 static struct hash any_block(void *context)
 {

@@ -62,9 +62,8 @@ static void slow_down(struct world *world, const struct strike *strike)
                 world->net.slow_ms[i][j] = strike->n;
 }
 
-static void mend(struct world *world, const struct strike *strike)
+static void mend(struct world *world, const struct strike *)
 {
-    (void)strike;
     net_mend(world);
 }
 
@@ -77,14 +76,14 @@ static struct host *next_up(struct world *world, uint32_t first)
         if (host->is_up)
             return host;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void crash(struct world *world, const struct strike *strike)
 {
     struct host *host = next_up(world, strike->who);
 
-    if (host == NULL)
+    if (host == nullptr)
         return;
     if (strike->n == 0)
         host_crash(world, host, 50);
@@ -105,9 +104,8 @@ static void switch_on(struct world *world, const struct strike *strike)
     host_switch_on(world, &world->hosts[strike->who]);
 }
 
-static void cut_power(struct world *world, const struct strike *strike)
+static void cut_power(struct world *world, const struct strike *)
 {
-    (void)strike;
     for (uint32_t i = 0; i < world->n_hosts; i++)
         if (world->hosts[i].is_up || world->hosts[i].store.is_repairing)
             host_crash(world, &world->hosts[i], rng_between(&world->rng, 5, 400));
@@ -195,7 +193,7 @@ static void transfer(struct world *world, const struct strike *strike)
     struct input input = {.kind = INPUT_OPERATOR_TRANSFER, .from = VALIDATOR_NONE};
     struct host *host = next_up(world, strike->who);
 
-    if (host == NULL)
+    if (host == nullptr)
         return;
     input.transfer_to = strike->n < world->n_validators ? strike->n : VALIDATOR_NONE;
     host_input(world, host, &input);
@@ -206,9 +204,8 @@ static void starve_or_feed(struct world *world, const struct strike *strike)
     world->hosts[strike->who].is_starved = strike->kind == STRIKE_STARVE;
 }
 
-static void lie(struct world *world, const struct strike *strike)
+static void lie(struct world *world, const struct strike *)
 {
-    (void)strike;
     liar_strike(world);
 }
 

@@ -75,7 +75,7 @@ struct strike {
 /* `who` must be in the world, and any request below REQUESTS_MAX. */
 void strike_do(struct world *world, const struct strike *strike);
 
-/* strike_text.c: the words of a script's line; the first names the strike. NULL, or how such a
+/* strike_text.c: the words of a script's line; the first names the strike. nullptr, or how such a
  * line has to look. */
 const char *strike_read(char *const *words, int n_words, struct strike *ret_strike);
 void strike_print(FILE *file, const struct strike *strike, uint32_t n_hosts);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OPTIONS_MAX 4
+constexpr int OPTIONS_MAX = 4;
 
 /* What an argument is. */
 enum argument {
@@ -228,7 +228,7 @@ static bool read_options(const struct form *form, char *const *words, int n_word
 {
     int n_read = 0;
 
-    for (int i = 0; i < OPTIONS_MAX && form->options[i].word != NULL; i++) {
+    for (int i = 0; i < OPTIONS_MAX && form->options[i].word != nullptr; i++) {
         bool is_there = false;
         for (int at = 0; at + 1 < n_words && !is_there; at += 2) {
             is_there = strcmp(words[at], form->options[i].word) == 0;
@@ -254,7 +254,7 @@ static bool read_as(const struct form *form, char *const *words, int n_words, st
 
 const char *strike_read(char *const *words, int n_words, struct strike *ret_strike)
 {
-    const char *usage = NULL;
+    const char *usage = nullptr;
 
     for (size_t kind = 0; kind < STRIKES_END; kind++) {
         struct strike strike = {.kind = (enum strike_kind)kind, .fault = FAULTS_END};
@@ -266,9 +266,9 @@ const char *strike_read(char *const *words, int n_words, struct strike *ret_stri
         if (!read_as(&forms[kind], words, n_words, &strike))
             continue;
         *ret_strike = strike;
-        return NULL;
+        return nullptr;
     }
-    return usage != NULL ? usage : "no such command";
+    return usage != nullptr ? usage : "no such command";
 }
 
 /* Is it what it would be if it were left out? */
@@ -339,7 +339,7 @@ void strike_print(FILE *file, const struct strike *strike, uint32_t n_hosts)
     (void)fputs(form->name, file);
     if (form->first != ARGUMENT_NONE)
         print_argument(file, strike, form->first, n_hosts);
-    for (int i = 0; i < OPTIONS_MAX && form->options[i].word != NULL; i++) {
+    for (int i = 0; i < OPTIONS_MAX && form->options[i].word != nullptr; i++) {
         enum argument argument = form->options[i].argument;
         if (!form->options[i].is_needed && is_default(strike, argument, n_hosts))
             continue;

@@ -3,10 +3,10 @@
 #include "tests/sim/world/world.h"
 
 /* A drip is just quicker than a leader's silence would be noticed. */
-#define DRIP_MIN_MS 300u
-#define DRIP_MAX_MS 1900u
+constexpr unsigned DRIP_MIN_MS = 300;
+constexpr unsigned DRIP_MAX_MS = 1900;
 /* Votes ahead come at any time while the honest ones do. */
-#define AHEAD_SPREAD_MS 15u
+constexpr unsigned AHEAD_SPREAD_MS = 15;
 
 static bool is_own(const struct world *world, const struct host *liar, uint32_t block)
 {

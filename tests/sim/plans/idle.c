@@ -7,15 +7,15 @@
 #include <inttypes.h>
 
 /* How long an idle chain is watched standing still: longer than what waits may stall. */
-#define IDLE_MS 4500u
-#define IDLE_WINDOWS 4
+constexpr unsigned IDLE_MS = 4500;
+constexpr int IDLE_WINDOWS = 4;
 /* And where a liar has been: longer than a leader waits until it ends its term for others again. */
-#define IDLE_AFTER_LIES_MS 12000u
+constexpr unsigned IDLE_AFTER_LIES_MS = 12000;
 /* How long a last request is watched, and what follows from it. */
-#define COST_MS 6000u
+constexpr unsigned COST_MS = 6000;
 #define COST_REQUEST (REQUESTS_MAX - 2)
 /* How long somebody hears nothing; the second half is counted. */
-#define DEAF_MS 40000u
+constexpr unsigned DEAF_MS = 40000;
 
 static uint64_t highest_term(const struct world *world)
 {
@@ -100,7 +100,7 @@ static void watch_costs(struct world *world)
     schedule_submit(world, COST_REQUEST, 0);
     world->net.meter = &meter;
     schedule_run_for(world, COST_MS);
-    world->net.meter = NULL;
+    world->net.meter = nullptr;
     stop_executing(world, false);
     /* If it ended a term, the next one begins with a block, for which too few can vote. */
     if (highest_term(world) == term)
@@ -121,7 +121,7 @@ static void watch_deaf(struct world *world)
     bool is_decided = (world->checkers.requests >> (COST_REQUEST + 1) & 1) != 0;
     world->net.meter = &meter;
     schedule_run_for(world, DEAF_MS / 2);
-    world->net.meter = NULL;
+    world->net.meter = nullptr;
     net_mend(world);
     if (is_decided)
         check_deaf(world, &meter, DEAF_MS / 2);
@@ -131,7 +131,7 @@ void idle_watch(struct world *world)
 {
     watch_standing(world);
     /* A transcript is of what its scenario says. */
-    if (world->checkers.has_failed || world->liar_keys != 0 || world->transcript != NULL)
+    if (world->checkers.has_failed || world->liar_keys != 0 || world->transcript != nullptr)
         return;
     if (world->seed % 4 == 1)
         watch_deaf(world);

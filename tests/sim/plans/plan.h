@@ -60,7 +60,7 @@ void plan_begin(struct world *world, const struct plan *plan);
 /* As a script. `indent` goes before each line. */
 void plan_print(FILE *file, const struct plan *plan, const char *indent);
 
-/* plan_text.c: a line that comes before all strikes. NULL, or how it has to look; is_setup says
+/* plan_text.c: a line that comes before all strikes. nullptr, or how it has to look; is_setup says
  * whether the first word belongs to such a line at all. */
 bool plan_is_setup(const char *word);
 const char *plan_read(char *const *words, int n_words, struct plan *plan);

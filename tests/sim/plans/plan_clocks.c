@@ -2,8 +2,8 @@
 #include "tests/sim/plans/plan.h"
 #include "tests/sim/world/world.h"
 
-#define HOUR_S 3600u
-#define YEAR_S (365u * 24u * HOUR_S)
+constexpr unsigned HOUR_S = 3600;
+constexpr unsigned YEAR_S = 365u * 24u * HOUR_S;
 
 struct story {
     struct plan *plan;

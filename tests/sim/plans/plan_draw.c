@@ -3,7 +3,7 @@
 #include "tests/sim/plans/plan.h"
 #include "tests/sim/world/world.h"
 
-_Static_assert(FAULTS_END < 64, "a bit each");
+static_assert(FAULTS_END < 64, "a bit each");
 
 struct draw {
     struct plan *plan;

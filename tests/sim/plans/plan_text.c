@@ -22,12 +22,12 @@ static void print_word(FILE *file, const char *name)
 
 static const char *read_seed(char *const *words, int n_words, struct plan *plan)
 {
-    return n_words == 2 && number_read(words[1], &plan->seed) ? NULL : "seed NUMBER";
+    return n_words == 2 && number_read(words[1], &plan->seed) ? nullptr : "seed NUMBER";
 }
 
 static const char *read_clients(char *const *words, int n_words, struct plan *plan)
 {
-    return n_words == 2 && number_read(words[1], &plan->clients_seed) ? NULL : "clients NUMBER";
+    return n_words == 2 && number_read(words[1], &plan->clients_seed) ? nullptr : "clients NUMBER";
 }
 
 static const char *read_validators(char *const *words, int n_words, struct plan *plan)
@@ -37,7 +37,7 @@ static const char *read_validators(char *const *words, int n_words, struct plan 
     if (n_words != 2 || !number_read(words[1], &n) || n < 1 || n > VALIDATORS_MAX)
         return "validators NUMBER";
     plan->n_validators = (uint32_t)n;
-    return NULL;
+    return nullptr;
 }
 
 static const char *read_leader(char *const *words, int n_words, struct plan *plan)
@@ -47,7 +47,7 @@ static const char *read_leader(char *const *words, int n_words, struct plan *pla
     if (n_words != 2 || !number_read(words[1], &leader) || leader >= plan->n_validators)
         return "leader VALIDATOR";
     plan->first_leader = (uint32_t)leader;
-    return NULL;
+    return nullptr;
 }
 
 /* Sets of validators, by the word that names them. */
@@ -67,7 +67,7 @@ static const char *read_joiners(char *const *words, int n_words, struct plan *pl
     if (n_words != 2 || !number_read(words[1], &n) || n > JOINERS_MAX)
         return "joiners NUMBER (three at most)";
     plan->n_joiners = (uint32_t)n;
-    return NULL;
+    return nullptr;
 }
 
 static const char *read_set(char *const *words, int n_words, struct plan *plan)
@@ -80,7 +80,7 @@ static const char *read_set(char *const *words, int n_words, struct plan *plan)
     *set_of(plan, words[0]) |= keys;
     plan->twin_keys |= plan->clone_keys;
     return __builtin_popcountll(plan->twin_keys) <= (int)(HOSTS_MAX - VALIDATORS_MAX)
-               ? NULL
+               ? nullptr
                : "twins and clones: two at most";
 }
 
@@ -100,13 +100,13 @@ static const char *read_liar(char *const *words, int n_words, struct plan *plan)
             return usage;
         plan->lies[liar] |= 1u << lie;
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *read_signatures(char *const *words, int n_words, struct plan *plan)
 {
     plan->has_real_signatures = n_words == 2 && strcmp(words[1], "ed25519") == 0;
-    return plan->has_real_signatures ? NULL : "signatures ed25519";
+    return plan->has_real_signatures ? nullptr : "signatures ed25519";
 }
 
 static const char *read_with(char *const *words, int n_words, struct plan *plan)
@@ -121,7 +121,7 @@ static const char *read_with(char *const *words, int n_words, struct plan *plan)
         (n_words == 3 && (!number_read(words[2], &level) || level == 0 || level > 60000)))
         return "with FAULT [LEVEL]";
     plan->level[fault] = (uint32_t)level;
-    return NULL;
+    return nullptr;
 }
 
 static const struct {

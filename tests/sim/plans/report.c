@@ -20,7 +20,7 @@ static uint64_t clock_ns(void)
 struct report *report_new(uint32_t n_workers)
 {
     struct report *report =
-        mmap(NULL, sizeof(*report), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof(*report), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     MUST(report != MAP_FAILED);
     report->n_workers = n_workers < WORKERS_MAX ? n_workers : WORKERS_MAX;
@@ -41,9 +41,8 @@ void report_seed(uint64_t seed)
     (void)snprintf(running, sizeof(running), "FAILED seed %" PRIu64 ": panic\n", seed);
 }
 
-static void on_abort(int signal_number)
+static void on_abort(int)
 {
-    (void)signal_number;
     ssize_t written = write(STDOUT_FILENO, running, strlen(running));
     _exit(written < 0 ? 2 : 1);
 }
@@ -54,7 +53,7 @@ void report_panics(void)
     static const int fatal[] = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE};
 
     for (size_t i = 0; i < N_ELEMENTS(fatal); i++)
-        (void)sigaction(fatal[i], &action, NULL);
+        (void)sigaction(fatal[i], &action, nullptr);
 }
 
 void report_failure(const struct world *world, const char *option, uint32_t value)

@@ -6,9 +6,9 @@
 #include <stdio.h>
 
 /* What `until` waits for, in virtual time, before it gives up. */
-#define PATIENCE_MS 30000u
-#define WORDS_MAX 32
-#define LINE_MAX_BYTES 512
+constexpr unsigned PATIENCE_MS = 30000;
+constexpr int WORDS_MAX = 32;
+constexpr int LINE_MAX_BYTES = 512;
 
 struct script {
     struct world *world;
@@ -173,7 +173,7 @@ static bool do_strike(struct script *script)
     struct strike strike;
     const char *fault = strike_read(script->words, script->n_words, &strike);
 
-    if (fault != NULL)
+    if (fault != nullptr)
         return complain(script, fault);
     if (strike.who >= script->world->n_hosts)
         return complain(script, "there is no such host");
@@ -189,7 +189,7 @@ static bool do_setup(struct script *script)
 
     if (script->is_begun)
         return complain(script, "this comes first");
-    return fault == NULL || complain(script, fault);
+    return fault == nullptr || complain(script, fault);
 }
 
 static bool do_line(struct script *script)
@@ -210,12 +210,12 @@ static bool do_line(struct script *script)
 
 static void split_words(struct script *script, char *line)
 {
-    char *rest = NULL;
+    char *rest = nullptr;
 
     line[strcspn(line, "#")] = '\0';
     script->n_words = 0;
-    for (char *word = strtok_r(line, " \t", &rest); word != NULL && script->n_words < WORDS_MAX;
-         word = strtok_r(NULL, " \t", &rest))
+    for (char *word = strtok_r(line, " \t", &rest); word != nullptr && script->n_words < WORDS_MAX;
+         word = strtok_r(nullptr, " \t", &rest))
         script->words[script->n_words++] = word;
 }
 
@@ -223,7 +223,7 @@ static bool run_lines(struct script *script, FILE *file)
 {
     char line[LINE_MAX_BYTES];
 
-    while (fgets(line, sizeof(line), file) != NULL) {
+    while (fgets(line, sizeof(line), file) != nullptr) {
         script->line++;
         line[strcspn(line, "\n")] = '\0';
         transcript_flush(script->world, line);
@@ -253,14 +253,14 @@ bool scenario_run(struct world *world, const char *path)
     struct script script = {.world = world, .path = path};
     FILE *file = fopen(path, "r");
 
-    if (file == NULL) {
+    if (file == nullptr) {
         perror(path);
         return false;
     }
     plan_init(&script.plan);
     bool has_passed = run_lines(&script, file);
     (void)fclose(file);
-    if (has_passed && world->transcript == NULL)
+    if (has_passed && world->transcript == nullptr)
         printf("%s: holds, height %" PRIu64 ", trace %016" PRIx64 "\n", path,
                world->checkers.height, world->hash);
     return has_passed;

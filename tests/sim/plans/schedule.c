@@ -6,14 +6,14 @@
 
 /* Virtual time that the last commit may take after healing: the longest back-off, a
  * few times over, for a faulty leader may come first. */
-#define PROGRESS_MS 60000u
+constexpr unsigned PROGRESS_MS = 60000;
 /* After healing, until clocks and terms agree again. */
-#define SETTLE_MS 3000u
-#define FLUSHES_MAX 3u
+constexpr unsigned SETTLE_MS = 3000;
+constexpr unsigned FLUSHES_MAX = 3;
 /* Between two looks at a run that is to end. */
-#define STEP_MS 50u
+constexpr unsigned STEP_MS = 50;
 /* Trouble that lasted so long counts as minutes of it. */
-#define LASTING_MS 30000u
+constexpr unsigned LASTING_MS = 30000;
 
 /* Nobody promises anything for what a faulty node was given. */
 static struct host *pick_correct(struct world *world, uint32_t first)
@@ -23,7 +23,7 @@ static struct host *pick_correct(struct world *world, uint32_t first)
         if (host->is_up && !host->is_gone && !world_is_faulty(world, host->key))
             return host;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A client's node passes the bundle on to all, unless the run starves it. */
@@ -32,7 +32,7 @@ void schedule_submit(struct world *world, uint32_t request, uint32_t index)
     struct message message = {.kind = MESSAGE_BUNDLES, .requests = UINT64_C(1) << request};
     struct host *host = pick_correct(world, index);
 
-    if (host == NULL) {
+    if (host == nullptr) {
         struct event again = {.kind = EVENT_SUBMIT, .arg = request, .host = (uint16_t)index};
         world_schedule(world, 100, again);
         return;
@@ -177,13 +177,13 @@ static void recover(struct world *world)
     uint32_t n_blocks = world->pool.n_blocks;
 
     /* Liars may send what they like, and make others answer. */
-    world->net.meter = world->liar_keys == 0 ? &meter : NULL;
+    world->net.meter = world->liar_keys == 0 ? &meter : nullptr;
     heal(world);
     while (!has_ended(world) && world->now_ms < world->healed_ms + PROGRESS_MS) {
         schedule_run_for(world, STEP_MS);
         check_served(world);
     }
-    world->net.meter = NULL;
+    world->net.meter = nullptr;
     if (!world->checkers.has_failed && world->liar_keys == 0)
         check_recovery(world, &meter, world->pool.n_blocks - n_blocks);
 }

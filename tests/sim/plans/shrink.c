@@ -8,10 +8,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define TRIALS_MAX 2000u
-#define THROWS_MAX 100u
+constexpr unsigned TRIALS_MAX = 2000;
+constexpr unsigned THROWS_MAX = 100;
 /* Short enough to be read. */
-#define SHORT_STRIKES 4u
+constexpr unsigned SHORT_STRIKES = 4;
 
 struct shrink {
     struct world *world;
@@ -60,7 +60,7 @@ static bool run_plan(struct world *world, const void *plan)
 /* Does what stands in `trial` fail in the same way? Then it is the plan from now on. */
 static bool try_it(struct shrink *shrink)
 {
-    for (uint32_t throw = 0; throw < shrink->n_throws && shrink->n_trials < TRIALS_MAX; throw ++) {
+    for (uint32_t throw = 0; throw < shrink->n_throws && shrink->n_trials < TRIALS_MAX; throw++) {
         shrink->n_trials++;
         if (run_apart(shrink->world, run_plan, shrink->trial) == shrink->failure) {
             *shrink->plan = *shrink->trial;
@@ -253,7 +253,7 @@ uint32_t shrink(struct world *world, struct plan *plan, int failure)
     struct shrink shrink = {.world = world, .plan = plan, .failure = failure, .n_throws = 3};
 
     shrink.trial = malloc(sizeof(*shrink.trial));
-    MUST(shrink.trial != NULL);
+    MUST(shrink.trial != nullptr);
     /* Fails it at all once more, and without the slow signatures? */
     if (plan->has_real_signatures)
         begin(&shrink)->has_real_signatures = false;

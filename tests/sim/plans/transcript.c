@@ -26,7 +26,7 @@ void transcript_say(struct world *world, uint32_t host, const char *format, ...)
     char text[sizeof(world->transcript->lines[0].text)];
     va_list args;
 
-    if (world->transcript == NULL)
+    if (world->transcript == nullptr)
         return;
     va_start(args, format);
     (void)vsnprintf(text, sizeof(text), format, args);
@@ -106,7 +106,7 @@ void transcript_flush(struct world *world, const char *next)
 {
     struct transcript *transcript = world->transcript;
 
-    if (transcript == NULL)
+    if (transcript == nullptr)
         return;
     for (uint32_t i = 0; i < transcript->n; i++) {
         (void)fputs("    ", transcript->file);
@@ -123,7 +123,7 @@ void transcript_outcome(const struct world *world, uint64_t asked)
     const struct validator_set *set = set_of_epoch(world, epoch);
     uint64_t nodes = 0;
 
-    if (world->transcript == NULL || set == NULL)
+    if (world->transcript == nullptr || set == nullptr)
         return;
     for (uint32_t i = 0; i < set->n; i++)
         nodes |= UINT64_C(1) << node_at(world, epoch, i);

@@ -14,7 +14,7 @@
 
 struct world;
 
-/* NULL in a world: nobody listens. */
+/* nullptr in a world: nobody listens. */
 struct transcript {
     FILE *file;
     uint32_t n;

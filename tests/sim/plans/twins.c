@@ -7,17 +7,17 @@
 #include <stdio.h>
 
 /* Until everybody has been admitted, before anything is cut. */
-#define ADMISSION_MS 30u
+constexpr unsigned ADMISSION_MS = 30;
 /* Short, so that sleeping over it makes no request old. */
-#define ROUND_TIMEOUT_MS 300u
+constexpr unsigned ROUND_TIMEOUT_MS = 300;
 /* Long enough for a TC, two blocks and their commit votes. */
-#define TERM_MS 90u
+constexpr unsigned TERM_MS = 90;
 /* More than one block holds. */
 #define TERM_REQUESTS (SIM_PAYLOAD_MAX + 1)
 
 #define SPLITS (1u << (TWINS_HOSTS - 1))
 #define TERM_CHOICES (TWINS_VALIDATORS * SPLITS)
-_Static_assert((TERM_CHOICES & (TERM_CHOICES - 1)) == 0, "twins_ith strides over a power of two");
+static_assert((TERM_CHOICES & (TERM_CHOICES - 1)) == 0, "twins_ith strides over a power of two");
 
 uint64_t twins_count(uint32_t n_terms)
 {

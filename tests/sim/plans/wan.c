@@ -6,11 +6,11 @@
 #include <stdio.h>
 
 /* Between two continents. */
-#define ONE_WAY_MS 50u
-#define COMMITS 20u
-#define PATIENCE_MS 10000u
+constexpr unsigned ONE_WAY_MS = 50;
+constexpr unsigned COMMITS = 20;
+constexpr unsigned PATIENCE_MS = 10000;
 /* Between two requests: no timer falls on the same moment each time. */
-#define PAUSE_MS 637u
+constexpr unsigned PAUSE_MS = 637;
 
 /* Sums over all commits, in ms. */
 struct row {
@@ -97,7 +97,7 @@ static bool measure(struct world *world, uint32_t n, struct row *row)
             return false;
         /* What was said of this commit and is still under way. */
         world_run_until(world, world->now_ms + ONE_WAY_MS);
-        world->net.meter = NULL;
+        world->net.meter = nullptr;
     }
     measure_certificates(world, row);
     return true;
@@ -192,7 +192,7 @@ bool wan_run(struct world *world, uint32_t n_max, bool is_json)
     print_head(is_json);
     for (size_t i = 0; i < N_ELEMENTS(sizes) && sizes[i] <= n_max; i++) {
         bool has_passed = measure(world, sizes[i], &row);
-        world->net.meter = NULL;
+        world->net.meter = nullptr;
         if (!has_passed) {
             printf("FAILED wan with %" PRIu32 " validators: %s\n", sizes[i],
                    world->checkers.has_failed ? world->checkers.why : "no commit");

@@ -18,7 +18,7 @@ static const struct qc *intern_qc(struct world *world, const struct qc *qc)
     bool is_new;
     const struct qc *kept = pool_add_qc(&world->pool, qc, &is_new);
 
-    if (kept == NULL)
+    if (kept == nullptr)
         check_fail(world, CHECK_PROOF, "a host made a QC that does not verify");
     else if (is_new)
         check_qc(world, kept);
@@ -30,7 +30,7 @@ static const struct cc *intern_cc(struct world *world, const struct cc *cc)
     bool is_new;
     const struct cc *kept = pool_add_cc(&world->pool, cc, &is_new);
 
-    if (kept == NULL)
+    if (kept == nullptr)
         check_fail(world, CHECK_PROOF, "a host made a CC that does not verify");
     else if (is_new)
         check_cc(world, kept);
@@ -42,7 +42,7 @@ static const struct entry *intern_entry(struct world *world, const struct entry 
     bool is_new;
     const struct entry *kept = pool_add_entry(&world->pool, entry, &is_new);
 
-    if (kept == NULL)
+    if (kept == nullptr)
         check_fail(world, CHECK_PROOF, "a host made an entry that does not verify");
     else if (is_new)
         check_entry(world, kept);
@@ -53,9 +53,9 @@ static void fill_rank_answer(struct message *message, const struct action *actio
 {
     message->rank_answer.nonce = action->send.rank_answer.nonce;
     message->rank_answer.epoch = action->send.rank_answer.epoch;
-    message->rank_answer.has_vote = action->send.rank_answer.vote != NULL;
-    message->rank_answer.has_commit_vote = action->send.rank_answer.commit_vote != NULL;
-    message->rank_answer.has_timeout = action->send.rank_answer.timeout != NULL;
+    message->rank_answer.has_vote = action->send.rank_answer.vote != nullptr;
+    message->rank_answer.has_commit_vote = action->send.rank_answer.commit_vote != nullptr;
+    message->rank_answer.has_timeout = action->send.rank_answer.timeout != nullptr;
     if (message->rank_answer.has_vote)
         message->rank_answer.vote = *action->send.rank_answer.vote;
     if (message->rank_answer.has_commit_vote)
@@ -91,16 +91,16 @@ static bool fill_message(struct world *world, const struct host *host, const str
     case SEND_TIMEOUT:
         message->timeout.timeout = action->send.timeout.timeout;
         message->timeout.high_qc = intern_qc(world, action->send.timeout.high_qc);
-        return message->timeout.high_qc != NULL;
+        return message->timeout.high_qc != nullptr;
     case SEND_QC:
         message->qc = intern_qc(world, action->send.qc);
-        return message->qc != NULL;
+        return message->qc != nullptr;
     case SEND_CC:
         message->cc = intern_cc(world, action->send.cc);
-        return message->cc != NULL;
+        return message->cc != nullptr;
     case SEND_ENTRY:
         message->entry = intern_entry(world, action->send.entry);
-        return message->entry != NULL;
+        return message->entry != nullptr;
     case SEND_HEARTBEAT:
         message->heartbeat = action->send.heartbeat;
         return true;
@@ -144,7 +144,7 @@ static void act_persist(struct world *world, struct host *host, const struct act
     const struct safety_record *record = action->persist.record;
     const struct proposal *own = action->persist.own;
 
-    if (own != NULL) {
+    if (own != nullptr) {
         /* The payload's root holds the payload itself. */
         uint64_t requests;
         memcpy(&requests, own->header.payload_root.b, sizeof(requests));
@@ -154,7 +154,7 @@ static void act_persist(struct world *world, struct host *host, const struct act
             liar_proposes(world, host, block);
     }
     if (record->high_qc.rank.seq > 0) {
-        if (intern_qc(world, &record->high_qc) == NULL)
+        if (intern_qc(world, &record->high_qc) == nullptr)
             return;
         uint32_t head = pool_find_block(&world->pool, &record->high_qc.block);
         if (head != NO_BLOCK)
@@ -227,7 +227,7 @@ static void act_commit(struct world *world, struct host *host, const struct acti
         return;
     }
     check_commit(world, host, block, action->commit.proof);
-    if (action->commit.proof != NULL) {
+    if (action->commit.proof != nullptr) {
         pool_add_proof(&world->pool, block, action->commit.proof);
         block_set_add(&host->proven, block);
     }

@@ -9,7 +9,7 @@
 #include "tests/support/fake_sig.h"
 
 /* Few, so that liars repeat bundles both before and after they have expired. */
-#define EXPIRY_HEIGHTS 8u
+constexpr unsigned EXPIRY_HEIGHTS = 8;
 
 struct key client_key(uint32_t client)
 {
@@ -37,7 +37,7 @@ struct span object_name_of(uint32_t object)
     return span_of(names[object], strlen(names[object]));
 }
 
-#define VALUE_BYTES_MAX 300u /* two cells */
+constexpr unsigned VALUE_BYTES_MAX = 300; /* two cells */
 
 struct span object_value(const struct object_wish *wish)
 {
@@ -163,7 +163,7 @@ static struct span encode_wishes(const struct object_call *call, uint8_t out[REQ
             .has_if_revision = wish->has_if_revision,
             .if_revision = wish->if_revision,
             .value = object_value(wish),
-            .lease = wish->has_lease ? resource_name(wish->resource) : span_of(NULL, 0)};
+            .lease = wish->has_lease ? resource_name(wish->resource) : span_of(nullptr, 0)};
     }
     object_edits_write(&edits, &writer);
     return span_of(out, writer.size);

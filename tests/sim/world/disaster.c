@@ -5,12 +5,12 @@
 
 #include <inttypes.h>
 
-#define REBUILD_MS 1000u
-#define LOOK_MS 200u
-#define VISIT_MS 3000u
-#define GONE_MS 10000000u
+constexpr unsigned REBUILD_MS = 1000;
+constexpr unsigned LOOK_MS = 200;
+constexpr unsigned VISIT_MS = 3000;
+constexpr unsigned GONE_MS = 10000000;
 /* The run's later faults count on a set that can lose one. */
-#define MEMBERS_MIN 4u
+constexpr unsigned MEMBERS_MIN = 4;
 
 static uint64_t height_of(const struct world *world, uint32_t block)
 {
@@ -74,7 +74,7 @@ static void rebuild(struct world *world, struct host *host, uint32_t tip)
             block_set_add(&store->proofs, at);
     }
     for (uint64_t epoch = 1; epoch <= world->roster->newest; epoch++)
-        store->epochs |= (uint64_t)(set_of_epoch(world, epoch) != NULL) << epoch;
+        store->epochs |= (uint64_t)(set_of_epoch(world, epoch) != nullptr) << epoch;
 }
 
 static void switch_off(struct world *world, struct host *host)

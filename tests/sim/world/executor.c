@@ -26,7 +26,7 @@ static const enum event_type types[] = {
     EVENT_ObjectsChanged, EVENT_ParameterChanged};
 
 /* All hosts save their state at the same heights, about one in so many. */
-#define SAVED_ONE_IN 12u
+constexpr unsigned SAVED_ONE_IN = 12;
 
 struct executor {
     struct sparse arena;
@@ -37,7 +37,7 @@ struct executor {
     /* of the block that has begun */
     struct wire_header header;
     struct block_result result;
-    const struct applied *applied; /* NULL: there is more to do */
+    const struct applied *applied; /* nullptr: there is more to do */
     struct bundle_view bundles[REQUESTS_MAX];
 };
 
@@ -58,7 +58,7 @@ struct executors *executors_new(void)
 {
     struct executors *executors = calloc(1, sizeof(*executors));
 
-    MUST(executors != NULL);
+    MUST(executors != nullptr);
     return executors;
 }
 
@@ -251,7 +251,7 @@ static void restore(struct world *world, struct executor *executor)
     const struct codec_source source = {state_bytes_next, &left};
     void *arena = sparse_zeroed(&executor->arena, replica_size(&limits));
 
-    MUST(replica_restore(arena, &config, &source, &executor->replica) == NULL);
+    MUST(replica_restore(arena, &config, &source, &executor->replica) == nullptr);
     world->stats->leases[LEASE_STATES_RESTORED]++;
 }
 
@@ -320,7 +320,7 @@ void executor_begin(struct world *world, const struct host *host, uint32_t block
     }
     replica_begin(executor->replica, &next);
     executor->applied = replica_go_on(executor->replica, 1);
-    world->stats->leases[LEASE_BLOCKS_IN_PARTS] += executor->applied == NULL;
+    world->stats->leases[LEASE_BLOCKS_IN_PARTS] += executor->applied == nullptr;
 }
 
 void executor_finish(struct world *world, const struct host *host)
@@ -331,11 +331,11 @@ void executor_finish(struct world *world, const struct host *host)
     if (world->executors->is_shared)
         return;
     /* A read between two parts has to see the whole block. */
-    bool is_read = executor->applied == NULL && rng_chance(rng, 300);
+    bool is_read = executor->applied == nullptr && rng_chance(rng, 300);
     struct shown_lease shown[N_RESOURCES];
     if (is_read)
         read_leases(executor->replica, shown);
-    while (executor->applied == NULL)
+    while (executor->applied == nullptr)
         executor->applied = replica_go_on(executor->replica, 1 + rng_below(rng, 3));
     report(world, host, executor->applied);
     if (is_read)

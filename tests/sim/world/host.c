@@ -3,7 +3,7 @@
 #include "tests/sim/world/world.h"
 
 /* Longer than any run. */
-#define OFF_MS 100000000u
+constexpr unsigned OFF_MS = 100000000;
 
 uint64_t host_now_ms(const struct world *world, const struct host *host)
 {
@@ -137,7 +137,7 @@ static const struct epoch_proof *proof_of_tip(const struct world *world, const s
         if ((host->epochs >> epoch & 1) != 0 && epoch_proof_height(proof) <= height)
             return proof;
     }
-    return NULL;
+    return nullptr;
 }
 
 void host_give_proof(struct world *world, struct host *host)

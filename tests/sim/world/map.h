@@ -9,7 +9,6 @@
 
 #include "common/pure/base/must.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define MAP_SLOTS 32768u

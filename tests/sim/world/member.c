@@ -9,18 +9,18 @@
 #include <inttypes.h>
 
 /* No message is under way this long after everybody was stopped. */
-#define STILL_MS 4000u
+constexpr unsigned STILL_MS = 4000;
 /* A recovery is valid for longer than any run lasts. */
-#define VALID_MS 86400000u
-#define BRING_MS 200u
-#define GONE_MS 10000000u
+constexpr unsigned VALID_MS = 86400000;
+constexpr unsigned BRING_MS = 200;
+constexpr unsigned GONE_MS = 10000000;
 
 static struct host *host_of(struct world *world, uint32_t node)
 {
     for (uint32_t i = 0; i < world->n_hosts; i++)
         if (world->hosts[i].key == node)
             return &world->hosts[i];
-    return NULL;
+    return nullptr;
 }
 
 static const struct sim_epoch *newest_epoch(const struct world *world)
@@ -177,9 +177,8 @@ void member_change(struct world *world, const struct strike *strike)
     submit_change(world, &change);
 }
 
-void member_rewind(struct world *world, const struct strike *strike)
+void member_rewind(struct world *world, const struct strike *)
 {
-    (void)strike;
     for (uint32_t i = 0; i < world->n_hosts; i++)
         if (world->hosts[i].skew_ms != 0)
             return;
@@ -200,7 +199,7 @@ void member_execute_config(struct world *world, struct host *host, uint32_t bloc
     input.config.block = pooled->proposal.id;
     input.config.next = &world->roster->built;
     input.config.is_accepted =
-        change != NULL &&
+        change != nullptr &&
         change_apply(world, change, pooled->proposal.header.rank.epoch, &world->roster->built);
     host_input(world, host, &input);
 }

@@ -38,7 +38,7 @@ void net_new(struct net *net)
 {
     *net = (struct net){0};
     net->messages = calloc(MESSAGES_MAX, sizeof(*net->messages));
-    MUST(net->messages != NULL);
+    MUST(net->messages != nullptr);
 }
 
 void net_destroy(struct net *net)
@@ -118,7 +118,7 @@ static const struct net_rule *rule_for(const struct world *world, uint32_t to,
             (rule->seq == 0 || rule->seq == rank.seq))
             return rule;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void hold_back(struct net *net, uint32_t to, uint32_t index)
@@ -141,10 +141,10 @@ static bool is_stopped(struct world *world, uint32_t to, uint32_t index)
         world->stats->faults[FAULT_LOSS]++;
         return true;
     }
-    const struct net_rule *rule = net->n_rules > 0 ? rule_for(world, to, message) : NULL;
-    if (rule != NULL && rule->is_hold)
+    const struct net_rule *rule = net->n_rules > 0 ? rule_for(world, to, message) : nullptr;
+    if (rule != nullptr && rule->is_hold)
         hold_back(net, to, index);
-    return rule != NULL;
+    return rule != nullptr;
 }
 
 static void put_on_link(struct world *world, uint32_t to, uint32_t index)
@@ -171,7 +171,7 @@ void net_release(struct world *world)
 
     for (uint32_t i = 0; i < net->n_held; i++) {
         struct held held = net->held[i];
-        if (rule_for(world, held.to, &net->messages[held.message]) != NULL) {
+        if (rule_for(world, held.to, &net->messages[held.message]) != nullptr) {
             net->held[n++] = held;
             continue;
         }
@@ -244,7 +244,7 @@ void net_send(struct world *world, uint32_t from, uint32_t to, const struct mess
             put_on_link(world, i, index);
         }
     }
-    if (net->meter != NULL)
+    if (net->meter != nullptr)
         meter_count(net->meter, world, message, n_sent);
     message_release(net, index);
 }

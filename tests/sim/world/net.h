@@ -96,7 +96,7 @@ struct net_rule {
 struct meter;
 
 struct net {
-    struct meter *meter; /* NULL = nobody counts */
+    struct meter *meter; /* nullptr = nobody counts */
     struct message *messages;
     uint32_t n_messages, free_list; /* free_list: index + 1 */
     uint32_t loss_per_mille, duplicate_per_mille;

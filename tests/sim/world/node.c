@@ -3,7 +3,7 @@
 #include "tests/sim/world/member.h"
 #include "tests/sim/world/world.h"
 
-#define FETCH_MS 50u
+constexpr unsigned FETCH_MS = 50;
 
 static struct pool_block *block_at(struct world *world, uint32_t index)
 {

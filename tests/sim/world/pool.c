@@ -9,7 +9,7 @@
 static void *array_new(size_t n, size_t size)
 {
     void *array = calloc(n, size);
-    MUST(array != NULL);
+    MUST(array != nullptr);
     return array;
 }
 
@@ -107,12 +107,13 @@ static uint64_t block_digest(const struct hash *id)
     return digest_of(id->b, sizeof(id->b), 1);
 }
 
-/* NULL: nobody has entered that epoch. */
+/* nullptr: nobody has entered that epoch. */
 static const struct validator_set *set_at(const struct pool *pool, uint64_t epoch)
 {
     const struct roster *roster = pool->roster;
 
-    return epoch < EPOCHS_MAX && roster->epochs[epoch].is_known ? &roster->epochs[epoch].set : NULL;
+    return epoch < EPOCHS_MAX && roster->epochs[epoch].is_known ? &roster->epochs[epoch].set
+                                                                : nullptr;
 }
 
 void pool_reset(struct pool *pool, const struct roster *roster, const struct hash *genesis_state)
@@ -172,7 +173,7 @@ static bool is_block_good(const struct pool *pool, const struct pool_block *bloc
     struct hash justify = qc_digest(&proposal->justify);
     struct hash entry = entry_digest(&proposal->entry);
 
-    if (set == NULL || !hash_eq(&id, &proposal->id) ||
+    if (set == nullptr || !hash_eq(&id, &proposal->id) ||
         !hash_eq(&justify, &proposal->header.justify) ||
         !hash_eq(&entry, &proposal->header.entry) || proposal->header.author >= set->n)
         return false;
@@ -217,8 +218,8 @@ const struct qc *pool_add_qc(struct pool *pool, const struct qc *qc, bool *ret_i
         MUST(pool->n_qcs < CERTIFICATES_MAX);
         copy_qc(&pool->qcs[pool->n_qcs++], qc);
         const struct validator_set *set = set_at(pool, qc->rank.epoch);
-        if (set == NULL || qc_verify(set, qc) != CERT_OK)
-            return NULL;
+        if (set == nullptr || qc_verify(set, qc) != CERT_OK)
+            return nullptr;
     }
     return &pool->qcs[index];
 }
@@ -233,8 +234,8 @@ const struct cc *pool_add_cc(struct pool *pool, const struct cc *cc, bool *ret_i
         MUST(pool->n_ccs < CERTIFICATES_MAX);
         copy_cc(&pool->ccs[pool->n_ccs++], cc);
         const struct validator_set *set = set_at(pool, cc->rank.epoch);
-        if (set == NULL || cc_verify(set, cc) != CERT_OK)
-            return NULL;
+        if (set == nullptr || cc_verify(set, cc) != CERT_OK)
+            return nullptr;
     }
     return &pool->ccs[index];
 }
@@ -270,8 +271,8 @@ const struct entry *pool_add_entry(struct pool *pool, const struct entry *entry,
         uint64_t epoch =
             entry->kind == ENTRY_TC ? entry->tc.term.epoch : entry->handoff_qc.rank.epoch;
         const struct validator_set *set = set_at(pool, epoch);
-        if (set == NULL || entry_verify(set, entry) != CERT_OK)
-            return NULL;
+        if (set == nullptr || entry_verify(set, entry) != CERT_OK)
+            return nullptr;
     }
     return &pool->entries[index];
 }

@@ -60,7 +60,7 @@ void pool_reset(struct pool *pool, const struct roster *roster, const struct has
 uint32_t pool_add_block(struct pool *pool, const struct proposal *proposal, uint64_t requests);
 uint32_t pool_find_block(const struct pool *pool, const struct hash *id);
 
-/* Interned copies; NULL if it does not verify. ret_is_new tells the checkers. */
+/* Interned copies; nullptr if it does not verify. ret_is_new tells the checkers. */
 const struct qc *pool_add_qc(struct pool *pool, const struct qc *qc, bool *ret_is_new);
 const struct cc *pool_add_cc(struct pool *pool, const struct cc *cc, bool *ret_is_new);
 const struct entry *pool_add_entry(struct pool *pool, const struct entry *entry, bool *ret_is_new);

@@ -4,7 +4,6 @@
 #ifndef APM2_SIM_RNG_H
 #define APM2_SIM_RNG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rng {

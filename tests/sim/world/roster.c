@@ -4,10 +4,10 @@
 #include "tests/sim/world/world.h"
 #include "tests/support/fake_sig.h"
 
-#define T0_N 3u
-#define T0_THRESHOLD 2u
+constexpr unsigned T0_N = 3;
+constexpr unsigned T0_THRESHOLD = 2;
 /* A set never gets smaller: below four nobody may be faulty. */
-#define MEMBERS_MIN 4u
+constexpr unsigned MEMBERS_MIN = 4;
 
 struct identity identity_of(uint32_t node, uint32_t generation)
 {
@@ -59,7 +59,7 @@ void roster_reset(struct world *world)
 const struct validator_set *set_of_epoch(const struct world *world, uint64_t epoch)
 {
     if (epoch >= EPOCHS_MAX || !world->roster->epochs[epoch].is_known)
-        return NULL;
+        return nullptr;
     return &world->roster->epochs[epoch].set;
 }
 
@@ -67,7 +67,7 @@ uint32_t index_of(const struct world *world, uint64_t epoch, uint32_t node)
 {
     if (epoch == 1)
         return node < world->n_validators ? node : VALIDATOR_NONE;
-    if (set_of_epoch(world, epoch) == NULL)
+    if (set_of_epoch(world, epoch) == nullptr)
         return VALIDATOR_NONE;
     const struct members *members = &world->roster->epochs[epoch].members;
     for (uint32_t i = 0; i < members->n; i++)
@@ -80,7 +80,7 @@ uint32_t node_at(const struct world *world, uint64_t epoch, uint32_t index)
 {
     if (epoch == 1)
         return index < world->n_validators ? index : VALIDATOR_NONE;
-    if (set_of_epoch(world, epoch) == NULL)
+    if (set_of_epoch(world, epoch) == nullptr)
         return VALIDATOR_NONE;
     const struct members *members = &world->roster->epochs[epoch].members;
     return index < members->n ? members->list[index].card.b[0] : VALIDATOR_NONE;
@@ -111,7 +111,7 @@ const struct change *change_in(const struct world *world, uint64_t requests)
 
     if ((requests & roster->change_requests) != requests || requests == 0 ||
         (requests & (requests - 1)) != 0)
-        return NULL;
+        return nullptr;
     return &roster->changes[(uint32_t)__builtin_ctzll(requests) - CHANGE_FIRST];
 }
 
@@ -144,7 +144,7 @@ bool change_apply(const struct world *world, const struct change *change, uint64
     uint32_t at = index_of(world, epoch, change->node);
     bool is_add = change->kind == CHANGE_ADD;
 
-    if (set_of_epoch(world, epoch) == NULL || is_add != (at == VALIDATOR_NONE))
+    if (set_of_epoch(world, epoch) == nullptr || is_add != (at == VALIDATOR_NONE))
         return false;
     struct members *next = ret_next;
     *next = world->roster->epochs[epoch].members;

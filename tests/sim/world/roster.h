@@ -61,7 +61,7 @@ struct identity identity_of(uint32_t node, uint32_t generation);
 struct member member_of(uint32_t node, uint32_t generation);
 struct key t0_key(uint32_t i);
 
-/* NULL: nobody has entered it. */
+/* nullptr: nobody has entered it. */
 const struct validator_set *set_of_epoch(const struct world *world, uint64_t epoch);
 /* VALIDATOR_NONE: not of that set. */
 uint32_t index_of(const struct world *world, uint64_t epoch, uint32_t node);
@@ -74,7 +74,7 @@ uint64_t epoch_of(const struct host *host);
 uint32_t peer_number(const struct world *world, const struct host *host, uint32_t node);
 uint32_t peer_node(const struct world *world, const struct host *host, uint32_t number);
 
-/* The change that the requests of a block are, alone; NULL: they are none. */
+/* The change that the requests of a block are, alone; nullptr: they are none. */
 const struct change *change_in(const struct world *world, uint64_t requests);
 /* What executing it in that epoch makes; false: rejected. */
 bool change_apply(const struct world *world, const struct change *change, uint64_t epoch,

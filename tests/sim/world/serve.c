@@ -133,7 +133,7 @@ static void give_range(struct world *world, struct host *host, const struct mess
     input->range.headers = world->range_headers;
     input->range.ids = world->range_ids;
     const struct pool_block *proven = &pool->blocks[message->range.proven];
-    input->range.proof = proven->has_proof ? &proven->proof : NULL;
+    input->range.proof = proven->has_proof ? &proven->proof : nullptr;
     host_input(world, host, input);
 }
 

@@ -23,7 +23,7 @@ struct sig host_sign(const struct world *world, const struct host *host, struct 
 
     if (!world->is_real)
         return fake_sign(&host->store.signer.key, statement);
-    MUST(crypto_sign_detached(sig.b, NULL, statement.data, statement.size,
+    MUST(crypto_sign_detached(sig.b, nullptr, statement.data, statement.size,
                               world->secrets[host->key]) == 0);
     return sig;
 }

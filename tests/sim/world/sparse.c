@@ -2,7 +2,6 @@
 
 #include "common/pure/base/must.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -25,7 +24,7 @@ static long count_faults(void)
 
 static void map(struct sparse *sparse, size_t size)
 {
-    void *bytes = mmap(NULL, size, PROT_READ | PROT_WRITE,
+    void *bytes = mmap(nullptr, size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 
     MUST(bytes != MAP_FAILED);
@@ -39,24 +38,24 @@ static bool list_pages(struct sparse *sparse)
     size_t n = (sparse->size + page_size() - 1) / page_size();
     uint8_t *is_used = malloc(n);
 
-    MUST(is_used != NULL);
+    MUST(is_used != nullptr);
     int failed = mincore(sparse->bytes, sparse->size, is_used);
     MUST(failed == 0);
     for (uint32_t i = 0; i < sparse->n_pages; i++)
         is_used[sparse->pages[i]] = 1; /* it may be swapped out now */
     sparse->n_pages = 0;
     const uint8_t *at = memchr(is_used, 1, n);
-    for (; at != NULL && sparse->n_pages < SPARSE_PAGES_MAX;
+    for (; at != nullptr && sparse->n_pages < SPARSE_PAGES_MAX;
          at = memchr(at + 1, 1, n - (size_t)(at + 1 - is_used)))
         sparse->pages[sparse->n_pages++] = (uint32_t)(at - is_used);
-    bool is_complete = at == NULL;
+    bool is_complete = at == nullptr;
     free(is_used);
     return is_complete;
 }
 
 void *sparse_zeroed(struct sparse *sparse, size_t size)
 {
-    if (sparse->bytes == NULL) {
+    if (sparse->bytes == nullptr) {
         map(sparse, size);
         return sparse->bytes;
     }
@@ -76,7 +75,7 @@ void *sparse_zeroed(struct sparse *sparse, size_t size)
 
 void sparse_destroy(struct sparse *sparse)
 {
-    if (sparse->bytes != NULL)
+    if (sparse->bytes != nullptr)
         (void)munmap(sparse->bytes, sparse->size);
-    sparse->bytes = NULL;
+    sparse->bytes = nullptr;
 }

@@ -20,7 +20,7 @@ static bool batch_is_empty(const struct batch *batch)
 static void forget_writes(struct store *store)
 {
     store->gathering = &store->batches[0];
-    store->flying = NULL;
+    store->flying = nullptr;
     store->is_repairing = false;
     batch_clear(store->gathering);
 }
@@ -125,7 +125,7 @@ static void start_write(struct world *world, struct host *host)
     struct batch *batch = store->gathering;
     struct event event = {.host = (uint16_t)host->index, .boot = host->boot};
 
-    if (store->flying != NULL || batch_is_empty(batch))
+    if (store->flying != nullptr || batch_is_empty(batch))
         return;
     store->flying = batch;
     store->gathering = &store->batches[batch == &store->batches[0] ? 1 : 0];
@@ -306,7 +306,7 @@ void store_completed(struct world *world, struct host *host, bool is_file)
     struct batch *batch = store->flying;
     uint32_t boot = host->boot;
 
-    MUST(batch != NULL);
+    MUST(batch != nullptr);
     if (is_file && has_file_failed(world, host))
         return;
     if (!is_file && store->is_store_full) {
@@ -333,7 +333,7 @@ void store_completed(struct world *world, struct host *host, bool is_file)
     complete_persists(world, host, batch);
     if (host->boot != boot)
         return;
-    store->flying = NULL;
+    store->flying = nullptr;
     start_write(world, host);
 }
 
@@ -357,7 +357,7 @@ void store_crash(struct world *world, struct host *host)
 
     if (store->is_repairing && rng_chance(&world->rng, 500))
         store_repaired(host);
-    if (batch != NULL && !batch->is_file_done) {
+    if (batch != nullptr && !batch->is_file_done) {
         if (rng_chance(&world->rng, 400)) {
             land_in_file(store, batch);
         } else if (world_has(world, FAULT_TORN) && rng_chance(&world->rng, 500)) {
@@ -365,7 +365,7 @@ void store_crash(struct world *world, struct host *host)
             store->is_torn = true;
         }
     }
-    if (batch != NULL && !batch->is_store_done && !store->is_store_full &&
+    if (batch != nullptr && !batch->is_store_done && !store->is_store_full &&
         rng_chance(&world->rng, 500))
         land_in_store(world, host, batch);
     forget_writes(store);
@@ -463,11 +463,11 @@ enum safety_start store_reconcile(const struct world *world, struct host *host)
         found.is_newest_torn = false;
     } else if (is_lost) {
         found.file_state = SAFETY_FILE_MISSING;
-        found.file = NULL;
+        found.file = nullptr;
     }
     /* A record of the key before is none of the new one. */
     if (!hash_eq(&store->record.instance, &found.instance))
-        found.store = NULL;
+        found.store = nullptr;
     enum safety_start start = safety_reconcile(&found, &store->signer, &reason);
 
     store->is_repairing = start == SAFETY_START_REPAIR;

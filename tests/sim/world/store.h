@@ -80,7 +80,7 @@ struct store {
     /* not durable */
     struct safety_record signer; /* the signer child's own */
     struct batch batches[2];
-    struct batch *gathering, *flying; /* flying: NULL = nothing under way */
+    struct batch *gathering, *flying; /* flying: nullptr = nothing under way */
     bool is_repairing;
 
     /* of the machine */

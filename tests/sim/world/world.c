@@ -59,7 +59,7 @@ const char *fault_name(enum fault fault)
 static void *array_new(size_t n, size_t size)
 {
     void *array = calloc(n, size);
-    MUST(array != NULL);
+    MUST(array != nullptr);
     return array;
 }
 
@@ -93,7 +93,7 @@ void world_destroy(struct world **world)
     free(old->actions);
     free(old->roster);
     free(old);
-    *world = NULL;
+    *world = nullptr;
 }
 
 static bool is_before(const struct event *a, const struct event *b)
@@ -180,7 +180,7 @@ static void born(struct world *world, uint32_t index, uint32_t key)
 {
     struct host *host = &world->hosts[index];
 
-    if (host->core == NULL)
+    if (host->core == nullptr)
         host->core = array_new(1, core_size());
     host->index = index;
     host->key = key;

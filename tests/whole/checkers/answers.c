@@ -4,7 +4,7 @@
 #include "tests/whole/run/run.h"
 
 /* Correct clocks differ by less. */
-#define SKEW_MS 500u
+constexpr unsigned SKEW_MS = 500;
 
 static const struct {
     const char *name, *key;
@@ -15,7 +15,7 @@ static const struct {
                 [OF_PROVEN_OBJECT] = {"proven objects", "name"},
                 [OF_APPROVAL] = {"approvals", "id"},
                 [OF_NAMESPACE] = {"namespaces", "name"},
-                [OF_PARAMETERS] = {"parameters", NULL}};
+                [OF_PARAMETERS] = {"parameters", nullptr}};
 
 const char *subject_name(enum subject subject)
 {
@@ -29,14 +29,14 @@ struct view view_new(struct selection of)
 
 void view_add(struct view *view, const char *name, json_t *row)
 {
-    if (json_object_get(view->rows, name) != NULL)
+    if (json_object_get(view->rows, name) != nullptr)
         violation("linearizable", "a list has %s twice", name);
     (void)json_object_set_new(view->rows, name, row);
 }
 
 static struct span text_or_none(const char *text)
 {
-    return text != NULL ? span_of_text(text) : NO_NAME;
+    return text != nullptr ? span_of_text(text) : NO_NAME;
 }
 
 static struct object_fact fact_of(const struct apm2_object *object)
@@ -44,7 +44,7 @@ static struct object_fact fact_of(const struct apm2_object *object)
     struct object_fact fact = {.revision = object->revision,
                                .created = object->created_revision,
                                .n_changes = object->n_changes,
-                               .omits_value = object->value == NULL,
+                               .omits_value = object->value == nullptr,
                                .value = span_of(object->value, object->value_size),
                                .lease = text_or_none(object->lease),
                                .typed = {.type = text_or_none(object->type),
@@ -88,7 +88,7 @@ struct view view_of_answer(struct selection of, const json_t *answer)
 /* Answers leave out some members that are empty. */
 static bool is_empty(const json_t *value)
 {
-    return value == NULL || json_is_null(value) ||
+    return value == nullptr || json_is_null(value) ||
            (json_is_integer(value) && json_integer_value(value) == 0) ||
            (json_is_string(value) && json_string_length(value) == 0);
 }
@@ -117,7 +117,8 @@ static bool has_true_end(const struct view *view, const char *name, const json_t
 
     return (run.has_liars ||
             expires_ms >= number_at(json_object_get(due, "details"), "expires_ms")) &&
-           (now == NULL || now->token != number_at(due, "token") || expires_ms <= now->expires_ms);
+           (now == nullptr || now->token != number_at(due, "token") ||
+            expires_ms <= now->expires_ms);
 }
 
 static bool is_same_member(const struct view *view, const char *member, const json_t *shown,
@@ -125,7 +126,7 @@ static bool is_same_member(const struct view *view, const char *member, const js
 {
     const json_t *a = json_object_get(shown, member), *b = json_object_get(due, member);
 
-    if (view->members != NULL && !is_among(member, view->members))
+    if (view->members != nullptr && !is_among(member, view->members))
         return true;
     if (strcmp(member, "details") == 0)
         return has_true_end(view, text_at(due, "resource"), shown, due);
@@ -140,30 +141,30 @@ static bool is_same_member(const struct view *view, const char *member, const js
 
 static bool is_same_row(const struct view *view, const json_t *shown, json_t *due)
 {
-    for (void *at = json_object_iter(due); at != NULL && shown != NULL;
+    for (void *at = json_object_iter(due); at != nullptr && shown != nullptr;
          at = json_object_iter_next(due, at))
         if (!is_same_member(view, json_object_iter_key(at), shown, due))
             return false;
-    return shown != NULL || may_be_missing(view, due);
+    return shown != nullptr || may_be_missing(view, due);
 }
 
 /* The name of a row in which the two differ, or NULL. */
 static const char *find_difference(const struct view *view, json_t *due)
 {
-    for (void *at = json_object_iter(view->rows); at != NULL;
+    for (void *at = json_object_iter(view->rows); at != nullptr;
          at = json_object_iter_next(view->rows, at))
-        if (json_object_get(due, json_object_iter_key(at)) == NULL)
+        if (json_object_get(due, json_object_iter_key(at)) == nullptr)
             return json_object_iter_key(at);
-    for (void *at = json_object_iter(due); at != NULL; at = json_object_iter_next(due, at))
+    for (void *at = json_object_iter(due); at != nullptr; at = json_object_iter_next(due, at))
         if (!is_same_row(view, json_object_get(view->rows, json_object_iter_key(at)),
                          json_object_iter_value(at)))
             return json_object_iter_key(at);
-    return NULL;
+    return nullptr;
 }
 
 static const char *show_row(const json_t *rows, const char *name)
 {
-    return json_object_get(rows, name) != NULL
+    return json_object_get(rows, name) != nullptr
                ? json_dumps(json_object_get(rows, name), JSON_COMPACT)
                : "absent";
 }
@@ -178,14 +179,14 @@ void check_view(struct view *view, uint64_t first_height, uint64_t last_height)
     for (uint64_t height = first_height;; height++) {
         json_t *due = expected_rows(history.blocks[height].model, &view->of);
         const char *name = find_difference(view, due);
-        if (name != NULL && height == last_height)
+        if (name != nullptr && height == last_height)
             violation("linearizable",
                       "a read of %s fits no block from %" PRIu64 " to %" PRIu64
                       ": %.80s is %.600s, and in the model %.600s",
                       subject_name(view->of.subject), first_height, last_height, name,
                       show_row(view->rows, name), show_row(due, name));
         json_decref(due);
-        if (name == NULL)
+        if (name == nullptr)
             break;
     }
     json_decref(view->rows);
@@ -211,21 +212,21 @@ void check_view_at(struct view *view, uint64_t first_height, uint64_t n_records)
 void check_record(uint32_t space, uint64_t seq, const char *json)
 {
     const struct past_record *record = &history.of[space].records[least(seq, HISTORY_MAX - 1)];
-    json_t *told = json_loads(json, 0, NULL);
+    json_t *told = json_loads(json, 0, nullptr);
 
     trace_count("checked", "records");
-    if (record->is == NULL || number_at(told, "seq") != seq ||
+    if (record->is == nullptr || number_at(told, "seq") != seq ||
         number_at(told, "height") != record->height ||
         strcmp(text_at(told, "outcome"), outcome_name((uint8_t)record->is->outcome)) != 0 ||
         !span_eq(span_of_text(text_at(told, "type")), record->is->type) ||
-        strstr(json, "impostor") != NULL)
+        strstr(json, "impostor") != nullptr)
         violation("true answers", "record %" PRIu64 " is not %.400s", seq, json);
     json_decref(told);
 }
 
 static bool is_same_party(const struct model_change *grant, const struct apm2_item *item)
 {
-    json_t *told = json_loads(item->json, 0, NULL);
+    json_t *told = json_loads(item->json, 0, nullptr);
     const struct phrase issuer = hex_of(&grant->lease.issuer, sizeof(struct key));
     const bool is_same =
         strcmp(text_at(told, "issuer"), grant->names_party ? issuer.text : "") == 0 &&
@@ -271,7 +272,7 @@ struct past_change *check_grant(const char *resource, const char *holder, uint64
     trace_count("checked", "grants");
     if (token < n_records)
         violation("growing tokens", "%s gets the old token %" PRIu64, holder, token);
-    if (grant == NULL || strcmp(grant->name, resource) != 0 ||
+    if (grant == nullptr || strcmp(grant->name, resource) != 0 ||
         !span_eq(grant->is->lease.holder, span_of_text(holder)))
         violation("growing tokens", "record %" PRIu64 " does not grant %s to %s", token, resource,
                   holder);

@@ -11,7 +11,7 @@
 /* An answer about all rows of a selection. */
 struct view {
     struct selection of;
-    const char *members; /* with blanks between them; NULL: the answer has all facts */
+    const char *members; /* with blanks between them; nullptr: the answer has all facts */
     bool is_stale;       /* it may not know of renewals */
     json_t *rows;        /* by name */
 };

@@ -32,7 +32,7 @@ static uint64_t anchor_number_in(const struct tables *tables)
 {
     const struct tuple *note = tables_find(tables, T_NOTE, TUPLE(TEXT_CELL("manifest"))->at);
 
-    return note != NULL ? cell_number(note->at[N_NUMBER]) : 0;
+    return note != nullptr ? cell_number(note->at[N_NUMBER]) : 0;
 }
 
 /* ---- anchored states ---- */
@@ -68,7 +68,7 @@ static void audit_anchor(struct auditor *auditor, const struct tables *tables)
     static uint64_t digests[ANCHORS_MAX];
     const uint64_t number = anchor_number_in(tables);
     const struct state_view view = {.anchor = past_anchor_of(number)};
-    const char *difference = NULL;
+    const char *difference = nullptr;
     uint64_t digest = 1;
 
     if (number == auditor->anchor_number || number == 0)
@@ -85,7 +85,7 @@ static void audit_anchor(struct auditor *auditor, const struct tables *tables)
     } else if (digests[view.anchor] != digest) {
         difference = "the entries are not those of another node";
     }
-    if (difference != NULL)
+    if (difference != nullptr)
         violation("true anchors", "in anchor %" PRIu64 " on %s, %s", number,
                   auditor->site->host->name, difference);
     digests[view.anchor] = digest;
@@ -102,7 +102,7 @@ static uint64_t digest_inputs(const struct site *site)
     const struct tables *tables = server_observations(server);
     const struct disk *disk = site->host->disk;
 
-    if (tables == NULL || site->anti_entropy == NULL || site->process == NULL ||
+    if (tables == nullptr || site->anti_entropy == nullptr || site->process == nullptr ||
         site->process->is_over || !is_trusted(site) ||
         true_us <
             most(most(server->slow_until_us, server->down_until_us),
@@ -143,7 +143,7 @@ static json_t *query(const struct site *site, const char *op)
  * writer has connected again, which takes seconds after repeated failures. */
 static bool has_writer(const struct site *site)
 {
-    return server_of(site->host)->lock_owners[1] != NULL;
+    return server_of(site->host)->lock_owners[1] != nullptr;
 }
 
 static void judge_live(struct auditor *auditor, const json_t *status, const json_t *list)
@@ -152,10 +152,10 @@ static void judge_live(struct auditor *auditor, const json_t *status, const json
     const struct tables *tables = server_of(site->host)->tables;
 
     auditor->view = (struct state_view){past_anchor_of(anchor_number_in(tables)), site, tables,
-                                        validators_in(site, status), NULL};
+                                        validators_in(site, status), nullptr};
     const char *difference =
         compare_values(&auditor->view, SHARED_PREFIX, json_object_get(list, "values"));
-    if (difference == NULL)
+    if (difference == nullptr)
         auditor->verified = auditor->inputs;
     else if (auditor->differs_since_us == 0 || !has_writer(site))
         auditor->differs_since_us = true_us;
@@ -174,8 +174,8 @@ static void audit_live(struct auditor *auditor)
         return;
     }
     json_t *status = site_ask_anti_entropy(auditor->site, "status", "{}");
-    json_t *list = status != NULL ? query(auditor->site, "list") : NULL;
-    if (list != NULL && digest_inputs(auditor->site) == auditor->inputs)
+    json_t *list = status != nullptr ? query(auditor->site, "list") : nullptr;
+    if (list != nullptr && digest_inputs(auditor->site) == auditor->inputs)
         judge_live(auditor, status, list);
     json_decref(status);
     json_decref(list);
@@ -187,15 +187,15 @@ static void *audit(void *argument)
 
     for (;;) {
         job_sleep(ROUND_US);
-        const struct tables *tables = auditor->site->anti_entropy != NULL
+        const struct tables *tables = auditor->site->anti_entropy != nullptr
                                           ? server_observations(server_of(auditor->site->host))
-                                          : NULL;
-        if (tables == NULL)
+                                          : nullptr;
+        if (tables == nullptr)
             continue;
         audit_anchor(auditor, tables);
         audit_live(auditor);
     }
-    return NULL;
+    return nullptr;
 }
 
 void audits_start(void)
@@ -213,7 +213,7 @@ static bool holds(const struct state_view *view, const struct past_chunk *chunk)
     if (chunk->anchor != OBS_UNANCHORED)
         return chunk->anchor <= view->anchor;
     EACH_ROW (feed, view->tables->of[T_FEED])
-        for (const struct past_chunk *own = past_chunk_at((*feed)->at[FEED_ROOT]); own != NULL;
+        for (const struct past_chunk *own = past_chunk_at((*feed)->at[FEED_ROOT]); own != nullptr;
              own = own->parent)
             if (own == chunk)
                 return true;
@@ -252,7 +252,8 @@ static struct phrase find_laggard(bool needs_anchor)
         if (auditor->view.anchor != past_feeds.n_anchors)
             return phrase("%s does not get the newest anchor", auditor->site->host->name);
     }
-    for (const struct past_chunk *chunk = past_feeds.newest; chunk != NULL; chunk = chunk->older) {
+    for (const struct past_chunk *chunk = past_feeds.newest; chunk != nullptr;
+         chunk = chunk->older) {
         if (chunk->anchor != OBS_UNANCHORED || !must_spread(chunk))
             continue;
         if (needs_anchor && !chunk->author->has_lied)
@@ -273,8 +274,8 @@ static struct phrase find_laggard(bool needs_anchor)
     if (past_feeds.anchors[past_feeds.n_anchors].is_joint != run.observing.is_joint)
         return phrase("no anchor follows the last hand-over");
     const char *unendorsed = find_unendorsed();
-    return unendorsed != NULL ? phrase("a report about %s is never endorsed", unendorsed)
-                              : (struct phrase){""};
+    return unendorsed != nullptr ? phrase("a report about %s is never endorsed", unendorsed)
+                                 : (struct phrase){""};
 }
 
 static const struct site *draw_trusted(void)
@@ -308,8 +309,8 @@ const char *audits_compare(const struct site *site, const json_t *values)
 {
     const char *difference = "no honest node has answered";
 
-    for (uint32_t i = 0; i < run.n_sites && difference != NULL; i++)
-        if (is_trusted(&run.sites[i]) && (site == NULL || site == &run.sites[i]))
+    for (uint32_t i = 0; i < run.n_sites && difference != nullptr; i++)
+        if (is_trusted(&run.sites[i]) && (site == nullptr || site == &run.sites[i]))
             difference = compare_values(&auditors[i].view, SHARED_PREFIX, values);
     return difference;
 }
@@ -319,9 +320,9 @@ void audits_finish(uint64_t until_us)
     const struct state_view view = await_all(run.rules >= 4, until_us);
     json_t *answer = query(view.site, "late");
 
-    if (answer == NULL)
+    if (answer == nullptr)
         violation("progress", "%s does not list the late writes", view.site->host->name);
-    if (json_object_get(answer, "next") == NULL)
+    if (json_object_get(answer, "next") == nullptr)
         check_late(view.anchor, json_object_get(answer, "late"));
     json_decref(answer);
 }

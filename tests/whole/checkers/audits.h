@@ -17,8 +17,8 @@ void audits_await_agreement(uint64_t until_us);
 /* The same, and then until an anchor has all of it. */
 void audits_finish(uint64_t until_us);
 /* Compares a list of the shared ids with the model's values for that node, or for any honest one if
- * `site` is NULL. They can differ even in agreement, because a node shows its own unconfirmed
- * reports. Returns a difference, or NULL. */
+ * `site` is nullptr. They can differ even in agreement, because a node shows its own unconfirmed
+ * reports. Returns a difference, or nullptr. */
 const char *audits_compare(const struct site *site, const json_t *values);
 
 #endif

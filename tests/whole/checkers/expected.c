@@ -27,7 +27,7 @@ static json_t *text(struct span value)
 
 static json_t *hex(const void *id)
 {
-    return id == NULL || hash_is_zero(id) ? json_null() : json_of_hex(id, sizeof(struct hash));
+    return id == nullptr || hash_is_zero(id) ? json_null() : json_of_hex(id, sizeof(struct hash));
 }
 
 /* ---- leases, capabilities and actors ---- */

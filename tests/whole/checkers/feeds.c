@@ -24,14 +24,15 @@ struct past_chunk *past_chunk_at(struct span root)
 {
     struct past_chunk *chunk = past_feeds.newest;
 
-    while (chunk != NULL && !span_eq(chunk->root, root))
+    while (chunk != nullptr && !span_eq(chunk->root, root))
         chunk = chunk->older;
     return chunk;
 }
 
 const struct past_id *past_id_of(const char *id)
 {
-    return json_object_get(places, id) != NULL ? &past_feeds.ids.at[number_at(places, id)] : NULL;
+    return json_object_get(places, id) != nullptr ? &past_feeds.ids.at[number_at(places, id)]
+                                                  : nullptr;
 }
 
 const struct expiring_key *past_expiring(const struct key *key)
@@ -39,7 +40,7 @@ const struct expiring_key *past_expiring(const struct key *key)
     EACH (expiring, past_feeds.expiring)
         if (key_eq(&expiring->key, key))
             return expiring;
-    return NULL;
+    return nullptr;
 }
 
 uint32_t past_anchor_of(uint64_t number)
@@ -56,9 +57,9 @@ static void add_item(const struct past_chunk *chunk, struct obs_item item, bool 
 {
     const char *id = (const char *)model_copy(item.name.id).data;
 
-    if (places == NULL)
+    if (places == nullptr)
         places = json_object();
-    if (past_id_of(id) == NULL) {
+    if (past_id_of(id) == nullptr) {
         (void)json_object_set_new(places, id, json_integer(past_feeds.ids.n));
         *PUSH(past_feeds.ids) = (struct past_id){.id = id};
     }
@@ -78,7 +79,7 @@ static const struct model_actor *known_key(const struct key *key)
     EACH (known, known_keys)
         if (key_eq(&known->key, key))
             return known;
-    return NULL;
+    return nullptr;
 }
 
 /* A key that the ledger has forgotten is its own origin. */
@@ -86,9 +87,9 @@ static void check_claim(const struct wire_author_claim *claim, bool is_of_report
 {
     const struct model_actor *known = known_key(&claim->key);
     const bool may_be_forgotten =
-        !is_of_report && model_actor(history_model(), &claim->key) == NULL;
+        !is_of_report && model_actor(history_model(), &claim->key) == nullptr;
 
-    if ((known == NULL || !key_eq(&claim->origin, &known->origin)) &&
+    if ((known == nullptr || !key_eq(&claim->origin, &known->origin)) &&
         !(may_be_forgotten && key_eq(&claim->origin, &claim->key)))
         violation("true authors", "an honest node gives the key %s the origin %s",
                   hex_of(&claim->key, 4).text, hex_of(&claim->origin, 4).text);
@@ -125,14 +126,14 @@ static void add_report(const struct past_chunk *chunk, struct span bytes,
 
     MUST(wire_decode_as(WIRE_signed_report, bytes, &report) == WIRE_OK);
     const struct wire_author_claim implied = {.key = report.actor, .origin = report.actor};
-    if (claim == NULL && !key_is_zero(&report.actor))
+    if (claim == nullptr && !key_is_zero(&report.actor))
         add_claim(chunk, report.space, &implied);
-    claim = claim != NULL ? claim : &implied;
+    claim = claim != nullptr ? claim : &implied;
     if (report.writer == FORGED_WRITER && !chunk->author->is_faulty)
         violation("rights", "an honest node carries a report of %s, which has no right",
                   hex_of(&report.actor, 4).text);
     const struct hash content = hash_content(report), accounts = hash_bytes(claim->accounts);
-    const bool has_once = memmem(bytes.data, bytes.size, "once:", strlen("once:")) != NULL;
+    const bool has_once = memmem(bytes.data, bytes.size, "once:", strlen("once:")) != nullptr;
     for (uint32_t i = 0; report_next(&report, &cursor, &item); i++) {
         struct obs_item copy = {.op = (enum obs_op)item.op,
                                 .name = {report.space, item.id, item.kind},
@@ -176,7 +177,7 @@ static void add_record(const struct past_chunk *chunk, struct span bytes)
         return;
     }
     if (wire_decode_as(WIRE_carried_report, record.payload, &carried) == WIRE_OK) {
-        add_report(chunk, carried.report, NULL);
+        add_report(chunk, carried.report, nullptr);
         return;
     }
     MUST(wire_decode_as(WIRE_attested_report, record.payload, &attested) == WIRE_OK);
@@ -212,7 +213,7 @@ void note_stored_feeds(const struct tables *tables)
 {
     EACH_ROW (row, tables->of[T_FEED]) {
         const struct span *feed = (*row)->at;
-        if (past_chunk_at(feed[FEED_ROOT]) != NULL)
+        if (past_chunk_at(feed[FEED_ROOT]) != nullptr)
             continue;
         if (!span_eq(feed[FEED_AUTHOR], span_of_text(this_host()->name)))
             violation("true authors", "it stores records that %.*s has never stored",
@@ -220,7 +221,7 @@ void note_stored_feeds(const struct tables *tables)
         const struct tuples heads =
             tables_range(tables, T_HEAD, feed[FEED_ID], 0, cell_number(feed[FEED_SIZE]));
         uint32_t i = heads.n;
-        while (i > 0 && past_chunk_at(heads.list[i - 1]->at[H_ROOT]) == NULL)
+        while (i > 0 && past_chunk_at(heads.list[i - 1]->at[H_ROOT]) == nullptr)
             i--;
         for (; i < heads.n; i++)
             add_chunk(tables, (i > 0 ? heads.list[i - 1] : &sql_nulls)->at, heads.list[i]->at);
@@ -241,11 +242,11 @@ static void anchor_feed(struct span bytes)
         MUST(wire_decode_as(WIRE_anchored_feed, bytes, &listed) == WIRE_OK);
     MUST(wire_decode_as(WIRE_feed_head, listed.head, &head) == WIRE_OK);
     struct past_chunk *chunk = past_chunk_at(hash_span(&head.root));
-    if (chunk == NULL)
+    if (chunk == nullptr)
         violation("true anchors", "a cut has a head that %.*s has never stored",
                   SPAN_ARGS(head.author));
-    for (;
-         (listed.flags & ANCHORED_UNMOVED) == 0 && chunk != NULL && chunk->anchor == OBS_UNANCHORED;
+    for (; (listed.flags & ANCHORED_UNMOVED) == 0 && chunk != nullptr &&
+           chunk->anchor == OBS_UNANCHORED;
          chunk = chunk->parent)
         chunk->anchor = past_feeds.n_anchors;
 }
@@ -284,7 +285,7 @@ static void add_anchor(const struct payload_ObservationsAnchored *event, uint64_
     else
         MUST(wire_decode_as(WIRE_feed_cut, event->cut, &cut) == WIRE_OK);
     if (rules >= 5 && memmem(event->cut.data, event->cut.size, NAMESPACE_KERNEL,
-                             strlen(NAMESPACE_KERNEL)) != NULL)
+                             strlen(NAMESPACE_KERNEL)) != nullptr)
         violation("true anchors", "the cut of anchor %" PRIu64 " names a namespace", event->number);
     /* Honest clocks are less than a second off. */
     if (event->unanimous == 0 &&
@@ -314,11 +315,11 @@ void note_ledger(const struct model *model, const struct bundle_view *bundles, u
     struct span bytes;
 
     EACH (actor, model->actors)
-        if (known_key(&actor->key) == NULL)
+        if (known_key(&actor->key) == nullptr)
             *PUSH(known_keys) = *actor;
     EACH (capability, model->capabilities)
         if (run.observing.has_hand_overs && capability->expires_ms != 0 &&
-            past_expiring(&capability->subject) == NULL &&
+            past_expiring(&capability->subject) == nullptr &&
             capability->space == model_space(model, span_of_text(run.observing.space)))
             *PUSH(past_feeds.expiring) =
                 (struct expiring_key){capability->subject, capability->expires_ms};

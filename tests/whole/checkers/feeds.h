@@ -69,7 +69,7 @@ void note_stored_feeds(const struct tables *tables);
 /* A new block has led to this state. */
 void note_ledger(const struct model *model, const struct bundle_view *bundles, uint32_t n_bundles);
 
-/* NULL: there is none. */
+/* nullptr: there is none. */
 struct past_chunk *past_chunk_at(struct span root);
 const struct past_id *past_id_of(const char *id);
 const struct expiring_key *past_expiring(const struct key *key);

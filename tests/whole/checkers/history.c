@@ -14,7 +14,7 @@
 #include "tests/oracle/draw/draw.h"
 #include "tests/whole/workloads/lab.h"
 
-#define FORBIDDEN (-1)
+constexpr int FORBIDDEN = -1;
 
 struct history history;
 
@@ -30,7 +30,7 @@ void history_begin(void)
     const struct genesis_parameters *given = &genesis->parameters;
     struct model_root *roots = mem_new(genesis->n_actors, sizeof(*roots));
     const struct model_parameters parameters = {
-        .companies = run.joint_space != KERNEL ? &companies : NULL,
+        .companies = run.joint_space != KERNEL ? &companies : nullptr,
         .rules_version = run.rules,
         .reads_open = given->reads_open,
         .time_ahead_max_ms = given->time_ahead_max_ms,
@@ -60,20 +60,20 @@ struct past_change *history_grant(uint32_t space, uint64_t token)
         if (change->is->kind == LEASE_IS_GRANTED && change->is->lease.token == token)
             return change;
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct past_record *history_bundle(uint32_t space, const struct hash *id,
                                          uint8_t ret_codes[BUNDLE_EVENTS_MAX], uint32_t *ret_n)
 {
-    const struct past_record *first = NULL;
+    const struct past_record *first = nullptr;
 
     *ret_n = 0;
     for (uint64_t i = 0; i < history.of[space].n_records; i++) {
         const struct past_record *record = &history.of[space].records[i];
         if (!hash_eq(&record->is->bundle, id))
             continue;
-        first = first != NULL ? first : record;
+        first = first != nullptr ? first : record;
         if (record->height == first->height)
             ret_codes[(*ret_n)++] = (uint8_t)record->is->outcome;
     }
@@ -91,7 +91,7 @@ uint64_t history_revision_of(const char *value)
 
 static void settle_write(const char *value, json_int_t revision)
 {
-    if (revisions == NULL)
+    if (revisions == nullptr)
         revisions = json_object();
     const json_int_t before = json_integer_value(json_object_get(revisions, value));
 
@@ -152,11 +152,11 @@ static void add_block(const struct replica *replica, const struct replica_block 
                                        compare_state,
                                        replica_authority(replica),
                                        compare_stores};
-    const char *difference = NULL;
+    const char *difference = nullptr;
 
     trace("block %" PRIu64 " has %u bundles", header->height, block->n_bundles);
     const struct model *model = model_apply(history_model(), &result, &difference);
-    if (model == NULL)
+    if (model == nullptr)
         violation("right results", "block %" PRIu64 ": %s", header->height, difference);
     history.blocks[++history.height] =
         (struct past_block){header_id(header), executed->state_root, header->time_ms, model};
@@ -207,7 +207,7 @@ WRAP(const struct applied *, replica_go_on, struct replica *replica, uint32_t n_
 {
     const struct applied *applied = real_replica_go_on(replica, n_events);
 
-    if (applied != NULL)
+    if (applied != nullptr)
         note_block(replica, &running[this_host()->index], applied->executed);
     return applied;
 }

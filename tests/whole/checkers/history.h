@@ -63,10 +63,10 @@ static inline uint64_t history_count_records(uint32_t space, uint64_t height)
     return history.blocks[height].model->spaces.at[space].n_records;
 }
 
-/* NULL: this record grants no lease. */
+/* nullptr: this record grants no lease. */
 struct past_change *history_grant(uint32_t space, uint64_t token);
 /* Writes the outcomes that the bundle got in its first block, and returns its first record there.
- * NULL: no block has it. */
+ * nullptr: no block has it. */
 const struct past_record *history_bundle(uint32_t space, const struct hash *id,
                                          uint8_t ret_codes[BUNDLE_EVENTS_MAX], uint32_t *ret_n);
 

@@ -19,7 +19,7 @@ WRAP(size_t, intent_statement, const struct hash *chain, const struct intent *in
 
     if (signatures[host].generation == 0 || signatures[host].n == MAP_SLOTS / 2)
         map_clear(&signatures[host]);
-    if (this_job->process->parent != NULL &&
+    if (this_job->process->parent != nullptr &&
         signed_note(&signatures[host], host, &timed_out[host], intent) != SIGNED_LAWFULLY)
         violation("one signature",
                   "a statement of kind %d in term %" PRIu64 " contradicts an earlier one",
@@ -76,7 +76,7 @@ void check_strike(const struct log_field *fields)
                       site->host->name);
 }
 
-/* ---- databases: each check returns what is wrong, or NULL ---- */
+/* ---- databases: each check returns what is wrong, or nullptr ---- */
 
 static const char *check_blocks(const struct site *site, const struct tables *tables)
 {
@@ -90,22 +90,22 @@ static const char *check_blocks(const struct site *site, const struct tables *ta
             !span_eq(row[C_BLOCK], hash_span(&history.blocks[height].id)))
             return "a block that was never executed";
         if (height >= next &&
-            (height != next++ || tables_find(tables, T_BLOCK, &row[C_BLOCK]) == NULL))
+            (height != next++ || tables_find(tables, T_BLOCK, &row[C_BLOCK]) == nullptr))
             return "a gap above its floor";
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *check_base(const struct site *site, const struct tables *tables)
 {
-    const struct tuple *base = tables_find(tables, T_BASE, NULL);
+    const struct tuple *base = tables_find(tables, T_BASE, nullptr);
     const uint64_t floor = tables_last(tables, T_FLOOR);
 
     if (floor > 0 &&
-        (base == NULL || !sql_is_on_chain(tables, base) || tables_last(tables, T_BASE) < floor ||
-         tables_find(tables, T_PIECE, TUPLE(base->at[S_STATE], cell_of(0))->at) == NULL))
+        (base == nullptr || !sql_is_on_chain(tables, base) || tables_last(tables, T_BASE) < floor ||
+         tables_find(tables, T_PIECE, TUPLE(base->at[S_STATE], cell_of(0))->at) == nullptr))
         return "no state to start from above its floor";
-    return NULL;
+    return nullptr;
 }
 
 void check_databases(void)
@@ -115,9 +115,9 @@ void check_databases(void)
 
     for (const struct site *site = run.sites; site < run.sites + run.n_sites; site++) {
         const struct tables *tables = server_committed(server_of(site->host));
-        for (size_t i = 0; i < N_ELEMENTS(checks) && tables != NULL; i++) {
+        for (size_t i = 0; i < N_ELEMENTS(checks) && tables != nullptr; i++) {
             const char *flaw = checks[i](site, tables);
-            if (flaw != NULL)
+            if (flaw != nullptr)
                 violation("nothing lost", "the database of %s has %s", site->host->name, flaw);
         }
     }

@@ -9,7 +9,7 @@
 
 #define ARCHIVE_PREFIX "/archive/blocks-"
 /* Right clocks are this close to the true time. */
-#define CLOCK_ERROR_MS 200u
+constexpr unsigned CLOCK_ERROR_MS = 200;
 
 /* A faulty leader can put the time of blocks a little ahead, and every node believes it. */
 static bool is_kept(const struct kept_history *kept, uint64_t height)
@@ -25,10 +25,10 @@ static uint64_t find_unarchived(const struct site *site, uint64_t height)
 {
     const struct disk_name *names = site->host->disk->names;
 
-    for (const struct disk_name *name = names, *next; name != NULL; name = next) {
-        char *rest = NULL;
+    for (const struct disk_name *name = names, *next; name != nullptr; name = next) {
+        char *rest = nullptr;
         next = name->next;
-        if (name->inode == NULL || !has_prefix(name->path, ARCHIVE_PREFIX))
+        if (name->inode == nullptr || !has_prefix(name->path, ARCHIVE_PREFIX))
             continue;
         const uint64_t first = strtoull(name->path + strlen(ARCHIVE_PREFIX), &rest, 10);
         if (first <= height && height <= strtoull(rest + 1, &rest, 10) &&

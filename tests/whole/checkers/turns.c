@@ -10,7 +10,7 @@
 #include "tests/whole/checkers/history.h"
 #include "tests/whole/system/wrap.h"
 
-#define BLOCKS_PER_TURN 10u
+constexpr unsigned BLOCKS_PER_TURN = 10;
 
 struct admitted {
     struct hash id;
@@ -138,7 +138,7 @@ static void check_waits(const struct admitted_list *list, const struct mempool_b
 WRAP(uint32_t, mempool_pick, struct mempool *pool, const struct mempool_chain *chain,
      const struct mempool_budget *budget, const struct mempool_filter *filter, struct hash *ids)
 {
-    forget_ordered(pool, NULL, 0);
+    forget_ordered(pool, nullptr, 0);
     check_waits(&of_hosts[this_host()->index], budget);
     const uint32_t n = real_mempool_pick(pool, chain, budget, filter, ids);
     forget_ordered(pool, ids, n);

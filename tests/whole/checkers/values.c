@@ -68,7 +68,7 @@ static struct scene *set_scene(const struct state_view *view)
     scene.view = *view;
     scene.number++;
     scene.model.founders = (UINT64_C(1) << run.genesis->n_validators) - 1;
-    scene.n_stages = view->anchor + (view->site != NULL);
+    scene.n_stages = view->anchor + (view->site != nullptr);
     for (uint32_t i = 0; i < scene.n_stages; i++) {
         const struct past_anchor *before = &past_feeds.anchors[i], *own = before + 1;
         scene.stages[i] = (struct obs_stage){own->validators,
@@ -78,13 +78,13 @@ static struct scene *set_scene(const struct state_view *view)
                                              .is_live = i == view->anchor,
                                              .is_joint = before->is_joint};
     }
-    if (view->site != NULL) {
+    if (view->site != nullptr) {
         struct obs_stage *live = &scene.stages[view->anchor];
         live->validators = view->validators;
         live->time_ms = true_wall_ms() + (uint64_t)(view->site->host->wall_error_us / 1000);
         live->self = (uint32_t)(view->site - run.sites);
         EACH_ROW (feed, view->tables->of[T_FEED])
-            for (struct past_chunk *chunk = past_chunk_at((*feed)->at[FEED_ROOT]); chunk != NULL;
+            for (struct past_chunk *chunk = past_chunk_at((*feed)->at[FEED_ROOT]); chunk != nullptr;
                  chunk = chunk->parent)
                 chunk->view = scene.number;
     }
@@ -160,7 +160,7 @@ static json_t *facts_of_model(const struct obs_value *value, bool is_live)
 
 static json_t *member_named(json_t *object, const char *name)
 {
-    if (json_object_get(object, name) == NULL)
+    if (json_object_get(object, name) == nullptr)
         (void)json_object_set_new(object, name, json_object());
     return json_object_get(object, name);
 }
@@ -218,15 +218,16 @@ static const char *compare_kind(const struct scene *scene, const char *id, const
     const struct obs_name name = {span_of_text(run.observing.space), span_of_text(id),
                                   span_of_text(kind)};
     struct obs_value value = obs_model_value(&scene->model, scene->stages, scene->n_stages, name);
-    json_t *due = value.exists ? facts_of_model(&value, scene->view.site != NULL) : json_object();
-    const char *difference = NULL;
+    json_t *due =
+        value.exists ? facts_of_model(&value, scene->view.site != nullptr) : json_object();
+    const char *difference = nullptr;
 
     if (has_added_all(&value, text_at(shown, "sole adder")))
         (void)json_object_set(due, "sole adder", json_object_get(shown, "sole adder"));
     if (has_prefix(id, SHARED_PREFIX))
-        trace_count("shared value", value.is_open              ? "open"
-                                    : scene->view.site != NULL ? "compared live"
-                                                               : "compared in an anchor");
+        trace_count("shared value", value.is_open                 ? "open"
+                                    : scene->view.site != nullptr ? "compared live"
+                                                                  : "compared in an anchor");
     if (!value.is_open && !json_equal(shown, due)) {
         trace_items(&scene->model, name.kind);
         difference = mem_printf("%s of %s is %.300s, and in the model %.300s", kind, id,
@@ -240,21 +241,21 @@ static const char *compare_kind(const struct scene *scene, const char *id, const
 static const char *compare_id(struct scene *scene, const char *id, json_t *kinds)
 {
     const struct past_id *past = past_id_of(id);
-    const char *difference = NULL;
+    const char *difference = nullptr;
 
-    if (past == NULL)
+    if (past == nullptr)
         return mem_printf("nobody has written %s", id);
     if (!gather_items(scene, past)) {
         trace_count("shared value", "left to the rules 4");
-        return NULL;
+        return nullptr;
     }
     EACH (copy, past->items) {
         char kind[ID_BYTES_MAX + 1];
         if (span_to_text(copy->is.name.kind, kind, sizeof(kind)) &&
-            (scene->view.kind == NULL || strcmp(kind, scene->view.kind) == 0))
+            (scene->view.kind == nullptr || strcmp(kind, scene->view.kind) == 0))
             (void)member_named(kinds, kind);
     }
-    for (void *at = json_object_iter(kinds); at != NULL && difference == NULL;
+    for (void *at = json_object_iter(kinds); at != nullptr && difference == nullptr;
          at = json_object_iter_next(kinds, at))
         difference = compare_kind(scene, id, json_object_iter_key(at), json_object_iter_value(at));
     return difference;
@@ -263,13 +264,13 @@ static const char *compare_id(struct scene *scene, const char *id, json_t *kinds
 static const char *compare_ids(const struct state_view *view, json_t *ids, const json_t *shown)
 {
     struct scene *scene = set_scene(view);
-    const char *difference = NULL;
+    const char *difference = nullptr;
 
     for (size_t i = 0; i < json_array_size(shown); i++) {
         const json_t *one = json_array_get(shown, i);
-        add_shown(member_named(ids, text_at(one, "id")), one, view->site != NULL);
+        add_shown(member_named(ids, text_at(one, "id")), one, view->site != nullptr);
     }
-    for (void *at = json_object_iter(ids); at != NULL && difference == NULL;
+    for (void *at = json_object_iter(ids); at != nullptr && difference == nullptr;
          at = json_object_iter_next(ids, at))
         difference = compare_id(scene, json_object_iter_key(at), json_object_iter_value(at));
     json_decref(ids);
@@ -291,7 +292,7 @@ void check_proven(uint64_t anchor_number, const char *id, const char *kind, cons
     const struct state_view view = {.anchor = past_anchor_of(anchor_number), .kind = kind};
     const char *difference = compare_ids(&view, json_pack("{s:{}}", id), entries);
 
-    if (difference != NULL)
+    if (difference != nullptr)
         violation("true anchors", "by a proof from anchor %" PRIu64 ", %s", anchor_number,
                   difference);
 }
@@ -309,7 +310,7 @@ void check_written(const json_t *value)
 {
     const struct past_id *past = past_id_of(text_at(value, "id"));
 
-    for (uint32_t i = 0; past != NULL && i < past->items.n; i++)
+    for (uint32_t i = 0; past != nullptr && i < past->items.n; i++)
         if (is_shown_by(&past->items.at[i].is, value))
             return;
     violation("true answers", "nobody has written %.300s", json_dumps(value, ANY_JSON));
@@ -345,8 +346,8 @@ static bool lacks_witnesses(const struct past_id *past, const struct past_item *
 static bool deserves_endorsement(const struct past_item *copy)
 {
     return run.observing.quota == 0 && run.observing.horizon_s > 3600 && !copy->is_beside_once &&
-           copy->is.request_id != FORGED_WRITER && past_expiring(&copy->is.key) == NULL &&
-           model_actor(history_model(), &copy->is.key) != NULL;
+           copy->is.request_id != FORGED_WRITER && past_expiring(&copy->is.key) == nullptr &&
+           model_actor(history_model(), &copy->is.key) != nullptr;
 }
 
 const char *find_unendorsed(void)
@@ -356,7 +357,7 @@ const char *find_unendorsed(void)
             if (has_prefix(past->id, SHARED_PREFIX) && lacks_witnesses(past, copy) &&
                 deserves_endorsement(copy))
                 return past->id;
-    return NULL;
+    return nullptr;
 }
 
 static bool has_waited_enough(uint32_t anchor, const struct past_item *copy)

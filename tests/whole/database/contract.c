@@ -12,10 +12,10 @@
 #include "tests/support/pg.h"
 #include "tests/whole/database/sql.h"
 
-#define STATEMENTS_MAX 128u
+constexpr unsigned STATEMENTS_MAX = 128;
 /* Of each statement, the first uses get variants, and then one in so many. */
-#define VARIED_FIRST 5u
-#define VARIED_ONE_IN 100u
+constexpr unsigned VARIED_FIRST = 5;
+constexpr unsigned VARIED_ONE_IN = 100;
 
 static struct pg instance;
 static PGconn *conn;
@@ -23,7 +23,7 @@ static struct tables *tables;
 static uint32_t n_uses[4][STATEMENTS_MAX], n_compared;
 static const struct sql_statement *const lists[] = {sql_reads, sql_writes, sql_feeds, sql_merged};
 
-static _Noreturn void fail_at(const char *what, const char *text)
+[[noreturn]] static void fail_at(const char *what, const char *text)
 {
     printf("FAILED: %s: %s\n%s0 passed, 1 failed\n", what, text, PQerrorMessage(conn));
     pg_destroy(&instance);
@@ -41,7 +41,7 @@ static void command(const char *text)
 
 static PGresult *ask(const char *text, const struct tuple *params)
 {
-    const char *values[CELLS_MAX] = {NULL};
+    const char *values[CELLS_MAX] = {nullptr};
     int lengths[CELLS_MAX] = {0}, formats[CELLS_MAX] = {0};
 
     for (uint32_t i = 0; i < params->n; i++) {
@@ -49,7 +49,7 @@ static PGresult *ask(const char *text, const struct tuple *params)
         lengths[i] = (int)params->at[i].size;
         formats[i] = 1;
     }
-    return PQexecParams(conn, text, (int)params->n, NULL, values, lengths, formats, 1);
+    return PQexecParams(conn, text, (int)params->n, nullptr, values, lengths, formats, 1);
 }
 
 static bool is_same_cell(struct span ours, struct span theirs, unsigned traits)
@@ -76,7 +76,7 @@ static bool is_same_row(const struct tuple *ours, const PGresult *theirs, int ro
     }
     for (int i = 0; is_same && i < (int)ours->n; i++)
         is_same =
-            (ours->at[i].data == NULL) == (PQgetisnull(theirs, row, i) != 0) &&
+            (ours->at[i].data == nullptr) == (PQgetisnull(theirs, row, i) != 0) &&
             is_same_cell(ours->at[i],
                          span_of(PQgetvalue(theirs, row, i), (size_t)PQgetlength(theirs, row, i)),
                          i == 0 ? traits & ~(unsigned)SQL_ESTIMATES : traits);
@@ -120,17 +120,17 @@ static bool compare_answers(const char *text, const struct tuple *params)
     const char *error = PQresultErrorField(theirs, PG_DIAG_SQLSTATE);
 
     n_compared++;
-    if (strcmp(error != NULL ? error : "", ours.error != NULL ? ours.error : "") != 0)
+    if (strcmp(error != nullptr ? error : "", ours.error != nullptr ? ours.error : "") != 0)
         fail_at("another error", text);
-    if (error == NULL && ((int)ours.n_rows != PQntuples(theirs) ||
-                          ours.n_changed != strtoull(PQcmdTuples(theirs), NULL, 10)))
+    if (error == nullptr && ((int)ours.n_rows != PQntuples(theirs) ||
+                             ours.n_changed != strtoull(PQcmdTuples(theirs), nullptr, 10)))
         fail_at("another number of rows", text);
     for (uint32_t i = 0; i < ours.n_rows; i++)
         if (!has_row(&ours.rows[i], theirs, (int)i, statement->traits))
             fail_at("another row", text);
     free(ours.rows);
     PQclear(theirs);
-    return ours.error == NULL;
+    return ours.error == nullptr;
 }
 
 static void try_and_undo(const char *text, const struct tuple *params)
@@ -158,7 +158,7 @@ static void try_variants(const char *text, const struct tuple *params)
         }
         changed.at[i] = span_of(&other, sizeof(other));
         char *array = mem_printf("$%u::bytea[", i + 1), *bytes = mem_printf("$%u::bytea", i + 1);
-        if (strstr(text, bytes) != NULL && strstr(text, array) == NULL)
+        if (strstr(text, bytes) != nullptr && strstr(text, array) == nullptr)
             try_and_undo(text, &changed);
         free(array);
         free(bytes);
@@ -168,7 +168,7 @@ static void try_variants(const char *text, const struct tuple *params)
 static uint32_t count_use(const struct sql_statement *statement)
 {
     for (size_t list = 0; list < N_ELEMENTS(lists); list++)
-        for (size_t i = 0; i < STATEMENTS_MAX && lists[list][i].part != NULL; i++)
+        for (size_t i = 0; i < STATEMENTS_MAX && lists[list][i].part != nullptr; i++)
             if (&lists[list][i] == statement)
                 return n_uses[list][i]++;
     fail_at("an unknown statement", "the recording is of another version");
@@ -179,7 +179,7 @@ static void replay(const char *text, struct tuple *params)
     const uint32_t n = count_use(sql_find(text));
     const bool is_varied = n < VARIED_FIRST || n % VARIED_ONE_IN == 0;
 
-    if (strstr(text, "pg_sleep") != NULL)
+    if (strstr(text, "pg_sleep") != nullptr)
         params->at[1] = cell_of(0);
     if (is_varied)
         try_variants(text, params);
@@ -199,7 +199,7 @@ static void begin_database(void)
     pg_fresh_database(&instance, "contract");
     pg_conninfo(&instance, "contract", conninfo, sizeof(conninfo));
     conn = PQconnectdb(conninfo);
-    if (db_migrate(conninfo, NULL, NULL, &report) != APM_OK)
+    if (db_migrate(conninfo, nullptr, nullptr, &report) != APM_OK)
         fail_at("no database", report.detail);
     command("SET synchronous_commit = off; SET jit = off;"
             " ALTER TABLE block ALTER bundles SET STORAGE EXTERNAL, ALTER proposal SET STORAGE "
@@ -211,12 +211,12 @@ static void begin_database(void)
 
 int main(int argc, char **argv)
 {
-    FILE *file = argc == 2 ? fopen(argv[1], "re") : NULL;
+    FILE *file = argc == 2 ? fopen(argv[1], "re") : nullptr;
     struct tuple params = {.n = 0};
 
-    MUST(file != NULL && pg_create(&instance));
-    for (const char *text; (text = sql_read_record(file, &params)) != NULL;) {
-        MUST(tables != NULL || strcmp(text, SQL_NEW_DATABASE) == 0);
+    MUST(file != nullptr && pg_create(&instance));
+    for (const char *text; (text = sql_read_record(file, &params)) != nullptr;) {
+        MUST(tables != nullptr || strcmp(text, SQL_NEW_DATABASE) == 0);
         if (strcmp(text, SQL_NEW_DATABASE) == 0) {
             begin_database();
         } else if (strcmp(text, "COMMIT") == 0) {
@@ -224,14 +224,14 @@ int main(int argc, char **argv)
             tables_keep(tables);
         } else if (strcmp(text, "ROLLBACK") == 0) {
             command("ROLLBACK; BEGIN");
-            tables_roll_back(tables, NULL);
+            tables_roll_back(tables, nullptr);
         } else {
             replay(text, &params);
         }
     }
     (void)fclose(file);
     for (size_t list = 0; list < N_ELEMENTS(lists); list++)
-        for (size_t i = 0; lists[list][i].part != NULL; i++)
+        for (size_t i = 0; lists[list][i].part != nullptr; i++)
             if (n_uses[list][i] == 0 && (lists[list][i].traits & SQL_RARE) == 0)
                 fail_at("no seed has sent", lists[list][i].part);
     pg_destroy(&instance);

@@ -5,7 +5,7 @@
 #include "common/platform/os/mem.h"
 #include "tests/whole/database/server.h"
 
-#define PREPARED_MAX 64u
+constexpr unsigned PREPARED_MAX = 64;
 
 struct pg_conn {
     int fd;
@@ -27,14 +27,14 @@ PGconn *PQconnectdbParams(const char *const *keywords, const char *const *values
 
     job_sleep(draw_scale(500, 20000));
     conn->socket = server_connect();
-    conn->is_broken = conn->socket == NULL;
+    conn->is_broken = conn->socket == nullptr;
     conn->fd = conn->is_broken ? -1 : descriptor_install(this_job->process, conn->socket);
     return conn;
 }
 
 void PQfinish(PGconn *conn)
 {
-    if (conn != NULL)
+    if (conn != nullptr)
         (void)close(conn->fd);
     free(conn);
 }
@@ -73,7 +73,7 @@ char *PQerrorMessage(const PGconn *conn)
 
 PQconninfoOption *PQconninfo(PGconn *conn)
 {
-    return PQconninfoParse("", NULL);
+    return PQconninfoParse("", nullptr);
 }
 
 int PQsocket(const PGconn *conn)
@@ -114,7 +114,7 @@ int PQenterPipelineMode(PGconn *conn)
 
 PQnoticeReceiver PQsetNoticeReceiver(PGconn *conn, PQnoticeReceiver receiver, void *arg)
 {
-    return NULL;
+    return nullptr;
 }
 
 /* ---- requests ---- */
@@ -125,7 +125,7 @@ static int send_request(PGconn *conn, const struct sql_request *request, const c
 
     if (conn->is_broken)
         return 0;
-    while (*last != NULL)
+    while (*last != nullptr)
         last = &(*last)->next;
     *last = mem_new(1, sizeof(**last));
     **last = *request;
@@ -133,7 +133,7 @@ static int send_request(PGconn *conn, const struct sql_request *request, const c
     conn->n_expected++;
     if (!conn->is_pipeline || request->kind == REQUEST_SYNC) {
         descriptor_post(conn->socket->peer, true_us, conn->unsent, NULL_CELL);
-        conn->unsent = NULL;
+        conn->unsent = nullptr;
     }
     return 1;
 }
@@ -145,14 +145,14 @@ int PQsendQueryParams(PGconn *conn, const char *text, int n, const Oid *types,
     struct sql_request request = {.params.n = (uint32_t)n, .wants_text = result_format == 0};
 
     for (int i = 0; i < n; i++)
-        request.params.at[i] =
-            cell_copy(span_of(values[i], lengths != NULL ? (size_t)lengths[i] : strlen(values[i])));
+        request.params.at[i] = cell_copy(
+            span_of(values[i], lengths != nullptr ? (size_t)lengths[i] : strlen(values[i])));
     return send_request(conn, &request, text);
 }
 
 int PQsendQuery(PGconn *conn, const char *text)
 {
-    return PQsendQueryParams(conn, text, 0, NULL, NULL, NULL, NULL, 0);
+    return PQsendQueryParams(conn, text, 0, nullptr, nullptr, nullptr, nullptr, 0);
 }
 
 int PQsendPrepare(PGconn *conn, const char *name, const char *text, int n, const Oid *types)
@@ -168,7 +168,7 @@ int PQsendQueryPrepared(PGconn *conn, const char *name, int n, const char *const
 {
     for (uint32_t i = 0; i < conn->n_prepared; i++)
         if (strcmp(conn->names[i], name) == 0)
-            return PQsendQueryParams(conn, conn->texts[i], n, NULL, values, lengths, formats,
+            return PQsendQueryParams(conn, conn->texts[i], n, nullptr, values, lengths, formats,
                                      result_format);
     violation("no abort", "the statement %s is not prepared", name);
 }
@@ -187,14 +187,14 @@ int PQflush(PGconn *conn)
 
 int PQconsumeInput(PGconn *conn)
 {
-    struct packet *packet = conn->is_broken ? NULL : descriptor_take(conn->socket);
+    struct packet *packet = conn->is_broken ? nullptr : descriptor_take(conn->socket);
     struct pg_result **last = &conn->results;
 
-    while (*last != NULL)
+    while (*last != nullptr)
         last = &(*last)->next;
-    if (packet != NULL) {
+    if (packet != nullptr) {
         *last = packet->tag;
-        conn->is_broken = packet->tag == NULL;
+        conn->is_broken = packet->tag == nullptr;
     }
     free(packet);
     return !conn->is_broken;
@@ -202,7 +202,7 @@ int PQconsumeInput(PGconn *conn)
 
 int PQisBusy(PGconn *conn)
 {
-    return conn->n_expected > 0 && conn->results == NULL && !conn->owes_null && !conn->is_broken;
+    return conn->n_expected > 0 && conn->results == nullptr && !conn->owes_null && !conn->is_broken;
 }
 
 PGresult *PQgetResult(PGconn *conn)
@@ -213,10 +213,10 @@ PGresult *PQgetResult(PGconn *conn)
     }
     if (conn->owes_null || conn->n_expected == 0) {
         conn->owes_null = false;
-        return NULL;
+        return nullptr;
     }
     PGresult *result = conn->results;
-    if (result == NULL) {
+    if (result == nullptr) {
         result = mem_new(1, sizeof(*result));
         result->status = PGRES_FATAL_ERROR;
     }
@@ -240,31 +240,31 @@ PGresult *PQexecParams(PGconn *conn, const char *text, int n, const Oid *types,
 
 PGresult *PQexec(PGconn *conn, const char *text)
 {
-    return PQexecParams(conn, text, 0, NULL, NULL, NULL, NULL, 0);
+    return PQexecParams(conn, text, 0, nullptr, nullptr, nullptr, nullptr, 0);
 }
 
 /* ---- results ---- */
 
 void PQclear(PGresult *result)
 {
-    if (result != NULL)
+    if (result != nullptr)
         free(result->sql.rows);
     free(result);
 }
 
 ExecStatusType PQresultStatus(const PGresult *result)
 {
-    return result != NULL ? result->status : PGRES_FATAL_ERROR;
+    return result != nullptr ? result->status : PGRES_FATAL_ERROR;
 }
 
 char *PQresultErrorField(const PGresult *result, int field)
 {
-    return result != NULL && field == PG_DIAG_SQLSTATE ? (char *)result->sql.error : NULL;
+    return result != nullptr && field == PG_DIAG_SQLSTATE ? (char *)result->sql.error : nullptr;
 }
 
 char *PQresultErrorMessage(const PGresult *result)
 {
-    return result->sql.error != NULL ? (char *)result->sql.error : "the server is down";
+    return result->sql.error != nullptr ? (char *)result->sql.error : "the server is down";
 }
 
 char *PQcmdStatus(PGresult *result)
@@ -280,7 +280,7 @@ char *PQcmdTuples(PGresult *result)
 
 int PQntuples(const PGresult *result)
 {
-    return result != NULL ? (int)result->sql.n_rows : 0;
+    return result != nullptr ? (int)result->sql.n_rows : 0;
 }
 
 int PQnfields(const PGresult *result)
@@ -290,13 +290,13 @@ int PQnfields(const PGresult *result)
 
 static struct span cell_at(const PGresult *result, int row, int column)
 {
-    MUST(result != NULL && row < PQntuples(result) && column < PQnfields(result));
+    MUST(result != nullptr && row < PQntuples(result) && column < PQnfields(result));
     return result->sql.rows[row].at[column];
 }
 
 int PQgetisnull(const PGresult *result, int row, int column)
 {
-    return cell_at(result, row, column).data == NULL;
+    return cell_at(result, row, column).data == nullptr;
 }
 
 int PQgetlength(const PGresult *result, int row, int column)

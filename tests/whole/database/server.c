@@ -12,9 +12,9 @@
 
 #define DISK_FULL "53100"
 /* What anti-entropy's statements take, beside their round trips. */
-#define STATEMENT_US 300u
-#define ROW_READ_US 4u
-#define ROW_WRITTEN_US 20u
+constexpr unsigned STATEMENT_US = 300;
+constexpr unsigned ROW_READ_US = 4;
+constexpr unsigned ROW_WRITTEN_US = 20;
 
 struct backend {
     struct server *server;
@@ -40,7 +40,7 @@ uint64_t server_reserved(const struct server *server)
 
 static void record(const struct server *server, const char *text, const struct tuple *params)
 {
-    if (server->recording != NULL)
+    if (server->recording != nullptr)
         sql_record(server->recording, text, params);
 }
 
@@ -66,9 +66,9 @@ static void settle(struct server *server, struct undo **undo, bool commits)
     server->tables->undo = *undo;
     if (commits)
         tables_keep(server->tables);
-    tables_roll_back(server->tables, NULL);
+    tables_roll_back(server->tables, nullptr);
     server->tables->undo = of_ledger;
-    *undo = NULL;
+    *undo = nullptr;
 }
 
 /* Rolls back what it has not committed in anti-entropy's tables. */
@@ -80,7 +80,7 @@ static void release_groups(struct backend *backend)
     for (enum table_group group = GROUP_FEEDS; group < GROUPS; group++) {
         if (server->owners[group] != backend)
             continue;
-        server->owners[group] = NULL;
+        server->owners[group] = nullptr;
         jobs_wake(server);
     }
 }
@@ -93,7 +93,7 @@ static void commit_observations(struct backend *backend)
     if (syncs)
         disk_await_sync(this_host()->disk);
     server->unsynced = tables_join_undo(backend->undo, server->unsynced);
-    backend->undo = NULL;
+    backend->undo = nullptr;
     if (syncs)
         settle(server, &server->unsynced, true);
     if (server->owners[GROUP_FEEDS] == backend)
@@ -104,13 +104,13 @@ static void commit_observations(struct backend *backend)
 
 static void end_transaction(struct server *server, bool commits)
 {
-    if (server->tables->undo != NULL || !commits)
-        record(server, commits ? "COMMIT" : "ROLLBACK", NULL);
+    if (server->tables->undo != nullptr || !commits)
+        record(server, commits ? "COMMIT" : "ROLLBACK", nullptr);
     if (commits)
         tables_keep(server->tables);
-    tables_roll_back(server->tables, NULL);
+    tables_roll_back(server->tables, nullptr);
     server->highest_floor = most(server->highest_floor, tables_last(server->tables, T_FLOOR));
-    server->owners[GROUP_LEDGER] = NULL;
+    server->owners[GROUP_LEDGER] = nullptr;
     jobs_wake(server);
 }
 
@@ -118,11 +118,11 @@ static void finish(struct backend *backend)
 {
     struct server *server = backend->server;
 
-    if (backend->undo != NULL && !backend->has_failed)
+    if (backend->undo != nullptr && !backend->has_failed)
         commit_observations(backend);
     release_groups(backend);
     if (server->owners[GROUP_LEDGER] == backend) {
-        const bool writes = server->tables->undo != NULL && !backend->has_failed;
+        const bool writes = server->tables->undo != nullptr && !backend->has_failed;
         if (writes)
             disk_await_sync(this_host()->disk);
         end_transaction(server, !backend->has_failed);
@@ -134,15 +134,15 @@ static void finish(struct backend *backend)
 
 static void recover_if_crashed(struct server *server)
 {
-    if (server->process == NULL || !server->process->is_over)
+    if (server->process == nullptr || !server->process->is_over)
         return;
     end_transaction(server, false);
     for (enum table_group group = GROUP_FEEDS; group < GROUPS; group++)
-        if (server->owners[group] != NULL)
+        if (server->owners[group] != nullptr)
             release_groups(server->owners[group]);
     settle(server, &server->unsynced, false);
-    server->lock_owners[0] = server->lock_owners[1] = NULL;
-    server->process = NULL;
+    server->lock_owners[0] = server->lock_owners[1] = nullptr;
+    server->process = nullptr;
 }
 
 /* ---- statements ---- */
@@ -223,12 +223,12 @@ static void run_on_tables(struct backend *backend, const struct sql_request *req
     const struct sql_statement *statement = sql_find(request->text);
     struct server *server = backend->server;
 
-    if (statement == NULL)
+    if (statement == nullptr)
         violation("the simulator", "tests/whole/database lacks the statement %s", request->text);
     const enum table_group group = group_of(statement);
-    while (server->owners[group] != NULL && server->owners[group] != backend)
+    while (server->owners[group] != nullptr && server->owners[group] != backend)
         job_wait(server, NEVER);
-    if (server->recording != NULL && trace_count("sql", statement->part) == 1)
+    if (server->recording != nullptr && trace_count("sql", statement->part) == 1)
         server->has_news = true;
     record(server, request->text, &request->params);
     (group == GROUP_LEDGER ? run_on_ledger : run_on_observations)(backend, statement, request,
@@ -247,7 +247,7 @@ static bool begins(const char *text, const char *start)
 static bool run_on_session(struct backend *backend, const char *text, struct pg_result *result)
 {
     struct server *server = backend->server;
-    struct sql_call call = {.tables = NULL};
+    struct sql_call call = {.tables = nullptr};
     const struct span on = log_text("on");
 
     if (begins(text, "BEGIN")) {
@@ -265,12 +265,12 @@ static bool run_on_session(struct backend *backend, const char *text, struct pg_
                               log_text(mem_printf("%u", (unsigned)server->n_wipes + 1))));
     } else if (begins(text, "SELECT pg_try_advisory_lock(")) {
         const struct backend **owner = &server->lock_owners[backend->is_of_anti_entropy];
-        *owner = *owner != NULL ? *owner : backend;
+        *owner = *owner != nullptr ? *owner : backend;
         sql_emit(&call, TUPLE(log_text(*owner == backend ? "t" : "f")));
-    } else if (strstr(text, "pg_blocking_pids(") != NULL) {
+    } else if (strstr(text, "pg_blocking_pids(") != nullptr) {
         const struct span zero = log_text("0"); /* a session that runs, and waits for nothing */
         sql_emit(&call, TUPLE(zero, zero, log_text("false"), NULL_CELL, NULL_CELL, NULL_CELL));
-    } else if (strstr(text, " FROM pg_locks ") != NULL) {
+    } else if (strstr(text, " FROM pg_locks ") != nullptr) {
         const struct span one = log_text("1"),
                           no = log_text("f"); /* an earlier session that runs */
         sql_emit(&call, TUPLE(one, log_text("t"), no, no, one, one, log_text("apm2")));
@@ -283,7 +283,7 @@ static bool run_on_session(struct backend *backend, const char *text, struct pg_
         MUST(!backend->has_begun);
         backend->is_asynchronous = false;
     } else if (begins(text, "SET ")) {
-        backend->is_asynchronous |= strstr(text, "synchronous_commit = off") != NULL;
+        backend->is_asynchronous |= strstr(text, "synchronous_commit = off") != nullptr;
     } else {
         return begins(text, "VACUUM ") || begins(text, "CLOSE ALL") ||
                begins(text, "SELECT octet_length(repeat(");
@@ -304,7 +304,7 @@ static struct pg_result *answer(struct backend *backend, const struct sql_reques
         result->status = PGRES_PIPELINE_ABORTED;
     else if (request->kind == REQUEST_STATEMENT && !run_on_session(backend, request->text, result))
         run_on_tables(backend, request, &result->sql);
-    if (result->sql.error != NULL) {
+    if (result->sql.error != nullptr) {
         result->status = PGRES_FATAL_ERROR;
         backend->has_failed = true;
     }
@@ -314,9 +314,9 @@ static struct pg_result *answer(struct backend *backend, const struct sql_reques
 
 static struct pg_result *answer_all(struct backend *backend, struct sql_request *request)
 {
-    struct pg_result *first = NULL, **last = &first;
+    struct pg_result *first = nullptr, **last = &first;
 
-    while (request != NULL) {
+    while (request != nullptr) {
         struct sql_request *next = request->next;
         *last = answer(backend, request);
         last = &(*last)->next;
@@ -341,7 +341,7 @@ static void *serve(void *argument)
         struct sql_request *requests = packet->tag;
         free(packet);
         job_sleep(draw(50, true_us < server->slow_until_us ? server->slow_us : 500));
-        if (requests == NULL)
+        if (requests == nullptr)
             break;
         struct pg_result *results = answer_all(backend, requests);
         descriptor_post(socket->peer, true_us, results, NULL_CELL);
@@ -349,9 +349,9 @@ static void *serve(void *argument)
     backend->has_failed = true;
     finish(backend);
     if (server->lock_owners[backend->is_of_anti_entropy] == backend)
-        server->lock_owners[backend->is_of_anti_entropy] = NULL;
+        server->lock_owners[backend->is_of_anti_entropy] = nullptr;
     (void)close(backend->fd);
-    return NULL;
+    return nullptr;
 }
 
 /* ---- the process ---- */
@@ -362,8 +362,8 @@ struct descriptor *server_connect(void)
 
     recover_if_crashed(server);
     if (true_us < server->down_until_us)
-        return NULL;
-    if (server->process == NULL)
+        return nullptr;
+    if (server->process == nullptr)
         server->process = process_new(this_host());
     struct descriptor *socket = descriptor_new_pair();
     struct backend *backend = mem_new(1, sizeof(*backend));
@@ -376,7 +376,7 @@ struct descriptor *server_connect(void)
 
 void server_crash(struct server *server)
 {
-    if (server->process != NULL)
+    if (server->process != nullptr)
         process_end(server->process, SIGKILL);
     recover_if_crashed(server);
 }
@@ -384,22 +384,22 @@ void server_crash(struct server *server)
 void server_wipe(struct server *server)
 {
     server_crash(server);
-    server->n_wipes += server->tables != NULL;
+    server->n_wipes += server->tables != nullptr;
     server->tables = tables_new();
     server->room_bytes = AMPLE_ROOM;
-    record(server, SQL_NEW_DATABASE, NULL);
+    record(server, SQL_NEW_DATABASE, nullptr);
 }
 
 const struct tables *server_committed(struct server *server)
 {
     recover_if_crashed(server);
-    return server->tables->undo == NULL ? server->tables : NULL;
+    return server->tables->undo == nullptr ? server->tables : nullptr;
 }
 
 const struct tables *server_observations(struct server *server)
 {
     recover_if_crashed(server);
-    return server->owners[GROUP_FEEDS] == NULL && server->owners[GROUP_MERGED] == NULL
+    return server->owners[GROUP_FEEDS] == nullptr && server->owners[GROUP_MERGED] == nullptr
                ? server->tables
-               : NULL;
+               : nullptr;
 }

@@ -8,19 +8,19 @@ const struct tuple sql_nulls = {.n = CELLS_MAX};
 
 static const struct sql_statement *find_in(const struct sql_statement *row, const char *text)
 {
-    for (; row->part != NULL; row++)
+    for (; row->part != nullptr; row++)
         if (row->part[0] == '^' ? strncmp(text, row->part + 1, strlen(row->part) - 1) == 0
-                                : strstr(text, row->part) != NULL)
+                                : strstr(text, row->part) != nullptr)
             return row;
-    return NULL;
+    return nullptr;
 }
 
 const struct sql_statement *sql_find(const char *text)
 {
-    if (strstr(text, " feed") != NULL || strstr(text, "'feed") != NULL ||
-        strstr(text, "'apm2-anti-entropy'") != NULL) {
+    if (strstr(text, " feed") != nullptr || strstr(text, "'feed") != nullptr ||
+        strstr(text, "'apm2-anti-entropy'") != nullptr) {
         const struct sql_statement *found = find_in(sql_merged, text);
-        return found != NULL ? found : find_in(sql_feeds, text);
+        return found != nullptr ? found : find_in(sql_feeds, text);
     }
     return find_in(strncmp(text, "SELECT", strlen("SELECT")) == 0 ? sql_reads : sql_writes, text);
 }
@@ -65,7 +65,7 @@ void sql_keep_distinct(struct sql_call *call, uint64_t limit)
     struct tuple *rows = call->result.rows;
     uint32_t n = 0;
 
-    if (rows == NULL)
+    if (rows == nullptr)
         return;
     qsort(rows, call->result.n_rows, sizeof(*rows), by_first_cell);
     for (uint32_t i = 0; i < call->result.n_rows && n < limit; i++)
@@ -87,7 +87,7 @@ void sql_keep_highest(struct sql_call *call, uint64_t limit)
     struct tuple *rows = call->result.rows;
     uint32_t n = 0;
 
-    if (rows == NULL)
+    if (rows == nullptr)
         return;
     qsort(rows, call->result.n_rows, sizeof(*rows), by_last_cell_descending);
     while (n < call->result.n_rows && n < limit)
@@ -122,7 +122,7 @@ const struct span *sql_join(const struct sql_call *call, enum sql_table table,
 {
     const struct tuple *row = tables_find(call->tables, table, key);
 
-    return (row != NULL ? row : &sql_nulls)->at;
+    return (row != nullptr ? row : &sql_nulls)->at;
 }
 
 enum sql_table sql_fence_of(const struct sql_call *call)
@@ -133,17 +133,17 @@ enum sql_table sql_fence_of(const struct sql_call *call)
 bool sql_is_on_chain(const struct tables *tables, const struct tuple *state)
 {
     const struct tuple *row =
-        state != NULL ? tables_find(tables, T_COMMITTED, &state->at[S_HEIGHT]) : NULL;
+        state != nullptr ? tables_find(tables, T_COMMITTED, &state->at[S_HEIGHT]) : nullptr;
 
-    return row != NULL && span_eq(row->at[C_BLOCK], state->at[S_BLOCK]);
+    return row != nullptr && span_eq(row->at[C_BLOCK], state->at[S_BLOCK]);
 }
 
 static void write_cell(FILE *file, struct span cell)
 {
-    const size_t size = cell.data != NULL ? cell.size : SIZE_MAX;
+    const size_t size = cell.data != nullptr ? cell.size : SIZE_MAX;
 
     MUST(fwrite(&size, sizeof(size), 1, file) == 1);
-    MUST(cell.data == NULL || fwrite(cell.data, 1, size, file) == size);
+    MUST(cell.data == nullptr || fwrite(cell.data, 1, size, file) == size);
 }
 
 static struct span read_cell(FILE *file)
@@ -160,7 +160,7 @@ static struct span read_cell(FILE *file)
 
 void sql_record(FILE *file, const char *text, const struct tuple *params)
 {
-    const uint32_t n = params != NULL ? params->n : 0;
+    const uint32_t n = params != nullptr ? params->n : 0;
 
     MUST(fwrite(&n, sizeof(n), 1, file) == 1);
     for (uint32_t i = 0; i < n; i++)
@@ -171,7 +171,7 @@ void sql_record(FILE *file, const char *text, const struct tuple *params)
 const char *sql_read_record(FILE *file, struct tuple *ret_params)
 {
     if (fread(&ret_params->n, sizeof(ret_params->n), 1, file) != 1)
-        return NULL;
+        return nullptr;
     MUST(ret_params->n <= CELLS_MAX);
     for (uint32_t i = 0; i < ret_params->n; i++)
         ret_params->at[i] = read_cell(file);

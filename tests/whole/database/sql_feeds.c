@@ -2,7 +2,7 @@
 #include "tests/whole/database/sql.h"
 
 #define LAST ((uint64_t)INT64_MAX)
-#define RETIRED 2u
+constexpr unsigned RETIRED = 2;
 #define NO_BYTES TEXT_CELL("")
 
 static uint64_t number_in(const struct tuple *row, uint32_t column)
@@ -67,7 +67,7 @@ static void get_mark(struct sql_call *call)
     get_arrived(call);
     struct tuple *row = call->result.rows;
 
-    if (row->at[0].data == NULL || cell_number(row->at[1]) > cell_number(row->at[0]))
+    if (row->at[0].data == nullptr || cell_number(row->at[1]) > cell_number(row->at[0]))
         row->at[0] = row->at[1];
     row->n = 1;
 }
@@ -81,12 +81,12 @@ static void put_feed(struct sql_call *call)
     struct tuple row =
         *TUPLE(p[2], p[3], p[4], p[5], p[6], p[7], p[8], p[9], p[10], p[11], zero, NULL_CELL, zero);
 
-    if (old != NULL && number_in(old, FEED_SIZE) > sql_number(call, 6))
+    if (old != nullptr && number_in(old, FEED_SIZE) > sql_number(call, 6))
         return;
-    for (uint32_t i = 0; old != NULL && i < row.n; i++)
+    for (uint32_t i = 0; old != nullptr && i < row.n; i++)
         if (i < FEED_SIZE || i >= FEED_BYTES)
             row.at[i] = old->at[i];
-    if (old != NULL && number_in(old, FEED_SIZE) < sql_number(call, 6))
+    if (old != nullptr && number_in(old, FEED_SIZE) < sql_number(call, 6))
         row.at[FEED_BYTES] = cell_of(number_in(old, FEED_BYTES) + sql_number(call, 11));
     sql_put(call, &row);
 }
@@ -120,7 +120,7 @@ static void mark_fork(struct sql_call *call)
 {
     const struct tuple *feed = tables_find(call->tables, T_FEED, &call->p[2]);
 
-    if (feed == NULL || feed->at[FEED_FORK_AT].data != NULL)
+    if (feed == nullptr || feed->at[FEED_FORK_AT].data != nullptr)
         return;
     (void)sql_set(call, T_FEED, feed, FEED_FORK_AT, call->p[3]);
     call->result.n_changed++;
@@ -132,9 +132,9 @@ static void cut_feed(struct sql_call *call)
 
     (void)delete_range(call, T_RECORD, call->p[2], sql_number(call, 3) + 1, LAST);
     (void)delete_range(call, T_HEAD, call->p[2], sql_number(call, 3) + 1, LAST);
-    if (feed != NULL && sql_number(call, 3) > 0) {
+    if (feed != nullptr && sql_number(call, 3) > 0) {
         (void)sql_set(call, T_FEED, feed, FEED_SIZE, call->p[3]);
-    } else if (feed != NULL) {
+    } else if (feed != nullptr) {
         tables_delete(call->tables, T_FEED, feed);
         call->result.n_changed++;
     }
@@ -144,16 +144,16 @@ static void reset_feed(struct sql_call *call)
 {
     const struct tuple *feed = tables_find(call->tables, T_FEED, &call->p[2]);
 
-    if (feed == NULL)
+    if (feed == nullptr)
         return;
     const struct tuple *head = head_at(call, feed->at[FEED_ID], feed->at[FEED_SIZE]);
     feed = sql_set(call, T_FEED, feed, FEED_FORK_AT, NULL_CELL);
     feed = sql_set(call, T_FEED, feed, FEED_STANDING, call->p[4]);
     if (sql_number(call, 3) > number_in(feed, FEED_FLOOR))
         feed = sql_set(call, T_FEED, feed, FEED_FLOOR, call->p[3]);
-    if (head != NULL)
+    if (head != nullptr)
         (void)sql_set(call, T_HEAD, head, H_FRONTIER, feed->at[FEED_FRONTIER]);
-    call->result.n_changed = head != NULL;
+    call->result.n_changed = head != nullptr;
 }
 
 static void note_gap(struct sql_call *call)
@@ -202,7 +202,7 @@ static void get_winners(struct sql_call *call)
 /* The furthest head that the limits allow, but at least the next one. */
 static const struct tuple *end_of_chunk(const struct sql_call *call, struct tuples records)
 {
-    const struct tuple *end = NULL;
+    const struct tuple *end = nullptr;
     uint64_t bytes = 0, last = 0, last_fitting = 0;
 
     for (uint32_t i = 0; i < records.n && i < sql_number(call, 3); i++) {
@@ -213,7 +213,7 @@ static const struct tuple *end_of_chunk(const struct sql_call *call, struct tupl
     const struct tuples heads =
         tables_range(call->tables, T_HEAD, call->p[1], sql_number(call, 2), last);
     EACH_ROW (head, heads)
-        if (end == NULL || number_in(*head, H_SIZE) <= last_fitting)
+        if (end == nullptr || number_in(*head, H_SIZE) <= last_fitting)
             end = *head;
     return end;
 }
@@ -226,7 +226,7 @@ static void audit_chunk(struct sql_call *call)
 
     EACH_ROW (row, records) {
         const struct span *r = (*row)->at;
-        if (end == NULL || cell_number(r[R_SEQ]) > number_in(end, H_SIZE))
+        if (end == nullptr || cell_number(r[R_SEQ]) > number_in(end, H_SIZE))
             break;
         sql_emit(call, TUPLE(r[R_SEQ], r[R_RECORD],
                              span_eq(r[R_SEQ], end->at[H_SIZE]) ? end->at[H_HEAD] : NULL_CELL,
@@ -288,7 +288,7 @@ static void mark_anchored(struct sql_call *call)
 
     if (old == sql_nulls.at)
         sql_put(call, TUPLE(p[1], p[2], p[3], p[4], p[5], p[6]));
-    else if (old[H_ANCHORED].data == NULL)
+    else if (old[H_ANCHORED].data == nullptr)
         sql_put(call, TUPLE(p[1], p[2], old[H_ROOT], old[H_HEAD], p[5], p[6]));
 }
 
@@ -300,7 +300,7 @@ static const struct tuple *next_floor(const struct sql_call *call, const struct 
     uint64_t used = 0;
 
     if (!span_eq(f[FEED_SPACE], TEXT_CELL("kernel")))
-        return NULL;
+        return nullptr;
     EACH_ROW (other, call->tables->of[T_FEED])
         used += cells_cmp(&(*other)->at[FEED_SPACE], &f[FEED_SPACE], 2) == 0
                     ? number_in(*other, FEED_BYTES)
@@ -311,22 +311,22 @@ static const struct tuple *next_floor(const struct sql_call *call, const struct 
             return anchored_ms <= sql_number(call, 2) &&
                            (anchored_ms <= sql_number(call, 1) || used > sql_number(call, 3))
                        ? *head
-                       : NULL;
+                       : nullptr;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void raise_floor(struct sql_call *call)
 {
-    const struct tuple *due = NULL;
+    const struct tuple *due = nullptr;
 
     EACH_ROW (feed, call->tables->of[T_FEED]) {
         const struct tuple *head = next_floor(call, (*feed)->at);
-        if (head != NULL &&
-            (due == NULL || number_in(head, H_ANCHORED) < number_in(due, H_ANCHORED)))
+        if (head != nullptr &&
+            (due == nullptr || number_in(head, H_ANCHORED) < number_in(due, H_ANCHORED)))
             due = head;
     }
-    if (due == NULL)
+    if (due == nullptr)
         return;
     const struct span *h = due->at;
     const struct tuples below =
@@ -363,7 +363,7 @@ static void drop_records(struct sql_call *call)
             tables_range(call->tables, T_RECORD, f[FEED_ID], 0, cell_number(f[FEED_FLOOR]));
         const struct span anchored =
             sql_join(call, T_HEAD, TUPLE(f[FEED_ID], f[FEED_FLOOR])->at)[H_ANCHORED];
-        if (due.n > 0 && anchored.data != NULL && cell_number(anchored) == 0) {
+        if (due.n > 0 && anchored.data != nullptr && cell_number(anchored) == 0) {
             drop_records_of(call, *feed, number_in(due.list[0], R_SEQ));
             return;
         }
@@ -376,9 +376,8 @@ static void say_yes(struct sql_call *call)
         sql_emit(call, TUPLE(NO_BYTES));
 }
 
-static void find_nothing(struct sql_call *call)
+static void find_nothing(struct sql_call *)
 {
-    (void)call;
 }
 
 const struct sql_statement sql_feeds[] = {

@@ -4,7 +4,7 @@
 #include "common/platform/os/mem.h"
 #include "tests/whole/database/sql.h"
 
-#define BUCKETS 1024u
+constexpr unsigned BUCKETS = 1024;
 #define NO_BYTES TEXT_CELL("")
 
 static struct span layer_cell(uint64_t layer)
@@ -92,7 +92,7 @@ static bool scan(struct sql_call *call, struct span low, struct span high, struc
     for (uint32_t i = place_of(call, low);
          i < rows->n && cells_cmp(rows->list[i]->at, &high, 1) < 0; i++) {
         struct tuple *row = ENTRY_ROW(rows->list[i]->at);
-        if (index.data != NULL)
+        if (index.data != nullptr)
             row->at[row->n++] = index;
         if (is_seen(rows, i, sql_number(call, 3), sql_number(call, 4), sql_number(call, 5)) &&
             !sql_emit_on_page(call, row))
@@ -326,7 +326,7 @@ static void end_conflicts(struct sql_call *call)
 
     for (size_t cursor = 0; cell_next(call->p[1], &cursor, &branch);) {
         const struct tuple *row = tables_find(call->tables, T_CONFLICT, &branch);
-        if (row == NULL)
+        if (row == nullptr)
             continue;
         tables_delete(call->tables, T_CONFLICT, row);
         sql_emit(call, TUPLE(row->at[K_OBJECT], row->at[K_ENTRY]));
@@ -367,7 +367,7 @@ static void get_losers(struct sql_call *call)
 
 static void put_fork(struct sql_call *call)
 {
-    if (tables_find(call->tables, T_FORK, &call->p[1]) == NULL)
+    if (tables_find(call->tables, T_FORK, &call->p[1]) == nullptr)
         sql_put(call, TUPLE(call->p[1], call->p[2], call->p[3], call->p[4]));
 }
 

@@ -34,9 +34,9 @@ static void get_mark(struct sql_call *call)
 
 static void wait_out(struct sql_call *call)
 {
-    const struct span journal = sql_join(call, T_FENCE, NULL)[1];
+    const struct span journal = sql_join(call, T_FENCE, nullptr)[1];
 
-    if (journal.data == NULL)
+    if (journal.data == nullptr)
         return;
     call->result.sleep_ms = span_eq(journal, call->p[1]) ? 0 : sql_number(call, 2);
     sql_emit(call, TUPLE(span_of("", 0)));
@@ -44,8 +44,8 @@ static void wait_out(struct sql_call *call)
 
 static void get_floor(struct sql_call *call)
 {
-    sql_emit(call,
-             TUPLE(cell_of(tables_last(call->tables, T_FLOOR)), sql_join(call, T_FLOOR, NULL)[1]));
+    sql_emit(call, TUPLE(cell_of(tables_last(call->tables, T_FLOOR)),
+                         sql_join(call, T_FLOOR, nullptr)[1]));
 }
 
 static void has_floor_view(struct sql_call *call)
@@ -319,7 +319,7 @@ static void get_states(struct sql_call *call)
 
 static void get_base_height(struct sql_call *call)
 {
-    if (sql_is_on_chain(call->tables, tables_find(call->tables, T_BASE, NULL)))
+    if (sql_is_on_chain(call->tables, tables_find(call->tables, T_BASE, nullptr)))
         get_last_number(call);
 }
 

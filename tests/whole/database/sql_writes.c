@@ -5,10 +5,10 @@
 
 typedef bool row_test(const struct sql_call *call, const struct span *row);
 
-static const uint32_t widths[T_END] = {
-    [T_CHAIN] = 1,   [T_SAFETY] = 3, [T_BLOCK] = 10, [T_COMMITTED] = 8,
-    [T_SEGMENT] = 6, [T_BUNDLE] = 3, [T_EPOCH] = 2,  [T_STATE] = 5,
-    [T_BASE] = 6,    [T_PIECE] = 3,  [T_ANCHOR] = 2, [T_FLOOR] = 2};
+static const uint32_t widths[T_END] = {[T_CHAIN] = 1,     [T_SAFETY] = 3,  [T_BLOCK] = 10,
+                                       [T_COMMITTED] = 8, [T_SEGMENT] = 6, [T_BUNDLE] = 3,
+                                       [T_EPOCH] = 2,     [T_STATE] = 5,   [T_BASE] = 6,
+                                       [T_PIECE] = 3,     [T_ANCHOR] = 2,  [T_FLOOR] = 2};
 
 static const struct tuple *find(const struct sql_call *call, const struct span *key)
 {
@@ -21,7 +21,7 @@ static uint64_t delete_where(struct sql_call *call, enum sql_table table, row_te
     const uint32_t before = rows->n;
 
     for (uint32_t i = rows->n; i-- > 0;)
-        if (is_meant == NULL || is_meant(call, rows->list[i]->at))
+        if (is_meant == nullptr || is_meant(call, rows->list[i]->at))
             tables_delete(call->tables, table, rows->list[i]);
     return before - rows->n;
 }
@@ -38,7 +38,7 @@ static void upsert(struct sql_call *call)
 
 static void insert_if_new(struct sql_call *call)
 {
-    if (find(call, &call->p[2]) == NULL)
+    if (find(call, &call->p[2]) == nullptr)
         upsert(call);
 }
 
@@ -51,7 +51,7 @@ static void take_fence(struct sql_call *call)
         birth = 10 * birth + (uint64_t)(call->p[2].data[i] - '0');
     const struct span epoch = cell_of(max_u64(tables_last(call->tables, table), birth) + 1);
 
-    tables_store(call->tables, table, TUPLE(epoch, sql_join(call, table, NULL)[1]));
+    tables_store(call->tables, table, TUPLE(epoch, sql_join(call, table, nullptr)[1]));
     sql_emit(call, TUPLE(epoch));
 }
 
@@ -62,7 +62,7 @@ static void put_two(struct sql_call *call)
 
 static void set_safety(struct sql_call *call)
 {
-    const struct span *old = find(call, NULL)->at;
+    const struct span *old = find(call, nullptr)->at;
 
     if (cell_number(old[0]) < sql_number(call, 2) || !span_eq(old[1], call->p[3]))
         upsert(call);
@@ -99,12 +99,12 @@ static uint32_t insert_rows(struct sql_call *call)
 
     while (next_row(call, cursors, &row)) {
         const struct tuple *old = find(call, row.at);
-        if (old == NULL)
+        if (old == nullptr)
             sql_put(call, &row);
         else if (call->statement->table == T_COMMITTED &&
                  span_eq(old->at[C_BLOCK], row.at[C_BLOCK]))
             sql_put(call, old);
-        n_conflicts += old != NULL;
+        n_conflicts += old != nullptr;
     }
     return n_conflicts;
 }
@@ -127,7 +127,7 @@ static bool has_lost(const struct sql_call *call, const struct span *b)
     if (height < sql_number(call, 2) || height > sql_number(call, 3))
         return false;
     const struct tuple *winner = tables_find(call->tables, T_COMMITTED, &b[B_HEIGHT]);
-    return winner == NULL || !span_eq(winner->at[C_BLOCK], b[B_ID]);
+    return winner == nullptr || !span_eq(winner->at[C_BLOCK], b[B_ID]);
 }
 
 static void drop_losers(struct sql_call *call)
@@ -162,11 +162,11 @@ static void put_base(struct sql_call *call)
 
 static void sweep_pieces(struct sql_call *call)
 {
-    const struct tuple *base = tables_find(call->tables, T_BASE, NULL);
+    const struct tuple *base = tables_find(call->tables, T_BASE, nullptr);
     const struct tuples *pieces = &call->tables->of[T_PIECE];
 
     for (uint32_t i = pieces->n; i-- > 0 && call->result.n_changed < 4;) {
-        if (base != NULL && span_eq(base->at[S_STATE], pieces->list[i]->at[0]))
+        if (base != nullptr && span_eq(base->at[S_STATE], pieces->list[i]->at[0]))
             continue;
         tables_delete(call->tables, T_PIECE, pieces->list[i]);
         call->result.n_changed++;
@@ -179,7 +179,7 @@ static void clear_ledger(struct sql_call *call)
                                          T_BUNDLE, T_ANCHOR,    T_FLOOR};
 
     for (size_t i = 0; i < N_ELEMENTS(all); i++)
-        (void)delete_where(call, all[i], NULL);
+        (void)delete_where(call, all[i], nullptr);
 }
 
 static bool is_below(const struct sql_call *call, const struct span *row)
@@ -200,12 +200,12 @@ static void raise_floor(struct sql_call *call)
 {
     const struct tuple *block = tables_find(call->tables, T_COMMITTED, &call->p[2]);
 
-    if (block == NULL || !span_eq(block->at[C_BLOCK], call->p[4]) ||
+    if (block == nullptr || !span_eq(block->at[C_BLOCK], call->p[4]) ||
         !span_eq(block->at[C_STATE_ROOT], call->p[5]) ||
-        !sql_is_on_chain(call->tables, tables_find(call->tables, T_BASE, NULL)) ||
+        !sql_is_on_chain(call->tables, tables_find(call->tables, T_BASE, nullptr)) ||
         sql_number(call, 2) > tables_last(call->tables, T_BASE))
         return;
-    if (tables_find(call->tables, T_ANCHOR, &call->p[2]) == NULL)
+    if (tables_find(call->tables, T_ANCHOR, &call->p[2]) == nullptr)
         tables_store(call->tables, T_ANCHOR, TUPLE(call->p[2], call->p[3]));
     if (tables_last(call->tables, T_FLOOR) < sql_number(call, 2))
         upsert(call);
@@ -243,7 +243,7 @@ static void delete_blocks(struct sql_call *call)
         return;
     for (size_t cursor = 0; cell_next(call->p[4], &cursor, &id);) {
         const struct tuple *place = tables_find(call->tables, T_BUNDLE, &id);
-        if (place != NULL && cell_number(place->at[1]) <= sql_number(call, 3))
+        if (place != nullptr && cell_number(place->at[1]) <= sql_number(call, 3))
             tables_delete(call->tables, T_BUNDLE, place);
     }
     (void)delete_where(call, T_BLOCK, is_block_in_batch);
@@ -256,7 +256,7 @@ static void delete_blocks(struct sql_call *call)
 
 static void lower_floor(struct sql_call *call)
 {
-    if (find(call, NULL) != NULL && tables_last(call->tables, T_FLOOR) == sql_number(call, 3))
+    if (find(call, nullptr) != nullptr && tables_last(call->tables, T_FLOOR) == sql_number(call, 3))
         put_two(call);
 }
 
@@ -286,7 +286,7 @@ static void clear_below(struct sql_call *call)
 
     for (size_t cursor = 0; cell_next(call->p[3], &cursor, &id);) {
         const struct tuple *place = tables_find(call->tables, T_BUNDLE, &id);
-        if (place != NULL)
+        if (place != nullptr)
             tables_delete(call->tables, T_BUNDLE, place);
     }
     (void)delete_where(call, T_BLOCK, is_block_below);
@@ -306,7 +306,7 @@ static void grow_reserve(struct sql_call *call)
 
 static void release_reserve(struct sql_call *call)
 {
-    (void)delete_where(call, T_RESERVE, NULL);
+    (void)delete_where(call, T_RESERVE, nullptr);
 }
 
 /* ---- the index of names ---- */

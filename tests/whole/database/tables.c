@@ -3,7 +3,7 @@
 #include "common/platform/os/mem.h"
 #include "tests/whole/database/tables.h"
 
-#define ARRAY_HEADER_BYTES 20u
+constexpr unsigned ARRAY_HEADER_BYTES = 20;
 
 struct undo {
     struct undo *next;
@@ -16,7 +16,7 @@ static const uint32_t key_sizes[] = {SQL_TABLES(KEY_SIZE)};
 
 struct span cell_copy(struct span bytes)
 {
-    if (bytes.data == NULL)
+    if (bytes.data == nullptr)
         return bytes;
     return span_of(memcpy(mem_new(1, bytes.size + 1), bytes.data, bytes.size), bytes.size);
 }
@@ -65,7 +65,7 @@ bool cell_next(struct span array, size_t *cursor, struct span *ret_element)
 
 uint32_t tables_place(const struct tables *tables, enum sql_table table, const struct span *key)
 {
-    uint32_t low = 0, high = key != NULL ? tables->of[table].n : 0;
+    uint32_t low = 0, high = key != nullptr ? tables->of[table].n : 0;
 
     while (low < high) {
         const uint32_t middle = (low + high) / 2;
@@ -84,9 +84,9 @@ const struct tuple *tables_find(const struct tables *tables, enum sql_table tabl
     const uint32_t at = tables_place(tables, table, key);
 
     return at < rows->n &&
-                   (key == NULL || cells_cmp(rows->list[at]->at, key, key_sizes[table]) == 0)
+                   (key == nullptr || cells_cmp(rows->list[at]->at, key, key_sizes[table]) == 0)
                ? rows->list[at]
-               : NULL;
+               : nullptr;
 }
 
 struct tuples tables_range(const struct tables *tables, enum sql_table table, struct span feed,
@@ -106,15 +106,15 @@ static void set_row(struct tables *tables, enum sql_table table, const struct tu
 {
     struct tuples *rows = &tables->of[table];
     const uint32_t at = tables_place(tables, table, key->at);
-    const uint32_t from = at + (tables_find(tables, table, key->at) != NULL),
-                   to = at + (row != NULL);
+    const uint32_t from = at + (tables_find(tables, table, key->at) != nullptr),
+                   to = at + (row != nullptr);
 
     rows->list =
         (const struct tuple **)mem_resize((void *)rows->list, (rows->n + 1) * sizeof(*rows->list));
     memmove((void *)&rows->list[to], (void *)&rows->list[from],
             (rows->n - from) * sizeof(*rows->list));
     rows->n += to - from;
-    if (row != NULL)
+    if (row != nullptr)
         rows->list[at] = row;
 }
 
@@ -139,7 +139,7 @@ void tables_store(struct tables *tables, enum sql_table table, const struct tupl
 
 void tables_delete(struct tables *tables, enum sql_table table, const struct tuple *row)
 {
-    change(tables, table, row, NULL);
+    change(tables, table, row, nullptr);
 }
 
 static void drop_undo(struct tables *tables)
@@ -152,7 +152,7 @@ static void drop_undo(struct tables *tables)
 
 void tables_keep(struct tables *tables)
 {
-    while (tables->undo != NULL)
+    while (tables->undo != nullptr)
         drop_undo(tables);
 }
 
@@ -160,7 +160,7 @@ struct undo *tables_join_undo(struct undo *newer, struct undo *older)
 {
     struct undo **end = &newer;
 
-    while (*end != NULL)
+    while (*end != nullptr)
         end = &(*end)->next;
     *end = older;
     return newer;

@@ -122,7 +122,7 @@ struct tuple {
 
 #define TUPLE(...)                                                                                 \
     (&(struct tuple){sizeof((struct span[]){__VA_ARGS__}) / sizeof(struct span), {__VA_ARGS__}})
-#define NULL_CELL span_of(NULL, 0)
+#define NULL_CELL span_of(nullptr, 0)
 #define TEXT_CELL(literal) span_of(literal, sizeof(literal) - 1)
 
 struct tables {

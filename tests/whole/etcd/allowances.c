@@ -4,7 +4,7 @@
 
 #include "tests/whole/database/server.h"
 
-#define RECENT_MS 300000u
+constexpr unsigned RECENT_MS = 300000;
 /* No shorter outage shows. */
 #define OUTAGE_US (7 * SECOND)
 
@@ -36,9 +36,9 @@ bool may_be_pruned(struct keyspace *space, int64_t revision, bool needs_previous
     const int64_t pruned = last_pruned_revision();
 
     for (const struct revision *later = keyspace_after(space, revision);
-         later != NULL && needs_previous; later = keyspace_after(space, later->number))
+         later != nullptr && needs_previous; later = keyspace_after(space, later->number))
         for (size_t i = 0; i < later->n_events; i++)
-            if (later->events[i]->prev_kv != NULL &&
+            if (later->events[i]->prev_kv != nullptr &&
                 later->events[i]->prev_kv->mod_revision <= pruned)
                 return true;
     return pruned > 0 && revision <= pruned;

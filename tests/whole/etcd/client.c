@@ -17,7 +17,7 @@ struct etcd_client *client_new(struct worker *worker, const struct gateway_calle
 static void offer_caller(struct worker *worker, const struct gateway_caller *caller,
                          uint32_t rarity)
 {
-    if (worker->memory == NULL && caller->exists && one_in(rarity))
+    if (worker->memory == nullptr && caller->exists && one_in(rarity))
         worker->memory = client_new(worker, caller);
 }
 
@@ -36,7 +36,7 @@ struct etcd_client *client_or_guest_of(struct worker *worker)
 
 static void trace_message(const struct etcd_call *call, const char *way, const void *message)
 {
-    if (trace_level != TRACE_NOTHING && message != NULL)
+    if (trace_level != TRACE_NOTHING && message != nullptr)
         trace("#%u %s %s %s/%d: %s", call->client->worker->number, call->client->caller->name, way,
               call->gateway->host->name, call->rpc->id, message_text(message).text);
 }
@@ -57,7 +57,7 @@ struct etcd_call call_start(struct etcd_client *client, const char *method, cons
     call.needs_leader = one_in(client->demands_leader_one_in);
     call.rpc = rpc_start(&client->channels[client->gateway], method, call.needs_leader);
     trace_message(&call, "to", request);
-    if (request != NULL)
+    if (request != nullptr)
         rpc_send(call.rpc, request, true);
     return call;
 }
@@ -96,13 +96,13 @@ void *call_await(const struct etcd_call *call, const ProtobufCMessageDescriptor 
 {
     void *message = call_receive(call, type, call->until_us);
 
-    if (message == NULL) {
+    if (message == nullptr) {
         if (!call->rpc->is_over && one_in(2))
             rpc_disconnect(call->rpc->channel);
         rpc_cancel(call->rpc);
         note_failure(call);
     }
-    trace_count(phrase("etcd %s", call->name).text, message != NULL           ? "OK"
+    trace_count(phrase("etcd %s", call->name).text, message != nullptr        ? "OK"
                                                     : call_is_undecided(call) ? "no decision"
                                                                               : call->rpc->message);
     return message;

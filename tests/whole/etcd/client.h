@@ -33,7 +33,7 @@ struct etcd_call {
     struct gateway *gateway;
     struct rpc *rpc;
     const char *name;
-    const void *request;    /* NULL for a stream */
+    const void *request;    /* nullptr for a stream */
     int64_t first_revision; /* the present one when it began */
     uint64_t began_us, began_wall_ms, until_us;
     bool needs_leader;
@@ -48,11 +48,11 @@ struct etcd_client *client_or_guest_of(struct worker *worker);
 /* Without a request, this opens a stream. */
 struct etcd_call call_start(struct etcd_client *client, const char *method, const void *request);
 void call_send(const struct etcd_call *call, const void *message);
-/* The next message of a stream. NULL: the stream is over, or that time has come. */
+/* The next message of a stream. nullptr: the stream is over, or that time has come. */
 void *call_receive(const struct etcd_call *call, const ProtobufCMessageDescriptor *type,
                    uint64_t until_us);
-/* The next message. NULL: the call has failed, or the client has given up. Without a decision, the
- * worker's step counts as failed. */
+/* The next message. nullptr: the call has failed, or the client has given up. Without a decision,
+ * the worker's step counts as failed. */
 void *call_await(const struct etcd_call *call, const ProtobufCMessageDescriptor *type);
 
 /* These are for calls that have failed. */

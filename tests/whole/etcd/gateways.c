@@ -45,7 +45,7 @@ struct gateway *gateway_of(const struct host *host)
     for (struct gateway *gateway = gateways; gateway < gateways + GATEWAYS; gateway++)
         if (gateway->host == host)
             return gateway;
-    return NULL;
+    return nullptr;
 }
 
 /* ---- settings and callers ---- */
@@ -55,7 +55,7 @@ WRAP(uint64_t, memory_of_host, void)
 {
     const struct gateway *gateway = gateway_of(this_host());
 
-    return 2 * (uint64_t)(gateway != NULL ? gateway->shared_bytes : AMPLE_MIRROR);
+    return 2 * (uint64_t)(gateway != nullptr ? gateway->shared_bytes : AMPLE_MIRROR);
 }
 
 uint32_t gateway_mirror_bytes(const struct gateway *gateway)
@@ -94,7 +94,7 @@ void gateway_draw_settings(struct gateway *gateway)
 
 static void make_credentials(struct gateway_caller *caller)
 {
-    MUST(key_new(phrase("/%s.pem", caller->name).text, NULL, &caller->key, NULL) == APM_OK);
+    MUST(key_new(phrase("/%s.pem", caller->name).text, nullptr, &caller->key, nullptr) == APM_OK);
     caller_token_new(caller->token);
 }
 
@@ -152,7 +152,7 @@ void gateways_found(struct genesis *plan)
             has_small_mirrors && one_in(2) ? draw_scale(4, 128) * KIB : AMPLE_MIRROR;
         visit(gateway->host);
         MUST(file_make_dirs(CALLERS_DIR) == APM_OK);
-        visit(NULL);
+        visit(nullptr);
         gateway_draw_settings(gateway);
     }
     found_caller(plan, &gateway_callers[MAIN_CALLER]);
@@ -172,7 +172,7 @@ void gateways_found(struct genesis *plan)
 
 static void *run_gateway(void *unused)
 {
-    char *argv[] = {"apm2-gateway", "--config", SETTINGS_PATH, NULL};
+    char *argv[] = {"apm2-gateway", "--config", SETTINGS_PATH, nullptr};
 
     _exit(gateway_main(N_ELEMENTS(argv) - 1, argv));
 }
@@ -190,7 +190,7 @@ static void *supervise(void *argument)
         gateway->process = process_new(gateway->host);
         run_to_its_end(gateway->process, run_gateway);
     }
-    return NULL;
+    return nullptr;
 }
 
 void gateways_start(void)

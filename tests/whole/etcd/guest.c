@@ -18,7 +18,7 @@ static bool may_do(const Etcd__RequestOp *operation)
                            operation->request_delete_range, operation->request_txn};
 
     for (size_t i = 0; i < N_ELEMENTS(kinds); i++)
-        if (kinds[i] != NULL && !guest_may_ask(kinds[i]))
+        if (kinds[i] != nullptr && !guest_may_ask(kinds[i]))
             return false;
     return true;
 }

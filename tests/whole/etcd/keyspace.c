@@ -4,13 +4,13 @@
 #define LEASES "#etcd/"
 #define COMPACTED "!!compacted"
 /* Correct clocks differ by less. */
-#define SKEW_MS 500u
+constexpr unsigned SKEW_MS = 500;
 
 /* ---- sets of keys ---- */
 
 struct keys keys_copy(const struct keys *keys)
 {
-    struct keys copy = {0, NULL};
+    struct keys copy = {0, nullptr};
 
     for (size_t i = 0; i < keys->n_kvs; i++)
         PUSH(&copy, kvs, keys->kvs[i]);
@@ -30,7 +30,7 @@ Etcd__KeyValue *keys_find(const struct keys *keys, ProtobufCBinaryData key)
 {
     const size_t at = count_before(keys, key);
 
-    return at < keys->n_kvs && bytes_order(keys->kvs[at]->key, key) == 0 ? keys->kvs[at] : NULL;
+    return at < keys->n_kvs && bytes_order(keys->kvs[at]->key, key) == 0 ? keys->kvs[at] : nullptr;
 }
 
 Etcd__Event *keys_change(struct keys *keys, Etcd__KeyValue *kv)
@@ -41,14 +41,14 @@ Etcd__Event *keys_change(struct keys *keys, Etcd__KeyValue *kv)
     event->kv = kv;
     event->prev_kv = keys_find(keys, kv->key);
     if (kv->version == 0) {
-        MUST(event->prev_kv != NULL);
+        MUST(event->prev_kv != nullptr);
         event->type = ETCD__EVENT__TYPE__DELETE;
         keys->n_kvs--;
         for (size_t i = at; i < keys->n_kvs; i++)
             keys->kvs[i] = keys->kvs[i + 1];
         return event;
     }
-    if (event->prev_kv == NULL) {
+    if (event->prev_kv == nullptr) {
         PUSH(keys, kvs, kv);
         for (size_t i = keys->n_kvs - 1; i > at; i--)
             keys->kvs[i] = keys->kvs[i - 1];
@@ -98,7 +98,7 @@ static ProtobufCBinaryData unescape(const char *name)
         if (is_escape && strlen(at) < 3)
             violation("faithful writes", "the name %s stands for no key", name);
         key.data[key.len++] =
-            is_escape ? (uint8_t)strtoul((char[]){at[1], at[2], 0}, NULL, 16) : (uint8_t)*at;
+            is_escape ? (uint8_t)strtoul((char[]){at[1], at[2], 0}, nullptr, 16) : (uint8_t)*at;
         at += is_escape ? 2 : 0;
     }
     return key;
@@ -118,7 +118,7 @@ static Etcd__KeyValue *kv_of(const struct keyspace *space, const struct past_cha
     kv->value = (ProtobufCBinaryData){object->value.size, (uint8_t *)object->value.data};
     if (object->lease.size > 0)
         kv->lease = (int64_t)strtoull(
-            strrchr(phrase("/%.*s", SPAN_ARGS(object->lease)).text, '/') + 1, NULL, 16);
+            strrchr(phrase("/%.*s", SPAN_ARGS(object->lease)).text, '/') + 1, nullptr, 16);
     return kv;
 }
 
@@ -138,7 +138,7 @@ static void add_change(struct keyspace *space, const struct past_change *change)
     if (strcmp(change->name + strlen(space->prefix), COMPACTED) != 0)
         PUSH(last, events, keys_change(&last->keys, kv_of(space, change)));
     else if (change->is->kind == OBJECT_IS_PUT)
-        last->compacted = strtoll(phrase("%.*s", SPAN_ARGS(object->value)).text, NULL, 10);
+        last->compacted = strtoll(phrase("%.*s", SPAN_ARGS(object->value)).text, nullptr, 10);
     else
         violation("faithful writes", "the compacted revision of %s is deleted", space->prefix);
 }
@@ -174,7 +174,7 @@ struct revision *keyspace_after(struct keyspace *space, int64_t number)
 {
     const size_t n = count_up_to(space, number);
 
-    return n < space->n_revisions ? space->revisions[n] : NULL;
+    return n < space->n_revisions ? space->revisions[n] : nullptr;
 }
 
 /* ---- leases ---- */
@@ -188,14 +188,14 @@ struct past_change *keyspace_lease_change(const struct keyspace *space, int64_t 
         if (change->is->kind < OBJECT_IS_PUT && strcmp(change->name, resource.text) == 0)
             return change;
     }
-    return NULL;
+    return nullptr;
 }
 
 uint64_t keyspace_lease_end_ms(const struct keyspace *space, int64_t id)
 {
     const struct past_change *change = keyspace_lease_change(space, id);
 
-    if (change == NULL)
+    if (change == nullptr)
         return 0;
     return change->is->kind == LEASE_IS_GRANTED
                ? model_lease(history_model(), KERNEL, span_of_text(change->name))->expires_ms
@@ -206,6 +206,6 @@ bool keyspace_may_lack_lease(const struct keyspace *space, int64_t id)
 {
     const struct past_change *change = keyspace_lease_change(space, id);
 
-    return change == NULL || change->is->kind != LEASE_IS_GRANTED ||
+    return change == nullptr || change->is->kind != LEASE_IS_GRANTED ||
            keyspace_lease_end_ms(space, id) < true_wall_ms() + SKEW_MS;
 }

@@ -47,10 +47,10 @@ uint64_t revision_time_ms(int64_t number);
 
 /* The last change up to that revision. */
 struct revision *keyspace_at(struct keyspace *space, int64_t number);
-/* The first change after it, or NULL. */
+/* The first change after it, or nullptr. */
 struct revision *keyspace_after(struct keyspace *space, int64_t number);
 
-/* The newest grant or end of this lease, or NULL. */
+/* The newest grant or end of this lease, or nullptr. */
 struct past_change *keyspace_lease_change(const struct keyspace *space, int64_t id);
 /* The end of the lease's last term as Unix time, also if it is over. 0: it was never granted. */
 uint64_t keyspace_lease_end_ms(const struct keyspace *space, int64_t id);

@@ -9,10 +9,10 @@
 #include "tests/whole/etcd/writes.h"
 
 /* The limits of rules 3. */
-#define SMALL_CHANGES_MAX 16u
+constexpr unsigned SMALL_CHANGES_MAX = 16;
 #define SMALL_BYTES_MAX (32 * KIB)
 /* So long after gateway_timeout, a write may still take effect. */
-#define LATE_WRITE_MS 2000u
+constexpr unsigned LATE_WRITE_MS = 2000;
 
 static const struct method {
     const char *path;
@@ -37,7 +37,7 @@ static const struct method *method_of(const ProtobufCMessage *request)
 static bool are_serializable(Etcd__RequestOp *const *operations, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        if (operations[i]->request_range == NULL || !operations[i]->request_range->serializable)
+        if (operations[i]->request_range == nullptr || !operations[i]->request_range->serializable)
             return false;
     return true;
 }
@@ -60,8 +60,8 @@ static bool is_forbidden(const struct etcd_call *call)
 
 /* ---- responses ---- */
 
-static _Noreturn void reject(const struct etcd_call *call, const char *promise, const char *flaw,
-                             const void *response, const void *due)
+[[noreturn]] static void reject(const struct etcd_call *call, const char *promise, const char *flaw,
+                                const void *response, const void *due)
 {
     violation(promise,
               "#%u: %s on %s, from revision %" PRId64
@@ -76,9 +76,9 @@ static void check_effect(const struct etcd_call *call, const struct evaluation *
     struct revision *written = keyspace_at(call->client->space, number);
 
     if (written->number != number || !evaluation_makes(due, written))
-        reject(call, "faithful writes", "differs from the ledger", due->response, NULL);
+        reject(call, "faithful writes", "differs from the ledger", due->response, nullptr);
     if (written->is_explained || number <= call->first_revision)
-        reject(call, "faithful writes", "claims the revision of another", due->response, NULL);
+        reject(call, "faithful writes", "claims the revision of another", due->response, nullptr);
     written->is_explained = true;
     if (written->n_events > 128)
         trace_count("etcd checked", "changes of over 128 keys");
@@ -92,13 +92,13 @@ static void check_response(const struct etcd_call *call, const void *response)
     const bool is_stale = number < call->first_revision;
 
     if (is_forbidden(call))
-        reject(call, "rights", "exceeds the rights of its caller", response, NULL);
+        reject(call, "rights", "exceeds the rights of its caller", response, nullptr);
     if (!is_serializable(call->request))
         note_quorum(call);
     else if (is_stale)
         check_outage(call, "a stale answer");
     if ((is_stale && !is_serializable(call->request)) || number > present_revision())
-        reject(call, "linearizable", "names a revision outside the call", response, NULL);
+        reject(call, "linearizable", "names a revision outside the call", response, nullptr);
     if (evaluation_writes(&due) || !message_eq(response, due.response)) {
         const struct evaluation write = evaluate_request(space, call->request, number - 1);
         due = evaluation_writes(&write) ? write : due;
@@ -107,7 +107,7 @@ static void check_response(const struct etcd_call *call, const void *response)
         reject(call, "etcd's answers", "has a wrong answer", response, due.response);
     if (evaluation_fails(&due) ||
         due.oldest_read < keyspace_at(space, is_stale ? number : call->first_revision)->compacted)
-        reject(call, "etcd's answers", "should have failed", response, NULL);
+        reject(call, "etcd's answers", "should have failed", response, nullptr);
     if (evaluation_writes(&due))
         check_effect(call, &due, number);
     if (due.oldest_read < number)
@@ -130,7 +130,7 @@ static bool may_be_unimplemented(const struct etcd_call *call, const struct eval
 static bool changes_foreign_lease(const struct etcd_call *call, const struct evaluation *due)
 {
     for (size_t i = 0; i < due->n_events && call->client->caller->is_guest; i++)
-        if (due->events[i]->prev_kv != NULL && due->events[i]->prev_kv->lease != 0)
+        if (due->events[i]->prev_kv != nullptr && due->events[i]->prev_kv->lease != 0)
             return true;
     return false;
 }
@@ -158,7 +158,7 @@ static bool is_refusal_right_since(const struct etcd_call *call, int64_t revisio
 {
     while (!is_refusal_right(call, revision)) {
         const struct revision *next = keyspace_after(call->client->space, revision);
-        if (next == NULL)
+        if (next == nullptr)
             return false;
         revision = next->number;
     }
@@ -193,7 +193,7 @@ void *kv_finish(const struct etcd_call *call)
     const struct method *method = method_of(call->request);
     void *response = call_await(call, method->response);
 
-    if (response != NULL)
+    if (response != nullptr)
         check_response(call, response);
     else if (!call_is_undecided(call))
         check_refusal(call);

@@ -9,7 +9,7 @@
 #include "tests/whole/etcd/client.h"
 
 struct etcd_call kv_start(struct etcd_client *client, const void *request);
-/* Both return the checked response, or NULL. */
+/* Both return the checked response, or nullptr. */
 void *kv_finish(const struct etcd_call *call);
 void *kv_call(struct etcd_client *client, const void *request);
 

@@ -5,8 +5,8 @@
 
 #include "common/platform/os/buf.h"
 
-#define BYTES_SHOWN 24u
-#define ITEMS_SHOWN 8u
+constexpr unsigned BYTES_SHOWN = 24;
+constexpr unsigned ITEMS_SHOWN = 8;
 
 /* The values of one field. A field that is not repeated has exactly one. */
 struct values {
@@ -85,7 +85,7 @@ int64_t message_revision(const void *response)
 
     MUST(first->descriptor == TYPE_OF(response_header));
     const Etcd__ResponseHeader *header = pointer_at(values_of(response, first).first);
-    return header != NULL ? header->revision : 0;
+    return header != nullptr ? header->revision : 0;
 }
 
 static bool are_equal(ProtobufCType type, struct values a, struct values b)
@@ -101,7 +101,7 @@ static bool are_equal(ProtobufCType type, struct values a, struct values b)
 
 bool message_eq(const void *a, const void *b)
 {
-    if (a == NULL || b == NULL)
+    if (a == nullptr || b == nullptr)
         return a == b;
     const ProtobufCMessageDescriptor *type = type_of(a);
 
@@ -136,7 +136,7 @@ static void print_value(struct buf *text, const ProtobufCFieldDescriptor *field,
                                    : *(const int32_t *)value;
         if (number != 0 || field->label == PROTOBUF_C_LABEL_REPEATED)
             buf_printf(text, " %s=%" PRId64, field->name, number);
-    } else if (pointer_at(value) != NULL) {
+    } else if (pointer_at(value) != nullptr) {
         buf_printf(text, " %s", field->name);
         print_message(text, pointer_at(value));
     }
@@ -161,7 +161,7 @@ struct phrase message_text(const void *message)
 {
     struct buf text = {.max = 64 * KIB};
 
-    if (message == NULL)
+    if (message == nullptr)
         return phrase("nothing");
     print_message(&text, message);
     const struct phrase result = phrase("%s%.980s", type_of(message)->short_name, buf_str(&text));

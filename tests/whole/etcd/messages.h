@@ -18,9 +18,9 @@
 /* Appends to the array `field`, whose length is `n_field`. The item is evaluated first. */
 #define PUSH(owner, field, item)                                                                   \
     do {                                                                                           \
-        __typeof__(*(owner)->field) pushed = (item);                                               \
-        (owner)->field = (__typeof__((owner)->field))array_grow(                                   \
-            (void *)(owner)->field, (owner)->n_##field, sizeof(pushed));                           \
+        typeof(*(owner)->field) pushed = (item);                                                   \
+        (owner)->field = (typeof((owner)->field))array_grow((void *)(owner)->field,                \
+                                                            (owner)->n_##field, sizeof(pushed));   \
         (owner)->field[(owner)->n_##field++] = pushed;                                             \
     } while (0)
 
@@ -28,7 +28,7 @@
 void *array_grow(void *array, size_t n, size_t item_size);
 
 void *message_new(const ProtobufCMessageDescriptor *type);
-/* Either may be NULL. Of headers, only the revisions count. */
+/* Either may be nullptr. Of headers, only the revisions count. */
 bool message_eq(const void *a, const void *b);
 /* Leaves out empty fields, and shortens long ones. */
 struct phrase message_text(const void *message);

@@ -1,7 +1,7 @@
 /* Draws requests. It looks at the present keys, so that compares often hold. */
 #include "tests/whole/etcd/requests.h"
 
-#define DEPTH_MAX 2u
+constexpr unsigned DEPTH_MAX = 2;
 #define BYTES(text) {sizeof(text) - 1, (uint8_t *)(text)}
 
 /* In ascending order, with bytes that names have to escape. The last one is only a bound. */
@@ -133,7 +133,7 @@ static Etcd__Compare *draw_compare(const struct etcd_client *client)
     const Etcd__KeyValue *kv = keys_find(&keyspace_at(client->space, revision)->keys, keys.key);
     Etcd__Compare *compare = NEW_MESSAGE(compare);
 
-    kv = kv != NULL ? kv : &absent;
+    kv = kv != nullptr ? kv : &absent;
     compare->key = keys.key;
     if (one_in(2))
         compare->range_end = keys.end;
@@ -161,7 +161,7 @@ static Etcd__RequestOp *draw_operation(const struct etcd_client *client, struct 
     Etcd__RequestOp *operation = NEW_MESSAGE(request_op);
     Etcd__PutRequest *put = draw_put(client);
     Etcd__DeleteRequest *removal = draw_delete();
-    const uint32_t put_bit = bits_of(put->key, (ProtobufCBinaryData){0, NULL});
+    const uint32_t put_bit = bits_of(put->key, (ProtobufCBinaryData){0, nullptr});
     const uint32_t deleted_bits = bits_of(removal->key, removal->range_end);
 
     if (depth < DEPTH_MAX && one_in(6)) {

@@ -98,7 +98,7 @@ static Etcd__PutResponse *do_put(struct machine *machine, const Etcd__PutRequest
     Etcd__KeyValue *old = keys_find(&machine->keys, put->key), *kv = NEW_MESSAGE(key_value);
     Etcd__PutResponse *response = NEW_MESSAGE(put_response);
 
-    if (old != NULL)
+    if (old != nullptr)
         *kv = *old;
     else
         kv->create_revision = machine->revision + 1;
@@ -109,11 +109,11 @@ static Etcd__PutResponse *do_put(struct machine *machine, const Etcd__PutRequest
         kv->value = put->value;
     if (!put->ignore_lease)
         kv->lease = put->lease;
-    machine->result.lacks_key |= old == NULL && (put->ignore_value || put->ignore_lease);
+    machine->result.lacks_key |= old == nullptr && (put->ignore_value || put->ignore_lease);
     machine->result.may_lack_lease |=
         kv->lease != 0 && keyspace_may_lack_lease(machine->space, kv->lease);
     PUSH(&machine->result, events, keys_change(&machine->keys, kv));
-    response->prev_kv = put->prev_kv ? old : NULL;
+    response->prev_kv = put->prev_kv ? old : nullptr;
     response->header = header_now(machine);
     return response;
 }
@@ -196,11 +196,11 @@ static Etcd__ResponseOp *do_operation(struct machine *machine, const Etcd__Reque
 {
     Etcd__ResponseOp *response = NEW_MESSAGE(response_op);
 
-    if (operation->request_range != NULL) {
+    if (operation->request_range != nullptr) {
         response->response_range = do_range(machine, operation->request_range);
-    } else if (operation->request_put != NULL) {
+    } else if (operation->request_put != nullptr) {
         response->response_put = do_put(machine, operation->request_put);
-    } else if (operation->request_delete_range != NULL) {
+    } else if (operation->request_delete_range != nullptr) {
         response->response_delete_range = do_delete(machine, operation->request_delete_range);
     } else {
         response->response_txn = do_txn(machine, operation->request_txn);

@@ -12,7 +12,7 @@
 #define HISTORY_US (300 * SECOND)
 /* All rules allow such values, and deletes of so many keys. */
 #define VALUE_BYTES (24 * KIB)
-#define DELETES_MAX 16u
+constexpr unsigned DELETES_MAX = 16;
 
 static struct worker tester = {.user = &run.admin, .number = 99};
 
@@ -41,13 +41,13 @@ static void await(struct etcd_client *client, bool (*holds)(struct etcd_client *
             violation("progress", "%s does not %s", gateways[client->gateway].host->name, what);
 }
 
-/* Repeats the request until it is decided. NULL: the model allows its refusal. */
+/* Repeats the request until it is decided. nullptr: the model allows its refusal. */
 static const void *insist(struct etcd_client *client, const void *request)
 {
     for (uint32_t n = 0; n < 3; n++) {
         const struct etcd_call call = kv_start(client, request);
         const void *response = kv_finish(&call);
-        if (response != NULL || !call_is_undecided(&call))
+        if (response != nullptr || !call_is_undecided(&call))
             return response;
         job_sleep(5 * SECOND);
     }
@@ -60,7 +60,7 @@ static bool is_ready(struct etcd_client *client)
         call_start(client, "/grpc.health.v1.Health/Check", NEW_MESSAGE(health_request));
     const Etcd__HealthResponse *response = call_await(&call, TYPE_OF(health_response));
 
-    return response != NULL && response->status == ETCD__HEALTH_RESPONSE__STATUS__SERVING;
+    return response != nullptr && response->status == ETCD__HEALTH_RESPONSE__STATUS__SERVING;
 }
 
 /* ---- an outgrown mirror ---- */
@@ -77,7 +77,7 @@ static bool has_alarm(struct etcd_client *client)
 {
     const Etcd__AlarmResponse *response = ask_for_alarms(client);
 
-    return response != NULL && response->n_alarms == 1 &&
+    return response != nullptr && response->n_alarms == 1 &&
            response->alarms[0]->alarm == ETCD__ALARM_TYPE__NOSPACE;
 }
 
@@ -85,7 +85,7 @@ static bool has_no_alarm(struct etcd_client *client)
 {
     const Etcd__AlarmResponse *response = ask_for_alarms(client);
 
-    return response != NULL && response->n_alarms == 0;
+    return response != nullptr && response->n_alarms == 0;
 }
 
 static void delete_all_keys(struct etcd_client *client)
@@ -105,7 +105,7 @@ static bool reads_old_revision(struct etcd_client *client)
 
     range->revision = present_revision();
     (void)insist(client, put_of("k/a", 0));
-    return insist(client, range) != NULL;
+    return insist(client, range) != nullptr;
 }
 
 static void outgrow(struct etcd_client *client, uint32_t n_bytes)
@@ -141,7 +141,7 @@ static bool says_no_leader(struct etcd_client *client)
 {
     const struct etcd_call call = kv_start(client, draw_range(client));
 
-    return kv_finish(&call) == NULL && call_got(&call, ERROR_NO_LEADER);
+    return kv_finish(&call) == nullptr && call_got(&call, ERROR_NO_LEADER);
 }
 
 /* Whatever the gateway serves in the outage, it had when it called itself ready. */

@@ -45,7 +45,7 @@ static bool match(const struct keyspace *space, const struct revision *revision,
         if (write->space != space || write->tried_for == root || !fits(write, revision))
             continue;
         write->tried_for = root;
-        if (write->match == NULL || match(space, write->match, root)) {
+        if (write->match == nullptr || match(space, write->match, root)) {
             write->match = revision;
             return true;
         }
@@ -55,7 +55,7 @@ static bool match(const struct keyspace *space, const struct revision *revision,
 
 static void check_space(struct keyspace *space)
 {
-    for (struct revision *revision = keyspace_after(space, 0); revision != NULL;
+    for (struct revision *revision = keyspace_after(space, 0); revision != nullptr;
          revision = keyspace_after(space, revision->number)) {
         if (revision->is_explained)
             continue;

@@ -7,7 +7,7 @@
 #include "tests/whole/system/wrap.h"
 #include "tests/whole/workloads/reports.h"
 
-#define SEEN_MAX 64u
+constexpr unsigned SEEN_MAX = 64;
 #define SMALL_BYTES (2u * KIB)
 
 enum lie {
@@ -159,7 +159,7 @@ static void *inject_reports(void *argument)
                                          falsify_relay(site, seen[draw(0, n_seen - 1) % SEEN_MAX]),
                                          WIRE_observe_answer);
     }
-    return NULL;
+    return nullptr;
 }
 
 void false_reports_draw(struct site *site)

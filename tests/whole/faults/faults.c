@@ -8,11 +8,11 @@
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/disk.h"
 
-#define HOUR_US (INT64_C(3600) * 1000000)
+constexpr int64_t HOUR_US = INT64_C(3600) * 1000000;
 
 struct strike {
     struct host *host;
-    struct site *site; /* NULL for the host of a client or a gateway */
+    struct site *site; /* nullptr for the host of a client or a gateway */
     uint64_t until_us;
 };
 
@@ -20,16 +20,16 @@ struct strike {
 
 static void signal_services(const struct site *site, int number)
 {
-    if (site->process != NULL)
+    if (site->process != nullptr)
         process_signal(site->process, number);
-    if (site->anti_entropy != NULL)
+    if (site->anti_entropy != nullptr)
         process_signal(site->anti_entropy, number);
 }
 
 /* Of a node with two services, it may hit only one. */
 static void signal_node(const struct site *site, int number)
 {
-    if (site->process != NULL && site->anti_entropy != NULL && one_in(2))
+    if (site->process != nullptr && site->anti_entropy != nullptr && one_in(2))
         process_signal(one_in(3) ? site->process : site->anti_entropy, number);
     else
         signal_services(site, number);
@@ -116,7 +116,7 @@ static void fill_database(const struct strike *strike)
 {
     struct server *server = server_of(strike->host);
 
-    if (server_committed(server) != NULL && server_reserved(server) > 0)
+    if (server_committed(server) != nullptr && server_reserved(server) > 0)
         server->room_bytes = server_reserved(server) + draw_scale(1, 65536);
 }
 
@@ -129,8 +129,8 @@ static void lose_states(const struct strike *strike)
 
 static void damage_states(const struct strike *strike)
 {
-    for (struct disk_name *name = strike->host->disk->names; name != NULL; name = name->next)
-        if (name->inode != NULL && strstr(name->path, "/states/") != NULL && one_in(2))
+    for (struct disk_name *name = strike->host->disk->names; name != nullptr; name = name->next)
+        if (name->inode != nullptr && strstr(name->path, "/states/") != nullptr && one_in(2))
             MUST(inode_write(name->inode, draw(0, (uint32_t)name->inode->size), span_of("?", 1)));
     signal_node(strike->site, SIGKILL);
 }
@@ -250,7 +250,7 @@ static void signal_gateway(const struct strike *strike, int number)
 
     if (number != SIGHUP && one_in(3))
         gateway->down_until_us = strike->until_us;
-    if (gateway->process != NULL)
+    if (gateway->process != nullptr)
         process_signal(gateway->process, number);
 }
 
@@ -278,7 +278,7 @@ static void begin_outage(const struct strike *strike)
 
     trace("the outage takes %u nodes, until %.3f", n_killed, (double)until_us / 1e6);
     if (n_killed == 0)
-        isolate(&(struct strike){strike->host, NULL, until_us});
+        isolate(&(struct strike){strike->host, nullptr, until_us});
     for (struct site *site = run.sites; site < run.sites + n_killed; site++)
         kill_node(&(struct strike){site->host, site, until_us});
 }
@@ -410,7 +410,7 @@ static void *kill_for_good(void *argument)
     trace("FAULT %s dies for good", site->host->name);
     site->is_dead = true;
     host_cut_power(site->host);
-    return NULL;
+    return nullptr;
 }
 
 void faults_run(void)
@@ -436,7 +436,7 @@ void faults_run(void)
     for (bool is_first = true; true_us < run.trouble_until_us; is_first = false) {
         if (run.has_liars && (one_in(2) || is_first))
             liars_draw();
-        job_wait(NULL, least(true_us + draw(0, pause_max_ms) * MS, run.trouble_until_us));
+        job_wait(nullptr, least(true_us + draw(0, pause_max_ms) * MS, run.trouble_until_us));
         if (n > 0 && true_us < run.trouble_until_us)
             strike_with(chosen[draw(0, n - 1)]);
         if (awaits_long_pause && true_us > run.trouble_until_us / 2) {

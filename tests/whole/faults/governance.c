@@ -13,7 +13,7 @@
 #include "tests/whole/system/disk.h"
 #include "tests/whole/workloads/reports.h"
 
-#define DAY_MS 86400000u
+constexpr unsigned DAY_MS = 86400000;
 
 static struct worker admin = {.user = &run.admin};
 
@@ -38,9 +38,9 @@ static char *approved_event(enum event_type type, const char *space, const char 
                                       event_info(type)->name, fields, true_wall_ms() + DAY_MS);
     const struct electors electors = {.t0 = run.genesis->set.t0};
     struct error_detail detail = {""};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
 
-    if (proposal_new(json_loads(text.text, 0, NULL), &run.genesis->chain, &electors, &proposal,
+    if (proposal_new(json_loads(text.text, 0, nullptr), &run.genesis->chain, &electors, &proposal,
                      &detail) != APM_OK)
         violation("the simulator", "%s: %s", text.text, detail.text);
     for (uint32_t i = 0; i < T0_KEYS; i++)
@@ -177,7 +177,7 @@ static void replace_observed_root(const struct user *user, const struct key *own
                "%s','subject':'%s','rights':['work/open']}}",
                space, name, hex_of(&user->key, sizeof(user->key)).text);
 
-    while (observed_capability("read", user) == NULL)
+    while (observed_capability("read", user) == nullptr)
         if (!apm2_session_apply(admin.session, grant.text, 10000, &admin.detail))
             job_sleep(SECOND);
     const struct model_capability *root = observed_capability("root", user);
@@ -228,9 +228,9 @@ static void rotate_key(void)
         return;
     trace("%s gets new keys", site->host->name);
     visit(site->host);
-    MUST(keygen_write("/new.pem", &options, &card, NULL) == APM_OK);
-    MUST(keygen_stage("/new.pem", NULL, site_key_path(site).text, false, NULL) == APM_OK);
-    visit(NULL);
+    MUST(keygen_write("/new.pem", &options, &card, nullptr) == APM_OK);
+    MUST(keygen_stage("/new.pem", nullptr, site_key_path(site).text, false, nullptr) == APM_OK);
+    visit(nullptr);
     change_seat(EVENT_ValidatorKeyRotated, site, card_field(&card).text);
     site->card = card;
 }
@@ -241,7 +241,7 @@ static bool is_changing(const struct site *site)
 
     return site->is_removed ||
            disk_find(site->host->disk, phrase("/%s/keys/%s.next.card.json", name, name).text) !=
-               NULL;
+               nullptr;
 }
 
 static void reinstate(struct site *site)
@@ -250,8 +250,8 @@ static void reinstate(struct site *site)
 
     host_cut_power(site->host);
     visit(site->host);
-    MUST(keygen_renew_in_place(site_key_path(site).text, NULL, &card, NULL) == APM_OK);
-    visit(NULL);
+    MUST(keygen_renew_in_place(site_key_path(site).text, nullptr, &card, nullptr) == APM_OK);
+    visit(nullptr);
     change_seat(EVENT_ValidatorReinstated, site, card_field(&card).text);
     site->card = card;
 }
@@ -305,7 +305,7 @@ static void add_validator(void)
 
     site_start(site);
     ask_to_join(elder, site);
-    if (run.only != NULL && run_allows("removal during a join"))
+    if (run.only != nullptr && run_allows("removal during a join"))
         joining_start_removal(elder, site);
     enact(EVENT_ValidatorAdded, NAMESPACE_KERNEL, card_field(&site->card).text);
     while (history.n_applied[EVENT_EpochChanged] == 0)
@@ -332,14 +332,14 @@ static bool has_second_epoch(const struct site *site)
  * (EPOCH 9). */
 static void connect_released_client(void)
 {
-    struct apm2_cluster *cluster = NULL;
+    struct apm2_cluster *cluster = nullptr;
 
-    MUST(apm2_cluster_open(GENESIS_PATH, &cluster, NULL));
+    MUST(apm2_cluster_open(GENESIS_PATH, &cluster, nullptr));
     cluster->genesis->is_compatible_form = false; /* the library then asks as it used to */
     while (run.genesis->is_compatible_form && !has_second_epoch(site_draw())) {
-        struct apm2_client *client = NULL;
-        MUST(apm2_client_new(cluster, draw(0, run.genesis->n_validators - 1), &client, NULL));
-        for (uint32_t n = 0; n < 20 && !apm2_client_query(client, 1, "epochs", "{}", NULL); n++)
+        struct apm2_client *client = nullptr;
+        MUST(apm2_client_new(cluster, draw(0, run.genesis->n_validators - 1), &client, nullptr));
+        for (uint32_t n = 0; n < 20 && !apm2_client_query(client, 1, "epochs", "{}", nullptr); n++)
             job_sleep(200 * MS);
         job_sleep(SECOND);
         apm2_client_close(&client);
@@ -377,8 +377,8 @@ void *governance_main(void *unused)
         if (!run_has(changes[i].name, changes[i].one_in) ||
             (changes[i].needs_all && run.has_lasting_faults))
             continue;
-        job_wait(NULL, least(true_us + draw(0, (uint32_t)run.trouble_until_us / 2),
-                             run.trouble_until_us));
+        job_wait(nullptr, least(true_us + draw(0, (uint32_t)run.trouble_until_us / 2),
+                                run.trouble_until_us));
         if (true_us >= run.trouble_until_us)
             continue;
         trace("CHANGE %s", changes[i].name);
@@ -391,5 +391,5 @@ void *governance_main(void *unused)
         job_sleep(draw(0, 12) * SECOND);
         governance_hand_over(!run.observing.is_joint);
     }
-    return NULL;
+    return nullptr;
 }

@@ -85,7 +85,7 @@ static struct sig sign_scratch(const struct letter *letter, size_t size)
 /* If the true statement is sent too, that is an equivocation. */
 static bool falsify(struct letter *letter)
 {
-    const struct falsifier falsifier = {&run_rng, any_block, NULL};
+    const struct falsifier falsifier = {&run_rng, any_block, nullptr};
     const struct hash *chain = &run.genesis->chain;
     struct wire_message *message = &letter->message;
 
@@ -167,7 +167,7 @@ static void draw_lies(struct site *site)
                                              "withhold", "abridge", "all",     "all",     "all"};
     const char *word = DRAW_FROM(to_clients);
 
-    for (size_t i = 0; i < N_ELEMENTS(to_clients) && run.only != NULL; i++)
+    for (size_t i = 0; i < N_ELEMENTS(to_clients) && run.only != nullptr; i++)
         if (run_allows(to_clients[i]))
             word = to_clients[i];
     site->has_lied = true;

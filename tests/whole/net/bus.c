@@ -27,7 +27,7 @@ static struct slot *slot_of_key(const struct bus *bus, const struct curve_key *k
     for (uint32_t i = 0; i < bus->n; i++)
         if (curve_key_eq(&bus->slots[i].peer.curve, key))
             return &bus->slots[i];
-    return NULL;
+    return nullptr;
 }
 
 static struct slot *slot_at(const struct bus *bus, uint32_t index)
@@ -36,12 +36,12 @@ static struct slot *slot_at(const struct bus *bus, uint32_t index)
     for (uint32_t i = 0; i < bus->n; i++)
         if (bus->slots[i].peer.index == index)
             return &bus->slots[i];
-    return NULL;
+    return nullptr;
 }
 
 static bool admits(const void *bus, const struct curve_key *key)
 {
-    return slot_of_key(bus, key) != NULL;
+    return slot_of_key(bus, key) != nullptr;
 }
 
 enum apm_err bus_set_peers(struct bus *bus, const struct bus_peer *peers, uint32_t n,
@@ -53,9 +53,9 @@ enum apm_err bus_set_peers(struct bus *bus, const struct bus_peer *peers, uint32
         const struct slot *old = slot_of_key(bus, &peers[i].curve);
         const struct client_target target = {
             .address = peers[i].address, .port = peers[i].port, .key = &peers[i].curve};
-        if (old != NULL)
+        if (old != nullptr)
             slots[i] = *old;
-        for (uint32_t lane = 0; lane < LANES && old == NULL; lane++)
+        for (uint32_t lane = 0; lane < LANES && old == nullptr; lane++)
             net_dial(&slots[i].lanes[lane], bus->socket, &target);
         slots[i].peer = peers[i];
     }
@@ -81,12 +81,12 @@ enum apm_err bus_new(const struct bus_config *config, struct bus **ret_bus,
 
 void bus_destroy(struct bus **bus)
 {
-    if (*bus == NULL)
+    if (*bus == nullptr)
         return;
     (void)close((*bus)->socket->fd);
     free((*bus)->slots);
     free(*bus);
-    *bus = NULL;
+    *bus = nullptr;
 }
 
 uint32_t bus_turn(struct bus *bus, uint64_t now_ms)
@@ -127,10 +127,10 @@ enum bus_got bus_receive(struct bus *bus, struct bus_message *ret_message)
 {
     const struct net_connection *connection = net_receive(bus->socket, &ret_message->frame);
 
-    if (connection == NULL)
+    if (connection == nullptr)
         return BUS_NOTHING;
     struct slot *slot = slot_of_key(bus, &connection->ends[NET_DIALER]->key);
-    if (slot == NULL) {
+    if (slot == nullptr) {
         bus_message_release(ret_message);
         return BUS_REFUSED;
     }
@@ -150,7 +150,7 @@ void bus_message_release(struct bus_message *message)
 static bool send_on(struct slot *slot, enum lane lane, struct span body)
 {
     MUST(body.size <= FRAME_BYTES_MAX);
-    if (slot == NULL)
+    if (slot == nullptr)
         return false;
     const bool is_up = net_is_up(&slot->lanes[lane]);
 
@@ -189,12 +189,12 @@ uint64_t bus_send_bulk(struct bus *bus, uint64_t peers, struct span body)
 
 uint64_t bus_bulk_room(const struct bus *bus, uint32_t to)
 {
-    return slot_at(bus, to) != NULL ? BUS_BULK_BYTES_MAX : 0;
+    return slot_at(bus, to) != nullptr ? BUS_BULK_BYTES_MAX : 0;
 }
 
 struct bus_counters bus_counters(const struct bus *bus, uint32_t peer)
 {
     const struct slot *slot = slot_at(bus, peer);
 
-    return slot != NULL ? slot->counters : (struct bus_counters){0};
+    return slot != nullptr ? slot->counters : (struct bus_counters){0};
 }

@@ -33,10 +33,10 @@ enum apm_err client_connection_new_local(void *context, const char *path,
 
 void client_connection_destroy(struct client_connection **client)
 {
-    if (*client != NULL)
+    if (*client != nullptr)
         (void)close((*client)->dialer.socket->fd);
     free(*client);
-    *client = NULL;
+    *client = nullptr;
 }
 
 void *client_connection_socket(struct client_connection *client)
@@ -67,7 +67,7 @@ void client_connection_check(struct client_connection *client)
 
 bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_frame)
 {
-    return net_receive(client->dialer.socket, ret_frame) != NULL;
+    return net_receive(client->dialer.socket, ret_frame) != nullptr;
 }
 
 /* Half of the connections to a liar seem to carry an endless message. */
@@ -75,7 +75,7 @@ bool client_connection_is_receiving(const struct client_connection *client)
 {
     const struct site *site = site_of(client->dialer.host);
 
-    return site != NULL && site->has_lied && client->dialer.socket->key.b[0] % 2 == 0 &&
+    return site != nullptr && site->has_lied && client->dialer.socket->key.b[0] % 2 == 0 &&
            (run.phase == PHASE_TROUBLE || run.has_lasting_faults);
 }
 

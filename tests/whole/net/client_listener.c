@@ -29,10 +29,10 @@ enum apm_err client_listener_new(const struct client_listener_config *config,
 
 void client_listener_destroy(struct client_listener **listener)
 {
-    if (*listener != NULL)
+    if (*listener != nullptr)
         (void)close((*listener)->socket->fd);
     free(*listener);
-    *listener = NULL;
+    *listener = nullptr;
 }
 
 uint32_t client_listener_turn(struct client_listener *listener, uint64_t now_ms)
@@ -65,7 +65,7 @@ enum client_listener_got client_listener_receive(struct client_listener *listene
 {
     const struct net_connection *connection = net_receive(listener->socket, &ret_message->frame);
 
-    if (connection == NULL)
+    if (connection == nullptr)
         return CLIENT_LISTENER_NOTHING;
     ret_message->route = (struct client_listener_route){.connection = connection->id,
                                                         .size = sizeof(connection->id)};
@@ -90,7 +90,7 @@ enum apm_err client_listener_send(struct client_listener *listener,
 
     memcpy(&id, route->bytes, sizeof(id));
     struct net_connection *connection = net_connection_of(id);
-    if (connection == NULL)
+    if (connection == nullptr)
         return APM_ERR_NOT_FOUND;
     net_send(connection, NET_DIALER, body);
     return APM_OK;
@@ -108,9 +108,9 @@ bool client_listener_admit(struct client_listener *listener,
     struct net_connection *connection = net_connection_of(route->connection);
     const uint32_t max = listener->admitted_max + (is_urgent ? listener->admitted_max / 8 : 0);
 
-    if (connection != NULL && !connection->is_admitted)
+    if (connection != nullptr && !connection->is_admitted)
         connection->is_admitted = net_count_admitted(listener->socket) < max;
-    return connection == NULL || connection->is_admitted;
+    return connection == nullptr || connection->is_admitted;
 }
 
 uint32_t client_listener_count_admitted(const struct client_listener *listener)
@@ -123,7 +123,7 @@ void client_listener_blame(struct client_listener *listener,
 {
     struct net_connection *connection = net_connection_of(route->connection);
 
-    if (connection != NULL)
+    if (connection != nullptr)
         connection->is_blamed = true;
 }
 
@@ -132,7 +132,7 @@ bool client_listener_knows(const struct client_listener *listener,
 {
     const struct net_connection *connection = net_connection_of(route->connection);
 
-    return connection != NULL && connection->is_admitted && !connection->is_blamed;
+    return connection != nullptr && connection->is_admitted && !connection->is_blamed;
 }
 
 bool client_listener_blamed(const struct client_listener *listener,
@@ -140,5 +140,5 @@ bool client_listener_blamed(const struct client_listener *listener,
 {
     const struct net_connection *connection = net_connection_of(route->connection);
 
-    return connection != NULL && connection->is_blamed;
+    return connection != nullptr && connection->is_blamed;
 }

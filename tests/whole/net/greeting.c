@@ -28,7 +28,7 @@ WRAP(int, greeting_fetch, const struct endpoint *from, int timeout_ms,
     job_sleep(4 * (uint64_t)path->delay_us);
     const struct net_socket *listener =
         net_listener_at(phrase("%s:%u", name, CARD_CLIENT_PORT).text);
-    if (listener == NULL)
+    if (listener == nullptr)
         return ECONNREFUSED;
     *ret_greeting = (struct greeting){run.genesis->chain, listener->key, CARD_CLIENT_PORT};
     if (site_of(host)->has_lied && run.phase == PHASE_TROUBLE)

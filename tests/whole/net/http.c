@@ -3,7 +3,7 @@
 
 enum apm_err http_start(const struct http_config *config, struct http **ret_http)
 {
-    *ret_http = NULL;
+    *ret_http = nullptr;
     return APM_OK;
 }
 

@@ -6,8 +6,8 @@
 #define RETRANSMIT_US (200 * MS)
 /* TCP gives a connection up after so long a silence. */
 #define GIVE_UP_US (10 * SECOND)
-#define HANDSHAKE_ROUND_TRIPS 3u
-#define BYTES_PER_US 100u
+constexpr unsigned HANDSHAKE_ROUND_TRIPS = 3;
+constexpr unsigned BYTES_PER_US = 100;
 
 struct net_path net_paths[HOSTS_MAX][HOSTS_MAX];
 
@@ -50,17 +50,17 @@ void net_listen(struct net_socket *socket, const char *address)
 
 struct net_socket *net_listener_at(const char *address)
 {
-    for (struct net_socket *socket = listeners; socket != NULL; socket = socket->older)
+    for (struct net_socket *socket = listeners; socket != nullptr; socket = socket->older)
         if (!socket->inbox->is_closed && strcmp(socket->address, address) == 0)
             return socket;
-    return NULL;
+    return nullptr;
 }
 
 /* ---- connecting ---- */
 
 static uint64_t draw_round_trip_us(const struct net_dialer *dialer)
 {
-    if (dialer->host == NULL)
+    if (dialer->host == nullptr)
         return 0;
     uint64_t there_us = draw_delay_us(path_of(dialer->socket->host, dialer->host));
 
@@ -71,7 +71,7 @@ static void try_again(struct net_dialer *dialer, enum connection_state state, ui
 {
     dialer->status = (struct connection_status){.state = state};
     dialer->due_us = true_us + pause_us + draw_round_trip_us(dialer);
-    dialer->connection = NULL;
+    dialer->connection = nullptr;
 }
 
 void net_dial(struct net_dialer *dialer, struct net_socket *socket,
@@ -92,9 +92,9 @@ static bool is_silent(const struct net_dialer *dialer)
 {
     const struct host *here = dialer->socket->host, *there = dialer->host;
 
-    return there != NULL && (there->is_off || true_us < there->frozen_until_us ||
-                             true_us < path_of(here, there)->cut_until_us ||
-                             true_us < path_of(there, here)->cut_until_us);
+    return there != nullptr && (there->is_off || true_us < there->frozen_until_us ||
+                                true_us < path_of(here, there)->cut_until_us ||
+                                true_us < path_of(there, here)->cut_until_us);
 }
 
 static void connect_to(struct net_dialer *dialer, struct net_socket *listener)
@@ -117,10 +117,10 @@ static void take_step(struct net_dialer *dialer)
 
     if (is_silent(dialer)) {
         try_again(dialer, CONNECTION_DIALING, SECOND);
-    } else if (listener == NULL) {
+    } else if (listener == nullptr) {
         try_again(dialer, CONNECTION_REFUSED, RECONNECT_US);
     } else if (!curve_key_eq(&listener->key, &dialer->key) ||
-               (listener->admits != NULL &&
+               (listener->admits != nullptr &&
                 !listener->admits(listener->owner, &dialer->socket->key))) {
         try_again(dialer, CONNECTION_REJECTED, 2 * RECONNECT_US);
     } else if (dialer->status.state != CONNECTION_HANDSHAKING) {
@@ -143,13 +143,13 @@ bool net_is_up(struct net_dialer *dialer)
 {
     struct net_connection *connection = dialer->connection;
 
-    if (connection != NULL && connection->ends[NET_LISTENER]->inbox->is_closed)
+    if (connection != nullptr && connection->ends[NET_LISTENER]->inbox->is_closed)
         break_within(connection, is_silent(dialer) ? GIVE_UP_US : 0);
-    if (connection != NULL && true_us >= connection->noticed_us)
+    if (connection != nullptr && true_us >= connection->noticed_us)
         try_again(dialer, CONNECTION_DIALING, RECONNECT_US / 2);
     while (true_us >= dialer->due_us)
         take_step(dialer);
-    return dialer->connection != NULL;
+    return dialer->connection != nullptr;
 }
 
 /* ---- connections ---- */
@@ -161,11 +161,12 @@ static bool is_local(const struct net_connection *connection)
 
 struct net_connection *net_connection_of(uint64_t id)
 {
-    struct net_connection *connection = id > 0 && id <= n_connections ? connections[id - 1] : NULL;
+    struct net_connection *connection =
+        id > 0 && id <= n_connections ? connections[id - 1] : nullptr;
 
-    return connection == NULL || true_us >= connection->noticed_us ||
+    return connection == nullptr || true_us >= connection->noticed_us ||
                    connection->ends[NET_DIALER]->inbox->is_closed
-               ? NULL
+               ? nullptr
                : connection;
 }
 
@@ -175,7 +176,7 @@ uint32_t net_count_admitted(const struct net_socket *listener)
 
     for (size_t i = 0; i < n_connections; i++)
         n += connections[i]->is_admitted && connections[i]->ends[NET_LISTENER] == listener &&
-             net_connection_of(i + 1) != NULL;
+             net_connection_of(i + 1) != nullptr;
     return n;
 }
 
@@ -213,8 +214,8 @@ struct net_connection *net_receive(struct net_socket *socket, zmq_msg_t *ret_fra
 {
     struct packet *packet = descriptor_take(socket->inbox);
 
-    if (packet == NULL)
-        return NULL;
+    if (packet == nullptr)
+        return nullptr;
     struct net_connection *connection = packet->tag;
     MUST(zmq_msg_init_size(ret_frame, packet->size) == 0);
     memcpy(zmq_msg_data(ret_frame), packet->bytes, packet->size);

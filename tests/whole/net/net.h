@@ -29,7 +29,7 @@ struct net_socket {
 
     /* Only for a socket that listens. */
     char address[128];                                              /* "n1:9090", or a local path */
-    bool (*admits)(const void *owner, const struct curve_key *key); /* NULL: any key */
+    bool (*admits)(const void *owner, const struct curve_key *key); /* nullptr: any key */
     const void *owner;
     struct net_socket *older;
 };
@@ -46,7 +46,7 @@ struct net_connection {
 
 struct net_dialer {
     struct net_socket *socket;
-    struct host *host; /* NULL: the address is a local path */
+    struct host *host; /* nullptr: the address is a local path */
     char address[128];
     struct curve_key key;
     struct connection_status status;
@@ -64,11 +64,11 @@ void net_dial(struct net_dialer *dialer, struct net_socket *socket,
 /* Takes the steps that are due, and returns whether it is connected. */
 bool net_is_up(struct net_dialer *dialer);
 
-/* NULL: the listener knows that it has ended. */
+/* nullptr: the listener knows that it has ended. */
 struct net_connection *net_connection_of(uint64_t id);
 uint32_t net_count_admitted(const struct net_socket *listener);
 void net_send(struct net_connection *connection, enum net_end to, struct span frame);
-/* Initialises ret_frame, unless nothing has arrived and the result is NULL. */
+/* Initialises ret_frame, unless nothing has arrived and the result is nullptr. */
 struct net_connection *net_receive(struct net_socket *socket, zmq_msg_t *ret_frame);
 /* Breaks all of the host's connections to other hosts. */
 void net_reset(const struct host *host);

@@ -15,18 +15,18 @@ static enum port_cause cause_at(const struct port_probe *probe)
     const struct host *host = host_named(target->host);
     const unsigned port = target->kind == PORT_GREETING ? CARD_CLIENT_PORT : target->port;
 
-    if (host == NULL)
+    if (host == nullptr)
         return PORT_NO_NAME;
     if (host->is_off || true_us < net_paths[this_host()->index][host->index].cut_until_us)
         return PORT_DROPPED;
     const struct net_socket *listener = net_listener_at(phrase("%s:%u", target->host, port).text);
-    if (listener == NULL)
+    if (listener == nullptr)
         return PORT_CLOSED;
     if (true_us < host->frozen_until_us)
         return PORT_HANGS;
     if (!curve_key_eq(&listener->key, &target->key))
         return PORT_OTHER_KEY;
-    const bool is_refused = probe->own != NULL && listener->admits != NULL &&
+    const bool is_refused = probe->own != nullptr && listener->admits != nullptr &&
                             !listener->admits(listener->owner, &probe->own->public_key);
     return is_refused ? PORT_REFUSES_KEY : PORT_WORKS;
 }
@@ -48,5 +48,5 @@ const struct port_probe *port_round_results(const struct port_round *round)
 void port_round_end(struct port_round **round)
 {
     free(*round);
-    *round = NULL;
+    *round = nullptr;
 }

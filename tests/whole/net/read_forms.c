@@ -21,7 +21,7 @@ static void hide_member(uint8_t *frame, size_t size, const char *member)
 {
     uint8_t *at = memmem(frame, size, member, strlen(member));
 
-    if (at != NULL)
+    if (at != nullptr)
         at[1] = '_';
 }
 

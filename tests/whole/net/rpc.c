@@ -9,12 +9,12 @@
 #include "common/platform/os/mem.h"
 #include "tests/whole/net/streams.h"
 
-#define PREFIX_BYTES 5u /* a flag for compression, and the message's size */
+constexpr unsigned PREFIX_BYTES = 5; /* a flag for compression, and the message's size */
 #define BUFFER_BYTES_MAX (64 * MIB)
 
 static void end_without_status(struct rpc *rpc, enum rpc_code code, const char *message)
 {
-    if (rpc == NULL || rpc->is_over)
+    if (rpc == nullptr || rpc->is_over)
         return;
     rpc->is_over = true;
     rpc->code = code;
@@ -31,11 +31,11 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, nghtt
     const char *field = (const char *)nghttp2_rcbuf_get_buf(name).base;
     const char *text = (const char *)nghttp2_rcbuf_get_buf(value).base;
 
-    if (rpc == NULL)
+    if (rpc == nullptr)
         return 0;
     rpc->is_accepted = true;
     if (strcmp(field, "grpc-status") == 0) {
-        rpc->code = (unsigned)strtoul(text, NULL, 10);
+        rpc->code = (unsigned)strtoul(text, nullptr, 10);
         rpc->is_over = true;
     } else if (strcmp(field, "grpc-message") == 0) {
         (void)snprintf(rpc->message, sizeof(rpc->message), "%.255s", text);
@@ -49,14 +49,15 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const ui
 {
     struct rpc *rpc = nghttp2_session_get_stream_user_data(session, id);
 
-    MUST(rpc == NULL || buf_append(&rpc->input, bytes, size));
+    MUST(rpc == nullptr || buf_append(&rpc->input, bytes, size));
     return 0;
 }
 
 static int on_closed(nghttp2_session *session, int32_t id, uint32_t code, void *channel)
 {
     struct rpc *rpc = nghttp2_session_get_stream_user_data(session, id);
-    const bool has_met_goaway = rpc != NULL && !rpc->is_accepted && code == NGHTTP2_REFUSED_STREAM;
+    const bool has_met_goaway =
+        rpc != nullptr && !rpc->is_accepted && code == NGHTTP2_REFUSED_STREAM;
 
     end_without_status(rpc, has_met_goaway ? RPC_DISCONNECTED : RPC_RESET,
                        nghttp2_http2_strerror(code));
@@ -101,12 +102,12 @@ static void connect_channel(struct rpc_channel *channel)
 
 void rpc_disconnect(struct rpc_channel *channel)
 {
-    for (; channel->newest != NULL; channel->newest = channel->newest->older)
+    for (; channel->newest != nullptr; channel->newest = channel->newest->older)
         end_without_status(channel->newest, RPC_DISCONNECTED, "no connection");
-    if (channel->session == NULL)
+    if (channel->session == nullptr)
         return;
     nghttp2_session_del(channel->session);
-    channel->session = NULL;
+    channel->session = nullptr;
     (void)close(channel->fd);
 }
 
@@ -120,7 +121,7 @@ static void write_output(struct rpc_channel *channel)
 
 static void read_input(struct rpc_channel *channel)
 {
-    while (channel->session != NULL && descriptor_is_ready(descriptor_of(channel->fd))) {
+    while (channel->session != nullptr && descriptor_is_ready(descriptor_of(channel->fd))) {
         struct packet *packet = descriptor_take(descriptor_of(channel->fd));
         if (packet->size == 0)
             rpc_disconnect(channel);
@@ -152,13 +153,13 @@ struct rpc *rpc_start(struct rpc_channel *channel, const char *method, bool need
     const nghttp2_data_provider provider = {.source.ptr = rpc, .read_callback = on_writable};
 
     read_input(channel);
-    if (channel->session == NULL)
+    if (channel->session == nullptr)
         connect_channel(channel);
     *rpc = (struct rpc){channel, channel->newest, .id = -1, .output.max = BUFFER_BYTES_MAX,
                         .input.max = BUFFER_BYTES_MAX};
     channel->newest = rpc;
-    if (channel->session != NULL)
-        rpc->id = nghttp2_submit_request(channel->session, NULL, headers,
+    if (channel->session != nullptr)
+        rpc->id = nghttp2_submit_request(channel->session, nullptr, headers,
                                          N_ELEMENTS(headers) - !needs_leader, &provider, rpc);
     if (rpc->id < 0)
         rpc_disconnect(channel);
@@ -184,13 +185,13 @@ static void *take_message(struct buf *input, const ProtobufCMessageDescriptor *t
     uint32_t length;
 
     if (input->size < PREFIX_BYTES)
-        return NULL;
+        return nullptr;
     memcpy(&length, input->data + 1, sizeof(length));
     length = be32toh(length);
     if (input->size < PREFIX_BYTES + length)
-        return NULL;
-    void *message = protobuf_c_message_unpack(type, NULL, length, input->data + PREFIX_BYTES);
-    if (message == NULL)
+        return nullptr;
+    void *message = protobuf_c_message_unpack(type, nullptr, length, input->data + PREFIX_BYTES);
+    if (message == nullptr)
         violation("true answers", "an answer is no %s", type->short_name);
     buf_consume(input, PREFIX_BYTES + length);
     return message;
@@ -201,7 +202,7 @@ void *rpc_receive(struct rpc *rpc, const ProtobufCMessageDescriptor *type, uint6
     for (;;) {
         read_input(rpc->channel);
         void *message = take_message(&rpc->input, type);
-        if (message != NULL || rpc->is_over || true_us >= until_us)
+        if (message != nullptr || rpc->is_over || true_us >= until_us)
             return message;
         struct descriptor *stream = descriptor_of(rpc->channel->fd);
         descriptors_wait(&stream, 1, until_us);

@@ -27,7 +27,7 @@ struct rpc_channel {
     const struct host *host;
     const char *token;
     int fd;
-    struct nghttp2_session *session; /* NULL: it is not connected */
+    struct nghttp2_session *session; /* nullptr: it is not connected */
     struct rpc *newest;
 };
 
@@ -43,7 +43,7 @@ struct rpc {
 
 struct rpc *rpc_start(struct rpc_channel *channel, const char *method, bool needs_leader);
 void rpc_send(struct rpc *rpc, const void *message, bool is_last);
-/* NULL: the call is over, or that time has come. */
+/* nullptr: the call is over, or that time has come. */
 void *rpc_receive(struct rpc *rpc, const ProtobufCMessageDescriptor *type, uint64_t until_us);
 /* Does nothing to a call that is over. */
 void rpc_cancel(struct rpc *rpc);

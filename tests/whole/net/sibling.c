@@ -41,12 +41,12 @@ enum apm_err sibling_open(const struct sibling_config *config, struct sibling_cl
 
 void sibling_close(struct sibling_client **sibling)
 {
-    if (*sibling == NULL)
+    if (*sibling == nullptr)
         return;
     loop_remove_fd((*sibling)->config.loop, (*sibling)->socket->fd);
     (void)close((*sibling)->socket->fd);
     free(*sibling);
-    *sibling = NULL;
+    *sibling = nullptr;
 }
 
 static bool send_to_service(struct sibling_client *sibling, struct span frame)
@@ -54,9 +54,9 @@ static bool send_to_service(struct sibling_client *sibling, struct span frame)
     struct net_dialer *dialer = &sibling->dialer;
     const struct net_socket *listener = net_listener_at(sibling->path);
 
-    if (listener == NULL)
+    if (listener == nullptr)
         return false;
-    if (dialer->connection == NULL || dialer->connection->ends[NET_LISTENER] != listener)
+    if (dialer->connection == nullptr || dialer->connection->ends[NET_LISTENER] != listener)
         net_dial(dialer, sibling->socket, &(struct client_target){.address = sibling->path});
     MUST(net_is_up(dialer));
     net_send(dialer->connection, NET_LISTENER, false_reports_local(frame));
@@ -72,14 +72,14 @@ bool sibling_send(struct sibling_client *sibling, struct span frame)
         return send_to_service(sibling, frame);
     check_report(&report);
     const struct wire_report_ack ack = {report.source, report.number};
-    descriptor_post(sibling->socket->inbox, true_us + draw_scale(1, 2000) * MS, NULL,
+    descriptor_post(sibling->socket->inbox, true_us + draw_scale(1, 2000) * MS, nullptr,
                     span_of(bytes, wire_encode(WIRE_report_ack, &ack, bytes, sizeof(bytes))));
     return true;
 }
 
 enum apm_err sibling_probe(const char *path)
 {
-    return net_listener_at(path) != NULL ? APM_OK : APM_ERR_UNREACHABLE;
+    return net_listener_at(path) != nullptr ? APM_OK : APM_ERR_UNREACHABLE;
 }
 
 enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_once,
@@ -98,7 +98,7 @@ enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_onc
     descriptors_wait(&socket->inbox, 1, true_us + exchange->timeout_ms * MS);
     struct packet *packet = descriptor_take(socket->inbox);
     (void)close(socket->fd);
-    if (packet == NULL)
+    if (packet == nullptr)
         return APM_ERR_TIMED_OUT;
     MUST(buf_append(ret_frame, packet->bytes, packet->size));
     free(packet);

@@ -20,11 +20,11 @@ int stream_connect(const struct host *host)
 {
     struct descriptor *listener = listeners[host->index];
 
-    if (listener == NULL || listener->is_closed)
+    if (listener == nullptr || listener->is_closed)
         return -1;
     struct descriptor *end = descriptor_new_pair();
     end->kind = end->peer->kind = DESCRIPTOR_STREAM;
-    descriptor_post(listener, true_us, end->peer, span_of(NULL, 0));
+    descriptor_post(listener, true_us, end->peer, span_of(nullptr, 0));
     return descriptor_install(this_job->process, end);
 }
 
@@ -32,7 +32,7 @@ WRAP(int, accept4, int fd, struct sockaddr_in *ret_peer, socklen_t *size, int fl
 {
     struct packet *packet = descriptor_take(descriptor_of(fd));
 
-    if (packet == NULL)
+    if (packet == nullptr)
         return fail_with(EAGAIN);
     struct descriptor *stream = packet->tag;
     free(packet);
@@ -52,7 +52,7 @@ WRAP(int, epoll_ctl, int epoll_fd, int operation, int fd, const struct epoll_eve
 {
     struct descriptor *stream = descriptor_of(fd);
 
-    stream->epoll = NULL;
+    stream->epoll = nullptr;
     if (operation == EPOLL_CTL_DEL)
         return 0;
     MUST((event->events & EPOLLOUT) == 0); /* sending never has to wait */
@@ -64,7 +64,7 @@ WRAP(int, epoll_ctl, int epoll_fd, int operation, int fd, const struct epoll_eve
 
 static uint32_t events_of(const struct descriptor *stream)
 {
-    if (stream->is_closed || stream->epoll == NULL || !descriptor_is_ready(stream))
+    if (stream->is_closed || stream->epoll == nullptr || !descriptor_is_ready(stream))
         return 0;
     return stream->interest.events & (stream->peer->is_closed ? EPOLLIN | EPOLLRDHUP : EPOLLIN);
 }

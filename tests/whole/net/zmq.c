@@ -56,7 +56,7 @@ WRAP(int, zmq_getsockopt, const struct net_socket *socket, int option, int *ret_
 static short events_of(const zmq_pollitem_t *item, const struct descriptor *inbox)
 {
     const struct net_socket *socket = item->socket;
-    const bool is_up = socket != NULL && net_is_up(socket->dialer);
+    const bool is_up = socket != nullptr && net_is_up(socket->dialer);
 
     return (short)(item->events & (ZMQ_POLLIN * descriptor_is_ready(inbox) | ZMQ_POLLOUT * is_up));
 }
@@ -72,10 +72,10 @@ WRAP(int, zmq_poll, zmq_pollitem_t *items, int n, long timeout_ms)
         int n_ready = 0;
         for (int i = 0; i < n; i++) {
             const struct net_socket *socket = items[i].socket;
-            list[i] = descriptor_of(socket != NULL ? socket->fd : items[i].fd);
+            list[i] = descriptor_of(socket != nullptr ? socket->fd : items[i].fd);
             items[i].revents = events_of(&items[i], list[i]);
             n_ready += items[i].revents != 0;
-            due_us = least(due_us, socket != NULL ? socket->dialer->due_us : NEVER);
+            due_us = least(due_us, socket != nullptr ? socket->dialer->due_us : NEVER);
         }
         if (has_waited && (n_ready > 0 || true_us >= until_us))
             return n_ready;
@@ -110,12 +110,12 @@ WRAP(int, zmq_close, const struct net_socket *socket)
 
 WRAP(int, zmq_msg_recv, zmq_msg_t *ret_part, struct net_socket *socket, int flags)
 {
-    if (route_part != NULL) {
-        route_part = NULL;
+    if (route_part != nullptr) {
+        route_part = nullptr;
         return zmq_msg_move(ret_part, &second_part);
     }
     const struct net_connection *connection = net_receive(socket, &second_part);
-    if (connection == NULL)
+    if (connection == nullptr)
         return fail_with(EAGAIN);
     MUST(zmq_msg_init_size(ret_part, sizeof(connection->id)) == 0);
     memcpy(zmq_msg_data(ret_part), &connection->id, sizeof(connection->id));
@@ -138,5 +138,5 @@ WRAP(int, zmq_send, void *socket, const void *bytes, size_t size, int flags)
     }
     memcpy(&id, bytes, sizeof(id));
     addressee = net_connection_of(id);
-    return addressee != NULL ? 0 : fail_with(EHOSTUNREACH);
+    return addressee != nullptr ? 0 : fail_with(EHOSTUNREACH);
 }

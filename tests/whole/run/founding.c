@@ -10,8 +10,8 @@
 #include "common/pure/event/joint.h"
 
 /* The multiples of this number have observations. */
-#define RIVAL_SEEDS 4u
-#define OBSERVING_SEEDS 8u
+constexpr unsigned RIVAL_SEEDS = 4;
+constexpr unsigned OBSERVING_SEEDS = 8;
 
 static void add_user(struct genesis *plan, struct user *user, struct host *host)
 {
@@ -19,8 +19,8 @@ static void add_user(struct genesis *plan, struct user *user, struct host *host)
 
     user->host = host;
     visit(host);
-    MUST(key_new(KEY_PATH, NULL, &user->key, NULL) == APM_OK);
-    visit(NULL);
+    MUST(key_new(KEY_PATH, nullptr, &user->key, nullptr) == APM_OK);
+    visit(nullptr);
     *actor = (struct genesis_actor){
         .key = user->key, .space = NAMESPACE_KERNEL, .rights = {{"*", "*"}}, .n_rights = 1};
     (void)snprintf(actor->capability, sizeof(actor->capability), "root/%s", host->name);
@@ -92,7 +92,7 @@ static void draw_parameters(struct genesis_parameters *parameters)
 static void sign_genesis(struct genesis *plan)
 {
     struct error_detail detail = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     (void)snprintf(plan->name, sizeof(plan->name), "whole");
     plan->created_ms = true_wall_ms() - 60000;
@@ -166,11 +166,13 @@ void found_cluster(void)
     struct genesis *plan = genesis_new();
 
     run.has_gateways = run_has("gateways", 0);
-    run.has_rival_gateways = run_has("rival gateways", 0) ||
-                             (run.has_gateways && run.only == NULL && run.seed % RIVAL_SEEDS == 0);
+    run.has_rival_gateways =
+        run_has("rival gateways", 0) ||
+        (run.has_gateways && run.only == nullptr && run.seed % RIVAL_SEEDS == 0);
     run.has_gateways |= run.has_rival_gateways;
-    run.has_observations = run_has("observations", 0) || (run.only == NULL && !run.has_gateways &&
-                                                          run.seed % OBSERVING_SEEDS == 0);
+    run.has_observations =
+        run_has("observations", 0) ||
+        (run.only == nullptr && !run.has_gateways && run.seed % OBSERVING_SEEDS == 0);
     if (run.has_observations)
         draw_observation_settings();
     run.rules = plan->rules_version = draw_rules();

@@ -17,7 +17,7 @@
 #define PROGRESS_US (150 * SECOND)
 /* One-way trips in a worker's last two steps. The longest step is an approval with four votes, each
  * of which opens a session. */
-#define WORKER_TRIPS_MAX 600u
+constexpr unsigned WORKER_TRIPS_MAX = 600;
 
 struct run run;
 
@@ -28,34 +28,34 @@ bool run_allows(const char *name)
 {
     const char *word = run.only;
 
-    for (uint32_t i = 0; word != NULL && i < 32; i++) {
+    for (uint32_t i = 0; word != nullptr && i < 32; i++) {
         const size_t size = strcspn(word, ",");
         if (size == strlen(name) && strncmp(word, name, size) == 0) {
             words_used |= 1u << i;
             return true;
         }
-        word = word[size] != 0 ? word + size + 1 : NULL;
+        word = word[size] != 0 ? word + size + 1 : nullptr;
     }
-    return run.only == NULL;
+    return run.only == nullptr;
 }
 
 bool run_has(const char *feature, uint32_t rarity)
 {
-    if (run.with != NULL && strcmp(feature, run.with) == 0)
+    if (run.with != nullptr && strcmp(feature, run.with) == 0)
         return is_with_used = true;
-    return run.only != NULL ? run_allows(feature) : one_in(rarity);
+    return run.only != nullptr ? run_allows(feature) : one_in(rarity);
 }
 
 /* A scenario with a mistyped word would pass without testing its subject. */
 static void expect_known_words(void)
 {
-    int n_words = run.only != NULL;
+    int n_words = run.only != nullptr;
 
-    for (const char *at = run.only; at != NULL && *at != 0; at++)
+    for (const char *at = run.only; at != nullptr && *at != 0; at++)
         n_words += *at == ',';
     if (n_words != __builtin_popcount(words_used))
         violation("the simulator", "word %d of --only is unknown", __builtin_ctz(~words_used) + 1);
-    if (run.with != NULL && !is_with_used)
+    if (run.with != nullptr && !is_with_used)
         violation("the simulator", "the feature of --with is unknown");
 }
 
@@ -65,7 +65,7 @@ static bool has_caught_up(const struct site *site, uint64_t height, bool must_si
 
     if (site->is_removed || (site->is_faulty && run.has_lasting_faults))
         return true;
-    return ((!site->is_observing || site->has_lied || !must_sign) && tables != NULL &&
+    return ((!site->is_observing || site->has_lied || !must_sign) && tables != nullptr &&
             tables_last(tables, T_COMMITTED) >= height &&
             site_tell(site, "leases", "{\"resource\":\"none\"}"));
 }
@@ -76,7 +76,7 @@ static void consent_to_states(void)
     for (uint32_t i = 0; i < run.n_sites; i++) {
         json_t *status = site_ask(&run.sites[i], "status", "{}");
         char *text = json_dumps(status, JSON_COMPACT);
-        if (text != NULL && strstr(text, "from-state") != NULL)
+        if (text != nullptr && strstr(text, "from-state") != nullptr)
             (void)site_tell(&run.sites[i], "from_state", "{\"is_meant\":true}");
         free(text);
         json_decref(status);
@@ -108,7 +108,7 @@ static void *look_after_nodes(void *unused)
         consent_to_states();
         prune_full_databases();
     }
-    return NULL;
+    return nullptr;
 }
 
 /* While a change of the validators is open, a node may have to observe. */
@@ -156,13 +156,13 @@ void *run_main(void *unused)
                            SECOND;
     for (uint32_t i = 0; i < run.n_sites; i++)
         site_start(&run.sites[i]);
-    (void)job_start(this_job->process, look_after_nodes, NULL);
+    (void)job_start(this_job->process, look_after_nodes, nullptr);
     if (run.has_gateways)
         gateways_start();
     workers_start();
     if (run.has_observations)
         audits_start();
-    const struct job *governance = job_start(this_job->process, governance_main, NULL);
+    const struct job *governance = job_start(this_job->process, governance_main, nullptr);
     faults_run();
 
     enter_phase(PHASE_HEALING, "the faults have ended");

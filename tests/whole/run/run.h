@@ -122,13 +122,13 @@ void site_start(struct site *site);
 /* Runs a service in this process, and demands that it does not exit with an error. */
 void run_to_its_end(struct process *process, void *(*main_function)(void *));
 void site_draw_settings(struct site *site);
-/* NULL: this host has no node. */
+/* nullptr: this host has no node. */
 struct site *site_of(const struct host *host);
 struct site *site_draw(void);
 struct phrase site_key_path(const struct site *site);
-/* From now on the running job uses that host's disk; with NULL, its own again. */
+/* From now on the running job uses that host's disk; with nullptr, its own again. */
 void visit(struct host *host);
-/* On the node's local socket. Returns the answer, or NULL for a refusal and for silence. */
+/* On the node's local socket. Returns the answer, or nullptr for a refusal and for silence. */
 json_t *site_ask(const struct site *site, const char *verb, const char *args);
 bool site_tell(const struct site *site, const char *verb, const char *args);
 /* The same for the socket of its anti-entropy. */
@@ -141,7 +141,7 @@ struct phrase hex_of(const void *bytes, size_t size);
 /* `words` has blanks between them. */
 static inline bool is_among(const char *word, const char *words)
 {
-    return strstr(phrase(" %s ", words).text, phrase(" %s ", word).text) != NULL;
+    return strstr(phrase(" %s ", words).text, phrase(" %s ", word).text) != nullptr;
 }
 
 static inline uint64_t number_at(const json_t *object, const char *name)
@@ -153,7 +153,7 @@ static inline const char *text_at(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
 
-    return text != NULL ? text : "";
+    return text != nullptr ? text : "";
 }
 
 #endif

@@ -28,7 +28,7 @@ struct site *site_of(const struct host *host)
     for (uint32_t i = 0; i < run.n_sites; i++)
         if (run.sites[i].host == host)
             return &run.sites[i];
-    return NULL;
+    return nullptr;
 }
 
 struct site *site_draw(void)
@@ -43,7 +43,7 @@ struct phrase site_key_path(const struct site *site)
 
 void visit(struct host *host)
 {
-    if (this_job->visited != NULL)
+    if (this_job->visited != nullptr)
         disk_sync_all(this_job->visited->disk);
     this_job->visited = host;
 }
@@ -117,7 +117,7 @@ void site_draw_settings(struct site *site)
     site->least_kept.n_blocks = least(site->least_kept.n_blocks, site->kept.n_blocks);
     site->least_kept.has_archive &= site->kept.has_archive;
     struct phrase drawn = phrase("%s", buf_str(&text));
-    for (char *at = strchr(drawn.text, '\n'); at != NULL; at = strchr(at, '\n'))
+    for (char *at = strchr(drawn.text, '\n'); at != nullptr; at = strchr(at, '\n'))
         *at = ' ';
     trace("settings of %s: %s", name, drawn.text);
     buf_printf(&text, "node: %s\naddress: %s\nrun_dir: /%s/run\nkey_file: %s\n", name, name, name,
@@ -145,11 +145,11 @@ struct site *site_new(void)
     MUST(file_make_dirs(phrase("/%s/keys", host->name).text) == APM_OK &&
          file_make_dirs("/data") == APM_OK && file_make_dirs("/archive") == APM_OK);
     MUST(file_make_dirs(phrase("/%s/run", host->name).text) == APM_OK);
-    MUST(keygen_write(site_key_path(site).text, &options, &site->card, NULL) == APM_OK);
-    visit(NULL);
+    MUST(keygen_write(site_key_path(site).text, &options, &site->card, nullptr) == APM_OK);
+    visit(nullptr);
     site_draw_settings(site);
     site->least_kept = site->kept;
-    if (run.recording != NULL)
+    if (run.recording != nullptr)
         server_begin_recording(server_of(host));
     server_wipe(server_of(host));
     return site;
@@ -159,21 +159,21 @@ struct site *site_new(void)
 
 static void *run_node(void *unused)
 {
-    char *argv[] = {"apm2-consensus", "--config", SETTINGS_PATH, NULL};
+    char *argv[] = {"apm2-consensus", "--config", SETTINGS_PATH, nullptr};
 
     _exit(run.node_main(N_ELEMENTS(argv) - 1, argv));
 }
 
 static void *run_anti_entropy(void *unused)
 {
-    char *argv[] = {"apm2-anti-entropy", "--config", SETTINGS_PATH, NULL};
+    char *argv[] = {"apm2-anti-entropy", "--config", SETTINGS_PATH, nullptr};
 
     _exit(service_main(&anti_entropy_service, N_ELEMENTS(argv) - 1, argv));
 }
 
 void run_to_its_end(struct process *process, void *(*main_function)(void *))
 {
-    (void)job_start(process, main_function, NULL);
+    (void)job_start(process, main_function, nullptr);
     while (!process->is_over)
         job_wait(process, NEVER);
     /* A second signal ends the draining at once, with code 1. */
@@ -189,7 +189,7 @@ static void run_once(struct site *site)
 
     if (site->host->is_off)
         host_boot(site->host);
-    site->stored_at_start = tables != NULL ? tables_last(tables, T_COMMITTED) : 0;
+    site->stored_at_start = tables != nullptr ? tables_last(tables, T_COMMITTED) : 0;
     site->is_observing = false;
     site->process = process_new(site->host);
     run_to_its_end(site->process, run_node);
@@ -204,7 +204,7 @@ static void *supervise(void *argument)
         if (true_us >= site->down_until_us && !site->is_dead)
             run_once(site);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void *supervise_anti_entropy(void *argument)
@@ -219,7 +219,7 @@ static void *supervise_anti_entropy(void *argument)
         site->anti_entropy->is_anti_entropy = true;
         run_to_its_end(site->anti_entropy, run_anti_entropy);
     }
-    return NULL;
+    return nullptr;
 }
 
 void site_start(struct site *site)
@@ -240,11 +240,11 @@ static json_t *ask(const struct site *site, const char *service, const char *ver
 
     buf_init(&body, JSON_BYTES_MAX);
     enum apm_err err = admin_ask(&question, &body);
-    json_t *answer = err == APM_OK ? json_loads(buf_str(&body), 0, NULL) : NULL;
+    json_t *answer = err == APM_OK ? json_loads(buf_str(&body), 0, nullptr) : nullptr;
     trace("asks %s for %s %.80s: %s %.200s", site->host->name, verb, args, apm_err_name(err),
           buf_str(&body));
     trace_count(phrase("query %s", verb).text, err == APM_OK ? "OK" : "fails");
-    if (err == APM_OK && answer == NULL)
+    if (err == APM_OK && answer == nullptr)
         violation("true answers", "the answer to %s is no JSON: %s", verb, buf_str(&body));
     buf_release(&body);
     return answer;
@@ -274,7 +274,7 @@ bool site_send_anti_entropy(const struct site *site, struct span frame, enum wir
 bool site_tell(const struct site *site, const char *verb, const char *args)
 {
     json_t *answer = site_ask(site, verb, args);
-    const bool is_answered = answer != NULL;
+    const bool is_answered = answer != nullptr;
 
     json_decref(answer);
     return is_answered;

@@ -7,7 +7,7 @@
 
 #define FIRST_WALL_US (1800000000 * SECOND)
 /* So many readings take a microsecond, so that a loop which only watches the clock ends. */
-#define READINGS_PER_US 8u
+constexpr unsigned READINGS_PER_US = 8;
 
 uint64_t true_wall_ms(void)
 {
@@ -21,7 +21,7 @@ static uint64_t us_of(const struct timespec *time)
 
 uint64_t true_time_of(const struct timespec *time)
 {
-    if (time == NULL || time->tv_sec >= INT32_MAX)
+    if (time == nullptr || time->tv_sec >= INT32_MAX)
         return NEVER;
     return us_of(time) - this_host()->uptime_offset_us;
 }
@@ -30,7 +30,7 @@ WRAP(int, clock_gettime, clockid_t id, struct timespec *ret_time)
 {
     static uint32_t n_readings;
 
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_clock_gettime(id, ret_time);
     const struct host *host = this_host();
     true_us += ++n_readings % READINGS_PER_US == 0;

@@ -46,7 +46,7 @@ bool sig_check_ed25519(const struct key *key, struct span message, const struct 
 
 struct sig_check_setup sig_check_start(void)
 {
-    return (struct sig_check_setup){.libsodium_fault = NULL};
+    return (struct sig_check_setup){.libsodium_fault = nullptr};
 }
 
 void sig_check_pin(const struct key *keys, uint32_t n)

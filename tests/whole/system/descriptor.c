@@ -7,9 +7,9 @@
 #include "tests/whole/system/disk.h"
 #include "tests/whole/system/wrap.h"
 
-#define FIRST_FD 3
+constexpr int FIRST_FD = 3;
 /* A loop that never sleeps gets slower turns, so that it does not take the whole real time. */
-#define BUSY_TURN_MAX_US 1000u
+constexpr unsigned BUSY_TURN_MAX_US = 1000;
 
 struct descriptor *descriptor_new(enum descriptor_kind kind)
 {
@@ -31,7 +31,7 @@ struct descriptor *descriptor_new_pair(void)
 int descriptor_install(struct process *process, struct descriptor *descriptor)
 {
     for (int fd = FIRST_FD; fd < DESCRIPTORS_MAX; fd++) {
-        if (process->descriptors[fd] != NULL)
+        if (process->descriptors[fd] != nullptr)
             continue;
         process->descriptors[fd] = descriptor;
         descriptor->n_references++;
@@ -42,7 +42,7 @@ int descriptor_install(struct process *process, struct descriptor *descriptor)
 
 struct descriptor *descriptor_of(int fd)
 {
-    MUST(fd >= 0 && fd < DESCRIPTORS_MAX && this_job->process->descriptors[fd] != NULL);
+    MUST(fd >= 0 && fd < DESCRIPTORS_MAX && this_job->process->descriptors[fd] != nullptr);
     return this_job->process->descriptors[fd];
 }
 
@@ -50,7 +50,7 @@ void descriptors_inherit(struct process *child)
 {
     for (int fd = 0; fd < DESCRIPTORS_MAX; fd++) {
         child->descriptors[fd] = child->parent->descriptors[fd];
-        if (child->descriptors[fd] != NULL)
+        if (child->descriptors[fd] != nullptr)
             child->descriptors[fd]->n_references++;
     }
 }
@@ -58,10 +58,11 @@ void descriptors_inherit(struct process *child)
 static void shut(struct descriptor *descriptor)
 {
     descriptor->is_closed = true;
-    if (descriptor->peer != NULL)
-        descriptor_post(descriptor->peer, true_us, NULL, span_of(NULL, 0));
+    if (descriptor->peer != nullptr)
+        descriptor_post(descriptor->peer, true_us, nullptr, span_of(nullptr, 0));
     if (descriptor->kind == DESCRIPTOR_LISTENER)
-        for (const struct packet *packet = descriptor->first; packet != NULL; packet = packet->next)
+        for (const struct packet *packet = descriptor->first; packet != nullptr;
+             packet = packet->next)
             shut(packet->tag);
 }
 
@@ -69,8 +70,8 @@ static void close_one(struct process *process, int fd)
 {
     struct descriptor *descriptor = process->descriptors[fd];
 
-    process->descriptors[fd] = NULL;
-    if (descriptor != NULL && --descriptor->n_references == 0)
+    process->descriptors[fd] = nullptr;
+    if (descriptor != nullptr && --descriptor->n_references == 0)
         shut(descriptor);
 }
 
@@ -86,37 +87,37 @@ void descriptor_post(struct descriptor *to, uint64_t arrival_us, void *tag, stru
 {
     if (to->is_closed)
         return;
-    struct packet *packet = mem_resize(NULL, sizeof(*packet) + bytes.size), **place = &to->first;
+    struct packet *packet = mem_resize(nullptr, sizeof(*packet) + bytes.size), **place = &to->first;
 
-    while (*place != NULL && (*place)->arrival_us <= arrival_us)
+    while (*place != nullptr && (*place)->arrival_us <= arrival_us)
         place = &(*place)->next;
     *packet = (struct packet){*place, arrival_us, tag, bytes.size};
     if (bytes.size > 0)
         memcpy(packet->bytes, bytes.data, bytes.size);
     *place = packet;
-    if (to->waiter != NULL)
+    if (to->waiter != nullptr)
         to->waiter->wake_us = least(to->waiter->wake_us, arrival_us + draw(1, 50));
     descriptor_tell_epoll(to);
 }
 
 void descriptor_tell_epoll(struct descriptor *stream)
 {
-    if (stream->epoll == NULL || stream->has_told_epoll)
+    if (stream->epoll == nullptr || stream->has_told_epoll)
         return;
     stream->has_told_epoll = true;
-    descriptor_post(stream->epoll, true_us, stream, span_of(NULL, 0));
+    descriptor_post(stream->epoll, true_us, stream, span_of(nullptr, 0));
 }
 
 bool descriptor_is_ready(const struct descriptor *descriptor)
 {
-    return descriptor->first != NULL && descriptor->first->arrival_us <= true_us;
+    return descriptor->first != nullptr && descriptor->first->arrival_us <= true_us;
 }
 
 struct packet *descriptor_take(struct descriptor *descriptor)
 {
-    struct packet *packet = descriptor_is_ready(descriptor) ? descriptor->first : NULL;
+    struct packet *packet = descriptor_is_ready(descriptor) ? descriptor->first : nullptr;
 
-    if (packet != NULL)
+    if (packet != nullptr)
         descriptor->first = packet->next;
     return packet;
 }
@@ -132,21 +133,21 @@ void descriptors_wait(struct descriptor *const *list, size_t n, uint64_t until_u
 {
     for (size_t i = 0; i < n; i++) {
         list[i]->waiter = this_job;
-        if (list[i]->first != NULL)
+        if (list[i]->first != nullptr)
             until_us = least(until_us, list[i]->first->arrival_us);
     }
     this_job->n_busy_polls = until_us <= true_us ? this_job->n_busy_polls + 1 : 0;
-    job_wait(NULL, most(until_us,
-                        true_us + least(10 * (uint64_t)this_job->n_busy_polls, BUSY_TURN_MAX_US)));
+    job_wait(nullptr, most(until_us, true_us + least(10 * (uint64_t)this_job->n_busy_polls,
+                                                     BUSY_TURN_MAX_US)));
     for (size_t i = 0; i < n; i++)
-        list[i]->waiter = NULL;
+        list[i]->waiter = nullptr;
 }
 
 /* ---- system calls ---- */
 
 WRAP(int, poll, struct pollfd *fds, nfds_t n, int timeout_ms)
 {
-    struct descriptor *list[DESCRIPTORS_MAX] = {NULL};
+    struct descriptor *list[DESCRIPTORS_MAX] = {nullptr};
     size_t n_listed = 0;
     int n_ready = 0;
 
@@ -168,7 +169,7 @@ WRAP(int, __poll_chk, struct pollfd *fds, nfds_t n, int timeout_ms)
 
 WRAP(int, close, int fd)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_close(fd);
     if (fd >= 0)
         close_one(this_job->process, fd);
@@ -193,7 +194,7 @@ WRAP(ssize_t, send, int fd, const void *bytes, size_t size, int flags)
 {
     struct descriptor *peer = descriptor_of(fd)->peer;
 
-    descriptor_post(peer, true_us, NULL, span_of(bytes, size));
+    descriptor_post(peer, true_us, nullptr, span_of(bytes, size));
     return peer->is_closed ? fail_with(EPIPE) : (ssize_t)size;
 }
 
@@ -226,7 +227,7 @@ WRAP(ssize_t, recv, int fd, void *ret_bytes, size_t size, int flags)
     struct packet *packet =
         (flags & MSG_DONTWAIT) != 0 ? descriptor_take(from) : descriptor_await(from);
 
-    if (packet == NULL)
+    if (packet == nullptr)
         return fail_with(EAGAIN);
     size = least(size, packet->size);
     memcpy(ret_bytes, packet->bytes, size);
@@ -262,8 +263,8 @@ WRAP(ssize_t, write, int fd, const void *bytes, size_t size)
 
     if (to->kind == DESCRIPTOR_FILE && !inode_write(to->inode, to->offset, span_of(bytes, size)))
         return fail_with(ENOSPC);
-    if (to->kind == DESCRIPTOR_EVENT && to->first == NULL)
-        descriptor_post(to, true_us, NULL, span_of(bytes, size));
+    if (to->kind == DESCRIPTOR_EVENT && to->first == nullptr)
+        descriptor_post(to, true_us, nullptr, span_of(bytes, size));
     to->offset += size;
     return (ssize_t)size;
 }

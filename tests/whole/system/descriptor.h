@@ -33,9 +33,9 @@ struct descriptor {
 
     struct packet *first;
     struct job *waiter;
-    struct descriptor *peer; /* gets an empty packet when this one is closed; or NULL */
+    struct descriptor *peer; /* gets an empty packet when this one is closed; or nullptr */
 
-    struct descriptor *epoll; /* that watches this stream; or NULL */
+    struct descriptor *epoll; /* that watches this stream; or nullptr */
     struct epoll_event interest;
     bool has_told_epoll;
 
@@ -56,7 +56,7 @@ void descriptor_post(struct descriptor *to, uint64_t arrival_us, void *tag, stru
 /* Makes the epoll that watches this stream look at it. */
 void descriptor_tell_epoll(struct descriptor *stream);
 bool descriptor_is_ready(const struct descriptor *descriptor);
-/* The caller frees the packet. The first function returns NULL where the second one waits. */
+/* The caller frees the packet. The first function returns nullptr where the second one waits. */
 struct packet *descriptor_take(struct descriptor *descriptor);
 struct packet *descriptor_await(struct descriptor *descriptor);
 /* Until one of them is ready, or the time has come. Always lets some time pass. */

@@ -28,20 +28,20 @@ static struct disk_name *find_name(const struct disk *disk, const char *path)
     size_t size = strlen(path);
 
     size -= size > 1 && path[size - 1] == '/';
-    for (struct disk_name *name = disk->names; name != NULL; name = name->next)
+    for (struct disk_name *name = disk->names; name != nullptr; name = name->next)
         if (strncmp(name->path, path, size) == 0 && name->path[size] == 0)
             return name;
-    return NULL;
+    return nullptr;
 }
 
 static struct disk_name *name_of(struct disk *disk, const char *path)
 {
     struct disk_name *name = find_name(disk, path);
 
-    if (name != NULL)
+    if (name != nullptr)
         return name;
     name = mem_new(1, sizeof(*name));
-    *name = (struct disk_name){disk->names, mem_strdup(path), NULL};
+    *name = (struct disk_name){disk->names, mem_strdup(path), nullptr};
     disk->names = name;
     return name;
 }
@@ -52,7 +52,7 @@ static struct inode *new_inode(struct disk *disk, mode_t mode)
 
     *inode =
         (struct inode){.disk = disk, .older = disk->inodes, .mode = mode, .changed_us = true_us};
-    inode->number = disk->inodes != NULL ? disk->inodes->number + 1 : 1;
+    inode->number = disk->inodes != nullptr ? disk->inodes->number + 1 : 1;
     disk->inodes = inode;
     return inode;
 }
@@ -69,14 +69,14 @@ struct inode *disk_find(const struct disk *disk, const char *path)
 {
     const struct disk_name *name = find_name(disk, path);
 
-    return name != NULL ? name->inode : NULL;
+    return name != nullptr ? name->inode : nullptr;
 }
 
 struct inode *disk_create(struct disk *disk, const char *path, mode_t mode)
 {
     struct inode *inode = new_inode(disk, mode);
 
-    disk_rename(inode, NULL, path);
+    disk_rename(inode, nullptr, path);
     return inode;
 }
 
@@ -88,11 +88,11 @@ void disk_rename(struct inode *inode, const char *from, const char *to)
     disk_before_write(disk);
     struct old_name *old = mem_new(1, sizeof(*old));
     for (size_t i = 0; i < N_ELEMENTS(paths); i++) {
-        if (paths[i] == NULL)
+        if (paths[i] == nullptr)
             continue;
         old->names[i] = name_of(disk, paths[i]);
         old->inodes[i] = old->names[i]->inode;
-        old->names[i]->inode = i == 0 ? NULL : inode;
+        old->names[i]->inode = i == 0 ? nullptr : inode;
     }
     old->next = disk->old_names;
     disk->old_names = old;
@@ -101,10 +101,10 @@ void disk_rename(struct inode *inode, const char *from, const char *to)
 /* Takes the newest changes back, and makes the others durable. */
 static void settle_names(struct disk *disk, uint32_t n_lost)
 {
-    for (uint32_t n = 0; disk->old_names != NULL; n++) {
+    for (uint32_t n = 0; disk->old_names != nullptr; n++) {
         struct old_name *old = disk->old_names;
         for (size_t i = 0; i < N_ELEMENTS(old->names) && n < n_lost; i++)
-            if (old->names[i] != NULL)
+            if (old->names[i] != nullptr)
                 old->names[i]->inode = old->inodes[i];
         disk->old_names = old->next;
         free(old);
@@ -120,7 +120,7 @@ size_t inode_read(const struct inode *inode, size_t at, void *ret_bytes, size_t 
         const uint8_t *page = inode->pages[at / PAGE_BYTES];
         uint8_t *out = (uint8_t *)ret_bytes + done;
         n = least(size - done, PAGE_BYTES - at % PAGE_BYTES);
-        if (page != NULL)
+        if (page != nullptr)
             memcpy(out, page + at % PAGE_BYTES, n);
         else if (!sodium_is_zero(out, n)) /* untouched memory costs less */
             memset(out, 0, n);
@@ -130,9 +130,9 @@ size_t inode_read(const struct inode *inode, size_t at, void *ret_bytes, size_t 
 
 static uint8_t *page_to_change(struct inode *inode, size_t number)
 {
-    struct old_page *old = mem_resize(NULL, sizeof(*old));
+    struct old_page *old = mem_resize(nullptr, sizeof(*old));
 
-    if (inode->pages[number] == NULL)
+    if (inode->pages[number] == nullptr)
         inode->pages[number] = mem_new(1, PAGE_BYTES);
     old->next = inode->old_pages;
     old->number = number;
@@ -149,10 +149,10 @@ void inode_truncate(struct inode *inode, size_t size)
         inode->pages =
             (uint8_t **)mem_resize((void *)inode->pages, n_pages * sizeof(*inode->pages));
     while (inode->n_pages < n_pages)
-        inode->pages[inode->n_pages++] = NULL;
+        inode->pages[inode->n_pages++] = nullptr;
     for (size_t at = size, n; at < inode->size; at += n) {
         n = PAGE_BYTES - at % PAGE_BYTES;
-        if (inode->pages[at / PAGE_BYTES] != NULL)
+        if (inode->pages[at / PAGE_BYTES] != nullptr)
             memset(page_to_change(inode, at / PAGE_BYTES) + at % PAGE_BYTES, 0, n);
     }
     inode->size = size;
@@ -164,7 +164,7 @@ static void put_bytes(struct inode *inode, size_t at, struct span bytes)
     inode_truncate(inode, most(inode->size, at + bytes.size));
     for (size_t done = 0, n; done < bytes.size; done += n, at += n) {
         n = least(bytes.size - done, PAGE_BYTES - at % PAGE_BYTES);
-        if (inode->pages[at / PAGE_BYTES] != NULL || !sodium_is_zero(bytes.data + done, n))
+        if (inode->pages[at / PAGE_BYTES] != nullptr || !sodium_is_zero(bytes.data + done, n))
             memcpy(page_to_change(inode, at / PAGE_BYTES) + at % PAGE_BYTES, bytes.data + done, n);
     }
 }
@@ -187,7 +187,7 @@ bool inode_write(struct inode *inode, size_t at, struct span bytes)
 
 static void settle_pages(struct inode *inode, uint32_t lost_one_in)
 {
-    while (inode->old_pages != NULL) {
+    while (inode->old_pages != nullptr) {
         struct old_page *old = inode->old_pages;
         for (size_t at = 0; at < PAGE_BYTES; at += SECTOR_BYTES)
             if (one_in(lost_one_in))
@@ -219,7 +219,7 @@ void disk_before_write(struct disk *disk)
     if (disk->crash_cuts_power)
         host_cut_power(writer->host);
     else
-        process_end(writer->parent != NULL ? writer->parent : writer, SIGKILL);
+        process_end(writer->parent != nullptr ? writer->parent : writer, SIGKILL);
     job_stop_if_over();
 }
 
@@ -244,22 +244,22 @@ void disk_put(struct disk *disk, const char *path, const char *text)
 void disk_remove_all(struct disk *disk, const char *prefix)
 {
     settle_names(disk, 0);
-    for (struct disk_name *name = disk->names; name != NULL; name = name->next)
+    for (struct disk_name *name = disk->names; name != nullptr; name = name->next)
         if (strncmp(name->path, prefix, strlen(prefix)) == 0)
-            name->inode = NULL;
+            name->inode = nullptr;
 }
 
 void disk_sync_all(struct disk *disk)
 {
     settle_names(disk, 0);
-    for (struct inode *inode = disk->inodes; inode != NULL; inode = inode->older)
+    for (struct inode *inode = disk->inodes; inode != nullptr; inode = inode->older)
         settle_pages(inode, 0);
 }
 
 void disk_cut_power(struct disk *disk)
 {
     settle_names(disk, draw_scale(1, 32) - 1);
-    for (struct inode *inode = disk->inodes; inode != NULL; inode = inode->older) {
+    for (struct inode *inode = disk->inodes; inode != nullptr; inode = inode->older) {
         const size_t synced_size = inode->synced_size;
         settle_pages(inode, draw(0, 2));
         if (inode->size != synced_size && one_in(2))

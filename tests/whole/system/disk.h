@@ -20,7 +20,7 @@ struct inode {
     uint64_t number, changed_us;
     mode_t mode;
     size_t size, synced_size;
-    uint8_t **pages; /* NULL stands for zeros */
+    uint8_t **pages; /* nullptr stands for zeros */
     size_t n_pages;
     struct old_page *old_pages;
     const struct descriptor *locked_by;
@@ -29,7 +29,7 @@ struct inode {
 struct disk_name {
     struct disk_name *next;
     char *path;
-    struct inode *inode; /* NULL: the name does not exist now */
+    struct inode *inode; /* nullptr: the name does not exist now */
 };
 
 struct disk {
@@ -52,7 +52,7 @@ static inline int fail_with(int error)
 struct disk *disk_new(void);
 struct inode *disk_find(const struct disk *disk, const char *path);
 struct inode *disk_create(struct disk *disk, const char *path, mode_t mode);
-/* Gives the inode the name `to`, and removes the name `from`, atomically. Either may be NULL. */
+/* Gives the inode the name `to`, and removes the name `from`, atomically. Either may be nullptr. */
 void disk_rename(struct inode *inode, const char *from, const char *to);
 
 size_t inode_read(const struct inode *inode, size_t at, void *ret_bytes, size_t size);

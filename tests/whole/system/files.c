@@ -16,7 +16,7 @@
 
 static struct disk *this_disk(void)
 {
-    return (this_job->visited != NULL ? this_job->visited : this_host())->disk;
+    return (this_job->visited != nullptr ? this_job->visited : this_host())->disk;
 }
 
 static struct inode *find(const char *path)
@@ -33,9 +33,9 @@ static int create(const char *path, mode_t mode)
 {
     struct phrase copy = phrase("%s", path);
 
-    if (find(path) != NULL)
+    if (find(path) != nullptr)
         return fail_with(EEXIST);
-    if (find(dirname(copy.text)) == NULL)
+    if (find(dirname(copy.text)) == nullptr)
         return fail_with(ENOENT);
     (void)disk_create(this_disk(), path, mode);
     return 0;
@@ -47,11 +47,11 @@ WRAP(int, open64, const char *path, int flags, mode_t mode)
 {
     if ((flags & O_TMPFILE) == O_TMPFILE)
         return fail_with(EOPNOTSUPP); /* as NFS does */
-    const bool is_new = (flags & O_CREAT) != 0 && ((flags & O_EXCL) != 0 || find(path) == NULL);
+    const bool is_new = (flags & O_CREAT) != 0 && ((flags & O_EXCL) != 0 || find(path) == nullptr);
 
     if (is_new && create(path, S_IFREG | mode) != 0)
         return -1;
-    if (find(path) == NULL)
+    if (find(path) == nullptr)
         return fail_with(ENOENT);
     struct descriptor *file = descriptor_new(DESCRIPTOR_FILE);
     file->inode = find(path);
@@ -68,21 +68,21 @@ WRAP(int, __open64_2, const char *path, int flags)
 
 WRAP(int, mkdir, const char *path, mode_t mode)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_mkdir(path, mode);
-    return is_full() && find(path) == NULL ? fail_with(ENOSPC) : create(path, S_IFDIR | mode);
+    return is_full() && find(path) == nullptr ? fail_with(ENOSPC) : create(path, S_IFDIR | mode);
 }
 
 WRAP(int, access, const char *path, int mode)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_access(path, mode);
-    return find(path) != NULL ? 0 : fail_with(ENOENT);
+    return find(path) != nullptr ? 0 : fail_with(ENOENT);
 }
 
 WRAP(int, rename, const char *from, const char *to)
 {
-    if (find(from) == NULL)
+    if (find(from) == nullptr)
         return fail_with(ENOENT);
     disk_rename(find(from), from, to);
     return 0;
@@ -90,29 +90,29 @@ WRAP(int, rename, const char *from, const char *to)
 
 WRAP(int, unlink, const char *path)
 {
-    return wrap_rename(path, NULL);
+    return wrap_rename(path, nullptr);
 }
 
 WRAP(int, link, const char *from, const char *to)
 {
-    if (find(from) == NULL || find(to) != NULL)
-        return fail_with(find(from) == NULL ? ENOENT : EEXIST);
-    disk_rename(find(from), NULL, to);
+    if (find(from) == nullptr || find(to) != nullptr)
+        return fail_with(find(from) == nullptr ? ENOENT : EEXIST);
+    disk_rename(find(from), nullptr, to);
     return 0;
 }
 
 WRAP(char *, realpath, const char *path, char *ret_path)
 {
     if (wrap_access(path, F_OK) != 0)
-        return NULL;
-    return ret_path != NULL ? memcpy(ret_path, path, strlen(path) + 1) : mem_strdup(path);
+        return nullptr;
+    return ret_path != nullptr ? memcpy(ret_path, path, strlen(path) + 1) : mem_strdup(path);
 }
 
 /* ---- attributes ---- */
 
 static int describe(const struct inode *inode, struct stat *ret_status)
 {
-    if (inode == NULL)
+    if (inode == nullptr)
         return fail_with(ENOENT);
     const struct timespec changed = {(time_t)(inode->changed_us / SECOND),
                                      (long)(inode->changed_us % SECOND) * 1000};
@@ -144,7 +144,7 @@ WRAP(int, fstat64, int fd, struct stat *ret_status)
 
 static int set_mode(struct inode *inode, mode_t mode)
 {
-    if (inode == NULL)
+    if (inode == nullptr)
         return fail_with(ENOENT);
     inode->mode = (inode->mode & S_IFMT) | mode;
     return 0;
@@ -171,7 +171,7 @@ WRAP(int, flock, int fd, int operation)
     const struct descriptor *file = descriptor_of(fd), *holder = file->inode->locked_by;
 
     MUST(operation == (LOCK_EX | LOCK_NB));
-    if (holder != NULL && holder != file && !holder->is_closed)
+    if (holder != nullptr && holder != file && !holder->is_closed)
         return fail_with(EWOULDBLOCK);
     file->inode->locked_by = file;
     return 0;
@@ -248,14 +248,14 @@ static ssize_t read_stream(void *stream, char *ret_bytes, size_t size)
 /* At its exit, the real process flushes the streams that killed processes have left. */
 static ssize_t write_stream(void *stream, const char *bytes, size_t size)
 {
-    return this_job == NULL || write(((struct stream *)stream)->fd, bytes, size) < 0
+    return this_job == nullptr || write(((struct stream *)stream)->fd, bytes, size) < 0
                ? 0
                : (ssize_t)size;
 }
 
 static int seek_stream(void *stream, off64_t *offset, int whence)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return -1;
     struct descriptor *file = descriptor_of(((struct stream *)stream)->fd);
 
@@ -272,7 +272,7 @@ static int close_stream(void *stream)
 
 WRAP(FILE *, fdopen, int fd, const char *mode)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_fdopen(fd, mode);
     const cookie_io_functions_t functions = {read_stream, write_stream, seek_stream, close_stream};
     struct stream *stream = mem_new(1, sizeof(*stream));
@@ -284,17 +284,17 @@ WRAP(FILE *, fdopen, int fd, const char *mode)
 
 WRAP(FILE *, fopen64, const char *path, const char *mode)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_fopen64(path, mode);
     MUST(mode[0] == 'r');
     int fd = wrap_open64(path, O_RDONLY, 0);
 
-    return fd >= 0 ? wrap_fdopen(fd, mode) : NULL;
+    return fd >= 0 ? wrap_fdopen(fd, mode) : nullptr;
 }
 
 WRAP(int, fileno, FILE *file)
 {
-    for (const struct stream *stream = streams; stream != NULL && this_job != NULL;
+    for (const struct stream *stream = streams; stream != nullptr && this_job != nullptr;
          stream = stream->older)
         if (stream->file == file)
             return stream->fd;
@@ -315,7 +315,7 @@ WRAP(struct folder *, opendir, const char *path)
     int fd = wrap_open64(path, O_RDONLY, 0);
 
     if (fd < 0)
-        return NULL;
+        return nullptr;
     struct folder *folder = mem_new(1, sizeof(*folder));
     *folder = (struct folder){.prefix = phrase("%s/", path), .fd = fd, .next = this_disk()->names};
     return folder;
@@ -325,16 +325,16 @@ WRAP(struct dirent *, readdir64, struct folder *folder)
 {
     const size_t size = strlen(folder->prefix.text);
 
-    while (folder->next != NULL) {
+    while (folder->next != nullptr) {
         const struct disk_name *name = folder->next;
         folder->next = name->next;
-        if (name->inode == NULL || strncmp(name->path, folder->prefix.text, size) != 0 ||
-            strchr(name->path + size, '/') != NULL)
+        if (name->inode == nullptr || strncmp(name->path, folder->prefix.text, size) != 0 ||
+            strchr(name->path + size, '/') != nullptr)
             continue;
         (void)snprintf(folder->entry.d_name, sizeof(folder->entry.d_name), "%s", name->path + size);
         return &folder->entry;
     }
-    return NULL;
+    return nullptr;
 }
 
 WRAP(int, dirfd, const struct folder *folder)
@@ -344,7 +344,7 @@ WRAP(int, dirfd, const struct folder *folder)
 
 WRAP(int, fstatat64, int fd, const char *file, struct stat *ret_status, int flags)
 {
-    for (const struct disk_name *name = this_disk()->names; name != NULL; name = name->next)
+    for (const struct disk_name *name = this_disk()->names; name != nullptr; name = name->next)
         if (name->inode == descriptor_of(fd)->inode)
             return describe(find(phrase("%s/%s", name->path, file).text), ret_status);
     return fail_with(ENOENT);

@@ -6,7 +6,7 @@
 #include "tests/whole/system/job.h"
 #include "tests/whole/system/wrap.h"
 
-#define SPOILED_BYTES_MAX 2048u
+constexpr unsigned SPOILED_BYTES_MAX = 2048;
 
 int real_madvise(void *memory, size_t size, int advice) __asm__("__real_madvise");
 
@@ -24,7 +24,7 @@ WRAP(void *, mem_new, size_t n, size_t size)
 /* Freed memory is overwritten, so that a later use of it shows. */
 WRAP(void, free, void *memory)
 {
-    if (memory != NULL)
+    if (memory != nullptr)
         memset(memory, 0xa5, least(malloc_usable_size(memory), SPOILED_BYTES_MAX));
     real_free(memory);
 }

@@ -4,20 +4,20 @@
 #include "common/platform/os/mem.h"
 #include "tests/whole/system/job.h"
 
-#define JOBS_MAX 1024u
+constexpr unsigned JOBS_MAX = 1024;
 #define STACK_BYTES ((size_t)8 * MIB)
 #define GUARD_BYTES ((size_t)64 * KIB)
 /* Room for the frames of `suspend` and the jump. */
-#define FRAME_BYTES 1024u
+constexpr unsigned FRAME_BYTES = 1024;
 /* A job that is woken begins within this time, so jobs run in many orders. */
-#define WAKE_US 40u
+constexpr unsigned WAKE_US = 40;
 
 uint64_t true_us;
 struct job *this_job;
 
 /* swapcontext makes a system call, so a context only starts a job. The fortified longjmp would
  * refuse to change the stack. */
-_Noreturn void jump_to_stack(jmp_buf target, int value) __asm__("_longjmp");
+[[noreturn]] void jump_to_stack(jmp_buf target, int value) __asm__("_longjmp");
 
 static jmp_buf scheduler;
 static struct job *jobs[JOBS_MAX];
@@ -46,7 +46,7 @@ static uint8_t *new_stack_top(void)
 {
     if (n_spare_stacks > 0)
         return spare_stacks[--n_spare_stacks];
-    uint8_t *bytes = mmap(NULL, GUARD_BYTES + STACK_BYTES, PROT_READ | PROT_WRITE,
+    uint8_t *bytes = mmap(nullptr, GUARD_BYTES + STACK_BYTES, PROT_READ | PROT_WRITE,
                           MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
     MUST(bytes != MAP_FAILED && mprotect(bytes, GUARD_BYTES, PROT_NONE) == 0);
     return bytes + GUARD_BYTES + STACK_BYTES;
@@ -94,12 +94,12 @@ void job_wait(const void *channel, uint64_t until_us)
     this_job->channel = channel;
     this_job->wake_us = until_us;
     suspend();
-    this_job->channel = NULL;
+    this_job->channel = nullptr;
 }
 
 void job_sleep(uint64_t duration_us)
 {
-    job_wait(NULL, true_us + duration_us);
+    job_wait(nullptr, true_us + duration_us);
 }
 
 void job_join(const struct job *job)
@@ -152,14 +152,14 @@ static void complete_fork(struct job *parent)
     child->stack_top = parent->stack_top;
     child->stack_low = parent->stack_low;
     save_stack(child);
-    parent->new_child = NULL;
+    parent->new_child = nullptr;
 }
 
 static __attribute__((noinline)) void switch_to_this_job(void)
 {
     if (_setjmp(scheduler) != 0)
         return;
-    if (this_job->stack_low != NULL)
+    if (this_job->stack_low != nullptr)
         jump_to_stack(this_job->suspended, 1);
     MUST(setcontext(&this_job->context) == 0);
 }
@@ -167,31 +167,31 @@ static __attribute__((noinline)) void switch_to_this_job(void)
 /* A stack holds pointers into itself, so a forked child has to run at its parent's addresses. */
 static __attribute__((noinline)) void resume(struct job *job)
 {
-    if (job->forked_from != NULL)
+    if (job->forked_from != nullptr)
         exchange_stacks(job->forked_from, job);
     this_job = job;
     switch_to_this_job();
-    this_job = NULL;
-    if (job->forked_from != NULL)
+    this_job = nullptr;
+    if (job->forked_from != nullptr)
         exchange_stacks(job, job->forked_from);
-    if (job->new_child != NULL)
+    if (job->new_child != nullptr)
         complete_fork(job);
 }
 
 /* Also drops the jobs that have ended. */
 static struct job *earliest_job(void)
 {
-    struct job *first = NULL;
+    struct job *first = nullptr;
     uint32_t n_kept = 0;
 
     for (uint32_t i = 0; i < n_jobs; i++) {
         struct job *job = jobs[i];
-        if (job->is_over && job->forked_from == NULL)
+        if (job->is_over && job->forked_from == nullptr)
             spare_stacks[n_spare_stacks++] = job->stack_top;
         if (job->is_over)
             continue;
         jobs[n_kept++] = job;
-        if (first == NULL || job->wake_us < first->wake_us)
+        if (first == nullptr || job->wake_us < first->wake_us)
             first = job;
     }
     n_jobs = n_kept;
@@ -202,7 +202,7 @@ void jobs_run(void)
 {
     for (;;) {
         struct job *job = earliest_job();
-        MUST(job != NULL && job->wake_us != NEVER);
+        MUST(job != nullptr && job->wake_us != NEVER);
         true_us = most(true_us, job->wake_us) + draw(0, 1);
         if (true_us < job->process->host->frozen_until_us)
             job->wake_us = job->process->host->frozen_until_us + draw(0, WAKE_US);

@@ -29,7 +29,7 @@ struct host {
     uint32_t block_us;               /* the longest time that it takes to execute a block */
     uint64_t executes_slowly_until_us;
     bool is_off;
-    const char *variable, *value; /* its whole environment, or NULL */
+    const char *variable, *value; /* its whole environment, or nullptr */
 };
 
 struct process {
@@ -49,7 +49,7 @@ struct job {
     const void *channel; /* what it waits for */
     bool is_over;
     struct process *process;
-    struct host *visited; /* it uses this host's disk in place of its own; or NULL */
+    struct host *visited; /* it uses this host's disk in place of its own; or nullptr */
     uint32_t n_busy_polls;
     int64_t wall_error_us; /* beside that of its host */
     uint64_t unpaid_us;    /* of work that it has done (work.c) */
@@ -57,7 +57,7 @@ struct job {
     void *(*run)(void *argument);
     void *argument;
     uint8_t *stack_top, *stack_low;
-    struct job *forked_from; /* whose stack addresses it shares; or NULL */
+    struct job *forked_from; /* whose stack addresses it shares; or nullptr */
     struct job *new_child;
     uint8_t *stack_copy;
     ucontext_t context; /* of its start */
@@ -65,7 +65,7 @@ struct job {
 };
 
 extern uint64_t true_us;     /* since the run began */
-extern struct job *this_job; /* NULL outside the simulation */
+extern struct job *this_job; /* nullptr outside the simulation */
 
 static inline uint64_t least(uint64_t a, uint64_t b)
 {
@@ -94,7 +94,7 @@ void jobs_wake(const void *channel);
 void jobs_end(const struct process *process);
 /* Does not return if the running job's process has ended. */
 void job_stop_if_over(void);
-_Noreturn void jobs_run(void);
+[[noreturn]] void jobs_run(void);
 
 /* ---- process.c ---- */
 

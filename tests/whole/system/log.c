@@ -7,7 +7,7 @@
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
 
-#define HEX_BYTES_SHOWN 4u
+constexpr unsigned HEX_BYTES_SHOWN = 4;
 
 static void put_field(struct buf *line, const struct log_field *field)
 {

@@ -30,7 +30,7 @@ struct host *host_named(const char *name)
     for (uint32_t i = 0; i < n_hosts; i++)
         if (strcmp(hosts[i].name, name) == 0)
             return &hosts[i];
-    return NULL;
+    return nullptr;
 }
 
 void host_boot(struct host *host)
@@ -46,7 +46,7 @@ void host_cut_power(struct host *host)
 {
     host->is_off = true;
     host->frozen_until_us = 0;
-    for (struct process *process = newest; process != NULL; process = process->older)
+    for (struct process *process = newest; process != nullptr; process = process->older)
         if (process->host == host)
             process_end(process, SIGKILL);
     disk_cut_power(host->disk);
@@ -57,7 +57,7 @@ struct process *process_new(struct host *host)
     struct process *process = mem_new(1, sizeof(*process));
 
     process->host = host;
-    process->pid = newest != NULL ? newest->pid + 1 : 100;
+    process->pid = newest != nullptr ? newest->pid + 1 : 100;
     process->older = newest;
     process->signals = descriptor_new(DESCRIPTOR_MESSAGES);
     newest = process;
@@ -76,7 +76,7 @@ void process_end(struct process *process, int status)
     for (struct process *other = newest; other != process; other = other->older)
         if (other->parent == process)
             process_end(other, SIGKILL);
-    if (process->parent != NULL)
+    if (process->parent != nullptr)
         process_signal(process->parent, SIGCHLD);
     jobs_wake(process);
 }
@@ -89,7 +89,7 @@ void process_signal(struct process *process, int number)
     if (number == SIGKILL)
         process_end(process, SIGKILL);
     else
-        descriptor_post(process->signals, true_us, NULL, span_of(&info, sizeof(info)));
+        descriptor_post(process->signals, true_us, nullptr, span_of(&info, sizeof(info)));
 }
 
 static struct process *process_of(pid_t pid)
@@ -103,7 +103,7 @@ static struct process *process_of(pid_t pid)
 
 WRAP(pid_t, fork, void)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_fork();
     struct process *child = process_new(this_host());
 
@@ -115,13 +115,13 @@ WRAP(pid_t, fork, void)
 
 WRAP(pid_t, waitpid, pid_t pid, int *ret_status, int options)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_waitpid(pid, ret_status, options);
     const struct process *child = process_of(pid);
 
     while (!child->is_over && (options & WNOHANG) == 0)
         job_wait(child, NEVER);
-    if (child->is_over && ret_status != NULL)
+    if (child->is_over && ret_status != nullptr)
         *ret_status = child->status;
     return child->is_over ? pid : 0;
 }
@@ -134,7 +134,7 @@ WRAP(void, _exit, int code)
 
 WRAP(pid_t, getpid, void)
 {
-    return this_job != NULL ? this_job->process->pid : real_getpid();
+    return this_job != nullptr ? this_job->process->pid : real_getpid();
 }
 
 WRAP(pid_t, getppid, void)
@@ -169,11 +169,12 @@ WRAP(int, sigwaitinfo, const sigset_t *set, siginfo_t *ret_info)
 
 WRAP(char *, getenv, const char *name)
 {
-    if (this_job == NULL)
+    if (this_job == nullptr)
         return real_getenv(name);
     const struct host *host = this_host();
 
-    return host->variable != NULL && strcmp(name, host->variable) == 0 ? (char *)host->value : NULL;
+    return host->variable != nullptr && strcmp(name, host->variable) == 0 ? (char *)host->value
+                                                                          : nullptr;
 }
 
 WRAP(int, gethostname, char *ret_name, size_t size)

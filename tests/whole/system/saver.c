@@ -16,7 +16,7 @@ struct snapshot {
 
 static const struct snapshot *own_snapshot(void)
 {
-    return this_job->process->parent != NULL ? this_job->process->snapshot : NULL;
+    return this_job->process->parent != nullptr ? this_job->process->snapshot : nullptr;
 }
 
 static bool pour(const struct buf *bytes, const struct codec_sink *sink)
@@ -30,24 +30,24 @@ static bool pour(const struct buf *bytes, const struct codec_sink *sink)
 
 WRAP(bool, replica_save, const struct replica *replica, const struct codec_sink *sink)
 {
-    return own_snapshot() != NULL ? pour(&own_snapshot()->state, sink)
-                                  : real_replica_save(replica, sink);
+    return own_snapshot() != nullptr ? pour(&own_snapshot()->state, sink)
+                                     : real_replica_save(replica, sink);
 }
 
 WRAP(bool, replica_save_debts, const struct replica *replica, const struct codec_sink *sink)
 {
-    return own_snapshot() != NULL ? pour(&own_snapshot()->debts, sink)
-                                  : real_replica_save_debts(replica, sink);
+    return own_snapshot() != nullptr ? pour(&own_snapshot()->debts, sink)
+                                     : real_replica_save_debts(replica, sink);
 }
 
 WRAP(const struct wire_header *, replica_header, const struct replica *replica)
 {
-    return own_snapshot() != NULL ? &own_snapshot()->header : real_replica_header(replica);
+    return own_snapshot() != nullptr ? &own_snapshot()->header : real_replica_header(replica);
 }
 
 WRAP(struct hash, replica_state_root, const struct replica *replica)
 {
-    return own_snapshot() != NULL ? own_snapshot()->root : real_replica_state_root(replica);
+    return own_snapshot() != nullptr ? own_snapshot()->root : real_replica_state_root(replica);
 }
 
 static bool collect(void *context, struct span piece)

@@ -9,12 +9,12 @@
 #include "tests/whole/system/wrap.h"
 
 /* A thread loses the processor before one in so many locks. */
-#define PREEMPT_ONE_IN 16u
+constexpr unsigned PREEMPT_ONE_IN = 16;
 
 WRAP(int, pthread_create, struct job **ret_thread, const void *attributes, void *(*run)(void *),
      void *argument)
 {
-    _Static_assert(sizeof(pthread_t) == sizeof(struct job *), "a thread's id is its job");
+    static_assert(sizeof(pthread_t) == sizeof(struct job *), "a thread's id is its job");
     *ret_thread = job_start(this_job->process, run, argument);
     return 0;
 }
@@ -83,7 +83,7 @@ WRAP(int, pthread_cond_clockwait, void *condition, bool *mutex, clockid_t id,
 
 WRAP(int, pthread_cond_wait, void *condition, bool *mutex)
 {
-    return wrap_pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, NULL);
+    return wrap_pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, nullptr);
 }
 
 WRAP(int, pthread_cond_broadcast, void *condition)

@@ -27,7 +27,7 @@ struct phrase phrase(const char *format, ...)
     int size = vsnprintf(result.text, sizeof(result.text), format, args);
     va_end(args);
     MUST(size >= 0 && (size_t)size < sizeof(result.text));
-    for (char *at = strchr(result.text, '\''); at != NULL; at = strchr(at, '\''))
+    for (char *at = strchr(result.text, '\''); at != nullptr; at = strchr(at, '\''))
         *at = '"';
     return result;
 }
@@ -41,7 +41,7 @@ void trace_begin(uint64_t seed, struct totals *totals)
 
 static const char *host_name(void)
 {
-    return this_job != NULL ? this_job->process->host->name : "-";
+    return this_job != nullptr ? this_job->process->host->name : "-";
 }
 
 void trace(const char *format, ...)
@@ -73,10 +73,10 @@ uint64_t trace_count(const char *kind, const char *name)
     return 0;
 }
 
-static _Noreturn void end_run(int code)
+[[noreturn]] static void end_run(int code)
 {
     run_totals->simulated_us += true_us;
-    this_job = NULL; /* a coverage build now writes real files */
+    this_job = nullptr; /* a coverage build now writes real files */
     exit(code);
 }
 

@@ -56,7 +56,7 @@ PRINTF_LIKE(1) void trace(const char *format, ...);
 uint64_t trace_count(const char *kind, const char *name);
 
 /* These two end the seed's process. */
-PRINTF_LIKE(2) _Noreturn void violation(const char *promise, const char *format, ...);
-_Noreturn void trace_pass(void);
+[[noreturn]] PRINTF_LIKE(2) void violation(const char *promise, const char *format, ...);
+[[noreturn]] void trace_pass(void);
 
 #endif

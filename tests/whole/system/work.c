@@ -10,14 +10,14 @@
 #include "tests/whole/system/job.h"
 #include "tests/whole/system/wrap.h"
 
-#define RECORD_US 10u
-#define COMPARISON_US 1u
+constexpr unsigned RECORD_US = 10;
+constexpr unsigned COMPARISON_US = 1;
 /* A job pays in instalments, because each one is a switch between jobs. */
-#define INSTALMENT_US 2000u
+constexpr unsigned INSTALMENT_US = 2000;
 
 static void charge(uint64_t price_us)
 {
-    if (this_job == NULL || !this_job->process->is_anti_entropy)
+    if (this_job == nullptr || !this_job->process->is_anti_entropy)
         return;
     this_job->unpaid_us += price_us;
     if (this_job->unpaid_us < INSTALMENT_US)

@@ -5,7 +5,7 @@
 #include "common/pure/schema/policy_capability.h"
 #include "tests/whole/workloads/worker.h"
 
-#define N_APPROVERS 3u
+constexpr unsigned N_APPROVERS = 3;
 #define TOO_LATE "STEP_WRONG_STATE VOTE_TOO_LATE REVISION_MISMATCH"
 /* Rules 3 reject a retraction, and an approver without a capability is no actor. */
 #define NOT_COUNTED                                                                                \
@@ -31,7 +31,7 @@ static struct key make_key(void)
     const struct phrase path = phrase("/%s.pem", unique_name().text);
     struct key key;
 
-    MUST(key_new(path.text, NULL, &key, NULL) == APM_OK);
+    MUST(key_new(path.text, nullptr, &key, nullptr) == APM_OK);
     MUST(rename(path.text, path_of(&key).text) == 0);
     return key;
 }
@@ -41,14 +41,14 @@ static struct key current_key(const struct policy *policy, uint32_t i)
     const struct model_version *type =
         model_type(history_model(), KERNEL, span_of_text(policy->prefix.text));
 
-    return type != NULL ? type->holders[i] : policy->keys[i];
+    return type != nullptr ? type->holders[i] : policy->keys[i];
 }
 
 static struct policy *policy_of(struct worker *worker)
 {
     struct policy *policy = worker->memory;
 
-    if (policy != NULL)
+    if (policy != nullptr)
         return policy;
     worker->memory = policy = calloc(1, sizeof(*policy));
     policy->name = phrase("pay-%s", unique_name().text);
@@ -67,7 +67,7 @@ static void seat(struct worker *worker, const struct policy *policy, uint32_t i,
         POLICY_APPROVER_ROLE, &policy->keys[i], span_of_text(policy->prefix.text));
     const struct key key = current_key(policy, i);
 
-    if (is_seated == (model_actor(history_model(), &key) != NULL))
+    if (is_seated == (model_actor(history_model(), &key) != nullptr))
         return;
     if (is_seated)
         (void)worker_apply(
@@ -83,7 +83,7 @@ static void seat(struct worker *worker, const struct policy *policy, uint32_t i,
                            "CAPABILITY_REVOKED CAPABILITY_NOT_FOUND");
 }
 
-/* Returns the answer, which has been compared with the model. NULL: there is none. */
+/* Returns the answer, which has been compared with the model. nullptr: there is none. */
 static json_t *do_task(struct worker *worker, struct apm2_session *session,
                        struct apm2_approval_task task, const char *refusals)
 {
@@ -96,14 +96,14 @@ static json_t *do_task(struct worker *worker, struct apm2_session *session,
     if (!worker_await(worker, phrase("approval-%s", verbs[task.verb]).text,
                       apm2_call_approval(session, &task, worker_next_call(worker), &worker->detail),
                       refusals))
-        return NULL;
-    json_t *answer = json_loads(apm2_call_json(worker->call), 0, NULL);
+        return nullptr;
+    json_t *answer = json_loads(apm2_call_json(worker->call), 0, nullptr);
     if (task.verb == APM2_APPROVAL_LIST) {
         view = view_of_answer(
             (struct selection){OF_APPROVAL, KERNEL, policy_of(worker)->prefix.text, true}, answer);
     } else {
         view = view_new((struct selection){
-            OF_APPROVAL, KERNEL, task.id != NULL ? task.id : text_at(answer, "id"), false});
+            OF_APPROVAL, KERNEL, task.id != nullptr ? task.id : text_at(answer, "id"), false});
         view_add(&view, text_at(answer, "id"), json_incref(answer));
     }
     check_view(&view, height, history.height);
@@ -163,9 +163,10 @@ static void use(struct worker *worker, struct apm2_approval_task task)
 
     task.verb = APM2_APPROVAL_USE;
     json_t *answer = do_task(worker, worker->session, task, TOO_LATE);
-    if (answer != NULL && (was_used || !is_in_state(task.id, "used")))
+    if (answer != nullptr && (was_used || !is_in_state(task.id, "used")))
         violation("at most once", "%s is used without an approval", task.id);
-    if (answer == NULL && !worker->has_failed && was_approved && is_in_state(task.id, "approved"))
+    if (answer == nullptr && !worker->has_failed && was_approved &&
+        is_in_state(task.id, "approved"))
         violation("true answers", "%s is approved, but cannot be used", task.id);
     json_decref(answer);
 }
@@ -210,7 +211,7 @@ void step_approval(struct worker *worker)
     struct policy *policy = policy_of(worker);
     static const struct joint_name groups[N_APPROVERS] = {{"acme"}, {"bolt"}, {"bolt"}};
     const struct definition_options options = {policy->keys, N_APPROVERS, .need = policy->need,
-                                               .groups = policy->has_groups ? groups : NULL};
+                                               .groups = policy->has_groups ? groups : nullptr};
     const struct phrase payload = phrase("{'action':{'pay':'%s'}}", unique_name().text);
     const struct apm2_approval_task task = {.verb = APM2_APPROVAL_REQUEST,
                                             .policy = policy->name.text,
@@ -223,8 +224,8 @@ void step_approval(struct worker *worker)
     for (uint32_t i = 0; i < N_APPROVERS && !worker->has_failed; i++)
         seat(worker, policy, i, true);
     json_t *request =
-        policy->is_registered ? do_task(worker, worker->session, task, NO_ROOM) : NULL;
-    if (request != NULL)
+        policy->is_registered ? do_task(worker, worker->session, task, NO_ROOM) : nullptr;
+    if (request != nullptr)
         decide_and_use(worker, request);
     json_decref(request);
 }

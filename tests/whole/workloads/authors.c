@@ -4,7 +4,7 @@
 #include "common/platform/keys/keygen.h"
 #include "tests/whole/workloads/reports.h"
 
-#define DEPTH_MAX 2u
+constexpr unsigned DEPTH_MAX = 2;
 /* A node may lag, and an earlier change may have taken effect after its call had failed. */
 #define OUTDATED                                                                                   \
     "DENIED REJECTED NO_RIGHT UNKNOWN_ACTOR CAPABILITY_NOT_FOUND KEY_NOT_OWNER "                   \
@@ -20,7 +20,7 @@ static struct key new_key(void)
     const struct phrase path = phrase("/%s.pem", unique_name().text);
     struct key key;
 
-    MUST(key_new(path.text, NULL, &key, NULL) == APM_OK &&
+    MUST(key_new(path.text, nullptr, &key, nullptr) == APM_OK &&
          rename(path.text, path_of(&key).text) == 0);
     return key;
 }
@@ -31,16 +31,16 @@ bool author_follow(struct author *author)
         history_model(), model_space(history_model(), span_of_text(run.observing.space)),
         span_of_text(author->capability.text));
 
-    if (capability != NULL && capability->expires_ms != 0 &&
+    if (capability != nullptr && capability->expires_ms != 0 &&
         capability->expires_ms < true_wall_ms())
         return false;
-    if (capability != NULL && !key_eq(&capability->subject, &author->key)) {
+    if (capability != nullptr && !key_eq(&capability->subject, &author->key)) {
         author->key = capability->subject;
         apm2_session_close(&author->session);
         author->session = worker_open_session(path_of(&author->key).text);
-        MUST(apm2_session_set_namespace(author->session, run.observing.space, NULL));
+        MUST(apm2_session_set_namespace(author->session, run.observing.space, nullptr));
     }
-    return capability != NULL;
+    return capability != nullptr;
 }
 
 static bool grant(struct worker *worker, struct author *author, const char *type,
@@ -63,7 +63,7 @@ static bool grant(struct worker *worker, struct author *author, const char *type
 
 bool author_begin(struct worker *worker, struct author *author, const char *fields)
 {
-    MUST(apm2_session_set_namespace(worker->session, run.observing.space, NULL));
+    MUST(apm2_session_set_namespace(worker->session, run.observing.space, nullptr));
     return grant(worker, author, "CapabilityGranted", fields) && author_follow(author);
 }
 
@@ -99,8 +99,8 @@ bool author_change(struct worker *worker, struct author *author, enum author_cha
 static bool is_copy(const struct obs_item *item, const struct apm2_observation *sent)
 {
     return (int)item->op == (int)sent->op &&
-           span_eq(item->name.kind, span_of_text(sent->kind != NULL ? sent->kind : "")) &&
-           item->has_file == (sent->file != NULL) &&
+           span_eq(item->name.kind, span_of_text(sent->kind != nullptr ? sent->kind : "")) &&
+           item->has_file == (sent->file != nullptr) &&
            (sent->op == APM2_OBSERVE_PUT || item->amount == sent->amount);
 }
 
@@ -110,7 +110,7 @@ static void check_stored(const struct author *author, const struct apm2_report *
     for (size_t index = 0; index < report->n_items; index++) {
         const struct past_id *past = past_id_of(report->items[index].id);
         uint64_t nodes = 0;
-        for (uint32_t i = 0; past != NULL && i < past->items.n; i++) {
+        for (uint32_t i = 0; past != nullptr && i < past->items.n; i++) {
             const struct obs_item *item = &past->items.at[i].is;
             if (item->stamp >> 16 == number_at(answer, "time_ms") && item->index == index &&
                 key_eq(&item->key, &author->key) && is_copy(item, &report->items[index]))
@@ -138,7 +138,7 @@ bool author_report(struct worker *worker, const struct author *author, struct ap
     this_job->wall_error_us = 0; /* the report has its stamp */
     const bool is_stored = worker_await(worker, what.text, has_started, refusals);
     if (is_stored) {
-        json_t *answer = json_loads(apm2_call_json(worker->call), 0, NULL);
+        json_t *answer = json_loads(apm2_call_json(worker->call), 0, nullptr);
         check_stored(author, &report, answer);
         json_decref(answer);
     }

@@ -3,7 +3,7 @@
 #include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/worker.h"
 
-#define BUNDLES_MAX 12u
+constexpr unsigned BUNDLES_MAX = 12;
 
 struct sender {
     struct apm2_cluster *cluster;
@@ -21,14 +21,14 @@ static struct apm2_bundle *sign_bundle(const struct sender *sender)
         phrase("{'type':'LeaseIssued','payload':{'resource':'raw/%s','holder':'raw','ttl_ms':100}}",
                unique_name().text);
     const struct phrase json = run.rules >= RULES_OBJECTS && one_in(2) ? deletion : grant;
-    struct apm2_event *event = NULL;
-    struct apm2_bundle *bundle = NULL;
+    struct apm2_event *event = nullptr;
+    struct apm2_bundle *bundle = nullptr;
 
-    MUST(apm2_event_new(sender->cluster, json.text, strlen(json.text), &event, NULL));
+    MUST(apm2_event_new(sender->cluster, json.text, strlen(json.text), &event, nullptr));
     const struct apm2_event *const events[] = {event};
     struct apm2_draft draft = {.nonce = apm2_nonce(), .events = events, .n_events = 1};
     draft.expiry_height = sender->expiry_height;
-    MUST(apm2_bundle_new(sender->cluster, sender->key, &draft, &bundle, NULL));
+    MUST(apm2_bundle_new(sender->cluster, sender->key, &draft, &bundle, nullptr));
     apm2_event_free(&event);
     return bundle;
 }
@@ -50,11 +50,11 @@ static void check_outcome(uint32_t space, const struct apm2_bundle *bundle,
     if (space != KERNEL && reply->height == 1 && hash_is_zero((const struct hash *)reply->block))
         return;
     trace_count("checked", "outcomes of bundles");
-    if (first == NULL ? reply->height != 0
-                      : reply->height != first->height ||
-                            !span_eq(span_of(reply->codes, reply->n_codes), span_of(codes, n)))
+    if (first == nullptr ? reply->height != 0
+                         : reply->height != first->height ||
+                               !span_eq(span_of(reply->codes, reply->n_codes), span_of(codes, n)))
         violation("true answers", "a bundle of block %" PRIu64 " gets an outcome of block %" PRIu64,
-                  first != NULL ? first->height : 0, reply->height);
+                  first != nullptr ? first->height : 0, reply->height);
 }
 
 /* A session signs an expired bundle's events again, so a false expiry would apply them twice. */
@@ -77,18 +77,18 @@ static void check_reply(const struct sender *sender, const struct apm2_reply *re
 static void send_to_one(const struct sender *sender)
 {
     const uint64_t until_us = true_us + draw_scale(100, 2000) * MS;
-    struct apm2_client *client = NULL;
+    struct apm2_client *client = nullptr;
     struct apm2_reply reply;
     size_t n_sent = 0;
 
     const uint32_t node = draw_node(sender);
     const struct site *site = site_of(host_named(apm2_cluster_node(sender->cluster, node)));
-    if (!apm2_client_new(sender->cluster, node, &client, NULL))
+    if (!apm2_client_new(sender->cluster, node, &client, nullptr))
         return;
     while (true_us < until_us) {
         n_sent += apm2_client_submit_many(
             client, n_sent, (const struct apm2_bundle *const *)sender->bundles + n_sent,
-            sender->n - n_sent, NULL);
+            sender->n - n_sent, nullptr);
         apm2_client_wait(&client, 1, 200);
         while (apm2_client_next(client, &reply))
             if (!site->has_lied)
@@ -100,15 +100,15 @@ static void send_to_one(const struct sender *sender)
 static void send_to_panel(const struct sender *sender)
 {
     const uint64_t until_us = true_us + 10 * SECOND;
-    struct apm2_panel *panel = NULL;
+    struct apm2_panel *panel = nullptr;
     struct apm2_reply reply;
     uint32_t n_sent = 0, n_settled = 0;
 
-    if (!apm2_panel_new(sender->cluster, draw_node(sender), false, &panel, NULL))
+    if (!apm2_panel_new(sender->cluster, draw_node(sender), false, &panel, nullptr))
         return;
     while (n_settled < sender->n && true_us < until_us) {
         while (n_sent < sender->n &&
-               apm2_panel_submit(panel, n_sent, sender->bundles[n_sent], NULL))
+               apm2_panel_submit(panel, n_sent, sender->bundles[n_sent], nullptr))
             n_sent++;
         apm2_panel_wait(panel, 200);
         while (apm2_panel_next(panel, &reply)) {
@@ -129,8 +129,8 @@ void step_submit_bundles(struct worker *worker)
     sender.expiry_height =
         history.height +
         (one_in(2) ? draw_scale(2, 50) : run.genesis->parameters.bundle_expiry_heights_max / 2);
-    MUST(apm2_cluster_open(GENESIS_PATH, &sender.cluster, NULL) &&
-         apm2_key_read(KEY_PATH, &sender.key, NULL));
+    MUST(apm2_cluster_open(GENESIS_PATH, &sender.cluster, nullptr) &&
+         apm2_key_read(KEY_PATH, &sender.key, nullptr));
     for (uint32_t i = 0; i < sender.n; i++)
         sender.bundles[i] = sign_bundle(&sender);
     if (one_in(2))
@@ -148,7 +148,7 @@ void lab_send(uint32_t space, struct apm2_bundle **bundles, uint32_t n)
 {
     struct sender sender = {.space = space, .n = n, .expiry_height = lab_expiry_height()};
 
-    MUST(n <= BUNDLES_MAX && apm2_cluster_open(GENESIS_PATH, &sender.cluster, NULL));
+    MUST(n <= BUNDLES_MAX && apm2_cluster_open(GENESIS_PATH, &sender.cluster, nullptr));
     for (uint32_t i = 0; i < n; i++)
         sender.bundles[i] = bundles[i];
     send_to_panel(&sender);
@@ -164,8 +164,8 @@ void step_random_events(struct worker *worker)
     uint32_t n = 0;
 
     for (uint32_t i = draw(1, BUNDLES_MAX); i > 0; i--) {
-        bundles[n] = lab_draw_bundle(space, NULL);
-        n += bundles[n] != NULL;
+        bundles[n] = lab_draw_bundle(space, nullptr);
+        n += bundles[n] != nullptr;
     }
     lab_send(space, bundles, n);
 }

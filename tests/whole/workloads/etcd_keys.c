@@ -3,9 +3,9 @@
 #include "tests/whole/etcd/kv.h"
 #include "tests/whole/etcd/requests.h"
 
-#define BURST_MAX 24u
-#define PAGES_MAX 6u
-#define QUIET_KEYS 200u
+constexpr unsigned BURST_MAX = 24;
+constexpr unsigned PAGES_MAX = 6;
+constexpr unsigned QUIET_KEYS = 200;
 
 void step_etcd_requests(struct worker *worker)
 {
@@ -34,7 +34,7 @@ void step_etcd_burst(struct worker *worker)
     struct etcd_client *client = client_or_guest_of(worker);
     /* Without a mirror, writes to a busy key may collide until they time out. */
     const uint32_t n = draw_scale(2, run.phase == PHASE_CALM ? 4 : BURST_MAX);
-    const void *requests[BURST_MAX] = {NULL};
+    const void *requests[BURST_MAX] = {nullptr};
 
     for (uint32_t i = 0; i < n; i++)
         requests[i] = draw_request(client);
@@ -54,7 +54,7 @@ void step_etcd_pages(struct worker *worker)
     for (uint32_t i = 0; i < PAGES_MAX; i++) {
         range.limit = draw_scale(1, 4u << i);
         const Etcd__RangeResponse *page = kv_call(client, &range);
-        if (page == NULL || !page->more)
+        if (page == nullptr || !page->more)
             return;
         const struct span last = model_copy(span_of_bytes(page->kvs[page->n_kvs - 1]->key));
         range.key = (ProtobufCBinaryData){last.size + 1, (uint8_t *)last.data};
@@ -99,7 +99,7 @@ static void put_many_keys(struct etcd_client *client)
 static void put_large_values(struct etcd_client *client)
 {
     const uint32_t n = draw(1, 6), size = one_in(3) ? 70 * KIB : draw_scale(KIB, 16 * KIB);
-    const void *requests[BURST_MAX] = {NULL};
+    const void *requests[BURST_MAX] = {nullptr};
 
     for (uint32_t i = 0; i < n; i++)
         requests[i] = put_of(phrase("m/%03u", draw(0, 2)).text, size);
@@ -118,5 +118,5 @@ void step_etcd_grow(struct worker *worker)
     job_sleep(draw_scale(100, 4000) * MS);
     removal->range_end = bytes_of(one_in(4) ? phrase("m/%03u", draw(1, QUIET_KEYS)).text : "m0");
     (void)kv_call(client, removal);
-    job_wait(NULL, least(true_us + draw(2, 12) * SECOND, run.trouble_until_us));
+    job_wait(nullptr, least(true_us + draw(2, 12) * SECOND, run.trouble_until_us));
 }

@@ -6,7 +6,7 @@
 
 #define LEASE_SERVICE "/etcdserverpb.Lease/"
 #define ELECTION_SERVICE "/v3electionpb.Election/"
-#define KEEP_ALIVES_MAX 5u
+constexpr unsigned KEEP_ALIVES_MAX = 5;
 
 static bool may_be_gone(const struct etcd_client *client)
 {
@@ -17,7 +17,7 @@ static bool was_gone_before(const struct etcd_call *call, int64_t id)
 {
     const struct past_change *change = keyspace_lease_change(call->client->space, id);
 
-    return change == NULL ||
+    return change == nullptr ||
            (change->is->kind != LEASE_IS_GRANTED && change->executed_us < call->began_us);
 }
 
@@ -53,7 +53,7 @@ static bool grant(struct etcd_client *client, int64_t ttl_s)
     request.id = one_in(2) ? (int64_t)(rng_next(&run_rng) >> 1) : 0;
     const struct etcd_call call = call_start(client, LEASE_SERVICE "LeaseGrant", &request);
     const Etcd__LeaseResponse *response = call_await(&call, TYPE_OF(lease_response));
-    if (response == NULL) {
+    if (response == nullptr) {
         call_check_failure(&call, run.has_small_limits && call_got(&call, ERROR_NO_SPACE));
         return false;
     }
@@ -65,7 +65,7 @@ static bool grant(struct etcd_client *client, int64_t ttl_s)
 /* Later keep-alives arrive while the renewal for an earlier one is under way. */
 static void keep_alive(struct etcd_client *client, int64_t ttl_s)
 {
-    const struct etcd_call call = call_start(client, LEASE_SERVICE "LeaseKeepAlive", NULL);
+    const struct etcd_call call = call_start(client, LEASE_SERVICE "LeaseKeepAlive", nullptr);
     const uint32_t n = draw(1, KEEP_ALIVES_MAX);
     Etcd__LeaseId request = ETCD__LEASE_ID__INIT;
     uint64_t asked_ms[KEEP_ALIVES_MAX] = {0};
@@ -78,7 +78,7 @@ static void keep_alive(struct etcd_client *client, int64_t ttl_s)
     }
     for (uint32_t i = 0; i < n; i++) {
         const Etcd__LeaseResponse *response = call_await(&call, TYPE_OF(lease_response));
-        if (response == NULL) {
+        if (response == nullptr) {
             call_check_failure(&call, false);
             break;
         }
@@ -94,7 +94,7 @@ static bool has_these_keys(const struct keys *keys, const Etcd__TimeToLiveRespon
 {
     for (size_t i = 0; i < response->n_keys; i++) {
         const Etcd__KeyValue *kv = keys_find(keys, response->keys[i]);
-        if (kv == NULL || kv->lease != response->id)
+        if (kv == nullptr || kv->lease != response->id)
             return false;
     }
     return count_leased_keys(keys, response->id) == response->n_keys;
@@ -108,14 +108,14 @@ static void look_up(struct etcd_client *client, int64_t ttl_s)
     request.keys = true;
     const struct etcd_call call = call_start(client, LEASE_SERVICE "LeaseTimeToLive", &request);
     const Etcd__TimeToLiveResponse *response = call_await(&call, TYPE_OF(time_to_live_response));
-    if (response == NULL)
+    if (response == nullptr)
         call_check_failure(&call, false);
-    if (response == NULL || (response->ttl == -1 && may_be_gone(client)))
+    if (response == nullptr || (response->ttl == -1 && may_be_gone(client)))
         return;
     const struct revision *state = keyspace_at(client->space, call.first_revision);
-    while (state != NULL && !has_these_keys(&state->keys, response))
+    while (state != nullptr && !has_these_keys(&state->keys, response))
         state = keyspace_after(client->space, state->number);
-    if (state == NULL || was_gone_before(&call, request.id) || response->id != request.id ||
+    if (state == nullptr || was_gone_before(&call, request.id) || response->id != request.id ||
         response->grantedttl != ttl_s || response->ttl < 0 || response->ttl > ttl_s)
         violation("etcd's leases", "a lease of %" PRId64 " s is not %s", ttl_s,
                   message_text(response).text);
@@ -128,7 +128,7 @@ static void list_leases(struct etcd_client *client)
     const Etcd__LeasesResponse *response = call_await(&call, TYPE_OF(leases_response));
     bool has_own = false, has_ended = false;
 
-    if (response == NULL) {
+    if (response == nullptr) {
         call_check_failure(&call, false);
         return;
     }
@@ -149,7 +149,7 @@ static void revoke_lease(struct etcd_client *client)
     const void *response = call_await(&call, TYPE_OF(header_response));
     const bool is_released =
         keyspace_lease_change(client->space, request.id)->is->kind == LEASE_IS_RELEASED;
-    if (response == NULL)
+    if (response == nullptr)
         call_check_failure(&call,
                            call_got(&call, ERROR_NO_LEASE) && may_be_gone(client) && !is_released);
     else if (!is_released ||
@@ -189,13 +189,13 @@ static const Etcd__KeyValue *find_holder(const struct etcd_call *call, const voi
 {
     const int64_t revision = message_revision(response);
     const struct keys *keys = &keyspace_at(call->client->space, revision)->keys;
-    const Etcd__KeyValue *oldest = NULL;
+    const Etcd__KeyValue *oldest = nullptr;
 
     if (revision < call->first_revision || revision > present_revision())
         violation("linearizable", "%s gets %s", call->name, message_text(response).text);
     for (size_t i = 0; i < keys->n_kvs; i++)
         if (span_begins(span_of_bytes(keys->kvs[i]->key), span_of_text("l/")) &&
-            (oldest == NULL || keys->kvs[i]->create_revision < oldest->create_revision))
+            (oldest == nullptr || keys->kvs[i]->create_revision < oldest->create_revision))
             oldest = keys->kvs[i];
     return oldest;
 }
@@ -213,7 +213,7 @@ static void check_holder(const struct etcd_call *call, const void *response,
 {
     const Etcd__KeyValue *holder = find_holder(call, response);
 
-    if (holder == NULL || bytes_order(holder->key, entry->key) != 0 ||
+    if (holder == nullptr || bytes_order(holder->key, entry->key) != 0 ||
         bytes_order(holder->value, entry->value) != 0)
         violation("one holder", "%s gets %s, but the first in the queue is %s", call->name,
                   message_text(response).text, message_text(holder).text);
@@ -225,7 +225,7 @@ static const void *await_turn(const struct etcd_call *call, const ProtobufCMessa
     const void *response = call_await(call, type);
 
     writes_allow(call, entry, NEVER);
-    if (response != NULL) {
+    if (response != nullptr) {
         check_holder(call, response, entry);
         return response;
     }
@@ -233,19 +233,19 @@ static const void *await_turn(const struct etcd_call *call, const ProtobufCMessa
     call_check_failure(
         call, may_be_gone(call->client) &&
                   (call_got(call, ERROR_NO_LEASE) || call_got(call, "mutex: session is expired")));
-    return NULL;
+    return nullptr;
 }
 
 static void leave_queue(struct etcd_client *client, const char *method, const void *request)
 {
     const struct etcd_call call = call_start(client, method, request);
     const void *response = call_await(&call, TYPE_OF(header_response));
-    const Etcd__KeyValue *holder = response != NULL ? find_holder(&call, response) : NULL;
+    const Etcd__KeyValue *holder = response != nullptr ? find_holder(&call, response) : nullptr;
 
     writes_allow(&call, delete_of(entry_of(client)->key), NEVER);
-    if (response == NULL)
+    if (response == nullptr)
         call_check_failure(&call, false);
-    if (holder != NULL && holder->lease == client->lease)
+    if (holder != nullptr && holder->lease == client->lease)
         violation("one holder", "%s leaves %s in the queue", call.name, message_text(holder).text);
 }
 
@@ -260,7 +260,7 @@ static void hold_lock(struct etcd_client *client)
     lock.lease = client->lease;
     const struct etcd_call call = call_start(client, "/v3lockpb.Lock/Lock", &lock);
     const Etcd__LockResponse *response = await_turn(&call, TYPE_OF(lock_response), entry);
-    if (response == NULL || one_in(3)) /* its next step then waits behind this lease */
+    if (response == nullptr || one_in(3)) /* its next step then waits behind this lease */
         return;
     job_sleep(draw_scale(1, 2000) * MS);
     unlock.key = response->key;
@@ -276,9 +276,9 @@ static void proclaim(struct etcd_client *client, Etcd__LeaderKey *leader)
     request.value = entry->value;
     const struct etcd_call call = call_start(client, ELECTION_SERVICE "Proclaim", &request);
     const void *response = call_await(&call, TYPE_OF(header_response));
-    if (response != NULL || call_is_undecided(&call))
+    if (response != nullptr || call_is_undecided(&call))
         writes_allow(&call, entry, NEVER);
-    if (response != NULL)
+    if (response != nullptr)
         check_holder(&call, response, entry);
     else
         call_check_failure(&call, may_be_gone(client) && (call_got(&call, "election: not leader") ||
@@ -304,13 +304,14 @@ static void lead(struct etcd_client *client)
     const struct etcd_call observer = call_start(client, ELECTION_SERVICE "Observe", &question);
     const struct etcd_call call = call_start(client, ELECTION_SERVICE "Campaign", &campaign);
     const Etcd__CampaignResponse *response = await_turn(&call, TYPE_OF(campaign_response), entry);
-    if (response != NULL) {
+    if (response != nullptr) {
         job_sleep(draw_scale(1, 4000) * MS);
         proclaim(client, response->leader);
         resign.leader = response->leader;
         leave_queue(client, ELECTION_SERVICE "Resign", &resign);
     }
-    for (const void *seen; (seen = call_receive(&observer, TYPE_OF(leader_response), 0)) != NULL;)
+    for (const void *seen;
+         (seen = call_receive(&observer, TYPE_OF(leader_response), 0)) != nullptr;)
         check_leader(&observer, seen);
     rpc_cancel(observer.rpc);
     call_check_failure(&observer, false);

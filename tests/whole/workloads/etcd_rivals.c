@@ -10,7 +10,7 @@
 #define KV_SERVICE "/etcdserverpb.KV/"
 #define LEASE_SERVICE "/etcdserverpb.Lease/"
 #define ELECTION_SERVICE "/v3electionpb.Election/"
-#define VICTIMS 2u
+constexpr unsigned VICTIMS = 2;
 
 struct victim {
     struct etcd_client *client;
@@ -41,10 +41,10 @@ static void check_holder(const struct contest *contest, const struct victim *hol
     const struct model_object *own = model_object(
         model, run.joint_space, span_of_text(phrase(JOINT_PREFIX "%s", holder->key.text).text));
 
-    if (holder->held == 0 || lease == NULL || !hash_eq(&lease->id, &holder->grant))
+    if (holder->held == 0 || lease == nullptr || !hash_eq(&lease->id, &holder->grant))
         return;
     trace_count("etcd checked", "locks among rivals");
-    if (own == NULL || own->fact.created != (uint64_t)holder->held ||
+    if (own == nullptr || own->fact.created != (uint64_t)holder->held ||
         !hash_eq(&own->fact.lease_id, &lease->id))
         violation("no interference", "%s holds a lock, but %s is not its key",
                   holder->client->caller->name, holder->key.text);
@@ -58,7 +58,7 @@ static void check_holder(const struct contest *contest, const struct victim *hol
 
 static void note_holder(struct victim *victim, int64_t created)
 {
-    if (hash_is_zero(&victim->grant) && lease_of(victim->client->lease) != NULL &&
+    if (hash_is_zero(&victim->grant) && lease_of(victim->client->lease) != nullptr &&
         !key_eq(&lease_of(victim->client->lease)->issuer, &victim->client->caller->key))
         violation("no interference", "%s gets a lock on a rival's lease", victim->key.text);
     victim->held = created;
@@ -131,10 +131,10 @@ static void take_lease(struct victim *victim)
     const struct etcd_call call =
         call_start(client, LEASE_SERVICE "LeaseGrant", grant_of(client->lease));
 
-    if (call_await(&call, TYPE_OF(lease_response)) == NULL)
+    if (call_await(&call, TYPE_OF(lease_response)) == nullptr)
         check_refusal(&call);
     const struct model_lease *lease = lease_of(client->lease);
-    if (lease != NULL && key_eq(&lease->issuer, &client->caller->key))
+    if (lease != nullptr && key_eq(&lease->issuer, &client->caller->key))
         victim->grant = lease->id;
 }
 
@@ -144,7 +144,7 @@ static void try_recipe(const struct contest *contest, struct victim *victim)
         call_start(victim->client, KV_SERVICE "Txn", recipe_of(contest, victim));
     const Etcd__TxnResponse *response = call_await(&call, TYPE_OF(txn_response));
 
-    if (response == NULL) {
+    if (response == nullptr) {
         check_refusal(&call);
         return;
     }
@@ -162,11 +162,11 @@ static void try_campaign(const struct contest *contest, struct victim *victim)
 
     request->name = bytes_of(contest->name.text);
     request->lease = victim->client->lease;
-    if (victim->campaign.rpc == NULL)
+    if (victim->campaign.rpc == nullptr)
         victim->campaign = call_start(victim->client, ELECTION_SERVICE "Campaign", request);
     const Etcd__CampaignResponse *response = call_receive(
         &victim->campaign, TYPE_OF(campaign_response), true_us + draw_scale(1, 2000) * MS);
-    if (response != NULL)
+    if (response != nullptr)
         note_holder(victim, response->leader->rev);
     else if (victim->held == 0 && victim->campaign.rpc->is_over)
         check_refusal(&victim->campaign);
@@ -185,7 +185,7 @@ static void compact(struct etcd_client *client)
 {
     const struct etcd_call call = call_start(client, KV_SERVICE "Compact", compaction_of_present());
 
-    if (call_await(&call, TYPE_OF(header_response)) == NULL)
+    if (call_await(&call, TYPE_OF(header_response)) == nullptr)
         call_check_failure(&call, call_got(&call, ERROR_COMPACTED));
 }
 
@@ -295,11 +295,11 @@ static struct contest *begin(struct worker *worker)
     struct etcd_client **clients = (struct etcd_client **)worker->memory;
     struct contest *contest = mem_new(1, sizeof(*contest));
 
-    if (clients == NULL)
+    if (clients == nullptr)
         worker->memory = clients = (struct etcd_client **)mem_new(VICTIMS + 1, sizeof(*clients));
     contest->name = unique_name();
     for (uint32_t i = 0; i <= VICTIMS; i++) {
-        if (clients[i] == NULL)
+        if (clients[i] == nullptr)
             clients[i] = client_new(worker, &gateway_callers[ACME_CALLER + i]);
         clients[i]->lease = (int64_t)(rng_next(&run_rng) >> 1) | 1;
     }
@@ -344,7 +344,7 @@ void step_etcd_rivals(struct worker *worker)
     for (uint32_t n = draw(4, 10); n > 0 && !worker->has_failed; n--)
         take_turn(contest, &contest->victims[draw(0, VICTIMS - 1)]);
     for (uint32_t i = 0; i < VICTIMS; i++)
-        if (contest->victims[i].campaign.rpc != NULL)
+        if (contest->victims[i].campaign.rpc != nullptr)
             rpc_cancel(contest->victims[i].campaign.rpc);
     free(contest);
 }

@@ -4,10 +4,10 @@
 #include "tests/whole/etcd/guest.h"
 #include "tests/whole/etcd/requests.h"
 
-#define FEW_WATCHES 4u
+constexpr unsigned FEW_WATCHES = 4;
 /* So many make a gateway queue them for the ledger, or replay it once for all. */
-#define WATCHES_MAX 200u
-#define ALL_WATCHES (-1)
+constexpr unsigned WATCHES_MAX = 200;
+constexpr int ALL_WATCHES = -1;
 #define PROMISE "complete and ordered watches"
 
 struct watch {
@@ -39,26 +39,26 @@ static bool wants(const Etcd__WatchCreate *asked, const Etcd__Event *event)
            (asked->n_filters == 0 || asked->filters[0] != filter);
 }
 
-/* The next revision that has an event for the watch, or NULL. */
+/* The next revision that has an event for the watch, or nullptr. */
 static const struct revision *find_news(struct keyspace *space, const struct watch *watch)
 {
-    for (const struct revision *revision = keyspace_after(space, watch->next - 1); revision != NULL;
-         revision = keyspace_after(space, revision->number))
+    for (const struct revision *revision = keyspace_after(space, watch->next - 1);
+         revision != nullptr; revision = keyspace_after(space, revision->number))
         for (size_t i = 0; i < revision->n_events; i++)
             if (wants(&watch->asked, revision->events[i]))
                 return revision;
-    return NULL;
+    return nullptr;
 }
 
 static bool has_all_up_to(struct keyspace *space, const struct watch *watch, int64_t revision)
 {
     const struct revision *news = find_news(space, watch);
 
-    return news == NULL || news->number > revision;
+    return news == nullptr || news->number > revision;
 }
 
-static _Noreturn void reject(const struct stream *stream, const struct watch *watch,
-                             const void *got, const char *flaw)
+[[noreturn]] static void reject(const struct stream *stream, const struct watch *watch,
+                                const void *got, const char *flaw)
 {
     violation(PROMISE, "#%u: %s on %s, next at revision %" PRId64 ", gets %s, %s",
               stream->client->worker->number, message_text(&watch->asked).text,
@@ -75,15 +75,15 @@ static void take_events(struct stream *stream, struct watch *watch,
         reject(stream, watch, response, "although that was compacted");
     for (size_t n_taken = 0; n_taken < response->n_events;) {
         const struct revision *news = find_news(space, watch);
-        if (news == NULL || news->number > message_revision(response))
+        if (news == nullptr || news->number > message_revision(response))
             reject(stream, watch, response, "which has an event too many");
         for (size_t i = 0; i < news->n_events; i++) {
             Etcd__Event due = *news->events[i];
             if (!wants(&watch->asked, &due))
                 continue;
             const Etcd__Event *got =
-                n_taken < response->n_events ? response->events[n_taken] : NULL;
-            due.prev_kv = watch->asked.prev_kv ? due.prev_kv : NULL;
+                n_taken < response->n_events ? response->events[n_taken] : nullptr;
+            due.prev_kv = watch->asked.prev_kv ? due.prev_kv : nullptr;
             if (!message_eq(got, &due))
                 reject(stream, watch, got, phrase("not %.900s", message_text(&due).text).text);
             n_taken++;
@@ -118,15 +118,15 @@ static bool is_forbidden(const struct stream *stream, const struct watch *watch)
 /* A refusal names no watch, and so concerns the oldest that has no answer yet. */
 static void take_refusal(struct stream *stream, const Etcd__WatchResponse *response)
 {
-    struct watch *oldest = NULL;
+    struct watch *oldest = nullptr;
 
     for (struct watch *watch = stream->watches; watch < stream->watches + stream->n_watches;
          watch++)
         if (watch->state == ASKED &&
-            (oldest == NULL || watch->asked.watch_id < oldest->asked.watch_id))
+            (oldest == nullptr || watch->asked.watch_id < oldest->asked.watch_id))
             oldest = watch;
-    if (oldest == NULL || !is_forbidden(stream, oldest) ||
-        strstr(response->cancel_reason, ERROR_DENIED) == NULL)
+    if (oldest == nullptr || !is_forbidden(stream, oldest) ||
+        strstr(response->cancel_reason, ERROR_DENIED) == nullptr)
         violation(PROMISE, "a watch is refused: %s", response->cancel_reason);
     trace_count("etcd watch ends", "denied");
     oldest->state = UNUSED;
@@ -254,7 +254,7 @@ static void ask_for_progress(struct stream *stream)
 
 static void open_stream(struct stream *stream)
 {
-    stream->call = call_start(stream->client, "/etcdserverpb.Watch/Watch", NULL);
+    stream->call = call_start(stream->client, "/etcdserverpb.Watch/Watch", nullptr);
     stream->awaits_progress = false;
     for (struct watch *watch = stream->watches; watch < stream->watches + stream->n_watches;
          watch++) {
@@ -276,8 +276,8 @@ static void act(struct stream *stream)
     else if (watch->state == OPEN && one_in(3))
         cancel(stream, watch);
     else if (one_in(3))
-        job_wait(NULL, least(true_us + draw_scale(500, 32000) * MS, run.trouble_until_us));
-    job_wait(NULL, run.idle_until_us);
+        job_wait(nullptr, least(true_us + draw_scale(500, 32000) * MS, run.trouble_until_us));
+    job_wait(nullptr, run.idle_until_us);
     if (!stream->awaits_progress && one_in(3))
         ask_for_progress(stream);
 }
@@ -285,7 +285,7 @@ static void act(struct stream *stream)
 static void read_until(struct stream *stream, uint64_t until_us)
 {
     for (const void *response;
-         (response = call_receive(&stream->call, TYPE_OF(watch_response), until_us)) != NULL;)
+         (response = call_receive(&stream->call, TYPE_OF(watch_response), until_us)) != nullptr;)
         take(stream, response);
 }
 
@@ -307,7 +307,7 @@ static void catch_up(struct stream *stream)
     stream->call.until_us = true_us + draw_timeout_ms() * MS;
     while (stream->call.rpc->is_over || is_behind(stream, revision)) {
         const void *response = call_await(&stream->call, TYPE_OF(watch_response));
-        if (response == NULL) {
+        if (response == nullptr) {
             if (stream->call.rpc->code == RPC_RESET)
                 violation(PROMISE, "a stream is reset with %s", stream->call.rpc->message);
             call_check_failure(&stream->call, false);

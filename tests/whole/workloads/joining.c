@@ -35,10 +35,10 @@ static void expect_removed(const struct site *site)
     const struct phrase query =
         phrase("{'op':'list','namespace':'%s','prefix':'" ID "'}", run.observing.space);
     const uint64_t until_us = true_us + 4 * SECOND;
-    const json_t *values = NULL;
-    json_t *answer = NULL;
+    const json_t *values = nullptr;
+    json_t *answer = nullptr;
 
-    for (; values == NULL; job_sleep(100 * MS)) {
+    for (; values == nullptr; job_sleep(100 * MS)) {
         if (true_us > until_us)
             violation("progress", "%s does not list " ID, site->host->name);
         json_decref(answer);
@@ -58,25 +58,25 @@ static void *remove_in_time(void *unused)
     for (const struct site *site = run.sites; site < newcomer; site++)
         site->host->holds_results_until_us = true_us + 3 * SECOND;
     if (!report((struct apm2_observation){.id = ID, .kind = "Last", .json = "1"}))
-        return NULL;
+        return nullptr;
     await_new_epoch();
     if (run.phase != PHASE_TROUBLE)
-        return NULL;
+        return nullptr;
     for (const struct site *site = run.sites; site < newcomer; site++)
-        if (site != elder && site->anti_entropy != NULL)
+        if (site != elder && site->anti_entropy != nullptr)
             process_signal(site->anti_entropy, SIGKILL);
     if (!report((struct apm2_observation){APM2_OBSERVE_REMOVE, .id = ID}))
-        return NULL;
+        return nullptr;
     job_sleep(3 * SECOND);
     for (const struct site *site = run.sites; site <= newcomer; site++)
         if (!site->is_removed)
             expect_removed(site);
-    return NULL;
+    return nullptr;
 }
 
 void joining_start_removal(const struct site *other_witness, const struct site *joiner)
 {
     elder = other_witness;
     newcomer = joiner;
-    (void)job_start(this_job->process, remove_in_time, NULL);
+    (void)job_start(this_job->process, remove_in_time, nullptr);
 }

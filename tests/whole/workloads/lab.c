@@ -10,7 +10,7 @@
 #include "common/pure/event/approval.h"
 #include "common/pure/event/joint.h"
 
-#define EVENTS_MAX 3u
+constexpr unsigned EVENTS_MAX = 3;
 
 static struct flavour flavour;
 static struct draw lab;
@@ -135,7 +135,7 @@ static struct apm2_bundle *sign(uint32_t space, struct bundle_draft draft)
 
 static struct bundle_draft begin_draft(uint32_t space, const struct span *events)
 {
-    if (lab.flavour == NULL) {
+    if (lab.flavour == nullptr) {
         flavour = flavour_draw(&run_rng);
         flavour.joint = run.joint_space != KERNEL ? JOINT_RIVALS : JOINT_NONE;
         lab = (struct draw){.flavour = &flavour, .last_resource = span_of_text("a/1")};
@@ -149,15 +149,15 @@ static struct bundle_draft begin_draft(uint32_t space, const struct span *events
 
 struct apm2_bundle *lab_draw_bundle(uint32_t space, const struct key *seen_key)
 {
-    struct span events[EVENTS_MAX] = {{NULL, 0}};
+    struct span events[EVENTS_MAX] = {{nullptr, 0}};
     struct bundle_draft draft = begin_draft(space, events);
 
-    lab.seen_key = seen_key != NULL ? *seen_key : (struct key){{0}};
+    lab.seen_key = seen_key != nullptr ? *seen_key : (struct key){{0}};
     for (uint32_t n = one_in(3) ? EVENTS_MAX : 1; n > 0; n--) {
         events[draft.n_events] = draw_event(space, &draft);
         draft.n_events += events[draft.n_events].size > 0;
     }
-    return draft.n_events > 0 ? sign(space, draft) : NULL;
+    return draft.n_events > 0 ? sign(space, draft) : nullptr;
 }
 
 struct apm2_bundle *lab_make_bundle(uint32_t space, const struct key *signer, enum event_type type,

@@ -18,8 +18,8 @@ struct key lab_owner(uint32_t i);
 
 /* Free the bundles with free(). One whose signer is joint_root_key gets T0's approval. */
 
-/* A few events that fit the newest state. They often concern `seen_key`, which may be NULL. The
- * result is NULL if none was drawn. */
+/* A few events that fit the newest state. They often concern `seen_key`, which may be nullptr. The
+ * result is nullptr if none was drawn. */
 struct apm2_bundle *lab_draw_bundle(uint32_t space, const struct key *seen_key);
 /* One given event. The signatures inside its payload are added. */
 struct apm2_bundle *lab_make_bundle(uint32_t space, const struct key *signer, enum event_type type,

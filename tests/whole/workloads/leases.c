@@ -20,7 +20,7 @@ static void confirm_holding(struct worker *worker, struct apm2_held *held,
         model_lease(history_model(), KERNEL, grant->is->lease.resource);
 
     if (worker_note(worker, "check", apm2_lease_check(held, &worker->detail), "LEASE_LOST") &&
-        (lease == NULL || lease->token != grant->is->lease.token))
+        (lease == nullptr || lease->token != grant->is->lease.token))
         violation("one holder", "the check of %s passes after its end", grant->name);
 }
 
@@ -46,7 +46,7 @@ static void hold(struct worker *worker, struct apm2_held *held, struct past_chan
     const uint64_t until_us =
         true_us + draw_scale(20, run.phase == PHASE_TROUBLE ? 20000 : 2000) * MS;
 
-    MUST(apm2_call_loss(held, worker_next_call(worker), NULL));
+    MUST(apm2_call_loss(held, worker_next_call(worker), nullptr));
     while (is_still_held(held, grant) && true_us < until_us) {
         if (one_in(10))
             confirm_holding(worker, held, grant);
@@ -63,7 +63,7 @@ static void give_back(struct worker *worker, struct apm2_held *held, struct past
     grant->promised_until_us = 0;
     if (one_in(8)) {
         apm2_session_close(&worker->session);
-        (void)apm2_lease_release(&held, NULL);
+        (void)apm2_lease_release(&held, nullptr);
     } else if (one_in(2)) {
         (void)worker_await(
             worker, "release",
@@ -129,12 +129,12 @@ void step_acquire_lease(struct worker *worker)
     options.ttl_ms = draw_scale(500, is_own ? 120000 : 6000);
     options.wait_ms = run.rules >= RULES_QUEUES && one_in(2) ? draw_scale(500, 10000) : 0;
     options.timeout_ms = draw_timeout_ms();
-    options.request_id = one_in(2) ? holder.text : NULL;
+    options.request_id = one_in(2) ? holder.text : nullptr;
     const uint64_t height = history.height;
     if (!worker_await(
             worker, phrase("acquire %s as %s", resource.text, holder.text).text,
             apm2_call_acquire(worker->session, &options, worker_next_call(worker), &worker->detail),
-            options.request_id != NULL ? NOT_TAKEN " EXPIRED" : NOT_TAKEN)) {
+            options.request_id != nullptr ? NOT_TAKEN " EXPIRED" : NOT_TAKEN)) {
         check_expiry(worker, height);
         (void)apm2_lease_await(worker->session, resource.text, draw(1, 2000));
         return;
@@ -155,7 +155,7 @@ static bool is_read_as_ended(struct worker *worker, const struct past_change *gr
     json_t *answer =
         worker_ask(worker, "leases", phrase("{'resource':'%s'}", grant->name).text, "");
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return false;
     struct view view =
         view_of_answer((struct selection){OF_LEASE, KERNEL, grant->name, false}, answer);

@@ -16,7 +16,7 @@
 
 #define MEMBER "dyn"
 #define SHARED_PREFIX "a"
-#define RANDOM_BUNDLES_MAX 6u
+constexpr unsigned RANDOM_BUNDLES_MAX = 6;
 /* T0's random acts may end the member's capability or its lease at any moment. */
 #define ENDED_BY_T0                                                                                \
     "DENIED REJECTED NO_RIGHT UNKNOWN_ACTOR CAPABILITY_NOT_FOUND CAPABILITY_REVOKED "              \
@@ -51,12 +51,12 @@ static struct key draw_rival(void)
     return model_newest_key(history_model(), &first);
 }
 
-/* `rotating` is the key that is about to be replaced by `seen`, or NULL. */
+/* `rotating` is the key that is about to be replaced by `seen`, or nullptr. */
 static void get_ahead(const struct key *seen, const struct key *rotating)
 {
     const struct key rival = draw_rival();
     const uint32_t space = one_in(2) ? LAB : run.joint_space;
-    const bool repeats_possession = rotating != NULL && one_in(2);
+    const bool repeats_possession = rotating != nullptr && one_in(2);
     const union event_payload gift = grant_of(text_of("%s", unique_name().text),
                                               repeats_possession ? rotating : seen, SHARED_PREFIX);
     struct apm2_bundle *bundles[RANDOM_BUNDLES_MAX];
@@ -71,7 +71,7 @@ static void get_ahead(const struct key *seen, const struct key *rotating)
                      &(union event_payload){.KeyRotated = {*seen, {{1}}, *rotating}});
     for (uint32_t i = draw(1, RANDOM_BUNDLES_MAX); i > 0; i--) {
         bundles[n] = lab_draw_bundle(space, seen);
-        n += bundles[n] != NULL;
+        n += bundles[n] != nullptr;
     }
     lab_send(space, bundles, n);
 }
@@ -87,17 +87,17 @@ struct employee {
 static void make_key(struct employee *employee)
 {
     employee->path = phrase("/%s.pem", unique_name().text);
-    MUST(key_new(employee->path.text, NULL, &employee->key, NULL) == APM_OK);
+    MUST(key_new(employee->path.text, nullptr, &employee->key, nullptr) == APM_OK);
 }
 
 static bool enrol(struct worker *worker, const struct employee *employee)
 {
     struct sign_pair pair;
 
-    MUST(keyfile_read_sign(employee->path.text, &pair, NULL) == APM_OK);
+    MUST(keyfile_read_sign(employee->path.text, &pair, nullptr) == APM_OK);
     const struct consent consent =
         consent_sign(&pair, &run.genesis->chain, JOINT_NAME, &(struct joint_name){MEMBER});
-    get_ahead(&employee->key, NULL);
+    get_ahead(&employee->key, nullptr);
     return worker_apply(
         worker, "KeyEnrolled",
         phrase(
@@ -125,16 +125,17 @@ static bool log_in(struct worker *worker, struct employee *job)
         if (held->space == run.joint_space && held->state == ROW_LIVE &&
             key_eq(&held->subject, &consent.voucher))
             parent = held->id;
-    MUST(keyfile_read_sign(job->path.text, &pair, NULL) == APM_OK);
+    MUST(keyfile_read_sign(job->path.text, &pair, nullptr) == APM_OK);
     login_consent_statement(&consent, statement);
-    MUST(crypto_sign_detached(signature.b, NULL, statement, sizeof(statement), pair.secret) == 0);
+    MUST(crypto_sign_detached(signature.b, nullptr, statement, sizeof(statement), pair.secret) ==
+         0);
     job->id = phrase("%s", login_id_of(&job->key).text);
     const struct phrase fields = phrase(
         "'capability_id':'%s','subject':'%s','rights':['*/*'],'from':'%.*s','ttl_ms':3600000,"
         "'login':'6a6f62','member':'" MEMBER "','consent':'%s'",
         job->id.text, hex_of(&job->key, sizeof(struct key)).text, SPAN_ARGS(parent),
         hex_of(&signature, sizeof(signature)).text);
-    get_ahead(&job->key, NULL);
+    get_ahead(&job->key, nullptr);
     if (!worker_apply(worker, "KeyEnrolled", fields.text, "CAPABILITY_NOT_OWNER " ENDED_BY_T0))
         return false;
     trace_count("checked", "logins among rivals");
@@ -147,7 +148,7 @@ static bool apply_as(struct worker *worker, const struct employee *employee, con
     struct apm2_session *own = worker->session;
 
     worker->session = worker_open_session(employee->path.text);
-    MUST(apm2_session_set_namespace(worker->session, JOINT_NAME, NULL));
+    MUST(apm2_session_set_namespace(worker->session, JOINT_NAME, nullptr));
     const bool is_applied = worker_apply(worker, type, fields.text, refusals);
     apm2_session_close(&worker->session);
     worker->session = own;
@@ -195,7 +196,7 @@ static void work(struct worker *worker, struct employee *employee)
         worker, employee, "ObjectsChanged",
         phrase("'changes':[{'name':'a/%u','value':'00','lease':'%s'}]", draw(1, 2), name),
         "LEASE_NOT_HOLDER OBJECT_TYPED " ENDED_BY_T0);
-    get_ahead(&employee->key, NULL);
+    get_ahead(&employee->key, nullptr);
     if (one_in(2))
         rotate(worker, employee);
 }
@@ -209,7 +210,7 @@ void step_member(struct worker *worker)
     if (!join_consortium(&worker->user->key, SHARED_PREFIX) ||
         !join_consortium(&rival, SHARED_PREFIX))
         return;
-    MUST(apm2_session_set_namespace(worker->session, JOINT_NAME, NULL));
+    MUST(apm2_session_set_namespace(worker->session, JOINT_NAME, nullptr));
     if (one_in(2))
         pry(worker, &rival);
     make_key(&employee);
@@ -224,7 +225,7 @@ void step_member(struct worker *worker)
     const struct model_lease *lease =
         model_lease(history_model(), run.joint_space, span_of_text(employee.resource.text));
     trace_count("checked", "dismissals among rivals");
-    if (lease != NULL && !key_is_numbered(&lease->issuer))
+    if (lease != nullptr && !key_is_numbered(&lease->issuer))
         violation("no interference", "its employer cannot end the lease on %s",
                   employee.resource.text);
 }

@@ -5,9 +5,9 @@
 #include "common/platform/keys/keygen.h"
 #include "tests/whole/workloads/worker.h"
 
-#define KEYS_MAX 40u
-#define BUNDLES_MAX 100u
-#define OWN_BUNDLES 3u
+constexpr unsigned KEYS_MAX = 40;
+constexpr unsigned BUNDLES_MAX = 100;
+constexpr unsigned OWN_BUNDLES = 3;
 
 struct neighbour {
     struct phrase name;
@@ -23,8 +23,8 @@ static struct phrase add_key(struct neighbour *neighbour)
     const struct phrase path = phrase("/%s-%u.pem", neighbour->name.text, neighbour->n_keys);
     struct key key;
 
-    MUST(key_new(path.text, NULL, &key, NULL) == APM_OK &&
-         apm2_key_read(path.text, &neighbour->keys[neighbour->n_keys++], NULL));
+    MUST(key_new(path.text, nullptr, &key, nullptr) == APM_OK &&
+         apm2_key_read(path.text, &neighbour->keys[neighbour->n_keys++], nullptr));
     return phrase("'capability_id':'%s-%u','subject':'%s','rights':['*/*'],'ttl_ms':%u",
                   neighbour->name.text, neighbour->n_keys, hex_of(&key, sizeof(key)).text,
                   neighbour->n_keys == 1 ? 40000 : 30000);
@@ -32,14 +32,14 @@ static struct phrase add_key(struct neighbour *neighbour)
 
 static void add_bundle(struct neighbour *neighbour, const struct apm2_key *key, const char *json)
 {
-    struct apm2_event *event = NULL;
+    struct apm2_event *event = nullptr;
 
-    MUST(apm2_event_new(neighbour->cluster, json, strlen(json), &event, NULL));
+    MUST(apm2_event_new(neighbour->cluster, json, strlen(json), &event, nullptr));
     const struct apm2_event *const events[] = {event};
     struct apm2_draft draft = {.nonce = apm2_nonce(), .events = events, .n_events = 1};
     draft.expiry_height = history.height + run.genesis->parameters.bundle_expiry_heights_max / 2;
     MUST(apm2_bundle_new(neighbour->cluster, key, &draft,
-                         &neighbour->bundles[neighbour->n_bundles++], NULL));
+                         &neighbour->bundles[neighbour->n_bundles++], nullptr));
     apm2_event_free(&event);
 }
 
@@ -52,7 +52,7 @@ static void submit_bundles(struct neighbour *neighbour, struct apm2_client *clie
     while (n_settled < neighbour->n_bundles && run.phase == PHASE_TROUBLE) {
         n_sent += apm2_client_submit_many(
             client, n_sent, (const struct apm2_bundle *const *)neighbour->bundles + n_sent,
-            neighbour->n_bundles - n_sent, NULL);
+            neighbour->n_bundles - n_sent, nullptr);
         apm2_client_wait(&client, 1, 200);
         while (apm2_client_next(client, &reply))
             n_settled += reply.kind != APM2_ACCEPTED;
@@ -66,7 +66,7 @@ static void flood(struct neighbour *neighbour, struct apm2_client *client)
     const struct phrase sweep = phrase("{'type':'ObjectsTransacted','payload':{'changes':[{'name':'"
                                        "n/','to':'n0','delete':1,'count':%u}]}}",
                                        one_in(3) ? draw(500, 11950) : 5500);
-    struct apm2_key *own = NULL;
+    struct apm2_key *own = nullptr;
 
     /* A small table of actors is left to the other workloads. */
     for (uint32_t n = run.has_small_limits || one_in(2) ? 1 : KEYS_MAX; neighbour->n_keys < n;)
@@ -76,7 +76,7 @@ static void flood(struct neighbour *neighbour, struct apm2_client *client)
     submit_bundles(neighbour, client);
     for (uint32_t i = draw(BUNDLES_MAX / 2, BUNDLES_MAX); i > 0; i--)
         add_bundle(neighbour, neighbour->keys[i % neighbour->n_keys], sweep.text);
-    MUST(apm2_key_read(KEY_PATH, &own, NULL));
+    MUST(apm2_key_read(KEY_PATH, &own, nullptr));
     for (uint32_t i = 0; i < OWN_BUNDLES; i++)
         add_bundle(neighbour, own, sweep.text);
     apm2_key_close(&own);
@@ -87,14 +87,14 @@ void step_greedy_neighbour(struct worker *worker)
 {
     static bool has_flooded; /* once in a run, because each bundle may take a block */
     struct neighbour neighbour = {.name = unique_name()};
-    struct apm2_client *client = NULL;
+    struct apm2_client *client = nullptr;
 
     if (has_flooded || run.phase != PHASE_TROUBLE)
         return;
-    MUST(apm2_cluster_open(GENESIS_PATH, &neighbour.cluster, NULL));
-    has_flooded =
-        worker_apply(worker, "CapabilityGranted", add_key(&neighbour).text, NO_ROOM) &&
-        apm2_client_new(neighbour.cluster, draw(0, run.genesis->n_validators - 1), &client, NULL);
+    MUST(apm2_cluster_open(GENESIS_PATH, &neighbour.cluster, nullptr));
+    has_flooded = worker_apply(worker, "CapabilityGranted", add_key(&neighbour).text, NO_ROOM) &&
+                  apm2_client_new(neighbour.cluster, draw(0, run.genesis->n_validators - 1),
+                                  &client, nullptr);
     if (has_flooded)
         flood(&neighbour, client);
     apm2_client_close(&client);

@@ -5,7 +5,7 @@
 #include "tests/whole/workloads/worker.h"
 
 #define NOT_WRITTEN "REVISION_MISMATCH LEASE_NOT_HOLDER" NO_ROOM
-#define BURST_MAX 64u
+constexpr unsigned BURST_MAX = 64;
 
 void check_write(const struct worker *worker, const char *value, bool is_ok, uint64_t revision)
 {
@@ -30,14 +30,14 @@ static struct apm2_change new_put(const char *name)
 uint64_t read_object(struct worker *worker, const char *name)
 {
     const uint64_t height = history.height;
-    struct apm2_object *object = NULL;
+    struct apm2_object *object = nullptr;
 
     if (!worker_note(worker, phrase("get %s", name).text,
                      apm2_object_get(worker->session, name, &object, &worker->detail), ""))
         return 0;
-    const uint64_t revision = object != NULL ? object->revision : 0;
+    const uint64_t revision = object != nullptr ? object->revision : 0;
     struct view view = view_new((struct selection){OF_OBJECT, worker->space, name, false});
-    if (object != NULL)
+    if (object != nullptr)
         view_add_object(&view, object);
     check_view(&view, height, history.height);
     free(object);
@@ -74,11 +74,11 @@ void step_write_objects(struct worker *worker)
     if (transaction.n_expectations > 0)
         expectation.revision = read_object(worker, name.text);
     /* A request id counts only until the first bundle expires, which small limits make soon. */
-    transaction.request_id = !run.has_small_limits && one_in(3) ? id.text : NULL;
+    transaction.request_id = !run.has_small_limits && one_in(3) ? id.text : nullptr;
     const bool is_ok = send_change(worker, &transaction, &revision);
-    if (is_ok || transaction.request_id == NULL)
+    if (is_ok || transaction.request_id == nullptr)
         check_write(worker, changes->value, is_ok, revision);
-    if (transaction.request_id != NULL && send_change(worker, &transaction, &revision))
+    if (transaction.request_id != nullptr && send_change(worker, &transaction, &revision))
         check_write(worker, changes->value, true, revision);
     free((void *)changes->value);
 }
@@ -166,13 +166,13 @@ void step_write_burst(struct worker *worker)
                                                      .changes = &change,
                                                      .n_changes = 1,
                                                      .timeout_ms = draw_timeout_ms()};
-        struct apm2_call *call = NULL;
-        MUST(apm2_call_change(worker->session, &transaction, &call, NULL));
+        struct apm2_call *call = nullptr;
+        MUST(apm2_call_change(worker->session, &transaction, &call, nullptr));
         apm2_call_set_context(call, (void *)change.value);
     }
     for (uint32_t i = 0; i < n; i++) {
         struct apm2_call *call;
-        while ((call = apm2_session_next(worker->session)) == NULL)
+        while ((call = apm2_session_next(worker->session)) == nullptr)
             (void)poll(&done, 1, -1);
         char *value = apm2_call_context(call);
         const bool is_ok = worker_note(worker, phrase("change %.12s", value).text,
@@ -207,6 +207,7 @@ void step_read_objects(struct worker *worker)
             violation("true answers", "a list is out of order at %s", objects->list[i]->name);
         view_add_object(&view, objects->list[i]);
     }
-    MUST(objects->count == objects->n && (objects->n > 8 || apm2_call_json(worker->call) != NULL));
+    MUST(objects->count == objects->n &&
+         (objects->n > 8 || apm2_call_json(worker->call) != nullptr));
     check_view_at(&view, height, objects->revision);
 }

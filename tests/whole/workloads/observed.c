@@ -24,23 +24,23 @@ json_t *read_observed(struct worker *worker, struct apm2_session *session,
 {
     static const char *const names[] = {"list", "get",  "watch", "conflicts",
                                         "late", "file", "proof"};
-    char *text = NULL;
+    char *text = nullptr;
 
     query.size = sizeof(query);
     query.space = run.observing.space;
     query.timeout_ms = draw_timeout_ms();
-    if (!worker_note(
-            worker,
-            phrase("observed-%s %s", names[query.what], query.id != NULL ? query.id : query.prefix)
-                .text,
-            apm2_observe_read(session, &query, &text, &worker->detail), refusals))
-        return NULL;
+    if (!worker_note(worker,
+                     phrase("observed-%s %s", names[query.what],
+                            query.id != nullptr ? query.id : query.prefix)
+                         .text,
+                     apm2_observe_read(session, &query, &text, &worker->detail), refusals))
+        return nullptr;
     json_t *answer =
-        query.what == APM2_OBSERVE_PROOF ? verify_proof(text) : json_loads(text, 0, NULL);
+        query.what == APM2_OBSERVE_PROOF ? verify_proof(text) : json_loads(text, 0, nullptr);
     const json_t *values = json_object_get(answer, "values");
     for (size_t i = 0; i < json_array_size(values); i++)
         if ((!run.has_liars || number_at(answer, "nodes") > count_faulty()) &&
-            json_object_get(json_array_get(values, i), "removed") == NULL)
+            json_object_get(json_array_get(values, i), "removed") == nullptr)
             check_written(json_array_get(values, i));
     free(text);
     return answer;
@@ -50,13 +50,13 @@ static void continue_watch(struct worker *worker, uint64_t wait_ms)
 {
     const struct apm2_observe_query query = {.what = APM2_OBSERVE_WATCH,
                                              .prefix = SHARED_PREFIX,
-                                             .after =
-                                                 watch.values != NULL ? watch.cursor.text : NULL,
+                                             .after = watch.values != nullptr ? watch.cursor.text
+                                                                              : nullptr,
                                              .wait_ms = wait_ms};
     json_t *answer = read_observed(worker, worker->session, query, "");
     const json_t *values = json_object_get(answer, "values");
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     if (json_is_true(json_object_get(answer, "reset"))) {
         json_decref(watch.values);
@@ -65,7 +65,7 @@ static void continue_watch(struct worker *worker, uint64_t wait_ms)
     for (size_t i = 0; i < json_array_size(values); i++) {
         json_t *value = json_array_get(values, i);
         const struct phrase name = phrase("%s %s", text_at(value, "id"), text_at(value, "kind"));
-        if (json_object_get(value, "removed") != NULL)
+        if (json_object_get(value, "removed") != nullptr)
             (void)json_object_del(watch.values, name.text);
         else
             (void)json_object_set(watch.values, name.text, value);
@@ -76,17 +76,17 @@ static void continue_watch(struct worker *worker, uint64_t wait_ms)
 
 static void prove(struct worker *worker, const char *id)
 {
-    static const char *const kinds[] = {NULL, NULL, "set:s", "counter:total", "counter:sum"};
+    static const char *const kinds[] = {nullptr, nullptr, "set:s", "counter:total", "counter:sum"};
     const char *kind = DRAW_FROM(kinds);
     const struct apm2_observe_query query = {.what = APM2_OBSERVE_PROOF,
                                              .id = id,
                                              .kind = kind,
-                                             .complete = kind != NULL && run.rules >= 5};
+                                             .complete = kind != nullptr && run.rules >= 5};
     json_t *report =
         read_observed(worker, worker->session, query,
                       run.phase != PHASE_CALM ? "NOT_FOUND REJECTED PRUNED" : "NOT_FOUND");
 
-    if (report == NULL)
+    if (report == nullptr)
         return;
     if (query.complete && !json_is_true(json_object_get(report, "complete")))
         violation("true answers", "the proof of %s of %s is not complete", kind, id);
@@ -117,7 +117,7 @@ static json_t *list_watched(struct worker *worker)
     json_t *values = json_array();
 
     continue_watch(worker, 0);
-    for (void *at = json_object_iter(watch.values); at != NULL;
+    for (void *at = json_object_iter(watch.values); at != nullptr;
          at = json_object_iter_next(watch.values, at))
         (void)json_array_append(values, json_object_iter_value(at));
     return json_pack("{s:o, s:s#}", "values", values, "watched node", watch.cursor.text,
@@ -131,27 +131,27 @@ static json_t *list_confirmed(struct worker *worker)
         (struct apm2_observe_query){.prefix = SHARED_PREFIX, .copies = count_faulty() + 1}, "");
 }
 
-/* NULL: the answer may be that of any node. */
+/* nullptr: the answer may be that of any node. */
 static const struct site *named_site(const json_t *answer)
 {
     const char *name = text_at(answer, "watched node");
 
-    return name[0] != 0 ? site_of(host_named(name)) : NULL;
+    return name[0] != 0 ? site_of(host_named(name)) : nullptr;
 }
 
 /* An anchor or a late confirmation of a claim may come between the audit and the read. */
 static void expect_model(struct worker *worker, const char *what, json_t *(*list)(struct worker *))
 {
-    const char *difference = NULL;
+    const char *difference = nullptr;
 
     for (uint32_t n = 0; n < 4; n++) {
         audits_await_agreement(true_us + PATIENCE_US);
         json_t *answer = list(worker);
-        difference = answer != NULL
+        difference = answer != nullptr
                          ? audits_compare(named_site(answer), json_object_get(answer, "values"))
                          : worker->detail.text;
         json_decref(answer);
-        if (difference == NULL)
+        if (difference == nullptr)
             return;
         job_sleep(2 * SECOND);
     }

@@ -10,7 +10,7 @@ static void read_leases_at(const struct site *site, bool is_stale)
     json_t *answer = site_ask(site, "leases", is_stale ? "{\"stale\":true}" : "{}");
     const uint64_t height = number_at(answer, "height");
 
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     if (height == 0 && site->process == process && site->stored_at_start > 0)
         violation("true answers", "%s has blocks, but answers from genesis", site->host->name);
@@ -48,11 +48,11 @@ static void read_record_at(struct worker *worker, const struct site *site)
     const struct phrase args = phrase("{'seq':%" PRIu64 "}", seq);
     const struct apm2_question question = {"event_get", args.text, 3000};
     struct apm2_setup setup = {.is_only_node = true, .trusts_node = true};
-    struct apm2_key *key = NULL;
-    char *json = NULL;
+    struct apm2_key *key = nullptr;
+    char *json = nullptr;
 
-    MUST(apm2_cluster_open(GENESIS_PATH, &setup.cluster, NULL) &&
-         apm2_key_read(KEY_PATH, &key, NULL));
+    MUST(apm2_cluster_open(GENESIS_PATH, &setup.cluster, nullptr) &&
+         apm2_key_read(KEY_PATH, &key, nullptr));
     setup.key = key;
     for (; setup.first_node < apm2_cluster_n_nodes(setup.cluster); setup.first_node++)
         if (strcmp(apm2_cluster_node(setup.cluster, setup.first_node), site->host->name) == 0 &&

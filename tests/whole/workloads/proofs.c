@@ -9,29 +9,29 @@ json_t *verify_proof(const char *text)
     const struct apm2_proof_check check = {
         .size = sizeof(check), .text = text, .text_size = strlen(text)};
     struct apm2_error_detail detail;
-    char *report = NULL;
+    char *report = nullptr;
 
-    MUST(cluster != NULL || apm2_cluster_open(GENESIS_PATH, &cluster, NULL));
+    MUST(cluster != nullptr || apm2_cluster_open(GENESIS_PATH, &cluster, nullptr));
     if (!apm2_proof_verify(cluster, &check, &report, &detail))
         violation("true answers", "a proof is invalid: %s", detail.text);
     trace("proven: %.2000s", report);
-    json_t *json = json_loads(report, 0, NULL);
+    json_t *json = json_loads(report, 0, nullptr);
     free(report);
     return json;
 }
 
-/* Returns the verifier's report. NULL: there is no proof. */
+/* Returns the verifier's report. nullptr: there is no proof. */
 static json_t *fetch(struct worker *worker, struct apm2_proof_options options, const char *what,
                      const char *refusals)
 {
-    char *text = NULL;
+    char *text = nullptr;
 
     options.size = sizeof(options);
     options.timeout_ms = draw_timeout_ms();
     if (!worker_note(worker, phrase("prove %s", what).text,
                      apm2_session_proof(worker->session, &options, &text, &worker->detail),
                      refusals))
-        return NULL;
+        return nullptr;
     json_t *report = verify_proof(text);
     free(text);
     return report;
@@ -45,7 +45,7 @@ static void prove_lease(struct worker *worker, const char *name)
         fetch(worker, (struct apm2_proof_options){.resource = name, .flags = flags}, name, "");
     json_t *claim = json_object_get(report, "lease");
 
-    if (report == NULL)
+    if (report == nullptr)
         return;
     struct view view = view_new((struct selection){OF_LEASE, worker->space, name, false});
     view.members =
@@ -63,7 +63,7 @@ void prove_object(struct worker *worker, const char *name)
     json_t *report = fetch(worker, (struct apm2_proof_options){.object = name}, name, "");
     json_t *claim = json_object_get(report, "object");
 
-    if (report == NULL)
+    if (report == nullptr)
         return;
     struct view view = view_new((struct selection){OF_PROVEN_OBJECT, worker->space, name, false});
     (void)json_object_set(claim, "value",
@@ -109,18 +109,18 @@ static void prove_record(struct worker *worker, uint64_t seq)
     const struct phrase bundle = hex_of(id, sizeof(*id));
     const bool is_of_bundle =
         record->is->outcome == OUTCOME_APPLIED && !hash_is_zero(id) && one_in(2);
-    const struct apm2_proof_options options = {.bundle = is_of_bundle ? bundle.text : NULL,
+    const struct apm2_proof_options options = {.bundle = is_of_bundle ? bundle.text : nullptr,
                                                .seq = is_of_bundle ? 0 : seq,
                                                .with_content = one_in(2)};
     json_t *report =
         fetch(worker, options, phrase("record %" PRIu64, seq).text, "PRUNED NOT_FOUND");
     const json_t *claim = json_object_get(report, is_of_bundle ? "bundle" : "record");
 
-    if (report == NULL && !worker->has_failed)
+    if (report == nullptr && !worker->has_failed)
         check_pruned(worker->space, seq);
-    if (report != NULL && (number_at(claim, "height") != record->height ||
-                           !(is_of_bundle ? is_true_of_bundle(worker->space, id, claim)
-                                          : is_true_of_record(record->is, claim))))
+    if (report != nullptr && (number_at(claim, "height") != record->height ||
+                              !(is_of_bundle ? is_true_of_bundle(worker->space, id, claim)
+                                             : is_true_of_record(record->is, claim))))
         violation("true answers", "record %" PRIu64 " is not %s", seq,
                   json_dumps(claim, JSON_COMPACT));
     json_decref(report);

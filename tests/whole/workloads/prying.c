@@ -61,7 +61,7 @@ static void keep_secrets(const struct target *target)
 
 static void expect_discreet(const char *what, const char *text)
 {
-    if (strstr(text, SECRET) != NULL || strstr(text, SECRET_HEX) != NULL)
+    if (strstr(text, SECRET) != nullptr || strstr(text, SECRET_HEX) != nullptr)
         violation(PROMISE, "%s tells another member's secret: %.600s", what, text);
     trace_count("checked", "answers to a prying member");
 }
@@ -78,7 +78,7 @@ static void ask(struct worker *worker, const char *verb, struct phrase args)
     json_t *answer = worker_ask(worker, verb, args.text, "DENIED PRUNED NOT_FOUND");
     char *text = json_dumps(answer, JSON_COMPACT);
 
-    expect_discreet(verb, text != NULL ? text : worker->detail.text);
+    expect_discreet(verb, text != nullptr ? text : worker->detail.text);
     free(text);
     json_decref(answer);
 }
@@ -105,9 +105,9 @@ static void pry_by_list(struct worker *worker, const struct target *target)
     const struct apm2_selection selections[] = {
         {.name = target->name.text},
         {.prefix = target->prefix.text},
-        {.from = READABLE_PREFIX, .to = one_in(2) ? "~~" : NULL}};
+        {.from = READABLE_PREFIX, .to = one_in(2) ? "~~" : nullptr}};
     struct apm2_selection selection = DRAW_FROM(selections);
-    struct apm2_objects *objects = NULL;
+    struct apm2_objects *objects = nullptr;
 
     selection.size = sizeof(selection);
     selection.timeout_ms = draw_timeout_ms();
@@ -118,7 +118,7 @@ static void pry_by_list(struct worker *worker, const struct target *target)
 static void pry_by_proof(struct worker *worker, const struct target *target)
 {
     struct apm2_proof_options options = {.size = sizeof(options), .timeout_ms = draw_timeout_ms()};
-    char *text = NULL;
+    char *text = nullptr;
 
     if (one_in(2)) {
         *(one_in(2) ? &options.object : &options.resource) = target->name.text;
@@ -143,16 +143,16 @@ static void pry_by_watch(struct worker *worker, const struct target *target)
                                                .prefix = DRAW_FROM(prefixes),
                                                .from = from.text,
                                                .timeout_ms = draw_timeout_ms()};
-    const struct apm2_item *item = NULL;
-    struct apm2_watch *watch = NULL;
+    const struct apm2_item *item = nullptr;
+    struct apm2_watch *watch = nullptr;
     bool is_ok =
         (one_in(2)   ? apm2_watch_records
          : one_in(2) ? apm2_watch_leases
                      : apm2_watch_objects)(worker->session, &options, &watch, &worker->detail);
 
-    for (uint32_t n = 0; is_ok && n < 20 && (n == 0 || item != NULL); n++) {
+    for (uint32_t n = 0; is_ok && n < 20 && (n == 0 || item != nullptr); n++) {
         is_ok = apm2_watch_next(watch, 1000, &item, &worker->detail);
-        if (is_ok && item != NULL)
+        if (is_ok && item != nullptr)
             expect_discreet("a watch", item->json);
     }
     (void)worker_note(worker, "watch as a rival", is_ok, "DENIED PRUNED");

@@ -11,24 +11,24 @@ static json_t *read_window(struct worker *worker, const char *prefix)
             worker, "window",
             apm2_call_window(worker->session, &window, worker_next_call(worker), &worker->detail),
             ""))
-        return NULL;
-    return json_loads(apm2_call_json(worker->call), 0, NULL);
+        return nullptr;
+    return json_loads(apm2_call_json(worker->call), 0, nullptr);
 }
 
 static json_t *read_from_all(struct worker *worker, const char *args)
 {
     const struct apm2_question question = {"leases", args, draw_timeout_ms()};
-    json_t *rows = NULL;
+    json_t *rows = nullptr;
 
     if (!worker_await(worker, phrase("confirm %s", args).text,
                       apm2_call_confirm(worker->session, &question, worker_next_call(worker),
                                         &worker->detail),
                       ""))
-        return NULL;
+        return nullptr;
     rows = json_array();
     for (bool is_last = false; !is_last;) {
         char *text = apm2_call_next_page(worker->call, &is_last);
-        json_t *page = json_loads(text, 0, NULL);
+        json_t *page = json_loads(text, 0, nullptr);
         MUST(json_array_extend(rows, json_object_get(page, "leases")) == 0);
         json_decref(page);
         free(text);
@@ -39,10 +39,10 @@ static json_t *read_from_all(struct worker *worker, const char *args)
 /* A confirmed list names the block that it shows. */
 static void check_answer(struct selection of, json_t *answer, uint64_t first_height)
 {
-    if (answer == NULL)
+    if (answer == nullptr)
         return;
     struct view view = view_of_answer(of, answer);
-    if (json_object_get(answer, "next_seq") != NULL && of.is_prefix)
+    if (json_object_get(answer, "next_seq") != nullptr && of.is_prefix)
         check_view(&view, most(first_height, number_at(answer, "height")),
                    number_at(answer, "height"));
     else
@@ -74,7 +74,7 @@ static void read_record(struct worker *worker, uint64_t seq)
     const struct apm2_question question = {"event_get", args.text, draw_timeout_ms()};
     const struct apm2_place place = {.seq = seq, .wait_ms = question.timeout_ms};
     const bool waits = one_in(2);
-    char *json = NULL;
+    char *json = nullptr;
     const bool is_ok = waits ? apm2_session_record(worker->session, &place, &json, &worker->detail)
                              : apm2_session_ask(worker->session, &question, &json, &worker->detail);
 

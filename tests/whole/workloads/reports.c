@@ -3,8 +3,8 @@
 
 #include "common/platform/os/mem.h"
 
-#define ITEMS_MAX 6u
-#define BULK_MAX 200u
+constexpr unsigned ITEMS_MAX = 6;
+constexpr unsigned BULK_MAX = 200;
 /* All writers rest in the second half of each period, so that the nodes' live states are audited.
  */
 #define PERIOD_US (8 * SECOND)
@@ -48,16 +48,16 @@ static void draw_item(struct draft *draft, uint32_t i, const char *id)
                                                : 4));
     if (allows_everything(id) && one_in(7)) {
         item->op = APM2_OBSERVE_REMOVE;
-        item->json = rule == OBS_SET && one_in(2) ? item->json : NULL;
-        item->kind = item->json == NULL && one_in(4) ? NULL : item->kind;
+        item->json = rule == OBS_SET && one_in(2) ? item->json : nullptr;
+        item->kind = item->json == nullptr && one_in(4) ? nullptr : item->kind;
     } else if (rule == OBS_COUNTER && one_in(8) != (strcmp(item->kind, "counter:sum") == 0)) {
         item->op = run.rules >= 5 && one_in(3) ? APM2_OBSERVE_SUBTRACT : APM2_OBSERVE_ADD;
         item->amount = draw(0, 99);
-        item->json = NULL;
+        item->json = nullptr;
     } else if ((rule == OBS_LAST || rule == OBS_SET) && one_in(5)) {
         item->file = item->json;
         item->file_size = strlen(item->json);
-        item->json = NULL;
+        item->json = nullptr;
     }
 }
 
@@ -74,8 +74,9 @@ static void check_refusal_by_time(const struct worker *worker)
 
 static void report_once(struct worker *worker, const struct reporter *reporter)
 {
-    static const char *const instances[] = {NULL, NULL, NULL, "a"}, *const requests[] = {NULL, NULL,
-                                                                                         "r", "s"};
+    static const char *const instances[] = {nullptr, nullptr, nullptr, "a"}, *const requests[] = {
+                                                                                 nullptr, nullptr,
+                                                                                 "r", "s"};
     const bool is_bulk = one_in(100);
     const struct phrase id = draw_shared_id();
     UNCLEARED struct draft draft;
@@ -83,7 +84,7 @@ static void report_once(struct worker *worker, const struct reporter *reporter)
                                  .n_items = is_bulk ? BULK_MAX : draw_scale(1, ITEMS_MAX)};
 
     report.instance = DRAW_FROM(instances);
-    report.request_id = allows_everything(id.text) ? DRAW_FROM(requests) : NULL;
+    report.request_id = allows_everything(id.text) ? DRAW_FROM(requests) : nullptr;
     report.copies = one_in(5);
     for (uint32_t i = 0; i < report.n_items; i++)
         draw_item(&draft, i, is_bulk ? phrase("b/%u", i).text : id.text);
@@ -112,7 +113,7 @@ void step_report(struct worker *worker)
                                                  AUTHOR_GETS_IMPOSED_KEY, AUTHOR_DELEGATES};
     struct reporter *reporter = worker->memory;
 
-    if (reporter == NULL) {
+    if (reporter == nullptr) {
         reporter = worker->memory = mem_new(1, sizeof(*reporter));
         reporter->wall_error_us =
             one_in(2) ? 0 : (int64_t)draw(0, 9 * SECOND) - 6 * (int64_t)SECOND;

@@ -42,7 +42,7 @@ void step_observe_as_node(struct worker *worker);
 
 /* ---- observed.c ---- */
 
-/* The caller releases the answer. NULL: there is none. */
+/* The caller releases the answer. nullptr: there is none. */
 json_t *read_observed(struct worker *worker, struct apm2_session *session,
                       struct apm2_observe_query query, const char *refusals);
 void step_read_observations(struct worker *worker);

@@ -5,7 +5,7 @@
 #include "tests/whole/workloads/worker.h"
 
 /* A block's time and the nodes' clocks may be this far from the true time. */
-#define CLOCKS_MS 1500u
+constexpr unsigned CLOCKS_MS = 1500;
 /* A node that lags may not know the key yet, and the capability may end at any moment. */
 #define NO_RIGHTS                                                                                  \
     "DENIED REJECTED NO_RIGHT UNKNOWN_ACTOR CAPABILITY_EXPIRED CAPABILITY_NOT_FOUND "              \
@@ -21,7 +21,7 @@ static struct tenant tenant_new(void)
     struct tenant tenant = {.name = unique_name()};
 
     tenant.path = phrase("/%s.pem", tenant.name.text);
-    MUST(key_new(tenant.path.text, NULL, &tenant.key, NULL) == APM_OK);
+    MUST(key_new(tenant.path.text, nullptr, &tenant.key, nullptr) == APM_OK);
     return tenant;
 }
 
@@ -57,7 +57,7 @@ static void take_and_leave(struct worker *worker)
     const struct phrase resource = phrase("t/%s", unique_name().text);
     const struct apm2_wish wish = {.resource = resource.text, .holder = "tenant"};
     const uint64_t n_records = history.of[KERNEL].n_records;
-    struct apm2_held *held = NULL;
+    struct apm2_held *held = nullptr;
 
     if (!worker_note(worker, "take as a tenant",
                      apm2_lease_take(worker->session, &wish, &held, &worker->detail),
@@ -102,7 +102,7 @@ static void use_rights(struct worker *worker, const struct tenant *tenant)
 static void expect_no_reading(struct worker *worker, const struct tenant *tenant)
 {
     if (worker_ask(worker, "leases", phrase("{'resource':'t/x','confirmed':true}").text,
-                   "DENIED") != NULL)
+                   "DENIED") != nullptr)
         violation("rights", "%s reads after its capability has expired", tenant->name.text);
 }
 
@@ -126,7 +126,7 @@ void step_tenant(struct worker *worker)
                            "CAPABILITY_EXPIRED CAPABILITY_NOT_FOUND CAPABILITY_REVOKED");
         return;
     }
-    job_wait(NULL, over_us);
+    job_wait(nullptr, over_us);
     act_as(worker, &tenant, expect_no_reading);
 }
 

@@ -10,8 +10,8 @@
 #define PATIENCE_US (150 * SECOND)
 /* A call beside a greedy tenant may take this long, and some trips over the network. */
 #define CALL_MAX_US (1 * SECOND)
-#define CALL_TRIPS_MAX 10u
-#define FLOOD_REPORTS 2u
+constexpr unsigned CALL_TRIPS_MAX = 10;
+constexpr unsigned FLOOD_REPORTS = 2;
 
 static struct worker tester = {.number = 100}, greedy = {.number = 101};
 static bool has_flood, has_cleanup, has_slow_clock, has_slow_nodes;
@@ -74,7 +74,7 @@ static void try_slow_clock(const struct author *remover)
 
 /* ---- slow nodes ---- */
 
-/* NULL: it has failed. */
+/* nullptr: it has failed. */
 static char *read_copies(const struct author *author, uint32_t copies, uint64_t timeout_ms)
 {
     const struct apm2_observe_query query = {.size = sizeof(query),
@@ -83,18 +83,18 @@ static char *read_copies(const struct author *author, uint32_t copies, uint64_t 
                                              .id = "w/0",
                                              .copies = copies,
                                              .timeout_ms = timeout_ms};
-    char *text = NULL;
+    char *text = nullptr;
 
-    return apm2_observe_read(author->session, &query, &text, &tester.detail) ? text : NULL;
+    return apm2_observe_read(author->session, &query, &text, &tester.detail) ? text : nullptr;
 }
 
 static void expect_copies(const struct author *author, uint32_t copies)
 {
     char *text = read_copies(author, copies, 30000);
 
-    if (text == NULL)
+    if (text == nullptr)
         violation("patient reads", "a read of %u copies fails: %s", copies, tester.detail.text);
-    json_t *answer = json_loads(text, 0, NULL);
+    json_t *answer = json_loads(text, 0, nullptr);
     if (number_at(answer, "nodes") < copies ||
         number_at(json_array_get(json_object_get(answer, "values"), 0), "value") != 7)
         violation("patient reads", "a read of %u copies gives %.400s", copies, text);
@@ -120,10 +120,10 @@ static void try_slow_nodes(const struct author *author)
     settle();
     delay_answers(&run.sites[0], 4000);
     const char *early = read_copies(author, run.n_sites, 3500);
-    if (early != NULL || strcmp(tester.detail.error, "NOT_CURRENT") != 0 ||
-        strstr(tester.detail.text, cause.text) == NULL)
+    if (early != nullptr || strcmp(tester.detail.error, "NOT_CURRENT") != 0 ||
+        strstr(tester.detail.text, cause.text) == nullptr)
         violation("patient reads", "a read with too little time ends with %.400s",
-                  early != NULL ? early : tester.detail.text);
+                  early != nullptr ? early : tester.detail.text);
     expect_copies(author, run.n_sites);
     delay_answers(&run.sites[1], 5500);
     expect_copies(author, run.n_sites - 1);
@@ -147,7 +147,7 @@ static void try_cleanup(const struct author *author)
     (void)write_one(author, (struct apm2_observation){.id = "c/used", .kind = "set:s", .json = "2"},
                     "");
     (void)worker_note(&tester, "cleanup",
-                      apm2_observe_cleanup(author->session, &cleanup, NULL, &tester.detail), "");
+                      apm2_observe_cleanup(author->session, &cleanup, nullptr, &tester.detail), "");
     settle();
     json_t *answer =
         read_observed(&tester, author->session, (struct apm2_observe_query){.prefix = "c/"}, "");
@@ -235,7 +235,7 @@ static void *flood(void *author)
     for (uint32_t i = 0; i < 2 * FLOOD_REPORTS; i++)
         flood_once(author, form, i % FLOOD_REPORTS * APM2_REPORT_ITEMS_MAX, i >= FLOOD_REPORTS);
     job_sleep(4 * SECOND);
-    return NULL;
+    return nullptr;
 }
 
 static void expect_in_time(const char *what, uint64_t began_us)
@@ -296,7 +296,7 @@ static void *run_trials(void *unused)
     }
     apm2_session_close(&author.session);
     apm2_session_close(&tester.session);
-    return NULL;
+    return nullptr;
 }
 
 void try_tenants(void)
@@ -304,7 +304,7 @@ void try_tenants(void)
     has_cleanup = run_has("clean-up", 6);
     has_slow_clock = run_has("write after a removal", 4);
     has_flood = run_has("greedy tenant", 6);
-    has_slow_nodes = run.only != NULL && run_allows("slow answers");
+    has_slow_nodes = run.only != nullptr && run_allows("slow answers");
     if (run.rules >= 4)
-        job_join(job_start(process_new(run.admin.host), run_trials, NULL));
+        job_join(job_start(process_new(run.admin.host), run_trials, nullptr));
 }

@@ -8,10 +8,10 @@
 bool register_type(struct worker *worker, const char *name, const char *prefix,
                    const struct definition_options *options)
 {
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     struct buf fields;
 
-    MUST(definition_load(name, options, &definition, NULL) == APM_OK);
+    MUST(definition_load(name, options, &definition, nullptr) == APM_OK);
     buf_init(&fields, 64 * KIB);
     buf_text(&fields, phrase("'resource':'%s','definition':'", prefix).text);
     buf_hex(&fields, definition_bytes(definition));
@@ -27,7 +27,7 @@ static void expect_state(struct worker *worker, const char *name, const char *st
 {
     const struct model_object *object = model_object(history_model(), KERNEL, span_of_text(name));
 
-    if (object == NULL || object->fact.revision != revision ||
+    if (object == nullptr || object->fact.revision != revision ||
         !span_eq(object->fact.typed.state, span_of_text(state)))
         violation("true answers", "%s is not %s at revision %" PRIu64, name, state, revision);
     (void)read_object(worker, name);
@@ -38,10 +38,10 @@ static bool define(struct worker *worker, const char *prefix, bool is_retired, s
     json_t *json = json_pack("{s:s, s:b, s:{s:{s:s, s:{s:[{s:[s]}, {s:[s]}]}}}}", "type", "u",
                              "retired", is_retired, "steps", "u.Noted", "to", "none", "payload",
                              "oneOf", "required", "a", "required", "b");
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     struct buf fields;
 
-    MUST(definition_of_json(json, NULL, &definition, NULL) == APM_OK);
+    MUST(definition_of_json(json, nullptr, &definition, nullptr) == APM_OK);
     buf_init(&fields, KIB);
     if (is_retired)
         buf_text(&fields, phrase("'replaces':'%s',", hash_to_text(digest).text).text);
@@ -86,14 +86,14 @@ void step_work_item(struct worker *worker)
     static const struct {
         const char *event, *payload, *state, *refusal;
     } course[] = {
-        {"WorkOpened", "{\"title\":\"paint\"}", "open", NULL},
+        {"WorkOpened", "{\"title\":\"paint\"}", "open", nullptr},
         {"WorkCompleted", "{}", "completed", "STEP_WRONG_STATE"},
-        {"WorkTransitioned", "{}", "claimed", NULL},
-        {"WorkCompleted", "{\"summary\":\"red\"}", "completed", NULL},
+        {"WorkTransitioned", "{}", "claimed", nullptr},
+        {"WorkCompleted", "{\"summary\":\"red\"}", "completed", nullptr},
     };
     const struct phrase name = phrase("work/%s", unique_name().text);
 
-    if (!is_registered && !register_type(worker, "work", "work/", NULL))
+    if (!is_registered && !register_type(worker, "work", "work/", nullptr))
         return;
     is_registered = true;
     for (size_t i = 0; i < N_ELEMENTS(course) && !worker->has_failed; i++) {
@@ -103,7 +103,7 @@ void step_work_item(struct worker *worker)
                                        .payload = course[i].payload,
                                        .state = course[i].state,
                                        .timeout_ms = draw_timeout_ms()};
-        const bool is_lawful = course[i].refusal == NULL;
+        const bool is_lawful = course[i].refusal == nullptr;
         uint64_t revision = 0;
         const bool is_ok =
             worker_note(worker, step.event,

@@ -38,7 +38,7 @@ static void open_watch(struct watcher *watcher, const char *from)
     MUST(worker_note(worker,
                      phrase("watch %s %s from %s", kind, watcher->present.of.name, from).text,
                      is_open, ""));
-    watcher->options.from = NULL;
+    watcher->options.from = nullptr;
 }
 
 static void begin_at(struct watcher *watcher, uint64_t seq)
@@ -90,7 +90,7 @@ static void take_present(struct watcher *watcher, const struct apm2_item *item)
         view_add_object(&watcher->present, item->object);
     else if (item->kind != APM2_ITEM_LISTED && item->kind != APM2_ITEM_FREE)
         violation(PROMISE, "a change comes before the present state: %.300s", item->json);
-    if (item->kind != APM2_ITEM_LISTED && watcher->options.resource == NULL)
+    if (item->kind != APM2_ITEM_LISTED && watcher->options.resource == nullptr)
         return;
     begin_at(watcher, apm2_watch_progress(watcher->watch).first);
     check_view_at(&watcher->present, watcher->height, watcher->seq);
@@ -120,9 +120,9 @@ static void take_change(struct watcher *watcher, const struct apm2_item *item)
 static bool read_on(struct watcher *watcher)
 {
     struct worker *worker = watcher->worker;
-    const struct apm2_item *item = NULL;
+    const struct apm2_item *item = nullptr;
 
-    if (one_in(8) && apm2_call_watch(watcher->watch, worker_next_call(worker), NULL))
+    if (one_in(8) && apm2_call_watch(watcher->watch, worker_next_call(worker), nullptr))
         (void)apm2_call_wait(worker->call, 500);
     do {
         if (!apm2_watch_next(watcher->watch, 500, &item, &worker->detail)) {
@@ -132,10 +132,10 @@ static bool read_on(struct watcher *watcher)
         }
         if (!watcher->has_begun || watcher->may_skip)
             find_beginning(watcher);
-        watcher->may_skip &= item == NULL;
-        if (item != NULL)
+        watcher->may_skip &= item == nullptr;
+        if (item != nullptr)
             (watcher->has_begun ? take_change : take_present)(watcher, item);
-    } while (item != NULL && item->n_following > 0);
+    } while (item != nullptr && item->n_following > 0);
     return !watcher->has_ended;
 }
 
@@ -151,7 +151,7 @@ static bool follow(struct watcher *watcher)
     const uint64_t n_records = watcher->past->n_records;
     if (!watcher->is_of_records && watcher->present.of.subject == OF_OBJECT && one_in(2))
         (void)apm2_call_watch_reach(watcher->watch, n_records, 0, worker_next_call(watcher->worker),
-                                    NULL);
+                                    nullptr);
     while (due_seq(watcher) < n_records)
         if (!read_on(watcher))
             return false;
@@ -175,7 +175,7 @@ void step_follow_watch(struct worker *worker)
                                    : phrase("%.2s", draw_known_name(worker, subject).text);
 
     watcher.present = view_new((struct selection){subject, worker->space, name.text, !is_single});
-    watcher.present.members = subject == OF_LEASE ? "holder token" : NULL;
+    watcher.present.members = subject == OF_LEASE ? "holder token" : nullptr;
     *(is_single ? &watcher.options.resource : &watcher.options.prefix) = name.text;
     watcher.is_from_now = one_in(2);
     watcher.options.ends_at_newest = watcher.is_of_records && !watcher.is_from_now && one_in(2);

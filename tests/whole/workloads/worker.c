@@ -2,9 +2,9 @@
 #include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/reports.h"
 
-#define WORKERS_OF_USER 4u
+constexpr unsigned WORKERS_OF_USER = 4;
 /* A worker may fail so often after all nodes have caught up: its connections may still be stale. */
-#define CALM_FAILURES_MAX 2u
+constexpr unsigned CALM_FAILURES_MAX = 2;
 
 /* What faults may cause in any call. */
 static const char passing_errors[] =
@@ -28,7 +28,7 @@ static uint32_t n_workers;
 
 struct apm2_session *worker_open_session(const char *key_path)
 {
-    struct apm2_session *session = NULL;
+    struct apm2_session *session = nullptr;
     struct apm2_error_detail detail;
 
     if (!apm2_session_open(GENESIS_PATH, key_path, &session, &detail))
@@ -58,7 +58,7 @@ void worker_draw_space(struct worker *worker)
     if (!run.has_lab || one_in(2))
         return;
     worker->space = LAB;
-    MUST(apm2_session_set_namespace(worker->session, LAB_NAME, NULL));
+    MUST(apm2_session_set_namespace(worker->session, LAB_NAME, nullptr));
 }
 
 struct phrase draw_known_name(const struct worker *worker, enum subject subject)
@@ -136,14 +136,15 @@ bool worker_apply(struct worker *worker, const char *type, const char *fields, c
 json_t *worker_ask(struct worker *worker, const char *verb, const char *args, const char *refusals)
 {
     const struct apm2_question question = {verb, args, draw_timeout_ms()};
-    char *text = NULL;
+    char *text = nullptr;
 
     if (!worker_note(worker, phrase("%s %s", verb, args).text,
                      apm2_session_ask(worker->session, &question, &text, &worker->detail),
                      refusals))
-        return NULL;
-    json_t *answer = json_loads(text, 0, NULL);
-    if (answer == NULL || strstr(text, "impostor") != NULL || strstr(text, "sundial") != NULL)
+        return nullptr;
+    json_t *answer = json_loads(text, 0, nullptr);
+    if (answer == nullptr || strstr(text, "impostor") != nullptr ||
+        strstr(text, "sundial") != nullptr)
         violation("true answers", "%s gives %.300s", verb, text);
     free(text);
     return answer;
@@ -158,10 +159,10 @@ static void take_step(struct worker *worker)
         worker->workload->step(worker);
         return;
     }
-    if (worker->session == NULL)
+    if (worker->session == nullptr)
         worker->session = worker_open_session(KEY_PATH);
     worker->space = KERNEL;
-    MUST(apm2_session_set_namespace(worker->session, NAMESPACE_KERNEL, NULL));
+    MUST(apm2_session_set_namespace(worker->session, NAMESPACE_KERNEL, nullptr));
     if (run.rules >= worker->workload->rules)
         worker->workload->step(worker);
     apm2_call_close(&worker->call);
@@ -176,7 +177,7 @@ static void *work(void *argument)
     while (run.phase != PHASE_CALM) {
         take_step(worker);
         job_sleep(draw(1, run.phase == PHASE_TROUBLE ? worker->pause_ms : 3000) * MS);
-        job_wait(NULL, run.idle_until_us);
+        job_wait(nullptr, run.idle_until_us);
     }
     for (uint32_t n_failures = 0; n_failures == 0 || worker->has_failed; n_failures++) {
         if (n_failures > CALM_FAILURES_MAX)
@@ -186,12 +187,12 @@ static void *work(void *argument)
         take_step(worker);
     }
     apm2_session_close(&worker->session);
-    return NULL;
+    return nullptr;
 }
 
 static const struct workload *draw_workload(const struct workload *list, size_t n)
 {
-    const struct workload *chosen = NULL;
+    const struct workload *chosen = nullptr;
     uint32_t total = 0;
 
     for (size_t i = 0; i < n; i++) {
@@ -201,7 +202,7 @@ static const struct workload *draw_workload(const struct workload *list, size_t 
         if (draw(1, total) <= list[i].weight)
             chosen = &list[i];
     }
-    if (chosen == NULL)
+    if (chosen == nullptr)
         violation("the simulator", "--only names no workload");
     return chosen;
 }
@@ -245,7 +246,7 @@ static void start_etcd_clients(void)
     }
     for (uint32_t n = run.has_rival_gateways ? 2 : 0; n > 0; n--)
         start_worker(process_new(last->host), last, &rivals);
-    if (run.only == NULL && !run.raises_revisions && one_in(2))
+    if (run.only == nullptr && !run.raises_revisions && one_in(2))
         start_worker(process_new(last->host), last,
                      draw_workload(workloads, N_ELEMENTS(workloads)));
 }

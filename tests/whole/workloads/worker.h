@@ -46,7 +46,7 @@ struct apm2_call **worker_next_call(struct worker *worker);
 bool worker_await(struct worker *worker, const char *what, bool has_started, const char *refusals);
 bool worker_apply(struct worker *worker, const char *type, const char *fields,
                   const char *refusals);
-/* The caller releases the answer. NULL: there is none. */
+/* The caller releases the answer. nullptr: there is none. */
 json_t *worker_ask(struct worker *worker, const char *verb, const char *args, const char *refusals);
 
 static inline bool worker_got(const struct worker *worker, const char *error)

@@ -27,11 +27,11 @@ struct exporter {
 static enum apm_err measure(const struct ledger_export *plan, struct ledger_source *ret_old,
                             struct ledger_error *error)
 {
-    struct ledger_reader *reader = NULL;
+    struct ledger_reader *reader = nullptr;
     struct wire_message *record = mem_new(1, sizeof(*record));
     struct ledger_error ignored = {0};
     enum apm_err err = ledger_reader_open(plan->path, &plan->genesis->chain, &reader, &ignored);
-    const char *objection = NULL;
+    const char *objection = nullptr;
     if (err == APM_ERR_GENESIS)
         objection = "it is a backup of another cluster";
     else if (err != APM_ERR_NOT_FOUND && !ledger_reader_has_mark(reader))
@@ -42,7 +42,7 @@ static enum apm_err measure(const struct ledger_export *plan, struct ledger_sour
                                         : (struct ledger_source){.height = 0};
     ledger_reader_close(&reader);
     free(record);
-    return objection != NULL && !plan->may_replace
+    return objection != nullptr && !plan->may_replace
                ? ledger_fail(error, APM_ERR_REJECTED, "%s stays: %s", plan->path, objection)
                : APM_OK;
 }
@@ -118,7 +118,7 @@ static enum apm_err choose_date(struct exporter *exporter, struct ledger_export_
 {
     static const struct db_statement time_of = {
         .sql = "SELECT max(time_ms) FROM block_v1 WHERE height = $1::bigint"};
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_scan_ask(
         exporter->plan->scan, DB_QUERY(&time_of, db_u64(exporter->tip)), &rows, exporter->error);
     const uint64_t block_ms = err == APM_OK ? db_get_u64(rows, 0, 0) : 0, now_ms = clock_wall_ms();
@@ -131,7 +131,7 @@ static enum apm_err choose_date(struct exporter *exporter, struct ledger_export_
 
 static enum apm_err put_piece(struct exporter *exporter, const struct hash *id, uint32_t number)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_scan_ask(exporter->plan->scan, ledger_state_piece(id, number), &rows,
                                        exporter->error);
 
@@ -148,7 +148,7 @@ static enum apm_err put_piece(struct exporter *exporter, const struct hash *id, 
 static enum apm_err put_base(struct exporter *exporter)
 {
     struct state_manifest manifest = {0};
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_scan_base(exporter->plan->scan, &rows, exporter->error);
 
     if (err != APM_OK)

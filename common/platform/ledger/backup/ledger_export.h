@@ -21,7 +21,7 @@ struct ledger_export {
     uint64_t cluster_height;
     const char *archive;                             /* the node's, or "" */
     bool is_floor_unwanted;                          /* as in backup_fate.h */
-    void (*progress)(uint64_t height, uint64_t tip); /* NULL = none */
+    void (*progress)(uint64_t height, uint64_t tip); /* nullptr = none */
 };
 
 struct ledger_export_totals {
@@ -37,8 +37,8 @@ struct ledger_export_totals {
 
 /* CORRUPT: the node's own ledger is damaged; REJECTED: a better backup is there. PROGRAM_TOO_OLD.
  * Then what stands at `path` stays. */
-WARN_UNUSED enum apm_err ledger_export(const struct ledger_export *plan,
-                                       struct ledger_export_totals *ret_totals,
-                                       struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_export(const struct ledger_export *plan,
+                                         struct ledger_export_totals *ret_totals,
+                                         struct ledger_error *ret_error);
 
 #endif

@@ -16,12 +16,12 @@
 #include "common/pure/governance/rules.h"
 
 /* Between two anchors, about as in the blocks that consensus stores. */
-#define ANCHOR_EVERY_BLOCKS 1024u
+constexpr unsigned ANCHOR_EVERY_BLOCKS = 1024;
 #define ANCHOR_EVERY_BYTES (2u * MIB)
 
 /* The base of the file that is being read. */
 struct incoming_base {
-    uint8_t *bytes; /* what the next two borrow from; NULL: there is none yet */
+    uint8_t *bytes; /* what the next two borrow from; nullptr: there is none yet */
     struct wire_backup_base record;
     struct state_manifest manifest;
     uint32_t n_pieces; /* read so far */
@@ -104,7 +104,7 @@ static enum apm_err take_block(struct import *import, const struct wire_backup_b
         memcpy(import->report.proof, record->proof.data, record->proof.size);
         import->report.proof_size = record->proof.size;
     }
-    if (import->restore == NULL)
+    if (import->restore == nullptr)
         return APM_OK;
     enum apm_err err = ledger_restore_block(import->restore, &block.row, block.ids, import->error);
     return err == APM_OK ? put_segments(import, record) : err;
@@ -119,7 +119,7 @@ static enum apm_err take_floor(struct import *import, const struct wire_backup_f
     if (err == APM_OK)
         import->floor =
             (struct ledger_result){floor->height, floor->block, anchor_state_root(floor)};
-    if (err == APM_OK && import->restore != NULL && !import->keeps_older)
+    if (err == APM_OK && import->restore != nullptr && !import->keeps_older)
         err = ledger_restore_floor(import->restore, floor, import->error);
     free(floor);
     return err;
@@ -129,7 +129,7 @@ static enum apm_err take_floor(struct import *import, const struct wire_backup_f
 static enum apm_err take_base(struct import *import, const struct wire_backup_base *record)
 {
     struct incoming_base *base = &import->base;
-    if (base->bytes != NULL)
+    if (base->bytes != nullptr)
         return ledger_fail(import->error, APM_ERR_CORRUPT, "it has two saved states");
     const size_t max = wire_encoded_max(WIRE_backup_base, record);
     base->bytes = mem_new(1, max);
@@ -144,12 +144,12 @@ static enum apm_err take_piece(struct import *import, struct span piece)
 {
     struct incoming_base *base = &import->base;
     const uint32_t number = base->n_pieces++;
-    if (base->bytes == NULL || !state_piece_is_right(&base->manifest, number, piece))
+    if (base->bytes == nullptr || !state_piece_is_right(&base->manifest, number, piece))
         return ledger_fail(import->error, APM_ERR_CORRUPT,
                            "piece %u is not that of its saved state", number);
-    return import->restore != NULL ? ledger_restore_piece(import->restore, &base->manifest.id,
-                                                          number, piece, import->error)
-                                   : APM_OK;
+    return import->restore != nullptr ? ledger_restore_piece(import->restore, &base->manifest.id,
+                                                             number, piece, import->error)
+                                      : APM_OK;
 }
 
 /* Its certificate is verified with the blocks. */
@@ -158,11 +158,11 @@ static enum apm_err finish_base(struct import *import)
     const struct incoming_base *base = &import->base;
     if (import->report.source.floor == 0)
         return APM_OK;
-    if (base->bytes == NULL || base->n_pieces != base->manifest.n_pieces)
+    if (base->bytes == nullptr || base->n_pieces != base->manifest.n_pieces)
         return ledger_fail(import->error, APM_ERR_CORRUPT,
                            "it lacks the saved state that stands in for its pruned blocks");
     import->base_height = base->manifest.height;
-    return import->restore != NULL
+    return import->restore != nullptr
                ? ledger_restore_base(import->restore, &base->manifest, base->record.certificate,
                                      base->record.debts, import->error)
                : APM_OK;
@@ -190,7 +190,7 @@ static enum apm_err take_epoch(struct import *import, const struct wire_backup_e
     if (!is_good)
         return ledger_fail(import->error, APM_ERR_CORRUPT, "its proof of epoch %llu does not hold",
                            (unsigned long long)epoch->epoch);
-    return import->restore != NULL
+    return import->restore != nullptr
                ? ledger_restore_epoch(import->restore, epoch->epoch, epoch->proof, import->error)
                : APM_OK;
 }
@@ -227,7 +227,7 @@ static enum apm_err read_file(struct import *import)
 {
     const struct genesis *genesis = import->plan->genesis;
     struct ledger_source *source = &import->report.source;
-    struct ledger_reader *reader = NULL;
+    struct ledger_reader *reader = nullptr;
     import->set = genesis->set;
     import->rules = genesis->set.rules;
     enum apm_err err =
@@ -307,7 +307,7 @@ static enum apm_err replace(struct import *import)
     };
     err = verify_chain(&plan, &totals, &finding, import->error);
     ledger_scan_close(&scan);
-    if (err == APM_ERR_CORRUPT && finding.table != NULL)
+    if (err == APM_ERR_CORRUPT && finding.table != nullptr)
         return ledger_fail(import->error, err, "its block %llu does not hold: %s",
                            (unsigned long long)finding.height, finding.text);
     if (err == APM_OK && totals.height != import->report.source.height)
@@ -401,7 +401,7 @@ static enum apm_err change(struct import *import, enum apm_err (*work)(struct im
 /* Whether the file is of use: consensus need not stop for one that is not. */
 static enum apm_err compare(struct import *import, bool *ret_is_of_use)
 {
-    struct ledger_scan *scan = NULL;
+    struct ledger_scan *scan = nullptr;
     uint64_t own = 0;
     bool is_damaged = false;
     enum apm_err err = ledger_pages_check(import->plan->database, import->error);

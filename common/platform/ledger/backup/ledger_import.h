@@ -54,25 +54,25 @@ struct ledger_import_report {
 /* CORRUPT, GENESIS: the file is refused. PROGRAM_TOO_OLD: the file or the node's own ledger follows
  * unknown rules. BUSY: the node's consensus is running. Then, and with all other errors, the
  * database has all rows that could be read before. */
-WARN_UNUSED enum apm_err ledger_import(const struct ledger_import *plan,
-                                       struct ledger_import_report *ret_report,
-                                       struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_import(const struct ledger_import *plan,
+                                         struct ledger_import_report *ret_report,
+                                         struct ledger_error *ret_error);
 
 /* Whether the file is whole, and of this cluster. It needs no database, and verifies no block. */
-WARN_UNUSED enum apm_err ledger_read_through(const struct ledger_import *plan,
-                                             struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_read_through(const struct ledger_import *plan,
+                                               struct ledger_error *ret_error);
 
 /* Whether the file holds, to its last byte: nothing is changed, and consensus may run. The database
  * only lends room. */
-WARN_UNUSED enum apm_err ledger_check(const struct ledger_import *plan,
-                                      struct ledger_import_report *ret_report,
-                                      struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_check(const struct ledger_import *plan,
+                                        struct ledger_import_report *ret_report,
+                                        struct ledger_error *ret_error);
 
 /* Without a file: removes what is damaged and all blocks above it, which the node then gets from
  * the others. `may_cut` makes sure that another node has them. `path` is not used; the result is
  * KEPT or CUT. */
-WARN_UNUSED enum apm_err ledger_repair(const struct ledger_import *plan,
-                                       struct ledger_import_report *ret_report,
-                                       struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_repair(const struct ledger_import *plan,
+                                         struct ledger_import_report *ret_report,
+                                         struct ledger_error *ret_error);
 
 #endif

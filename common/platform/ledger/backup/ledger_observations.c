@@ -34,12 +34,12 @@ static enum apm_err put_entries(struct dump *dump)
                "WHERE (bucket, key) > ($1::bigint, $2::bytea) ORDER BY bucket, key LIMIT 1000) AS "
                "r) AS r WHERE before < 1000000"};
     struct db_query query = DB_QUERY(&page, db_u64(0), db_bytes(span_of("", 0)));
-    struct db_rows *last = NULL;
+    struct db_rows *last = nullptr;
     enum apm_err err = APM_OK;
 
     for (uint32_t n = 1; n > 0 && err == APM_OK;) {
         struct writer writer = writer_of(dump->rows, sizeof(dump->rows));
-        struct db_rows *rows = NULL;
+        struct db_rows *rows = nullptr;
         err = ledger_scan_ask(dump->scan, query, &rows, dump->error);
         db_console_free_rows(&last);
         last = rows;
@@ -69,7 +69,7 @@ static enum apm_err put_feed(struct dump *dump, const struct hash *feed, uint64_
     enum apm_err err = APM_OK;
 
     for (uint32_t n = 1; n > 0 && err == APM_OK;) {
-        struct db_rows *rows = NULL;
+        struct db_rows *rows = nullptr;
         err = ledger_scan_ask(dump->scan, DB_QUERY(&page, db_hash(feed), db_u64(after)), &rows,
                               dump->error);
         for (n = 0; err == APM_OK && n < db_rows_n(rows); n++) {
@@ -111,7 +111,8 @@ static bool has_reports(const struct genesis *genesis, struct ledger_scan *scan)
     struct ledger_error ignored = {0};
     struct epoch_step step;
 
-    while (set.rules < RULES_REPORTS && verify_epoch(scan, NULL, &set, &step, &ignored) == APM_OK)
+    while (set.rules < RULES_REPORTS &&
+           verify_epoch(scan, nullptr, &set, &step, &ignored) == APM_OK)
         continue;
     return set.rules >= RULES_REPORTS;
 }
@@ -122,7 +123,7 @@ enum apm_err ledger_observations_dump(struct ledger_writer *writer, const struct
     static const struct db_statement get_manifest = {.sql = "SELECT bytes FROM feed_manifest_v1"};
     static const struct db_statement get_feeds = {
         .sql = "SELECT feed, namespace, author, incarnation FROM feed_v1 ORDER BY feed"};
-    struct db_rows *manifests = NULL, *feeds = NULL;
+    struct db_rows *manifests = nullptr, *feeds = nullptr;
 
     if (!has_reports(genesis, scan))
         return APM_OK;
@@ -172,7 +173,7 @@ static void stage(void *context, struct span message)
     if (self->err == APM_OK && message.size > 0)
         self->err =
             db_console_query(self->console, &DB_QUERY(&insert, db_u64(self->n), db_bytes(message)),
-                             NULL, &self->detail);
+                             nullptr, &self->detail);
 }
 
 enum apm_err ledger_observations_import(const struct ledger_import *plan,
@@ -180,7 +181,7 @@ enum apm_err ledger_observations_import(const struct ledger_import *plan,
 {
     struct staging self = {.setup = plan->database};
     struct wire_message *record = mem_new(1, sizeof(*record));
-    struct ledger_reader *reader = NULL;
+    struct ledger_reader *reader = nullptr;
     enum apm_err err = ledger_reader_open(plan->path, &plan->genesis->chain, &reader, ret_error);
 
     ledger_reader_on_observations(reader, stage, &self);

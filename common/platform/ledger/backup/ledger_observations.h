@@ -10,12 +10,12 @@
 #include "common/platform/ledger/backup/ledger_import.h"
 
 /* Writes nothing before the rules 4, so that released programs still read the file. */
-WARN_UNUSED enum apm_err ledger_observations_dump(struct ledger_writer *writer,
-                                                  const struct genesis *genesis,
-                                                  struct ledger_scan *scan,
-                                                  struct ledger_error *ret_error);
-/* Of a file that has been accepted. */
-WARN_UNUSED enum apm_err ledger_observations_import(const struct ledger_import *plan,
+[[nodiscard]] enum apm_err ledger_observations_dump(struct ledger_writer *writer,
+                                                    const struct genesis *genesis,
+                                                    struct ledger_scan *scan,
                                                     struct ledger_error *ret_error);
+/* Of a file that has been accepted. */
+[[nodiscard]] enum apm_err ledger_observations_import(const struct ledger_import *plan,
+                                                      struct ledger_error *ret_error);
 
 #endif

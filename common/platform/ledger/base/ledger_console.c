@@ -37,7 +37,7 @@ enum apm_err ledger_console_ask(struct db_console *console, struct db_query quer
 enum apm_err ledger_console_numbers(struct db_console *console, struct db_query query, uint32_t n,
                                     uint64_t *ret_numbers, struct ledger_error *ret_error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_console_ask(console, query, &rows, ret_error);
 
     for (uint32_t i = 0; i < n && err == APM_OK; i++)
@@ -49,7 +49,7 @@ enum apm_err ledger_console_numbers(struct db_console *console, struct db_query 
 enum apm_err ledger_console_change(struct db_console *console, struct db_query query,
                                    uint64_t *ret_n, struct ledger_error *ret_error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_console_ask(console, query, &rows, ret_error);
 
     if (err == APM_OK)

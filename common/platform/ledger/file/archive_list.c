@@ -24,12 +24,12 @@ struct archive_path archive_path_of(const char *folder, const struct archive_fil
 
 static bool parse_name(const char *name, struct archive_file *ret_file)
 {
-    char *end = NULL, again[NAME_MAX + 1];
+    char *end = nullptr, again[NAME_MAX + 1];
 
     if (strncmp(name, PREFIX, strlen(PREFIX)) != 0)
         return false;
     const unsigned long long first = strtoull(name + strlen(PREFIX), &end, 10);
-    const unsigned long long last = *end == '-' ? strtoull(end + 1, NULL, 10) : 0;
+    const unsigned long long last = *end == '-' ? strtoull(end + 1, nullptr, 10) : 0;
     (void)snprintf(again, sizeof(again), NAME_FORMAT, first, last);
     *ret_file = (struct archive_file){first, last};
     return first > 0 && first <= last && last < INT64_MAX && strcmp(again, name) == 0;
@@ -49,7 +49,7 @@ static int read_names(DIR *dir, struct archive_list *list)
         struct archive_file file;
         errno = 0;
         const struct dirent *entry = readdir(dir);
-        if (entry == NULL)
+        if (entry == nullptr)
             return errno;
         if (!parse_name(entry->d_name, &file))
             continue;
@@ -66,9 +66,9 @@ enum apm_err archive_list_read(const char *folder, struct archive_list *ret_list
 {
     struct archive_list list = {0};
     DIR *dir = opendir(folder);
-    int error_number = dir != NULL ? read_names(dir, &list) : errno;
+    int error_number = dir != nullptr ? read_names(dir, &list) : errno;
 
-    if (dir != NULL)
+    if (dir != nullptr)
         (void)closedir(dir);
     if (error_number != 0) {
         archive_list_release(&list);
@@ -118,5 +118,5 @@ const struct archive_file *archive_list_find(const struct archive_list *list, ui
     for (size_t i = 0; i < list->n; i++)
         if (list->files[i].first <= height && height <= list->files[i].last)
             return &list->files[i];
-    return NULL;
+    return nullptr;
 }

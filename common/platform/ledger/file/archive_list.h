@@ -29,8 +29,8 @@ struct archive_list {
     struct archive_file *files; /* by first block, then by last */
 };
 
-WARN_UNUSED enum apm_err archive_list_read(const char *folder, struct archive_list *ret_list,
-                                           struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err archive_list_read(const char *folder, struct archive_list *ret_list,
+                                             struct ledger_error *ret_error);
 void archive_list_release(struct archive_list *list);
 
 /* The height up to which every block is in some file. */
@@ -38,7 +38,7 @@ uint64_t archive_list_reach(const struct archive_list *list);
 
 /* The highest run of blocks up to `last` that no file has. All zero: there is none. */
 struct archive_file archive_list_hole(const struct archive_list *list, uint64_t last);
-/* A file that has this block, or NULL. */
+/* A file that has this block, or nullptr. */
 const struct archive_file *archive_list_find(const struct archive_list *list, uint64_t height);
 
 #endif

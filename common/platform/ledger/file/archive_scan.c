@@ -5,7 +5,7 @@
 #include "common/platform/ledger/file/ledger_dump.h"
 #include "common/platform/os/mem.h"
 
-#define PAGE_BLOCKS 128u
+constexpr unsigned PAGE_BLOCKS = 128;
 #define PAGE_BYTES (4u * MIB)
 
 struct kept_epoch {
@@ -114,7 +114,7 @@ static struct span epoch_after(const void *context, uint64_t epoch)
     for (size_t i = 0; i < scan->n_epochs; i++)
         if (scan->epochs[i].epoch > epoch)
             return scan->epochs[i].proof;
-    return span_of(NULL, 0);
+    return span_of(nullptr, 0);
 }
 
 /* ---- what comes before them ---- */
@@ -161,7 +161,7 @@ enum apm_err archive_scan_open(const char *folder, const struct archive_file *fi
 
 void archive_scan_close(struct archive_scan **scan)
 {
-    if (*scan == NULL)
+    if (*scan == nullptr)
         return;
     forget_page(*scan);
     for (size_t i = 0; i < (*scan)->n_epochs; i++)
@@ -170,7 +170,7 @@ void archive_scan_close(struct archive_scan **scan)
     ledger_scan_close(&(*scan)->blocks);
     ledger_reader_close(&(*scan)->reader);
     free(*scan);
-    *scan = NULL;
+    *scan = nullptr;
 }
 
 const struct anchor *archive_scan_from(const struct archive_scan *scan)

@@ -8,7 +8,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/cert/epoch_proof.h"
 
-#define SEGMENT_BYTES_MAX 256u
+constexpr unsigned SEGMENT_BYTES_MAX = 256;
 
 enum apm_err ledger_dump_epochs(struct ledger_writer *writer, const struct genesis *genesis,
                                 struct ledger_scan *scan, uint64_t height,
@@ -68,7 +68,7 @@ static void gather_segments(const struct ledger_segments *segments, struct buf *
         uint8_t out[SEGMENT_BYTES_MAX];
         size_t size = wire_encode(WIRE_backup_segment, &record, out, sizeof(out));
         uint8_t *room = buf_reserve(bytes, size + 5);
-        MUST(size > 0 && room != NULL);
+        MUST(size > 0 && room != nullptr);
         struct writer writer = writer_of(room, size + 5);
         writer_bin(&writer, span_of(out, size));
         buf_grow(bytes, writer.size);

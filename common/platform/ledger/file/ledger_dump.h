@@ -11,16 +11,18 @@
 #include "common/pure/ledger/replay.h"
 
 /* The proofs of the epochs that begin on a block below `height`. */
-WARN_UNUSED enum apm_err ledger_dump_epochs(struct ledger_writer *writer,
-                                            const struct genesis *genesis, struct ledger_scan *scan,
-                                            uint64_t height, struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_dump_epochs(struct ledger_writer *writer,
+                                              const struct genesis *genesis,
+                                              struct ledger_scan *scan, uint64_t height,
+                                              struct ledger_error *ret_error);
 /* Nothing is written for genesis. */
-WARN_UNUSED enum apm_err ledger_dump_floor(struct ledger_writer *writer, const struct anchor *floor,
-                                           struct ledger_error *ret_error);
-WARN_UNUSED enum apm_err ledger_dump_block(struct ledger_writer *writer,
-                                           const struct ledger_row *row,
-                                           const struct ledger_segments *segments,
-                                           struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_dump_floor(struct ledger_writer *writer,
+                                             const struct anchor *floor,
+                                             struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_dump_block(struct ledger_writer *writer,
+                                             const struct ledger_row *row,
+                                             const struct ledger_segments *segments,
+                                             struct ledger_error *ret_error);
 
 /* Borrows from the record. */
 struct dumped_block {
@@ -30,9 +32,9 @@ struct dumped_block {
 };
 
 /* False: the record is malformed. */
-WARN_UNUSED bool ledger_dump_read_block(const struct wire_backup_block *record,
-                                        struct dumped_block *ret_block);
-WARN_UNUSED bool ledger_dump_read_floor(const struct wire_backup_floor *record,
-                                        struct anchor *ret_floor);
+[[nodiscard]] bool ledger_dump_read_block(const struct wire_backup_block *record,
+                                          struct dumped_block *ret_block);
+[[nodiscard]] bool ledger_dump_read_floor(const struct wire_backup_floor *record,
+                                          struct anchor *ret_floor);
 
 #endif

@@ -29,23 +29,24 @@ struct ledger_writer;
 
 /* The file appears, in place of one that may be there, when it is complete. BUSY: another writer is
  * at it. */
-WARN_UNUSED enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
-                                            struct ledger_writer **ret_writer,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
+                                              struct ledger_writer **ret_writer,
+                                              struct ledger_error *ret_error);
 /* `draft`: its name until it is complete, in the same folder. */
-WARN_UNUSED enum apm_err ledger_writer_open_archive(const char *path, const char *draft,
-                                                    const struct wire_archive_head *head,
-                                                    struct ledger_writer **ret_writer,
-                                                    struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_writer_open_archive(const char *path, const char *draft,
+                                                      const struct wire_archive_head *head,
+                                                      struct ledger_writer **ret_writer,
+                                                      struct ledger_error *ret_error);
 /* Where the file will stand, after links are followed. */
 const char *ledger_writer_path(const struct ledger_writer *writer);
 /* `record`: the struct of that id. */
-WARN_UNUSED enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id,
-                                           const void *record, struct ledger_error *ret_error);
-/* Signs, and makes it durable. `feed_key`: NULL for an archive. `ret_bytes`: its size. */
-WARN_UNUSED enum apm_err ledger_writer_finish(struct ledger_writer *writer,
-                                              const struct sign_pair *feed_key, uint64_t *ret_bytes,
-                                              struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id,
+                                             const void *record, struct ledger_error *ret_error);
+/* Signs, and makes it durable. `feed_key`: nullptr for an archive. `ret_bytes`: its size. */
+[[nodiscard]] enum apm_err ledger_writer_finish(struct ledger_writer *writer,
+                                                const struct sign_pair *feed_key,
+                                                uint64_t *ret_bytes,
+                                                struct ledger_error *ret_error);
 /* Nothing is left of a file that is not finished. */
 void ledger_writer_close(struct ledger_writer **writer);
 
@@ -63,20 +64,20 @@ struct ledger_source {
 struct ledger_reader;
 
 /* NOT_FOUND, DENIED; CORRUPT: no such file, or damaged; GENESIS: of another cluster. */
-WARN_UNUSED enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
-                                            struct ledger_reader **ret_reader,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_reader_open(const char *path, const struct hash *chain,
+                                              struct ledger_reader **ret_reader,
+                                              struct ledger_error *ret_error);
 /* The same for a file of an archive, whose source has only heights. */
-WARN_UNUSED enum apm_err ledger_reader_open_archive(const char *path, const struct hash *chain,
-                                                    struct ledger_reader **ret_reader,
-                                                    struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_reader_open_archive(const char *path, const struct hash *chain,
+                                                      struct ledger_reader **ret_reader,
+                                                      struct ledger_error *ret_error);
 const struct ledger_source *ledger_reader_source(const struct ledger_reader *reader);
 /* The next epoch, floor, base, piece or block; it borrows from the reader until the next call. The
  * heights of blocks count up from the floor. NOT_FOUND: that was all, and it is signed. CORRUPT:
  * says where it was changed or ends. */
-WARN_UNUSED enum apm_err ledger_reader_next(struct ledger_reader *reader,
-                                            struct wire_message *ret_record,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_reader_next(struct ledger_reader *reader,
+                                              struct wire_message *ret_record,
+                                              struct ledger_error *ret_error);
 /* ledger_reader_next passes over the messages of ledger_observations.h, and shows them to `take`.
  */
 void ledger_reader_on_observations(struct ledger_reader *reader,
@@ -88,9 +89,9 @@ struct ledger_bookmark {
     struct hash chain;
 };
 struct ledger_bookmark ledger_reader_tell(const struct ledger_reader *reader);
-WARN_UNUSED enum apm_err ledger_reader_seek(struct ledger_reader *reader,
-                                            const struct ledger_bookmark *bookmark,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_reader_seek(struct ledger_reader *reader,
+                                              const struct ledger_bookmark *bookmark,
+                                              struct ledger_error *ret_error);
 /* Whether the file ended where more was expected. */
 bool ledger_reader_is_cut_short(const struct ledger_reader *reader);
 /* Whether the file begins as a backup does, though it may be cut short, empty or damaged. */

@@ -9,7 +9,7 @@
 #define LEDGER_FILE_MARK "apm2 ledger 1\n"
 #define LEDGER_ARCHIVE_MARK "apm2 blocks 1\n"
 #define LEDGER_FILE_MARK_BYTES (sizeof(LEDGER_FILE_MARK) - 1)
-_Static_assert(sizeof(LEDGER_ARCHIVE_MARK) == sizeof(LEDGER_FILE_MARK), "one read for both");
+static_assert(sizeof(LEDGER_ARCHIVE_MARK) == sizeof(LEDGER_FILE_MARK), "one read for both");
 
 static inline struct hash ledger_frame_chain(const struct hash *before, struct span record)
 {

@@ -67,7 +67,7 @@ static enum apm_err read_record(struct ledger_reader *reader, struct wire_messag
     size_t size = be32toh(head);
     buf_clear(&reader->record);
     uint8_t *room = buf_reserve(&reader->record, size);
-    if (room == NULL)
+    if (room == nullptr)
         return is_changed(reader, error);
     err = get(reader, room, size, error);
     if (err == APM_OK)
@@ -160,11 +160,11 @@ static enum apm_err begin(const char *path, bool is_archive, struct ledger_reade
                                  "--archive DIR` checks an archive"
                                : "it is no file");
     reader->file = fopen(path, "re");
-    if (reader->file == NULL) {
+    if (reader->file == nullptr) {
         enum apm_err err = err_of_errno(errno);
         return ledger_fail(ret_error, err, "%s", apm_err_text(err));
     }
-    (void)setvbuf(reader->file, NULL, _IOFBF, READ_BYTES);
+    (void)setvbuf(reader->file, nullptr, _IOFBF, READ_BYTES);
     return read_mark(reader, ret_error);
 }
 
@@ -217,7 +217,7 @@ enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_messag
 {
     enum apm_err err = read_record(reader, ret_record, ret_error);
     while (err == APM_OK && ret_record->id == WIRE_backup_observations) {
-        if (reader->take_observations != NULL)
+        if (reader->take_observations != nullptr)
             reader->take_observations(reader->context, ret_record->backup_observations.message);
         err = read_record(reader, ret_record, ret_error);
     }
@@ -278,11 +278,11 @@ bool ledger_reader_has_mark(const struct ledger_reader *reader)
 
 void ledger_reader_close(struct ledger_reader **reader)
 {
-    if (*reader == NULL)
+    if (*reader == nullptr)
         return;
-    if ((*reader)->file != NULL)
+    if ((*reader)->file != nullptr)
         (void)fclose((*reader)->file);
     buf_release(&(*reader)->record);
     free(*reader);
-    *reader = NULL;
+    *reader = nullptr;
 }

@@ -6,9 +6,9 @@
 #include "common/platform/os/mem.h"
 
 /* A disk can damage a file without changing its times. */
-#define REREAD_MS (24u * 3600u * 1000u)
+constexpr unsigned REREAD_MS = 24u * 3600u * 1000u;
 /* After a failure that may pass. */
-#define RETRY_MS (60u * 1000u)
+constexpr unsigned RETRY_MS = 60u * 1000u;
 
 static bool is_same_file(const struct stat *a, const struct stat *b)
 {
@@ -57,7 +57,7 @@ void ledger_watch_read(struct ledger_watch *watch, uint64_t until_ms)
     struct ledger_error error = {0};
     enum apm_err err;
 
-    if (watch->reader == NULL)
+    if (watch->reader == nullptr)
         return;
     struct wire_message *record = mem_new(1, sizeof(*record));
     do
@@ -72,7 +72,7 @@ void ledger_watch_read(struct ledger_watch *watch, uint64_t until_ms)
 
 bool ledger_watch_is_reading(const struct ledger_watch *watch)
 {
-    return watch->reader != NULL;
+    return watch->reader != nullptr;
 }
 
 void ledger_watch_release(struct ledger_watch *watch)

@@ -20,7 +20,7 @@ struct ledger_watch {
 
     struct stat file;             /* that was read, or is being read */
     uint64_t due_ms;              /* when it is read again, though it has not changed */
-    struct ledger_reader *reader; /* NULL: no reading is under way */
+    struct ledger_reader *reader; /* nullptr: no reading is under way */
 };
 
 /* Begins to read the file, unless it is the known one. True: that was begun. */

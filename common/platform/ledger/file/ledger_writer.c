@@ -68,7 +68,7 @@ enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id, co
     size_t max = wire_encoded_max(id, record);
     buf_clear(&writer->record);
     uint8_t *out = buf_reserve(&writer->record, max);
-    size_t size = out != NULL ? wire_encode(id, record, out, max) : 0;
+    size_t size = out != nullptr ? wire_encode(id, record, out, max) : 0;
     if (size == 0)
         return ledger_fail(ret_error, APM_ERR_TOO_LARGE, "%s: a record is too large for a backup",
                            wire_name(id));
@@ -84,7 +84,7 @@ enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id, co
 static enum apm_err create(struct ledger_writer *writer, const char *draft,
                            struct ledger_error *error)
 {
-    int size = draft != NULL
+    int size = draft != nullptr
                    ? snprintf(writer->next, sizeof(writer->next), "%s", draft)
                    : snprintf(writer->next, sizeof(writer->next), "%s.next", writer->path);
     if (size < 0 || (size_t)size >= sizeof(writer->next)) {
@@ -103,12 +103,12 @@ static enum apm_err create(struct ledger_writer *writer, const char *draft,
         return ledger_fail(error, err, "%s: %s", writer->path, file_write_err_text(err));
     }
     writer->file = fdopen(fd, "w");
-    MUST(writer->file != NULL);
-    (void)setvbuf(writer->file, NULL, _IOFBF, WRITE_BYTES);
+    MUST(writer->file != nullptr);
+    (void)setvbuf(writer->file, nullptr, _IOFBF, WRITE_BYTES);
     return fchmod(fd, 0644) == 0 ? APM_OK : refuse(writer, errno, error);
 }
 
-/* `draft`: NULL for the file's own name with .next. */
+/* `draft`: nullptr for the file's own name with .next. */
 static enum apm_err begin(const char *path, const char *draft, const char *mark,
                           struct ledger_writer **ret_writer, struct ledger_error *ret_error)
 {
@@ -128,7 +128,7 @@ static enum apm_err begin(const char *path, const char *draft, const char *mark,
 enum apm_err ledger_writer_open(const char *path, const struct wire_backup_head *head,
                                 struct ledger_writer **ret_writer, struct ledger_error *ret_error)
 {
-    enum apm_err err = begin(path, NULL, LEDGER_FILE_MARK, ret_writer, ret_error);
+    enum apm_err err = begin(path, nullptr, LEDGER_FILE_MARK, ret_writer, ret_error);
     return err == APM_OK ? ledger_writer_put(*ret_writer, WIRE_backup_head, head, ret_error) : err;
 }
 
@@ -152,8 +152,8 @@ enum apm_err ledger_writer_finish(struct ledger_writer *writer, const struct sig
     uint8_t statement[LEDGER_STATEMENT_BYTES];
     struct wire_backup_end end = {{{0}}};
     ledger_frame_statement(&writer->chain, statement);
-    MUST(feed_key == NULL || crypto_sign_detached(end.signature.b, NULL, statement,
-                                                  sizeof(statement), feed_key->secret) == 0);
+    MUST(feed_key == nullptr || crypto_sign_detached(end.signature.b, nullptr, statement,
+                                                     sizeof(statement), feed_key->secret) == 0);
     enum apm_err err = ledger_writer_put(writer, WIRE_backup_end, &end, ret_error);
     if (err != APM_OK)
         return err;
@@ -169,13 +169,13 @@ enum apm_err ledger_writer_finish(struct ledger_writer *writer, const struct sig
 
 void ledger_writer_close(struct ledger_writer **writer)
 {
-    if (*writer == NULL)
+    if (*writer == nullptr)
         return;
     if ((*writer)->next[0] != 0)
         new_file_undo((*writer)->next); /* while the name is still ours */
-    if ((*writer)->file != NULL)
+    if ((*writer)->file != nullptr)
         (void)fclose((*writer)->file); /* complete and synced, or of no use */
     buf_release(&(*writer)->record);
     free(*writer);
-    *writer = NULL;
+    *writer = nullptr;
 }

@@ -16,7 +16,7 @@
 
 struct walker {
     const struct archive_step *step;
-    struct ledger_writer *writer; /* NULL: nothing is written */
+    struct ledger_writer *writer; /* nullptr: nothing is written */
     struct ledger_error *error;
 };
 
@@ -47,8 +47,9 @@ static enum apm_err take_block(void *context, const struct ledger_row *row,
     if (progress->is_cancelled)
         return ledger_fail(walker->error, APM_ERR_CLOSED, "the node is stopping");
     progress->height = row->height;
-    return walker->writer != NULL ? ledger_dump_block(walker->writer, row, segments, walker->error)
-                                  : APM_OK;
+    return walker->writer != nullptr
+               ? ledger_dump_block(walker->writer, row, segments, walker->error)
+               : APM_OK;
 }
 
 static enum apm_err walk(struct walker *walker, struct ledger_scan *scan)
@@ -89,7 +90,7 @@ static enum apm_err write_file(struct walker *walker, struct ledger_scan *scan,
     if (err == APM_OK)
         err = walk(walker, scan);
     if (err == APM_OK)
-        err = ledger_writer_finish(walker->writer, NULL, &bytes, walker->error);
+        err = ledger_writer_finish(walker->writer, nullptr, &bytes, walker->error);
     ledger_writer_close(&walker->writer);
     return err;
 }
@@ -99,7 +100,7 @@ static enum apm_err read_back(const struct ledger_prune *plan, const struct arch
                               struct ledger_error *error)
 {
     const struct archive_path path = archive_path_of(plan->archive, file);
-    struct archive_scan *scan = NULL;
+    struct archive_scan *scan = nullptr;
     int fd = open(path.text, O_RDONLY | O_CLOEXEC);
 
     if (fd >= 0) {
@@ -123,12 +124,13 @@ static enum apm_err walk_database(struct archive_step *step, struct ledger_error
     const struct ledger_prune *plan = step->plan;
     const struct archive_file file = {step->from->height + 1, step->last};
     const bool has_archive = plan->archive[0] != 0;
-    struct ledger_scan *scan = step->blocks != NULL ? step->blocks : ledger_scan_on(plan->console);
+    struct ledger_scan *scan =
+        step->blocks != nullptr ? step->blocks : ledger_scan_on(plan->console);
     struct walker walker = {.step = step, .error = error};
 
     plan->progress->step = has_archive ? PRUNE_ARCHIVING : PRUNE_VERIFYING;
     enum apm_err err = has_archive ? write_file(&walker, scan, &file) : walk(&walker, scan);
-    if (step->blocks == NULL)
+    if (step->blocks == nullptr)
         ledger_scan_close(&scan);
     if (err == APM_OK && has_archive)
         err = read_back(plan, &file, error);
@@ -143,7 +145,7 @@ static enum apm_err walk_file(struct archive_step *step, const struct archive_fi
 {
     const struct ledger_prune *plan = step->plan;
     struct walker walker = {.step = step, .error = error};
-    struct archive_scan *scan = NULL;
+    struct archive_scan *scan = nullptr;
 
     plan->progress->step = PRUNE_VERIFYING;
     if (file->last < step->last)
@@ -204,7 +206,7 @@ enum apm_err archive_step_look(const struct ledger_prune *plan, struct ledger_ra
                                struct ledger_error *ret_error)
 {
     struct archive_list list = {0};
-    struct archive_scan *scan = NULL;
+    struct archive_scan *scan = nullptr;
     enum apm_err err = archive_list_read(plan->archive, &list, ret_error);
 
     raised->is_archived = err == APM_OK && archive_list_reach(&list) >= raised->floor.height;

@@ -15,20 +15,20 @@
 struct archive_step {
     const struct ledger_prune *plan;
     const struct anchor *from;
-    struct ledger_scan *blocks; /* NULL: those of the database */
+    struct ledger_scan *blocks; /* nullptr: those of the database */
     uint64_t last;     /* the step ends here, or earlier where a file of the archive does */
     struct anchor *to; /* gets the anchor at its end */
     bool is_written;   /* it has added a file */
 };
 
 /* BUSY: another node is writing to the folder. */
-WARN_UNUSED enum apm_err archive_step_take(struct archive_step *step,
-                                           struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err archive_step_take(struct archive_step *step,
+                                             struct ledger_error *ret_error);
 
 /* Fails if the folder cannot be written, or its newest file is another cluster's. Sets
  * `is_archived` and `hole` for the floor. */
-WARN_UNUSED enum apm_err archive_step_look(const struct ledger_prune *plan,
-                                           struct ledger_raised *raised,
-                                           struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err archive_step_look(const struct ledger_prune *plan,
+                                             struct ledger_raised *raised,
+                                             struct ledger_error *ret_error);
 
 #endif

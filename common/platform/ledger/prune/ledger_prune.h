@@ -62,13 +62,13 @@ struct ledger_raised {
 };
 
 /* Sets only the floor. CORRUPT: its row is damaged, or gone although `raised` has a floor. */
-WARN_UNUSED enum apm_err ledger_raise_read_floor(const struct ledger_prune *plan,
-                                                 struct ledger_raised *raised,
-                                                 struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_raise_read_floor(const struct ledger_prune *plan,
+                                                   struct ledger_raised *raised,
+                                                   struct ledger_error *ret_error);
 /* The floor never passes the base. */
-WARN_UNUSED enum apm_err ledger_raise(const struct ledger_prune *plan,
-                                      const struct prune_rule *rule, struct ledger_raised *raised,
-                                      struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_raise(const struct ledger_prune *plan,
+                                        const struct prune_rule *rule, struct ledger_raised *raised,
+                                        struct ledger_error *ret_error);
 
 /* ---- ledger_sweep.c ---- */
 
@@ -87,9 +87,9 @@ struct ledger_swept {
 };
 
 /* `floor`: one that is committed, and that all readers in this process know. */
-WARN_UNUSED enum apm_err ledger_sweep(const struct ledger_prune *plan, const struct anchor *floor,
-                                      enum prune_compaction compaction,
-                                      struct ledger_swept *ret_swept,
-                                      struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_sweep(const struct ledger_prune *plan, const struct anchor *floor,
+                                        enum prune_compaction compaction,
+                                        struct ledger_swept *ret_swept,
+                                        struct ledger_error *ret_error);
 
 #endif

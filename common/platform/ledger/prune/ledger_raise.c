@@ -45,7 +45,7 @@ enum apm_err ledger_raise_read_floor(const struct ledger_prune *plan, struct led
                                      struct ledger_error *ret_error)
 {
     struct anchor *floor = mem_new(1, sizeof(*floor));
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_console_ask(plan->console, ledger_floor_read(), &rows, ret_error);
 
     if (err == APM_OK && ledger_floor_of(rows, floor) != APM_OK)
@@ -54,7 +54,7 @@ enum apm_err ledger_raise_read_floor(const struct ledger_prune *plan, struct led
     if (err == APM_OK && floor->height < raised->floor.height)
         err = ledger_console_ask(plan->console, ledger_read_outline(floor->height + 1, 1, MIB),
                                  &rows, ret_error);
-    if (rows != NULL && db_rows_n(rows) == 0)
+    if (rows != nullptr && db_rows_n(rows) == 0)
         err = ledger_fail(ret_error, APM_ERR_CORRUPT, "table ledger_floor has lost its row");
     if (err == APM_OK)
         raised->floor = *floor;
@@ -180,7 +180,7 @@ static enum apm_err commit_floor(struct raise *raise)
 static enum apm_err jump(struct raise *raise, uint64_t target)
 {
     const struct db_query query = ledger_read_anchor(raise->raised->floor.height, target);
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_console_ask(raise->plan->console, query, &rows, raise->error);
 
     if (err == APM_OK && db_rows_n(rows) == 1 &&
@@ -248,7 +248,7 @@ static enum apm_err find_anchor(struct raise *raise, uint64_t height)
     struct ledger_prune unarchived = *raise->plan;
     struct archive_step walk = {
         .plan = &unarchived, .from = &raise->next, .last = height, .to = &raise->from};
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_console_ask(unarchived.console,
                                           ledger_read_anchor(raise->raised->floor.height, height),
                                           &rows, raise->error);
@@ -271,7 +271,7 @@ static enum apm_err archive_ahead(struct raise *raise)
     uint64_t reach = raise->raised->floor.height, due = 0, target = 0;
     enum apm_err err = archive_list_read(raise->plan->archive, &list, raise->error);
 
-    for (const struct archive_file *file; (file = archive_list_find(&list, reach + 1)) != NULL;)
+    for (const struct archive_file *file; (file = archive_list_find(&list, reach + 1)) != nullptr;)
         reach = file->last;
     archive_list_release(&list);
     if (err == APM_OK)

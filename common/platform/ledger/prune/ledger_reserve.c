@@ -33,8 +33,8 @@ enum apm_err ledger_reserve_fill(struct db_console *console, uint64_t state_byte
         return err;
     if (wanted - held > free_bytes / 2)
         return ledger_fail(ret_error, APM_ERR_BUSY, "the disk has too little space for a reserve");
-    return ledger_console_ask(console, DB_QUERY(&grow, db_u64((wanted - held) / PAGE_BYTES)), NULL,
-                              ret_error);
+    return ledger_console_ask(console, DB_QUERY(&grow, db_u64((wanted - held) / PAGE_BYTES)),
+                              nullptr, ret_error);
 }
 
 /* A dump holds a lock on the table until it ends. */
@@ -43,6 +43,6 @@ enum apm_err ledger_reserve_release(struct db_console *console, struct ledger_er
     enum apm_err err = ledger_console_do(console, "SET lock_timeout = '10s'", ret_error);
 
     return err == APM_OK ? ledger_console_ask(console, (struct db_query){.statement = &release},
-                                              NULL, ret_error)
+                                              nullptr, ret_error)
                          : err;
 }

@@ -11,9 +11,9 @@
 
 /* Grows it to fit a state of this size. BUSY: that would take more than half of `free_bytes`, so
  * the caller should try again later. */
-WARN_UNUSED enum apm_err ledger_reserve_fill(struct db_console *console, uint64_t state_bytes,
-                                             uint64_t free_bytes, struct ledger_error *ret_error);
-WARN_UNUSED enum apm_err ledger_reserve_release(struct db_console *console,
-                                                struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_reserve_fill(struct db_console *console, uint64_t state_bytes,
+                                               uint64_t free_bytes, struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_reserve_release(struct db_console *console,
+                                                  struct ledger_error *ret_error);
 
 #endif

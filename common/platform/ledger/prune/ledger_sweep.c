@@ -8,7 +8,7 @@
 #include "common/platform/ledger/query/ledger_write.h"
 #include "common/platform/os/clock.h"
 
-#define PAUSE_MAX_US 200000u
+constexpr unsigned PAUSE_MAX_US = 200000;
 /* So much is written anew within a second or two, which the journal bridges. */
 #define QUICK_BYTES (64u * MIB)
 
@@ -92,7 +92,7 @@ static enum apm_err delete_some(struct sweep *sweep)
 {
     const struct db_query query =
         DB_QUERY(&next_blocks, db_u64(sweep->after), db_u64(sweep->floor));
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_console_ask(sweep->plan->console, query, &rows, sweep->error);
 
     if (err == APM_OK)
@@ -106,7 +106,7 @@ static void yield(uint64_t worked_us)
 {
     const uint64_t pause_us = worked_us < PAUSE_MAX_US ? worked_us : PAUSE_MAX_US;
 
-    (void)nanosleep(&(struct timespec){0, (long)pause_us * 1000}, NULL);
+    (void)nanosleep(&(struct timespec){0, (long)pause_us * 1000}, nullptr);
 }
 
 static enum apm_err delete_all(struct sweep *sweep)
@@ -186,7 +186,7 @@ enum apm_err ledger_sweep(const struct ledger_prune *plan, const struct anchor *
     if (err == APM_OK)
         err = delete_below(plan, floor, ret_swept, ret_error);
     if (err == APM_OK)
-        err = ledger_console_ask(plan->console, ledger_names_sweep(), NULL, ret_error);
+        err = ledger_console_ask(plan->console, ledger_names_sweep(), nullptr, ret_error);
     if (err == APM_OK && compaction == COMPACT_IF_QUICK && floor->height > 0)
         err = is_quick(plan, floor->height, ret_swept->file_bytes_before, &is_wanted, ret_error);
     plan->progress->goal = 0;

@@ -23,6 +23,6 @@ extern const struct db_statements ledger_floor_statements;
 struct db_query ledger_floor_read(void);
 uint64_t ledger_floor_height_of(const struct db_rows *rows);
 /* CORRUPT: the row is damaged. `ret_floor` then has only its height. */
-WARN_UNUSED enum apm_err ledger_floor_of(const struct db_rows *rows, struct anchor *ret_floor);
+[[nodiscard]] enum apm_err ledger_floor_of(const struct db_rows *rows, struct anchor *ret_floor);
 
 #endif

@@ -82,7 +82,7 @@ struct db_query ledger_state_piece(const struct hash *id, uint32_t number)
 
 struct span ledger_state_piece_of(const struct db_rows *rows)
 {
-    return db_rows_n(rows) == 1 ? db_get_bytes(rows, 0, 0) : span_of(NULL, 0);
+    return db_rows_n(rows) == 1 ? db_get_bytes(rows, 0, 0) : span_of(nullptr, 0);
 }
 
 struct db_query ledger_state_committed(uint64_t height)

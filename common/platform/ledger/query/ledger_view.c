@@ -3,7 +3,7 @@
 #include "common/platform/ledger/query/ledger_withhold.h"
 #include "common/pure/base/must.h"
 
-#define BODIES_SAMPLED 64u
+constexpr unsigned BODIES_SAMPLED = 64;
 #define FLOOR "(SELECT height FROM floor_v1)"
 
 /* How a namespace stands after a block that added to it. */

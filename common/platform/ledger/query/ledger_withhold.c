@@ -15,7 +15,7 @@ static enum apm_err run(struct db_console *console, const char *sql, struct ledg
     struct error_detail why;
     enum apm_err err = APM_OK;
 
-    if (state != NULL && strcmp(state, LOCK_NOT_AVAILABLE) == 0) {
+    if (state != nullptr && strcmp(state, LOCK_NOT_AVAILABLE) == 0) {
         err = ledger_fail(error, APM_ERR_BUSY, "this node is being repaired already");
         error->cause = LEDGER_CAUSE_REPAIR_RUNS;
     } else if (PQresultStatus(result) != PGRES_TUPLES_OK) {

@@ -16,11 +16,11 @@
 #define LEDGER_WITHHOLD_LOCK DB_SCHEMA_LOCK("7021791843231360368")
 
 /* BUSY: another repair of this node has it. The caller closes the console, whatever came of it. */
-WARN_UNUSED enum apm_err ledger_withhold_open(const struct db_console_setup *setup,
-                                              struct db_console **ret_console,
-                                              struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_withhold_open(const struct db_console_setup *setup,
+                                                struct db_console **ret_console,
+                                                struct ledger_error *ret_error);
 /* Whether it has held all the time. */
-WARN_UNUSED enum apm_err ledger_withhold_confirm(struct db_console *console,
-                                                 struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_withhold_confirm(struct db_console *console,
+                                                   struct ledger_error *ret_error);
 
 #endif

@@ -121,7 +121,7 @@ enum column {
     ANCHOR_BYTES,
     COLUMNS,
 };
-_Static_assert(COLUMNS == LEDGER_BATCH_COLUMNS, "a batch has an array for each column");
+static_assert(COLUMNS == LEDGER_BATCH_COLUMNS, "a batch has an array for each column");
 
 static const enum db_element elements[COLUMNS] = {
     [COMMITTED_HEIGHT] = DB_OF_U64,        [COMMITTED_BLOCK] = DB_OF_BYTES,
@@ -157,7 +157,7 @@ void ledger_batch_clear(struct ledger_batch *batch)
 
 static struct span null_if_empty(struct span bytes)
 {
-    return bytes.size == 0 ? span_of(NULL, 0) : bytes;
+    return bytes.size == 0 ? span_of(nullptr, 0) : bytes;
 }
 
 static struct span never_null(struct span bytes)
@@ -215,7 +215,7 @@ void ledger_batch_add_floor(struct ledger_batch *batch, const struct anchor *flo
         .ledger_root = ledger_root(&floor->ledger),
         .time_ms = floor->time_ms,
     };
-    ledger_batch_add(batch, &row, span_of(NULL, 0));
+    ledger_batch_add(batch, &row, span_of(nullptr, 0));
     for (uint32_t i = 0; i < floor->ledger.n; i++) {
         const struct ledger_head *head = &floor->ledger.heads[i];
         const struct ledger_segment_row segment = {

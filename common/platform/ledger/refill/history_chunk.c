@@ -31,7 +31,7 @@ void history_chunk_destroy(struct history_chunk **chunk)
     ledger_batch_release(&(*chunk)->batch);
     free((void *)(*chunk)->epoch_pages);
     free(*chunk);
-    *chunk = NULL;
+    *chunk = nullptr;
 }
 
 /* ---- as a scan ---- */
@@ -46,12 +46,10 @@ static bool look_ahead(const void *context, uint32_t i, struct ledger_row *ret_r
     return true;
 }
 
-static enum apm_err next_block(void *context, struct ledger_row *ret_row,
-                               struct ledger_error *error)
+static enum apm_err next_block(void *context, struct ledger_row *ret_row, struct ledger_error *)
 {
     struct history_chunk *chunk = context;
 
-    (void)error;
     if (!look_ahead(chunk, 0, ret_row))
         return APM_ERR_NOT_FOUND;
     chunk->next++;
@@ -70,7 +68,7 @@ static struct span epoch_after(const void *context, uint64_t epoch)
                 return proof;
         }
     }
-    return span_of(NULL, 0);
+    return span_of(nullptr, 0);
 }
 
 struct ledger_scan *history_chunk_scan(struct history_chunk *chunk)
@@ -85,7 +83,7 @@ struct ledger_scan *history_chunk_scan(struct history_chunk *chunk)
 static enum apm_err read_epochs(struct history_chunk *chunk, struct ledger_error *error)
 {
     for (uint64_t newest = 0;;) {
-        struct db_rows *rows = NULL;
+        struct db_rows *rows = nullptr;
         enum apm_err err =
             ledger_console_ask(chunk->plan->console, ledger_read_epochs(newest + 1), &rows, error);
         if (err != APM_OK || db_rows_n(rows) == 0) {

@@ -32,14 +32,15 @@ void history_chunk_destroy(struct history_chunk **chunk);
 
 /* Reads and verifies the blocks above `from`, up to `last` or until the chunk is full. They are the
  * node's own history only if `to` is an anchor that it trusts. CORRUPT. */
-WARN_UNUSED enum apm_err history_chunk_read(struct history_chunk *chunk,
-                                            const struct history_source *source, uint64_t last,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err history_chunk_read(struct history_chunk *chunk,
+                                              const struct history_source *source, uint64_t last,
+                                              struct ledger_error *ret_error);
 /* One at a time. The caller closes it. */
 struct ledger_scan *history_chunk_scan(struct history_chunk *chunk);
 
 /* ledger_lower.c: stores the blocks and moves the floor from `to` down to `from`, in one
  * transaction. BUSY: the floor is elsewhere by now. CORRUPT: stored blocks contradict them. */
-WARN_UNUSED enum apm_err ledger_lower(struct history_chunk *chunk, struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_lower(struct history_chunk *chunk,
+                                        struct ledger_error *ret_error);
 
 #endif

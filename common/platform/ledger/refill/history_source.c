@@ -13,7 +13,7 @@ bool history_page_add(struct buf *page, const struct wire_backup_block *block)
     const size_t max = wire_encoded_max(WIRE_backup_block, block);
     uint8_t *out = buf_reserve(page, sizeof(uint32_t) + max);
     const size_t size =
-        out != NULL ? wire_encode(WIRE_backup_block, block, out + sizeof(uint32_t), max) : 0;
+        out != nullptr ? wire_encode(WIRE_backup_block, block, out + sizeof(uint32_t), max) : 0;
     const uint32_t head = htobe32((uint32_t)size);
 
     if (size == 0)
@@ -61,7 +61,7 @@ static void add_bookmark(struct history_files *files, struct ledger_bookmark boo
 static enum apm_err name_file(const struct history_files *files, enum apm_err err,
                               struct ledger_error *error)
 {
-    if (err == APM_OK || files->archive_file == NULL)
+    if (err == APM_OK || files->archive_file == nullptr)
         return err;
     const struct ledger_error why = *error;
     return ledger_fail(error, err, "%s: %s", strrchr(files->archive_file, '/') + 1, why.message);
@@ -76,12 +76,12 @@ static enum apm_err open_with(struct history_files *files, uint64_t height,
     ledger_reader_close(&files->reader);
     files->n_bookmarks = 0;
     free(files->archive_file);
-    files->archive_file = NULL;
+    files->archive_file = nullptr;
     if (stat(files->path, &info) != 0 || !S_ISDIR(info.st_mode))
         return ledger_reader_open(files->path, files->chain, &files->reader, error);
     enum apm_err err = archive_list_read(files->path, &list, error);
     const struct archive_file *file = archive_list_find(&list, height);
-    if (file != NULL) {
+    if (file != nullptr) {
         files->archive_file = mem_strdup(archive_path_of(files->path, file).text);
         err = ledger_reader_open_archive(files->archive_file, files->chain, &files->reader, error);
     } else if (err == APM_OK && list.n == 0) {
@@ -163,5 +163,5 @@ void history_files_close(struct history_source *source)
     free(files->archive_file);
     free(files->bookmarks);
     free(files);
-    source->context = NULL;
+    source->context = nullptr;
 }

@@ -15,9 +15,9 @@
 #define HISTORY_PAGE_BYTES_MAX (LEDGER_FILE_RECORD_MAX + 2u * HISTORY_PAGE_BYTES)
 
 /* False: the block is malformed, or does not fit. */
-WARN_UNUSED bool history_page_add(struct buf *page, const struct wire_backup_block *block);
+[[nodiscard]] bool history_page_add(struct buf *page, const struct wire_backup_block *block);
 /* Takes the first block off the page. False: it is malformed. */
-WARN_UNUSED bool history_page_take(struct span *page, struct dumped_block *ret_block);
+[[nodiscard]] bool history_page_take(struct span *page, struct dumped_block *ret_block);
 
 struct history_source {
     void *context;

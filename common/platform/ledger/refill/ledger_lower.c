@@ -42,7 +42,7 @@ static bool is_cited_otherwise(const struct history_chunk *chunk, struct span by
 /* What a verification of the whole ledger will check across the present floor. */
 static enum apm_err check_seam(const struct history_chunk *chunk, struct ledger_error *error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_console_ask(
         chunk->plan->console,
         ledger_read_outline(chunk->to.height + 1, EXECUTED_ROOTS, CITING_BYTES), &rows, error);
@@ -99,7 +99,7 @@ static enum apm_err clear(const struct history_chunk *chunk, struct ledger_error
     enum apm_err err = ledger_console_ask(chunk->plan->console,
                                           DB_QUERY(&clear_below, db_u64(chunk->to.height),
                                                    db_array_param(&names), db_array_param(&ids)),
-                                          NULL, error);
+                                          nullptr, error);
     db_array_release(&names);
     db_array_release(&ids);
     return err;
@@ -118,11 +118,11 @@ static enum apm_err put_rows(const struct history_chunk *chunk, struct ledger_er
             console, DB_QUERY(&get_fence, db_text(span_of(LEDGER_FENCE, strlen(LEDGER_FENCE)))), 1,
             &fence, error);
     for (uint32_t i = 0; i < chunk->n && err == APM_OK; i++)
-        err = ledger_console_ask(console, ledger_write_block(fence, &chunk->blocks[i].row), NULL,
+        err = ledger_console_ask(console, ledger_write_block(fence, &chunk->blocks[i].row), nullptr,
                                  error);
     const uint32_t n = ledger_batch_queries(&chunk->batch, fence, queries);
     for (uint32_t i = 0; i < n && err == APM_OK; i++)
-        err = ledger_console_ask(console, queries[i], NULL, error);
+        err = ledger_console_ask(console, queries[i], nullptr, error);
     if (err == APM_OK)
         err =
             ledger_console_numbers(console, DB_QUERY(&hold_fence, db_u64(fence)), 1, &held, error);

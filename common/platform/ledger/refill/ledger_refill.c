@@ -105,7 +105,7 @@ static enum apm_err climb(struct descent *descent)
         enum apm_err err = history_chunk_read(
             chunk, descent->source, is_wanted ? descent->top.height : descent->hole.first - 1,
             descent->error);
-        if (descent->refill->show != NULL)
+        if (descent->refill->show != nullptr)
             descent->refill->show(descent->refill);
         if (err != APM_OK || chunk->to.height == descent->top.height)
             return err;
@@ -169,12 +169,12 @@ static enum apm_err find_top(struct descent *descent, const struct archive_list 
 {
     const struct ledger_prune *plan = descent->refill->plan;
     const struct archive_file *above = archive_list_find(list, descent->hole.last + 1);
-    struct archive_scan *scan = NULL;
+    struct archive_scan *scan = nullptr;
 
     descent->top = descent->refill->raised->floor;
     if (descent->top.height == descent->hole.last)
         return APM_OK;
-    if (above == NULL)
+    if (above == nullptr)
         return ledger_fail(descent->error, APM_ERR_BUSY, "the floor has moved meanwhile");
     enum apm_err err =
         archive_scan_open(plan->archive, above, &plan->genesis->chain, &scan, descent->error);

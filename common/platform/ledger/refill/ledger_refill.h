@@ -19,15 +19,15 @@ struct ledger_refill {
     const struct prune_rule *rule;
     struct ledger_raised
         *raised; /* its floor, `kept` and what it says of the archive are updated */
-    void (*show)(const struct ledger_refill *refill); /* after each chunk; may be NULL */
+    void (*show)(const struct ledger_refill *refill); /* after each chunk; may be nullptr */
 
     bool is_floor_unwanted;        /* the rule keeps the block at the floor */
     uint64_t n_stored, n_archived; /* blocks, so far */
 };
 
 /* Finds out what is missing. An archive that cannot be used counts as complete. */
-WARN_UNUSED enum apm_err ledger_refill_look(struct ledger_refill *refill,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_refill_look(struct ledger_refill *refill,
+                                              struct ledger_error *ret_error);
 
 static inline bool ledger_refill_is_needed(const struct ledger_refill *refill)
 {
@@ -36,8 +36,8 @@ static inline bool ledger_refill_is_needed(const struct ledger_refill *refill)
 
 /* After a look that found it needed: takes blocks down to the source's next anchor, and looks
  * again. NOT_FOUND: the source has none of use. CORRUPT, GENESIS: it is refused. */
-WARN_UNUSED enum apm_err ledger_refill_from(struct ledger_refill *refill,
-                                            const struct history_source *source,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_refill_from(struct ledger_refill *refill,
+                                              const struct history_source *source,
+                                              struct ledger_error *ret_error);
 
 #endif

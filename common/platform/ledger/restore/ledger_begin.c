@@ -30,8 +30,8 @@ static enum apm_err put_pieces(const struct ledger_begin *plan, struct ledger_re
 
 static enum apm_err replace_ledger(const struct ledger_begin *plan, struct ledger_error *ret_error)
 {
-    struct ledger_restore *restore = NULL;
-    const struct anchor *anchor = NULL;
+    struct ledger_restore *restore = nullptr;
+    const struct anchor *anchor = nullptr;
     enum apm_err err =
         plan->fence != 0
             ? ledger_restore_join(plan->database, plan->fence, &restore, ret_error)
@@ -58,7 +58,7 @@ static enum apm_err replace_ledger(const struct ledger_begin *plan, struct ledge
 
 static bool release_reserve(const struct db_console_setup *database)
 {
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     struct ledger_error ignored;
     bool is_released = ledger_console_open(database, &console, &ignored) == APM_OK &&
                        ledger_reserve_release(console, &ignored) == APM_OK;

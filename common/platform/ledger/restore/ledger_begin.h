@@ -30,7 +30,7 @@ struct ledger_begin {
 
 /* CORRUPT: anchor or pieces are not the manifest's. FENCED; BUSY: a consensus runs, and `fence` is
  * 0. After any failure the ledger is as it was. On a full disk it gives up the reserve. */
-WARN_UNUSED enum apm_err ledger_begin(const struct ledger_begin *plan,
-                                      struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_begin(const struct ledger_begin *plan,
+                                        struct ledger_error *ret_error);
 
 #endif

@@ -39,7 +39,7 @@ static enum apm_err give_up(struct lift *lift)
 static enum apm_err try_next(struct lift *lift, uint64_t height)
 {
     const uint64_t from = height > lift->floor.height ? height : lift->floor.height + 1;
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err =
         ask(lift, DB_QUERY(&get_anchors, db_limit(from), db_limit(lift->base)), &rows);
     bool is_found = false;
@@ -64,7 +64,7 @@ static enum apm_err lift_until_intact(struct lift *lift)
         enum apm_err err = verify_chain(&plan, &totals, &finding, lift->error);
 
         ledger_scan_close(&scan);
-        if (err != APM_ERR_CORRUPT || finding.table == NULL)
+        if (err != APM_ERR_CORRUPT || finding.table == nullptr)
             return err;
         /* A damaged floor may claim any height, and its copy among the anchors is the lowest. */
         const bool is_floor = verify_finding_is_of(&finding, VERIFY_TABLE_FLOOR);
@@ -83,7 +83,7 @@ enum apm_err ledger_lift(struct ledger_restore *restore, const struct genesis *g
                          uint64_t *ret_floor, struct ledger_error *ret_error)
 {
     struct lift *lift = mem_new(1, sizeof(*lift));
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
 
     lift->restore = restore;
     lift->genesis = genesis;

@@ -12,7 +12,8 @@
 
 /* Afterwards all is intact up to the base. NOT_FOUND: no floor achieves that, and the caller must
  * not commit. */
-WARN_UNUSED enum apm_err ledger_lift(struct ledger_restore *restore, const struct genesis *genesis,
-                                     uint64_t *ret_floor, struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_lift(struct ledger_restore *restore,
+                                       const struct genesis *genesis, uint64_t *ret_floor,
+                                       struct ledger_error *ret_error);
 
 #endif

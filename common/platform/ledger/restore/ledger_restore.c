@@ -67,7 +67,7 @@ static enum apm_err ask(struct ledger_restore *restore, struct db_query query,
 static enum apm_err has_row(struct ledger_restore *restore, struct db_query query,
                             bool *ret_has_row, struct ledger_error *error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ask(restore, query, &rows, error);
     if (err == APM_OK)
         *ret_has_row = db_rows_n(rows) > 0;
@@ -80,7 +80,7 @@ static enum apm_err has_row(struct ledger_restore *restore, struct db_query quer
 static enum apm_err take(struct ledger_restore *restore, struct ledger_error *error)
 {
     const struct db_query query = DB_QUERY(&lock, db_u64((uint64_t)db_fence_lock(LEDGER_FENCE)));
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     bool is_locked = false;
     enum apm_err err = has_row(restore, query, &is_locked, error);
     if (err == APM_OK && !is_locked)
@@ -99,7 +99,7 @@ static enum apm_err take(struct ledger_restore *restore, struct ledger_error *er
 static enum apm_err check_chain(struct ledger_restore *restore, const struct hash *chain,
                                 struct ledger_error *error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ask(restore, ledger_read_chain(), &rows, error);
     if (err == APM_OK && ledger_read_chain_of(rows, chain) == APM_ERR_GENESIS)
         err = ledger_fail(error, APM_ERR_GENESIS, "the database holds another chain");
@@ -157,12 +157,12 @@ enum apm_err ledger_restore_try(const struct db_console_setup *setup,
 
 void ledger_restore_close(struct ledger_restore **restore)
 {
-    if (*restore == NULL)
+    if (*restore == nullptr)
         return;
     db_console_close(&(*restore)->console);
     ledger_batch_release(&(*restore)->batch);
     free(*restore);
-    *restore = NULL;
+    *restore = nullptr;
 }
 
 enum apm_err ledger_restore_commit(struct ledger_restore *restore, struct ledger_error *ret_error)
@@ -186,8 +186,8 @@ static enum apm_err run_all(struct ledger_restore *restore, const struct db_stat
     enum apm_err err = APM_OK;
     for (uint32_t i = 0; i < steps->n && err == APM_OK; i++) {
         const struct db_statement *step = &steps->list[i];
-        const struct db_query query = {step, strchr(step->sql, '$') != NULL, {db_limit(param)}};
-        err = ask(restore, query, NULL, error);
+        const struct db_query query = {step, strchr(step->sql, '$') != nullptr, {db_limit(param)}};
+        err = ask(restore, query, nullptr, error);
     }
     return err;
 }
@@ -248,7 +248,7 @@ static enum apm_err write_batch(struct ledger_restore *restore, struct ledger_er
     uint32_t n = ledger_batch_queries(&restore->batch, restore->fence, queries);
     enum apm_err err = APM_OK;
     for (uint32_t i = 0; i < n && err == APM_OK; i++)
-        err = ask(restore, queries[i], NULL, error);
+        err = ask(restore, queries[i], nullptr, error);
     ledger_batch_clear(&restore->batch);
     return err;
 }
@@ -260,7 +260,7 @@ enum apm_err ledger_restore_floor(struct ledger_restore *restore, const struct a
     const struct span record = span_of(bytes, anchor_encode(floor, bytes));
     enum apm_err err = run_all(restore, &ledger_write_drop_below, floor->height, ret_error);
     if (err == APM_OK)
-        err = ask(restore, ledger_write_floor(floor->height, record), NULL, ret_error);
+        err = ask(restore, ledger_write_floor(floor->height, record), nullptr, ret_error);
     if (err == APM_OK) {
         ledger_batch_add_floor(&restore->batch, floor);
         ledger_batch_add_anchor(&restore->batch, floor->height, record);
@@ -281,8 +281,8 @@ enum apm_err ledger_restore_anchor(struct ledger_restore *restore, const struct 
     anchor->time_ms = row->time_ms;
     anchor->ledger = *ledger;
     const struct span record = span_of(bytes, anchor_encode(anchor, bytes));
-    enum apm_err err =
-        ask(restore, DB_QUERY(&put_anchor, db_u64(row->height), db_bytes(record)), NULL, ret_error);
+    enum apm_err err = ask(restore, DB_QUERY(&put_anchor, db_u64(row->height), db_bytes(record)),
+                           nullptr, ret_error);
     free(bytes);
     free(anchor);
     return err;
@@ -292,7 +292,8 @@ enum apm_err ledger_restore_piece(struct ledger_restore *restore, const struct h
                                   uint32_t number, struct span piece,
                                   struct ledger_error *ret_error)
 {
-    return ask(restore, ledger_state_put_piece(restore->fence, id, number, piece), NULL, ret_error);
+    return ask(restore, ledger_state_put_piece(restore->fence, id, number, piece), nullptr,
+               ret_error);
 }
 
 enum apm_err ledger_restore_base(struct ledger_restore *restore,
@@ -313,7 +314,7 @@ enum apm_err ledger_restore_base(struct ledger_restore *restore,
 enum apm_err ledger_restore_block(struct ledger_restore *restore, const struct ledger_row *row,
                                   struct span ids, struct ledger_error *ret_error)
 {
-    enum apm_err err = ask(restore, ledger_write_block(restore->fence, row), NULL, ret_error);
+    enum apm_err err = ask(restore, ledger_write_block(restore->fence, row), nullptr, ret_error);
     if (err == APM_OK && ledger_batch_bytes(&restore->batch) >= BATCH_BYTES)
         err = write_batch(restore, ret_error);
     if (err == APM_OK)
@@ -331,7 +332,7 @@ enum apm_err ledger_restore_epoch(struct ledger_restore *restore, uint64_t epoch
 {
     enum apm_err err = run_all(restore, &ledger_write_drop_epoch, epoch, ret_error);
     return err == APM_OK ? ask(restore, ledger_write_epoch(restore->fence, epoch - 1, epoch, proof),
-                               NULL, ret_error)
+                               nullptr, ret_error)
                          : err;
 }
 

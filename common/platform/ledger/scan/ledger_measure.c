@@ -1,9 +1,9 @@
 #include "common/platform/ledger/scan/ledger_measure.h"
 
 /* Of one statement, so that none holds a snapshot for long. */
-#define BLOCKS_AT_A_TIME 16384u
+constexpr unsigned BLOCKS_AT_A_TIME = 16384;
 /* A statement sizes all its blocks, even if the first few have the bytes that are looked for. */
-#define BLOCKS_AT_FIRST 1024u
+constexpr unsigned BLOCKS_AT_FIRST = 1024;
 
 static const struct db_statement sum_bytes = {
     .sql = "SELECT max(height), sum(bytes)::bigint FROM (SELECT height, bytes,"

@@ -23,18 +23,18 @@ struct ledger_extent {
 };
 
 /* Adds blocks to the extent until it ends at `last`, or has at least `bytes`. */
-WARN_UNUSED enum apm_err ledger_measure_extend(struct db_console *console, uint64_t last,
-                                               uint64_t bytes, struct ledger_extent *extent,
-                                               struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_measure_extend(struct db_console *console, uint64_t last,
+                                                 uint64_t bytes, struct ledger_extent *extent,
+                                                 struct ledger_error *ret_error);
 
 /* A height above the floor whose block was made at or before `time_ms`, and after which none or
  * hardly any was; the floor if there is none. Times need not rise from block to block. */
-WARN_UNUSED enum apm_err ledger_measure_age(struct db_console *console, uint64_t floor,
-                                            uint64_t time_ms, uint64_t *ret_height,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_measure_age(struct db_console *console, uint64_t floor,
+                                              uint64_t time_ms, uint64_t *ret_height,
+                                              struct ledger_error *ret_error);
 
 /* The size of the files of the blocks' tables and indexes, with their free room. */
-WARN_UNUSED enum apm_err ledger_measure_files(struct db_console *console, uint64_t *ret_bytes,
-                                              struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_measure_files(struct db_console *console, uint64_t *ret_bytes,
+                                                struct ledger_error *ret_error);
 
 #endif

@@ -110,12 +110,12 @@ static enum apm_err each_table(const struct db_console_setup *setup, table_work 
                                struct ledger_error *error)
 {
     struct db_console_setup patient = *setup;
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     struct error_detail why;
 
     patient.is_patient = true;
     enum apm_err err = db_console_open(&patient, &console, &why);
-    PGresult *tables = err == APM_OK ? db_console_run(console, tables_sql) : NULL;
+    PGresult *tables = err == APM_OK ? db_console_run(console, tables_sql) : nullptr;
     if (err == APM_OK && PQresultStatus(tables) != PGRES_TUPLES_OK)
         err = db_console_error(console, tables, &why);
     if (err != APM_OK)
@@ -139,7 +139,7 @@ static enum apm_err check(struct db_console *console, const PGresult *tables, in
     /* Somebody else's table may have a type that cannot be sent. Any other failure, such as a
      * cancellation or a full disk, leaves pages unread. */
     bool is_read = PQresultStatus(result) == PGRES_TUPLES_OK ||
-                   (state != NULL && strcmp(state, NO_SUCH_OPERATOR) == 0);
+                   (state != nullptr && strcmp(state, NO_SUCH_OPERATOR) == 0);
     enum apm_err err = is_read ? APM_OK : db_console_error(console, result, why);
 
     PQclear(result);
@@ -149,7 +149,7 @@ static enum apm_err check(struct db_console *console, const PGresult *tables, in
 static enum apm_err check_none_dropped(const struct db_console_setup *setup,
                                        struct ledger_error *error)
 {
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     struct error_detail why;
 
     enum apm_err err = db_console_open(setup, &console, &why);

@@ -14,13 +14,13 @@
 
 /* Reads every table that this user may read, and compares its indexes with it. DB_DAMAGED names the
  * table. */
-WARN_UNUSED enum apm_err ledger_pages_check(const struct db_console_setup *setup,
-                                            struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_pages_check(const struct db_console_setup *setup,
+                                              struct ledger_error *ret_error);
 
 /* Makes the indexes of each damaged table anew and, if that is not enough, the table with all rows
  * that can still be read. One transaction a table, which needs room for two more copies of it.
  * DB_DAMAGED: intact rows might be lost, or rows that nothing replaces; that table stays. */
-WARN_UNUSED enum apm_err ledger_pages_salvage(const struct db_console_setup *setup,
-                                              struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err ledger_pages_salvage(const struct db_console_setup *setup,
+                                                struct ledger_error *ret_error);
 
 #endif

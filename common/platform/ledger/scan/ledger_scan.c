@@ -12,7 +12,7 @@
 static const char segments_sql[] =
     SEGMENT_COLUMNS "WHERE height = $1::bigint ORDER BY namespace COLLATE \"C\"";
 struct stretch_sql {
-    const char *open; /* NULL: nothing to open */
+    const char *open; /* nullptr: nothing to open */
     const char *more;
 };
 /* Many small blocks a time, or one large one, so that memory stays at a few blocks and the two
@@ -20,7 +20,7 @@ struct stretch_sql {
  * damaged size counts as a large one. */
 #define PAGE_BYTES_MAX "4194304"
 static const struct stretch_sql blocks_sql = {
-    NULL,
+    nullptr,
     "SELECT height, block, proposal, n_bundles, bundles, proof, outcomes, state_root, "
     "authority_root, ledger_root, block_height, parent, epoch, term, seq, n_bytes, time_ms "
     "FROM (SELECT *, sum(CASE WHEN n_bytes BETWEEN 0 AND " PAGE_BYTES_MAX " THEN n_bytes::integer "
@@ -74,7 +74,7 @@ struct stretch {
 };
 
 struct ledger_scan {
-    struct db_console *console; /* NULL: the rows come from the feed */
+    struct db_console *console; /* nullptr: the rows come from the feed */
     struct ledger_feed feed;
     bool is_borrowed;
     struct db_rows *segments;
@@ -129,18 +129,18 @@ struct ledger_scan *ledger_scan_of(const struct ledger_feed *feed)
 
 void ledger_scan_close(struct ledger_scan **scan)
 {
-    if (*scan == NULL)
+    if (*scan == nullptr)
         return;
     db_console_free_rows(&(*scan)->blocks.rows);
     db_console_free_rows(&(*scan)->places.rows);
     db_console_free_rows(&(*scan)->all_segments.rows);
     db_console_free_rows(&(*scan)->segments);
-    if ((*scan)->console != NULL)
+    if ((*scan)->console != nullptr)
         PQclear(db_console_run((*scan)->console, "CLOSE ALL")); /* its cursors */
     if (!(*scan)->is_borrowed)
         db_console_close(&(*scan)->console);
     free(*scan);
-    *scan = NULL;
+    *scan = nullptr;
 }
 
 enum apm_err ledger_scan_ask(struct ledger_scan *scan, struct db_query query,
@@ -148,7 +148,7 @@ enum apm_err ledger_scan_ask(struct ledger_scan *scan, struct db_query query,
 {
     struct error_detail why;
 
-    if (scan->console == NULL)
+    if (scan->console == nullptr)
         return APM_ERR_NOT_FOUND;
     return explained(db_console_query(scan->console, &query, ret_rows, &why), &why, ret_error);
 }
@@ -158,7 +158,7 @@ static enum apm_err ask(struct ledger_scan *scan, const char *sql, struct db_par
                         struct db_rows **rows, struct ledger_error *error)
 {
     const struct db_statement statement = {.sql = sql};
-    const struct db_query query = {&statement, strchr(sql, '$') != NULL, {param}};
+    const struct db_query query = {&statement, strchr(sql, '$') != nullptr, {param}};
 
     db_console_free_rows(rows);
     return ledger_scan_ask(scan, query, rows, error);
@@ -193,7 +193,7 @@ static enum apm_err find_if_known(struct ledger_scan *scan, struct db_query quer
 static enum apm_err height_if_known(struct ledger_scan *scan, struct db_query query,
                                     uint64_t *ret_height, struct ledger_error *error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = find_if_known(scan, query, &rows, error);
 
     if (err != APM_OK && err != APM_ERR_NOT_FOUND)
@@ -206,7 +206,7 @@ static enum apm_err height_if_known(struct ledger_scan *scan, struct db_query qu
 enum apm_err ledger_scan_floor(struct ledger_scan *scan, struct anchor *ret_floor,
                                struct ledger_error *ret_error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = find_if_known(scan, ledger_floor_read(), &rows, ret_error);
 
     ret_floor->height = 0;
@@ -241,7 +241,7 @@ enum apm_err ledger_scan_has_result(struct ledger_scan *scan, const struct ledge
 {
     const struct db_query query = DB_QUERY(&has_result, db_limit(result->height),
                                            db_hash(&result->block), db_hash(&result->state_root));
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_scan_ask(scan, query, &rows, ret_error);
 
     if (err == APM_OK)
@@ -294,13 +294,13 @@ static struct ledger_place place_of(const struct db_rows *rows, uint32_t row)
 static enum apm_err peek(struct ledger_scan *scan, struct stretch *stretch,
                          const struct stretch_sql *sql, struct ledger_error *error)
 {
-    if (!stretch->is_open && sql->open != NULL) {
+    if (!stretch->is_open && sql->open != nullptr) {
         enum apm_err err = ask(scan, sql->open, db_u64(stretch->after), &stretch->rows, error);
         if (err != APM_OK)
             return err;
         stretch->is_open = true;
     }
-    if (stretch->rows != NULL && stretch->next < db_rows_n(stretch->rows))
+    if (stretch->rows != nullptr && stretch->next < db_rows_n(stretch->rows))
         return APM_OK;
     stretch->next = 0;
     return find(scan, sql->more, db_u64(stretch->after), &stretch->rows, error);
@@ -348,7 +348,7 @@ static enum apm_err next_of_feed(struct ledger_scan *scan, struct ledger_row *re
 enum apm_err ledger_scan_next_block(struct ledger_scan *scan, struct ledger_row *ret_row,
                                     struct ledger_error *ret_error)
 {
-    if (scan->console == NULL)
+    if (scan->console == nullptr)
         return next_of_feed(scan, ret_row, ret_error);
     enum apm_err err = peek(scan, &scan->blocks, &blocks_sql, ret_error);
     if (err != APM_OK)
@@ -361,9 +361,9 @@ enum apm_err ledger_scan_next_block(struct ledger_scan *scan, struct ledger_row 
 bool ledger_scan_look_ahead(const struct ledger_scan *scan, uint32_t i, struct ledger_row *ret_row)
 {
     const struct stretch *blocks = &scan->blocks;
-    if (scan->console == NULL)
+    if (scan->console == nullptr)
         return scan->feed.look_ahead(scan->feed.context, i, ret_row);
-    if (blocks->rows == NULL || i >= db_rows_n(blocks->rows) - blocks->next)
+    if (blocks->rows == nullptr || i >= db_rows_n(blocks->rows) - blocks->next)
         return false;
     *ret_row = block_of(blocks->rows, blocks->next + i);
     return true;
@@ -400,7 +400,7 @@ void ledger_scan_take_segment(struct ledger_scan *scan)
 enum apm_err ledger_scan_find_place(struct ledger_scan *scan, const struct hash *bundle,
                                     struct ledger_place *ret_place, struct ledger_error *ret_error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = find(scan, find_place_sql, db_hash(bundle), &rows, ret_error);
     if (err == APM_OK)
         *ret_place = place_of(rows, 0);
@@ -411,7 +411,7 @@ enum apm_err ledger_scan_find_place(struct ledger_scan *scan, const struct hash 
 enum apm_err ledger_scan_stray_height(struct ledger_scan *scan, uint64_t tip, uint64_t *ret_height,
                                       const char **ret_table, struct ledger_error *ret_error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = find(scan, stray_sql, db_u64(tip), &rows, ret_error);
     if (err == APM_OK) {
         *ret_height = db_get_u64(rows, 0, 0);
@@ -424,7 +424,7 @@ enum apm_err ledger_scan_stray_height(struct ledger_scan *scan, uint64_t tip, ui
 enum apm_err ledger_scan_parent_at(struct ledger_scan *scan, uint64_t height,
                                    struct hash *ret_parent, struct ledger_error *ret_error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = find(scan, parent_sql, db_u64(height), &rows, ret_error);
     if (err == APM_OK)
         *ret_parent = db_get_hash(rows, 0, 0);
@@ -436,14 +436,14 @@ enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
                                      uint8_t ret_proof[EPOCH_PROOF_BYTES_MAX], size_t *ret_size,
                                      struct ledger_error *ret_error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = find(scan, epoch_sql, db_u64(epoch), &rows, ret_error);
-    struct span proof = err == APM_OK ? db_get_bytes(rows, 0, 0) : span_of(NULL, 0);
-    if (scan->console == NULL) {
+    struct span proof = err == APM_OK ? db_get_bytes(rows, 0, 0) : span_of(nullptr, 0);
+    if (scan->console == nullptr) {
         proof = scan->feed.epoch_after(scan->feed.context, epoch);
-        err = proof.data != NULL ? APM_OK : APM_ERR_NOT_FOUND;
+        err = proof.data != nullptr ? APM_OK : APM_ERR_NOT_FOUND;
     }
-    if (proof.data != NULL && proof.size <= EPOCH_PROOF_BYTES_MAX) {
+    if (proof.data != nullptr && proof.size <= EPOCH_PROOF_BYTES_MAX) {
         memcpy(ret_proof, proof.data, proof.size);
         *ret_size = proof.size;
     }
@@ -455,12 +455,12 @@ enum apm_err ledger_scan_epoch_after(struct ledger_scan *scan, uint64_t epoch,
 static enum apm_err ask_height(struct ledger_scan *scan, const struct db_statement *statement,
                                uint64_t param, uint64_t *ret_height, struct ledger_error *error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     uint64_t floor = 0;
     enum apm_err err = ledger_scan_floor_height(scan, &floor, error);
     /* A damaged floor must not make the server's sums overflow. */
     const struct db_query query = {statement,
-                                   strstr(statement->sql, "$2") != NULL ? 2 : 1,
+                                   strstr(statement->sql, "$2") != nullptr ? 2 : 1,
                                    {db_u64(floor < INT64_MAX / 2 ? floor : 0), db_u64(param)}};
 
     if (err == APM_OK)
@@ -474,7 +474,7 @@ static enum apm_err ask_height(struct ledger_scan *scan, const struct db_stateme
 enum apm_err ledger_scan_tip_height(struct ledger_scan *scan, uint64_t *ret_height,
                                     struct ledger_error *ret_error)
 {
-    if (scan->console != NULL)
+    if (scan->console != nullptr)
         return ask_height(scan, &newest, 0, ret_height, ret_error);
     *ret_height = scan->feed.tip;
     return APM_OK;

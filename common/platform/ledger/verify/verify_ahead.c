@@ -8,8 +8,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define AHEAD_BLOCKS 128u
-#define AHEAD_THREADS_MAX 16u
+constexpr unsigned AHEAD_BLOCKS = 128;
+constexpr unsigned AHEAD_THREADS_MAX = 16;
 
 struct block_ahead {
     struct ledger_row row;
@@ -43,11 +43,11 @@ static void forget(struct verify_ahead *ahead)
 
 void verify_ahead_destroy(struct verify_ahead **ahead)
 {
-    if (*ahead == NULL)
+    if (*ahead == nullptr)
         return;
     forget(*ahead);
     free(*ahead);
-    *ahead = NULL;
+    *ahead = nullptr;
 }
 
 static void *check(void *argument)
@@ -63,7 +63,7 @@ static void *check(void *argument)
             block->checked.known = ahead->blocks[i - 2].row.proof;
         block->holds = verify_block(ahead->genesis, &block->row, &block->checked, &ignored);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void check_all(struct verify_ahead *ahead)
@@ -73,11 +73,11 @@ static void check_all(struct verify_ahead *ahead)
     uint32_t n = 0;
     atomic_store(&ahead->next, 0);
     while (n + 1 < ahead->n && n + 1 < n_processors && n < AHEAD_THREADS_MAX &&
-           pthread_create(&threads[n], NULL, check, ahead) == 0)
+           pthread_create(&threads[n], nullptr, check, ahead) == 0)
         n++;
     (void)check(ahead);
     while (n > 0)
-        MUST(pthread_join(threads[--n], NULL) == 0);
+        MUST(pthread_join(threads[--n], nullptr) == 0);
 }
 
 /* False: the walk has to say what is wrong with it. */
@@ -113,5 +113,5 @@ const struct checked_block *verify_ahead_take(struct verify_ahead *ahead,
         prepare(ahead, row, set);
         at = 0;
     }
-    return at < ahead->n && ahead->blocks[at].holds ? &ahead->blocks[at].checked : NULL;
+    return at < ahead->n && ahead->blocks[at].holds ? &ahead->blocks[at].checked : nullptr;
 }

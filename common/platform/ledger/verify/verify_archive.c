@@ -51,15 +51,14 @@ static void note_overlap(struct audit *audit, const struct archive_file *file, c
 
 /* Blocks name their parents, so agreeing on one block is agreeing on all below it. */
 static enum apm_err take_block(void *context, const struct ledger_row *row,
-                               const struct ledger_segments *segments)
+                               const struct ledger_segments *)
 {
     struct audit *audit = context;
     const uint64_t shared = audit->last < audit->tip ? audit->last : audit->tip;
     const struct ledger_result result = {row->height, row->block, row->state_root};
     bool is_there = false;
 
-    (void)segments;
-    if (audit->plan->progress != NULL)
+    if (audit->plan->progress != nullptr)
         audit->plan->progress(row->height, audit->tip);
     if (row->height != audit->floor && (row->height != shared || shared < audit->floor))
         return APM_OK;
@@ -116,7 +115,7 @@ static enum apm_err check_file(struct audit *audit, const struct archive_file *f
 {
     const struct verify_archive *plan = audit->plan;
     const struct archive_path path = archive_path_of(plan->folder, file);
-    struct archive_scan *scan = NULL;
+    struct archive_scan *scan = nullptr;
 
     audit->is_other_branch = false;
     enum apm_err err =

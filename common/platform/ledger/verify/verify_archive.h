@@ -32,7 +32,7 @@ struct verify_archive {
     const struct genesis *genesis;
     const char *folder;
     struct ledger_scan *scan; /* of the node's database; opened before the folder is read */
-    void (*progress)(uint64_t height, uint64_t tip); /* NULL: none */
+    void (*progress)(uint64_t height, uint64_t tip); /* nullptr: none */
     void (*fault)(void *context, const struct archive_fault *fault);
     void *context;
 };
@@ -45,8 +45,8 @@ struct archive_totals {
 
 /* APM_OK also if it found faults. Otherwise the folder or the database cannot be read, or
  * PROGRAM_TOO_OLD. */
-WARN_UNUSED enum apm_err verify_archive(const struct verify_archive *plan,
-                                        struct archive_totals *ret_totals,
-                                        struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err verify_archive(const struct verify_archive *plan,
+                                          struct archive_totals *ret_totals,
+                                          struct ledger_error *ret_error);
 
 #endif

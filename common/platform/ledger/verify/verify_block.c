@@ -15,7 +15,7 @@ __attribute__((format(printf, 2, 3))) static bool bad(struct block_fault *fault,
     va_start(args, format);
     (void)vsnprintf(fault->text, sizeof(fault->text), format, args);
     va_end(args);
-    if (fault->table == NULL)
+    if (fault->table == nullptr)
         fault->table = "block";
     return false;
 }
@@ -62,7 +62,7 @@ static bool check_repeated(const struct ledger_row *row, const struct wire_heade
         return bad(fault, "the header says height %llu", (unsigned long long)header->height);
     if (row->time_ms != header->time_ms)
         return bad(fault, "time_ms is not the header's");
-    fault->table = NULL;
+    fault->table = nullptr;
     return true;
 }
 
@@ -72,7 +72,7 @@ static enum cert_verdict check_justify(const struct checked_block *block, const 
     struct commit_proof *known = mem_new(1, sizeof(*known));
     bool is_known = block->known.size > 0 && commit_proof_decode(block->known, known) == CERT_OK &&
                     known->is_child_qc;
-    enum cert_verdict verdict = qc_verify_beside(block->set, qc, is_known ? &known->qc : NULL);
+    enum cert_verdict verdict = qc_verify_beside(block->set, qc, is_known ? &known->qc : nullptr);
     free(known);
     return verdict;
 }

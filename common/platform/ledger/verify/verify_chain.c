@@ -47,7 +47,7 @@ static void walk_locate(struct walk *walk, uint64_t height, struct span space)
     if (ledger_scan_segments(walk->plan->scan, height, rows, &n, &ignored) != APM_OK || n == 0) {
         const struct ledger_head *kernel = ledger_find(&walk->at.ledger, span_of("kernel", 6));
         (void)snprintf(walk->finding->space, sizeof(walk->finding->space), "kernel");
-        walk->finding->seq = kernel != NULL ? kernel->n_records : 0;
+        walk->finding->seq = kernel != nullptr ? kernel->n_records : 0;
         return;
     }
     for (uint32_t i = 0; i < n; i++) {
@@ -63,7 +63,7 @@ static void walk_locate(struct walk *walk, uint64_t height, struct span space)
 
 static bool is_left_out(const struct walk *walk, const char *space)
 {
-    return walk->plan->space != NULL && strcmp(walk->plan->space, space) != 0;
+    return walk->plan->space != nullptr && strcmp(walk->plan->space, space) != 0;
 }
 
 /* `row` is NULL where there is none. */
@@ -71,9 +71,9 @@ static enum apm_err check_segment(struct walk *walk, uint64_t height,
                                   const struct ledger_segment_row *row,
                                   const struct ledger_segment *want)
 {
-    const char *what = NULL;
+    const char *what = nullptr;
     const char *space = want->head->space;
-    if (row == NULL)
+    if (row == nullptr)
         what = "the row is missing";
     else if (is_left_out(walk, space))
         return APM_OK;
@@ -87,7 +87,7 @@ static enum apm_err check_segment(struct walk *walk, uint64_t height,
         what = "chain does not match the records";
     else if (!hash_eq(&row->tree_root, &want->tree_root))
         what = "tree_root does not match the records";
-    if (what == NULL)
+    if (what == nullptr)
         return APM_OK;
     (void)snprintf(walk->finding->space, sizeof(walk->finding->space), "%s", space);
     walk->finding->seq = want->first_seq;
@@ -104,7 +104,7 @@ static enum apm_err walk_check_segments(struct walk *walk, uint64_t height)
         err = ledger_scan_peek_segment(walk->plan->scan, &row, walk->error);
         bool is_there = err == APM_OK && row.height == height;
         if (err == APM_OK || err == APM_ERR_NOT_FOUND)
-            err = check_segment(walk, height, is_there ? &row : NULL, want);
+            err = check_segment(walk, height, is_there ? &row : nullptr, want);
         if (err == APM_OK)
             ledger_scan_take_segment(walk->plan->scan);
     }
@@ -283,7 +283,7 @@ static enum apm_err check_later_proofs(struct walk *walk)
     enum apm_err err = APM_OK;
 
     while (err == APM_OK)
-        err = verify_epoch(walk->plan->scan, NULL, &set, &step, walk->error);
+        err = verify_epoch(walk->plan->scan, nullptr, &set, &step, walk->error);
     return err == APM_ERR_CORRUPT ? found_bad_proof(walk, &step) : err;
 }
 
@@ -335,7 +335,7 @@ static bool look_at(struct walk *walk, const struct ledger_row *row,
                     struct checked_block *ret_block, struct block_fault *ret_fault)
 {
     const struct checked_block *ahead = verify_ahead_take(walk->ahead, row, &walk->at.set);
-    if (ahead != NULL) {
+    if (ahead != nullptr) {
         *ret_block = *ahead;
         return true;
     }
@@ -363,8 +363,8 @@ static enum apm_err check_block(struct walk *walk, const struct ledger_row *row)
     if (err == APM_OK)
         err = replay(walk, row, &block);
     if (err == APM_OK)
-        err = walk->plan->stretch != NULL ? check_roots(walk, row) : check_outcome(walk, row);
-    if (err == APM_OK && walk->plan->stretch == NULL)
+        err = walk->plan->stretch != nullptr ? check_roots(walk, row) : check_outcome(walk, row);
+    if (err == APM_OK && walk->plan->stretch == nullptr)
         err = walk_check_index(walk, row, &block);
     if (err == APM_ERR_CORRUPT && walk->finding->space[0] == 0)
         walk_locate(walk, walk->finding->height, (struct span){0});
@@ -386,7 +386,7 @@ static enum apm_err check_block(struct walk *walk, const struct ledger_row *row)
 static enum apm_err check_strays(struct walk *walk)
 {
     uint64_t height = 0;
-    const char *table = NULL;
+    const char *table = nullptr;
     enum apm_err err =
         ledger_scan_stray_height(walk->plan->scan, walk->at.height, &height, &table, walk->error);
     if (err == APM_ERR_NOT_FOUND)
@@ -407,13 +407,13 @@ static enum apm_err check_next(struct walk *walk, uint64_t tip, struct ledger_ro
     if (err == APM_OK)
         err = ret_row->height == walk->at.height + 1 ? check_block(walk, ret_row)
                                                      : found_missing(walk);
-    if (err == APM_OK && walk->plan->take != NULL)
+    if (err == APM_OK && walk->plan->take != nullptr)
         err = walk->plan->take(walk->plan->context, ret_row, &walk->segments);
-    if (err == APM_OK && walk->plan->take_heads != NULL)
+    if (err == APM_OK && walk->plan->take_heads != nullptr)
         err = walk->plan->take_heads(walk->plan->context, ret_row, &walk->at.ledger);
-    if (err == APM_OK && walk->plan->keep != NULL)
+    if (err == APM_OK && walk->plan->keep != nullptr)
         verify_keep_block(walk->plan->keep, &walk->at);
-    if (err == APM_OK && walk->plan->progress != NULL)
+    if (err == APM_OK && walk->plan->progress != nullptr)
         walk->plan->progress(ret_row->height, tip);
     return err;
 }
@@ -470,7 +470,7 @@ static bool start_where_it_was(struct walk *walk)
     struct ledger_error ignored = {0};
     struct ledger_row row;
 
-    if (walk->plan->keep == NULL || !verify_keep_load(walk->plan->keep, &walk->at) ||
+    if (walk->plan->keep == nullptr || !verify_keep_load(walk->plan->keep, &walk->at) ||
         walk->at.height <= walk->floor.height || walk->at.totals.floor > walk->floor.height)
         return false;
     walk->at.set.check = walk->plan->genesis->set.check;
@@ -487,7 +487,7 @@ static enum apm_err check_space_exists(struct walk *walk)
 {
     const char *space = walk->plan->space;
 
-    if (space == NULL || ledger_find(&walk->at.ledger, span_of(space, strlen(space))) != NULL)
+    if (space == nullptr || ledger_find(&walk->at.ledger, span_of(space, strlen(space))) != nullptr)
         return APM_OK;
     (void)ledger_fail(walk->error, APM_ERR_NOT_FOUND, "the ledger has no namespace %s", space);
     walk->error->cause = LEDGER_CAUSE_NO_NAMESPACE;
@@ -497,7 +497,7 @@ static enum apm_err check_space_exists(struct walk *walk)
 static enum apm_err walk_stretch(struct walk *walk)
 {
     enum apm_err err = start_at(walk, walk->plan->stretch->from);
-    if (err == APM_OK && ledger_find(&walk->at.ledger, span_of("kernel", 6)) == NULL)
+    if (err == APM_OK && ledger_find(&walk->at.ledger, span_of("kernel", 6)) == nullptr)
         return walk_found(walk, VERIFY_TABLE_FLOOR, walk->at.height, "its anchor lacks the kernel");
     return err == APM_OK ? check_stretch(walk) : err;
 }
@@ -527,9 +527,9 @@ enum apm_err verify_chain(const struct verify_plan *plan, struct verify_totals *
     walk->ahead = verify_ahead_new(plan->genesis, plan->scan);
     enum apm_err err = verify_rules(plan->genesis, plan->scan, ret_error);
     if (err == APM_OK)
-        err = plan->stretch != NULL ? walk_stretch(walk) : walk_all(walk);
-    if (plan->keep != NULL && (err == APM_OK || err == APM_ERR_CORRUPT))
-        verify_keep_end(plan->keep, err == APM_OK ? &walk->at : NULL);
+        err = plan->stretch != nullptr ? walk_stretch(walk) : walk_all(walk);
+    if (plan->keep != nullptr && (err == APM_OK || err == APM_ERR_CORRUPT))
+        verify_keep_end(plan->keep, err == APM_OK ? &walk->at : nullptr);
     if (err == APM_OK)
         *ret_totals = walk->at.totals;
     verify_ahead_destroy(&walk->ahead);
@@ -540,7 +540,7 @@ enum apm_err verify_chain(const struct verify_plan *plan, struct verify_totals *
 enum apm_err verify_explain(enum apm_err err, const struct verify_finding *finding,
                             struct ledger_error *error)
 {
-    if (err != APM_ERR_CORRUPT || finding->table == NULL)
+    if (err != APM_ERR_CORRUPT || finding->table == nullptr)
         return err;
     return ledger_fail(error, err, "the block at height %llu is damaged: %s",
                        (unsigned long long)finding->height, finding->text);

@@ -50,11 +50,11 @@ struct verify_stretch {
 struct verify_plan {
     const struct genesis *genesis;
     struct ledger_scan *scan;
-    const struct verify_stretch *stretch; /* NULL = all that is stored */
-    struct verify_keep *keep;             /* NULL = from the floor on */
-    const char *space; /* check the records of this namespace only; NULL = of all */
-    void (*progress)(uint64_t height, uint64_t tip); /* NULL = none */
-    /* Gets each block that holds, and what it added to the ledger; NULL = nobody. An error of it
+    const struct verify_stretch *stretch; /* nullptr = all that is stored */
+    struct verify_keep *keep;             /* nullptr = from the floor on */
+    const char *space; /* check the records of this namespace only; nullptr = of all */
+    void (*progress)(uint64_t height, uint64_t tip); /* nullptr = none */
+    /* Gets each block that holds, and what it added to the ledger; nullptr = nobody. An error of it
      * ends the walk. Only the walk's end shows that commit proofs cover the last ones. */
     enum apm_err (*take)(void *context, const struct ledger_row *row,
                          const struct ledger_segments *segments);
@@ -66,10 +66,10 @@ struct verify_plan {
 
 /* APM_OK, CORRUPT with a finding, PROGRAM_TOO_OLD (see verify_rules), or an error of the database.
  */
-WARN_UNUSED enum apm_err verify_chain(const struct verify_plan *plan,
-                                      struct verify_totals *ret_totals,
-                                      struct verify_finding *ret_finding,
-                                      struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err verify_chain(const struct verify_plan *plan,
+                                        struct verify_totals *ret_totals,
+                                        struct verify_finding *ret_finding,
+                                        struct ledger_error *ret_error);
 
 /* Returns `err`, and puts a finding into words if that is what it stands for. */
 enum apm_err verify_explain(enum apm_err err, const struct verify_finding *finding,

@@ -21,15 +21,15 @@ static const char *find_fault(const struct epoch_proof *proof, const struct epoc
 
     if (verdict != CERT_OK)
         return cert_verdict_text(verdict);
-    if (root == NULL)
-        return NULL;
+    if (root == nullptr)
+        return nullptr;
     struct hash named = epoch_proof_root(proof);
     if (!hash_eq(&named, &root->block) || epoch_proof_height(proof) != root->height)
         return "its proof names another block";
     if (proof->kind == EPOCH_PROOF_RECOVERY &&
         !hash_eq(&proof->recovery.state_root, &root->state_root))
         return "T0 signed another state than the block has";
-    return NULL;
+    return nullptr;
 }
 
 enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *root,
@@ -38,7 +38,7 @@ enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *roo
 {
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
     uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
-    const char *fault = NULL;
+    const char *fault = nullptr;
     size_t size = 0;
     enum apm_err err = ledger_scan_epoch_after(scan, set->epoch, bytes, &size, ret_error);
 
@@ -46,11 +46,11 @@ enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *roo
     if (err == APM_OK && (epoch_proof_decode(span_of(bytes, size), proof) != CERT_OK ||
                           proof->kind == EPOCH_PROOF_NONE))
         fault = cert_verdict_text(CERT_MALFORMED);
-    else if (err == APM_OK && root != NULL && epoch_proof_height(proof) > root->height)
+    else if (err == APM_OK && root != nullptr && epoch_proof_height(proof) > root->height)
         err = APM_ERR_NOT_FOUND;
     else if (err == APM_OK)
         fault = find_fault(proof, root, set);
-    if (fault != NULL) {
+    if (fault != nullptr) {
         (void)snprintf(ret_step->fault, sizeof(ret_step->fault), "%s", fault);
         err = APM_ERR_CORRUPT;
     } else if (err == APM_OK) {
@@ -84,7 +84,7 @@ enum apm_err verify_rules(const struct genesis *genesis, struct ledger_scan *sca
     uint64_t tip = 0, rules = set.rules;
     enum apm_err err = ledger_scan_tip_height(scan, &tip, ret_error);
 
-    while (err == APM_OK && (err = verify_epoch(scan, NULL, &set, &step, ret_error)) == APM_OK)
+    while (err == APM_OK && (err = verify_epoch(scan, nullptr, &set, &step, ret_error)) == APM_OK)
         if (step.height < tip)
             rules = set.rules;
     /* A damaged proof is for verify_chain to report. */
@@ -99,7 +99,7 @@ static enum apm_err check_genesis(const struct genesis *genesis, struct ledger_s
 {
     static const struct db_statement newest = {
         .sql = "SELECT chain, proposal FROM status_v1 JOIN block_v1 USING (height)"};
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     struct wire_proposal proposal;
     enum apm_err err = ledger_scan_ask(scan, (struct db_query){.statement = &newest}, &rows, error);
 
@@ -127,7 +127,7 @@ static enum apm_err check_genesis(const struct genesis *genesis, struct ledger_s
 enum apm_err verify_rules_at(const struct genesis *genesis, const struct db_console_setup *database,
                              struct ledger_error *ret_error)
 {
-    struct ledger_scan *scan = NULL;
+    struct ledger_scan *scan = nullptr;
     enum apm_err err = ledger_scan_open(database, &scan, ret_error);
 
     if (err == APM_OK)
@@ -156,7 +156,7 @@ bool verify_is_cut(const struct genesis *genesis, struct ledger_scan *scan,
     struct validator_set set = genesis->set;
     struct ledger_error ignored = {0};
 
-    while (verify_epoch(scan, NULL, &set, ret_step, &ignored) == APM_OK)
+    while (verify_epoch(scan, nullptr, &set, ret_step, &ignored) == APM_OK)
         if (ret_step->is_recovery && ret_step->epoch > backup->epoch &&
             ret_step->height < backup->height)
             return true;

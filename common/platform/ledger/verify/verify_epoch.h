@@ -29,27 +29,27 @@ uint64_t verify_epoch_of(const struct ledger_row *row);
 
 /* Takes `set` to the next epoch. NOT_FOUND: none that begins on this block is stored. Without a
  * `root` it may begin on any. */
-WARN_UNUSED enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *root,
-                                      struct validator_set *set, struct epoch_step *ret_step,
-                                      struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err verify_epoch(struct ledger_scan *scan, const struct epoch_root *root,
+                                        struct validator_set *set, struct epoch_step *ret_step,
+                                        struct ledger_error *ret_error);
 
 /* PROGRAM_TOO_OLD: the ledger has blocks under rules that this program does not know (EPOCH 8), so
  * it cannot judge them. Only proofs that hold count, so damage never looks like newer rules. A
  * ledger that ends where newer rules begin is fine. Otherwise APM_OK, or an error of the database.
  */
-WARN_UNUSED enum apm_err verify_rules(const struct genesis *genesis, struct ledger_scan *scan,
-                                      struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err verify_rules(const struct genesis *genesis, struct ledger_scan *scan,
+                                        struct ledger_error *ret_error);
 /* The same on a connection of its own. GENESIS: the database holds another cluster's ledger. */
-WARN_UNUSED enum apm_err verify_rules_at(const struct genesis *genesis,
-                                         const struct db_console_setup *database,
-                                         struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err verify_rules_at(const struct genesis *genesis,
+                                           const struct db_console_setup *database,
+                                           struct ledger_error *ret_error);
 /* The same for the newest version that some blocks follow. */
-WARN_UNUSED enum apm_err verify_rules_version(uint64_t rules, struct ledger_error *ret_error);
+[[nodiscard]] enum apm_err verify_rules_version(uint64_t rules, struct ledger_error *ret_error);
 
 /* Returns `err`, or GENESIS with its own message if a wrong genesis file explains the failure. */
-WARN_UNUSED enum apm_err verify_blame(enum apm_err err, const struct genesis *genesis,
-                                      const struct db_console_setup *database,
-                                      struct ledger_error *error);
+[[nodiscard]] enum apm_err verify_blame(enum apm_err err, const struct genesis *genesis,
+                                        const struct db_console_setup *database,
+                                        struct ledger_error *error);
 
 /* Whether a recovery that the database knows has cut the last blocks of this backup. The step is
  * then that recovery. */

@@ -33,7 +33,7 @@ static enum apm_err enter_earlier_epochs(struct ledger_scan *scan, struct walk_p
 {
     for (;;) {
         struct validator_set next = at->set;
-        enum apm_err err = verify_epoch(scan, NULL, &next, step, error);
+        enum apm_err err = verify_epoch(scan, nullptr, &next, step, error);
         if (err != APM_OK || step->height >= at->height)
             return err == APM_ERR_NOT_FOUND ? APM_OK : err;
         at->set = next;
@@ -90,7 +90,7 @@ static enum apm_err check_heads(struct ledger_scan *scan, const struct anchor *f
 {
     struct ledger_view_heads heads;
     struct db_array names;
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_scan_ask(
         scan, ledger_view_heads(&floor->ledger, floor->height, &names), &rows, error);
 
@@ -148,7 +148,7 @@ static enum apm_err check_certificate(struct base_check *check, struct span byte
     if (state_certificate_decode(bytes, &check->certificate) != CERT_OK)
         return base_found(check, "the certificate of the saved state is malformed");
     while (err == APM_OK && check->set.epoch < check->certificate.epoch)
-        err = verify_epoch(check->scan, NULL, &check->set, &step, check->error);
+        err = verify_epoch(check->scan, nullptr, &check->set, &step, check->error);
     if (err != APM_OK && err != APM_ERR_NOT_FOUND && err != APM_ERR_CORRUPT)
         return err;
     return state_certificate_verify(&check->set, &check->certificate, &check->manifest) == CERT_OK
@@ -175,7 +175,7 @@ static enum apm_err check_pieces(struct base_check *check)
     enum apm_err err = APM_OK;
 
     for (uint32_t i = 0; i < check->manifest.n_pieces && err == APM_OK; i++) {
-        struct db_rows *rows = NULL;
+        struct db_rows *rows = nullptr;
         err = ledger_scan_ask(check->scan, ledger_state_piece(&check->manifest.id, i), &rows,
                               check->error);
         if (err == APM_OK &&
@@ -202,7 +202,7 @@ static enum apm_err check_base(struct base_check *check, const struct ledger_sta
 enum apm_err verify_base(const struct genesis *genesis, struct ledger_scan *scan, uint64_t floor,
                          struct verify_finding *ret_finding, struct ledger_error *ret_error)
 {
-    struct db_rows *rows = NULL;
+    struct db_rows *rows = nullptr;
     enum apm_err err = ledger_scan_base(scan, &rows, ret_error);
 
     if (err == APM_ERR_NOT_FOUND)
@@ -223,7 +223,7 @@ enum apm_err verify_base(const struct genesis *genesis, struct ledger_scan *scan
 
 bool verify_finding_is_of(const struct verify_finding *finding, const char *table)
 {
-    return finding->table != NULL && strcmp(finding->table, table) == 0;
+    return finding->table != nullptr && strcmp(finding->table, table) == 0;
 }
 
 /* The base is checked last, and a certificate stands for its own block's commit proof. */

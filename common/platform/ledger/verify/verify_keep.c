@@ -9,7 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 
-#define KEEP_MS 3000u
+constexpr unsigned KEEP_MS = 3000;
 
 /* The bytes of this program's own structs: another version's do not fit. */
 struct kept {
@@ -89,7 +89,7 @@ void verify_keep_end(struct verify_keep *keep, const struct walk_position *posit
 {
     if (keep->path[0] == 0)
         return;
-    if (position != NULL)
+    if (position != nullptr)
         save(keep, position, false);
     else
         (void)unlink(keep->path);

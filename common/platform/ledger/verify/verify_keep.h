@@ -43,7 +43,7 @@ bool verify_keep_load(const struct verify_keep *keep, struct walk_position *ret_
 
 /* After each block; writes every few seconds. */
 void verify_keep_block(struct verify_keep *keep, const struct walk_position *position);
-/* The run came to its end. NULL: it found damage, so the next one checks everything. */
+/* The run came to its end. nullptr: it found damage, so the next one checks everything. */
 void verify_keep_end(struct verify_keep *keep, const struct walk_position *position);
 
 #endif

@@ -16,7 +16,7 @@
 
 /* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
  * have been replaced while the others were collected. */
-#define STRAY_APPROVALS_MAX 5u
+constexpr unsigned STRAY_APPROVALS_MAX = 5;
 
 static bool is_node(const struct authority *authority, const struct key *key)
 {
@@ -142,9 +142,11 @@ struct admit_fault admit_judge(const struct authority *authority, struct admit_e
     if (!admit_is_canonical(record))
         return admit_fault_of(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
     if (event->decoded.verdict != PAYLOAD_OK) {
-        const char *flaw = event_has_edits(type) ? event_edits_flaw(type, record->payload) : NULL;
-        return admit_fault_of(OUTCOME_BAD_PAYLOAD, flaw != NULL ? "changes" : event->decoded.field,
-                              flaw != NULL ? flaw : payload_verdict_text(event->decoded.verdict));
+        const char *flaw =
+            event_has_edits(type) ? event_edits_flaw(type, record->payload) : nullptr;
+        return admit_fault_of(
+            OUTCOME_BAD_PAYLOAD, flaw != nullptr ? "changes" : event->decoded.field,
+            flaw != nullptr ? flaw : payload_verdict_text(event->decoded.verdict));
     }
     if (!has_good_rights(event))
         return admit_fault_of(OUTCOME_BAD_PAYLOAD, "rights", "must be names like lease/issue");
@@ -173,7 +175,7 @@ struct span admit_resource(const struct admit_event *event)
     /* A resource is always the first field: the tables and a test say so. */
     if (!quick_eq(span_of(info->fields[0].name, info->fields[0].name_size),
                   span_of("resource", strlen("resource"))))
-        return (struct span){NULL, 0};
+        return (struct span){nullptr, 0};
     return *(const struct span *)((const uint8_t *)&event->payload + info->fields[0].offset);
 }
 

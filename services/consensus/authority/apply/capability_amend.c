@@ -11,12 +11,12 @@
  * own grants. */
 static enum outcome judge_signer(const struct act *act, const struct capability *capability)
 {
-    const struct capability *all = act->authority->capabilities, *highest = NULL;
+    const struct capability *all = act->authority->capabilities, *highest = nullptr;
 
     for (uint32_t at = capability->parent; at != SLOT_NONE; at = all[at].parent)
         if (all[at].subject == act->actor)
             highest = &all[at];
-    if (highest == NULL || (act_is_of_t0(act) && capability->depth != 1))
+    if (highest == nullptr || (act_is_of_t0(act) && capability->depth != 1))
         return OUTCOME_CAPABILITY_NOT_OWNER;
     if (!capability_allows_type(highest, EVENT_CapabilityGranted) &&
         !capability_allows_type(highest, EVENT_CapabilityDelegated))

@@ -163,7 +163,7 @@ static uint32_t find_source(const struct act *act, const struct capability_plan 
     return slot != SLOT_NONE ? slot : payer_choose(authority, first, may_grant, &source);
 }
 
-/* Without a `parent`, one of the signer's capabilities is chosen. `enrolment` may be NULL. */
+/* Without a `parent`, one of the signer's capabilities is chosen. `enrolment` may be nullptr. */
 static enum outcome grant(const struct act *act, const struct payload_CapabilityGranted *asked,
                           struct span parent, const struct payload_KeyEnrolled *enrolment)
 {
@@ -172,7 +172,7 @@ static enum outcome grant(const struct act *act, const struct payload_Capability
 
     if (!plan_of(act, asked, &plan))
         return OUTCOME_BAD_PAYLOAD;
-    if (enrolment != NULL) {
+    if (enrolment != nullptr) {
         plan.consents_to = joint_name_of(enrolment->member);
         plan.identity = enrolment->login;
     }
@@ -199,14 +199,14 @@ static enum outcome grant(const struct act *act, const struct payload_Capability
 
 enum outcome capability_grant(const struct act *act)
 {
-    return grant(act, &act->payload->CapabilityGranted, span_of(NULL, 0), NULL);
+    return grant(act, &act->payload->CapabilityGranted, span_of(nullptr, 0), nullptr);
 }
 
 enum outcome capability_delegate(const struct act *act)
 {
     const struct payload_CapabilityDelegated *asked = &act->payload->CapabilityDelegated;
 
-    return grant(act, TERMS_OF(asked), asked->from, NULL);
+    return grant(act, TERMS_OF(asked), asked->from, nullptr);
 }
 
 /* The subject's signature was checked with the bundle's (bundle_check_proofs). */

@@ -68,7 +68,7 @@ static bool counts_for(const struct named_key *named, const struct tenant *tenan
            (joint_name_is_set(&tenant->member) && joint_name_eq(&named->member, &tenant->member));
 }
 
-/* The branch that the name counts for; 0: the signer may not give it. `present` may be NULL. */
+/* The branch that the name counts for; 0: the signer may not give it. `present` may be nullptr. */
 static uint64_t find_branch(const struct act *act, const struct named_key *present)
 {
     const struct authority *authority = act->authority;
@@ -77,16 +77,16 @@ static uint64_t find_branch(const struct act *act, const struct named_key *prese
     const uint32_t subject = actor_find(authority, key);
     uint32_t slot = subject != SLOT_NONE ? actor_first(authority, subject, act->space) : SLOT_NONE;
     const bool is_namer =
-        present != NULL && actor_answers_to(authority, act->actor, &present->named_by);
+        present != nullptr && actor_answers_to(authority, act->actor, &present->named_by);
     uint64_t branch = is_namer ? present->branch : 0;
 
     if (actor_answers_to(authority, act->actor, key) ||
-        login_find_any_part(authority, act->space, key) != NULL)
+        login_find_any_part(authority, act->space, key) != nullptr)
         return 0;
     if (holds_root(act))
         return TYPE_OF_OWNER;
     /* Anybody can grant a capability to a key that has left. */
-    if (present != NULL && !is_namer)
+    if (present != nullptr && !is_namer)
         return 0;
     for (; slot != SLOT_NONE; slot = all[slot].next_of_subject) {
         if (!capability_is_live(authority, slot, act->time_ms))
@@ -192,7 +192,7 @@ static enum outcome judge(const struct act *act, struct naming *ret_naming)
     const struct payload_KeyNamed *asked = &act->payload->KeyNamed;
     const uint32_t place = find(names, &asked->subject);
     struct tenant tenant = {.branch =
-                                find_branch(act, place < names->n ? &names->all[place] : NULL)};
+                                find_branch(act, place < names->n ? &names->all[place] : nullptr)};
 
     if (!key_name_is_valid(asked->name))
         return OUTCOME_BAD_PAYLOAD;

@@ -9,7 +9,7 @@
 
 #define PREFIX_BYTES_MAX (sizeof(LEASE_TAG) + 1 + ID_BYTES_MAX)
 
-_Static_assert(PREFIX_BYTES_MAX <= HASH_MANY_PREFIX_MAX, "the longest namespace fits");
+static_assert(PREFIX_BYTES_MAX <= HASH_MANY_PREFIX_MAX, "the longest namespace fits");
 
 static struct span resource_of(const struct admit_event *event)
 {
@@ -18,7 +18,7 @@ static struct span resource_of(const struct admit_event *event)
                           event->type == EVENT_LeaseReleased;
 
     return is_about_lease && event->decoded.verdict == PAYLOAD_OK ? admit_resource(event)
-                                                                  : span_of(NULL, 0);
+                                                                  : span_of(nullptr, 0);
 }
 
 /* What entry_key hashes before the name. */
@@ -86,7 +86,7 @@ uint32_t lease_ahead_find(const struct act *act, struct span resource, struct ha
     const struct table *table = &act->authority->lease_table;
     const struct lease_hint *hint = act->hint;
 
-    if (hint == NULL || hint->resource.size == 0 || hint->space != act->space ||
+    if (hint == nullptr || hint->resource.size == 0 || hint->space != act->space ||
         !quick_eq(hint->resource, resource)) {
         *ret_key = lease_key(act->authority, act->space, resource);
         return table_find(table, ret_key);
@@ -100,7 +100,7 @@ uint32_t lease_ahead_add_slot(const struct act *act, const struct hash *key)
     struct table *table = &act->authority->lease_table;
     const struct lease_hint *hint = act->hint;
 
-    if (hint == NULL || hint->resource.size == 0 || !hash_eq(&hint->key, key))
+    if (hint == nullptr || hint->resource.size == 0 || !hash_eq(&hint->key, key))
         return table_add(table, key);
     return table_add_hashed(table, key, hint->key_hash);
 }

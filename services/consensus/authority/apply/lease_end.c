@@ -16,10 +16,10 @@
 #include "services/consensus/authority/history/undo_log.h"
 
 /* In one block, to find leases whose capability or session has ended. */
-#define SLOTS_SEARCHED_MAX 8192u
+constexpr unsigned SLOTS_SEARCHED_MAX = 8192;
 /* For each new lease. */
-#define SLOTS_SEARCHED_FOR_ONE 64u
-#define FREED_FOR_ONE 2u
+constexpr unsigned SLOTS_SEARCHED_FOR_ONE = 64;
+constexpr unsigned FREED_FOR_ONE = 2;
 
 static bool frees_promptly(const struct authority *authority)
 {

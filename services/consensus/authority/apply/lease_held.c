@@ -17,11 +17,11 @@ static enum outcome look_up(const struct act *act, struct span resource, const s
     const struct authority *authority = act->authority;
     struct hash key;
     uint32_t slot = lease_ahead_find(act, resource, &key);
-    const struct lease *lease = slot == SLOT_NONE ? NULL : &authority->leases[slot];
+    const struct lease *lease = slot == SLOT_NONE ? nullptr : &authority->leases[slot];
 
-    if (hash_is_zero(id) && (lease == NULL || lease->number < act->bundle_number))
+    if (hash_is_zero(id) && (lease == nullptr || lease->number < act->bundle_number))
         return OUTCOME_LEASE_UNNAMED;
-    if (lease == NULL || (!hash_is_zero(id) && !hash_eq(id, &lease->id)) ||
+    if (lease == nullptr || (!hash_is_zero(id) && !hash_eq(id, &lease->id)) ||
         lease_is_over(authority, lease, act->time_ms))
         return OUTCOME_LEASE_LOST;
     *ret_slot = slot;
@@ -123,7 +123,7 @@ enum outcome lease_release(const struct act *act)
     if (!lease_may_release(act, &act->authority->leases[slot]))
         return OUTCOME_LEASE_NOT_HOLDER;
     struct queue *queue = lease_queue_find(act->authority, &act->authority->lease_table.keys[slot]);
-    if (queue != NULL)
+    if (queue != nullptr)
         queue->released_by = *act->bundle;
     lease_drop(act->authority, slot);
     return OUTCOME_APPLIED;

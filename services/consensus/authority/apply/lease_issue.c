@@ -53,7 +53,7 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer, uint64_t 
     };
     lease_name(authority, lease, asked->resource, asked->holder);
     undo_note_new(authority, ROWS_LEASES, slot);
-    if (act->hint != NULL && !hash_is_zero(&lease->id) && hash_eq(&act->hint->id, &lease->id))
+    if (act->hint != nullptr && !hash_is_zero(&lease->id) && hash_eq(&act->hint->id, &lease->id))
         slot_index_insert_hashed(&authority->lease_ids, slot, act->hint->id_hash);
     else
         slot_index_insert(&authority->lease_ids, slot);
@@ -119,7 +119,7 @@ static bool would_overtake(const struct act *act, const struct hash *key)
 {
     const struct queue *queue = lease_queue_find(act->authority, key);
 
-    return queue != NULL && !hash_eq(&queue->released_by, act->bundle);
+    return queue != nullptr && !hash_eq(&queue->released_by, act->bundle);
 }
 
 enum outcome lease_issue(const struct act *act)

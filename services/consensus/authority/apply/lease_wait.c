@@ -15,9 +15,9 @@
 #include "services/consensus/authority/lookup/lease_ttl.h"
 
 /* From an unclaimed grant until the resource is free again, whatever genesis says about clocks. */
-#define DEAD_WAITER_MS 9000u
+constexpr unsigned DEAD_WAITER_MS = 9000;
 
-_Static_assert(DEAD_WAITER_MS > TIME_AHEAD_MAX_MS, "a provisional grant lasts a while");
+static_assert(DEAD_WAITER_MS > TIME_AHEAD_MAX_MS, "a provisional grant lasts a while");
 
 static struct capability_need need_of(const struct act *act, struct span resource)
 {

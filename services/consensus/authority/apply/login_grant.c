@@ -6,9 +6,9 @@
 #include "services/consensus/authority/lookup/login.h"
 #include "services/consensus/authority/lookup/member.h"
 
-_Static_assert(EVENT_LOGIN_MAX + sizeof(" (via  of )") + ID_BYTES_MAX + JOINT_NAME_MAX <=
-                   LOGIN_NAME_BYTES,
-               "the longest name fits");
+static_assert(EVENT_LOGIN_MAX + sizeof(" (via  of )") + ID_BYTES_MAX + JOINT_NAME_MAX <=
+                  LOGIN_NAME_BYTES,
+              "the longest name fits");
 
 bool login_is_well_formed(const struct payload_KeyEnrolled *asked, uint64_t rules)
 {
@@ -51,8 +51,9 @@ enum outcome login_judge_grant(const struct act *act, const struct capability_pl
         return OUTCOME_KEY_IN_USE;
     if (login_part_of(&plan->subject, plan->id) > 0)
         return judge_further_part(act, plan);
-    return login_find_any_part(authority, plan->space, &plan->subject) == NULL ? OUTCOME_APPLIED
-                                                                               : OUTCOME_KEY_IN_USE;
+    return login_find_any_part(authority, plan->space, &plan->subject) == nullptr
+               ? OUTCOME_APPLIED
+               : OUTCOME_KEY_IN_USE;
 }
 
 /* Neither an identity nor a given name has parentheses, so only execution can write this form. */
@@ -64,7 +65,7 @@ struct span login_make_name(const struct authority *authority, const struct capa
     if (plan->identity.size == 0)
         return span_of(room, 0);
     const struct capability *first = login_find(authority, plan->space, &plan->subject);
-    if (first != NULL) {
+    if (first != nullptr) {
         const struct span name = capability_login_name(authority, first);
         return span_of(memcpy(room, name.data, name.size), name.size);
     }

@@ -121,7 +121,7 @@ bool object_ranges_have(const struct object_ranges *ranges, struct span name)
 /* Keeps of each range only what no earlier one covers. */
 static void make_disjoint(const struct object_ranges *ranges, struct object_ranges *ret_disjoint)
 {
-    struct span covered = span_of(NULL, 0); /* the end of the earlier ranges */
+    struct span covered = span_of(nullptr, 0); /* the end of the earlier ranges */
 
     ret_disjoint->n = 0;
     for (uint32_t i = 0; i < ranges->n; i++) {

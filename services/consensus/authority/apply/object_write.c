@@ -70,8 +70,8 @@ static bool writes_typed(const struct act *act, const struct object_edits *edits
 {
     for (const struct object_edit *edit = edits->list; edit < edits->list + edits->n; edit++) {
         const struct type *type =
-            object_edit_writes(edit) ? type_find(act->authority, act->space, edit->name) : NULL;
-        if (type != NULL && !act_is_of_t0(act) &&
+            object_edit_writes(edit) ? type_find(act->authority, act->space, edit->name) : nullptr;
+        if (type != nullptr && !act_is_of_t0(act) &&
             (edit->action != OBJECT_DELETE || !definition_is_retired(type->newest->definition)))
             return true;
     }

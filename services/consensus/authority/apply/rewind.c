@@ -31,7 +31,7 @@ struct rewind_walk rewind_begin(struct authority *authority, uint64_t time_ms)
     if (!goes_back)
         return (struct rewind_walk){.from_ms = 0};
 
-    const struct hash key = hash_tagged(REWIND_TAG, NULL, 0);
+    const struct hash key = hash_tagged(REWIND_TAG, nullptr, 0);
     uint8_t bytes[16];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 

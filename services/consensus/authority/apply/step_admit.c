@@ -3,7 +3,7 @@
 #include "common/pure/governance/rules.h"
 #include "common/pure/event/cost.h"
 
-_Static_assert(COST_PASSES_MAX == DEFINITION_PASSES_MAX, "a step can pay for any schema");
+static_assert(COST_PASSES_MAX == DEFINITION_PASSES_MAX, "a step can pay for any schema");
 
 static struct step_verdict final(enum outcome code, const char *field, const char *reason)
 {
@@ -29,8 +29,8 @@ static struct step_verdict check_payload(const struct definition *definition, ui
     if (definition_check_payload(definition, number, step_data(envelope), fault))
         return final(OUTCOME_APPLIED, "", "");
     (void)schema_fault_in(fault, "data");
-    return final(OUTCOME_BAD_PAYLOAD, fault != NULL ? fault->where : "data",
-                 fault != NULL ? fault->why : "");
+    return final(OUTCOME_BAD_PAYLOAD, fault != nullptr ? fault->where : "data",
+                 fault != nullptr ? fault->why : "");
 }
 
 struct step_verdict step_find(const struct authority *authority, uint32_t space,
@@ -52,14 +52,14 @@ struct step_verdict step_find(const struct authority *authority, uint32_t space,
         return final(OUTCOME_BAD_PAYLOAD, flaw.field, payload_verdict_text(flaw.verdict));
 
     const struct type *type = type_find(authority, space, ret_step->envelope.resource);
-    if (type == NULL)
+    if (type == nullptr)
         return for_now(OUTCOME_UNKNOWN_TYPE,
                        "no type is registered for this object; see `apm2 schema list`");
     const struct type_version *named = type_find_version(type, &event->schema);
     const bool has_dropped_versions = type->n_versions < type->newest->number;
-    if (named == NULL && !has_dropped_versions)
+    if (named == nullptr && !has_dropped_versions)
         return for_now(OUTCOME_UNKNOWN_SCHEMA, "the object's type has no such version");
-    const bool is_outdated = named == NULL || named->number < type->newest->compatible_since;
+    const bool is_outdated = named == nullptr || named->number < type->newest->compatible_since;
     if (is_outdated)
         named = type->newest;
     uint32_t number = definition_find_step(named->definition, event->type);
@@ -90,7 +90,7 @@ struct step_verdict step_admit(const struct authority *authority, uint32_t space
             ? final(OUTCOME_BAD_PAYLOAD, COST_PASSES_FIELD,
                     "are fewer than the step's schema takes")
             : check_payload(ret_step->named, ret_step->named_number, &ret_step->envelope,
-                            explains ? &authority->types->fault : NULL);
+                            explains ? &authority->types->fault : nullptr);
     checked.is_final = found.is_final;
     return checked;
 }

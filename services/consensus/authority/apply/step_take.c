@@ -38,7 +38,7 @@ static struct capability_need need_of(const struct act *act, const struct step_e
     return (struct capability_need){.actor = act->actor,
                                     .space = act->space,
                                     .right = right,
-                                    .filter = has_many ? filter : NULL,
+                                    .filter = has_many ? filter : nullptr,
                                     .resource = envelope->resource,
                                     .time_ms = act->time_ms};
 }
@@ -130,13 +130,13 @@ static bool is_as_expected(const struct taking *taking)
     const struct step_envelope *envelope = taking->envelope;
     uint32_t slot = taking->plan->slot;
     const struct object *object =
-        slot != SLOT_NONE ? &taking->act->authority->objects.all[slot] : NULL;
+        slot != SLOT_NONE ? &taking->act->authority->objects.all[slot] : nullptr;
 
     if (envelope->has_if_revision &&
-        envelope->if_revision != (object != NULL ? object->revision : 0))
+        envelope->if_revision != (object != nullptr ? object->revision : 0))
         return false;
     return hash_is_zero(&envelope->if_digest) ||
-           (object != NULL && hash_eq(&envelope->if_digest, &object->digest));
+           (object != nullptr && hash_eq(&envelope->if_digest, &object->digest));
 }
 
 /* The `state` of a vote is the state that it votes for. */
@@ -212,9 +212,9 @@ static enum outcome change_object(const struct taking *taking)
     plan->is_delete = taking->to == DEFINITION_NONE;
     plan->keeps_value = !taking->rule.stores_payload;
     plan->value = step_data(taking->envelope);
-    plan->need = plan->keeps_value ? NULL : &need;
+    plan->need = plan->keeps_value ? nullptr : &need;
     enum outcome outcome = object_apply(taking->act, plan, 1);
-    plan->need = NULL;
+    plan->need = nullptr;
     return outcome;
 }
 

@@ -43,9 +43,9 @@ uint16_t vote_counting(const struct authority *authority, uint32_t slot)
         definition_reopened(typed_definition(typed), state) == DEFINITION_UNKNOWN)
         return typed->yes;
     const struct type_version *voters = typed_voters(typed);
-    return voters != NULL ? (uint16_t)seats_held(authority, voters, typed->yes,
-                                                 authority->objects.all[slot].revision)
-                          : 0;
+    return voters != nullptr ? (uint16_t)seats_held(authority, voters, typed->yes,
+                                                    authority->objects.all[slot].revision)
+                             : 0;
 }
 
 void vote_reopen(const struct authority *authority, struct typed *typed)
@@ -53,8 +53,8 @@ void vote_reopen(const struct authority *authority, struct typed *typed)
     const uint32_t state = definition_reopened(typed_definition(typed), typed_state(typed));
     const struct type_version *voters = typed_voters(typed);
     const bool has_enough =
-        voters != NULL && definition_count_groups(voters->definition, typed->yes) >=
-                              definition_approvers(voters->definition).need;
+        voters != nullptr && definition_count_groups(voters->definition, typed->yes) >=
+                                 definition_approvers(voters->definition).need;
 
     if (state != DEFINITION_UNKNOWN && !has_enough)
         typed_enter(authority, typed, state,
@@ -64,7 +64,8 @@ void vote_reopen(const struct authority *authority, struct typed *typed)
 
 static bool has_votes_of_present_policy(const struct typed *typed)
 {
-    return typed_voters(typed) != NULL && typed->votes_version >= typed->type->newest->policy_since;
+    return typed_voters(typed) != nullptr &&
+           typed->votes_version >= typed->type->newest->policy_since;
 }
 
 struct tally vote_tally(const struct authority *authority, uint32_t slot)
@@ -83,7 +84,7 @@ void vote_begin_request(struct typed *typed, uint64_t revision)
     if (typed->votes_version == 0 ||
         !definition_takes_votes(typed_definition(typed), typed_state(typed)))
         return;
-    typed_set_voters(typed, NULL);
+    typed_set_voters(typed, nullptr);
     typed->yes = typed->no = 0;
 }
 
@@ -178,7 +179,7 @@ static bool rests_on_signer(const struct act *act, const struct typed *typed)
 {
     const struct type_version *voters = typed_voters(typed);
 
-    return voters != NULL && (voter_of(act, voters).own & typed->yes) != 0;
+    return voters != nullptr && (voter_of(act, voters).own & typed->yes) != 0;
 }
 
 static enum outcome judge_on_approved(const struct act *act, const struct typed *typed,
@@ -216,7 +217,7 @@ enum outcome vote_judge(const struct act *act, const struct step_envelope *envel
     const struct authority *authority = act->authority;
     const struct type *type = type_find(authority, act->space, envelope->resource);
 
-    if (type == NULL) /* it is retired, and its last object has just lapsed */
+    if (type == nullptr) /* it is retired, and its last object has just lapsed */
         return OUTCOME_VOTE_TOO_LATE;
     const struct voter voter = voter_of(act, type->newest);
     const bool bars_veto = definition_approvers(type->newest->definition).bars_veto;

@@ -54,13 +54,13 @@ static void put_consent(struct authority *authority, const struct type *type, ui
     authority_put(authority, &key, &writer);
 }
 
-/* NULL: no type has exactly this prefix. */
+/* nullptr: no type has exactly this prefix. */
 static struct type *find_exactly(const struct authority *authority, uint32_t space,
                                  struct span prefix)
 {
     struct type *type = type_find(authority, space, prefix);
 
-    return type != NULL && type->prefix_size == prefix.size ? type : NULL;
+    return type != nullptr && type->prefix_size == prefix.size ? type : nullptr;
 }
 
 /* ---- consent ---- */
@@ -89,7 +89,7 @@ enum outcome schema_approve(const struct act *act)
     const struct payload_SchemaApproved *asked = &act->payload->SchemaApproved;
     struct type *type = find_exactly(act->authority, act->space, asked->resource);
 
-    if (type == NULL || !hash_eq(&asked->replaces, &type->newest->digest))
+    if (type == nullptr || !hash_eq(&asked->replaces, &type->newest->digest))
         return OUTCOME_SCHEMA_CHANGED;
     const struct voter voter = voter_of(act, type->newest);
     const enum outcome standing = voter_judge(act, type, voter);
@@ -147,7 +147,7 @@ static enum outcome judge_content(const struct authority *authority,
 
     plan->definition = (registration->is_basic ? definition_read_basic : definition_read)(
         asked->definition, &authority->types->room, ret_fault);
-    if (plan->definition == NULL)
+    if (plan->definition == nullptr)
         return OUTCOME_SCHEMA_INVALID;
     if (definition_approvers(plan->definition).n_groups > 0 &&
         authority_next_rules(authority) < RULES_APPROVER_GROUPS) {
@@ -163,15 +163,15 @@ static enum outcome judge_content(const struct authority *authority,
         return OUTCOME_SCHEMA_INVALID;
     }
     const struct type *type = type_find_overlap(authority, plan->space, asked->resource);
-    if (type != NULL && type->prefix_size != asked->resource.size) {
+    if (type != nullptr && type->prefix_size != asked->resource.size) {
         (void)schema_fail(ret_fault, SCHEMA_FLAW_NAME, "overlaps the prefix \"%.*s\"",
                           SCHEMA_NAME(type_prefix(type)));
         return OUTCOME_SCHEMA_OVERLAPS;
     }
     const struct type_version *replaced =
-        type != NULL ? type_find_version(type, &asked->replaces) : NULL;
-    plan->is_breaking = replaced != NULL && !is_compatible(authority, replaced->definition,
-                                                           plan->definition, ret_fault);
+        type != nullptr ? type_find_version(type, &asked->replaces) : nullptr;
+    plan->is_breaking = replaced != nullptr && !is_compatible(authority, replaced->definition,
+                                                              plan->definition, ret_fault);
     return plan->is_breaking && asked->breaking == 0 ? OUTCOME_SCHEMA_INCOMPATIBLE
                                                      : OUTCOME_APPLIED;
 }
@@ -220,14 +220,14 @@ static struct type_origin origin_of(const struct act *act, struct span prefix)
     };
 }
 
-/* May the version follow what the prefix has now? `type` may be NULL. */
+/* May the version follow what the prefix has now? `type` may be nullptr. */
 static enum outcome judge_turn(const struct act *act, const struct type *type,
                                const struct payload_SchemaDefined *asked,
                                const struct type_plan *plan)
 {
-    if (type == NULL && (!hash_is_zero(&asked->replaces) || asked->proposal != 0))
+    if (type == nullptr && (!hash_is_zero(&asked->replaces) || asked->proposal != 0))
         return OUTCOME_SCHEMA_CHANGED;
-    if (type == NULL)
+    if (type == nullptr)
         return object_exists_below(act->authority, act->space, asked->resource)
                    ? OUTCOME_SCHEMA_PREFIX_IN_USE
                    : OUTCOME_APPLIED;
@@ -236,7 +236,7 @@ static enum outcome judge_turn(const struct act *act, const struct type *type,
     if (!hash_eq(&asked->replaces, &type->newest->digest))
         return OUTCOME_SCHEMA_CHANGED;
     if (plan->is_breaking && type->n_objects > 0 &&
-        !definition_keeps_states(type->newest->definition, plan->definition, NULL))
+        !definition_keeps_states(type->newest->definition, plan->definition, nullptr))
         return OUTCOME_SCHEMA_PREFIX_IN_USE;
     return OUTCOME_APPLIED;
 }
@@ -255,17 +255,17 @@ static enum outcome propose(const struct act *act, struct type *type, const stru
     return OUTCOME_APPLIED;
 }
 
-/* `type` may be NULL. */
+/* `type` may be nullptr. */
 static enum outcome add_version(const struct act *act, const struct type *type,
                                 struct type_plan *plan)
 {
     struct authority *authority = act->authority;
 
     plan->origin = origin_of(act, plan->prefix);
-    if (!type_room_allows(authority, plan, type != NULL ? type->newest : NULL))
+    if (!type_room_allows(authority, plan, type != nullptr ? type->newest : nullptr))
         return OUTCOME_SCHEMA_FULL;
     struct type_version *version = type_add(authority, plan);
-    MUST(version != NULL);
+    MUST(version != nullptr);
     seats_assign(act, version);
     put_version(authority, version);
     type_release(authority, version->type);
@@ -277,21 +277,21 @@ static enum outcome enter(const struct act *act, struct registration registratio
 {
     const struct payload_SchemaDefined *asked = &registration.asked;
     struct type_plan plan = {.space = act->space, .prefix = asked->resource};
-    enum outcome outcome = judge_content(act->authority, &registration, &plan, NULL);
+    enum outcome outcome = judge_content(act->authority, &registration, &plan, nullptr);
 
     if (outcome != OUTCOME_APPLIED)
         return outcome;
     struct type *type = find_exactly(act->authority, act->space, asked->resource);
     const struct hash digest = definition_digest(asked->definition);
-    if (type != NULL && hash_eq(&digest, &type->newest->digest))
+    if (type != nullptr && hash_eq(&digest, &type->newest->digest))
         return OUTCOME_APPLIED;
     outcome = judge_turn(act, type, asked, &plan);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    if (type != NULL && asked->proposal != 0)
+    if (type != nullptr && asked->proposal != 0)
         return propose(act, type, &digest);
-    return type == NULL || is_approved(act, type, &digest) ? add_version(act, type, &plan)
-                                                           : OUTCOME_SCHEMA_NOT_APPROVED;
+    return type == nullptr || is_approved(act, type, &digest) ? add_version(act, type, &plan)
+                                                              : OUTCOME_SCHEMA_NOT_APPROVED;
 }
 
 enum outcome schema_register(const struct act *act)

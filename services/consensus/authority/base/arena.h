@@ -1,7 +1,7 @@
 /*
  * arena - one piece of memory, divided once.
  *
- * Without memory (base NULL) it only counts. The same function that lays out the parts also
+ * Without memory (base nullptr) it only counts. The same function that lays out the parts also
  * says how much they need, so the two cannot differ.
  */
 #ifndef APM2_AUTHORITY_ARENA_H
@@ -22,16 +22,16 @@ struct arena_host {
 struct arena {
     uint8_t *base;
     size_t used;
-    const struct arena_host *host; /* NULL: all of it is usable */
+    const struct arena_host *host; /* nullptr: all of it is usable */
 };
 
-/* n pieces of `size` bytes, aligned; NULL when counting. */
+/* n pieces of `size` bytes, aligned; nullptr when counting. */
 static inline void *arena_take(struct arena *arena, size_t n, size_t size)
 {
     size_t at = (arena->used + ARENA_ALIGN - 1) / ARENA_ALIGN * ARENA_ALIGN;
 
     arena->used = at + n * size;
-    return arena->base == NULL ? NULL : arena->base + at;
+    return arena->base == nullptr ? nullptr : arena->base + at;
 }
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "common/pure/base/must.h"
 
-#define INTEGER_BYTES_MAX 10u
+constexpr unsigned INTEGER_BYTES_MAX = 10;
 
 static void hand_over(struct codec *codec)
 {

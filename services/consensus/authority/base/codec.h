@@ -28,29 +28,29 @@ struct codec_source {
 };
 
 struct codec {
-    const struct codec_sink *sink; /* NULL: it loads */
+    const struct codec_sink *sink; /* nullptr: it loads */
     const struct codec_source *source;
     size_t n_written; /* of the sink's piece */
     struct span unread;
-    const char *fault; /* NULL: none */
+    const char *fault; /* nullptr: none */
 };
 
 static inline bool codec_loads(const struct codec *codec)
 {
-    return codec->sink == NULL;
+    return codec->sink == nullptr;
 }
 
 static inline bool codec_is_good(const struct codec *codec)
 {
-    return codec->fault == NULL;
+    return codec->fault == nullptr;
 }
 
 /* Notes the fault unless the condition holds. Returns whether the codec is still good. */
 static inline bool codec_expect(struct codec *codec, bool condition, const char *fault)
 {
-    if (!condition && codec->fault == NULL)
+    if (!condition && codec->fault == nullptr)
         codec->fault = fault;
-    return codec->fault == NULL;
+    return codec->fault == nullptr;
 }
 
 void codec_bytes(struct codec *codec, void *bytes, size_t size);

@@ -11,7 +11,7 @@ void derived_add(struct derived *derived, const struct derived_space *space,
     quick_write_array(&writer, 3);
     quick_write_u64(&writer, derived->after);
     quick_write_str(&writer, space->name);
-    quick_write_bin(&writer, span_of(NULL, 0));
+    quick_write_bin(&writer, span_of(nullptr, 0));
     MUST(!writer.overflow);
     size_t size =
         event_encode(head, payload, writer.out + writer.size, writer.capacity - writer.size);

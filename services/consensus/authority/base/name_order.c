@@ -4,8 +4,8 @@
 #include "common/pure/object/object_edit.h"
 
 /* With weights of size + 1, these two keep the tree balanced after every insertion and removal. */
-#define HEAVY_RATIO 3u
-#define DOUBLE_ROTATION_RATIO 2u
+constexpr unsigned HEAVY_RATIO = 3;
+constexpr unsigned DOUBLE_ROTATION_RATIO = 2;
 
 enum { BEFORE, AFTER };
 
@@ -186,6 +186,6 @@ uint32_t name_cursor_next(struct name_cursor *cursor)
     if (cursor->to.size > 0 && span_cmp(name_order_name(cursor->order, slot), cursor->to) >= 0)
         return SLOT_NONE;
     cursor->depth--;
-    seek(cursor, cursor->order->nodes[slot].children[AFTER], span_of(NULL, 0));
+    seek(cursor, cursor->order->nodes[slot].children[AFTER], span_of(nullptr, 0));
     return slot;
 }

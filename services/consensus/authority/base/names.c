@@ -2,7 +2,7 @@
 
 #include "common/pure/base/must.h"
 
-#define EMPTY 0u
+constexpr unsigned EMPTY = 0;
 
 void names_init(struct names *names)
 {

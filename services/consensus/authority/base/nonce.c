@@ -5,9 +5,9 @@
 /* More than one block can use, so that expired uses never pile up. */
 #define FREED_PER_BLOCK (2u * BLOCK_BUNDLES_MAX)
 
-_Static_assert(offsetof(struct nonce_use, actor) == offsetof(struct nonce_pair, actor) &&
-                   NONCE_PAIR_BYTES == sizeof(struct nonce_pair),
-               "a use begins with its pair, without a gap");
+static_assert(offsetof(struct nonce_use, actor) == offsetof(struct nonce_pair, actor) &&
+                  NONCE_PAIR_BYTES == sizeof(struct nonce_pair),
+              "a use begins with its pair, without a gap");
 
 /* ---- lists of uses ---- */
 

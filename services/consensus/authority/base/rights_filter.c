@@ -2,7 +2,7 @@
 
 #include <sodium.h>
 
-_Static_assert(EVENT_LIST_MAX <= 32, "a bit for each wanted right");
+static_assert(EVENT_LIST_MAX <= 32, "a bit for each wanted right");
 
 /* A right's hash is the sum of these two. A star counts as 0. */
 struct half_hashes {

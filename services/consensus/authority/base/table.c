@@ -2,21 +2,21 @@
 
 #include "common/pure/base/must.h"
 
-#define SLOTS_PER_STEP 4096u
+constexpr unsigned SLOTS_PER_STEP = 4096;
 
 bool table_reach(struct table *table, uint32_t n)
 {
     if (n <= table->n_usable)
         return true;
     if (n > table->n_reserved) {
-        if (table->host != NULL)
+        if (table->host != nullptr)
             table->host->exhaust();
         return false;
     }
     uint32_t from = table->n_usable;
     table->n_usable =
         table->n_reserved - n > SLOTS_PER_STEP ? n + SLOTS_PER_STEP : table->n_reserved;
-    for (uint32_t i = 0; table->host != NULL && i < table->n_columns; i++) {
+    for (uint32_t i = 0; table->host != nullptr && i < table->n_columns; i++) {
         const struct table_column *column = &table->columns[i];
         table->host->extend((uint8_t *)column->bytes + from * column->slot_size,
                             (table->n_usable - from) * column->slot_size);

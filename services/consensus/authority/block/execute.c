@@ -132,7 +132,7 @@ static bool start_ledger(struct execution *execution)
     return ledger_start(&execution->ledger, spaces, execution->authority.n_spaces);
 }
 
-/* NULL: the limits are out of range. */
+/* nullptr: the limits are out of range. */
 static struct execution *place(void *arena_memory, size_t arena_size,
                                const struct authority_genesis *genesis,
                                const struct slot_seed *seed)
@@ -141,7 +141,7 @@ static struct execution *place(void *arena_memory, size_t arena_size,
     struct execution *execution = arena_take(&arena, 1, sizeof(*execution));
 
     if (!limit_complete(&genesis->limits, &execution->authority.limits))
-        return NULL;
+        return nullptr;
     execution->authority.seed = *seed;
     lay_out(&execution->authority, &execution->pages, &arena);
     MUST(arena.used <= arena_size);
@@ -153,7 +153,7 @@ enum apm_err execution_init(void *arena_memory, size_t arena_size,
                             struct execution **ret_execution)
 {
     struct execution *execution = place(arena_memory, arena_size, genesis, seed);
-    if (execution == NULL)
+    if (execution == nullptr)
         return APM_ERR_GENESIS;
 
     enum apm_err err = authority_init(&execution->authority, genesis);
@@ -194,13 +194,13 @@ struct execution *execution_load(void *arena, size_t arena_size,
     struct execution *execution = place(arena, arena_size, genesis, seed);
 
     MUST(codec_loads(codec));
-    if (execution == NULL || !authority_prepare(&execution->authority, genesis)) {
+    if (execution == nullptr || !authority_prepare(&execution->authority, genesis)) {
         (void)codec_expect(codec, false, "the limits or schemas of genesis are unusable");
-        return NULL;
+        return nullptr;
     }
     state_codec(codec, &execution->authority, &execution->ledger);
     if (!codec_is_good(codec))
-        return NULL;
+        return nullptr;
     capability_flag_ended(&execution->authority);
     capability_count_promises(&execution->authority);
     execution->height = execution->authority.validators->height;
@@ -267,7 +267,7 @@ static enum outcome execute_event(struct run *run, struct act *act, struct admit
     take_number(run, act);
     if (outcome == OUTCOME_APPLIED)
         outcome = handlers[event->type](act);
-    act->payload = NULL;
+    act->payload = nullptr;
     if (event->type == EVENT_RootActsApproved && act->authority->rules >= RULES_JOINT) {
         act->follows_approval = true;
         if (outcome == OUTCOME_APPLIED) {
@@ -299,9 +299,9 @@ static void execute_group(struct run *run, struct act *act, struct admit_event *
             object_revision(act->authority, act->number);
         act->position++;
     }
-    act->hint = NULL;
+    act->hint = nullptr;
     const struct execution_observer *observer = &run->execution->observer;
-    if (observer->progress != NULL)
+    if (observer->progress != nullptr)
         observer->progress(observer->context, run->header.height, run->n_events);
 }
 
@@ -522,17 +522,17 @@ const struct executed *execution_go_on(struct execution *execution, uint32_t n)
         return &execution->executed;
     if (!rewind_go_on(&execution->authority, &run->rewind, n) ||
         !creator_walk_go_on(&execution->authority, &run->creators, n))
-        return NULL;
+        return nullptr;
     while (run->n_executed < run->n_bundles && run->n_events - n_before < n)
         execute_bundle(run, &run->bundles[run->n_executed++]);
     if (run->n_executed < run->n_bundles)
-        return NULL;
+        return nullptr;
     if (!run->is_recording) {
         hand_over(run);
         begin_records(run);
     }
     if (replay_go_on(&run->replay, n))
-        return NULL;
+        return nullptr;
     end(run);
     return &execution->executed;
 }
@@ -543,7 +543,7 @@ static const struct executed *finish(struct execution *execution)
 
     do
         executed = execution_go_on(execution, UINT32_MAX);
-    while (executed == NULL);
+    while (executed == nullptr);
     return executed;
 }
 

@@ -25,14 +25,14 @@ size_t execution_tables_size(const struct authority_limits *limits);
 /* Height 0. Returns GENESIS for grants or schemas that do not fit limits or names,
  * with the arena good for another try once it is zero again. The seed is a secret of
  * this process and changes no result. */
-enum apm_err WARN_UNUSED execution_init(void *arena, size_t arena_size,
-                                        const struct authority_genesis *genesis,
-                                        const struct slot_seed *seed,
-                                        struct execution **ret_execution);
+[[nodiscard]] enum apm_err execution_init(void *arena, size_t arena_size,
+                                          const struct authority_genesis *genesis,
+                                          const struct slot_seed *seed,
+                                          struct execution **ret_execution);
 
 /* Between two blocks, and not after execution_recover. A failure is the codec's fault. */
 void execution_save(const struct execution *execution, struct codec *codec);
-/* As execution_init, but with what execution_save wrote. NULL: the codec has a fault. */
+/* As execution_init, but with what execution_save wrote. nullptr: the codec has a fault. */
 struct execution *execution_load(void *arena, size_t arena_size,
                                  const struct authority_genesis *genesis,
                                  const struct slot_seed *seed, struct codec *codec);
@@ -62,7 +62,8 @@ void execution_apply(struct execution *execution, const struct wire_header *head
  * point to, until the last part. */
 void execution_begin(struct execution *execution, const struct wire_header *header,
                      const struct bundle_view *bundles, uint32_t n_bundles);
-/* About so many events or records more; a bundle is executed in one go. NULL: there is more to do.
+/* About so many events or records more; a bundle is executed in one go. nullptr: there is more to
+ * do.
  */
 const struct executed *execution_go_on(struct execution *execution, uint32_t n);
 

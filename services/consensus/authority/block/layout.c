@@ -15,20 +15,20 @@
 #include "services/consensus/authority/state/validator_set.h"
 #include "services/consensus/authority/object/object_party.h"
 
-#define LEASE_LINE_BYTES 512u
-#define CAPABILITY_LINE_BYTES 1536u
-#define OBJECT_LINE_BYTES 2048u
+constexpr unsigned LEASE_LINE_BYTES = 512;
+constexpr unsigned CAPABILITY_LINE_BYTES = 1536;
+constexpr unsigned OBJECT_LINE_BYTES = 2048;
 
-_Static_assert(EVENT_RESOURCE_MAX + EVENT_HOLDER_MAX <= LEASE_LINE_BYTES &&
-                   ID_BYTES_MAX + RIGHTS_BYTES_MAX + EVENT_RESOURCE_MAX + LOGIN_NAME_BYTES <=
-                       CAPABILITY_LINE_BYTES,
-               "an entry's names fit into a line");
-_Static_assert(LEASES_HIGHEST <= UINT32_MAX / LEASE_LINE_BYTES &&
-                   CAPABILITIES_HIGHEST <= UINT32_MAX / CAPABILITY_LINE_BYTES,
-               "an offset has 32 bits");
-_Static_assert(OBJECT_NAME_MAX + EVENT_RESOURCE_MAX <= OBJECT_LINE_BYTES &&
-                   OBJECTS_HIGHEST - 1 <= UINT32_MAX / OBJECT_LINE_BYTES,
-               "and so for objects");
+static_assert(EVENT_RESOURCE_MAX + EVENT_HOLDER_MAX <= LEASE_LINE_BYTES &&
+                  ID_BYTES_MAX + RIGHTS_BYTES_MAX + EVENT_RESOURCE_MAX + LOGIN_NAME_BYTES <=
+                      CAPABILITY_LINE_BYTES,
+              "an entry's names fit into a line");
+static_assert(LEASES_HIGHEST <= UINT32_MAX / LEASE_LINE_BYTES &&
+                  CAPABILITIES_HIGHEST <= UINT32_MAX / CAPABILITY_LINE_BYTES,
+              "an offset has 32 bits");
+static_assert(OBJECT_NAME_MAX + EVENT_RESOURCE_MAX <= OBJECT_LINE_BYTES &&
+                  OBJECTS_HIGHEST - 1 <= UINT32_MAX / OBJECT_LINE_BYTES,
+              "and so for objects");
 
 static void lay_out_nonces(struct authority *authority, struct arena *arena)
 {
@@ -94,7 +94,7 @@ static void lay_out_index(const struct site *site, struct slot_index *index, con
     uint32_t *links = arena_take(site->arena, slot_index_links(n), sizeof(*links));
 
     note_column(site->table, links, SLOT_INDEX_BUCKETS_PER_SLOT * sizeof(*links));
-    note_column(site->table, links != NULL ? links + slot_index_buckets(n) : NULL,
+    note_column(site->table, links != nullptr ? links + slot_index_buckets(n) : nullptr,
                 SLOT_INDEX_LINKS_PER_SLOT * sizeof(*links));
     slot_index_init(index, &(struct slot_index_config){site->seed, n, links, keys, stride,
                                                        sizeof(struct hash)});
@@ -115,7 +115,7 @@ static struct site begin_table(const struct authority *authority, struct table *
 /* Even an empty index is read. */
 static void end_table(const struct site *site)
 {
-    if (site->arena->base != NULL)
+    if (site->arena->base != nullptr)
         MUST(table_reach(site->table, 1));
 }
 
@@ -210,7 +210,7 @@ static void lay_out_types(struct authority *authority, const struct site *site)
     pool.entries.host = pool.definitions.host = site->arena->host;
     pool.entries.bytes = arena_take(site->arena, pool.entries.n_reserved, 1);
     pool.definitions.bytes = arena_take(site->arena, pool.definitions.n_reserved, 1);
-    if (authority->types == NULL)
+    if (authority->types == nullptr)
         return;
     authority->types->typed = typed;
     authority->types->lapses = lapses;

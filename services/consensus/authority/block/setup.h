@@ -12,8 +12,8 @@
 /* What genesis fixes for good, without any entry: a saved state is loaded on top of it. False: its
  * schemas are no good. */
 bool authority_prepare(struct authority *authority, const struct authority_genesis *genesis);
-enum apm_err WARN_UNUSED authority_init(struct authority *authority,
-                                        const struct authority_genesis *genesis);
+[[nodiscard]] enum apm_err authority_init(struct authority *authority,
+                                          const struct authority_genesis *genesis);
 /* A block begins. The first one of a new version enters the schemas that the version brings. */
 void authority_follow_rules(struct authority *authority, uint64_t rules);
 

@@ -105,7 +105,7 @@ static uint32_t forget(struct authority *authority, uint32_t slot, const struct 
     for (uint32_t older; slot != SLOT_NONE; slot = older) {
         older = authority->actors[slot].older;
         undo_note_row(authority, ROWS_ACTORS, slot);
-        if (kept != NULL && key_eq(kept, &authority->actors[slot].key)) {
+        if (kept != nullptr && key_eq(kept, &authority->actors[slot].key)) {
             found = slot;
             continue;
         }
@@ -143,7 +143,7 @@ void actor_flush(struct authority *authority)
         if (!table_is_used(&authority->actor_table, slot))
             continue; /* a former key, forgotten just now */
         if (actor->successor == SLOT_NONE && actor->n_capabilities == 0) {
-            (void)forget(authority, slot, NULL);
+            (void)forget(authority, slot, nullptr);
             authority->n_actors--;
             continue;
         }

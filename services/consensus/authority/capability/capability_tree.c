@@ -19,7 +19,7 @@ void capability_put(struct authority *authority, uint32_t slot)
 {
     const struct capability *capability = &authority->capabilities[slot];
     const struct key *subject = &capability->subject_key;
-    struct span parent = {NULL, 0};
+    struct span parent = {nullptr, 0};
     uint8_t bytes[912 + RIGHTS_BYTES_MAX + LOGIN_NAME_BYTES];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
@@ -175,12 +175,12 @@ void capability_count_promises(struct authority *authority)
 
     for (uint32_t at = table_next(table, 0); at != SLOT_NONE; at = table_next(table, at + 1)) {
         struct promise_counts *counts = promise_counts_of(authority, at);
-        if (counts != NULL && authority->capabilities[at].depth > 1)
+        if (counts != nullptr && authority->capabilities[at].depth > 1)
             counts->n_below += !is_over(&authority->capabilities[at]);
     }
     for (uint32_t at = table_next(leases, 0); at != SLOT_NONE; at = table_next(leases, at + 1)) {
         struct promise_counts *counts = promise_counts_of(authority, authority->leases[at].payer);
-        if (counts != NULL)
+        if (counts != nullptr)
             counts->n_leases++;
     }
     promise_give_all(authority);

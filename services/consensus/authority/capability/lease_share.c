@@ -39,7 +39,7 @@ void share_give_back(struct authority *authority, uint32_t payer)
 {
     struct promise_counts *counts = promise_counts_of(authority, payer);
 
-    if (counts != NULL)
+    if (counts != nullptr)
         counts->n_leases--;
     give_back(authority, payer, 1, 0);
 }

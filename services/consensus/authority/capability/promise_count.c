@@ -78,7 +78,7 @@ void promise_note_retired(struct authority *authority, uint32_t slot)
 {
     struct promise_counts *counts = promise_counts_of(authority, slot);
 
-    if (counts == NULL || authority->capabilities[slot].depth < 2)
+    if (counts == nullptr || authority->capabilities[slot].depth < 2)
         return;
     if (counts->retired_height != promise_height(authority))
         counts->n_retired = 0;

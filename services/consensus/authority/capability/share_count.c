@@ -76,7 +76,7 @@ void share_divide(struct authority *authority)
 }
 
 /* The capability is about to take up `n` entries of the table, or of its promise if it is not a
- * root. `parts` is NULL if the table has none. */
+ * root. `parts` is nullptr if the table has none. */
 static inline void count(struct authority *authority, struct capability *capability,
                          enum share_table table, struct root_parts *parts, uint32_t n)
 {
@@ -94,7 +94,7 @@ static inline void count(struct authority *authority, struct capability *capabil
     }
     const uint32_t now = share_less(capability == root ? n : share_taken(root, table),
                                     promises->are_kept ? root->promise.n_used[table] : 0);
-    if (parts != NULL)
+    if (parts != nullptr)
         parts->n_untaken += share_less(parts->each, now) - share_less(parts->each, before);
 }
 
@@ -159,7 +159,7 @@ void share_set_places(struct authority *authority, uint32_t slot, uint32_t n_bel
 
 void share_set_waiters(struct authority *authority, uint32_t slot, uint32_t n)
 {
-    count(authority, &authority->capabilities[slot], SHARE_OF_WAITERS, NULL, n);
+    count(authority, &authority->capabilities[slot], SHARE_OF_WAITERS, nullptr, n);
     authority->capabilities[slot].n_waiters = n;
 }
 

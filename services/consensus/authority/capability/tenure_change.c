@@ -22,7 +22,7 @@ void tenure_note_move(struct authority *authority, uint32_t slot)
     const struct capability *login = login_find(authority, all[slot].space, &all[slot].subject_key);
     if (login != &all[slot] && capability_is_login(&all[slot])) /* a further part of it */
         return;
-    if (login != NULL && (login != &all[slot] || login->next_of_subject != SLOT_NONE))
+    if (login != nullptr && (login != &all[slot] || login->next_of_subject != SLOT_NONE))
         all[login - all].shares_key = true;
 }
 

@@ -6,7 +6,7 @@
 #include "services/consensus/authority/capability/share_count.h"
 
 #define LIMITS_TAG "apm2/limits/1"
-#define PLACES_MIN 1024u
+constexpr unsigned PLACES_MIN = 1024;
 
 static uint32_t *value_of(struct authority_limits *limits, enum limit limit)
 {
@@ -82,7 +82,7 @@ enum outcome limit_judge(const struct authority *authority, const struct limit_c
 /* An entry of its own, so that the other parameters are hashed as under older rules. */
 static void put(struct authority *authority)
 {
-    const struct hash key = hash_tagged(LIMITS_TAG, NULL, 0);
+    const struct hash key = hash_tagged(LIMITS_TAG, nullptr, 0);
     uint8_t bytes[32];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 

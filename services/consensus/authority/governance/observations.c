@@ -45,14 +45,14 @@ enum outcome observations_anchor(const struct act *act)
         wire_decode_as(WIRE_sealed_cut, asked->cut, &(struct wire_sealed_cut){.horizon_ms = 0}) !=
             WIRE_OK)
         return OUTCOME_ANCHOR_OUTDATED;
-    asked->signatures = span_of(NULL, 0);
+    asked->signatures = span_of(nullptr, 0);
     newest->number = asked->number;
     newest->seq = act->number;
     newest->manifest = asked->manifest;
     newest->size = (uint32_t)event_payload_encode(EVENT_ObservationsAnchored, &payload,
                                                   newest->payload, sizeof(newest->payload));
     MUST(newest->size > 0);
-    const struct hash key = hash_tagged("apm2/newest-anchor/1", NULL, 0);
+    const struct hash key = hash_tagged("apm2/newest-anchor/1", nullptr, 0);
     const struct hash content = approval_content_of_anchor(asked);
     writer_u64(&writer, newest->seq);
     writer_bin(&writer, hash_span(&content));
@@ -75,7 +75,7 @@ void observations_codec(struct codec *codec, struct authority *authority)
             codec_u64(codec, &authority->n_root_acts[i]);
 }
 
-_Static_assert(NAMESPACES_MAX <= SPACE_SET_MAX, "a set can hold all namespaces");
+static_assert(NAMESPACES_MAX <= SPACE_SET_MAX, "a set can hold all namespaces");
 
 struct joint_spaces observations_joint_spaces(const struct authority *authority)
 {

@@ -17,7 +17,7 @@ static void put(struct authority *authority)
     const struct changeable_parameters *parameters = &authority->parameters;
     uint8_t bytes[sizeof(*parameters) + 32];
     struct writer writer = writer_of(bytes, sizeof(bytes));
-    struct hash key = hash_tagged(PARAMETERS_TAG, NULL, 0);
+    struct hash key = hash_tagged(PARAMETERS_TAG, nullptr, 0);
 
     writer_u64(&writer, authority->n_parameter_changes);
     writer_u64(&writer, authority->wall_clocks);
@@ -33,7 +33,7 @@ struct assigned {
     uint64_t wall_clocks;
 };
 
-_Static_assert(NAMESPACES_MAX <= 64, "a bit of wall_clocks for each");
+static_assert(NAMESPACES_MAX <= 64, "a bit of wall_clocks for each");
 
 /* What will be in force. False: no such parameter or namespace, or no such value. */
 static bool assign(const struct authority *authority, struct span assignment,

@@ -2,7 +2,7 @@
 
 #define PREFIX_READS_TAG "apm2/prefix-reads/1"
 
-_Static_assert(NAMESPACES_MAX <= 64, "a bit of prefix_reads for each");
+static_assert(NAMESPACES_MAX <= 64, "a bit of prefix_reads for each");
 
 void prefix_reads_set(struct authority *authority, uint32_t space, bool is_by_prefix)
 {

@@ -15,8 +15,8 @@
 static struct hash key_of_seat(const char *tag, const struct seat *seat)
 {
     return seat->id.size > 0
-               ? entry_key(tag, span_of(NULL, 0), name_span(&seat->id))
-               : entry_key(NAMELESS_TAG, span_of(NULL, 0), hash_span(&seat->member.card));
+               ? entry_key(tag, span_of(nullptr, 0), name_span(&seat->id))
+               : entry_key(NAMELESS_TAG, span_of(nullptr, 0), hash_span(&seat->member.card));
 }
 
 static void put_seat(struct authority *authority, const char *tag, const struct seat *seat)
@@ -36,7 +36,7 @@ static void put_t0(struct authority *authority)
     const struct t0_set *t0 = &authority->validators->t0;
     uint8_t bytes[sizeof(struct t0_set) + 16];
     struct writer writer = writer_of(bytes, sizeof(bytes));
-    struct hash key = hash_tagged(ROOT_SET_TAG, NULL, 0);
+    struct hash key = hash_tagged(ROOT_SET_TAG, nullptr, 0);
 
     writer_u64(&writer, t0->threshold);
     writer_bin(&writer, span_of(t0->keys, t0->n * sizeof(t0->keys[0])));
@@ -443,7 +443,7 @@ bool validators_start(struct authority *authority, const struct authority_genesi
         validators->n++;
         put_seat(authority, SEAT_TAG, seat);
     }
-    if (genesis->t0 != NULL)
+    if (genesis->t0 != nullptr)
         validators->t0 = *genesis->t0;
     put_t0(authority);
     return true;

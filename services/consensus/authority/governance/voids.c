@@ -43,7 +43,7 @@ bool voids_have_room(const struct authority *authority, uint64_t time_ms)
 
 static struct hash key_of(const struct hash *proposal)
 {
-    return entry_key(VOID_TAG, span_of(NULL, 0), hash_span(proposal));
+    return entry_key(VOID_TAG, span_of(nullptr, 0), hash_span(proposal));
 }
 
 /* Time alone forgets none: a block with a wrong time would otherwise undo all voids. */

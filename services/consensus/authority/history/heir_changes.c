@@ -7,7 +7,7 @@
 #include "services/consensus/authority/history/undo_log.h"
 
 /* After one block. This is as many as the slots that a block searches for released leases. */
-#define SHARES_CHECKED_MAX 16384u
+constexpr unsigned SHARES_CHECKED_MAX = 16384;
 
 /* ---- keys ---- */
 

@@ -11,12 +11,12 @@
 
 static struct span hash_or_none(const struct hash *hash)
 {
-    return hash_is_zero(hash) ? span_of(NULL, 0) : hash_span(hash);
+    return hash_is_zero(hash) ? span_of(nullptr, 0) : hash_span(hash);
 }
 
 static struct span key_or_none(const struct key *key)
 {
-    return key_is_zero(key) ? span_of(NULL, 0) : span_of(key->b, sizeof(key->b));
+    return key_is_zero(key) ? span_of(nullptr, 0) : span_of(key->b, sizeof(key->b));
 }
 
 QUICK struct row lease_row(const struct lease_view *lease)

@@ -6,7 +6,7 @@
 #include "services/consensus/authority/state/token.h"
 #include "services/consensus/authority/state/validator_set.h"
 
-_Static_assert(ROWS_BYTES_MAX <= UNDO_ENTRY_BYTES_MAX, "an entry holds any row");
+static_assert(ROWS_BYTES_MAX <= UNDO_ENTRY_BYTES_MAX, "an entry holds any row");
 
 void undo_add(struct authority *authority, struct undo_log *log, struct undo_entry *entry)
 {

@@ -7,9 +7,9 @@
 #define WEIGHT_MIN (UNDO_BYTES / UNDO_ENTRIES)
 
 /* A ring is larger than the cache, so its next places are fetched early. */
-#define ENTRIES_AHEAD 16u
-#define BYTES_AHEAD 1024u
-#define CACHE_LINE_BYTES 64u
+constexpr unsigned ENTRIES_AHEAD = 16;
+constexpr unsigned BYTES_AHEAD = 1024;
+constexpr unsigned CACHE_LINE_BYTES = 64;
 
 static uint32_t weight_of(const struct undo_entry *entry)
 {
@@ -177,7 +177,7 @@ const struct undo_entry *undo_entry_above(const struct undo_store *store, uint64
         ring = &store->kept;
     }
     if (back >= ring->end - ring->first)
-        return NULL;
+        return nullptr;
     const struct undo_entry *entry = &ring->entries[(ring->end - 1 - back) % UNDO_ENTRIES];
-    return entry->height > height ? entry : NULL;
+    return entry->height > height ? entry : nullptr;
 }

@@ -78,7 +78,7 @@ void undo_store_add(struct undo_store *store, const struct undo_entry *entry,
 /* Gives up the changes of this block and of all before it, so no earlier height can be read. */
 void undo_store_forget_up_to(struct undo_store *store, uint64_t height);
 
-/* The newest entry is number 0. NULL: no entry above `height` has this number. */
+/* The newest entry is number 0. nullptr: no entry above `height` has this number. */
 const struct undo_entry *undo_entry_above(const struct undo_store *store, uint64_t height,
                                           uint32_t number);
 

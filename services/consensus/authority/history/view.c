@@ -47,7 +47,7 @@ struct lease_view view_lease(const struct authority *authority, uint32_t slot)
 struct capability_view view_capability(const struct authority *authority, uint32_t slot)
 {
     const struct capability *capability = &authority->capabilities[slot];
-    struct span parent = {NULL, 0};
+    struct span parent = {nullptr, 0};
     uint32_t above = share_above(authority, slot);
 
     if (above != SLOT_NONE)

@@ -9,7 +9,7 @@
 
 static void set_outage_end(struct authority *authority, uint64_t time_ms)
 {
-    const struct hash key = hash_tagged(OUTAGE_TAG, NULL, 0);
+    const struct hash key = hash_tagged(OUTAGE_TAG, nullptr, 0);
     uint8_t bytes[16];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 

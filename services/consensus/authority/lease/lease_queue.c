@@ -15,7 +15,7 @@ struct queue *lease_queue_find(const struct authority *authority, const struct h
     const struct queues *queues = &authority->queues;
     uint32_t slot = queues->table.n == 0 ? SLOT_NONE : table_find(&queues->table, key);
 
-    return slot == SLOT_NONE ? NULL : &queues->all[slot];
+    return slot == SLOT_NONE ? nullptr : &queues->all[slot];
 }
 
 uint32_t lease_queue_find_place(const struct authority *authority, uint32_t space,
@@ -73,7 +73,7 @@ void lease_queue_on_end(struct authority *authority, uint32_t lease, bool is_unc
 
     ring_append_all(queues->in_session, &queues->first_orphan,
                     authority->leases[lease].first_place);
-    if (queue == NULL)
+    if (queue == nullptr)
         return;
     lease_queue_set_due(authority, slot_of(queues, queue), true);
     if (is_unclaimed && queue->next_to_call == SLOT_NONE) {
@@ -138,7 +138,7 @@ static struct queue *find_or_begin(struct authority *authority, uint32_t space,
     struct queues *queues = &authority->queues;
     const struct hash key = lease_key(authority, space, resource);
     struct queue *queue = lease_queue_find(authority, &key);
-    if (queue != NULL)
+    if (queue != nullptr)
         return queue;
 
     uint32_t slot = table_add(&queues->table, &key);

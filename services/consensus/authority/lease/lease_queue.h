@@ -10,7 +10,7 @@
 
 #include "services/consensus/authority/state/state.h"
 
-/* By the key of the resource's lease. NULL: nobody waits. */
+/* By the key of the resource's lease. nullptr: nobody waits. */
 struct queue *lease_queue_find(const struct authority *authority, const struct hash *key);
 
 /* SLOT_NONE: the queue for this resource has no such place. */

@@ -86,7 +86,7 @@ bool capability_may_cover(const struct authority *authority, uint32_t slot,
     if (need->resource.size > 0 &&
         !span_begins_with(need->resource, capability_prefix(authority, capability)))
         return false;
-    return need->filter == NULL ||
+    return need->filter == nullptr ||
            rights_filter_passes(need->filter, &authority->right_hashes[slot]);
 }
 

@@ -59,7 +59,7 @@ struct capability_need {
     struct span resource;
     uint64_t time_ms;
     struct span right;                  /* of a step, in place of `type`; empty: none */
-    const struct rights_filter *filter; /* of that right, to search faster; may be NULL */
+    const struct rights_filter *filter; /* of that right, to search faster; may be nullptr */
 };
 /* Neither it nor one above it was revoked, and its time is not over. */
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms);

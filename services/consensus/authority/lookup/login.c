@@ -3,16 +3,16 @@
 #include "services/consensus/authority/lookup/actor.h"
 #include "services/consensus/authority/lookup/capability.h"
 
-/* NULL: the id is not that of a login of this key. */
+/* nullptr: the id is not that of a login of this key. */
 static const struct capability *find_part(const struct authority *authority, uint32_t space,
                                           const struct key *key, struct span id)
 {
     const uint32_t slot = capability_find(authority, space, id);
 
     if (slot == SLOT_NONE)
-        return NULL;
+        return nullptr;
     const struct capability *found = &authority->capabilities[slot];
-    return capability_is_login(found) && key_eq(&found->subject_key, key) ? found : NULL;
+    return capability_is_login(found) && key_eq(&found->subject_key, key) ? found : nullptr;
 }
 
 /* An identity has no parentheses, and " (via" follows it. */
@@ -43,9 +43,9 @@ const struct capability *login_find_part(const struct authority *authority, uint
 const struct capability *login_find_any_part(const struct authority *authority, uint32_t space,
                                              const struct key *key)
 {
-    const struct capability *found = NULL;
+    const struct capability *found = nullptr;
 
-    for (uint32_t part = 0; part < LOGIN_PARTS_MAX && found == NULL; part++)
+    for (uint32_t part = 0; part < LOGIN_PARTS_MAX && found == nullptr; part++)
         found = login_find_part(authority, space, key, part);
     return found;
 }
@@ -72,7 +72,7 @@ bool login_is_own(const struct act *act, struct span id)
 {
     return login_id_is_reserved(id) &&
            find_part(act->authority, act->space, &act->authority->actors[act->actor].key, id) !=
-               NULL;
+               nullptr;
 }
 
 bool login_is_vouched_by_signer(const struct act *act, uint32_t capability)

@@ -12,7 +12,7 @@
 #include "common/pure/event/login.h"
 #include "services/consensus/authority/state/state.h"
 
-/* The first part of the key's login, which may have ended. NULL: the table has none. */
+/* The first part of the key's login, which may have ended. nullptr: the table has none. */
 const struct capability *login_find(const struct authority *authority, uint32_t space,
                                     const struct key *key);
 /* Likewise for any part, of which 0 is the first. */

@@ -13,7 +13,7 @@ static struct member_part *find(struct member_parts *parts, const struct joint_n
         at = 31 * at + (uint8_t)*letter;
     for (;; at++) {
         struct member_part *part = &parts->all[at % N_ELEMENTS(parts->all)];
-        if (part->member == NULL || joint_name_eq(part->member, member))
+        if (part->member == nullptr || joint_name_eq(part->member, member))
             return part;
     }
 }
@@ -30,7 +30,7 @@ static void add_members(const struct authority *authority, const struct capabili
         if (parts->n == 0)
             memset(parts->all, 0, sizeof(parts->all));
         struct member_part *part = find(parts, &all[at].member);
-        parts->n += part->member == NULL;
+        parts->n += part->member == nullptr;
         part->member = &all[at].member;
     }
 }
@@ -52,9 +52,9 @@ void member_parts_divide(const struct authority *authority, uint32_t space, uint
 
 void member_parts_use(struct member_parts *parts, const struct joint_name *member, uint32_t n)
 {
-    struct member_part *part = parts->each > 0 ? find(parts, member) : NULL;
+    struct member_part *part = parts->each > 0 ? find(parts, member) : nullptr;
 
-    if (part != NULL && part->member != NULL)
+    if (part != nullptr && part->member != nullptr)
         part->n_used += n;
 }
 
@@ -65,7 +65,7 @@ struct member_room member_parts_left(const struct member_parts *parts,
 
     for (size_t i = 0; parts->each > 0 && i < N_ELEMENTS(parts->all); i++) {
         const struct member_part *part = &parts->all[i];
-        if (part->member != NULL)
+        if (part->member != nullptr)
             *(joint_name_eq(part->member, member) ? &room.n_own : &room.n_of_others) +=
                 share_less(parts->each, part->n_used);
     }

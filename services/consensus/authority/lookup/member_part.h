@@ -17,7 +17,7 @@
 struct member_parts {
     uint32_t n, each;
     struct member_part {
-        const struct joint_name *member; /* NULL: the entry is free */
+        const struct joint_name *member; /* nullptr: the entry is free */
         uint32_t n_used;
     } all[2 * MEMBER_PARTS_MAX];
 };

@@ -5,7 +5,7 @@
 #include "services/consensus/authority/lookup/share.h"
 
 /* Looking at so many takes about as long as ending one lease. */
-#define CAPABILITIES_PER_LEASE 16u
+constexpr unsigned CAPABILITIES_PER_LEASE = 16;
 
 /* Was `slot` cut from a capability above the parent of `other`, or is it a root itself? */
 static bool payer_is_cut_above(const struct capability *all, uint32_t slot, uint32_t other)

@@ -62,14 +62,14 @@ static inline bool promise_covers(const struct authority *authority, uint32_t sl
            counts->n_below + (is_recent ? counts->n_retired : 0) < branch->actors_max;
 }
 
-/* The counts of the root's child at or above the capability, which may have ended. NULL: that
+/* The counts of the root's child at or above the capability, which may have ended. nullptr: that
  * child has left the table, and another capability may have its slot. */
 static inline struct promise_counts *promise_counts_of(const struct authority *authority,
                                                        uint32_t slot)
 {
     struct capability *branch = &authority->capabilities[authority->capabilities[slot].branch];
 
-    return branch->number <= authority->capabilities[slot].number ? &branch->promise : NULL;
+    return branch->number <= authority->capabilities[slot].number ? &branch->promise : nullptr;
 }
 
 #endif

@@ -211,7 +211,7 @@ static bool sees_key(const struct read_scope *scope, const struct key *key)
             return true;
     for (uint32_t part = 0; part < LOGIN_PARTS_MAX; part++) {
         const struct capability *login = login_find_part(scope->authority, scope->space, key, part);
-        if (login != NULL && overlaps(scope, capability_prefix(scope->authority, login)))
+        if (login != nullptr && overlaps(scope, capability_prefix(scope->authority, login)))
             return true;
     }
     return false;

@@ -61,7 +61,7 @@ struct key_tenure tenure_of_key(const struct authority *authority, uint32_t spac
     struct key_tenure tenure = tenure_of_actor(authority, space, key);
     const struct capability *login = login_find(authority, space, key);
 
-    if (login == NULL)
+    if (login == nullptr)
         return tenure;
     const struct joint_name member =
         member_of_capability(authority, (uint32_t)(login - authority->capabilities));

@@ -3,7 +3,7 @@
 #include "services/consensus/authority/lookup/member.h"
 
 /* So many objects take about as long as one event. */
-#define OBJECTS_PER_STEP 16u
+constexpr unsigned OBJECTS_PER_STEP = 16;
 
 void creator_note_member(const struct act *act, struct typed *typed)
 {

@@ -41,14 +41,14 @@ struct object_fact object_fact_at(const struct authority *authority, uint32_t sl
         .revision = object->revision,
         .created = object->created,
         .n_changes = object->n_changes,
-        .omits_value = buffer == NULL,
+        .omits_value = buffer == nullptr,
         .lease = object_lease(authority, slot),
         .lease_id = object->lease_id,
     };
 
     if (object->is_typed)
         fact.typed = typed_fact(authority, slot);
-    if (buffer != NULL)
+    if (buffer != nullptr)
         fact.value =
             object_cells_read(&authority->objects.cells, object->first_cell, object->size, buffer);
     return fact;

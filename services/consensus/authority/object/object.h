@@ -26,7 +26,7 @@ static inline struct span object_lease(const struct authority *authority, uint32
     return span_of(name.data + name.size, authority->objects.all[slot].lease_size);
 }
 
-/* The value is borrowed from the state or from `buffer`, and omitted if that is NULL. */
+/* The value is borrowed from the state or from `buffer`, and omitted if that is nullptr. */
 struct object_fact object_fact_at(const struct authority *authority, uint32_t slot,
                                   uint8_t buffer[OBJECT_VALUE_MAX]);
 
@@ -39,7 +39,8 @@ struct object_plan {
     bool keeps_value; /* of an object that exists */
     struct span value;
     uint32_t lease; /* its slot; SLOT_NONE: none */
-    /* One of the capabilities that cover it pays. NULL: the object exists, and keeps its payers. */
+    /* One of the capabilities that cover it pays. nullptr: the object exists, and keeps its payers.
+     */
     const struct capability_need *need;
 };
 

@@ -64,7 +64,7 @@ static void set_lease(struct authority *authority, uint32_t slot, uint32_t lease
 {
     const struct span resource = lease != SLOT_NONE
                                      ? lease_resource(authority, &authority->leases[lease])
-                                     : span_of(NULL, 0);
+                                     : span_of(nullptr, 0);
 
     object_lease_leave(authority, slot);
     if (!span_eq(resource, object_lease(authority, slot)))
@@ -118,7 +118,7 @@ static uint32_t create(const struct act *act, const struct object_plan *plan,
                                          .first_cell = SLOT_NONE,
                                          .space = (uint8_t)act->space,
                                          .payers = *payers};
-    add_names(authority, slot, plan->name, span_of(NULL, 0));
+    add_names(authority, slot, plan->name, span_of(nullptr, 0));
     name_order_insert(&objects->order, &objects->roots[act->space], slot);
     undo_note_object(authority, slot, UNDO_CREATED);
     return slot;

@@ -56,7 +56,7 @@ struct party object_party_author(const struct authority *authority, uint32_t slo
                                                       : (struct key){{0}}};
     struct party party = {.key = author->mark.key, .member = author->mark.member};
     const struct capability *login = login_find(authority, object->space, &party.key);
-    if (login != NULL && login->joined_height <= author->height &&
+    if (login != nullptr && login->joined_height <= author->height &&
         (!member_space_is_joint(authority, object->space) ||
          is_of_member(authority, login, &party)))
         party.login = login_subject(authority, login);

@@ -115,7 +115,7 @@ enum outcome object_share_choose(const struct authority *authority,
     if ((now->n_cells == 0 && objects->n_charged >= authority->limits.objects) ||
         objects->n_cells - now->n_cells + next->n_cells > authority->limits.object_cells)
         return OUTCOME_STATE_FULL;
-    if (need == NULL) {
+    if (need == nullptr) {
         next->payers = now->payers;
         return has_room(authority, now, next) ? OUTCOME_APPLIED : OUTCOME_OBJECT_SHARE_FULL;
     }

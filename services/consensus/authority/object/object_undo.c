@@ -4,14 +4,14 @@
 #include "services/consensus/authority/object/object.h"
 #include "services/consensus/authority/state/token.h"
 
-_Static_assert(OBJECT_FACT_HEAD_MAX + OBJECT_CELL_BYTES <= UNDO_ENTRY_BYTES_MAX,
-               "an entry holds any fact");
+static_assert(OBJECT_FACT_HEAD_MAX + OBJECT_CELL_BYTES <= UNDO_ENTRY_BYTES_MAX,
+              "an entry holds any fact");
 
 static void add_object(struct authority *authority, uint32_t slot, struct undo_entry *entry)
 {
     struct undo_log *log = authority->objects.undo;
     const struct object *object = &authority->objects.all[slot];
-    struct object_fact fact = object_fact_at(authority, slot, NULL);
+    struct object_fact fact = object_fact_at(authority, slot, nullptr);
     struct writer writer = writer_of(undo_store_next_bytes(&log->store), UNDO_ENTRY_BYTES_MAX);
     UNCLEARED uint8_t value[OBJECT_CELL_BYTES];
 

@@ -27,22 +27,22 @@ struct type_version *typed_voters(const struct typed *typed)
 {
     struct type_version *version = typed->voted_by;
 
-    return version != NULL && version->number == typed->votes_version &&
+    return version != nullptr && version->number == typed->votes_version &&
                    version->type == typed->type
                ? version
-               : NULL;
+               : nullptr;
 }
 
 void typed_set_voters(struct typed *typed, struct type_version *version)
 {
     struct type_version *before = typed_voters(typed);
 
-    if (before != NULL)
+    if (before != nullptr)
         before->n_voted--;
-    if (version != NULL)
+    if (version != nullptr)
         version->n_voted++;
     typed->voted_by = version;
-    typed->votes_version = version != NULL ? version->number : 0;
+    typed->votes_version = version != nullptr ? version->number : 0;
 }
 
 struct object_typed typed_fact(const struct authority *authority, uint32_t slot)
@@ -112,7 +112,7 @@ void typed_forget(struct authority *authority, uint32_t slot)
 {
     struct type *type = typed_at(authority, slot)->type;
 
-    typed_set_voters(typed_at(authority, slot), NULL);
+    typed_set_voters(typed_at(authority, slot), nullptr);
     expiry_remove(&authority->types->lapses, slot);
     type->n_objects--;
     type_release(authority, type);

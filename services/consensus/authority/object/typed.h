@@ -31,7 +31,7 @@ struct typed {
     struct actor_ref creator_actor, requester_actor;
 };
 
-_Static_assert(DEFINITION_APPROVERS_MAX <= 16, "a bit for each approver");
+static_assert(DEFINITION_APPROVERS_MAX <= 16, "a bit for each approver");
 
 static inline struct typed *typed_at(const struct authority *authority, uint32_t slot)
 {
@@ -43,9 +43,9 @@ static inline const struct definition *typed_definition(const struct typed *type
     return typed->type->newest->definition;
 }
 
-/* The version whose approvers the votes stand for. NULL: there is none, or it was dropped. */
+/* The version whose approvers the votes stand for. nullptr: there is none, or it was dropped. */
 struct type_version *typed_voters(const struct typed *typed);
-/* `version` may be NULL. */
+/* `version` may be nullptr. */
 void typed_set_voters(struct typed *typed, struct type_version *version);
 
 /* The key that now acts for the object's creator. */

@@ -75,11 +75,11 @@ static struct object_fact fact_of_pick(struct object_walk *walk, uint32_t pick)
 {
     if ((pick & IS_UNDONE) == 0)
         return object_fact_at(walk->authority, pick,
-                              walk->search.omits_values ? NULL : walk->value);
+                              walk->search.omits_values ? nullptr : walk->value);
     const struct undo_entry *entry = entry_of_pick(walk, pick);
     struct object_fact fact = undone_fact(walk, pick);
     if (walk->search.omits_values)
-        fact.value = span_of(NULL, 0);
+        fact.value = span_of(nullptr, 0);
     else if (fact.omits_value)
         fact.value = object_cells_read(&walk->authority->objects.cells, entry->slot,
                                        entry->value_size, walk->value);
@@ -116,7 +116,7 @@ static void pick_undone(struct object_walk *walk)
     const bool is_of_lease = search->lease.size > 0;
     const struct undo_entry *entry;
 
-    for (uint32_t i = 0; (entry = undo_entry_above(store, search->height, i)) != NULL; i++) {
+    for (uint32_t i = 0; (entry = undo_entry_above(store, search->height, i)) != nullptr; i++) {
         if (entry->space != walk->space)
             continue;
         const struct span name = name_of_pick(walk, i | IS_UNDONE);

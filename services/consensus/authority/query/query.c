@@ -248,9 +248,8 @@ bool authority_reads_by_prefix(const struct authority *authority, struct span sp
     return authority_limits_reads(authority, authority_space(authority, space));
 }
 
-static bool is_live(const struct authority *authority, uint32_t slot, const void *context)
+static bool is_live(const struct authority *authority, uint32_t slot, const void *)
 {
-    (void)context;
     return !authority->capabilities[slot].has_ended;
 }
 
@@ -278,7 +277,7 @@ static uint32_t choose_in_all_spaces(const struct authority *authority, uint32_t
 
     for (uint32_t space = 0; actor != SLOT_NONE && space < authority->n_spaces; space++) {
         const uint32_t slot =
-            payer_choose(authority, actor_first(authority, actor, space), test, NULL);
+            payer_choose(authority, actor_first(authority, actor, space), test, nullptr);
         if (slot != SLOT_NONE &&
             (oldest == SLOT_NONE || counts_before(authority, &all[slot], &all[oldest])))
             oldest = slot;

@@ -42,7 +42,7 @@ uint32_t authority_list_places(const struct authority *authority, const struct q
         return 0;
     const struct hash key = lease_key(authority, space, name->resource);
     const struct queue *queue = lease_queue_find(authority, &key);
-    if (queue == NULL)
+    if (queue == nullptr)
         return 0;
 
     uint32_t slot = queue->first;

@@ -62,7 +62,7 @@ void row_walk_begin_past(struct row_walk *walk, const struct authority *authorit
     row_walk_begin(walk, authority, search, ROW_WALK_SLOTS);
     walk->height = height;
     memset(walk->undone, 0, sizeof(walk->undone));
-    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != NULL;
+    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != nullptr;
          i++)
         if (entry->table == search->table && entry->slot >= walk->slot &&
             entry->slot < walk->end_slot)
@@ -78,7 +78,7 @@ void row_walk_begin_past_lease(struct row_walk *walk, const struct authority *au
     const struct undo_entry *entry;
 
     of_slot.first_slot = table_find(&authority->lease_table, &key);
-    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != NULL;
+    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != nullptr;
          i++) {
         if (entry->table == ROWS_LEASES && entry->reference == undo_reference(&key)) {
             of_slot.first_slot = entry->slot;
@@ -94,15 +94,15 @@ bool authority_past_records(const struct authority *authority, struct span space
                             uint64_t *ret_n_records)
 {
     uint32_t at = authority_space(authority, space);
-    const struct undo_entry *entry, *first = NULL;
+    const struct undo_entry *entry, *first = nullptr;
 
-    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != NULL;
+    for (uint32_t i = 0; (entry = undo_entry_above(&authority->undo->store, height, i)) != nullptr;
          i++)
         if (entry->table == UNDO_RECORDS && entry->space == at)
             first = entry;
-    if (first != NULL)
+    if (first != nullptr)
         *ret_n_records = first->reference;
-    return first != NULL;
+    return first != nullptr;
 }
 
 static bool read_slot(struct row_walk *walk, uint32_t slot, struct past_row *ret_row)

@@ -15,7 +15,7 @@
 
 static bool has_had_groups(const struct type_version *version)
 {
-    for (; version != NULL && !version->is_last; version = version->older)
+    for (; version != nullptr && !version->is_last; version = version->older)
         if (definition_approvers(version->definition).n_groups > 0)
             return true;
     return false;
@@ -62,10 +62,10 @@ static const struct type_version *choose(const struct authority *authority, uint
     if (choice->name.size > 0) {
         const struct type *type = type_find(authority, space, choice->name);
         if (hash_is_zero(&choice->digest))
-            return type != NULL ? type->newest : NULL;
+            return type != nullptr ? type->newest : nullptr;
         const struct type_version *version =
-            type != NULL ? type_find_version(type, &choice->digest) : NULL;
-        if (version != NULL)
+            type != nullptr ? type_find_version(type, &choice->digest) : nullptr;
+        if (version != nullptr)
             return version;
     }
     /* A type that has left its prefix is found by that prefix. */
@@ -74,7 +74,7 @@ static const struct type_version *choose(const struct authority *authority, uint
             (choice->name.size == 0 ||
              span_eq(choice->name, type_prefix(shelf->versions[i]->type))))
             return shelf->versions[i];
-    return NULL;
+    return nullptr;
 }
 
 bool authority_find_version(const struct authority *authority, const struct version_choice *choice,
@@ -82,11 +82,11 @@ bool authority_find_version(const struct authority *authority, const struct vers
 {
     uint32_t space = authority_space(authority, choice->space);
     const struct type_version *version =
-        space == SLOT_NONE ? NULL : choose(authority, space, choice);
+        space == SLOT_NONE ? nullptr : choose(authority, space, choice);
 
-    if (version != NULL)
+    if (version != nullptr)
         *ret_version = view_of(version);
-    return version != NULL;
+    return version != nullptr;
 }
 
 static struct approver_view approver_of(const struct authority *authority,
@@ -171,7 +171,7 @@ void authority_claim_votes(const struct authority *authority, struct span space,
                        sizeof(object->state));
     if (definition_takes_votes(definition, typed_state(&typed)))
         tally = vote_tally(authority, slot);
-    else if (typed_voters(&typed) != NULL)
+    else if (typed_voters(&typed) != nullptr)
         definition = typed_voters(&typed)->definition;
     else
         tally = (struct tally){.yes = 0};
@@ -223,10 +223,10 @@ bool authority_login_name(const struct authority *authority, struct span space,
 {
     const uint32_t at = authority_space(authority, space);
     const struct capability *login =
-        at != SLOT_NONE ? login_find_any_part(authority, at, key) : NULL;
+        at != SLOT_NONE ? login_find_any_part(authority, at, key) : nullptr;
 
-    if (login != NULL)
+    if (login != nullptr)
         *ret_name = (struct key_name_view){
             *key, login->granter, capability_login_name(authority, login), .current = *key};
-    return login != NULL;
+    return login != nullptr;
 }

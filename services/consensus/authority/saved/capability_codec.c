@@ -299,7 +299,7 @@ static bool are_linked(const struct authority *authority)
 
 void capabilities_codec(struct codec *codec, struct authority *authority)
 {
-    static const struct table_form actors = {actor_codec, key_of_actor, NULL};
+    static const struct table_form actors = {actor_codec, key_of_actor, nullptr};
     static const struct table_form capabilities = {capability_codec, key_of_capability,
                                                    index_capability};
     uint32_t n_slots = authority->capability_table.n_touched;

@@ -114,11 +114,10 @@ static struct hash key_of_place(const struct authority *authority, uint32_t slot
     return lease_id(&place->bundle, place->position);
 }
 
-static void index_place(struct codec *codec, struct authority *authority, uint32_t slot)
+static void index_place(struct codec *, struct authority *authority, uint32_t slot)
 {
     struct queues *queues = &authority->queues;
 
-    (void)codec;
     expiry_set(&queues->place_expiry, slot, queues->places[slot].expires_at_ms);
 }
 
@@ -185,18 +184,16 @@ static bool is_in_session(const struct authority *authority, uint32_t place, uin
     return !hash_is_zero(session) && lease_find_id(authority, session) == lease;
 }
 
-static bool is_due(const struct authority *authority, uint32_t queue, uint32_t nobody)
+static bool is_due(const struct authority *authority, uint32_t queue, uint32_t)
 {
-    (void)nobody;
     return authority->queues.all[queue].is_due;
 }
 
-static bool is_called(const struct authority *authority, uint32_t queue, uint32_t nobody)
+static bool is_called(const struct authority *authority, uint32_t queue, uint32_t)
 {
     const struct queues *queues = &authority->queues;
     uint32_t place = queues->all[queue].next_to_call;
 
-    (void)nobody;
     return table_is_used(&queues->place_table, place) && is_in_queue(authority, place, queue);
 }
 
@@ -252,7 +249,7 @@ void leases_codec(struct codec *codec, struct authority *authority)
 {
     static const struct table_form leases = {lease_codec, key_of_lease, index_lease};
     static const struct table_form places = {place_codec, key_of_place, index_place};
-    static const struct table_form lines = {queue_codec, key_of_queue, NULL};
+    static const struct table_form lines = {queue_codec, key_of_queue, nullptr};
     struct table *table = &authority->lease_table;
     struct queues *queues = &authority->queues;
 

@@ -93,11 +93,10 @@ static struct hash key_of_object(const struct authority *authority, uint32_t slo
     return object_key(authority, authority->objects.all[slot].space, object_name(authority, slot));
 }
 
-static void index_object(struct codec *codec, struct authority *authority, uint32_t slot)
+static void index_object(struct codec *, struct authority *authority, uint32_t slot)
 {
     struct objects *objects = &authority->objects;
 
-    (void)codec;
     name_order_insert(&objects->order, &objects->roots[objects->all[slot].space], slot);
     objects->on_lease[slot].next = SLOT_NONE;
 }

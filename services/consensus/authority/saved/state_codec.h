@@ -18,7 +18,7 @@
 
 /* Fails to compile when a struct gains a field, so that nobody forgets to save it. */
 #define CODEC_COVERS(type, bytes)                                                                  \
-    _Static_assert(sizeof(type) == (bytes), "save every field of " #type ", then update its size")
+    static_assert(sizeof(type) == (bytes), "save every field of " #type ", then update its size")
 
 struct party_mark;
 void party_mark_codec(struct codec *codec, struct party_mark *mark);
@@ -31,7 +31,7 @@ struct table_form {
     /* For a loaded entry: its key, and then whatever else has to find it. */
     struct hash (*key)(const struct authority *authority, uint32_t slot);
     void (*index)(struct codec *codec, struct authority *authority,
-                  uint32_t slot); /* may be NULL */
+                  uint32_t slot); /* may be nullptr */
 };
 
 /* n_touched has been through the codec before, since entries link to other tables. */

@@ -20,7 +20,7 @@ static void enter(struct codec *codec, struct authority *authority, struct table
     table->keys[slot] = key;
     slot_index_insert(&table->index, slot);
     table->n++;
-    if (form->index != NULL)
+    if (form->index != nullptr)
         form->index(codec, authority, slot);
 }
 

@@ -29,10 +29,10 @@ static bool may_follow(const struct authority *authority, const struct type_plan
 {
     const struct type *type = type_find_overlap(authority, plan->space, plan->prefix);
 
-    return type == NULL ||
+    return type == nullptr ||
            (type->prefix_size == plan->prefix.size &&
             (plan->is_breaking ||
-             definition_is_compatible(type->newest->definition, plan->definition, NULL)));
+             definition_is_compatible(type->newest->definition, plan->definition, nullptr)));
 }
 
 /* Whether versions with a gap between them are compatible cannot be told, but a step that names the
@@ -59,8 +59,8 @@ static void load_version(struct codec *codec, struct authority *authority, struc
 {
     const struct type_shelf *shelf = &authority->types->shelves[plan->space];
 
-    plan->definition = definition_read(bytes, &authority->types->room, NULL);
-    if (codec_expect(codec, plan->definition != NULL, "a definition is invalid") &&
+    plan->definition = definition_read(bytes, &authority->types->room, nullptr);
+    if (codec_expect(codec, plan->definition != nullptr, "a definition is invalid") &&
         codec_expect(codec,
                      object_name_is_valid(plan->prefix, EVENT_RESOURCE_MAX) &&
                          (may_have_gaps(authority) || may_follow(authority, plan)),
@@ -68,7 +68,7 @@ static void load_version(struct codec *codec, struct authority *authority, struc
         (void)codec_expect(
             codec,
             definition_weight(plan->definition) <= TYPE_KEPT_BYTES_MAX - shelf->n_bytes &&
-                (may_have_gaps(authority) ? type_append : type_add)(authority, plan) != NULL,
+                (may_have_gaps(authority) ? type_append : type_add)(authority, plan) != nullptr,
             "it has more definitions than there is room for");
 }
 
@@ -108,12 +108,12 @@ static bool is_numbered_in_turn(const struct type_version *version)
     if (version->compatible_since == 0 || version->compatible_since > version->policy_since ||
         version->policy_since > version->number || version->number > OBJECT_REVISION_MAX)
         return false;
-    if (older == NULL || version->compatible_since > older->number)
+    if (older == nullptr || version->compatible_since > older->number)
         return true;
     return version->number > older->number && !older->is_last &&
            version->compatible_since == older->compatible_since &&
            (version->number == older->number + 1
-                ? definition_is_compatible(older->definition, version->definition, NULL)
+                ? definition_is_compatible(older->definition, version->definition, nullptr)
                 : keeps_steps(older->definition, version->definition));
 }
 
@@ -137,7 +137,7 @@ static void shelve_types(struct codec *codec, struct authority *authority, uint3
     for (uint32_t place = 0; place < shelf->n_versions; place++) {
         struct type *type = shelf->versions[place]->type;
         if (type_is_in_force(shelf->versions[place]) &&
-            codec_expect(codec, type_find_overlap(authority, space, type_prefix(type)) == NULL,
+            codec_expect(codec, type_find_overlap(authority, space, type_prefix(type)) == nullptr,
                          "a definition does not fit its prefix"))
             type_shelve(authority, type);
     }
@@ -148,7 +148,7 @@ static void version_codec(struct codec *codec, struct authority *authority, uint
 {
     UNCLEARED uint8_t prefix_buffer[EVENT_RESOURCE_MAX], buffer[DEFINITION_BYTES_MAX];
     struct type_plan plan = {.space = space};
-    struct span bytes = {NULL, 0};
+    struct span bytes = {nullptr, 0};
 
     if (!codec_loads(codec)) {
         const struct type_version *saved = authority->types->shelves[space].versions[place];
@@ -235,18 +235,18 @@ static void shelf_codec(struct codec *codec, struct authority *authority, uint32
 
 #define NO_STATE "an object is in no state of its type"
 
-/* The type's version at a place of the shelf. NULL: the place is SLOT_NONE, or a fault. */
+/* The type's version at a place of the shelf. nullptr: the place is SLOT_NONE, or a fault. */
 static struct type_version *place_codec(struct codec *codec, const struct authority *authority,
                                         const struct type *type, uint32_t *place)
 {
     const struct type_shelf *shelf = &authority->types->shelves[type->space];
 
     codec_slot(codec, place, shelf->n_versions);
-    struct type_version *version = *place < shelf->n_versions ? shelf->versions[*place] : NULL;
-    return codec_expect(codec, version == NULL || version->type == type,
+    struct type_version *version = *place < shelf->n_versions ? shelf->versions[*place] : nullptr;
+    return codec_expect(codec, version == nullptr || version->type == type,
                         "an object names a version of another type")
                ? version
-               : NULL;
+               : nullptr;
 }
 
 /* The state is saved with the number that `version` gives it. */
@@ -256,7 +256,7 @@ static void object_state_codec(struct codec *codec, struct typed *typed,
     const struct definition *newest = typed_definition(typed);
     uint32_t state = 0;
 
-    if (!codec_expect(codec, version != NULL, NO_STATE))
+    if (!codec_expect(codec, version != nullptr, NO_STATE))
         return;
     if (!codec_loads(codec))
         state = definition_find_state(version->definition,
@@ -272,12 +272,12 @@ static void object_state_codec(struct codec *codec, struct typed *typed,
 static void voters_codec(struct codec *codec, const struct authority *authority,
                          struct typed *typed)
 {
-    uint32_t place = typed_voters(typed) != NULL ? typed_voters(typed)->place : SLOT_NONE;
+    uint32_t place = typed_voters(typed) != nullptr ? typed_voters(typed)->place : SLOT_NONE;
     struct type_version *voters = place_codec(codec, authority, typed->type, &place);
 
     if (codec_loads(codec))
         typed_set_voters(typed, voters);
-    if (voters != NULL || !may_have_gaps(authority))
+    if (voters != nullptr || !may_have_gaps(authority))
         return;
     codec_u64(codec, &typed->votes_version);
     (void)codec_expect(codec, typed->votes_version < typed->type->newest->number,
@@ -289,7 +289,7 @@ static void votes_codec(struct codec *codec, struct typed *typed)
     uint32_t yes = typed->yes, no = typed->no;
     uint32_t n_keys = typed->votes_version != 0 ? DEFINITION_APPROVERS_MAX : 0;
 
-    if (typed_voters(typed) != NULL)
+    if (typed_voters(typed) != nullptr)
         n_keys = typed_voters(typed)->n_seats;
     codec_count(codec, &yes, (1u << n_keys) - 1);
     codec_count(codec, &no, (1u << n_keys) - 1);
@@ -372,10 +372,10 @@ void types_codec(struct codec *codec, struct authority *authority)
         struct type *type = type_find(authority, object->space, object_name(authority, slot));
         if (codec_expect(
                 codec,
-                object->is_typed == (type != NULL) &&
-                    (type == NULL || object_name(authority, slot).size <= EVENT_RESOURCE_MAX),
+                object->is_typed == (type != nullptr) &&
+                    (type == nullptr || object_name(authority, slot).size <= EVENT_RESOURCE_MAX),
                 "an object does not match the type of its prefix") &&
-            type != NULL)
+            type != nullptr)
             typed_codec(codec, authority, slot, type);
     }
 }

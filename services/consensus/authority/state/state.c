@@ -49,7 +49,7 @@ void authority_put(struct authority *authority, const struct hash *key, const st
 
 void authority_remove(struct authority *authority, const struct hash *key)
 {
-    note_change(authority, key, span_of(NULL, 0));
+    note_change(authority, key, span_of(nullptr, 0));
 }
 
 void authority_derive(const struct authority *authority, struct derived *derived, uint32_t space,

@@ -55,7 +55,7 @@ struct lease {
     uint64_t ttl_max_ms;   /* of a session, for the sake of its leases (lease_ttl.h); 0: none */
 };
 
-_Static_assert(EVENT_HOLDER_MAX <= UINT8_MAX && NAMESPACES_MAX <= UINT8_MAX, "a byte for each");
+static_assert(EVENT_HOLDER_MAX <= UINT8_MAX && NAMESPACES_MAX <= UINT8_MAX, "a byte for each");
 
 /* The blocks that changed what a capability means for other rows. Lists of earlier heights need
  * them (indirect_end.h, heir_changes.h). They are not a part of the state. */
@@ -410,7 +410,7 @@ struct act {
     bool is_unpaid;         /* the bundle's transactions so far cost more than a block may */
     bool is_config;         /* alone in a block that names the next set */
     const union event_payload *payload;
-    const struct lease_hint *hint; /* NULL: none (lease_ahead.h) */
+    const struct lease_hint *hint; /* nullptr: none (lease_ahead.h) */
     struct derived *derived;
     const struct bundle_view *whole_bundle;
     bool follows_approval; /* the bundle began with a RootActsApproved, whatever its outcome was */

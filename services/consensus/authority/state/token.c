@@ -6,7 +6,7 @@
 #include "services/consensus/authority/state/validator_set.h"
 
 #define OFFSET_TAG "apm2/token-offset/1"
-#define US_PER_MS 1000u
+constexpr unsigned US_PER_MS = 1000;
 
 static uint64_t offset_at(uint64_t time_ms)
 {
@@ -26,7 +26,7 @@ static void begin_era(struct authority *authority, const struct derived *derived
 {
     struct tokens *tokens = authority->tokens;
     struct token_era *era = &tokens->eras[tokens->n_eras++ % TOKEN_ERAS_MAX];
-    const struct hash key = hash_tagged(OFFSET_TAG, NULL, 0);
+    const struct hash key = hash_tagged(OFFSET_TAG, nullptr, 0);
     uint8_t bytes[16];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
@@ -100,7 +100,7 @@ bool authority_is_lease_recovered(const struct authority *authority, const struc
     return token_is_recovered(authority, lease->token, lease->number);
 }
 
-_Static_assert(TOKEN_ERAS_MAX < ERAS_MAX, "the era of genesis fits beside them");
+static_assert(TOKEN_ERAS_MAX < ERAS_MAX, "the era of genesis fits beside them");
 
 uint64_t authority_token_offset(const struct authority *authority)
 {

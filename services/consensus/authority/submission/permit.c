@@ -62,7 +62,7 @@ static enum outcome judge_consent(const struct act *act)
     const struct type *type =
         type_find(act->authority, act->space, act->payload->SchemaApproved.resource);
 
-    return type != NULL ? judge_approver(act, type) : OUTCOME_SCHEMA_CHANGED;
+    return type != nullptr ? judge_approver(act, type) : OUTCOME_SCHEMA_CHANGED;
 }
 
 static enum outcome judge_candidate(const struct act *act)

@@ -197,7 +197,7 @@ static uint32_t find_before(const struct type_version *version, uint32_t i)
 {
     const struct type_version *older = version->older;
 
-    if (older == NULL || older->is_last)
+    if (older == nullptr || older->is_last)
         return DEFINITION_UNKNOWN;
     const uint32_t listed = definition_find_approver(older->definition, key_of(version, i));
     const uint32_t bits = seats_of_holder(older, &version->holders[i]);

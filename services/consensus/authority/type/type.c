@@ -5,9 +5,9 @@
 #define DEFINITIONS_BYTES_MIN ((size_t)16 * MIB)
 #define ENTRIES_BYTES_MIN ((size_t)4 * MIB)
 
-_Static_assert(DEFINITION_BASIC_BYTES_MAX == EVENT_DEFINITION_MAX &&
-                   DEFINITION_BYTES_MAX == EVENT_EXTENDED_DEFINITION_MAX,
-               "an event holds any definition");
+static_assert(DEFINITION_BASIC_BYTES_MAX == EVENT_DEFINITION_MAX &&
+                  DEFINITION_BYTES_MAX == EVENT_EXTENDED_DEFINITION_MAX,
+              "an event holds any definition");
 
 static struct pool_region region_of(const struct authority_limits *limits, size_t min, size_t max)
 {
@@ -49,7 +49,7 @@ struct type *type_find(const struct authority *authority, uint32_t space, struct
     uint32_t n = count_up_to(shelf, name);
 
     return n > 0 && span_begins_with(name, type_prefix(shelf->types[n - 1])) ? shelf->types[n - 1]
-                                                                             : NULL;
+                                                                             : nullptr;
 }
 
 struct type *type_find_overlap(const struct authority *authority, uint32_t space,
@@ -67,7 +67,7 @@ const struct type_version *type_find_version(const struct type *type, const stru
 {
     const struct type_version *version = type->newest;
 
-    while (version != NULL && !hash_eq(&version->digest, digest))
+    while (version != nullptr && !hash_eq(&version->digest, digest))
         version = version->older;
     return version;
 }
@@ -82,8 +82,8 @@ static struct type *find_or_make(struct types *types, const struct type_plan *pl
         if (span_eq(type_prefix(shelf->versions[i]->type), plan->prefix))
             return shelf->versions[i]->type;
     struct type *type = type_pool_take(&types->pool, &types->pool.free_types, sizeof(*type));
-    if (type == NULL)
-        return NULL;
+    if (type == nullptr)
+        return nullptr;
     *type = (struct type){.space = plan->space, .prefix_size = (uint32_t)plan->prefix.size};
     memcpy(type->prefix, plan->prefix.data, plan->prefix.size);
     return type;
@@ -108,10 +108,10 @@ static void forget_next_version(struct type *type)
 /* While a type has objects, each version keeps all states of the one before. */
 static void renumber_states(struct type *type, const struct definition *next)
 {
-    const struct definition *present = type->n_objects > 0 ? type->newest->definition : NULL;
+    const struct definition *present = type->n_objects > 0 ? type->newest->definition : nullptr;
     uint32_t n = 0, listed = 0;
 
-    for (; present != NULL && n < definition_n_states(present); n++) {
+    for (; present != nullptr && n < definition_n_states(present); n++) {
         const uint32_t state =
             definition_find_state(next, definition_state(present, type->states[n]).name);
         MUST(state < DEFINITION_STATES_MAX);
@@ -126,9 +126,9 @@ static void renumber_states(struct type *type, const struct definition *next)
 static void number_version(struct type_version *version, bool is_breaking)
 {
     const struct type_version *older = version->older;
-    const bool continues = older != NULL && !older->is_last && !is_breaking;
+    const bool continues = older != nullptr && !older->is_last && !is_breaking;
 
-    version->number = older != NULL ? older->number + 1 : 1;
+    version->number = older != nullptr ? older->number + 1 : 1;
     version->compatible_since = continues ? older->compatible_since : version->number;
     version->policy_since =
         continues && definition_has_same_policy(older->definition, version->definition)
@@ -141,11 +141,11 @@ struct type_version *type_append(struct authority *authority, const struct type_
     struct type_shelf *shelf = &authority->types->shelves[plan->space];
     struct type_pool *pool = &authority->types->pool;
     struct type_version *version = type_pool_take(pool, &pool->free_versions, sizeof(*version));
-    struct type *type = version != NULL ? find_or_make(authority->types, plan) : NULL;
+    struct type *type = version != nullptr ? find_or_make(authority->types, plan) : nullptr;
 
     MUST(shelf->n_versions <= TYPE_KEPT_VERSIONS_MAX);
-    if (type == NULL)
-        return NULL;
+    if (type == nullptr)
+        return nullptr;
     *version = (struct type_version){
         .digest = definition_digest(definition_bytes(plan->definition)),
         .type = type,
@@ -155,7 +155,7 @@ struct type_version *type_append(struct authority *authority, const struct type_
         .origin = plan->origin,
     };
     if (!type_pool_store(pool, plan->definition, &version->definition))
-        return NULL;
+        return nullptr;
     number_version(version, plan->is_breaking);
     memcpy(version->holders, definition_approvers(version->definition).keys,
            version->n_seats * sizeof(struct key));
@@ -172,7 +172,7 @@ struct type_version *type_add(struct authority *authority, const struct type_pla
 {
     struct type_version *version = type_append(authority, plan);
 
-    if (version != NULL && (version->older == NULL || version->older->is_last))
+    if (version != nullptr && (version->older == nullptr || version->older->is_last))
         type_shelve(authority, version->type);
     return version;
 }

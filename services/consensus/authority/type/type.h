@@ -49,7 +49,7 @@ struct approver_seat {
 struct type_version {
     struct hash digest;
     struct type *type;
-    struct type_version *older;          /* the newest earlier one that is kept; NULL: none */
+    struct type_version *older;          /* the newest earlier one that is kept; nullptr: none */
     const struct definition *definition; /* may move with any registration */
     uint64_t number;                     /* in its type, from 1; 0: it was dropped */
     uint64_t policy_since;     /* the number of the version that last changed the approvers or k */
@@ -123,12 +123,12 @@ static inline bool type_is_in_force(const struct type_version *version)
     return version == version->type->newest && !version->is_last;
 }
 
-/* The type that governs this name; NULL: none. */
+/* The type that governs this name; nullptr: none. */
 struct type *type_find(const struct authority *authority, uint32_t space, struct span name);
-/* A type whose prefix begins with this one, or is its beginning; NULL: none. */
+/* A type whose prefix begins with this one, or is its beginning; nullptr: none. */
 struct type *type_find_overlap(const struct authority *authority, uint32_t space,
                                struct span prefix);
-/* The newest one with this digest; NULL: none. */
+/* The newest one with this digest; nullptr: none. */
 const struct type_version *type_find_version(const struct type *type, const struct hash *digest);
 
 struct type_plan {
@@ -139,8 +139,8 @@ struct type_plan {
     struct type_origin origin;
 };
 
-/* Makes it the newest version, and forgets all consents. Returns NULL if the pool is exhausted. The
- * caller puts it under the root. */
+/* Makes it the newest version, and forgets all consents. Returns nullptr if the pool is exhausted.
+ * The caller puts it under the root. */
 struct type_version *type_add(struct authority *authority, const struct type_plan *plan);
 /* The two halves of that, for a saved state whose versions have gaps. The second puts the type on
  * the shelf, where no prefix may overlap its own. */
@@ -153,7 +153,7 @@ void type_release(struct authority *authority, struct type *type);
  * type is remembered. */
 static inline bool type_may_drop(const struct type_version *version)
 {
-    return version != version->type->newest || (version->is_last && version->older == NULL);
+    return version != version->type->newest || (version->is_last && version->older == nullptr);
 }
 void type_drop(struct authority *authority, struct type_version *version);
 

@@ -7,25 +7,25 @@
 #define STEP_BYTES ((size_t)1 * MIB)
 /* A new definition moves the pass on by so many times its size. The gaps then stay below
  * 2 / (PACE - 2) of the most that was ever in use. */
-#define PACE 8u
+constexpr unsigned PACE = 8;
 
 /* Stands before each definition. */
 struct header {
-    const struct definition **owner; /* NULL: this is a gap */
+    const struct definition **owner; /* nullptr: this is a gap */
     size_t size;                     /* with the header */
 };
 
-/* NULL: the region is exhausted. */
+/* nullptr: the region is exhausted. */
 static void *region_take(struct pool_region *region, size_t size)
 {
     const size_t at = (region->n_used + 7) / 8 * 8, end = at + size;
 
     if (end > region->n_reserved) {
-        if (region->host != NULL)
+        if (region->host != nullptr)
             region->host->exhaust();
-        return NULL;
+        return nullptr;
     }
-    if (end > region->n_usable && region->host != NULL) {
+    if (end > region->n_usable && region->host != nullptr) {
         const size_t from = region->n_usable;
         region->n_usable =
             region->n_reserved - end > STEP_BYTES ? end + STEP_BYTES : region->n_reserved;
@@ -39,7 +39,7 @@ void *type_pool_take(struct type_pool *pool, void **free_list, size_t size)
 {
     void *entry = *free_list;
 
-    if (entry == NULL)
+    if (entry == nullptr)
         return region_take(&pool->entries, size);
     memcpy((void *)free_list, entry, sizeof(*free_list));
     return entry;
@@ -62,7 +62,7 @@ static void close_gaps(struct type_pool *pool, size_t n_bytes)
 
     while (pool->n_scanned < until && pool->n_scanned < pool->definitions.n_used) {
         const struct header found = *header_at(pool, pool->n_scanned);
-        if (found.owner != NULL) {
+        if (found.owner != nullptr) {
             struct header *moved = memmove(header_at(pool, pool->n_packed),
                                            header_at(pool, pool->n_scanned), found.size);
             *found.owner = (const void *)(moved + 1);
@@ -86,7 +86,7 @@ bool type_pool_store(struct type_pool *pool, const struct definition *definition
     if (pool->n_gaps > 0 || pool->n_scanned > 0)
         close_gaps(pool, PACE * size);
     struct header *header = region_take(&pool->definitions, size);
-    if (header == NULL)
+    if (header == nullptr)
         return false;
     *header = (struct header){owner, size};
     *owner = memcpy(header + 1, definition, definition_size(definition));
@@ -97,7 +97,7 @@ void type_pool_discard(struct type_pool *pool, const struct definition *stored)
 {
     const size_t at = (size_t)((const uint8_t *)stored - pool->definitions.bytes);
 
-    header_at(pool, at - sizeof(struct header))->owner = NULL;
+    header_at(pool, at - sizeof(struct header))->owner = nullptr;
     pool->n_gaps++;
 }
 

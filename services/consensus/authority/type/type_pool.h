@@ -26,7 +26,7 @@ struct type_pool {
     size_t n_scanned, n_packed; /* bytes of definitions, in the pass that is under way */
 };
 
-/* An entry from the free list, or a new one. NULL: the pool is exhausted. */
+/* An entry from the free list, or a new one. nullptr: the pool is exhausted. */
 void *type_pool_take(struct type_pool *pool, void **free_list, size_t size);
 /* Overwrites only the size of a pointer at the entry's start. */
 void type_pool_give(void **free_list, void *entry);

@@ -15,11 +15,11 @@ static bool is_same_tenant(const struct type_origin *a, const struct type_origin
 
 /* ---- is there room? ---- */
 
-/* `older` may be NULL. */
+/* `older` may be nullptr. */
 static bool is_free_retirement(const struct authority *authority, const struct type_version *older,
                                const struct definition *next)
 {
-    return authority_next_rules(authority) >= RULES_FREE_RETIREMENT && older != NULL &&
+    return authority_next_rules(authority) >= RULES_FREE_RETIREMENT && older != nullptr &&
            definition_is_retired(next) && !definition_is_retired(older->definition) &&
            definition_weight(next) <= definition_weight(older->definition) + TYPE_RETIREMENT_BYTES;
 }
@@ -46,7 +46,7 @@ static uint32_t factor_of(const struct authority *authority, const struct type_o
     return is_own && asking->branch != TYPE_OF_OWNER ? 2 : 1;
 }
 
-/* `except` may be NULL. */
+/* `except` may be nullptr. */
 static struct type_load load_for(const struct authority *authority, uint32_t space,
                                  const struct type_origin *asking,
                                  const struct type_version *except)
@@ -72,7 +72,7 @@ static bool fits_in_place_of(const struct type_version *present, const struct de
            definition_weight(next) <= definition_weight(present->definition);
 }
 
-/* In versions, or with `counts_bytes` in bytes. `except` may be NULL. */
+/* In versions, or with `counts_bytes` in bytes. `except` may be nullptr. */
 static struct member_room room_of_member(const struct authority *authority,
                                          const struct type_plan *plan,
                                          const struct type_version *except, bool counts_bytes)
@@ -113,12 +113,12 @@ static bool fits(const struct authority *authority, const struct type_plan *plan
 bool type_room_allows(const struct authority *authority, const struct type_plan *plan,
                       const struct type_version *present)
 {
-    const struct type_version *replaced = are_endless(authority) ? present : NULL;
+    const struct type_version *replaced = are_endless(authority) ? present : nullptr;
 
     if (is_free_retirement(authority, present, plan->definition) ||
-        (replaced != NULL && fits_in_place_of(replaced, plan->definition)))
+        (replaced != nullptr && fits_in_place_of(replaced, plan->definition)))
         return true;
-    return (replaced != NULL || fits(authority, plan, replaced, false)) &&
+    return (replaced != nullptr || fits(authority, plan, replaced, false)) &&
            fits(authority, plan, replaced, true);
 }
 
@@ -126,14 +126,14 @@ struct type_load type_room_highest_load(const struct authority *authority, uint3
 {
     const struct type_shelf *shelf = &authority->types->shelves[space];
     struct type_load highest = {0, 0};
-    const struct type_origin *last = NULL;
+    const struct type_origin *last = nullptr;
 
     for (uint32_t i = 0; i < shelf->n_versions; i++) {
         const struct type_origin *origin = &shelf->versions[i]->origin;
         if (!takes_room(authority, shelf->versions[i]) ||
-            (last != NULL && last->branch == origin->branch))
+            (last != nullptr && last->branch == origin->branch))
             continue;
-        const struct type_load load = load_for(authority, space, origin, NULL);
+        const struct type_load load = load_for(authority, space, origin, nullptr);
         highest.n_versions = (uint32_t)max_u64(highest.n_versions, load.n_versions);
         highest.n_bytes = (uint32_t)max_u64(highest.n_bytes, load.n_bytes);
         last = origin;
@@ -190,21 +190,21 @@ static uint64_t rank_of(const struct history *history, const struct former *form
     return (uint64_t)!is_spared << 33 | n_bytes << 1 | (uint64_t)!has_votes;
 }
 
-/* Takes it out of the history. NULL: there is none. */
+/* Takes it out of the history. nullptr: there is none. */
 static struct type_version *choose(struct history *history)
 {
-    struct former *best = NULL;
+    struct former *best = nullptr;
 
     for (struct former *former = history->versions; former < history->versions + history->n;
          former++)
-        if (former->version != NULL && type_may_drop(former->version) &&
-            (best == NULL || rank_of(history, former) > rank_of(history, best)))
+        if (former->version != nullptr && type_may_drop(former->version) &&
+            (best == nullptr || rank_of(history, former) > rank_of(history, best)))
             best = former;
-    if (best == NULL)
-        return NULL;
+    if (best == nullptr)
+        return nullptr;
     struct type_version *version = best->version;
     history->tenants[best->tenant].n_bytes -= bytes_of(version);
-    best->version = NULL;
+    best->version = nullptr;
     return version;
 }
 
@@ -234,7 +234,7 @@ void type_room_restore(struct authority *authority, uint32_t space)
     if (!is_overfull(shelf))
         return;
     list_history(shelf, &history);
-    while (is_overfull(shelf) && (version = choose(&history)) != NULL) {
+    while (is_overfull(shelf) && (version = choose(&history)) != nullptr) {
         put_drop(authority, version);
         type_drop(authority, version);
     }

@@ -15,7 +15,7 @@
 
 #include "services/consensus/authority/type/type.h"
 
-/* `present` is the version in force at the plan's prefix, or NULL. */
+/* `present` is the version in force at the plan's prefix, or nullptr. */
 bool type_room_allows(const struct authority *authority, const struct type_plan *plan,
                       const struct type_version *present);
 

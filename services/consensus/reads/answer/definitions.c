@@ -21,7 +21,7 @@ static json_t *version_json(const struct version_view *version)
         json_of_span_hex(span_of(version->registrant.b, sizeof(version->registrant.b))),
         "registered_ms", (json_int_t)version->time_ms, "height", (json_int_t)version->height, "seq",
         (json_int_t)version->seq, "size", (json_int_t)version->bytes.size, "newest",
-        version->is_newest, "retired", version->is_retired ? json_true() : NULL);
+        version->is_newest, "retired", version->is_retired ? json_true() : nullptr);
 }
 
 static json_t *key_json(const struct key *key)
@@ -52,7 +52,7 @@ static json_t *approver_json(const struct approver_view *approver)
 
 static json_t *standing_json(const struct standing_view *standing)
 {
-    json_t *approvers = json_array(), *proposal = NULL;
+    json_t *approvers = json_array(), *proposal = nullptr;
 
     for (uint32_t i = 0; i < standing->n; i++)
         json_array_append_new(approvers, approver_json(&standing->approvers[i]));
@@ -89,7 +89,7 @@ static json_t *list_all(const struct reads *reads, struct span space, bool knows
     return list;
 }
 
-/* NULL: the asker may not know whether the name has a type. */
+/* nullptr: the asker may not know whether the name has a type. */
 static json_t *list_one(const struct reads *reads, const struct version_choice *choice,
                         bool wants_standing)
 {
@@ -99,7 +99,7 @@ static json_t *list_one(const struct reads *reads, const struct version_choice *
     struct version_view version;
 
     if (!authority_find_version(authority, choice, &version) || !shows_version(reads, &version))
-        return read_right_allows(&reads->scope, &asked) ? json_array() : NULL;
+        return read_right_allows(&reads->scope, &asked) ? json_array() : nullptr;
     json_t *json = version_json(&version);
     json_object_set_new(json, "definition", json_of_span_hex(version.bytes));
     if (wants_standing && authority_standing(authority, choice->space, version.place, &standing))
@@ -138,7 +138,7 @@ enum apm_err query_definitions(const struct reads *reads, struct query_args *arg
     json_t *list = has_name || has_digest
                        ? list_one(reads, &choice, query_flag(args, "standing"))
                        : list_all(reads, choice.space, query_flag(args, "groups"));
-    if (list == NULL)
+    if (list == nullptr)
         return reads_explain_scope(reads, ret_body);
     return answer(reads, args, json_pack("{s:o}", "definitions", list), ret_body);
 }
@@ -241,10 +241,10 @@ enum apm_err query_creator(const struct reads *reads, struct query_args *args, s
         return answer(
             reads, args,
             json_pack("{s:o,s:o*}", "members", members_json(reads, space, names), "payers",
-                      query_flag(args, "payers") ? payers_json(reads, space, names) : NULL),
+                      query_flag(args, "payers") ? payers_json(reads, space, names) : nullptr),
             ret_body);
     if (!query_resource(args, name)) {
-        admin_error_body(ret_body, "resource: must be the name of a typed object", NULL);
+        admin_error_body(ret_body, "resource: must be the name of a typed object", nullptr);
         return APM_ERR_BAD_INPUT;
     }
     if (!read_right_allows_name(&reads->scope, log_text(name)))
@@ -252,17 +252,17 @@ enum apm_err query_creator(const struct reads *reads, struct query_args *args, s
     const bool is_found = authority_find_creator(replica_authority(reads->replica), log_text(space),
                                                  log_text(name), &creator);
     return answer(reads, args,
-                  json_pack("{s:o?}", "creator", is_found ? key_json(&creator.key) : NULL),
+                  json_pack("{s:o?}", "creator", is_found ? key_json(&creator.key) : nullptr),
                   ret_body);
 }
 
 static json_t *name_json(const struct key_name_view *named)
 {
     return json_pack("{s:o,s:s*,s:s%,s:o,s:o*}", "key", key_json(&named->key), "member",
-                     joint_name_is_set(&named->member) ? named->member.text : NULL, "name",
+                     joint_name_is_set(&named->member) ? named->member.text : nullptr, "name",
                      named->name.data, named->name.size, "named_by", key_json(&named->named_by),
                      "current_key",
-                     key_eq(&named->current, &named->key) ? NULL : key_json(&named->current));
+                     key_eq(&named->current, &named->key) ? nullptr : key_json(&named->current));
 }
 
 static bool shows_name(const struct reads *reads, const struct key_name_view *named)
@@ -298,7 +298,7 @@ enum apm_err query_key_names(const struct reads *reads, struct query_args *args,
     if (objects_check_space(reads, space, ret_body) != APM_OK)
         return APM_ERR_NOT_FOUND;
     const json_t *logins = json_object_get(query_json(args), "logins");
-    const bool wants_all = !query_has(args, "key") && logins == NULL;
+    const bool wants_all = !query_has(args, "key") && logins == nullptr;
     json_t *list = json_array();
     for (uint32_t i = 0;
          authority_key_name_at(replica_authority(reads->replica), log_text(space), i, &named);

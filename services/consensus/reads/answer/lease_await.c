@@ -10,8 +10,8 @@
 #include "common/platform/os/mem.h"
 #include "services/consensus/query/query.h"
 
-#define WAIT_MAX_MS 10000u
-#define ANSWER_BYTES_MAX 512u
+constexpr unsigned WAIT_MAX_MS = 10000;
+constexpr unsigned ANSWER_BYTES_MAX = 512;
 
 struct question {
     struct asker asker;
@@ -120,7 +120,7 @@ void lease_await_ask(struct reads *reads, const struct asker *asker, struct quer
         reads_refuse(reads, asker, APM_ERR_BAD_INPUT,
                      "resource, lease_id (64 hex digits) and height (of the block that gave the "
                      "place) must all be given",
-                     NULL);
+                     nullptr);
         return;
     }
     if (replica_height(reads->replica) >= question.height) {
@@ -163,7 +163,7 @@ void lease_await_stop(struct reads *reads)
 {
     uint32_t slot;
 
-    while (reads->parked != NULL &&
+    while (reads->parked != nullptr &&
            (slot = parked_find_late(reads->parked, UINT64_MAX)) != SLOT_NONE)
         forget(reads, slot);
     parked_destroy(&reads->parked);

@@ -30,7 +30,7 @@ static json_t *grants_json(const struct reads *reads, struct span space, const j
 
     for (size_t i = 0; i < json_array_size(ids); i++) {
         const char *id = json_string_value(json_array_get(ids, i));
-        if (id != NULL && strlen(id) <= ID_BYTES_MAX &&
+        if (id != nullptr && strlen(id) <= ID_BYTES_MAX &&
             read_right_allows(&reads->scope,
                               &(struct read_item){SUBJECT_CAPABILITY, .name = log_text(id)}) &&
             authority_find_capability(authority, space, log_text(id), &view))

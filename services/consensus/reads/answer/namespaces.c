@@ -16,13 +16,11 @@ static json_t *root_keys_json(const struct authority *authority, struct span spa
     return keys;
 }
 
-enum apm_err query_namespaces(const struct reads *reads, struct query_args *args,
-                              struct buf *ret_body)
+enum apm_err query_namespaces(const struct reads *reads, struct query_args *, struct buf *ret_body)
 {
     const struct ledger *ledger = replica_ledger(reads->replica);
     const struct authority *authority = replica_authority(reads->replica);
 
-    (void)args;
     if (query_finds_it_loading(reads->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     json_t *list = json_array();

@@ -29,7 +29,7 @@ enum apm_err query_account(const struct reads *reads, struct query_args *args, s
     if (query_finds_it_loading(reads->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     if (!query_key(args, "actor", &actor)) {
-        admin_error_body(ret_body, "actor: must be 64 hex digits of an ed25519 key", NULL);
+        admin_error_body(ret_body, "actor: must be 64 hex digits of an ed25519 key", nullptr);
         return APM_ERR_BAD_INPUT;
     }
     bool is_known = authority_find_actor(replica_authority(reads->replica), &actor, &found);
@@ -84,8 +84,8 @@ bool objects_shows_row(const struct read_scope *scope, const struct row *row)
 }
 
 /* Per answer: one that is full names the cursor to go on from as `next`. */
-#define PAGE_OBJECTS_MAX 1000u
-#define PAGE_SLOTS_MAX 65536u
+constexpr unsigned PAGE_OBJECTS_MAX = 1000;
+constexpr unsigned PAGE_SLOTS_MAX = 65536;
 #define PAGE_BYTES_MAX (JSON_BYTES_MAX - 16u * KIB) /* the last object goes beyond it */
 
 /* An answer that is being written. */
@@ -133,25 +133,25 @@ static void page_fill(struct page *page, enum row_table table, struct span space
     page->next = row_walk_cursor(&walk);
 }
 
-/* Consumes `more`, the further members of the answer, which may be NULL. */
+/* Consumes `more`, the further members of the answer, which may be nullptr. */
 static enum apm_err page_end(struct page *page, json_t *more)
 {
     json_t *rest = json_pack("{s:I}", "height", (json_int_t)replica_height(page->reads->replica));
 
-    if (more != NULL)
+    if (more != nullptr)
         (void)json_object_update_new(rest, more);
     if (page->next != 0)
         json_set_u64(rest, "next", page->next);
     if (query_flag(page->args, "stale"))
         json_set_u64(rest, "age_ms", reads_age_ms(page->reads));
     char *text = json_dumps(rest, JSON_COMPACT | JSON_EMBED);
-    bool fits = text != NULL && buf_printf(page->body, "],%s}", text);
+    bool fits = text != nullptr && buf_printf(page->body, "],%s}", text);
     free(text);
     json_decref(rest);
     return fits ? APM_OK : APM_ERR_TOO_LARGE;
 }
 
-#define WAITERS_SHOWN_MAX 32u
+constexpr unsigned WAITERS_SHOWN_MAX = 32;
 
 /* Only on request: released clients compare whole answers, and a queue may change with each block.
  */
@@ -185,13 +185,13 @@ enum apm_err query_leases(const struct reads *reads, struct query_args *args, st
     struct page page = page_begin(reads, args, "leases", ret_body);
     if (!query_resource(args, resource)) {
         page_fill(&page, ROWS_LEASES, space);
-        return page_end(&page, NULL);
+        return page_end(&page, nullptr);
     }
     const struct queue_name queue = {space, log_text(resource)};
     if (authority_find_lease(authority, space, queue.resource, &lease) &&
         !(query_flag(args, "since_recovery") && authority_is_lease_recovered(authority, &lease)))
         page_add(&page, row_of_lease(&lease));
-    return page_end(&page, query_flag(args, "queue") ? queue_json(authority, &queue) : NULL);
+    return page_end(&page, query_flag(args, "queue") ? queue_json(authority, &queue) : nullptr);
 }
 
 enum apm_err query_capabilities(const struct reads *reads, struct query_args *args,
@@ -209,7 +209,7 @@ enum apm_err query_capabilities(const struct reads *reads, struct query_args *ar
         page_fill(&page, ROWS_CAPABILITIES, space);
     else if (authority_find_capability(authority, space, log_text(id), &capability))
         page_add(&page, row_of_capability(&capability));
-    return page_end(&page, NULL);
+    return page_end(&page, nullptr);
 }
 
 enum apm_err query_full_share(const struct reads *reads, struct query_args *args,
@@ -221,7 +221,7 @@ enum apm_err query_full_share(const struct reads *reads, struct query_args *args
     struct key actor;
 
     if (!query_key(args, "actor", &actor)) {
-        admin_error_body(ret_body, "actor: must be 64 hex digits of an ed25519 key", NULL);
+        admin_error_body(ret_body, "actor: must be 64 hex digits of an ed25519 key", nullptr);
         return APM_ERR_BAD_INPUT;
     }
     const struct authority_question question = {
@@ -234,7 +234,7 @@ enum apm_err query_full_share(const struct reads *reads, struct query_args *args
     page.scope = &READ_SCOPE_ALL; /* only operators ask */
     if (authority_find_full_share(replica_authority(reads->replica), &question, &capability))
         page_add(&page, row_of_capability(&capability));
-    return page_end(&page, NULL);
+    return page_end(&page, nullptr);
 }
 
 enum apm_err query_lease_scope(const struct reads *reads, struct query_args *args,
@@ -246,7 +246,7 @@ enum apm_err query_lease_scope(const struct reads *reads, struct query_args *arg
     uint32_t bytes;
 
     if (!query_key(args, "key", &question.actor) || !query_resource(args, resource)) {
-        admin_error_body(ret_body, "key and resource: both must be given", NULL);
+        admin_error_body(ret_body, "key and resource: both must be given", nullptr);
         return APM_ERR_BAD_INPUT;
     }
     question.resource = span_of(resource, strlen(resource));
@@ -275,8 +275,8 @@ enum apm_err query_actors(const struct reads *reads, struct query_args *args, st
     struct key key;
 
     if (!query_key(args, "key", &key))
-        page_fill(&page, ROWS_ACTORS, span_of(NULL, 0));
+        page_fill(&page, ROWS_ACTORS, span_of(nullptr, 0));
     else if (authority_find_actor(replica_authority(reads->replica), &key, &actor))
         page_add(&page, row_of_actor(&actor));
-    return page_end(&page, NULL);
+    return page_end(&page, nullptr);
 }

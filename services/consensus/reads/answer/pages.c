@@ -14,7 +14,7 @@
 #include "services/consensus/reads/forms/read_reply.h"
 
 /* About a millisecond of work. All versions have to end a page at the same row. */
-#define PAGE_ROWS 1024u
+constexpr unsigned PAGE_ROWS = 1024;
 #define PAGE_FACTS_BYTES (256u * KIB)
 
 struct page_room {
@@ -120,8 +120,8 @@ static void send_page(struct reads *reads, const struct asker *asker,
         struct object_page_room objects;
     } *room = reads->page_room;
 
-    if (room == NULL)
-        room = reads->page_room = mem_resize(NULL, sizeof(*room));
+    if (room == nullptr)
+        room = reads->page_room = mem_resize(nullptr, sizeof(*room));
     const struct read_scope scope = reads_scope(reads, asker, log_text(question->space));
     struct wire_page page = question->is_of_objects
                                 ? fill_objects(reads->replica, question, &room->objects)
@@ -129,10 +129,10 @@ static void send_page(struct reads *reads, const struct asker *asker,
 
     if (question->is_witness) {
         page.digest = row_facts_digest(page.facts);
-        page.facts = span_of(NULL, 0);
+        page.facts = span_of(nullptr, 0);
     }
     if (question->is_of_objects && room->objects.has_large && !question->objects.takes_large)
-        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, OBJECT_TOO_LARGE_TEXT, NULL);
+        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, OBJECT_TOO_LARGE_TEXT, nullptr);
     else if (!question->is_of_objects && room->rows.walk.has_failed)
         refuse_forgotten(reads, asker);
     else

@@ -9,7 +9,7 @@
 enum { GENESIS_PARAMETERS(GENESIS_BOUNDS) };
 #undef GENESIS_BOUNDS
 #define SAME_BOUNDS(name, lowest, highest)                                                         \
-    _Static_assert(LOWEST_##name == (lowest) && HIGHEST_##name == (highest), #name);
+    static_assert(LOWEST_##name == (lowest) && HIGHEST_##name == (highest), #name);
 CHANGEABLE_PARAMETERS(SAME_BOUNDS)
 #undef SAME_BOUNDS
 
@@ -60,13 +60,11 @@ static void add_limits(const struct authority *authority, json_t *values, json_t
     }
 }
 
-enum apm_err query_parameters(const struct reads *reads, struct query_args *args,
-                              struct buf *ret_body)
+enum apm_err query_parameters(const struct reads *reads, struct query_args *, struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
     const struct changeable_parameters *now = authority_parameters(authority);
 
-    (void)args;
     if (query_finds_it_loading(reads->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
     json_t *values = json_object(), *changeable = json_array();

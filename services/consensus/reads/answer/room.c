@@ -78,7 +78,7 @@ enum apm_err query_room(const struct reads *reads, struct query_args *args, stru
     struct capability_view share;
 
     if (!query_key(args, "key", &question.actor)) {
-        admin_error_body(ret_body, "key: must be 64 hex digits of an ed25519 key", NULL);
+        admin_error_body(ret_body, "key: must be 64 hex digits of an ed25519 key", nullptr);
         return APM_ERR_BAD_INPUT;
     }
     if (query_flag(args, "left"))
@@ -109,7 +109,7 @@ enum apm_err query_key_member(const struct reads *reads, struct query_args *args
 
     (void)query_text(args, "namespace", space);
     if (!query_key(args, "key", &key)) {
-        admin_error_body(ret_body, "key: must be 64 hex digits of an ed25519 key", NULL);
+        admin_error_body(ret_body, "key: must be 64 hex digits of an ed25519 key", nullptr);
         return APM_ERR_BAD_INPUT;
     }
     const struct authority *authority = replica_authority(reads->replica);

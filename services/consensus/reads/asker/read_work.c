@@ -4,7 +4,7 @@
 #include "services/consensus/reads/waiting/read_pace.h"
 
 /* After a block, others may soon follow. */
-#define WRITERS_MS 1000u
+constexpr unsigned WRITERS_MS = 1000;
 
 /* One who writes now and then must not meet a long answer each time. */
 static bool does_somebody_write(const struct reads *reads, uint64_t now_ms)

@@ -5,7 +5,7 @@
 #include "common/pure/cert/cert.h"
 #include "common/pure/event/reader.h"
 
-_Static_assert(sizeof(struct slot_seed) == crypto_shorthash_KEYBYTES, "the seed is a hash's key");
+static_assert(sizeof(struct slot_seed) == crypto_shorthash_KEYBYTES, "the seed is a hash's key");
 
 static struct reader_proof *place_of(struct reader_proofs *proofs, const struct key *connection)
 {

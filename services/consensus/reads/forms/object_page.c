@@ -25,7 +25,7 @@ static const char *find_flaw(const struct wire_page_request *request)
             (request->from.size + request->to.size > 0) >
         1)
         return "give only one of name, prefix, and from with to";
-    return NULL;
+    return nullptr;
 }
 
 static void copy(struct span text, char *ret_text)
@@ -65,14 +65,14 @@ const char *object_question_read(const struct wire_page_request *request,
 {
     const char *flaw = find_flaw(request);
 
-    if (flaw != NULL)
+    if (flaw != nullptr)
         return flaw;
     set_range(request, ret_question);
     copy(request->lease, ret_question->lease);
     ret_question->limit = request->limit;
     ret_question->omits_values = (request->flags & READ_KEYS_ONLY) != 0;
     ret_question->takes_large = (request->flags & READ_LARGE) != 0;
-    return NULL;
+    return nullptr;
 }
 
 struct wire_page object_page_fill(const struct authority *authority,

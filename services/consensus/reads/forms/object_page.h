@@ -17,7 +17,7 @@ struct object_question {
     bool omits_values, takes_large;
 };
 
-/* Returns what is wrong with the selection. NULL: nothing, and `ret_question` is set. */
+/* Returns what is wrong with the selection. nullptr: nothing, and `ret_question` is set. */
 const char *object_question_read(const struct wire_page_request *request,
                                  struct object_question *ret_question);
 

@@ -24,7 +24,7 @@ static const char *check_rows(const struct wire_page_request *request,
     question->takes_extras = (request->flags & READ_EXTRAS) != 0;
     question->time_ms = request->time_ms;
     question->cursor = (uint32_t)request->cursor;
-    return NULL;
+    return nullptr;
 }
 
 static const char *check(const struct wire_page_request *request, struct page_question *question)
@@ -54,5 +54,5 @@ const char *page_question_read(struct read_request *request, struct page_questio
     if (read_request_is_typed(request))
         return check(&request->message->page_request, question);
     const char *flaw = read_json_parse_page(query_json(&request->args), &translated);
-    return flaw != NULL ? flaw : check(&translated, question);
+    return flaw != nullptr ? flaw : check(&translated, question);
 }

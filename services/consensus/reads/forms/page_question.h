@@ -26,7 +26,7 @@ struct page_question {
     bool takes_members, takes_extras;
 };
 
-/* Fills in a zeroed question. Returns what is wrong with the request; NULL: nothing. */
+/* Fills in a zeroed question. Returns what is wrong with the request; nullptr: nothing. */
 const char *page_question_read(struct read_request *request, struct page_question *question);
 
 #endif

@@ -33,7 +33,7 @@ static void answer(struct lookup *lookup, enum apm_err err, json_t *body)
     struct buf text;
 
     buf_init(&text, LARGE_JSON_BYTES_MAX);
-    if (body != NULL && admin_body(body, &text) != APM_OK)
+    if (body != nullptr && admin_body(body, &text) != APM_OK)
         err = APM_ERR_TOO_LARGE;
     reads_answer(lookup->reads, &lookup->asker, err, buf_span(&text));
     buf_release(&text);
@@ -94,7 +94,7 @@ static const char *state_of(const struct lookup *lookup)
 static void prove(struct lookup *lookup, const struct looked_up *at, struct span space)
 {
     const struct prove_target target = {
-        &at->records, lookup->is_record ? NULL : &at->block.bundles[lookup->index], space,
+        &at->records, lookup->is_record ? nullptr : &at->block.bundles[lookup->index], space,
         lookup->index};
 
     prove_record(lookup->reads, &lookup->asker, &lookup->wish, &target);
@@ -242,7 +242,7 @@ static enum apm_err resolve_token(struct lookup *lookup, bool is_token)
     const struct ledger_head *head = ledger_find(replica_ledger(replica), space);
     uint64_t seq = lookup->seq;
 
-    if (head == NULL || (!is_token && seq < head->n_records))
+    if (head == nullptr || (!is_token && seq < head->n_records))
         return APM_OK;
     enum token_origin origin = authority_find_token(replica_authority(replica), space, seq, &seq);
     if (lookup->is_proof && !is_token)

@@ -26,7 +26,7 @@
 /* ---- prove_sign.c ---- */
 
 /* Signs and answers. `own` has the numbers of a lease. Consumes `more`, the further members of the
- * answer, which may be NULL. */
+ * answer, which may be nullptr. */
 void prove_sign(struct reads *reads, const struct asker *asker, const struct claim *claim,
                 const struct claim_signature *own, json_t *more);
 

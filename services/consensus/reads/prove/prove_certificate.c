@@ -8,7 +8,7 @@
 #include "common/platform/os/mem.h"
 
 /* A header cites what its leader has executed, which is a few blocks back. */
-#define SEARCHED_BLOCKS 64u
+constexpr unsigned SEARCHED_BLOCKS = 64;
 #define READ_BYTES (1u * MIB)
 
 static bool fits(const struct proving *job, uint64_t n_more_records)

@@ -30,8 +30,9 @@ void proving_release(struct proving *job)
 
 void proving_end(struct proving *job, bool has_certificate)
 {
-    prove_sign(
-        job->reads, &job->asker, &job->made.proof.claim, &(struct claim_signature){.height = 0},
-        has_certificate ? json_pack("{s:o}", "certified", proof_to_json(&job->made.proof)) : NULL);
+    prove_sign(job->reads, &job->asker, &job->made.proof.claim,
+               &(struct claim_signature){.height = 0},
+               has_certificate ? json_pack("{s:o}", "certified", proof_to_json(&job->made.proof))
+                               : nullptr);
     proving_release(job);
 }

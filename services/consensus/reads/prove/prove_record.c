@@ -36,7 +36,7 @@ static void fail(struct proving *job, enum apm_err err)
     else
         reads_refuse(job->reads, &job->asker, err,
                      err == APM_ERR_PRUNED ? apm_err_text(err) : "the database does not answer",
-                     NULL);
+                     nullptr);
     proving_release(job);
 }
 
@@ -78,7 +78,7 @@ static void on_heads_before(void *context, enum apm_err err, const struct ledger
 static void send_content(struct reads *reads, const struct asker *asker,
                          const struct record *record, uint64_t from)
 {
-    const struct span content = record->bundle != NULL ? record->bundle->bytes : record->event;
+    const struct span content = record->bundle != nullptr ? record->bundle->bytes : record->event;
     size_t at = from < content.size ? from : content.size;
     size_t size = content.size - at < PROOF_PIECE_BYTES ? content.size - at : PROOF_PIECE_BYTES;
     struct buf body;
@@ -98,7 +98,7 @@ static bool is_sealed_anchor(const struct record *record)
     struct wire_sealed_cut cut;
     struct wire_event event;
 
-    return record->code == OUTCOME_APPLIED && record->bundle != NULL &&
+    return record->code == OUTCOME_APPLIED && record->bundle != nullptr &&
            record->bundle->events.n == 1 &&
            wire_decode_as(WIRE_event, record->event, &event) == WIRE_OK &&
            event_type_of(event.type) == EVENT_ObservationsAnchored &&
@@ -115,7 +115,7 @@ static void take_party(struct proving *job, const struct records *start,
     struct key signers[PARTY_SIGNERS_MAX];
     struct party party = record_party(record, &attribution, signers);
 
-    if (!party_is_set(&party) && record->bundle != NULL) {
+    if (!party_is_set(&party) && record->bundle != nullptr) {
         const struct key *signer = &record->bundle->body.actor;
         const struct key_tenure tenure =
             authority_tenure(replica_authority(job->reads->replica), record->space, signer);
@@ -129,7 +129,7 @@ static void take_party(struct proving *job, const struct records *start,
 static bool may_read(const struct read_scope *scope, const struct prove_target *target,
                      const struct record *first)
 {
-    if (first->bundle != NULL)
+    if (first->bundle != nullptr)
         return record_right_to_bundle(scope, first->bundle) || is_sealed_anchor(first);
     return record_right_to_record(scope, target->records, first->space, target->index);
 }
@@ -146,7 +146,7 @@ void prove_record(struct reads *reads, const struct asker *asker, const struct p
         return;
     }
     if (!record_proof_first(target, &first)) {
-        reads_refuse(reads, asker, APM_ERR_CORRUPT, "its block cannot be read", NULL);
+        reads_refuse(reads, asker, APM_ERR_CORRUPT, "its block cannot be read", nullptr);
         return;
     }
     const struct read_scope scope = reads_scope(reads, asker, first.space);

@@ -12,18 +12,17 @@ struct signing {
     json_t *more;
 };
 
-static void on_signed(void *context, uint64_t ticket, const struct sig *signature)
+static void on_signed(void *context, uint64_t, const struct sig *signature)
 {
     struct signing *signing = context;
     struct buf body;
 
-    (void)ticket;
     signing->reads->n_signing--;
     signing->proof.signatures[0].sig = *signature;
     buf_init(&body, LARGE_JSON_BYTES_MAX);
     json_t *json =
         json_pack("{s:o, s:b}", "signed", proof_to_json(&signing->proof), "knows_parties", 1);
-    if (signing->more != NULL)
+    if (signing->more != nullptr)
         (void)json_object_update_new(json, signing->more);
     enum apm_err err = admin_body(json, &body);
     reads_answer(signing->reads, &signing->asker, err, buf_span(&body));

@@ -24,7 +24,7 @@ static bool read_question(struct query_args *args, struct claim *claim)
     const json_t *json = query_json(args);
     /* A signature on an old state would make the proof false. */
     bool is_good =
-        json_object_get(json, "stale") == NULL &&
+        json_object_get(json, "stale") == nullptr &&
         read_word(json, "namespace", claim->space, sizeof(claim->space)) &&
         (claim->kind == CLAIM_LEASE
              ? read_word(json, "resource", claim->resource, sizeof(claim->resource))
@@ -45,17 +45,17 @@ static void take_lease(const struct lease_view *lease, struct claim *claim,
     own->expires_ms = lease->expires_at_ms;
 }
 
-/* Returns the member that carries the value. NULL: there is no such object. */
+/* Returns the member that carries the value. nullptr: there is no such object. */
 static json_t *take_object(const struct authority *authority, struct claim *claim)
 {
     struct claim_object *object = &claim->object;
-    uint8_t *value = mem_resize(NULL, OBJECT_VALUE_MAX);
+    uint8_t *value = mem_resize(nullptr, OBJECT_VALUE_MAX);
     struct object_fact fact;
 
     if (!authority_find_object(authority, log_text(claim->space), log_text(object->name), value,
                                &fact)) {
         free(value);
-        return NULL;
+        return nullptr;
     }
     object->revision = fact.revision;
     object->created = fact.created;
@@ -100,7 +100,7 @@ void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind
         reads_refuse(reads, asker, APM_ERR_BAD_INPUT,
                      "this proof needs a namespace, a resource or an object's name, and a nonce "
                      "in printable ASCII without spaces, and is never stale",
-                     NULL);
+                     nullptr);
         return;
     }
     if (!authority_has_space(authority, log_text(claim.space))) {
@@ -123,7 +123,7 @@ void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind
                      "apm2 object history NAME --all");
         return;
     }
-    json_t *more = kind == CLAIM_OBJECT ? take_object(authority, &claim) : NULL;
+    json_t *more = kind == CLAIM_OBJECT ? take_object(authority, &claim) : nullptr;
     if (kind == CLAIM_OBJECT && query_flag(args, "votes")) /* older clients cannot read them */
         authority_claim_votes(authority, log_text(claim.space), &claim.object);
     prove_sign(reads, asker, &claim, &own, more);

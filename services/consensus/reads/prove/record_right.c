@@ -7,7 +7,7 @@ static struct read_item item_of(const struct bundle_view *bundle, struct span ev
 {
     struct read_item item = {SUBJECT_RECORD, .event = event};
 
-    if (bundle != NULL) {
+    if (bundle != nullptr) {
         item.key = bundle->body.actor;
         const enum event_type first = bundle_first_type(bundle);
         item.is_of_t0 = first != EVENT_NONE && approval_is_needed(first);
@@ -17,7 +17,7 @@ static struct read_item item_of(const struct bundle_view *bundle, struct span ev
 
 bool record_right_to_bundle(const struct read_scope *scope, const struct bundle_view *bundle)
 {
-    struct read_item item = item_of(bundle, span_of(NULL, 0));
+    struct read_item item = item_of(bundle, span_of(nullptr, 0));
 
     if (scope->extent != EXTENT_PREFIXES)
         return read_right_allows(scope, &item);
@@ -30,7 +30,7 @@ bool record_right_to_bundle(const struct read_scope *scope, const struct bundle_
 /* Such a record adds to the one before it, as a PartyNamed does to a grant. */
 static bool is_supplement(const struct record *record)
 {
-    if (record->bundle != NULL)
+    if (record->bundle != nullptr)
         return false;
     const struct stream_topic topic = stream_topic_of(record->event);
     return topic.resource.size == 0 && topic.objects.size == 0;

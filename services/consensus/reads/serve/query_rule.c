@@ -9,14 +9,14 @@ struct query_rule {
 };
 
 /* A handler that asks about each item still needs an asker that can read something. */
-#define RULE_ITEMS SUBJECT_ACTIVITY, NULL
-#define RULE_CLUSTER SUBJECT_CLUSTER, NULL
+#define RULE_ITEMS SUBJECT_ACTIVITY, nullptr
+#define RULE_CLUSTER SUBJECT_CLUSTER, nullptr
 #define RULE_NAME(argument) SUBJECT_NAME, argument
 #define RULE_LEASE SUBJECT_LEASE, "resource"
-#define RULE_OWN_KEY SUBJECT_OWN_KEY, NULL
+#define RULE_OWN_KEY SUBJECT_OWN_KEY, nullptr
 
 /* No actor's query is of these audiences. If one came here, it would need the widest right. */
-#define RULE_OF_OPERATOR SUBJECT_EVERYTHING, NULL
+#define RULE_OF_OPERATOR SUBJECT_EVERYTHING, nullptr
 #define RULE_OF_ANYBODY RULE_OF_OPERATOR
 #define RULE_OF_PROVER RULE_OF_OPERATOR
 #define RULE_OF_READER(rule) RULE_##rule
@@ -34,7 +34,7 @@ static struct read_item item_of(const struct query_rule *rule, struct query_args
 
     if (rule->subject == SUBJECT_LEASE && !query_has(args, rule->argument))
         item.subject = SUBJECT_ACTIVITY;
-    else if (rule->argument != NULL)
+    else if (rule->argument != nullptr)
         item.name = log_text(json_text(query_json(args), rule->argument));
     else if (rule->subject == SUBJECT_OWN_KEY)
         (void)query_key(args, "key", &item.key);

@@ -12,12 +12,12 @@
 #include "services/consensus/reads/serve/query_rule.h"
 #include "services/consensus/query/query.h"
 
-#define READS_TURN_MS 5u
+constexpr unsigned READS_TURN_MS = 5;
 /* Of events, from the store: a block is read for each, and taken apart. */
-#define LOOKUPS_MAX 2u
+constexpr unsigned LOOKUPS_MAX = 2;
 /* READ 5: without an answer from a quorum; and in all, within what clients wait for one node. */
-#define QUORUM_PATIENCE_MS 2000u
-#define READ_PATIENCE_MS 4000u
+constexpr unsigned QUORUM_PATIENCE_MS = 2000;
+constexpr unsigned READ_PATIENCE_MS = 4000;
 
 struct read {
     struct asker asker;
@@ -65,7 +65,7 @@ void reads_stop(struct reads *reads)
     release_line(&reads->to_sign);
     lease_await_stop(reads);
     free(reads->page_room);
-    reads->page_room = NULL;
+    reads->page_room = nullptr;
 }
 
 /* ---- answers ---- */
@@ -82,10 +82,10 @@ static bool is_to_sign(enum query_id subject)
 
 /* A handler of schemas/queries.def expands to a macro that takes the verb. */
 #define ANSWERED_HERE(verb) query_##verb
-#define ANSWERED_ELSEWHERE(verb) NULL
+#define ANSWERED_ELSEWHERE(verb) nullptr
 #define HANDLER_READ(selector) selector, ANSWERED_HERE
-#define HANDLER_MEMORY NULL, ANSWERED_HERE
-#define HANDLER_REMOTE NULL, ANSWERED_ELSEWHERE
+#define HANDLER_MEMORY nullptr, ANSWERED_HERE
+#define HANDLER_REMOTE nullptr, ANSWERED_ELSEWHERE
 #define HANDLER_LOOKUP HANDLER_REMOTE
 #define HANDLER_NOW(...) HANDLER_REMOTE
 #define HANDLER_LATER(...) HANDLER_REMOTE
@@ -170,7 +170,7 @@ static struct fair_line *line_for(struct reads *reads, enum query_id subject,
     if (is_to_sign(subject))
         return &reads->to_sign;
     const char *selector = handlers[subject].selector;
-    return selector == NULL || query_has(args, selector) ? &reads->by_name : &reads->lists;
+    return selector == nullptr || query_has(args, selector) ? &reads->by_name : &reads->lists;
 }
 
 /* A loading node has the state of some earlier block, which a stale read may show. It has none
@@ -206,9 +206,9 @@ static void put_in_line(struct reads *reads, struct fair_line *line, struct read
     read->began_ms = clock_mono_ms();
     uint32_t group = authority_branch_of(replica_authority_now(reads->replica), actor);
     struct read *out = fair_line_put(line, group, actor, read);
-    if (out == NULL)
+    if (out == nullptr)
         return;
-    reads_refuse(reads, &out->asker, APM_ERR_BUSY, "too many reads are waiting", NULL);
+    reads_refuse(reads, &out->asker, APM_ERR_BUSY, "too many reads are waiting", nullptr);
     free_read(out);
 }
 
@@ -217,8 +217,8 @@ void reads_ask(struct reads *reads, const struct asker *asker, enum query_id sub
 {
     const char *flaw = query_filter_flaw(args);
 
-    if (flaw != NULL) {
-        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, flaw, NULL);
+    if (flaw != nullptr) {
+        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, flaw, nullptr);
         return;
     }
     if (subject == QUERY_lease_await && reads->driver->phase != NODE_LOADING) {
@@ -243,8 +243,8 @@ void reads_ask_page(struct reads *reads, const struct asker *asker, struct read_
     const char *flaw = page_question_read(request, page);
 
     reads_count_page(reads, request);
-    if (flaw != NULL) {
-        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, flaw, NULL);
+    if (flaw != nullptr) {
+        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, flaw, nullptr);
         free(page);
         return;
     }

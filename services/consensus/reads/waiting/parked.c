@@ -8,8 +8,8 @@
 #include "common/pure/base/ring.h"
 
 /* Actors that share a cell are counted together. The default limits allow no more groups. */
-#define CELLS 16384u
-#define PLACES_PER_STEP 16384u
+constexpr unsigned CELLS = 16384;
+constexpr unsigned PLACES_PER_STEP = 16384;
 
 struct heap {
     struct expiry order;
@@ -52,10 +52,10 @@ struct parked *parked_new(void)
 
 void parked_destroy(struct parked **parked)
 {
-    if (*parked != NULL)
+    if (*parked != nullptr)
         free((*parked)->first_of_place);
     free(*parked);
-    *parked = NULL;
+    *parked = nullptr;
 }
 
 static uint32_t cell_of(const struct parked *parked, const struct key *actor)

@@ -8,7 +8,7 @@
 #include "services/gateway/etcd/request/etcd_request.h"
 
 /* So many writes of the floor expect what they have read. */
-#define CONDITIONAL_WRITES_MAX 8u
+constexpr unsigned CONDITIONAL_WRITES_MAX = 8;
 
 struct job {
     struct etcd_request request;
@@ -87,7 +87,7 @@ static void on_floor(void *state, struct apm2_call *call)
         return;
     const struct apm2_objects *found = apm2_call_objects(call);
     const struct etcd_compaction last = etcd_mirror_read_compaction(
-        &job->request.memory->mirror, found->n > 0 ? found->list[0] : NULL);
+        &job->request.memory->mirror, found->n > 0 ? found->list[0] : nullptr);
     const bool has_compacted = last.written_at != 0 || last.revision != 0;
 
     job->present = found->revision;
@@ -113,7 +113,7 @@ void etcd_kv_compact(struct exchange *exchange)
     etcd_request_begin(&job->request, exchange);
     const Etcd__CompactionRequest *asked =
         etcd_request_read(&job->request, &etcd__compaction_request__descriptor);
-    if (asked == NULL)
+    if (asked == nullptr)
         return;
     struct etcd_name room[2];
     const struct etcd_range all = etcd_range_below(job->request.parser.prefix, room);

@@ -29,7 +29,7 @@ static void on_acted(void *state, const struct etcd_result *result)
     const Etcd__TxnResponse *txn = result->response;
     struct job *job = state;
 
-    if (result->error != NULL)
+    if (result->error != nullptr)
         etcd_request_fail(&job->queue.request, result->error);
     else if (txn->succeeded || job->is_resigning)
         etcd_request_answer(&job->queue.request, &response, result->revision);
@@ -46,7 +46,7 @@ static void act(struct job *job, const Etcd__LeaderKey *leader, ProtobufCBinaryD
     Etcd__PutRequest put = ETCD__PUT_REQUEST__INIT;
     Etcd__TxnRequest txn = ETCD__TXN_REQUEST__INIT;
 
-    if (leader == NULL) {
+    if (leader == nullptr) {
         etcd_request_refuse(&job->queue.request, ETCD_NO_LEADER_KEY);
         return;
     }
@@ -71,7 +71,7 @@ void etcd_election_proclaim(struct exchange *exchange)
     const Etcd__ProclaimRequest *asked =
         etcd_request_read(&job->queue.request, &etcd__proclaim_request__descriptor);
 
-    if (asked != NULL)
+    if (asked != nullptr)
         act(job, asked->leader, asked->value);
 }
 
@@ -82,8 +82,8 @@ void etcd_election_resign(struct exchange *exchange)
         etcd_request_read(&job->queue.request, &etcd__resign_request__descriptor);
 
     job->is_resigning = true;
-    if (asked != NULL)
-        act(job, asked->leader, etcd_bytes(NULL, 0));
+    if (asked != nullptr)
+        act(job, asked->leader, etcd_bytes(nullptr, 0));
 }
 
 /* ---- asking who leads ---- */
@@ -103,7 +103,7 @@ static void ask(struct exchange *exchange, etcd_run_fn *done)
     const Etcd__LeaderRequest *asked =
         etcd_request_read(&queue->request, &etcd__leader_request__descriptor);
 
-    if (asked == NULL)
+    if (asked == nullptr)
         return;
     etcd_queue_name(queue, asked->name);
     job->range = etcd_parse_range(&queue->request.parser, etcd_span(queue->all.key),
@@ -116,7 +116,7 @@ static void on_leader(void *request, const struct etcd_result *result)
     Etcd__LeaderResponse response = ETCD__LEADER_RESPONSE__INIT;
     const Etcd__RangeResponse *first = result->response;
 
-    if (result->error != NULL) {
+    if (result->error != nullptr) {
         etcd_request_fail(request, result->error);
     } else if (first->n_kvs == 0) {
         etcd_request_refuse(request, ETCD_NOBODY_ELECTED);
@@ -154,7 +154,7 @@ static void tell(struct job *job, Etcd__KeyValue *kv, uint64_t revision)
 /* False: the leader has gone. */
 static bool take_change(struct job *job, const struct etcd_version *change)
 {
-    struct etcd_arena arena = {.blocks = NULL};
+    struct etcd_arena arena = {.blocks = nullptr};
     const char *name = change->object.name;
 
     if (job->leader.text[0] != 0 ? strcmp(name, job->leader.text) != 0
@@ -186,7 +186,7 @@ static void on_news(void *state)
     }
     enum etcd_feed_news news = etcd_feed_next(&queue->feed, &batch);
     if (news == ETCD_FEED_COMPACTED || news == ETCD_FEED_FAILED)
-        etcd_queue_try_again(queue, NULL, look_again);
+        etcd_queue_try_again(queue, nullptr, look_again);
     if (news != ETCD_FEED_CHANGES)
         return;
     size_t i = 0;
@@ -203,7 +203,7 @@ static void on_observed(void *state, const struct etcd_result *result)
     const Etcd__RangeResponse *first = result->response;
     struct job *job = state;
 
-    if (result->error != NULL) {
+    if (result->error != nullptr) {
         etcd_queue_try_again(&job->queue, result->error, look_again);
         return;
     }

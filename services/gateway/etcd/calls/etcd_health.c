@@ -7,9 +7,9 @@
 #include "services/gateway/etcd/calls/etcd_handlers.h"
 #include "services/gateway/etcd/request/etcd_request.h"
 
-#define WATCH_MS 500u
-#define REPORT_BYTES_MAX 1024u
-#define GRPC_NOT_FOUND 5u
+constexpr unsigned WATCH_MS = 500;
+constexpr unsigned REPORT_BYTES_MAX = 1024;
+constexpr unsigned GRPC_NOT_FOUND = 5;
 
 /* ---- HTTP ---- */
 
@@ -17,26 +17,26 @@ static const char *parameter(const struct exchange *exchange, const char *name)
 {
     const char *value = json_string_value(json_object_get(exchange_query(exchange), name));
 
-    return value != NULL ? value : "";
+    return value != nullptr ? value : "";
 }
 
 static bool is_excluded(const struct exchange *exchange, const char *check)
 {
-    return strstr(parameter(exchange, "exclude"), check) != NULL;
+    return strstr(parameter(exchange, "exclude"), check) != nullptr;
 }
 
 static void answer_health(struct exchange *exchange)
 {
     const struct etcd_memory *memory = exchange_caller_state(exchange);
     const bool has_alarm =
-        memory != NULL && etcd_memory_has_alarm(memory) && !is_excluded(exchange, "NOSPACE");
+        memory != nullptr && etcd_memory_has_alarm(memory) && !is_excluded(exchange, "NOSPACE");
     const bool is_healthy =
         exchange_is_ready(exchange) || strcmp(parameter(exchange, "serializable"), "true") == 0;
 
     exchange_answer(exchange, is_healthy ? 200 : 503,
                     json_pack("{s:s, s:s*, s:s*}", "health", is_healthy ? "true" : "false",
-                              "reason", is_healthy ? NULL : "RAFT NO LEADER", "alarm",
-                              has_alarm ? "NOSPACE" : NULL));
+                              "reason", is_healthy ? nullptr : "RAFT NO LEADER", "alarm",
+                              has_alarm ? "NOSPACE" : nullptr));
 }
 
 struct health_job {
@@ -52,15 +52,14 @@ static void release_health(void *state)
     etcd_request_release(&job->request);
 }
 
-static void on_surveyed(void *exchange, const struct etcd_error *error)
+static void on_surveyed(void *exchange, const struct etcd_error *)
 {
-    (void)error;
     answer_health(exchange);
 }
 
 void etcd_health(struct exchange *exchange)
 {
-    if (exchange_caller_state(exchange) == NULL || is_excluded(exchange, "NOSPACE")) {
+    if (exchange_caller_state(exchange) == nullptr || is_excluded(exchange, "NOSPACE")) {
         answer_health(exchange);
         return;
     }
@@ -72,33 +71,33 @@ void etcd_health(struct exchange *exchange)
 
 struct check {
     const char *name;
-    const char *failure; /* NULL: it passes */
+    const char *failure; /* nullptr: it passes */
 };
 
 /* A route with data names one check in its path. */
 static void report(struct exchange *exchange, const struct check *checks, size_t n)
 {
     const char *only =
-        exchange_route(exchange)->data != NULL ? exchange_argument(exchange, 0) : NULL;
+        exchange_route(exchange)->data != nullptr ? exchange_argument(exchange, 0) : nullptr;
     unsigned status = 200;
     struct buf text;
 
     buf_init(&text, REPORT_BYTES_MAX);
     for (const struct check *check = checks; check < checks + n; check++) {
-        if (only != NULL ? strcmp(only, check->name) != 0 : is_excluded(exchange, check->name))
+        if (only != nullptr ? strcmp(only, check->name) != 0 : is_excluded(exchange, check->name))
             continue;
-        if (check->failure != NULL) {
+        if (check->failure != nullptr) {
             status = 503;
             buf_printf(&text, "[-]%s failed: %s\n", check->name, check->failure);
         } else {
             buf_printf(&text, "[+]%s ok\n", check->name);
         }
     }
-    if (only != NULL && text.size == 0) {
+    if (only != nullptr && text.size == 0) {
         status = 404;
         buf_text(&text, "there is no such check\n");
     } else if (status == 200) {
-        if (json_object_get(exchange_query(exchange), "verbose") == NULL)
+        if (json_object_get(exchange_query(exchange), "verbose") == nullptr)
             buf_clear(&text);
         buf_text(&text, "ok\n");
     }
@@ -109,15 +108,15 @@ static void report(struct exchange *exchange, const struct check *checks, size_t
 /* The loop that serves reads has just served this request. */
 void etcd_health_live(struct exchange *exchange)
 {
-    report(exchange, &(struct check){"serializable_read", NULL}, 1);
+    report(exchange, &(struct check){"serializable_read", nullptr}, 1);
 }
 
 void etcd_health_ready(struct exchange *exchange)
 {
     const struct check checks[] = {
         {"serializable_read",
-         exchange_has_loaded(exchange) ? NULL : "the mirrors are not loaded yet"},
-        {"linearizable_read", exchange_is_ready(exchange) ? NULL : "too few validators answer"},
+         exchange_has_loaded(exchange) ? nullptr : "the mirrors are not loaded yet"},
+        {"linearizable_read", exchange_is_ready(exchange) ? nullptr : "too few validators answer"},
     };
 
     report(exchange, checks, N_ELEMENTS(checks));
@@ -126,7 +125,7 @@ void etcd_health_ready(struct exchange *exchange)
 void etcd_health_metrics(struct exchange *exchange)
 {
     const char *accept = exchange_header(exchange, "Accept");
-    const enum metric_format format = metric_format_wanted(accept != NULL ? accept : "");
+    const enum metric_format format = metric_format_wanted(accept != nullptr ? accept : "");
     struct buf text;
 
     buf_init(&text, METRIC_TEXT_BYTES_MAX);
@@ -159,8 +158,8 @@ static struct job *begin(struct exchange *exchange)
     etcd_request_begin(&job->request, exchange);
     const Etcd__HealthRequest *asked =
         etcd_request_read(&job->request, &etcd__health_request__descriptor);
-    if (asked == NULL)
-        return NULL;
+    if (asked == nullptr)
+        return nullptr;
     job->is_known = asked->service[0] == 0;
     etcd__health_response__init(&job->told);
     return job;
@@ -180,7 +179,7 @@ static void tell_if_new(struct job *job)
     job->told.status = status;
     uint8_t *out =
         exchange_add_message(exchange, etcd__health_response__get_packed_size(&job->told));
-    if (out != NULL)
+    if (out != nullptr)
         (void)etcd__health_response__pack(&job->told, out);
 }
 
@@ -188,10 +187,10 @@ void etcd_health_check(struct exchange *exchange)
 {
     struct job *job = begin(exchange);
 
-    if (job != NULL && job->is_known) {
+    if (job != nullptr && job->is_known) {
         tell_if_new(job);
         etcd_request_end_stream(&job->request);
-    } else if (job != NULL) {
+    } else if (job != nullptr) {
         exchange_end_call(exchange, GRPC_NOT_FOUND, "unknown service");
     }
 }
@@ -209,8 +208,8 @@ void etcd_health_watch(struct exchange *exchange)
 {
     struct job *job = begin(exchange);
 
-    if (job != NULL &&
-        exchange_begin_stream(
-            exchange, &(struct stream_options){.is_not_watch = exchange_caller(exchange) == NULL}))
+    if (job != nullptr &&
+        exchange_begin_stream(exchange, &(struct stream_options){
+                                            .is_not_watch = exchange_caller(exchange) == nullptr}))
         look(job);
 }

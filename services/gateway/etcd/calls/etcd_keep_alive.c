@@ -19,26 +19,26 @@
 #include "services/gateway/etcd/calls/etcd_handlers.h"
 
 /* So many of a stream's oldest keep-alives may start a renewal. */
-#define ACTIVE_MAX 1024u
+constexpr unsigned ACTIVE_MAX = 1024;
 /* A stream is read far beyond them, so that repeats are known before their renewal begins. */
-#define KEEP_ALIVES_MAX 131072u
-#define READS_PER_TURN 1024u
+constexpr unsigned KEEP_ALIVES_MAX = 131072;
+constexpr unsigned READS_PER_TURN = 1024;
 /* What the library holds for one renewal, roughly. */
-#define RENEWAL_BYTES 4096u
+constexpr unsigned RENEWAL_BYTES = 4096;
 
 /* It exists while a keep-alive refers to it. */
 struct lease {
     int64_t id;                  /* first, for etcd_id_order */
     struct list served;          /* keep-alives that the renewal under way will answer */
     struct list active, passive; /* those that wait for the next one */
-    struct keep_alive *owner;    /* whose stream runs the renewal; NULL: none is under way */
+    struct keep_alive *owner;    /* whose stream runs the renewal; nullptr: none is under way */
     struct etcd_grant *grant;
 };
 
 struct keep_alive {
     struct list_link in_job, in_lease;
     struct job *job;
-    struct lease *lease; /* NULL: it has its answer */
+    struct lease *lease; /* nullptr: it has its answer */
     int64_t id, ttl_s;
 };
 
@@ -66,12 +66,12 @@ static struct lease *find_or_add(struct etcd_memory *memory, int64_t id)
 {
     void **place = (void **)tfind(&id, &memory->renewals, etcd_id_order);
 
-    if (place != NULL)
+    if (place != nullptr)
         return *place;
     struct lease *lease = mem_new(1, sizeof(*lease));
     lease->id = id;
     place = (void **)tsearch(lease, &memory->renewals, etcd_id_order);
-    MUST(place != NULL);
+    MUST(place != nullptr);
     return lease;
 }
 
@@ -80,9 +80,9 @@ static void on_renewed(void *state);
 /* Starts the lease's next renewal if one is due, or frees the lease if nothing waits for it. */
 static void settle(struct etcd_memory *memory, struct lease *lease)
 {
-    if (lease->owner != NULL)
+    if (lease->owner != nullptr)
         return;
-    if (lease->active.first != NULL) {
+    if (lease->active.first != nullptr) {
         lease->owner = OWNER_OF(lease->active.first, struct keep_alive, in_lease);
         list_append_all(&lease->served, &lease->active);
         list_append_all(&lease->served, &lease->passive);
@@ -91,7 +91,7 @@ static void settle(struct etcd_memory *memory, struct lease *lease)
             .request = &lease->owner->job->request, .done = on_renewed, .state = lease};
         exchange_charge(lease->grant->request->exchange, RENEWAL_BYTES);
         etcd_grant_renew(lease->grant, lease->id);
-    } else if (lease->passive.first == NULL) {
+    } else if (lease->passive.first == nullptr) {
         (void)tdelete(lease, &memory->renewals, etcd_id_order);
         free(lease);
     }
@@ -102,8 +102,8 @@ static void end_renewal(struct lease *lease)
     exchange_refund(lease->grant->request->exchange, RENEWAL_BYTES);
     etcd_grant_cancel(lease->grant);
     free(lease->grant);
-    lease->grant = NULL;
-    lease->owner = NULL;
+    lease->grant = nullptr;
+    lease->owner = nullptr;
 }
 
 static void on_renewed(void *state)
@@ -111,16 +111,16 @@ static void on_renewed(void *state)
     struct lease *lease = state;
     struct etcd_memory *memory = lease->grant->request->memory;
 
-    while (lease->served.first != NULL) {
+    while (lease->served.first != nullptr) {
         struct keep_alive *served = OWNER_OF(lease->served.first, struct keep_alive, in_lease);
         list_remove(&served->in_lease);
-        served->lease = NULL;
+        served->lease = nullptr;
         served->ttl_s = lease->grant->is_there ? lease->grant->lease.ttl_s : 0;
         if (served->job->active.first == &served->in_job)
             go_on_soon(served->job);
     }
     end_renewal(lease);
-    if (lease->active.first != NULL)
+    if (lease->active.first != nullptr)
         etcd_request_extend(
             &OWNER_OF(lease->active.first, struct keep_alive, in_lease)->job->request);
     settle(memory, lease);
@@ -135,11 +135,11 @@ static void drop(struct job *job, struct keep_alive *keep_alive)
 
     list_remove(&keep_alive->in_job);
     list_remove(&keep_alive->in_lease);
-    if (lease != NULL && lease->owner == keep_alive) {
+    if (lease != nullptr && lease->owner == keep_alive) {
         end_renewal(lease);
         list_append_all(&lease->active, &lease->served);
     }
-    if (lease != NULL)
+    if (lease != nullptr)
         settle(job->request.memory, lease);
     exchange_refund(job->request.exchange, KEEP_ALIVE_BYTES);
     job->n--;
@@ -152,7 +152,7 @@ static void release(void *state)
     struct job *job = state;
 
     list_append_all(&job->active, &job->passive);
-    for (struct list_link *link = job->active.last, *previous; link != NULL; link = previous) {
+    for (struct list_link *link = job->active.last, *previous; link != nullptr; link = previous) {
         previous = link->previous;
         drop(job, OWNER_OF(link, struct keep_alive, in_job));
     }
@@ -163,10 +163,10 @@ static void release(void *state)
 
 static void send_answers(struct job *job)
 {
-    for (struct list_link *link = job->active.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = job->active.first, *next; link != nullptr; link = next) {
         struct keep_alive *first = OWNER_OF(link, struct keep_alive, in_job);
         Etcd__LeaseResponse response = ETCD__LEASE_RESPONSE__INIT;
-        if (first->lease != NULL || !exchange_has_room(job->request.exchange))
+        if (first->lease != nullptr || !exchange_has_room(job->request.exchange))
             return;
         next = link->next;
         response.id = first->id;
@@ -189,14 +189,14 @@ static void note_arrival(struct job *job, int64_t id)
                                               .age_ms = (uint32_t)wall_ms - lease.renewed_ms};
     const uint64_t due_ms = etcd_beat_arrive(&job->beat, &arrival);
 
-    if (job->passive.first == NULL || due_ms < job->due_ms)
+    if (job->passive.first == nullptr || due_ms < job->due_ms)
         job->due_ms = due_ms;
 }
 
 /* False: no message waits, or there is no room for it. Reading leaves memory for the renewals. */
 static bool read_next(struct job *job)
 {
-    struct etcd_arena arena = {.blocks = NULL};
+    struct etcd_arena arena = {.blocks = nullptr};
     const uint64_t n_renewals = job->n < ACTIVE_MAX ? job->n : ACTIVE_MAX;
 
     if (job->n >= KEEP_ALIVES_MAX ||
@@ -204,7 +204,7 @@ static bool read_next(struct job *job)
         return false;
     const Etcd__LeaseId *asked =
         etcd_request_next(&job->request, &etcd__lease_id__descriptor, &arena);
-    if (asked != NULL) {
+    if (asked != nullptr) {
         note_arrival(job, asked->id);
         struct keep_alive *keep_alive = mem_new(1, sizeof(*keep_alive));
         *keep_alive = (struct keep_alive){
@@ -215,7 +215,7 @@ static bool read_next(struct job *job)
         exchange_charge(job->request.exchange, KEEP_ALIVE_BYTES);
     }
     etcd_arena_release(&arena);
-    return asked != NULL;
+    return asked != nullptr;
 }
 
 static void activate_next(struct job *job)
@@ -224,9 +224,9 @@ static void activate_next(struct job *job)
 
     list_append(&job->active, &next->in_job);
     etcd_request_extend(&job->request);
-    if (job->n_active++ == 0 && next->lease == NULL)
+    if (job->n_active++ == 0 && next->lease == nullptr)
         go_on_soon(job);
-    if (next->lease == NULL || next->in_lease.list != &next->lease->passive)
+    if (next->lease == nullptr || next->in_lease.list != &next->lease->passive)
         return;
     list_append(&next->lease->active, &next->in_lease);
     settle(job->request.memory, next->lease);
@@ -238,11 +238,12 @@ static void activate_due(struct job *job)
     const struct etcd_request *request = &job->request;
     const uint64_t now_ms = clock_mono_ms();
 
-    if (job->passive.first != NULL && now_ms < job->due_ms && !etcd_request_has_read_all(request)) {
+    if (job->passive.first != nullptr && now_ms < job->due_ms &&
+        !etcd_request_has_read_all(request)) {
         timer_start(&job->due, request->caller, job->due_ms - now_ms, go_on, job);
         return;
     }
-    while (job->passive.first != NULL && job->n_active < ACTIVE_MAX &&
+    while (job->passive.first != nullptr && job->n_active < ACTIVE_MAX &&
            exchange_has_room(request->exchange) &&
            (job->n_active == 0 || exchange_fits(request->exchange, RENEWAL_BYTES)))
         activate_next(job);

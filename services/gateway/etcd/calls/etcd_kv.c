@@ -25,11 +25,11 @@ static void on_done(void *state, const struct etcd_result *result)
 {
     struct job *job = state;
 
-    if (job->sweep.run != NULL)
+    if (job->sweep.run != nullptr)
         etcd_sweep_take(&job->sweep, result);
-    else if (result->error != NULL && etcd_sweep_can_help(&job->run, result->error))
+    else if (result->error != nullptr && etcd_sweep_can_help(&job->run, result->error))
         etcd_sweep_start(&job->sweep, &job->run, job->message);
-    else if (result->error != NULL)
+    else if (result->error != nullptr)
         etcd_request_fail(&job->request, result->error);
     else if (etcd_adoption_allows(&job->adoption,
                                   etcd_entry_in_the_way(&job->run.plan, job->run.op)))
@@ -51,7 +51,7 @@ static void run(struct exchange *exchange, const ProtobufCMessageDescriptor *typ
     job->request.is_one_run = true;
     job->adoption = (struct etcd_adoption){.request = &job->request, .again = start};
     job->message = etcd_request_read(&job->request, type);
-    if (job->message != NULL)
+    if (job->message != nullptr)
         start(job);
 }
 

@@ -6,7 +6,7 @@
 #include "services/gateway/etcd/calls/etcd_handlers.h"
 #include "common/platform/os/mem.h"
 
-#define SWEEP_PAUSE_MS 20u
+constexpr unsigned SWEEP_PAUSE_MS = 20;
 
 struct job {
     struct etcd_request request;
@@ -72,7 +72,7 @@ void etcd_lease_grant(struct exchange *exchange)
     const Etcd__GrantRequest *asked =
         etcd_request_read(&job->request, &etcd__grant_request__descriptor);
 
-    if (asked != NULL)
+    if (asked != nullptr)
         etcd_grant_issue(&job->grant, asked->id, asked->ttl);
 }
 
@@ -91,9 +91,9 @@ static void on_keys_left(void *state, struct apm2_call *call)
     const struct apm2_objects *keys = apm2_call_objects(call);
     size_t i = 0;
 
-    while (keys != NULL && i < keys->n && !is_of_grant(job, keys->list[i]))
+    while (keys != nullptr && i < keys->n && !is_of_grant(job, keys->list[i]))
         i++;
-    if (keys != NULL && i == keys->n) {
+    if (keys != nullptr && i == keys->n) {
         Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
         etcd_request_answer(&job->request, &response, keys->revision);
     } else if (etcd_request_is_late(&job->request)) {
@@ -118,7 +118,7 @@ void etcd_lease_revoke(struct exchange *exchange)
     struct job *job = begin(exchange, on_revoked);
     const Etcd__LeaseId *asked = etcd_request_read(&job->request, &etcd__lease_id__descriptor);
 
-    if (asked != NULL)
+    if (asked != nullptr)
         etcd_grant_release(&job->grant, asked->id);
 }
 
@@ -129,7 +129,7 @@ static void answer_time_to_live(struct job *job, const struct apm2_objects *keys
     Etcd__TimeToLiveResponse response = ETCD__TIME_TO_LIVE_RESPONSE__INIT;
     const struct etcd_grant *grant = &job->grant;
     struct etcd_request *request = &job->request;
-    size_t n = keys != NULL ? keys->n : 0;
+    size_t n = keys != nullptr ? keys->n : 0;
 
     response.id = grant->lease.id;
     response.ttl = grant->is_there
@@ -168,7 +168,7 @@ static void on_found(void *state)
     if (job->wants_keys && job->grant.is_there)
         list_keys(job, on_keys);
     else
-        answer_time_to_live(job, NULL);
+        answer_time_to_live(job, nullptr);
 }
 
 void etcd_lease_time_to_live(struct exchange *exchange)
@@ -177,7 +177,7 @@ void etcd_lease_time_to_live(struct exchange *exchange)
     const Etcd__TimeToLiveRequest *asked =
         etcd_request_read(&job->request, &etcd__time_to_live_request__descriptor);
 
-    if (asked == NULL)
+    if (asked == nullptr)
         return;
     job->wants_keys = asked->keys;
     etcd_grant_find(&job->grant, asked->id);
@@ -187,7 +187,7 @@ void etcd_lease_time_to_live(struct exchange *exchange)
 
 static void add_page(struct etcd_request *request, const char *page, Etcd__LeasesResponse *response)
 {
-    json_t *body = json_loads(page, 0, NULL);
+    json_t *body = json_loads(page, 0, nullptr);
     const json_t *rows = json_object_get(body, "leases");
 
     response->leases =
@@ -209,9 +209,9 @@ static void on_leases(void *state, struct apm2_call *call)
     Etcd__LeasesResponse response = ETCD__LEASES_RESPONSE__INIT;
     struct job *job = state;
 
-    if (call != NULL && !etcd_request_check(&job->request, call))
+    if (call != nullptr && !etcd_request_check(&job->request, call))
         return;
-    for (bool is_last = call == NULL; !is_last;) {
+    for (bool is_last = call == nullptr; !is_last;) {
         char *page = apm2_call_next_page(call, &is_last);
         add_page(&job->request, page, &response);
         free(page);
@@ -222,14 +222,14 @@ static void on_leases(void *state, struct apm2_call *call)
 
 void etcd_lease_list(struct exchange *exchange)
 {
-    struct job *job = begin(exchange, NULL);
+    struct job *job = begin(exchange, nullptr);
     struct etcd_request *request = &job->request;
     struct apm2_error_detail why;
     struct apm2_call *list;
     struct etcd_name prefix;
 
     if (!etcd_name_of_leases(request->parser.prefix, &prefix)) {
-        on_leases(job, NULL);
+        on_leases(job, nullptr);
         return;
     }
     json_t *json = json_pack("{s:s}", "prefix", prefix.text);

@@ -13,8 +13,8 @@
 #include "services/gateway/etcd/steps/etcd_queue.h"
 
 /* Of the lease that etcd grants to a request without one. */
-#define DEFAULT_TTL_S 60
-#define WITHDRAWAL_TIMEOUT_MS 60000u
+constexpr int DEFAULT_TTL_S = 60;
+constexpr unsigned WITHDRAWAL_TIMEOUT_MS = 60000;
 
 struct job {
     struct etcd_queue queue;
@@ -36,22 +36,21 @@ struct withdrawal {
     struct pending pending;
 };
 
-static void on_withdrawn(void *state, struct apm2_call *call)
+static void on_withdrawn(void *state, struct apm2_call *)
 {
     struct withdrawal *withdrawal = state;
 
-    (void)call;
     list_remove(&withdrawal->link);
     free(withdrawal);
 }
 
 void etcd_lock_cancel_withdrawals(struct list *withdrawals)
 {
-    for (struct list_link *link = withdrawals->first, *next; link != NULL; link = next) {
+    for (struct list_link *link = withdrawals->first, *next; link != nullptr; link = next) {
         struct withdrawal *withdrawal = OWNER_OF(link, struct withdrawal, link);
         next = link->next;
         pending_cancel(&withdrawal->pending);
-        on_withdrawn(withdrawal, NULL);
+        on_withdrawn(withdrawal, nullptr);
     }
 }
 
@@ -69,7 +68,7 @@ static void withdraw(const struct job *job)
     };
     struct apm2_call *call;
 
-    if (!apm2_call_change(caller_session(job->queue.request.caller), &transaction, &call, NULL))
+    if (!apm2_call_change(caller_session(job->queue.request.caller), &transaction, &call, nullptr))
         return;
     struct withdrawal *withdrawal = mem_new(1, sizeof(*withdrawal));
     list_append(&job->queue.request.memory->withdrawals, &withdrawal->link);
@@ -111,7 +110,7 @@ static void on_news(void *state)
     if (news == ETCD_FEED_CHANGES)
         list_contenders(queue);
     else if (news != ETCD_FEED_NOTHING)
-        etcd_queue_try_again(queue, NULL, list_contenders);
+        etcd_queue_try_again(queue, nullptr, list_contenders);
 }
 
 static void wait_for(struct job *job, struct span key, uint64_t revision)
@@ -121,9 +120,10 @@ static void wait_for(struct job *job, struct span key, uint64_t revision)
     job->is_waiting = true;
     job->is_counted = job->is_counted || exchange_count_watch(request->exchange);
     if (job->is_counted)
-        etcd_queue_follow(&job->queue,
-                          etcd_range_of(request->parser.prefix, key, span_of(NULL, 0), job->before),
-                          revision, on_news);
+        etcd_queue_follow(
+            &job->queue,
+            etcd_range_of(request->parser.prefix, key, span_of(nullptr, 0), job->before), revision,
+            on_news);
     else
         exchange_refuse(request->exchange, REFUSAL_TOO_MANY,
                         "this caller has too many watches and waiters for locks; close some");
@@ -146,7 +146,7 @@ static void on_contenders(void *state, const struct etcd_result *result)
     struct job *job = state;
     size_t i = 0;
 
-    if (result->error != NULL) {
+    if (result->error != nullptr) {
         etcd_queue_try_again(&job->queue, result->error, list_contenders);
         return;
     }
@@ -180,9 +180,9 @@ static void on_entered(void *state, const struct etcd_result *result)
     struct job *job = state;
     const struct etcd_run *run = &job->queue.run;
 
-    if (result->error != NULL && result->error->kind == ETCD_LEASE_NOT_FOUND) {
+    if (result->error != nullptr && result->error->kind == ETCD_LEASE_NOT_FOUND) {
         etcd_request_refuse(&job->queue.request, ETCD_LOCK_WITHOUT_LEASE);
-    } else if (result->error != NULL) {
+    } else if (result->error != nullptr) {
         etcd_request_fail(&job->queue.request, result->error);
     } else if (txn->succeeded) {
         job->revision = result->revision;
@@ -194,7 +194,7 @@ static void on_entered(void *state, const struct etcd_result *result)
     } else {
         const struct etcd_entry entry = etcd_entry_in_the_way(&run->plan, run->op);
         if (etcd_adoption_allows(&job->adoption, entry))
-            write_key(job, entry.found != NULL ? entry.found->created_revision : 0);
+            write_key(job, entry.found != nullptr ? entry.found->created_revision : 0);
     }
 }
 
@@ -262,7 +262,7 @@ void etcd_lock(struct exchange *exchange)
     const Etcd__LockRequest *asked =
         etcd_request_read(&job->queue.request, &etcd__lock_request__descriptor);
 
-    if (asked != NULL)
+    if (asked != nullptr)
         contend(job, asked->name, asked->lease);
 }
 
@@ -272,7 +272,7 @@ void etcd_lock_campaign(struct exchange *exchange)
     const Etcd__CampaignRequest *asked =
         etcd_request_read(&job->queue.request, &etcd__campaign_request__descriptor);
 
-    if (asked == NULL)
+    if (asked == nullptr)
         return;
     job->is_election = true;
     job->value = asked->value;
@@ -285,7 +285,7 @@ static void on_left(void *request, const struct etcd_result *result)
 {
     Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
 
-    if (result->error == NULL)
+    if (result->error == nullptr)
         etcd_request_answer(request, &response, result->revision);
     else if (result->error->kind == ETCD_EMPTY_KEY)
         etcd_request_refuse(request, ETCD_LOCK_WITHOUT_KEY);
@@ -300,7 +300,7 @@ void etcd_lock_release(struct exchange *exchange)
         etcd_request_read(&queue->request, &etcd__unlock_request__descriptor);
     Etcd__DeleteRequest leave = ETCD__DELETE_REQUEST__INIT;
 
-    if (asked == NULL)
+    if (asked == nullptr)
         return;
     leave.key = asked->key;
     etcd_run_start(&queue->run, &queue->request, &leave, on_left);

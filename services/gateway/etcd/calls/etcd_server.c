@@ -44,13 +44,13 @@ void etcd_server_version(struct exchange *exchange)
                               ETCD_CLUSTER_VERSION_TEXT, "storage", ETCD_CLUSTER_VERSION_TEXT));
 }
 
-/* NULL: there are no more. */
+/* nullptr: there are no more. */
 static const char *member_url(const struct exchange *exchange, size_t i)
 {
     const char *const *urls = exchange_gateway_urls(exchange);
 
-    if (urls[0] == NULL)
-        return i == 0 ? exchange_base_url(exchange) : NULL;
+    if (urls[0] == nullptr)
+        return i == 0 ? exchange_base_url(exchange) : nullptr;
     return urls[i];
 }
 
@@ -60,7 +60,7 @@ void etcd_server_members(struct exchange *exchange)
     Etcd__MembersResponse response = ETCD__MEMBERS_RESPONSE__INIT;
     struct etcd_request *request = &begin(exchange)->request;
 
-    while (member_url(exchange, response.n_members) != NULL)
+    while (member_url(exchange, response.n_members) != nullptr)
         response.n_members++;
     response.members = etcd_arena_new(&request->arena, response.n_members, sizeof(Etcd__Member *));
     for (size_t i = 0; i < response.n_members; i++) {
@@ -69,7 +69,7 @@ void etcd_server_members(struct exchange *exchange)
         char *url = etcd_arena_text(&request->arena, member_url(exchange, i)),
              *host = strstr(url, "://");
         member->id = etcd_member_id(url);
-        member->name = host != NULL ? host + 3 : url;
+        member->name = host != nullptr ? host + 3 : url;
         member->n_clienturls = 1;
         member->clienturls = etcd_arena_copy(&request->arena, (const void *)&url, sizeof(url));
     }
@@ -82,7 +82,7 @@ static const char *leader_url(const struct exchange *exchange)
 {
     const char *lowest = member_url(exchange, 0);
 
-    for (size_t i = 1; member_url(exchange, i) != NULL; i++)
+    for (size_t i = 1; member_url(exchange, i) != nullptr; i++)
         if (strcmp(member_url(exchange, i), lowest) < 0)
             lowest = member_url(exchange, i);
     return lowest;
@@ -114,7 +114,7 @@ static void add_sizes(const struct etcd_memory *memory, Etcd__StatusResponse *re
         response->dbsizequota = response->dbsize + (int64_t)survey->left.n_bytes;
 }
 
-static void answer_status(void *state, const struct etcd_error *error)
+static void answer_status(void *state, const struct etcd_error *)
 {
     Etcd__StatusResponse response = ETCD__STATUS_RESPONSE__INIT;
     Etcd__DowngradeInfo downgrade = ETCD__DOWNGRADE_INFO__INIT;
@@ -124,7 +124,6 @@ static void answer_status(void *state, const struct etcd_error *error)
     const struct etcd_mirror *mirror = &request->memory->mirror;
     const uint64_t known = mirror->is_ready ? mirror->follower.revision : request->memory->revision;
 
-    (void)error;
     response.version = version;
     response.storageversion = storage;
     response.downgradeinfo = &downgrade;
@@ -146,12 +145,12 @@ static void on_revision(void *state, const struct etcd_error *error)
 {
     struct job *job = state;
 
-    job->has_leader = error == NULL;
+    job->has_leader = error == nullptr;
     job->survey = (struct etcd_wait){.done = answer_status, .state = job};
-    if (error == NULL)
+    if (error == nullptr)
         etcd_request_survey(&job->request, &job->survey, true);
     else if (error->kind == ETCD_NO_LEADER)
-        answer_status(job, NULL);
+        answer_status(job, nullptr);
     else
         etcd_request_fail(&job->request, error);
 }
@@ -169,7 +168,7 @@ void etcd_server_status(struct exchange *exchange)
 }
 
 /* A disarmed alarm comes back if its cause is still there. */
-static void answer_alarm(void *state, const struct etcd_error *error)
+static void answer_alarm(void *state, const struct etcd_error *)
 {
     Etcd__AlarmResponse response = ETCD__ALARM_RESPONSE__INIT;
     Etcd__Alarm alarm = ETCD__ALARM__INIT, *alarms[] = {&alarm};
@@ -177,7 +176,6 @@ static void answer_alarm(void *state, const struct etcd_error *error)
     struct etcd_request *request = &job->request;
     const Etcd__AlarmRequest *asked = job->alarm;
 
-    (void)error;
     alarm.memberid = request->header.member_id;
     alarm.alarm = ETCD__ALARM_TYPE__NOSPACE;
     response.alarms = alarms;
@@ -198,9 +196,9 @@ void etcd_server_alarm(struct exchange *exchange)
 
     job->alarm = etcd_request_read(&job->request, &etcd__alarm_request__descriptor);
     job->survey = (struct etcd_wait){.done = answer_alarm, .state = job};
-    if (job->alarm != NULL && job->alarm->action == ETCD__ALARM_REQUEST__ACTION__ACTIVATE)
+    if (job->alarm != nullptr && job->alarm->action == ETCD__ALARM_REQUEST__ACTION__ACTIVATE)
         etcd_request_fail(&job->request, &refusal);
-    else if (job->alarm != NULL)
+    else if (job->alarm != nullptr)
         etcd_request_survey(&job->request, &job->survey, false);
 }
 
@@ -234,8 +232,8 @@ static void sign_in(void *state)
     const enum sign_in result = exchange_sign_in(exchange, name, response.token, sign_in);
     if (result == SIGN_IN_TAKEN_OVER)
         return;
-    char *named = result == SIGN_IN_NAMED ? mem_printf("%s:%s", name, response.token) : NULL;
-    if (named != NULL)
+    char *named = result == SIGN_IN_NAMED ? mem_printf("%s:%s", name, response.token) : nullptr;
+    if (named != nullptr)
         response.token = etcd_arena_text(&job->request.arena, named);
     free(named);
     if (result != SIGN_IN_WRONG)
@@ -252,6 +250,6 @@ void etcd_server_authenticate(struct exchange *exchange)
     struct job *job = begin(exchange);
 
     job->credentials = etcd_request_read(&job->request, &etcd__authenticate_request__descriptor);
-    if (job->credentials != NULL)
+    if (job->credentials != nullptr)
         sign_in(job);
 }

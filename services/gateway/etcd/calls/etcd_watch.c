@@ -16,11 +16,11 @@
 #include "services/gateway/etcd/request/etcd_redirect.h"
 #include "services/gateway/etcd/steps/etcd_watcher.h"
 
-#define NO_WATCH_ID (-1)
-#define WISHES_MAX 128u
-#define WISH_BYTES 2048u /* counted for each that waits */
-#define PROGRESS_EVERY_MS 5000u
-#define LOAD_PAUSE_MS 50u
+constexpr int NO_WATCH_ID = -1;
+constexpr unsigned WISHES_MAX = 128;
+constexpr unsigned WISH_BYTES = 2048; /* counted for each that waits */
+constexpr unsigned PROGRESS_EVERY_MS = 5000;
+constexpr unsigned LOAD_PAUSE_MS = 50;
 
 enum wish_kind { WISH_CREATE, WISH_CANCEL, WISH_PROGRESS, WISH_COMPACTED };
 
@@ -31,7 +31,7 @@ struct wish {
     int64_t id;
     struct etcd_watcher *watcher; /* to be created */
     uint64_t revision;            /* its first, or for WISH_COMPACTED the oldest; 0: by the sync */
-    const char *flaw;             /* why it cannot be created; NULL: it can */
+    const char *flaw;             /* why it cannot be created; nullptr: it can */
 };
 
 struct job {
@@ -60,14 +60,14 @@ static struct etcd_watcher *watcher_of(struct list_link *link)
 
 static void free_wishes(struct job *job, struct list *wishes)
 {
-    for (struct list_link *link = wishes->first, *next; link != NULL; link = next) {
+    for (struct list_link *link = wishes->first, *next; link != nullptr; link = next) {
         struct wish *wish = OWNER_OF(link, struct wish, link);
         next = link->next;
         etcd_watcher_free(wish->watcher);
         exchange_refund(job->request.exchange, WISH_BYTES);
         free(wish);
     }
-    *wishes = (struct list){NULL, NULL};
+    *wishes = (struct list){nullptr, nullptr};
 }
 
 static void free_watcher(struct job *job, struct etcd_watcher *watcher)
@@ -80,7 +80,7 @@ static void release(void *state)
 {
     struct job *job = state;
 
-    while (job->watchers.first != NULL)
+    while (job->watchers.first != nullptr)
         free_watcher(job, watcher_of(job->watchers.first));
     free_wishes(job, &job->unasked);
     free_wishes(job, &job->asked);
@@ -121,10 +121,10 @@ static void tell_progress(struct job *job)
 
     if (job->n_progress_owed == 0)
         return;
-    for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
+    for (struct list_link *link = job->watchers.first; link != nullptr; link = link->next)
         if (watcher_of(link)->sent_up_to > job->progress_revision)
             job->progress_revision = watcher_of(link)->sent_up_to;
-    for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
+    for (struct list_link *link = job->watchers.first; link != nullptr; link = link->next)
         has_all &= etcd_feed_reach(&watcher_of(link)->feed, job->progress_revision);
     job->has_progress = has_all;
     for (; has_all && job->n_progress_owed > 0 && exchange_has_room(job->request.exchange);
@@ -171,7 +171,7 @@ static void on_ticked(void *state, const struct etcd_error *error)
     struct job *job = state;
     uint64_t present = job->tick_sync.revision;
 
-    for (struct list_link *link = job->watchers.first; link != NULL && error == NULL;
+    for (struct list_link *link = job->watchers.first; link != nullptr && error == nullptr;
          link = link->next) {
         struct etcd_watcher *watcher = watcher_of(link);
         Etcd__WatchResponse response = response_for(watcher->id);
@@ -204,7 +204,7 @@ static struct etcd_redirect begin_redirect(const struct etcd_watcher *watcher)
 /* Even a watch that the ledger can feed catches up faster from another gateway's mirror. */
 static bool is_better_elsewhere(const struct job *job, const struct wish *wish)
 {
-    if (wish->kind != WISH_CREATE || wish->flaw != NULL)
+    if (wish->kind != WISH_CREATE || wish->flaw != nullptr)
         return false;
     const uint64_t after = wish->revision != 0 ? wish->revision - 1 : job->sync.revision;
     const enum etcd_feed_outlook outlook = etcd_feed_outlook(&wish->watcher->feed, after);
@@ -219,7 +219,7 @@ static bool is_better_elsewhere(const struct job *job, const struct wish *wish)
  * for a short load. */
 static bool may_fulfil(struct job *job)
 {
-    for (struct list_link *link = job->asked.first; link != NULL; link = link->next) {
+    for (struct list_link *link = job->asked.first; link != nullptr; link = link->next) {
         const struct wish *wish = OWNER_OF(link, struct wish, link);
         if (!etcd_redirect_is_possible(&job->request) || !is_better_elsewhere(job, wish))
             continue;
@@ -246,9 +246,9 @@ static void look_at_load(void *state)
     struct job *job = state;
     struct list_link *link = job->watchers.first;
 
-    while (link != NULL && !wants_to_leave(watcher_of(link)))
+    while (link != nullptr && !wants_to_leave(watcher_of(link)))
         link = link->next;
-    if (link == NULL)
+    if (link == nullptr)
         job->redirect.since_ms = 0;
     else if (etcd_redirect_is_due(&job->request, &job->redirect))
         etcd_redirect_send(&job->request, &job->redirect);
@@ -272,7 +272,7 @@ static struct etcd_watcher *find(const struct job *job, int64_t id)
 {
     void **place = (void **)tfind(&id, &job->by_id, etcd_id_order);
 
-    return place != NULL ? *place : NULL;
+    return place != nullptr ? *place : nullptr;
 }
 
 /* The stream itself counts as its first watch. */
@@ -323,7 +323,7 @@ static void on_news(void *state)
         read_wishes(job);
     } else if (!exchange_has_room(job->request.exchange)) {
         etcd_feed_pause(&watcher->feed);
-        if (watcher->in_blocked.list == NULL)
+        if (watcher->in_blocked.list == nullptr)
             list_append(&job->blocked, &watcher->in_blocked);
     }
     tell_progress_soon(job);
@@ -338,7 +338,7 @@ static void on_room(void *state)
     if (job->has_progress)
         tell_progress(job); /* before a busy watcher takes the room */
     tell_progress_soon(job);
-    while (job->blocked.first != NULL && exchange_has_room(job->request.exchange)) {
+    while (job->blocked.first != nullptr && exchange_has_room(job->request.exchange)) {
         struct etcd_watcher *watcher =
             OWNER_OF(job->blocked.first, struct etcd_watcher, in_blocked);
         list_remove(&watcher->in_blocked);
@@ -358,18 +358,18 @@ static void cancel(struct job *job, struct etcd_watcher *watcher, uint64_t oldes
     remove_watcher(job, watcher);
 }
 
-/* NULL: the watcher may be created, and is counted. */
+/* nullptr: the watcher may be created, and is counted. */
 static const char *admit(struct job *job, const struct wish *wish)
 {
-    if (wish->flaw != NULL)
+    if (wish->flaw != nullptr)
         return wish->flaw;
     if (!etcd_request_may(&job->request, &wish->watcher->feed.range, false))
         return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
-    if (wish->watcher->id != 0 && find(job, wish->watcher->id) != NULL)
+    if (wish->watcher->id != 0 && find(job, wish->watcher->id) != nullptr)
         return "mvcc: duplicate watch ID provided on the WatchStream";
     if (job->n_watchers > 0 && !exchange_count_watch(job->request.exchange))
         return etcd_error_row(ETCD_TOO_MANY_REQUESTS)->text;
-    return NULL;
+    return nullptr;
 }
 
 static void create(struct job *job, struct wish *wish)
@@ -378,23 +378,23 @@ static void create(struct job *job, struct wish *wish)
     const char *refusal = admit(job, wish);
     uint64_t compacted = etcd_mirror_compaction(&job->request.memory->mirror).revision;
 
-    if (refusal == NULL && watcher->id == 0) {
-        while (find(job, job->next_id) != NULL)
+    if (refusal == nullptr && watcher->id == 0) {
+        while (find(job, job->next_id) != nullptr)
             job->next_id++;
         watcher->id = job->next_id++;
     }
-    Etcd__WatchResponse response = response_for(refusal == NULL ? watcher->id : NO_WATCH_ID);
+    Etcd__WatchResponse response = response_for(refusal == nullptr ? watcher->id : NO_WATCH_ID);
     response.created = true;
-    response.canceled = refusal != NULL;
-    if (refusal != NULL)
+    response.canceled = refusal != nullptr;
+    if (refusal != nullptr)
         response.cancel_reason = (char *)(uintptr_t)refusal;
     etcd_request_send(&job->request, &response, job->sync.revision);
-    if (refusal != NULL)
+    if (refusal != nullptr)
         return;
-    wish->watcher = NULL;
+    wish->watcher = nullptr;
     list_append(&job->watchers, &watcher->link);
     const void *place = tsearch(watcher, &job->by_id, etcd_id_order);
-    MUST(place != NULL);
+    MUST(place != nullptr);
     job->n_watchers++;
     watcher->feed.wake = on_news;
     etcd_feed_start(&watcher->feed, wish->revision != 0 ? wish->revision - 1 : job->sync.revision);
@@ -415,11 +415,11 @@ static void fulfil(struct job *job, struct wish *wish)
         create(job, wish);
         break;
     case WISH_CANCEL:
-        if (watcher != NULL)
+        if (watcher != nullptr)
             cancel(job, watcher, 0);
         break;
     case WISH_COMPACTED:
-        if (watcher != NULL && watcher->has_ended)
+        if (watcher != nullptr && watcher->has_ended)
             cancel(job, watcher, wish->revision != 0 ? wish->revision : job->sync.revision);
         break;
     case WISH_PROGRESS:
@@ -440,15 +440,15 @@ static void on_synced(void *state, const struct etcd_error *error)
     struct job *job = state;
 
     /* The wishes wait for the end of an outage, and the stream's watchers stay. */
-    if (error != NULL && error->kind == ETCD_UNAVAILABLE && job->request.is_streaming) {
+    if (error != nullptr && error->kind == ETCD_UNAVAILABLE && job->request.is_streaming) {
         sync_wishes(job);
         return;
     }
-    if (error != NULL)
+    if (error != nullptr)
         etcd_request_fail(&job->request, error);
-    if (error != NULL || !may_fulfil(job) || !etcd_request_begin_stream(&job->request, on_room))
+    if (error != nullptr || !may_fulfil(job) || !etcd_request_begin_stream(&job->request, on_room))
         return;
-    for (struct list_link *link = job->asked.first; link != NULL; link = link->next)
+    for (struct list_link *link = job->asked.first; link != nullptr; link = link->next)
         fulfil(job, OWNER_OF(link, struct wish, link));
     job->request.memory->feeds.synced = job->sync.revision;
     free_wishes(job, &job->asked);
@@ -478,20 +478,20 @@ static void wish_to_create(struct job *job, const Etcd__WatchCreate *asked)
 /* False: no message waits. An empty one cancels nothing. */
 static bool read_wish(struct job *job)
 {
-    struct etcd_arena arena = {.blocks = NULL};
+    struct etcd_arena arena = {.blocks = nullptr};
     const Etcd__WatchRequest *asked =
         etcd_request_next(&job->request, &etcd__watch_request__descriptor, &arena);
 
-    if (asked != NULL && asked->create_request != NULL)
+    if (asked != nullptr && asked->create_request != nullptr)
         wish_to_create(job, asked->create_request);
-    else if (asked != NULL && asked->cancel_request != NULL)
+    else if (asked != nullptr && asked->cancel_request != nullptr)
         add_wish(job, (struct wish){.kind = WISH_CANCEL, .id = asked->cancel_request->watch_id});
-    else if (asked != NULL)
-        add_wish(job, (struct wish){.kind = asked->progress_request != NULL ? WISH_PROGRESS
-                                                                            : WISH_CANCEL,
+    else if (asked != nullptr)
+        add_wish(job, (struct wish){.kind = asked->progress_request != nullptr ? WISH_PROGRESS
+                                                                               : WISH_CANCEL,
                                     .id = NO_WATCH_ID});
     etcd_arena_release(&arena);
-    return asked != NULL;
+    return asked != nullptr;
 }
 
 static void read_wishes(void *state)
@@ -505,7 +505,7 @@ static void read_wishes(void *state)
         if (!read_wish(job) || !exchange_fits(request->exchange, 0))
             break;
     list_append_all(&job->asked, &job->unasked);
-    if (job->asked.first != NULL)
+    if (job->asked.first != nullptr)
         sync_wishes(job);
     else if (job->n_watchers == 0 && etcd_request_has_read_all(request))
         etcd_request_end_stream(request);

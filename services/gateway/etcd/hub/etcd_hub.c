@@ -12,9 +12,9 @@ void etcd_hub_add(struct etcd_hub *hub, struct etcd_sleeper *sleeper,
 
 void etcd_hub_remove(struct etcd_sleeper *sleeper)
 {
-    if (sleeper->hub != NULL)
+    if (sleeper->hub != nullptr)
         etcd_ranges_remove(&sleeper->hub->sleepers, &sleeper->node);
-    sleeper->hub = NULL;
+    sleeper->hub = nullptr;
 }
 
 void etcd_hub_set_alarm(struct etcd_hub *hub, uint64_t revision)
@@ -34,7 +34,7 @@ static void wake(const struct etcd_hub *hub, struct etcd_range_node *node, uint6
 void etcd_hub_wake_all(struct etcd_hub *hub)
 {
     hub->alarm = 0;
-    while (hub->sleepers.root != NULL)
+    while (hub->sleepers.root != nullptr)
         wake(hub, etcd_ranges_any(&hub->sleepers), hub->revision);
 }
 
@@ -48,12 +48,12 @@ void etcd_hub_advance(struct etcd_hub *hub)
     if (store->floor > hub->revision || revision < hub->revision)
         etcd_hub_wake_all(hub);
     for (size_t at = etcd_store_find_change(store, hub->revision + 1);
-         hub->sleepers.root != NULL && at < store->log_end &&
+         hub->sleepers.root != nullptr && at < store->log_end &&
          store->log[at]->object.revision <= revision;
          at++) {
         const struct apm2_object *object = &store->log[at]->object;
         for (struct etcd_range_node *node;
-             (node = etcd_ranges_find(&hub->sleepers, object->name)) != NULL;)
+             (node = etcd_ranges_find(&hub->sleepers, object->name)) != nullptr;)
             wake(hub, node, object->revision - 1);
     }
     hub->revision = revision;

@@ -12,7 +12,7 @@
 
 struct etcd_sleeper {
     struct etcd_range_node node;
-    struct etcd_hub *hub; /* NULL: it is awake */
+    struct etcd_hub *hub; /* nullptr: it is awake */
 };
 
 /* Set the first two members. */

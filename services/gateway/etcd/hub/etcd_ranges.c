@@ -27,7 +27,7 @@ static void refresh(struct treap_node *in_tree)
     node->last = node->range;
     for (size_t i = 0; i < 2; i++) {
         const struct etcd_range_node *child = node_of(in_tree->children[i]);
-        if (child != NULL && reaches(child->last, end_of(node->last)))
+        if (child != nullptr && reaches(child->last, end_of(node->last)))
             node->last = child->last;
     }
 }
@@ -74,10 +74,10 @@ struct etcd_range_node *etcd_ranges_find(const struct etcd_ranges *ranges, const
 {
     struct etcd_range_node *node = node_of(ranges->root);
 
-    while (node != NULL && !etcd_range_has(node->range, name)) {
+    while (node != nullptr && !etcd_range_has(node->range, name)) {
         struct etcd_range_node *left = node_of(node->in_tree.children[0]);
-        node =
-            left != NULL && reaches(left->last, name) ? left : node_of(node->in_tree.children[1]);
+        node = left != nullptr && reaches(left->last, name) ? left
+                                                            : node_of(node->in_tree.children[1]);
     }
     return node;
 }

@@ -25,9 +25,9 @@ struct etcd_ranges {
 void etcd_ranges_add(struct etcd_ranges *ranges, struct etcd_range_node *node,
                      const struct etcd_range *range);
 void etcd_ranges_remove(struct etcd_ranges *ranges, const struct etcd_range_node *node);
-/* NULL: the set is empty. */
+/* nullptr: the set is empty. */
 struct etcd_range_node *etcd_ranges_any(const struct etcd_ranges *ranges);
-/* NULL: no range contains the name. */
+/* nullptr: no range contains the name. */
 struct etcd_range_node *etcd_ranges_find(const struct etcd_ranges *ranges, const char *name);
 
 #endif

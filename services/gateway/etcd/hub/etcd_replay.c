@@ -4,16 +4,16 @@
 #include "common/pure/base/limits.h"
 
 #define KEPT_BYTES_MAX ((size_t)8 * MIB)
-#define LOOK_MS 50u
-#define START_GAP_MS 1000u
+constexpr unsigned LOOK_MS = 50;
+constexpr unsigned START_GAP_MS = 1000;
 /* Its changes are kept until no feed has read them for a moment, but one slow feed is left behind.
  */
-#define UNREAD_MS 200u
-#define FULL_MAX_MS 2000u
+constexpr unsigned UNREAD_MS = 200;
+constexpr unsigned FULL_MAX_MS = 2000;
 
 bool etcd_replay_covers(const struct etcd_replay *replay, uint64_t revision)
 {
-    return replay->follower.watch != NULL && revision >= replay->follower.store.floor;
+    return replay->follower.watch != nullptr && revision >= replay->follower.store.floor;
 }
 
 void etcd_replay_stop(struct etcd_replay *replay)
@@ -52,16 +52,16 @@ static void turn(void *state)
     const uint64_t goal = mirror->is_ready ? mirror->follower.revision : replay->hub.alarm;
     enum etcd_pump result = ETCD_PUMP_DRAINED;
 
-    if (replay->hub.sleepers.root == NULL && now_ms >= replay->read_ms + FULL_MAX_MS) {
+    if (replay->hub.sleepers.root == nullptr && now_ms >= replay->read_ms + FULL_MAX_MS) {
         etcd_replay_stop(replay);
         return;
     }
-    if (replay->hub.sleepers.root != NULL && now_ms > replay->read_ms + UNREAD_MS)
+    if (replay->hub.sleepers.root != nullptr && now_ms > replay->read_ms + UNREAD_MS)
         replay->read_ms = now_ms - UNREAD_MS; /* sleepers use it too, but need no changes kept */
     if (mirror->is_ready && follower->revision >= mirror->follower.store.floor)
         etcd_hub_wake_all(&replay->hub);
     else if (make_room(replay, now_ms))
-        result = etcd_follower_pump(follower, NULL);
+        result = etcd_follower_pump(follower, nullptr);
     if (result == ETCD_PUMP_FAILED) {
         replay->oldest_revision = apm2_watch_oldest_revision(follower->watch);
         etcd_replay_stop(replay);
@@ -76,7 +76,7 @@ static void turn(void *state)
 
 bool etcd_replay_claim_start(struct etcd_replay *replay)
 {
-    if (replay->follower.watch != NULL || clock_mono_ms() < replay->next_start_ms)
+    if (replay->follower.watch != nullptr || clock_mono_ms() < replay->next_start_ms)
         return false;
     replay->next_start_ms = clock_mono_ms() + START_GAP_MS;
     return true;
@@ -89,6 +89,6 @@ void etcd_replay_start(struct etcd_replay *replay, uint64_t revision)
     replay->hub.source = &replay->follower;
     replay->read_ms = clock_mono_ms();
     replay->full_ms = 0;
-    if (etcd_follower_start(&replay->follower, revision, NULL))
+    if (etcd_follower_start(&replay->follower, revision, nullptr))
         timer_start(&replay->turn, replay->follower.caller, 0, turn, replay);
 }

@@ -14,7 +14,7 @@ struct etcd_block {
 
 void etcd_arena_release(struct etcd_arena *arena)
 {
-    while (arena->blocks != NULL) {
+    while (arena->blocks != nullptr) {
         struct etcd_block *block = arena->blocks;
         arena->blocks = block->next;
         free(block);
@@ -26,7 +26,7 @@ void etcd_arena_release(struct etcd_arena *arena)
 void *etcd_arena_new(struct etcd_arena *arena, size_t n, size_t size)
 {
     MUST(size == 0 || n <= SIZE_MAX / 2 / size);
-    struct etcd_block *block = mem_resize(NULL, sizeof(*block) + n * size);
+    struct etcd_block *block = mem_resize(nullptr, sizeof(*block) + n * size);
 
     block->next = arena->blocks;
     arena->blocks = block;

@@ -6,8 +6,6 @@
 #ifndef APM2_GATEWAY_ETCD_ERROR_H
 #define APM2_GATEWAY_ETCD_ERROR_H
 
-#include <stdbool.h>
-
 /* X(NAME, gRPC code, HTTP status, text). The detail of an error follows a text that ends with a
  * blank. Otherwise it is sent beside the text, as "hint". */
 #define ETCD_ERRORS(X)                                                                             \

@@ -11,7 +11,7 @@
 #include "common/platform/json/json_split.h"
 #include "common/platform/json/json_read.h"
 
-#define TREE_BYTES_MAX (16u * 1024u * 1024u)
+constexpr unsigned TREE_BYTES_MAX = 16u * 1024u * 1024u;
 
 /* Of one item of a repeated field. */
 static size_t size_of(const ProtobufCFieldDescriptor *field)
@@ -32,7 +32,7 @@ json_t *etcd_json_split(struct etcd_arena *arena, struct span body, size_t n_max
     if (json_cost(body) > TREE_BYTES_MAX)
         etcd_arena_fail(arena, ETCD_TOO_MANY_OPS);
     while (etcd_arena_is_good(arena) && json_split_next(&split, &part)) {
-        json_t *message = json_loadb((const char *)part.text.data, part.text.size, 0, NULL);
+        json_t *message = json_loadb((const char *)part.text.data, part.text.size, 0, nullptr);
         if (!json_is_object(message))
             (void)etcd_error_explain(&arena->error, ETCD_MALFORMED,
                                      "the body must be JSON objects, one after the other");
@@ -41,7 +41,7 @@ json_t *etcd_json_split(struct etcd_arena *arena, struct span body, size_t n_max
                                      "one request can carry at most %zu messages", n_max);
         (void)json_array_append_new(messages, message);
     }
-    if (split.flaw != NULL)
+    if (split.flaw != nullptr)
         (void)ETCD_ARENA_EXPLAIN(arena, ETCD_MALFORMED, "%s", split.flaw);
     if (!etcd_arena_is_good(arena))
         (void)json_array_clear(messages);
@@ -60,14 +60,14 @@ static const json_t *find(const json_t *object, const char *name)
     char camel[32];
     size_t size = 0;
 
-    if (value == NULL && strchr(name, '_') != NULL) {
+    if (value == nullptr && strchr(name, '_') != nullptr) {
         MUST(strlen(name) < sizeof(camel));
         for (const char *at = name; *at != 0; at++)
             if (*at != '_')
                 camel[size++] = (char)(at > name && at[-1] == '_' ? *at - 'a' + 'A' : *at);
         value = json_object_getn(object, camel, size);
     }
-    return json_is_null(value) ? NULL : value;
+    return json_is_null(value) ? nullptr : value;
 }
 
 static bool read_bytes(struct etcd_arena *arena, const json_t *value, ProtobufCBinaryData *out)
@@ -77,7 +77,7 @@ static bool read_bytes(struct etcd_arena *arena, const json_t *value, ProtobufCB
     out->data = etcd_arena_new(arena, length / 4 * 3 + 1, 1);
     return json_is_string(value) &&
            sodium_base642bin(out->data, length / 4 * 3, json_string_value(value), length, "\r\n",
-                             &out->len, NULL, sodium_base64_VARIANT_ORIGINAL) == 0;
+                             &out->len, nullptr, sodium_base64_VARIANT_ORIGINAL) == 0;
 }
 
 static bool read_number(const json_t *value, int64_t *out)
@@ -85,15 +85,15 @@ static bool read_number(const json_t *value, int64_t *out)
     const char *text = json_string_value(value);
 
     *out = json_integer_value(value);
-    if (text == NULL)
+    if (text == nullptr)
         return json_is_integer(value);
     const char *digits = text + (text[0] == '-');
     errno = 0;
-    *out = strtoll(text, NULL, 10);
+    *out = strtoll(text, nullptr, 10);
     return errno == 0 && digits[0] != 0 && digits[strspn(digits, "0123456789")] == 0;
 }
 
-/* Returns what was expected. NULL: the value is one of the choices. */
+/* Returns what was expected. nullptr: the value is one of the choices. */
 static const char *read_choice(struct etcd_arena *arena, const ProtobufCEnumDescriptor *choices,
                                const json_t *value, int *out)
 {
@@ -106,7 +106,7 @@ static const char *read_choice(struct etcd_arena *arena, const ProtobufCEnumDesc
         if (json_is_string(value)
                 ? strcmp(json_string_value(value), choice->name) == 0
                 : json_is_integer(value) && json_integer_value(value) == choice->value)
-            return NULL;
+            return nullptr;
         (void)snprintf(expected + size, sizeof(expected) - size, " %s", choice->name);
     }
     return etcd_arena_text(arena, expected);
@@ -121,23 +121,24 @@ static const char *read_value(struct reading *reading, const ProtobufCFieldDescr
 {
     if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
         *(void **)out = read_message(reading, field->descriptor, value);
-        return json_is_object(value) ? NULL : "an object";
+        return json_is_object(value) ? nullptr : "an object";
     }
     if (field->type == PROTOBUF_C_TYPE_BOOL) {
         *(protobuf_c_boolean *)out = json_is_true(value);
-        return json_is_boolean(value) ? NULL : "true or false";
+        return json_is_boolean(value) ? nullptr : "true or false";
     }
     if (field->type == PROTOBUF_C_TYPE_STRING) {
         if (!json_is_string(value))
             return "a string";
         *(char **)out = etcd_arena_text(reading->arena, json_string_value(value));
-        return NULL;
+        return nullptr;
     }
     if (field->type == PROTOBUF_C_TYPE_BYTES)
-        return read_bytes(reading->arena, value, out) ? NULL : "a string of base64, with padding";
+        return read_bytes(reading->arena, value, out) ? nullptr
+                                                      : "a string of base64, with padding";
     if (field->type == PROTOBUF_C_TYPE_ENUM)
         return read_choice(reading->arena, field->descriptor, value, out);
-    return read_number(value, out) ? NULL : "an integer of 64 bits, or a string of one";
+    return read_number(value, out) ? nullptr : "an integer of 64 bits, or a string of one";
 }
 
 static const char *read_list(struct reading *reading, const ProtobufCFieldDescriptor *field,
@@ -145,11 +146,11 @@ static const char *read_list(struct reading *reading, const ProtobufCFieldDescri
 {
     size_t n = json_array_size(list);
     char *items = etcd_arena_new(reading->arena, n, size_of(field));
-    const char *expected = json_is_array(list) ? NULL : "an array";
+    const char *expected = json_is_array(list) ? nullptr : "an array";
 
     memcpy(message + field->quantifier_offset, &n, sizeof(n));
     memcpy(message + field->offset, (const void *)&items, sizeof(items));
-    for (size_t i = 0; i < n && expected == NULL; i++)
+    for (size_t i = 0; i < n && expected == nullptr; i++)
         expected = read_value(reading, field, json_array_get(list, i), items + i * size_of(field));
     return expected;
 }
@@ -163,8 +164,8 @@ static void *read_message(struct reading *reading, const ProtobufCMessageDescrip
     for (unsigned i = 0; i < type->n_fields && etcd_arena_is_good(reading->arena); i++) {
         const ProtobufCFieldDescriptor *field = &type->fields[i];
         const json_t *value = find(object, field->name);
-        const char *expected = NULL;
-        if (value == NULL)
+        const char *expected = nullptr;
+        if (value == nullptr)
             continue;
         reading->n_fields += 1 + json_array_size(value);
         if (reading->depth > ETCD_DEPTH_MAX || reading->n_fields > ETCD_FIELDS_MAX)
@@ -173,7 +174,7 @@ static void *read_message(struct reading *reading, const ProtobufCMessageDescrip
             expected = read_list(reading, field, value, message);
         else
             expected = read_value(reading, field, value, message + field->offset);
-        if (expected != NULL)
+        if (expected != nullptr)
             (void)ETCD_ARENA_EXPLAIN(reading->arena, ETCD_MALFORMED, "\"%s\" must be %s",
                                      field->name, expected);
     }
@@ -189,7 +190,7 @@ void *etcd_json_read(struct etcd_arena *arena, const ProtobufCMessageDescriptor 
     if (etcd_arena_is_good(arena) &&
         protobuf_c_message_get_packed_size(message) > ETCD_REQUEST_BYTES_MAX)
         etcd_arena_fail(arena, ETCD_TOO_LARGE);
-    return etcd_arena_is_good(arena) ? message : NULL;
+    return etcd_arena_is_good(arena) ? message : nullptr;
 }
 
 /* ---- writing ---- */
@@ -200,7 +201,7 @@ static void write_bytes(struct buf *text, const ProtobufCBinaryData *bytes)
 
     buf_char(text, '"');
     char *room = (char *)buf_reserve(text, size);
-    if (room == NULL) {
+    if (room == nullptr) {
         text->overflow = true;
         return;
     }
@@ -234,11 +235,11 @@ static bool is_shown(const ProtobufCFieldDescriptor *field, const void *value,
                      const void *quantifier)
 {
     if (field->label == PROTOBUF_C_LABEL_REPEATED)
-        return *(const size_t *)quantifier > 0 || strstr(field->name, "URLs") != NULL;
+        return *(const size_t *)quantifier > 0 || strstr(field->name, "URLs") != nullptr;
     if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0)
         return *(const uint32_t *)quantifier == field->id;
     if (field->type == PROTOBUF_C_TYPE_MESSAGE)
-        return *(const void *const *)value != NULL;
+        return *(const void *const *)value != nullptr;
     if (field->type == PROTOBUF_C_TYPE_BYTES)
         return ((const ProtobufCBinaryData *)value)->len > 0;
     if (field->type == PROTOBUF_C_TYPE_STRING)

@@ -14,7 +14,8 @@
 
 /* The objects of a body that holds several, one after the other: a new array, empty on an error. */
 json_t *etcd_json_split(struct etcd_arena *arena, struct span body, size_t n_max);
-/* `object` may be NULL. The message borrows nothing from it. NULL: the arena has the error. */
+/* `object` may be nullptr. The message borrows nothing from it. nullptr: the arena has the error.
+ */
 void *etcd_json_read(struct etcd_arena *arena, const ProtobufCMessageDescriptor *type,
                      const json_t *object);
 

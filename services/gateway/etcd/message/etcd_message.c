@@ -61,10 +61,11 @@ static enum etcd_error_kind check_shape(const ProtobufCMessageDescriptor *type, 
             return ETCD_MALFORMED;
         const ProtobufCFieldDescriptor *field =
             protobuf_c_message_descriptor_get_field(type, number);
-        *n_fields += 1 + (field != NULL && field->type == PROTOBUF_C_TYPE_ENUM ? content.size : 0);
+        *n_fields +=
+            1 + (field != nullptr && field->type == PROTOBUF_C_TYPE_ENUM ? content.size : 0);
         if (*n_fields > ETCD_FIELDS_MAX)
             return ETCD_TOO_MANY_OPS;
-        if (field != NULL && field->type == PROTOBUF_C_TYPE_MESSAGE)
+        if (field != nullptr && field->type == PROTOBUF_C_TYPE_MESSAGE)
             kind = check_shape(field->descriptor, content, depth + 1, n_fields);
     }
     return kind;
@@ -77,7 +78,7 @@ static void *allocate(void *state, size_t size)
 
     return arena->n_bytes + size <= (size_t)3 * ETCD_REQUEST_BYTES_MAX
                ? etcd_arena_new(arena, size, 1)
-               : NULL;
+               : nullptr;
 }
 
 static void keep(void *arena, void *memory)
@@ -95,11 +96,11 @@ void *etcd_message_unpack(struct etcd_arena *arena, const ProtobufCMessageDescri
                                     : check_shape(type, bytes, 0, &n_fields);
     void *message = kind == ETCD_OK
                         ? protobuf_c_message_unpack(type, &allocator, bytes.size, bytes.data)
-                        : NULL;
+                        : nullptr;
 
     if (kind != ETCD_OK && kind != ETCD_MALFORMED)
         etcd_arena_fail(arena, kind);
-    else if (message == NULL)
+    else if (message == nullptr)
         (void)ETCD_ARENA_EXPLAIN(arena, ETCD_MALFORMED,
                                  "the message is not valid protobuf for this method");
     return message;
@@ -136,6 +137,6 @@ Etcd__KeyValue etcd_message_kv(struct etcd_arena *arena, const char *prefix,
     kv.mod_revision = (int64_t)object->revision;
     kv.version = (int64_t)object->n_changes;
     kv.value = etcd_bytes(object->value, object->value_size);
-    kv.lease = object->lease != NULL ? etcd_name_to_lease(prefix, object->lease) : 0;
+    kv.lease = object->lease != nullptr ? etcd_name_to_lease(prefix, object->lease) : 0;
     return kv;
 }

@@ -17,7 +17,7 @@
 #define ETCD_FIELDS_MAX 8192u
 
 void *etcd_message_new(struct etcd_arena *arena, const ProtobufCMessageDescriptor *type);
-/* NULL: the arena has the error. */
+/* nullptr: the arena has the error. */
 void *etcd_message_unpack(struct etcd_arena *arena, const ProtobufCMessageDescriptor *type,
                           struct span bytes);
 

@@ -7,7 +7,6 @@
 #ifndef APM2_ETCD_BUDGET_H
 #define APM2_ETCD_BUDGET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

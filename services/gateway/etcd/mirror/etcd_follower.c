@@ -6,8 +6,8 @@
 #include "common/platform/os/clock.h"
 #include "services/libapm2/apm2_command.h"
 
-#define PUMP_CHANGES_MAX 512u
-#define PUMP_BYTES_MAX (256u * 1024u)
+constexpr unsigned PUMP_CHANGES_MAX = 512;
+constexpr unsigned PUMP_BYTES_MAX = 256u * 1024u;
 
 bool etcd_follower_start(struct etcd_follower *follower, uint64_t revision,
                          struct apm2_error_detail *ret_why)
@@ -18,7 +18,7 @@ bool etcd_follower_start(struct etcd_follower *follower, uint64_t revision,
     struct apm2_watch_options options = {
         .size = sizeof(options), .from = from, .lag_max_ms = APM2_FOREVER};
 
-    if (range == NULL) {
+    if (range == nullptr) {
         options.prefix = caller_prefix(follower->caller);
     } else if (range->kind == ETCD_RANGE_MANY) {
         stem = etcd_range_stem(range);
@@ -53,15 +53,15 @@ static bool wants(const struct etcd_follower *follower, const struct apm2_object
 {
     if (follower->until != 0 && object->revision > follower->until)
         return false;
-    if (follower->gaps_of == NULL)
-        return follower->range == NULL || etcd_range_has(follower->range, object->name);
+    if (follower->gaps_of == nullptr)
+        return follower->range == nullptr || etcd_range_has(follower->range, object->name);
     const struct etcd_key *key = etcd_index_find(&follower->gaps_of->index, object->name);
-    return key != NULL && key->has_gap;
+    return key != nullptr && key->has_gap;
 }
 
 static void take(struct etcd_follower *follower, const struct apm2_item *item, uint64_t now_ms)
 {
-    if (item->object == NULL || item->revision <= follower->revision)
+    if (item->object == nullptr || item->revision <= follower->revision)
         return;
     if (wants(follower, item->object))
         etcd_store_apply(&follower->store, item->object, item->kind != APM2_ITEM_PUT, now_ms);
@@ -77,11 +77,10 @@ bool etcd_follower_has(struct etcd_follower *follower, uint64_t revision)
     return follower->revision >= revision;
 }
 
-static void on_news(void *state, struct apm2_call *call)
+static void on_news(void *state, struct apm2_call *)
 {
     const struct etcd_follower *follower = state;
 
-    (void)call;
     follower->wake(follower->state);
 }
 
@@ -89,7 +88,7 @@ static void on_reached(void *state, struct apm2_call *call)
 {
     struct etcd_follower *follower = state;
 
-    if (apm2_call_result(call, NULL))
+    if (apm2_call_result(call, nullptr))
         follower->reached = follower->asked;
     follower->wake(follower->state);
 }
@@ -98,8 +97,8 @@ void etcd_follower_hurry(struct etcd_follower *follower, uint64_t revision)
 {
     struct apm2_call *call;
 
-    if (follower->reach.call != NULL || revision <= follower->reached ||
-        !apm2_call_watch_reach(follower->watch, revision, 0, &call, NULL))
+    if (follower->reach.call != nullptr || revision <= follower->reached ||
+        !apm2_call_watch_reach(follower->watch, revision, 0, &call, nullptr))
         return;
     follower->asked = revision;
     pending_start(&follower->reach, call, on_reached, follower);
@@ -113,7 +112,7 @@ static enum etcd_pump await_news(struct etcd_follower *follower, struct apm2_err
         follower->revision = follower->reached;
     if (!etcd_follower_has(follower, follower->open_until))
         etcd_follower_hurry(follower, follower->open_until);
-    if (follower->news.call != NULL)
+    if (follower->news.call != nullptr)
         return ETCD_PUMP_DRAINED;
     if (!apm2_call_watch(follower->watch, &call, ret_why))
         return ETCD_PUMP_FAILED;
@@ -134,7 +133,7 @@ enum etcd_pump etcd_follower_pump(struct etcd_follower *follower, struct apm2_er
             return ETCD_PUMP_DEFERRED;
         if (!apm2_watch_next(follower->watch, 0, &item, ret_why))
             return ETCD_PUMP_FAILED;
-        if (item == NULL)
+        if (item == nullptr)
             return await_news(follower, ret_why);
         take(follower, item, now_ms);
         is_within_record = item->n_following > 0;

@@ -14,12 +14,12 @@
 /* Zeroed, it is idle. Set the first four members before the start. */
 struct etcd_follower {
     struct caller *caller;
-    const struct etcd_range *range; /* NULL: all below the caller's prefix */
+    const struct etcd_range *range; /* nullptr: all below the caller's prefix */
     void (*wake)(void *state);      /* it should be pumped */
     void *state;
 
     uint64_t until;                   /* later changes are ignored; 0: none is */
-    const struct etcd_store *gaps_of; /* only keys that have a gap there are kept; NULL: all */
+    const struct etcd_store *gaps_of; /* only keys that have a gap there are kept; nullptr: all */
     bool defers_large;                /* a large change stays in libapm2, where watches share it */
     struct etcd_store store;
     uint64_t revision; /* the store has all changes up to it, and perhaps some later ones */

@@ -8,7 +8,6 @@
 #ifndef APM2_ETCD_FULLNESS_H
 #define APM2_ETCD_FULLNESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ETCD_FULL_KEYS 128u

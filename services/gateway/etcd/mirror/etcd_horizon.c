@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LOOKUP_TIMEOUT_MS 3000u
-#define RETRY_MS 100u
-#define FAILURES_MAX 3u
+constexpr unsigned LOOKUP_TIMEOUT_MS = 3000;
+constexpr unsigned RETRY_MS = 100;
+constexpr unsigned FAILURES_MAX = 3;
 
 static void bisect(void *state);
 
@@ -42,10 +42,10 @@ static void on_record(void *state, struct apm2_call *call)
     struct apm2_error_detail why;
 
     if (apm2_call_result(call, &why)) {
-        json_t *record = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, NULL);
+        json_t *record = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, nullptr);
         const json_t *time_ms = json_object_get(record, "time_ms");
         narrow(horizon,
-               time_ms != NULL && (uint64_t)json_integer_value(time_ms) < horizon->since_ms);
+               time_ms != nullptr && (uint64_t)json_integer_value(time_ms) < horizon->since_ms);
         json_decref(record);
     } else if (apm_err_named(why.error) == APM_ERR_PRUNED) {
         narrow(horizon, true);
@@ -68,7 +68,7 @@ static void bisect(void *state)
     (void)snprintf(args, sizeof(args),
                    "{\"namespace\":\"%s\",\"seq\":%" PRIu64 ",\"only_time\":true}",
                    caller_namespace(horizon->caller), middle_of(horizon));
-    if (apm2_call_ask(caller_session(horizon->caller), &question, &call, NULL))
+    if (apm2_call_ask(caller_session(horizon->caller), &question, &call, nullptr))
         pending_start(&horizon->lookup, call, on_record, horizon);
     else
         on_failure(horizon);

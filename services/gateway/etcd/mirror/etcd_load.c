@@ -7,17 +7,17 @@
 #include "services/libapm2/apm2_command.h"
 
 /* The number of keys in a part follows their size. */
-#define PART_KEYS_FIRST 512u
-#define PART_KEYS_MAX 8192u
+constexpr unsigned PART_KEYS_FIRST = 512;
+constexpr unsigned PART_KEYS_MAX = 8192;
 #define PART_BYTES_USUAL ((uint64_t)MIB)
 #define PART_BYTES_MAX ((uint64_t)16 * MIB)
-#define PARTS_OF_A_RANGE 2u
-#define LARGE_VALUE_BYTES 512u
+constexpr unsigned PARTS_OF_A_RANGE = 2;
+constexpr unsigned LARGE_VALUE_BYTES = 512;
 #define LOWEST_NAME "!"
-#define SHRINK_BY 8u
-#define RETRY_MS 200u
+constexpr unsigned SHRINK_BY = 8;
+constexpr unsigned RETRY_MS = 200;
 /* A larger step between two parts may be a recovery, which can cut what was listed before. */
-#define REVISIONS_BETWEEN_PARTS_MAX 1000000u
+constexpr unsigned REVISIONS_BETWEEN_PARTS_MAX = 1000000;
 
 static bool is_set(const struct etcd_bound *bound)
 {
@@ -38,7 +38,7 @@ void etcd_load_stop(struct etcd_load *load)
     for (size_t i = 0; i < ETCD_LOAD_LANES; i++)
         pending_cancel(&load->lanes[i].list);
     timer_cancel(&load->pause);
-    load->follower = NULL;
+    load->follower = nullptr;
 }
 
 void etcd_load_start(struct etcd_load *load, struct etcd_follower *follower)
@@ -75,7 +75,7 @@ static void on_failure(struct etcd_load *load, const struct apm2_error_detail *w
     timer_start(&load->pause, load->follower->caller, RETRY_MS, resume, load);
 }
 
-/* NULL: the list has failed. */
+/* nullptr: the list has failed. */
 static const struct apm2_objects *open_answer(struct etcd_lane *lane, struct apm2_call *call)
 {
     struct etcd_load *load = lane->load;
@@ -84,7 +84,7 @@ static const struct apm2_objects *open_answer(struct etcd_lane *lane, struct apm
     load->follower->wake(load->follower->state);
     if (!apm2_call_result(call, &why)) {
         on_failure(load, &why);
-        return NULL;
+        return nullptr;
     }
     const struct apm2_objects *listed = apm2_call_objects(call);
     if (!load->has_first_part) {
@@ -95,7 +95,7 @@ static const struct apm2_objects *open_answer(struct etcd_lane *lane, struct apm
     if (listed->revision < lane->asked_at ||
         listed->revision > load->last_revision + REVISIONS_BETWEEN_PARTS_MAX) {
         load->failure = (struct apm2_error_detail){"HISTORY_CUT", "the revisions have jumped"};
-        return NULL;
+        return nullptr;
     }
     load->last_revision = max_u64(load->last_revision, listed->revision);
     return listed;
@@ -113,7 +113,7 @@ static void on_names(void *state, struct apm2_call *call)
     const struct apm2_objects *names = open_answer(lane, call);
 
     lane->load->is_dividing = false;
-    if (names == NULL)
+    if (names == nullptr)
         return;
     take_rest(lane);
     if (names->n < names->count)
@@ -143,7 +143,7 @@ static void on_part(void *state, struct apm2_call *call)
     struct etcd_lane *lane = state;
     const struct apm2_objects *part = open_answer(lane, call);
 
-    if (part == NULL)
+    if (part == nullptr)
         return;
     store_part(lane->load, part);
     lane->from.text[0] = 0;
@@ -164,7 +164,7 @@ static bool ask(struct etcd_lane *lane, struct apm2_error_detail *ret_why)
     struct apm2_selection selection = {
         .size = sizeof(selection),
         .from = has_range ? lane->from.text : load->rest.text,
-        .to = strcmp(end, ETCD_NAMES_END) != 0 ? end : NULL,
+        .to = strcmp(end, ETCD_NAMES_END) != 0 ? end : nullptr,
         .limit = has_range ? load->limit : PARTS_OF_A_RANGE * load->limit,
         .omits_values = !has_range,
         .bytes_max = PART_BYTES_MAX,
@@ -190,9 +190,10 @@ static enum etcd_pump keep_lanes_busy(struct etcd_load *load, struct apm2_error_
         const bool is_rest_free = is_set(&load->rest) && !load->is_dividing;
         if (!is_set(&lane->from) && is_rest_free && !load->has_large_values)
             take_rest(lane);
-        if (lane->list.call == NULL && (is_set(&lane->from) || is_rest_free) && !ask(lane, ret_why))
+        if (lane->list.call == nullptr && (is_set(&lane->from) || is_rest_free) &&
+            !ask(lane, ret_why))
             return ETCD_PUMP_FAILED;
-        if (lane->list.call != NULL)
+        if (lane->list.call != nullptr)
             result = ETCD_PUMP_DRAINED;
     }
     return result;
@@ -208,7 +209,7 @@ enum etcd_pump etcd_load_step(struct etcd_load *load, struct apm2_error_detail *
         return ETCD_PUMP_FAILED;
     if (load->is_paused)
         return ETCD_PUMP_DRAINED;
-    if (follower->watch == NULL) {
+    if (follower->watch == nullptr) {
         result = keep_lanes_busy(load, ret_why);
         if (result != ETCD_PUMP_ARRIVED)
             return result;

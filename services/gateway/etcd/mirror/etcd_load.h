@@ -31,7 +31,7 @@ struct etcd_lane {
 
 /* Zeroed, it is idle. */
 struct etcd_load {
-    struct etcd_follower *follower; /* NULL: idle. Its `wake` asks for a step. */
+    struct etcd_follower *follower; /* nullptr: idle. Its `wake` asks for a step. */
     uint64_t n_keys;                /* listed or still to come; 0 before the first part */
     uint64_t first_revision, last_revision;
     bool has_first_part;

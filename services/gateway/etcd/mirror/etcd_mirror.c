@@ -7,24 +7,24 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/limits.h"
 
-#define RETRY_MS 1000u
-#define RETRY_REFUSED_MS 60000u
+constexpr unsigned RETRY_MS = 1000;
+constexpr unsigned RETRY_REFUSED_MS = 60000;
 /* An outgrown mirror tries again after a second for each MiB that it had, within these bounds. */
-#define RETRY_OUTGROWN_MIN_MS 10000u
-#define RETRY_OUTGROWN_MAX_MS 600000u
+constexpr unsigned RETRY_OUTGROWN_MIN_MS = 10000;
+constexpr unsigned RETRY_OUTGROWN_MAX_MS = 600000;
 /* Longer than a quiet watch waits between two answers. */
-#define SILENCE_MS 4000u
-#define PROBE_TIMEOUT_MS 5000u
-#define PROBE_PAUSE_MS 50u
+constexpr unsigned SILENCE_MS = 4000;
+constexpr unsigned PROBE_TIMEOUT_MS = 5000;
+constexpr unsigned PROBE_PAUSE_MS = 50;
 /* The watch usually brings a write as soon as its outcome comes, without being hurried. */
-#define HURRY_AFTER_MS 3u
-#define SLICE_US 1000u
+constexpr unsigned HURRY_AFTER_MS = 3;
+constexpr unsigned SLICE_US = 1000;
 
 /* If the budget allows, history is kept for ten minutes, and while it is small. */
-#define HISTORY_MS 600000u
+constexpr unsigned HISTORY_MS = 600000;
 #define SMALL_HISTORY_BYTES ((size_t)4 * MIB)
 /* A new change counts as pinned, so that watches get it. Pins may exceed the budget by a little. */
-#define FRESH_MS 500u
+constexpr unsigned FRESH_MS = 500;
 #define PINNED_BYTES_MAX ((size_t)32 * MIB)
 
 static void turn(void *state);
@@ -43,7 +43,7 @@ static void tell_listeners(struct etcd_mirror *mirror)
 {
     mirror->told_revision = mirror->follower.revision;
     mirror->was_loading = etcd_mirror_is_loading(mirror);
-    for (struct list_link *link = mirror->listeners.first; link != NULL; link = link->next) {
+    for (struct list_link *link = mirror->listeners.first; link != nullptr; link = link->next) {
         struct etcd_listener *listener = OWNER_OF(link, struct etcd_listener, link);
         listener->notify(listener);
     }
@@ -94,7 +94,7 @@ static void on_news(void *state)
 
 static void load_after(struct etcd_mirror *mirror, uint64_t pause_ms)
 {
-    if (mirror->is_ready || mirror->load.follower != NULL || mirror->bytes_max == 0 ||
+    if (mirror->is_ready || mirror->load.follower != nullptr || mirror->bytes_max == 0 ||
         clock_mono_ms() < mirror->dropped_ms + pause_ms)
         return;
     mirror->is_refused = false;
@@ -128,13 +128,13 @@ static void take_news(struct etcd_mirror *mirror)
 
     if (mirror->is_ready)
         result = etcd_follower_pump(&mirror->follower, &why);
-    else if (mirror->load.follower != NULL)
+    else if (mirror->load.follower != nullptr)
         result = etcd_load_step(&mirror->load, &why);
     mirror->has_news = result == ETCD_PUMP_MORE || result == ETCD_PUMP_ARRIVED;
     if (result == ETCD_PUMP_FAILED)
         drop_for(mirror, &why);
     mirror->has_grown(mirror->state);
-    if (result == ETCD_PUMP_ARRIVED && mirror->follower.watch != NULL)
+    if (result == ETCD_PUMP_ARRIVED && mirror->follower.watch != nullptr)
         on_loaded(mirror);
 }
 
@@ -170,7 +170,7 @@ static bool can_trim_log(const struct etcd_mirror *mirror)
     const struct etcd_version *oldest = store->log[store->log_first];
     const bool is_pinned =
         clock_mono_ms() < oldest->seen_ms + FRESH_MS ||
-        (mirror->pins.first != NULL &&
+        (mirror->pins.first != nullptr &&
          oldest->object.revision > OWNER_OF(mirror->pins.first, struct etcd_pin, link)->revision);
     return oldest->object.revision <= mirror->follower.revision &&
            (!is_pinned || history_bytes(mirror) > PINNED_BYTES_MAX);
@@ -206,7 +206,7 @@ bool etcd_mirror_evict(struct etcd_mirror *mirror)
 
     mirror->is_outgrown = true;
     mirror->n_needed_bytes = etcd_mirror_usage(mirror).n_expected_bytes;
-    if (mirror->is_ready && mirror->pins.first != NULL)
+    if (mirror->is_ready && mirror->pins.first != nullptr)
         return false;
     drop(mirror, "its keys do not fit; see gateway_mirror_memory",
          pause_ms < RETRY_OUTGROWN_MIN_MS   ? RETRY_OUTGROWN_MIN_MS
@@ -227,10 +227,10 @@ void etcd_mirror_readmit(struct etcd_mirror *mirror)
 struct etcd_compaction etcd_mirror_read_compaction(const struct etcd_mirror *mirror,
                                                    const struct apm2_object *object)
 {
-    struct etcd_compaction last = {0, object != NULL ? object->revision : 0};
+    struct etcd_compaction last = {0, object != nullptr ? object->revision : 0};
 
-    for (size_t i = 0; object != NULL && i < object->value_size && last.revision <= last.written_at;
-         i++)
+    for (size_t i = 0;
+         object != nullptr && i < object->value_size && last.revision <= last.written_at; i++)
         last.revision = 10 * last.revision + (uint8_t)(((const char *)object->value)[i] - '0');
     if (last.revision > last.written_at)
         last.revision = last.written_at;
@@ -280,8 +280,8 @@ static void fail_probe(struct etcd_mirror *mirror, const struct apm2_error_detai
 
     if (is_refused)
         (void)etcd_error_explain(&mirror->refusal, kind, "%s (%s)", why->text, why->error);
-    while (mirror->asked.first != NULL) {
-        wait_of(mirror->asked.first)->error = is_refused ? &mirror->refusal : NULL;
+    while (mirror->asked.first != nullptr) {
+        wait_of(mirror->asked.first)->error = is_refused ? &mirror->refusal : nullptr;
         list_append(is_refused ? &mirror->due : &mirror->unasked, mirror->asked.first);
     }
     turn_in(mirror, PROBE_PAUSE_MS);
@@ -303,9 +303,9 @@ static void on_probed(void *state, struct apm2_call *call)
         drop(mirror, "the cluster has gone back to an earlier revision", 0);
     }
     mirror->probed_compaction =
-        etcd_mirror_read_compaction(mirror, found->n > 0 ? found->list[0] : NULL).revision;
+        etcd_mirror_read_compaction(mirror, found->n > 0 ? found->list[0] : nullptr).revision;
     uint32_t n_answered = 0;
-    for (; mirror->asked.first != NULL; n_answered++) {
+    for (; mirror->asked.first != nullptr; n_answered++) {
         wait_of(mirror->asked.first)->revision = revision;
         list_append(&mirror->behind, mirror->asked.first);
     }
@@ -319,7 +319,7 @@ static void probe(struct etcd_mirror *mirror)
     struct apm2_error_detail why;
     struct apm2_call *call;
 
-    if (mirror->unasked.first == NULL || mirror->probe.call != NULL)
+    if (mirror->unasked.first == nullptr || mirror->probe.call != nullptr)
         return;
     uint64_t now_ms = clock_mono_ms(),
              due_ms = merge_line_due_ms(&mirror->crowd, mirror->unasked_ms);
@@ -362,7 +362,7 @@ void etcd_mirror_await(struct etcd_mirror *mirror, struct etcd_wait *wait, uint6
                        uint64_t timeout_ms)
 {
     wait->revision = revision;
-    wait->error = NULL;
+    wait->error = nullptr;
     list_append(&mirror->behind, &wait->link);
     timer_start(&wait->deadline, mirror->follower.caller, timeout_ms, on_deadline, wait);
     turn_in(mirror, 0);
@@ -372,7 +372,7 @@ void etcd_mirror_sync(struct etcd_mirror *mirror, struct etcd_wait *wait, uint64
 {
     uint64_t now_ms = clock_mono_ms();
 
-    if (mirror->unasked.first == NULL)
+    if (mirror->unasked.first == nullptr)
         mirror->unasked_ms = now_ms;
     merge_line_greet(&mirror->crowd, now_ms);
     etcd_mirror_await(mirror, wait, 0, timeout_ms);
@@ -391,7 +391,7 @@ static void release_caught_up(struct etcd_mirror *mirror)
 {
     uint64_t lacking = UINT64_MAX;
 
-    for (struct list_link *link = mirror->behind.first, *next; link != NULL; link = next) {
+    for (struct list_link *link = mirror->behind.first, *next; link != nullptr; link = next) {
         uint64_t revision = wait_of(link)->revision;
         next = link->next;
         if (revision >= lacking)
@@ -423,9 +423,9 @@ static void turn(void *state)
         mirror->was_loading != etcd_mirror_is_loading(mirror))
         tell_listeners(mirror);
     for (uint64_t until_us = clock_mono_us() + SLICE_US;
-         mirror->due.first != NULL && clock_mono_us() < until_us;) {
+         mirror->due.first != nullptr && clock_mono_us() < until_us;) {
         struct etcd_wait *wait = wait_of(mirror->due.first);
-        if (mirror->is_ready && wait->error == NULL &&
+        if (mirror->is_ready && wait->error == nullptr &&
             !etcd_follower_has(&mirror->follower, wait->revision)) { /* a load has ended since */
             list_append(&mirror->behind, &wait->link);
             turn_in(mirror, 0);
@@ -437,7 +437,7 @@ static void turn(void *state)
         wait->done(wait->state, wait->error);
     }
     probe(mirror);
-    if (mirror->due.first != NULL || mirror->has_news)
+    if (mirror->due.first != nullptr || mirror->has_news)
         turn_in(mirror, 0);
 }
 
@@ -453,7 +453,7 @@ static void end_waits_for_leader(struct etcd_mirror *mirror, struct list *waits)
 {
     static const struct etcd_error no_leader = {.kind = ETCD_NO_LEADER};
 
-    for (struct list_link *link = waits->first, *next; link != NULL; link = next) {
+    for (struct list_link *link = waits->first, *next; link != nullptr; link = next) {
         next = link->next;
         if (!wait_of(link)->needs_leader)
             continue;
@@ -468,8 +468,8 @@ void etcd_mirror_tend(struct etcd_mirror *mirror)
     const struct etcd_store *store = &mirror->follower.store;
     const uint64_t now_ms = clock_mono_ms();
 
-    if (mirror->bytes_max == 0 && mirror->pins.first == NULL &&
-        (mirror->is_ready || mirror->load.follower != NULL))
+    if (mirror->bytes_max == 0 && mirror->pins.first == nullptr &&
+        (mirror->is_ready || mirror->load.follower != nullptr))
         drop(mirror, "gateway_mirror_memory is 0", 0);
     load_after(mirror, mirror->pause_ms);
     while (history_bytes(mirror) > SMALL_HISTORY_BYTES && can_trim_log(mirror) &&

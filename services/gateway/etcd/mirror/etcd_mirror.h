@@ -19,7 +19,7 @@
 
 /* Zeroed, it is idle. Set the first two members. `done` never runs inside the functions below. */
 struct etcd_wait {
-    void (*done)(void *state, const struct etcd_error *error); /* NULL: no error */
+    void (*done)(void *state, const struct etcd_error *error); /* nullptr: no error */
     void *state;
     bool needs_leader; /* it ends with ETCD_NO_LEADER once there is none */
     uint64_t revision; /* after a sync: no write that ended before it has a higher one */
@@ -113,7 +113,7 @@ void etcd_wait_cancel(struct etcd_wait *wait);
 
 static inline bool etcd_wait_is_idle(const struct etcd_wait *wait)
 {
-    return wait->link.list == NULL;
+    return wait->link.list == nullptr;
 }
 
 /* The object ETCD_COMPACTED_NAME. Both are 0 if there is none. */
@@ -122,7 +122,7 @@ struct etcd_compaction {
     uint64_t written_at;
 };
 
-/* `object` may be NULL. Both functions take `kept_compaction` into account. */
+/* `object` may be nullptr. Both functions take `kept_compaction` into account. */
 struct etcd_compaction etcd_mirror_read_compaction(const struct etcd_mirror *mirror,
                                                    const struct apm2_object *object);
 struct etcd_compaction etcd_mirror_compaction(const struct etcd_mirror *mirror);

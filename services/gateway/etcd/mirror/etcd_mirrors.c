@@ -6,8 +6,8 @@
 #include "common/platform/os/memory_limit.h"
 
 /* A container's limit can be changed while it runs. */
-#define MEASURE_MS 10000u
-#define REPORT_MS 5000u
+constexpr unsigned MEASURE_MS = 10000;
+constexpr unsigned REPORT_MS = 5000;
 
 static struct etcd_mirror *mirror_of(struct list_link *link)
 {
@@ -29,9 +29,9 @@ static void keep_budget(void *state)
     UNCLEARED struct etcd_usage usages[CALLERS_MAX];
     size_t n = 0, i;
 
-    if (mirrors->budget.n_bytes == 0 || mirrors->all.first == NULL)
+    if (mirrors->budget.n_bytes == 0 || mirrors->all.first == nullptr)
         return;
-    for (struct list_link *link = mirrors->all.first; link != NULL; link = link->next, n++) {
+    for (struct list_link *link = mirrors->all.first; link != nullptr; link = link->next, n++) {
         list[n] = mirror_of(link);
         usages[n] = etcd_mirror_usage(list[n]);
     }
@@ -65,7 +65,7 @@ static void follow_settings(struct etcd_mirrors *mirrors, const struct conf *con
     LOG_INFO("mirror_budget", F_U64("bytes", budget.n_bytes),
              F_STR("for", budget.is_shared ? "all callers" : "each caller"));
     mirrors->budget = budget;
-    for (struct list_link *link = mirrors->all.first; link != NULL; link = link->next) {
+    for (struct list_link *link = mirrors->all.first; link != nullptr; link = link->next) {
         mirror_of(link)->bytes_max = budget.n_bytes;
         etcd_mirror_readmit(mirror_of(link));
     }
@@ -93,7 +93,7 @@ static void set_gauges(const struct etcd_mirrors *mirrors, struct metrics *metri
     uint64_t n_outgrown = 0, n_loading = 0, n_keys = 0, revision = 0;
     uint64_t n_filled = mirrors->budget.is_shared ? mirrors->pool.n_present_bytes : 0;
 
-    for (struct list_link *link = mirrors->all.first; link != NULL; link = link->next) {
+    for (struct list_link *link = mirrors->all.first; link != nullptr; link = link->next) {
         const struct etcd_follower *follower = &mirror_of(link)->follower;
         n_outgrown += mirror_of(link)->is_outgrown;
         n_loading += etcd_mirror_is_loading(mirror_of(link));
@@ -125,7 +125,7 @@ static void report_progress(const struct etcd_mirror *mirror)
     const char *caller = caller_name(mirror->follower.caller);
     const struct etcd_past *past = &mirror->past;
 
-    if (mirror->load.follower != NULL && mirror->load.n_keys > 0)
+    if (mirror->load.follower != nullptr && mirror->load.n_keys > 0)
         LOG_INFO("mirror_loading", F_STR("caller", caller),
                  F_U64("keys", mirror->follower.store.index.n_live),
                  F_U64("of", mirror->load.n_keys));
@@ -140,11 +140,11 @@ bool etcd_mirrors_tend(void *state, const struct service_env *env)
 {
     struct etcd_mirrors *mirrors = state;
     const bool is_report_due = clock_mono_ms() >= mirrors->report_ms;
-    bool have_all_loaded = mirrors->all.first != NULL;
+    bool have_all_loaded = mirrors->all.first != nullptr;
 
     follow_settings(mirrors, env->conf);
     keep_budget(mirrors);
-    for (struct list_link *link = mirrors->all.first; link != NULL; link = link->next) {
+    for (struct list_link *link = mirrors->all.first; link != nullptr; link = link->next) {
         struct etcd_mirror *mirror = mirror_of(link);
         etcd_mirror_tend(mirror);
         mirror->has_loaded |= !etcd_mirror_is_loading(mirror);

@@ -10,18 +10,18 @@
 #include "services/libapm2/apm2_command.h"
 
 /* For a block time that is behind the gateway's clock. */
-#define CLOCK_MARGIN_MS 30000u
-#define POLL_MS 10u
-#define RETRY_MS 500u
-#define WINDOW_FIRST 16u
-#define WINDOW_GROWTH 4u
+constexpr unsigned CLOCK_MARGIN_MS = 30000;
+constexpr unsigned POLL_MS = 10;
+constexpr unsigned RETRY_MS = 500;
+constexpr unsigned WINDOW_FIRST = 16;
+constexpr unsigned WINDOW_GROWTH = 4;
 /* With more gaps, a window reads all changes in the folder that they have in common. */
-#define NAMES_MAX 384u
+constexpr unsigned NAMES_MAX = 384;
 /* So many watches get a stream each. Those that share one wait for the slowest, so the history of a
  * range uses no more, and that of a mirror then holds up no client's watch. */
-#define APART_MAX 4u
+constexpr unsigned APART_MAX = 4;
 /* A put is told with the record that follows its own. */
-#define RECORDS_OF_A_PUT 2u
+constexpr unsigned RECORDS_OF_A_PUT = 2;
 
 /* One watch of a window. */
 struct etcd_search {
@@ -62,7 +62,7 @@ static void close_window(struct etcd_past *past)
     while (past->n_searches > 0)
         etcd_follower_stop(&past->searches[--past->n_searches].follower);
     free(past->searches);
-    past->searches = NULL;
+    past->searches = nullptr;
 }
 
 void etcd_past_stop(struct etcd_past *past)
@@ -124,10 +124,10 @@ static bool advance(struct etcd_past *past, struct etcd_follower *follower, uint
     struct apm2_error_detail why;
     enum etcd_pump result = ETCD_PUMP_FAILED;
 
-    if (follower->watch == NULL && etcd_follower_start(follower, past->low, &why) &&
+    if (follower->watch == nullptr && etcd_follower_start(follower, past->low, &why) &&
         past->n_searches <= APART_MAX)
         apm2_watch_keep_apart(follower->watch);
-    if (follower->watch != NULL)
+    if (follower->watch != nullptr)
         result = etcd_follower_pump_to(follower, goal, &why);
     *ret_has_arrived = result == ETCD_PUMP_ARRIVED;
     if (result == ETCD_PUMP_ARRIVED)
@@ -154,9 +154,9 @@ static void add_search(struct etcd_past *past, const char *name, bool is_folder)
 {
     struct etcd_search *search = &past->searches[past->n_searches++];
 
-    search->range = is_folder
-                        ? etcd_range_below(name, search->room)
-                        : etcd_range_of(name, span_of(NULL, 0), span_of(NULL, 0), search->room);
+    search->range =
+        is_folder ? etcd_range_below(name, search->room)
+                  : etcd_range_of(name, span_of(nullptr, 0), span_of(nullptr, 0), search->room);
     search->follower = follower_until(past, past->high);
     search->follower.range = &search->range;
     search->follower.gaps_of = &past->replay.store;
@@ -178,13 +178,13 @@ static void add_common_folder(struct etcd_past *past, const char *first, const c
 static bool open_window(struct etcd_past *past)
 {
     const size_t n_gaps = etcd_store_mark_gaps(&past->replay.store);
-    const bool is_by_name = n_gaps <= (past->mirror->range != NULL ? APART_MAX : NAMES_MAX);
+    const bool is_by_name = n_gaps <= (past->mirror->range != nullptr ? APART_MAX : NAMES_MAX);
     const char *first = "", *last = "";
 
     if (n_gaps == 0)
         return false;
     past->searches = mem_new(is_by_name ? n_gaps : 1, sizeof(*past->searches));
-    for (const struct etcd_key *key = etcd_index_first(&past->replay.store.index); key != NULL;
+    for (const struct etcd_key *key = etcd_index_first(&past->replay.store.index); key != nullptr;
          key = etcd_key_next(key)) {
         if (!key->has_gap)
             continue;

@@ -9,12 +9,12 @@
 #include "common/pure/governance/limit.h"
 #include "services/libapm2/apm2_command.h"
 
-#define ROOM_TIMEOUT_MS 3000u
-#define PART_KEYS_FIRST 256u
-#define PART_KEYS_MAX 8192u
+constexpr unsigned ROOM_TIMEOUT_MS = 3000;
+constexpr unsigned PART_KEYS_FIRST = 256;
+constexpr unsigned PART_KEYS_MAX = 8192;
 #define PART_BYTES_MAX (UINT64_C(8) * MIB)
-#define SHRINK_BY 8u
-#define PAUSE_FACTOR 49u
+constexpr unsigned SHRINK_BY = 8;
+constexpr unsigned PAUSE_FACTOR = 49;
 
 static bool needs_lists(const struct etcd_survey *survey)
 {
@@ -52,14 +52,14 @@ static void end_wait(void *state)
     struct etcd_wait *wait = state;
 
     etcd_wait_cancel(wait);
-    wait->done(wait->state, NULL);
+    wait->done(wait->state, nullptr);
 }
 
 static void end_waits_if_idle(struct etcd_survey *survey)
 {
-    if (survey->room.call != NULL || survey->list.call != NULL)
+    if (survey->room.call != nullptr || survey->list.call != nullptr)
         return;
-    for (struct list_link *link = survey->waits.first; link != NULL; link = link->next) {
+    for (struct list_link *link = survey->waits.first; link != nullptr; link = link->next) {
         struct etcd_wait *wait = OWNER_OF(link, struct etcd_wait, link);
         timer_start(&wait->deadline, caller_of(survey), 0, end_wait, wait);
     }
@@ -73,10 +73,10 @@ static void count(struct etcd_survey *survey);
 /* False: the validators are older than 0.4.0, and do not tell. */
 static bool read_left(const char *text, struct etcd_amount *ret_left)
 {
-    json_t *body = json_loads(text, 0, NULL);
+    json_t *body = json_loads(text, 0, nullptr);
     const json_t *keys = json_object_get(body, limit_info(LIMIT_objects_max)->name);
     const json_t *cells = json_object_get(body, limit_info(LIMIT_object_cells_max)->name);
-    const bool tells = keys != NULL && cells != NULL;
+    const bool tells = keys != nullptr && cells != nullptr;
 
     if (tells)
         *ret_left = (struct etcd_amount){json_u64(keys, "left"),
@@ -92,7 +92,7 @@ static void on_room(void *state, struct apm2_call *call)
     struct etcd_survey *survey = state;
     struct etcd_amount left;
 
-    if (apm2_call_result(call, NULL) && read_left(apm2_call_json(call), &left)) {
+    if (apm2_call_result(call, nullptr) && read_left(apm2_call_json(call), &left)) {
         if (!survey->is_confirming && etcd_room_is_low(left)) {
             ask_for_room(survey, true);
             count(survey);
@@ -120,7 +120,7 @@ static void ask_for_room(struct etcd_survey *survey, bool is_confirming)
     char *text = json_dumps(args, JSON_COMPACT);
     survey->is_confirming = is_confirming;
     const struct apm2_question question = {"room", text, ROOM_TIMEOUT_MS};
-    if ((is_confirming ? apm2_call_confirm : apm2_call_ask)(session, &question, &call, NULL))
+    if ((is_confirming ? apm2_call_confirm : apm2_call_ask)(session, &question, &call, nullptr))
         pending_start(&survey->room, call, on_room, survey);
     free(text);
     json_decref(args);
@@ -184,13 +184,14 @@ static void list_part(struct etcd_survey *survey)
     const struct etcd_range all = etcd_range_below(caller_prefix(caller_of(survey)), room);
     const struct apm2_selection part = {.size = sizeof(part),
                                         .from = survey->from[0] != 0 ? survey->from : all.from,
-                                        .to = strcmp(all.to, ETCD_NAMES_END) != 0 ? all.to : NULL,
+                                        .to =
+                                            strcmp(all.to, ETCD_NAMES_END) != 0 ? all.to : nullptr,
                                         .limit = survey->limit,
                                         .only_counts = survey->limit == 0,
                                         .bytes_max = PART_BYTES_MAX};
     struct apm2_call *call;
 
-    if (apm2_call_list(caller_session(caller_of(survey)), &part, &call, NULL))
+    if (apm2_call_list(caller_session(caller_of(survey)), &part, &call, nullptr))
         pending_start(&survey->list, call, on_listed, survey);
 }
 
@@ -198,7 +199,7 @@ static void count(struct etcd_survey *survey)
 {
     if (!needs_lists(survey))
         survey->counted = survey->listed = (struct etcd_amount){0, 0};
-    if (!needs_lists(survey) || survey->list.call != NULL)
+    if (!needs_lists(survey) || survey->list.call != nullptr)
         return;
     survey->from[0] = 0;
     survey->limit = 0;
@@ -219,10 +220,10 @@ void etcd_survey_await(struct etcd_survey *survey, struct etcd_wait *wait, bool 
 
     list_append(&survey->waits, &wait->link);
     timer_start(&wait->deadline, caller, timeout_ms, end_wait, wait);
-    if (caller_session(caller) != NULL) {
+    if (caller_session(caller) != nullptr) {
         if (wants_size)
             count(survey);
-        if (survey->room.call == NULL)
+        if (survey->room.call == nullptr)
             ask_for_room(survey, false);
     }
     end_waits_if_idle(survey);

@@ -11,7 +11,6 @@
 #ifndef APM2_GATEWAY_ETCD_BEAT_H
 #define APM2_GATEWAY_ETCD_BEAT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The shorter beat is half of it, so they coincide. etcd's Go client repeats a keep-alive that has

@@ -14,8 +14,6 @@
 #ifndef APM2_ETCD_CHOICE_H
 #define APM2_ETCD_CHOICE_H
 
-#include <stdbool.h>
-
 enum etcd_trial {
     ETCD_UNTRIED,
     ETCD_TRIAL_ANSWERS, /* with a result or an error, and changes nothing */

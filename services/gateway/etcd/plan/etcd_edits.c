@@ -5,7 +5,7 @@
 #include "common/platform/os/log.h"
 
 /* A range may grow by an eighth and so many keys before the event is executed. */
-#define RANGE_MARGIN 256u
+constexpr unsigned RANGE_MARGIN = 256;
 
 struct compiler {
     struct etcd_parser *parser;
@@ -41,7 +41,7 @@ static uint64_t guess_count(struct compiler *compiler, const struct etcd_range *
     uint64_t count = 0;
 
     for (const struct apm2_object *object;
-         !compiler->has_failed && (object = etcd_store_next(&walk)) != NULL;) {
+         !compiler->has_failed && (object = etcd_store_next(&walk)) != nullptr;) {
         count += object_name_weight(strlen(object->name));
         compiler->has_failed = ++compiler->n_counted > 3 * OBJECT_RANGE_MAX;
     }
@@ -83,7 +83,7 @@ static void expect_lease(struct compiler *compiler, const char *name,
 {
     struct object_edit edit = compare_of(name, OBJECT_LEASE, OBJECT_EQUAL);
 
-    edit.lease = log_text(object != NULL ? object->lease : NULL);
+    edit.lease = log_text(object != nullptr ? object->lease : nullptr);
     add(compiler, edit);
 }
 
@@ -110,7 +110,7 @@ static void add_compare(struct compiler *compiler, const struct etcd_compare *co
     bool is_of_lease = compare->target == ETCD_LEASE;
     bool is_decided = range->kind == ETCD_RANGE_EMPTY ||
                       (!is_of_lease && (uint64_t)compare->number > OBJECT_REVISION_MAX);
-    const struct apm2_object *object = NULL;
+    const struct apm2_object *object = nullptr;
 
     if (!is_decided && is_of_lease && !names_lease(compare)) {
         compiler->has_failed |= range->kind == ETCD_RANGE_MANY;
@@ -144,7 +144,7 @@ static void add_put(struct compiler *compiler, const struct etcd_op *op)
 {
     const char *name = op->range.from;
     bool keeps = op->put.keeps_value || op->put.keeps_lease;
-    const struct apm2_object *object = keeps ? guess_object(compiler, name) : NULL;
+    const struct apm2_object *object = keeps ? guess_object(compiler, name) : nullptr;
     struct object_edit edit = {.action = OBJECT_PUT,
                                .name = log_text(name),
                                .value = op->put.value,
@@ -152,12 +152,12 @@ static void add_put(struct compiler *compiler, const struct etcd_op *op)
 
     if (keeps) /* the key has to exist; without a guess, this never holds */
         add(compiler,
-            compare_of(name, OBJECT_REVISION, object != NULL ? OBJECT_GREATER : OBJECT_LESS));
-    if (object != NULL && op->put.keeps_lease) {
+            compare_of(name, OBJECT_REVISION, object != nullptr ? OBJECT_GREATER : OBJECT_LESS));
+    if (object != nullptr && op->put.keeps_lease) {
         expect_lease(compiler, name, object);
         edit.lease = log_text(object->lease);
     }
-    if (object != NULL && op->put.keeps_value) {
+    if (object != nullptr && op->put.keeps_value) {
         struct object_edit same = compare_of(name, OBJECT_VALUE, OBJECT_EQUAL);
         same.value = edit.value = span_of(object->value, object->value_size);
         add(compiler, same);
@@ -235,7 +235,7 @@ bool etcd_edits_of_request(struct etcd_parser *parser, const struct etcd_op *req
     add_margins(ret_edits, OBJECT_DELETE_RANGE, guess->is_generous);
     add_margins(ret_edits, OBJECT_COMPARE, guess->is_generous);
     return !compiler.has_failed && etcd_arena_is_good(parser->arena) &&
-           object_edits_flaw(ret_edits, OBJECT_EDITS_MAX) == NULL;
+           object_edits_flaw(ret_edits, OBJECT_EDITS_MAX) == nullptr;
 }
 
 /* ---- plans ---- */
@@ -243,7 +243,7 @@ bool etcd_edits_of_request(struct etcd_parser *parser, const struct etcd_op *req
 bool etcd_edits_reorder(const struct etcd_plan *plan)
 {
     for (uint32_t i = 0; i + 1 < plan->n_changes; i++)
-        if (plan->ranges[i] != NULL)
+        if (plan->ranges[i] != nullptr)
             return true;
     return false;
 }
@@ -258,12 +258,12 @@ void etcd_edits_of_plan(const struct etcd_plan *plan, struct object_edits *ret_e
                                      .name = log_text(change->name),
                                      .value = span_of(change->value, change->value_size),
                                      .lease = log_text(change->lease)};
-        if (plan->ranges[change - plan->changes] != NULL) {
+        if (plan->ranges[change - plan->changes] != nullptr) {
             edit->action = OBJECT_DELETE_RANGE;
             edit->to = end_of(plan->ranges[change - plan->changes]);
             edit->count = plan->weights[change - plan->changes];
         }
-        if (change->lease_id != NULL)
+        if (change->lease_id != nullptr)
             memcpy(edit->lease_id.b, change->lease_id, sizeof(edit->lease_id.b));
     }
     for (const struct etcd_read *read = plan->reads; read < plan->reads + plan->n_reads; read++) {

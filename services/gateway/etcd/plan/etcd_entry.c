@@ -17,10 +17,10 @@ struct etcd_entry_suffix etcd_entry_suffix(int64_t lease)
 static bool is_named_after_lease(const char *prefix, const struct etcd_op *op)
 {
     const int64_t lease = op->kind == ETCD_OP_PUT ? etcd_name_to_lease(prefix, op->put.lease) : 0;
-    const char *slash = lease != 0 ? strrchr(op->range.from, '/') : NULL;
+    const char *slash = lease != 0 ? strrchr(op->range.from, '/') : nullptr;
     struct etcd_entry_suffix decimal;
 
-    if (slash == NULL)
+    if (slash == nullptr)
         return false;
     (void)snprintf(decimal.text, sizeof(decimal.text), "%" PRId64, lease);
     return strcmp(slash + 1, etcd_entry_suffix(lease).text) == 0 ||
@@ -33,7 +33,7 @@ static const struct apm2_object *find_present(const struct etcd_plan *plan, cons
         if (read->is_used && read->at == 0 && read->range->kind == ETCD_RANGE_ONE &&
             strcmp(read->range->from, name) == 0)
             return etcd_read_find(read, name);
-    return NULL;
+    return nullptr;
 }
 
 /* Whether a compare of the object leads to the branch that was taken, and would not without it. */
@@ -47,7 +47,7 @@ static bool has_decided(const struct etcd_plan *plan, const struct etcd_op *requ
         if (compare->range.kind == ETCD_RANGE_ONE &&
             strcmp(compare->range.from, object->name) == 0 &&
             etcd_compare_holds(compare, object, plan->prefix) == has_succeeded &&
-            etcd_compare_holds(compare, NULL, plan->prefix) != has_succeeded)
+            etcd_compare_holds(compare, nullptr, plan->prefix) != has_succeeded)
             return true;
     }
     return false;
@@ -59,13 +59,13 @@ struct etcd_entry etcd_entry_in_the_way(const struct etcd_plan *plan, const stru
         request->taken.has_succeeded ? &request->txn.failure : &request->txn.success;
 
     if (request->kind != ETCD_OP_TXN || plan->n_changes > 0)
-        return (struct etcd_entry){NULL, NULL};
+        return (struct etcd_entry){nullptr, nullptr};
     for (size_t i = 0; i < missed->n; i++) {
         const struct etcd_op *op = &missed->ops[i];
         const struct apm2_object *found =
-            is_named_after_lease(plan->prefix, op) ? find_present(plan, op->range.from) : NULL;
-        if (found != NULL && has_decided(plan, request, found))
+            is_named_after_lease(plan->prefix, op) ? find_present(plan, op->range.from) : nullptr;
+        if (found != nullptr && has_decided(plan, request, found))
             return (struct etcd_entry){found, op->put.lease};
     }
-    return (struct etcd_entry){NULL, NULL};
+    return (struct etcd_entry){nullptr, nullptr};
 }

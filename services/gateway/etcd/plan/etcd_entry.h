@@ -12,7 +12,7 @@
 
 /* It borrows from the plan and the request. */
 struct etcd_entry {
-    const struct apm2_object *found; /* NULL: the request has found no such key */
+    const struct apm2_object *found; /* nullptr: the request has found no such key */
     const char *lease;               /* the resource of the lease after which the key is named */
 };
 

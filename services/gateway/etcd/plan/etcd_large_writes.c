@@ -6,7 +6,7 @@
 #define UNDER_WAY_BYTES_MAX (2u * MIB)
 #define BESIDE_LEASES_BYTES_MAX (256u * KIB)
 /* A lease that is renewed less often does not depend on a fraction of a second. */
-#define LEASES_MS 60000u
+constexpr unsigned LEASES_MS = 60000;
 
 static bool has_room(const struct etcd_large_writes *writes, uint64_t now_ms)
 {
@@ -28,7 +28,7 @@ bool etcd_large_writes_enter(struct etcd_large_writes *writes, struct etcd_large
 
     etcd_large_writes_leave(writes, write);
     write->size = size;
-    if (had_turn || (writes->waiting.first == NULL && has_room(writes, now_ms)))
+    if (had_turn || (writes->waiting.first == nullptr && has_room(writes, now_ms)))
         begin_turn(writes, write);
     else
         list_append(&writes->waiting, &write->link);
@@ -45,8 +45,8 @@ void etcd_large_writes_leave(struct etcd_large_writes *writes, struct etcd_large
 
 struct etcd_large_write *etcd_large_writes_next(struct etcd_large_writes *writes, uint64_t now_ms)
 {
-    if (writes->waiting.first == NULL || !has_room(writes, now_ms))
-        return NULL;
+    if (writes->waiting.first == nullptr || !has_room(writes, now_ms))
+        return nullptr;
     struct etcd_large_write *write = OWNER_OF(writes->waiting.first, struct etcd_large_write, link);
     begin_turn(writes, write);
     return write;

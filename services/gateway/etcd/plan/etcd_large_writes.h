@@ -29,7 +29,7 @@ bool etcd_large_writes_enter(struct etcd_large_writes *writes, struct etcd_large
                              size_t size, uint64_t now_ms);
 /* Ends its turn or its wait, if it has either. */
 void etcd_large_writes_leave(struct etcd_large_writes *writes, struct etcd_large_write *write);
-/* Gives the first waiting write its turn. NULL: none waits, or there is no room. */
+/* Gives the first waiting write its turn. nullptr: none waits, or there is no room. */
 struct etcd_large_write *etcd_large_writes_next(struct etcd_large_writes *writes, uint64_t now_ms);
 void etcd_large_writes_note_lease(struct etcd_large_writes *writes, uint64_t now_ms);
 

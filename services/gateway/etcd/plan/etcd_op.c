@@ -102,9 +102,9 @@ bool etcd_compare_holds(const struct etcd_compare *compare, const struct apm2_ob
     static const struct apm2_object absent = {0};
 
     /* An absent key has no value, not even one that differs. Its numbers are 0. */
-    if (object == NULL && compare->target == ETCD_VALUE)
+    if (object == nullptr && compare->target == ETCD_VALUE)
         return false;
-    int order = order_of(compare, object != NULL ? object : &absent, prefix);
+    int order = order_of(compare, object != nullptr ? object : &absent, prefix);
     switch (compare->relation) {
     case ETCD_EQUAL:
         return order == 0;

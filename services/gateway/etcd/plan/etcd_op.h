@@ -35,7 +35,7 @@ struct etcd_get {
 
 struct etcd_put {
     struct span value;
-    const char *lease; /* its resource; NULL: none */
+    const char *lease; /* its resource; nullptr: none */
     bool keeps_value, keeps_lease;
 };
 
@@ -62,7 +62,7 @@ struct etcd_op {
     struct etcd_txn txn;
 
     struct {
-        const struct etcd_read *read; /* NULL: a blind put, or a transaction */
+        const struct etcd_read *read; /* nullptr: a blind put, or a transaction */
         uint32_t n_before, n_after;   /* changes of the request, before and after this one's */
         bool has_succeeded;
     } taken;
@@ -78,7 +78,7 @@ bool etcd_op_is_serializable(const struct etcd_op *op);
 /* Whether either branch has a put or a delete. */
 bool etcd_op_may_write(const struct etcd_op *op);
 
-/* `object` is NULL if the key does not exist. */
+/* `object` is nullptr if the key does not exist. */
 bool etcd_compare_holds(const struct etcd_compare *compare, const struct apm2_object *object,
                         const char *prefix);
 

@@ -59,7 +59,7 @@ static void parse_get(struct etcd_parser *parser, const Etcd__RangeRequest *aske
 static void parse_put(struct etcd_parser *parser, const Etcd__PutRequest *asked, struct etcd_op *op)
 {
     op->kind = ETCD_OP_PUT;
-    op->range = etcd_parse_range(parser, etcd_span(asked->key), span_of(NULL, 0));
+    op->range = etcd_parse_range(parser, etcd_span(asked->key), span_of(nullptr, 0));
     op->wants_previous = asked->prev_kv;
     if (asked->ignore_value && asked->value.len > 0)
         etcd_arena_fail(parser->arena, ETCD_VALUE_PROVIDED);
@@ -70,9 +70,10 @@ static void parse_put(struct etcd_parser *parser, const Etcd__PutRequest *asked,
                                  "a key of this caller can have at most %zu bytes, where each byte "
                                  "outside 0x22 to 0x7d counts three times",
                                  ETCD_NAME_MAX - strlen(parser->prefix));
-    op->put = (struct etcd_put){etcd_span(asked->value),
-                                asked->lease != 0 ? etcd_parse_lease(parser, asked->lease) : NULL,
-                                asked->ignore_value, asked->ignore_lease};
+    op->put =
+        (struct etcd_put){etcd_span(asked->value),
+                          asked->lease != 0 ? etcd_parse_lease(parser, asked->lease) : nullptr,
+                          asked->ignore_value, asked->ignore_lease};
 }
 
 static void parse_delete(struct etcd_parser *parser, const Etcd__DeleteRequest *asked,
@@ -113,7 +114,7 @@ static struct etcd_branch parse_branch(struct etcd_parser *parser, Etcd__Request
                                   list[i]->request_delete_range, list[i]->request_txn};
         size_t n_given = 0;
         for (size_t k = 0; k < N_ELEMENTS(requests); k++)
-            if (requests[k] != NULL && n_given++ == 0)
+            if (requests[k] != nullptr && n_given++ == 0)
                 parse_op(parser, requests[k], room, &branch.ops[i]);
         if (n_given == 0) /* as etcd says it */
             etcd_arena_fail(parser->arena, ETCD_KEY_NOT_FOUND);
@@ -175,5 +176,5 @@ struct etcd_op *etcd_parse(struct etcd_parser *parser, const ProtobufCMessage *m
     parse_op(parser, message, ETCD_TXN_OPS_MAX, op);
     if (etcd_arena_is_good(parser->arena) && etcd_op_has_duplicate(op))
         etcd_arena_fail(parser->arena, ETCD_DUPLICATE_KEY);
-    return etcd_arena_is_good(parser->arena) ? op : NULL;
+    return etcd_arena_is_good(parser->arena) ? op : nullptr;
 }

@@ -17,7 +17,7 @@ struct etcd_parser {
     bool names_revision; /* a range does */
 };
 
-/* The message is one of the four requests. NULL: there is an error. */
+/* The message is one of the four requests. nullptr: there is an error. */
 struct etcd_op *etcd_parse(struct etcd_parser *parser, const ProtobufCMessage *message);
 struct etcd_range etcd_parse_range(struct etcd_parser *parser, struct span key, struct span end);
 /* The resource of the lease. With ETCD_UNIMPLEMENTED if that would be too long. */

@@ -30,7 +30,7 @@ const struct apm2_object *etcd_read_find(const struct etcd_read *read, const cha
         else
             low = middle + 1;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool etcd_get_reads_few(const struct etcd_get *get)
@@ -42,7 +42,8 @@ bool etcd_get_reads_few(const struct etcd_get *get)
            get->min_create == 0 && get->max_create == 0;
 }
 
-/* NULL: it is not done yet. One key is always read whole, so that all its users share the read. */
+/* nullptr: it is not done yet. One key is always read whole, so that all its users share the read.
+ */
 static const struct etcd_read *need(struct walk *walk, struct etcd_read wish)
 {
     struct etcd_plan *plan = walk->plan;
@@ -64,7 +65,7 @@ static const struct etcd_read *need(struct walk *walk, struct etcd_read wish)
     read->is_used = true;
     read->is_decisive |= is_decisive && read->range->kind != ETCD_RANGE_EMPTY;
     walk->lacks_read |= !read->is_done;
-    return read->is_done ? read : NULL;
+    return read->is_done ? read : nullptr;
 }
 
 static void exceed(struct walk *walk, const char *before, unsigned limit, const char *after)
@@ -86,8 +87,8 @@ static unsigned expected_max(const struct etcd_plan *plan)
 
 static bool covers(const struct etcd_plan *plan, uint32_t i, const char *name)
 {
-    return plan->ranges[i] != NULL ? etcd_range_has(plan->ranges[i], name)
-                                   : strcmp(plan->changes[i].name, name) == 0;
+    return plan->ranges[i] != nullptr ? etcd_range_has(plan->ranges[i], name)
+                                      : strcmp(plan->changes[i].name, name) == 0;
 }
 
 bool etcd_plan_changes(const struct etcd_plan *plan, uint32_t n_changes, const char *name)
@@ -134,7 +135,7 @@ static void add_change(struct walk *walk, const struct apm2_change *change)
             exceed(walk, "one request can change a key", 1, "time, so not put and delete it");
         return;
     }
-    append_change(walk, change, NULL);
+    append_change(walk, change, nullptr);
 }
 
 /* ---- operations ---- */
@@ -154,7 +155,7 @@ static void plan_get(struct walk *walk, struct etcd_op *op)
         wish.limit = etcd_get_reads_few(get) ? (uint64_t)get->limit + 1 : 0;
     }
     const struct etcd_read *read = op->taken.read = need(walk, wish);
-    if (read == NULL || get->revision <= 0)
+    if (read == nullptr || get->revision <= 0)
         return;
     if ((uint64_t)get->revision > read->revision)
         fail(walk, ETCD_FUTURE_REVISION);
@@ -182,9 +183,9 @@ static void plan_put(struct walk *walk, struct etcd_op *op)
         op->taken.read =
             need(walk, (struct etcd_read){.range = &op->range,
                                           .is_decisive = put->keeps_value || put->keeps_lease});
-    if (op->taken.read != NULL && (put->keeps_value || put->keeps_lease)) {
+    if (op->taken.read != nullptr && (put->keeps_value || put->keeps_lease)) {
         const struct apm2_object *present = etcd_read_find(op->taken.read, change.name);
-        if (present == NULL) {
+        if (present == nullptr) {
             fail(walk, ETCD_KEY_NOT_FOUND);
             return;
         }
@@ -192,7 +193,7 @@ static void plan_put(struct walk *walk, struct etcd_op *op)
             change.value = present->value;
             change.value_size = present->value_size;
         }
-        if (put->keeps_lease && present->lease != NULL) {
+        if (put->keeps_lease && present->lease != nullptr) {
             change.lease = present->lease;
             change.lease_id = present->lease_id;
         }
@@ -234,7 +235,7 @@ static void plan_delete(struct walk *walk, struct etcd_op *op)
                                    .omits_values = !op->wants_previous};
     const struct etcd_read *read = op->taken.read = need(walk, wish);
 
-    if (read == NULL)
+    if (read == nullptr)
         return;
     const uint64_t weight = op->range.kind == ETCD_RANGE_MANY ? weight_of(read) : 0;
     walk->range_weight += weight;
@@ -263,7 +264,7 @@ static bool holds_for_all(const struct etcd_compare *compare, const struct etcd_
     for (size_t i = 0; i < read->n; i++)
         if (!etcd_compare_holds(compare, read->objects[i], prefix))
             return false;
-    return read->n > 0 || etcd_compare_holds(compare, NULL, prefix);
+    return read->n > 0 || etcd_compare_holds(compare, nullptr, prefix);
 }
 
 /* All compares, also those of nested transactions, see the state before the request. */
@@ -275,7 +276,7 @@ static void plan_txn(struct walk *walk, struct etcd_op *op)
         const struct etcd_compare *compare = &op->txn.compares[i];
         const struct etcd_read *read =
             need(walk, (struct etcd_read){.range = &compare->range, .is_decisive = true});
-        if (read == NULL)
+        if (read == nullptr)
             is_known = false;
         else
             holds &= holds_for_all(compare, read, walk->plan->prefix);
@@ -288,7 +289,7 @@ static void plan_txn(struct walk *walk, struct etcd_op *op)
 
 static void plan_op(struct walk *walk, struct etcd_op *op)
 {
-    op->taken.read = NULL;
+    op->taken.read = nullptr;
     op->taken.n_before = walk->plan->n_changes;
     if (op->range.kind == ETCD_RANGE_MANY && !walk->plan->has_mirror &&
         ++walk->n_ranges > ETCD_RANGES_MAX) {

@@ -52,7 +52,7 @@ struct etcd_plan {
                              */
 
     struct apm2_change changes[OBJECT_WRITES_MAX];
-    const struct etcd_range *ranges[OBJECT_WRITES_MAX]; /* by change; NULL: it is of one name */
+    const struct etcd_range *ranges[OBJECT_WRITES_MAX]; /* by change; nullptr: it is of one name */
     uint32_t weights[OBJECT_WRITES_MAX];                /* of the names in those ranges */
     uint32_t n_changes;
     uint64_t revision;
@@ -68,7 +68,7 @@ bool etcd_plan_can_expect(const struct etcd_plan *plan);
 /* Whether one of the first `n_changes` puts or deletes the name. */
 bool etcd_plan_changes(const struct etcd_plan *plan, uint32_t n_changes, const char *name);
 
-/* NULL: the read has not found this name. */
+/* nullptr: the read has not found this name. */
 const struct apm2_object *etcd_read_find(const struct etcd_read *read, const char *name);
 
 /* Whether the cluster can cut the list short, as etcd's own store does for this get. */

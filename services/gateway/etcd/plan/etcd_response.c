@@ -11,15 +11,15 @@ static Etcd__RangeResponse select_rows(struct etcd_response *response, const str
     Etcd__RangeResponse found = ETCD__RANGE_RESPONSE__INIT;
     UNCLEARED struct etcd_rows rows;
 
-    if (op->taken.read == NULL)
+    if (op->taken.read == nullptr)
         return found;
     if (op->taken.read->n > response->rows_max) {
         etcd_arena_fail(response->arena, ETCD_ANSWER_TOO_LARGE);
         return found;
     }
     response->rows_max -= op->taken.read->n;
-    rows.list = mem_resize(NULL, (op->taken.read->n + response->plan->n_changes + 1) *
-                                     sizeof(struct apm2_object *));
+    rows.list = mem_resize(nullptr, (op->taken.read->n + response->plan->n_changes + 1) *
+                                        sizeof(struct apm2_object *));
     etcd_rows_select(response->plan, op, response->revision, &rows);
     found.count = (int64_t)rows.count;
     found.more = rows.has_more;
@@ -71,7 +71,7 @@ static void *respond(struct etcd_response *response, const struct etcd_op *op,
     if (op->kind == ETCD_OP_PUT) {
         Etcd__PutResponse *put = etcd_message_new(response->arena, &etcd__put_response__descriptor);
         put->header = found.header;
-        put->prev_kv = found.n_kvs > 0 ? found.kvs[0] : NULL;
+        put->prev_kv = found.n_kvs > 0 ? found.kvs[0] : nullptr;
         return out->response_put = put;
     }
     Etcd__DeleteResponse *deleted =

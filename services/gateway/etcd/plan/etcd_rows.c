@@ -63,8 +63,8 @@ static void gather(const struct etcd_plan *plan, const struct etcd_op *op, uint6
             .value = change->value,
             .value_size = change->value_size,
             .revision = revision,
-            .created_revision = before != NULL ? before->created_revision : revision,
-            .n_changes = before != NULL ? before->n_changes + 1 : 1,
+            .created_revision = before != nullptr ? before->created_revision : revision,
+            .n_changes = before != nullptr ? before->n_changes + 1 : 1,
             .lease = change->lease,
         };
         rows->list[rows->n++] = &rows->written[n_written++];
@@ -95,7 +95,7 @@ void etcd_rows_select(const struct etcd_plan *plan, const struct etcd_op *op, ui
 {
     const struct etcd_get *get = &op->get;
 
-    MUST(op->taken.read != NULL);
+    MUST(op->taken.read != nullptr);
     gather(plan, op, revision, rows);
     rows->has_more = false;
     if (op->kind != ETCD_OP_GET)

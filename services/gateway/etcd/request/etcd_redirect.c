@@ -7,14 +7,14 @@ bool etcd_redirect_is_possible(const struct etcd_request *request)
 {
     const char *const *urls = exchange_gateway_urls(request->exchange);
 
-    return urls[0] != NULL && urls[1] != NULL;
+    return urls[0] != nullptr && urls[1] != nullptr;
 }
 
 /* Only the Go client sends this header. */
 bool etcd_redirect_is_invisible(const struct etcd_request *request)
 {
     return exchange_is_grpc(request->exchange) &&
-           exchange_header(request->exchange, "client-api-version") != NULL;
+           exchange_header(request->exchange, "client-api-version") != nullptr;
 }
 
 struct etcd_redirect etcd_redirect_begin(const struct etcd_request *request,

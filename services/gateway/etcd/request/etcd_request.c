@@ -13,18 +13,18 @@
 #define CONTENT_TYPE "application/json"
 /* A write may still be ordered for so long after its request has timed out. That allows for a
  * gateway whose clock is behind block time. */
-#define LATE_WRITE_MS 2000u
+constexpr unsigned LATE_WRITE_MS = 2000;
 /* Of the names and values in one list from the validators. */
 #define LIST_BYTES_MAX (EXCHANGE_ANSWER_BYTES_MAX / 4 * 3)
-#define LEADER_CHECK_MS 1000u
+constexpr unsigned LEADER_CHECK_MS = 1000;
 /* Below the second that probes of health usually allow. */
-#define SURVEY_WAIT_MS 700u
-#define JSON_MESSAGES_MAX 128u
+constexpr unsigned SURVEY_WAIT_MS = 700;
+constexpr unsigned JSON_MESSAGES_MAX = 128;
 /* An answer may hold the whole mirror, and a transaction may repeat some of it. */
-#define ANSWER_SLACK_BYTES (272u * 1024u * 1024u)
-#define ANSWER_BYTES_MAX (1536u * 1024u * 1024u)
+constexpr unsigned ANSWER_SLACK_BYTES = 272u * 1024u * 1024u;
+constexpr unsigned ANSWER_BYTES_MAX = 1536u * 1024u * 1024u;
 /* Base64, and the names of each key's fields, make JSON longer than the keys and values. */
-#define JSON_GROWTH 2u
+constexpr unsigned JSON_GROWTH = 2;
 
 static uint64_t number_of(const uint8_t *bytes)
 {
@@ -44,7 +44,7 @@ uint64_t etcd_member_id(const char *url)
 void etcd_request_begin(struct etcd_request *request, struct exchange *exchange)
 {
     struct caller *caller = exchange_caller(exchange);
-    const char *prefix = caller != NULL ? caller_prefix(caller) : "";
+    const char *prefix = caller != nullptr ? caller_prefix(caller) : "";
 
     *request = (struct etcd_request){
         .exchange = exchange,
@@ -55,12 +55,12 @@ void etcd_request_begin(struct etcd_request *request, struct exchange *exchange)
         .deadline_ms = exchange_arrived_ms(exchange) + exchange_timeout_ms(exchange),
     };
     buf_init(&request->text, EXCHANGE_ANSWER_BYTES_MAX);
-    if (exchange_route(exchange) == NULL)
+    if (exchange_route(exchange) == nullptr)
         return;
     request->header.cluster_id = number_of(apm2_cluster_chain(exchange_cluster(exchange)));
     request->header.member_id = etcd_member_id(exchange_base_url(exchange));
     request->header.raft_term = ETCD_RAFT_TERM;
-    if (caller != NULL && caller_session(caller) != NULL)
+    if (caller != nullptr && caller_session(caller) != nullptr)
         etcd_mirror_use(&request->memory->mirror);
 }
 
@@ -126,15 +126,15 @@ bool etcd_demands_leader(const struct exchange *exchange)
 {
     const char *demand = exchange_header(exchange, "Grpc-Metadata-Hasleader");
 
-    return demand != NULL && strcmp(demand, "true") == 0;
+    return demand != nullptr && strcmp(demand, "true") == 0;
 }
 
 bool etcd_lacks_leader(const struct exchange *exchange)
 {
     const struct etcd_memory *memory = exchange_caller_state(exchange);
 
-    return memory != NULL ? etcd_mirror_lacks_leader(&memory->mirror)
-                          : exchange_lacks_quorum(exchange);
+    return memory != nullptr ? etcd_mirror_lacks_leader(&memory->mirror)
+                             : exchange_lacks_quorum(exchange);
 }
 
 /* ---- reading ---- */
@@ -169,14 +169,14 @@ void *etcd_request_read(struct etcd_request *request, const ProtobufCMessageDesc
 
     if (exchange_is_grpc(exchange)) {
         message = etcd_message_unpack(&request->arena, type, exchange_body(exchange));
-    } else if (exchange_json(exchange) != NULL) {
+    } else if (exchange_json(exchange) != nullptr) {
         message = etcd_json_read(&request->arena, type, exchange_json(exchange));
     } else {
         read_json(request, type, 1);
         message = request->n_messages > 0 ? request->messages[0]
                                           : etcd_message_new(&request->arena, type);
     }
-    return accept_read(request) ? message : NULL;
+    return accept_read(request) ? message : nullptr;
 }
 
 static void check_leader(void *state)
@@ -211,11 +211,11 @@ void *etcd_request_next(struct etcd_request *request, const ProtobufCMessageDesc
 
     if (!exchange_is_grpc(request->exchange))
         return request->n_taken < request->n_messages ? request->messages[request->n_taken++]
-                                                      : NULL;
+                                                      : nullptr;
     if (!exchange_next_message(request->exchange, &bytes))
-        return NULL;
+        return nullptr;
     void *message = etcd_message_unpack(arena, type, bytes);
-    if (message == NULL)
+    if (message == nullptr)
         etcd_request_fail(request, &arena->error);
     return message;
 }
@@ -257,7 +257,7 @@ static void write_response(struct etcd_request *request, ProtobufCMessage *respo
     }
     uint8_t *out =
         exchange_add_message(request->exchange, protobuf_c_message_get_packed_size(response));
-    if (out != NULL)
+    if (out != nullptr)
         (void)protobuf_c_message_pack(response, out);
 }
 
@@ -328,7 +328,7 @@ static void fail_call(const struct etcd_request *request, const struct etcd_erro
 
     if (message.hint[0] != 0)
         LOG_WARN("call_refused",
-                 F_STR("caller", request->caller != NULL ? caller_name(request->caller) : ""),
+                 F_STR("caller", request->caller != nullptr ? caller_name(request->caller) : ""),
                  F_STR("error", message.text), F_STR("hint", message.hint));
     exchange_end_call(request->exchange, etcd_error_row(error->kind)->code, message.text);
 }
@@ -376,7 +376,7 @@ bool etcd_request_check(struct etcd_request *request, const struct apm2_call *ca
         return false;
     }
     const struct apm2_objects *list = apm2_call_objects(call);
-    etcd_memory_see(request->memory, list != NULL ? list->revision : apm2_call_revision(call));
+    etcd_memory_see(request->memory, list != nullptr ? list->revision : apm2_call_revision(call));
     return true;
 }
 

@@ -2,7 +2,7 @@
  * etcd_request - what all handlers of the etcd API share: one request's messages, and its calls.
  *
  * Only this module knows whether a request came as gRPC or as JSON. A function here that returns
- * false or NULL has answered with the error, so its caller only returns.
+ * false or nullptr has answered with the error, so its caller only returns.
  */
 #ifndef APM2_ETCD_REQUEST_H
 #define APM2_ETCD_REQUEST_H
@@ -17,7 +17,7 @@
 
 struct etcd_request {
     struct exchange *exchange;
-    struct caller *caller;      /* NULL only on an open route, and for a refusal */
+    struct caller *caller;      /* nullptr only on an open route, and for a refusal */
     struct etcd_memory *memory; /* likewise */
     struct etcd_arena arena;
     struct etcd_parser parser;
@@ -82,7 +82,7 @@ uint64_t etcd_member_id(const char *url);
  * gRPC, whose stream begins here. A stream that demands a leader ends when there is none. */
 bool etcd_request_listen(struct etcd_request *request, const ProtobufCMessageDescriptor *type,
                          void (*on_input)(void *state), void (*on_room)(void *state));
-/* NULL also if none waits. The message may live in `arena`. */
+/* nullptr also if none waits. The message may live in `arena`. */
 void *etcd_request_next(struct etcd_request *request, const ProtobufCMessageDescriptor *type,
                         struct etcd_arena *arena);
 bool etcd_request_has_read_all(const struct etcd_request *request);

@@ -9,7 +9,7 @@
 #include "common/pure/object/object_edit.h"
 
 /* Another member can create the key again after each delete. */
-#define ROUNDS_MAX 4u
+constexpr unsigned ROUNDS_MAX = 4;
 
 /* What was found, after the run has freed it. */
 struct etcd_adoptee {
@@ -93,7 +93,7 @@ static void claim_lease(struct etcd_adoption *adoption, const uint8_t grant[APM2
     const struct apm2_event_options options = {
         .size = sizeof(options), .json = text, .timeout_ms = etcd_request_left_ms(request)};
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
 
     exchange_note_write(request->exchange, span_of_text(key->lease), 1);
     if (apm2_call_event(caller_session(request->caller), &options, &call, &why))
@@ -119,7 +119,7 @@ static void on_key(void *state, struct apm2_call *call)
     const struct apm2_object *object = found->list[0];
     key->revision = object->revision;
     key->created = object->created_revision;
-    if (object->lease != NULL && strcmp(object->lease, key->lease) == 0)
+    if (object->lease != nullptr && strcmp(object->lease, key->lease) == 0)
         claim_lease(adoption, object->lease_id);
     else
         delete_key(adoption);
@@ -133,7 +133,7 @@ static void on_member(void *state, struct apm2_call *call)
 
     if (!etcd_request_check(adoption->request, call))
         return;
-    json_t *answer = json_loads(apm2_call_json(call), 0, NULL);
+    json_t *answer = json_loads(apm2_call_json(call), 0, nullptr);
     const bool has_member = json_string_length(json_object_get(answer, "member")) > 0;
     json_decref(answer);
     if (has_member)
@@ -149,7 +149,7 @@ static void ask_for_member(struct etcd_adoption *adoption)
 {
     struct etcd_request *request = adoption->request;
     struct apm2_error_detail why;
-    struct apm2_call *call = NULL;
+    struct apm2_call *call = nullptr;
     struct key own;
 
     apm2_session_actor(caller_session(request->caller), own.b);
@@ -165,7 +165,7 @@ static void ask_for_member(struct etcd_adoption *adoption)
 
 static void remember(struct etcd_adoption *adoption, struct etcd_entry entry)
 {
-    if (adoption->key == NULL)
+    if (adoption->key == nullptr)
         adoption->key = etcd_arena_new(&adoption->request->arena, 1, sizeof(*adoption->key));
     struct etcd_adoptee *key = adoption->key;
     key->created = entry.found->created_revision;
@@ -175,7 +175,7 @@ static void remember(struct etcd_adoption *adoption, struct etcd_entry entry)
 
 bool etcd_adoption_allows(struct etcd_adoption *adoption, struct etcd_entry entry)
 {
-    if (entry.found == NULL || entry.found->created_revision == adoption->accepted ||
+    if (entry.found == nullptr || entry.found->created_revision == adoption->accepted ||
         exchange_rules(adoption->request->exchange) < RULES_JOINT)
         return true;
     remember(adoption, entry);

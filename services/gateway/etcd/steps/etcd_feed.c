@@ -10,14 +10,14 @@
 #include "services/gateway/server/exchange.h"
 
 /* In one call, so many changes outside the range are passed over. */
-#define SKIPPED_MAX 4096u
+constexpr unsigned SKIPPED_MAX = 4096;
 /* Each feed on the ledger holds its own copy of a change. Those that catch up take turns. */
-#define CATCHING_UP_MAX 16u
-#define TURN_PAUSE_MS 50u
+constexpr unsigned CATCHING_UP_MAX = 16;
+constexpr unsigned TURN_PAUSE_MS = 50;
 /* A shared replay reads the changes of all keys, which is worth it only for so many feeds. */
-#define SHARING_MIN 128u
-#define PAUSE_PATIENCE_MS 2000u
-#define RETRY_MS 1000u
+constexpr unsigned SHARING_MIN = 128;
+constexpr unsigned PAUSE_PATIENCE_MS = 2000;
+constexpr unsigned RETRY_MS = 1000;
 
 void etcd_feed_wake_in(struct etcd_feed *feed, uint64_t delay_ms)
 {
@@ -63,7 +63,7 @@ static struct etcd_feed *feed_of(struct list_link *link)
 
 static void wake_first(struct list *feeds, uint32_t n)
 {
-    for (; n > 0 && feeds->first != NULL; n--) {
+    for (; n > 0 && feeds->first != nullptr; n--) {
         etcd_feed_wake_in(feed_of(feeds->first), 0);
         list_remove(feeds->first);
     }
@@ -74,7 +74,7 @@ static void share_replay(struct etcd_feeds *feeds)
     uint64_t oldest = UINT64_MAX;
     uint32_t n = 0;
 
-    for (struct list_link *link = feeds->queued.first; link != NULL; link = link->next) {
+    for (struct list_link *link = feeds->queued.first; link != nullptr; link = link->next) {
         const struct etcd_feed *feed = feed_of(link);
         if (feed->needs_own || feed->revision + 1 < feeds->replay.oldest_revision)
             continue;
@@ -91,7 +91,7 @@ static void serve_queue(void *state);
 
 static void serve_queue_in(struct etcd_memory *memory, uint64_t delay_ms)
 {
-    if (memory->feeds.queued.first != NULL)
+    if (memory->feeds.queued.first != nullptr)
         timer_start(&memory->feeds.turn, memory->mirror.follower.caller, delay_ms, serve_queue,
                     memory);
 }
@@ -123,7 +123,7 @@ static void on_mirror(struct etcd_listener *listener)
         etcd_hub_advance(&feeds->hub);
     else
         etcd_hub_wake_all(&feeds->hub);
-    for (struct list_link *link = feeds->on_ledger.first; link != NULL; link = link->next)
+    for (struct list_link *link = feeds->on_ledger.first; link != nullptr; link = link->next)
         etcd_feed_wake_in(feed_of(link), 0);
     if (has_changed)
         wake_first(&feeds->queued, UINT32_MAX);
@@ -142,9 +142,9 @@ static void on_woken(struct etcd_sleeper *sleeper, uint64_t revision)
 /* Brings the revision of a sleeping feed up to date, or wakes it. */
 static void consult_hub(struct etcd_feed *feed)
 {
-    if (feed->sleeper.hub != NULL)
+    if (feed->sleeper.hub != nullptr)
         etcd_hub_advance(feed->sleeper.hub);
-    if (feed->sleeper.hub == NULL)
+    if (feed->sleeper.hub == nullptr)
         return;
     if (feed->revision < feed->sleeper.hub->revision)
         feed->revision = feed->sleeper.hub->revision;
@@ -172,7 +172,7 @@ void etcd_feeds_close(struct etcd_feeds *feeds)
 
 void etcd_feed_start(struct etcd_feed *feed, uint64_t revision)
 {
-    if (feed->memory->feeds.listener.notify == NULL)
+    if (feed->memory->feeds.listener.notify == nullptr)
         open_feeds(&feed->memory->feeds, &feed->memory->mirror);
     feed->revision = revision;
     feed->is_started = true;
@@ -187,7 +187,7 @@ static void count_bytes(struct etcd_feed *feed)
 
 static void leave_ledger(struct etcd_feed *feed)
 {
-    if (feed->own == NULL)
+    if (feed->own == nullptr)
         return;
     etcd_follower_stop(feed->own);
     count_bytes(feed);
@@ -195,7 +195,7 @@ static void leave_ledger(struct etcd_feed *feed)
     feed->memory->feeds.n_on_ledger--;
     list_remove(&feed->link);
     serve_queue_in(feed->memory, 0);
-    feed->own = NULL;
+    feed->own = nullptr;
     feed->has_replayed = false;
 }
 
@@ -221,7 +221,7 @@ static void on_long_pause(void *state)
 
 void etcd_feed_pause(struct etcd_feed *feed)
 {
-    if (feed->own == NULL || feed->is_paused)
+    if (feed->own == nullptr || feed->is_paused)
         return;
     feed->is_paused = true;
     timer_start(&feed->pause, feed->own->caller, PAUSE_PATIENCE_MS, on_long_pause, feed);
@@ -301,7 +301,7 @@ judge_failure(struct etcd_feed *feed, const struct apm2_error_detail *why, struc
 
 void etcd_feed_forget(struct etcd_feed *feed)
 {
-    if (feed->own == NULL)
+    if (feed->own == nullptr)
         return;
     struct etcd_store *store = &feed->own->store;
 
@@ -356,7 +356,7 @@ static bool lacks_previous(const struct etcd_feed *feed, const struct etcd_batch
 {
     for (size_t i = 0; i < batch->n && feed->wants_previous; i++)
         if (etcd_range_has(&feed->range, batch->changes[i]->object.name) &&
-            batch->changes[i]->older == NULL && batch->changes[i]->object.n_changes != 1)
+            batch->changes[i]->older == nullptr && batch->changes[i]->object.n_changes != 1)
             return true;
     return false;
 }
@@ -432,11 +432,11 @@ static enum etcd_feed_news read_any(struct etcd_feed *feed, struct etcd_batch *b
         list_append(&feeds->postponed, &feed->link);
         return ETCD_FEED_NOTHING;
     }
-    if (feed->own != NULL && (feed->wants_previous || feed->memory->mirror.is_ready))
+    if (feed->own != nullptr && (feed->wants_previous || feed->memory->mirror.is_ready))
         return read_own(feed, batch);
     if (!feed->needs_own && etcd_replay_covers(&feeds->replay, feed->revision))
         return read_replay(feed, batch);
-    return feed->own != NULL ? read_own(feed, batch) : ask_for_ledger(feed, batch);
+    return feed->own != nullptr ? read_own(feed, batch) : ask_for_ledger(feed, batch);
 }
 
 enum etcd_feed_outlook etcd_feed_outlook(const struct etcd_feed *feed, uint64_t revision)
@@ -466,7 +466,7 @@ enum etcd_feed_news etcd_feed_next(struct etcd_feed *feed, struct etcd_batch *re
     feed->is_paused = false;
     timer_cancel(&feed->pause);
     consult_hub(feed);
-    if (feed->sleeper.hub != NULL)
+    if (feed->sleeper.hub != nullptr)
         return ETCD_FEED_NOTHING;
     const enum etcd_feed_news news = read_any(feed, ret_batch);
     feed->revision += news == ETCD_FEED_CHANGES;

@@ -27,7 +27,7 @@ struct etcd_feed {
 
     struct etcd_sleeper sleeper;
     struct list_link link;     /* in one of the lists of struct etcd_feeds */
-    struct etcd_follower *own; /* NULL unless it follows the ledger by itself */
+    struct etcd_follower *own; /* nullptr unless it follows the ledger by itself */
     size_t n_counted;
     bool is_started, is_paused, has_replayed;
     bool needs_own; /* the shared replay lacks an earlier value */

@@ -13,8 +13,8 @@
 #include "common/platform/os/mem.h"
 
 /* Leases whose grant and TTL are remembered, so that a renewal needs no read. */
-#define CACHE_SETS 8191u
-#define CACHE_WAYS 8u
+constexpr unsigned CACHE_SETS = 8191;
+constexpr unsigned CACHE_WAYS = 8;
 
 static struct etcd_lease *set_of(const struct etcd_memory *memory, int64_t id)
 {
@@ -23,7 +23,7 @@ static struct etcd_lease *set_of(const struct etcd_memory *memory, int64_t id)
 
 struct etcd_lease etcd_grant_recall(const struct etcd_memory *memory, int64_t id)
 {
-    for (size_t i = 0; memory->leases != NULL && i < CACHE_WAYS; i++)
+    for (size_t i = 0; memory->leases != nullptr && i < CACHE_WAYS; i++)
         if (set_of(memory, id)[i].id == id)
             return set_of(memory, id)[i];
     return (struct etcd_lease){.id = id};
@@ -35,7 +35,7 @@ static struct etcd_lease *cached(const struct etcd_grant *grant)
     struct etcd_memory *memory = grant->request->memory;
     size_t i = 0;
 
-    if (memory->leases == NULL)
+    if (memory->leases == nullptr)
         memory->leases = mem_new((size_t)CACHE_SETS * CACHE_WAYS, sizeof(*memory->leases));
     struct etcd_lease *set = set_of(memory, grant->lease.id);
     while (i < CACHE_WAYS - 1 && set[i].id != grant->lease.id)
@@ -55,7 +55,7 @@ void etcd_grant_cancel(struct etcd_grant *grant)
 static bool begin(struct etcd_grant *grant, int64_t id)
 {
     struct etcd_arena arena = {.blocks =
-                                   NULL}; /* a stream of renewals must not fill the request's */
+                                   nullptr}; /* a stream of renewals must not fill the request's */
     struct etcd_parser parser = {.arena = &arena, .prefix = grant->request->parser.prefix};
 
     etcd_large_writes_note_lease(&grant->request->memory->large_writes, clock_mono_ms());
@@ -116,9 +116,9 @@ static bool read_row(struct etcd_grant *grant, const json_t *row)
 
     grant->lease.ttl_s = etcd_term_ttl_of(json_string_value(json_object_get(row, "holder")));
     etcd_memory_see(grant->request->memory,
-                    token != NULL ? (uint64_t)json_integer_value(token) + 1 : 0);
+                    token != nullptr ? (uint64_t)json_integer_value(token) + 1 : 0);
     grant->expires_ms = (uint64_t)json_integer_value(json_object_get(row, "expires_ms"));
-    return grant->lease.ttl_s > 0 && id != NULL &&
+    return grant->lease.ttl_s > 0 && id != nullptr &&
            hex_decode(id, sizeof(grant->lease.grant), grant->lease.grant);
 }
 
@@ -131,7 +131,7 @@ static void on_found(void *state, struct apm2_call *call)
 
     if (!etcd_request_check(grant->request, call))
         return;
-    json_t *body = json_loads(apm2_call_json(call), 0, NULL);
+    json_t *body = json_loads(apm2_call_json(call), 0, nullptr);
     const json_t *rows = json_object_get(body, "leases");
     bool is_gone = json_is_array(rows) && json_array_size(rows) == 0;
     bool is_there = read_row(grant, json_array_get(rows, 0));

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#define OUTAGE_PAUSE_MS 500u
+constexpr unsigned OUTAGE_PAUSE_MS = 500;
 
 void etcd_queue_release(void *state)
 {
@@ -45,7 +45,7 @@ void etcd_queue_try_again(struct etcd_queue *queue, const struct etcd_error *err
                           void (*again)(void *state))
 {
     etcd_feed_stop(&queue->feed);
-    if (error == NULL || error->kind == ETCD_UNAVAILABLE || error->kind == ETCD_UNDECIDED)
+    if (error == nullptr || error->kind == ETCD_UNAVAILABLE || error->kind == ETCD_UNDECIDED)
         timer_start(&queue->pause, queue->request.caller, OUTAGE_PAUSE_MS, again, queue);
     else
         etcd_request_fail(&queue->request, error);

@@ -7,11 +7,11 @@
 
 /* Without a mirror, a request is small while it has few items and each of its lists is short. Large
  * ones take turns, which bounds the memory that one caller's reads can fill. */
-#define SMALL_ITEMS_MAX 16u
-#define SMALL_LIST_BYTES_MAX (64u * 1024u)
-#define LARGE_REQUESTS_MAX 2u
-#define TURN_PAUSE_MS 5u
-#define ROWS_MIN 200000u
+constexpr unsigned SMALL_ITEMS_MAX = 16;
+constexpr unsigned SMALL_LIST_BYTES_MAX = 64u * 1024u;
+constexpr unsigned LARGE_REQUESTS_MAX = 2;
+constexpr unsigned TURN_PAUSE_MS = 5;
+constexpr unsigned ROWS_MIN = 200000;
 
 struct etcd_reading {
     struct pending pending;
@@ -22,10 +22,10 @@ static void drop_results(struct etcd_reads *reads)
 {
     for (size_t i = 0; i < reads->plan->n_reads; i++) {
         struct etcd_read *read = &reads->plan->reads[i];
-        if (reads->readings != NULL)
+        if (reads->readings != nullptr)
             pending_cancel(&reads->readings[i].pending);
         free((void *)read->objects);
-        read->objects = NULL;
+        read->objects = nullptr;
         read->is_done = false;
     }
     reads->n_bytes = reads->n_awaited = 0;
@@ -33,12 +33,12 @@ static void drop_results(struct etcd_reads *reads)
 
 void etcd_reads_forget(struct etcd_reads *reads)
 {
-    if (reads->plan == NULL)
+    if (reads->plan == nullptr)
         return;
     drop_results(reads);
     timer_cancel(&reads->pause);
     free(reads->readings);
-    reads->readings = NULL;
+    reads->readings = nullptr;
     reads->plan->n_reads = 0;
     reads->request->memory->n_large -= reads->is_large;
     reads->is_large = false;
@@ -71,16 +71,16 @@ static void read_store(const struct etcd_store *store, struct etcd_read *read, u
     const struct etcd_range *range = read->range;
     uint64_t at = read->at != 0 ? read->at : revision;
     const struct apm2_object *object =
-        range->kind == ETCD_RANGE_ONE ? etcd_store_get(store, range->from, at) : NULL;
+        range->kind == ETCD_RANGE_ONE ? etcd_store_get(store, range->from, at) : nullptr;
 
     read->is_done = true;
     read->revision = revision;
-    if (object != NULL)
+    if (object != nullptr)
         add_object(read, object);
     if (range->kind != ETCD_RANGE_MANY || at < store->floor)
         return;
     struct etcd_store_walk walk = etcd_store_walk(store, range->from, range->to, at);
-    while (!is_full(read) && (object = etcd_store_next(&walk)) != NULL)
+    while (!is_full(read) && (object = etcd_store_next(&walk)) != nullptr)
         add_object(read, object);
     if (is_full(read))
         read->count = etcd_store_count(store, range->from, range->to, at);
@@ -119,13 +119,13 @@ enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *requ
 
 static size_t text_size(const char *text)
 {
-    return text != NULL ? strlen(text) + 1 : 0;
+    return text != nullptr ? strlen(text) + 1 : 0;
 }
 
 static void *stow(char **room, const void *bytes, size_t size)
 {
-    if (bytes == NULL)
-        return NULL;
+    if (bytes == nullptr)
+        return nullptr;
     *room += size;
     return memcpy(*room - size, bytes, size);
 }
@@ -147,8 +147,8 @@ static size_t copy_objects(const struct apm2_objects *found, struct etcd_read *r
         object->name = stow(&room, object->name, text_size(object->name));
         object->lease = stow(&room, object->lease, text_size(object->lease));
         object->value = stow(&room, object->value, object->value_size);
-        object->value_size = object->value != NULL ? object->value_size : 0;
-        object->type = object->state = NULL;
+        object->value_size = object->value != nullptr ? object->value_size : 0;
+        object->type = object->state = nullptr;
         read->objects[i] = object;
     }
     return size;
@@ -210,8 +210,8 @@ struct apm2_selection etcd_reads_select(const struct etcd_range *range)
     if (range->kind != ETCD_RANGE_MANY)
         return (struct apm2_selection){.name = range->kind == ETCD_RANGE_ONE ? range->from
                                                                              : ETCD_NO_NAME};
-    return (struct apm2_selection){.from = range->from,
-                                   .to = strcmp(range->to, ETCD_NAMES_END) != 0 ? range->to : NULL};
+    return (struct apm2_selection){
+        .from = range->from, .to = strcmp(range->to, ETCD_NAMES_END) != 0 ? range->to : nullptr};
 }
 
 static void start_read(struct etcd_reads *reads, const struct etcd_read *read,
@@ -240,7 +240,7 @@ void etcd_reads_fetch(struct etcd_reads *reads)
         become_large(reads);
         return;
     }
-    if (reads->readings == NULL)
+    if (reads->readings == nullptr)
         reads->readings = mem_new(plan->reads_max, sizeof(*reads->readings));
     for (size_t i = 0; i < plan->n_reads; i++) {
         const struct etcd_read *read = &plan->reads[i];
@@ -252,5 +252,5 @@ void etcd_reads_fetch(struct etcd_reads *reads)
         start_read(reads, read, &reads->readings[i]);
     }
     if (reads->n_awaited == 0)
-        reads->done(reads->state, NULL);
+        reads->done(reads->state, nullptr);
 }

@@ -5,8 +5,8 @@
 #include "common/platform/os/clock.h"
 
 /* Keys that were created since the revision take places in the present list. */
-#define SPARE_KEYS 64u
-#define PAUSE_MS 3000u
+constexpr unsigned SPARE_KEYS = 64;
+constexpr unsigned PAUSE_MS = 3000;
 
 static uint64_t revision_of(const struct etcd_rewind *rewind)
 {
@@ -76,7 +76,7 @@ static void on_synced(void *state, const struct etcd_error *error)
 {
     struct etcd_rewind *rewind = state;
 
-    if (error != NULL) {
+    if (error != nullptr) {
         etcd_rewind_give_up(rewind);
         return;
     }
@@ -90,7 +90,7 @@ static void on_listed(void *state, struct apm2_call *call)
     struct etcd_rewind *rewind = state;
     struct etcd_follower *present = &rewind->present;
 
-    if (!apm2_call_result(call, NULL)) {
+    if (!apm2_call_result(call, nullptr)) {
         etcd_rewind_give_up(rewind);
         return;
     }

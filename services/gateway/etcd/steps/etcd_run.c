@@ -10,8 +10,8 @@
 #include "services/gateway/etcd/plan/etcd_response.h"
 #include "services/gateway/etcd/plan/etcd_rights.h"
 
-#define LOAD_PAUSE_MS 25u
-#define PAUSE_MAX_MS 100u
+constexpr unsigned LOAD_PAUSE_MS = 25;
+constexpr unsigned PAUSE_MAX_MS = 100;
 
 static void decide(void *state);
 
@@ -26,7 +26,7 @@ static void end_large_write(struct etcd_run *run)
 
     etcd_large_writes_leave(writes, &run->large_write);
     for (struct etcd_large_write *next;
-         (next = etcd_large_writes_next(writes, clock_mono_ms())) != NULL;) {
+         (next = etcd_large_writes_next(writes, clock_mono_ms())) != nullptr;) {
         struct etcd_run *other = OWNER_OF(next, struct etcd_run, large_write);
         timer_start(&other->pause, other->request->caller, 0, decide, other);
     }
@@ -41,7 +41,7 @@ static bool has_mirror(const struct etcd_run *run)
 
 void etcd_run_cancel(struct etcd_run *run)
 {
-    if (run->request == NULL)
+    if (run->request == nullptr)
         return;
     etcd_reads_forget(&run->reads);
     etcd_detour_end(&run->detour);
@@ -111,7 +111,8 @@ static size_t measure(const struct etcd_op *op)
 
     for (size_t i = 0; i < branch->n; i++)
         size += measure(&branch->ops[i]);
-    if (read == NULL || op->get.is_count_only || (op->kind != ETCD_OP_GET && !op->wants_previous))
+    if (read == nullptr || op->get.is_count_only ||
+        (op->kind != ETCD_OP_GET && !op->wants_previous))
         return size;
     for (size_t i = 0; i < read->n; i++) {
         size_t each = strlen(read->objects[i]->name) +
@@ -156,7 +157,7 @@ static void count_operations(struct metrics *metrics, const struct etcd_op *op)
 
 static void answer(struct etcd_run *run, uint64_t revision)
 {
-    struct etcd_arena arena = {.blocks = NULL};
+    struct etcd_arena arena = {.blocks = nullptr};
     struct etcd_response response = {&arena, &run->plan, revision,
                                      etcd_reads_rows_max(mirror_of(run))};
 
@@ -169,7 +170,7 @@ static void answer(struct etcd_run *run, uint64_t revision)
         return;
     list_remove(&run->pin.link);
     count_operations(caller_env(run->request->caller)->metrics, run->op);
-    const struct etcd_result result = {NULL, etcd_response_make(&response, run->op), revision};
+    const struct etcd_result result = {nullptr, etcd_response_make(&response, run->op), revision};
     if (etcd_arena_is_good(&arena))
         run->done(run->request, &result);
     else
@@ -181,7 +182,7 @@ static void answer(struct etcd_run *run, uint64_t revision)
 
 static void on_awaited(void *run, const struct etcd_error *error)
 {
-    if (error != NULL)
+    if (error != nullptr)
         fail(run, error);
     else
         decide(run);
@@ -196,12 +197,12 @@ static void await(struct etcd_run *run, uint64_t revision)
 static void on_synced(void *state, const struct etcd_error *error)
 {
     struct etcd_run *run = state;
-    const bool may_be_stale = error != NULL && error->kind == ETCD_NO_LEADER &&
+    const bool may_be_stale = error != nullptr && error->kind == ETCD_NO_LEADER &&
                               !etcd_demands_leader(run->request->exchange);
 
-    if (error == NULL)
+    if (error == nullptr)
         run->synced = run->wait.revision + 1;
-    on_awaited(run, may_be_stale ? NULL : error);
+    on_awaited(run, may_be_stale ? nullptr : error);
 }
 
 static bool is_synced(const struct etcd_run *run)
@@ -267,7 +268,7 @@ static void retry(struct etcd_run *run)
 /* Some rejections only show that the attempt has guessed wrong. Each of those is tried once. */
 static bool learn_from(struct etcd_run *run, enum outcome outcome)
 {
-    bool *lesson = NULL;
+    bool *lesson = nullptr;
 
     if (outcome == OUTCOME_OBJECT_RANGE_EXCEEDED)
         lesson = &run->has_outgrown;
@@ -277,7 +278,7 @@ static bool learn_from(struct etcd_run *run, enum outcome outcome)
         lesson = &run->plan.is_small;
     else if (outcome == OUTCOME_NO_RIGHT && run->op->kind != ETCD_OP_PUT)
         lesson = &run->is_write_denied;
-    if (lesson == NULL || *lesson)
+    if (lesson == nullptr || *lesson)
         return outcome == OUTCOME_REVISION_MISMATCH;
     *lesson = true;
     return true;
@@ -344,11 +345,11 @@ static size_t large_bytes_of(const struct object_edits *edits)
     return size > EVENT_BYTES_MAX ? size : 0;
 }
 
-/* Why the rules in force do not take the edits. NULL: they do. */
+/* Why the rules in force do not take the edits. nullptr: they do. */
 static const char *find_excess(const struct etcd_run *run, const struct object_edits *edits)
 {
     if (!run->plan.is_small)
-        return NULL;
+        return nullptr;
     return large_bytes_of(edits) > 0 ? "one event has at most 64 KiB"
                                      : object_edits_flaw(edits, SMALL_EDITS_MAX);
 }
@@ -382,7 +383,7 @@ static void start_write(struct etcd_run *run, const struct object_edits *edits)
     const char *excess = find_excess(run, edits);
     struct etcd_error error;
 
-    if (excess != NULL) {
+    if (excess != nullptr) {
         (void)etcd_error_explain(&error, ETCD_UNIMPLEMENTED,
                                  "%s, until the cluster has version 4 of the rules", excess);
         fail(run, &error);
@@ -411,7 +412,7 @@ static void on_fetched(void *state, const struct etcd_error *error)
 {
     struct etcd_run *run = state;
 
-    if (error != NULL) {
+    if (error != nullptr) {
         fail(run, error);
         return;
     }
@@ -456,7 +457,7 @@ static void try_whole(struct etcd_run *run, struct etcd_facts *facts,
     if (plan_now(run, true) == ETCD_PLAN_WRITE) {
         const bool fits = !run->has_clashed &&
                           etcd_edits_of_request(&run->parser, run->op, &guess, ret_edits) &&
-                          find_excess(run, ret_edits) == NULL;
+                          find_excess(run, ret_edits) == nullptr;
         facts->whole = fits ? ETCD_TRIAL_WRITES : ETCD_TRIAL_UNFIT;
         facts->reorders = etcd_edits_reorder(&run->plan);
         return;
@@ -517,7 +518,7 @@ static bool take_step(struct etcd_run *run, struct etcd_facts *facts, struct obj
         await_load(run);
         break;
     case ETCD_STEP_FETCH:
-        on_fetched(run, NULL);
+        on_fetched(run, nullptr);
         break;
     case ETCD_STEP_WRITE_WHOLE:
         if (!run->plan.is_for_validators)
@@ -566,7 +567,7 @@ void etcd_run_start(struct etcd_run *run, struct etcd_request *request, const vo
         (struct etcd_reads){.request = request, .plan = plan, .done = on_fetched, .state = run};
     run->wait.state = run;
     run->op = etcd_parse(&run->parser, message);
-    if (run->op == NULL) {
+    if (run->op == nullptr) {
         fail(run, &run->arena.error);
         return;
     }

@@ -10,7 +10,7 @@
 #include "services/gateway/etcd/steps/etcd_detour.h"
 
 struct etcd_result {
-    const struct etcd_error *error; /* NULL: none */
+    const struct etcd_error *error; /* nullptr: none */
     void *response;                 /* of the request's kind */
     uint64_t revision;
 };

@@ -11,7 +11,7 @@
 bool etcd_sweep_can_help(const struct etcd_run *run, const struct etcd_error *error)
 {
     return (error->kind == ETCD_UNIMPLEMENTED || error->kind == ETCD_ANSWER_TOO_LARGE) &&
-           run->op != NULL && run->op->kind == ETCD_OP_DELETE &&
+           run->op != nullptr && run->op->kind == ETCD_OP_DELETE &&
            run->op->range.kind == ETCD_RANGE_MANY && run->written == 0 && !run->plan.is_small;
 }
 
@@ -134,9 +134,9 @@ static void on_deleted(struct etcd_sweep *sweep, const struct etcd_result *resul
 
 void etcd_sweep_take(struct etcd_sweep *sweep, const struct etcd_result *result)
 {
-    if (result->error == NULL && sweep->run->op->kind == ETCD_OP_GET) {
+    if (result->error == nullptr && sweep->run->op->kind == ETCD_OP_GET) {
         on_listed(sweep, result->response);
-    } else if (result->error == NULL) {
+    } else if (result->error == nullptr) {
         on_deleted(sweep, result);
     } else if (etcd_sweep_can_help(sweep->run, result->error) && sweep->list.limit > 2) {
         sweep->list.limit = sweep->list.limit / 2 + 1;

@@ -5,7 +5,7 @@
 #include "common/platform/os/mem.h"
 
 /* One watcher sends so many messages, and then lets others have their turn. */
-#define TURN_MESSAGES 64u
+constexpr unsigned TURN_MESSAGES = 64;
 
 struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__WatchCreate *asked)
 {
@@ -32,7 +32,7 @@ struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__
 
 void etcd_watcher_free(struct etcd_watcher *watcher)
 {
-    if (watcher == NULL)
+    if (watcher == nullptr)
         return;
     etcd_feed_stop(&watcher->feed);
     etcd_arena_release(&watcher->arena);
@@ -55,7 +55,7 @@ static void describe(const struct etcd_watcher *watcher, struct etcd_arena *aren
     event->message.type = change->is_delete ? ETCD__EVENT__TYPE__DELETE : ETCD__EVENT__TYPE__PUT;
     event->kv = etcd_message_kv(arena, prefix, &change->object);
     event->message.kv = &event->kv;
-    if (!watcher->feed.wants_previous || change->older == NULL || change->older->is_delete)
+    if (!watcher->feed.wants_previous || change->older == nullptr || change->older->is_delete)
         return;
     event->previous = etcd_message_kv(arena, prefix, &change->older->object);
     event->message.prev_kv = &event->previous;
@@ -66,7 +66,7 @@ static void describe(const struct etcd_watcher *watcher, struct etcd_arena *aren
 static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *batch)
 {
     Etcd__WatchResponse response = ETCD__WATCH_RESPONSE__INIT;
-    struct etcd_arena arena = {.blocks = NULL};
+    struct etcd_arena arena = {.blocks = nullptr};
     struct event *events = etcd_arena_new(&arena, batch->n, sizeof(*events));
     size_t size = 0;
 
@@ -107,7 +107,7 @@ static size_t measure(const struct etcd_watcher *watcher, const struct etcd_batc
     for (size_t i = 0; i < batch->n && size <= EXCHANGE_BULK_BYTES; i++) {
         const struct etcd_version *change = batch->changes[i];
         if (etcd_range_has(&watcher->feed.range, change->object.name))
-            size += change->n_bytes + (watcher->feed.wants_previous && change->older != NULL
+            size += change->n_bytes + (watcher->feed.wants_previous && change->older != nullptr
                                            ? change->older->n_bytes
                                            : 0);
     }

@@ -17,7 +17,7 @@ static struct etcd_key *descend(const struct etcd_index *index, const char *name
     size_t rank = 0;
 
     for (uint32_t level = ETCD_INDEX_LEVELS; level-- > 0;) {
-        while (links[level].next != NULL && strcmp(links[level].next->name, name) < 0) {
+        while (links[level].next != nullptr && strcmp(links[level].next->name, name) < 0) {
             rank += links[level].n_live;
             links = links[level].next->links;
         }
@@ -43,7 +43,7 @@ struct etcd_key *etcd_index_find(const struct etcd_index *index, const char *nam
 {
     struct etcd_key *key = etcd_index_seek(index, name);
 
-    return key != NULL && strcmp(key->name, name) == 0 ? key : NULL;
+    return key != nullptr && strcmp(key->name, name) == 0 ? key : nullptr;
 }
 
 size_t etcd_index_rank(const struct etcd_index *index, const char *name)
@@ -90,7 +90,7 @@ struct etcd_key *etcd_index_set(struct etcd_index *index, const char *name, bool
     struct path path;
     struct etcd_key *key = descend(index, name, &path);
 
-    if (key == NULL || strcmp(key->name, name) != 0)
+    if (key == nullptr || strcmp(key->name, name) != 0)
         key = insert(index, name, &path);
     const size_t was_live = key->links[0].n_live;
     for (uint32_t level = 0; level < ETCD_INDEX_LEVELS; level++) {
@@ -116,7 +116,7 @@ void etcd_index_remove(struct etcd_index *index, struct etcd_key *key)
 
 void etcd_index_clear(struct etcd_index *index)
 {
-    for (struct etcd_key *key = etcd_index_first(index), *next; key != NULL; key = next) {
+    for (struct etcd_key *key = etcd_index_first(index), *next; key != nullptr; key = next) {
         next = etcd_key_next(key);
         free(key);
     }

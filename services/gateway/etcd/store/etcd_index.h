@@ -7,7 +7,6 @@
 #ifndef APM2_ETCD_INDEX_H
 #define APM2_ETCD_INDEX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -34,7 +33,7 @@ struct etcd_index {
     uint64_t random; /* seed it, so that clients cannot choose the levels */
 };
 
-/* The first key that does not sort before the name, or NULL. */
+/* The first key that does not sort before the name, or nullptr. */
 struct etcd_key *etcd_index_seek(const struct etcd_index *index, const char *name);
 struct etcd_key *etcd_index_find(const struct etcd_index *index, const char *name);
 /* How many live keys sort before the name. */

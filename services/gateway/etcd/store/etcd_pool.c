@@ -5,8 +5,8 @@
 
 #include "common/platform/os/mem.h"
 
-#define FNV_PRIME UINT64_C(0x100000001b3)
-#define GOLDEN_RATIO UINT64_C(0x9e3779b97f4a7c15)
+constexpr uint64_t FNV_PRIME = UINT64_C(0x100000001b3);
+constexpr uint64_t GOLDEN_RATIO = UINT64_C(0x9e3779b97f4a7c15);
 
 /* Of the revision and the name, which identify a value without a pass over its bytes. */
 static uint32_t hash_of(const struct apm2_object *object)
@@ -20,7 +20,7 @@ static uint32_t hash_of(const struct apm2_object *object)
 
 static struct etcd_value *copy(const struct apm2_object *object, uint64_t key)
 {
-    struct etcd_value *value = mem_resize(NULL, sizeof(*value) + object->value_size);
+    struct etcd_value *value = mem_resize(nullptr, sizeof(*value) + object->value_size);
 
     *value = (struct etcd_value){.link.key = key, .n_references = 1};
     memcpy(value->bytes, object->value, object->value_size);
@@ -29,10 +29,10 @@ static struct etcd_value *copy(const struct apm2_object *object, uint64_t key)
 
 struct etcd_value *etcd_pool_take(struct etcd_pool *pool, const struct apm2_object *object)
 {
-    if (pool == NULL)
+    if (pool == nullptr)
         return copy(object, object->value_size);
     const uint64_t key = (uint64_t)hash_of(object) << 32 | object->value_size;
-    for (struct hash_link *at = hash_table_find(&pool->values, key); at != NULL;
+    for (struct hash_link *at = hash_table_find(&pool->values, key); at != nullptr;
          at = hash_table_next(at)) {
         struct etcd_value *value = OWNER_OF(at, struct etcd_value, link);
         if (memcmp(value->bytes, object->value, object->value_size) == 0) {
@@ -51,21 +51,21 @@ static void take_out(struct etcd_pool *pool, const struct etcd_value *value)
     hash_table_remove(&pool->values, &value->link);
     pool->n_bytes -= etcd_value_bytes(value);
     if (pool->values.n == 0)
-        hash_table_release(&pool->values, NULL);
+        hash_table_release(&pool->values, nullptr);
 }
 
 void etcd_pool_release(struct etcd_pool *pool, struct etcd_value *value)
 {
-    if (value == NULL || --value->n_references > 0)
+    if (value == nullptr || --value->n_references > 0)
         return;
-    if (pool != NULL)
+    if (pool != nullptr)
         take_out(pool, value);
     free(value);
 }
 
 void etcd_pool_mark(struct etcd_pool *pool, struct etcd_value *value, bool is_present)
 {
-    if (pool == NULL || value == NULL)
+    if (pool == nullptr || value == nullptr)
         return;
     if (is_present && value->n_present++ == 0)
         pool->n_present_bytes += etcd_value_bytes(value);
@@ -75,5 +75,5 @@ void etcd_pool_mark(struct etcd_pool *pool, struct etcd_value *value, bool is_pr
 
 size_t etcd_value_bytes(const struct etcd_value *value)
 {
-    return value != NULL ? sizeof(*value) + etcd_value_size(value) + ETCD_BLOCK_OVERHEAD : 0;
+    return value != nullptr ? sizeof(*value) + etcd_value_size(value) + ETCD_BLOCK_OVERHEAD : 0;
 }

@@ -2,7 +2,7 @@
  * etcd_pool - the values of all mirrors of a gateway, and the memory that they take together.
  *
  * No I/O. Callers whose prefixes overlap each have a store, but a value that several stores hold is
- * kept and counted once. Every function accepts a NULL pool, for a store that shares nothing.
+ * kept and counted once. Every function accepts a nullptr pool, for a store that shares nothing.
  */
 #ifndef APM2_ETCD_POOL_H
 #define APM2_ETCD_POOL_H
@@ -36,7 +36,7 @@ static inline uint32_t etcd_value_size(const struct etcd_value *value)
 /* Returns a reference to a copy of the object's value. */
 struct etcd_value *etcd_pool_take(struct etcd_pool *pool, const struct apm2_object *object);
 
-/* These three accept a NULL value. */
+/* These three accept a nullptr value. */
 void etcd_pool_release(struct etcd_pool *pool, struct etcd_value *value);
 void etcd_pool_mark(struct etcd_pool *pool, struct etcd_value *value, bool is_present);
 size_t etcd_value_bytes(const struct etcd_value *value);

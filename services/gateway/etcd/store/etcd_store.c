@@ -15,7 +15,7 @@ static size_t key_bytes(const struct etcd_key *key)
 
 static size_t lease_size_of(const struct apm2_object *object)
 {
-    return object->lease != NULL ? strlen(object->lease) + 1 : 0;
+    return object->lease != nullptr ? strlen(object->lease) + 1 : 0;
 }
 
 /* With its place in the log, and without its value. */
@@ -33,13 +33,13 @@ static void adjust(size_t *sum, size_t n, bool is_added)
 static void count_block(struct etcd_store *store, size_t n_bytes, bool is_added)
 {
     adjust(&store->n_bytes, n_bytes, is_added);
-    if (store->pool != NULL)
+    if (store->pool != nullptr)
         adjust(&store->pool->n_bytes, n_bytes, is_added);
 }
 
 static bool is_live(const struct etcd_version *version)
 {
-    return version != NULL && !version->is_delete;
+    return version != nullptr && !version->is_delete;
 }
 
 /* A key is taken out of the count before its newest version changes, and added afterwards. */
@@ -49,7 +49,7 @@ static void count_present(struct etcd_store *store, const struct etcd_key *key, 
         return;
     const size_t n_bytes = key_bytes(key) + version_bytes(key->newest);
     adjust(&store->n_present_bytes, n_bytes + etcd_value_bytes(key->newest->value), is_added);
-    if (store->pool == NULL || store->is_past)
+    if (store->pool == nullptr || store->is_past)
         return;
     adjust(&store->pool->n_present_bytes, n_bytes, is_added);
     etcd_pool_mark(store->pool, key->newest->value, is_added);
@@ -62,7 +62,7 @@ static struct etcd_version *new_version(struct etcd_store *store, struct etcd_ke
                                         const struct apm2_object *object)
 {
     const size_t lease_size = lease_size_of(object);
-    struct etcd_version *version = mem_resize(NULL, sizeof(*version) + lease_size);
+    struct etcd_version *version = mem_resize(nullptr, sizeof(*version) + lease_size);
 
     *version = (struct etcd_version){.object = {.name = key->name,
                                                 .value = "",
@@ -90,13 +90,13 @@ static void set_value(struct etcd_store *store, struct etcd_version *version,
 
 static bool lacks_value(const struct etcd_version *version)
 {
-    return !version->is_delete && version->value == NULL;
+    return !version->is_delete && version->value == nullptr;
 }
 
 static void inherit_value(struct etcd_store *store, struct etcd_version *version,
                           const struct etcd_version *from)
 {
-    if (!lacks_value(version) || from == NULL || from->value == NULL)
+    if (!lacks_value(version) || from == nullptr || from->value == nullptr)
         return;
     from->value->n_references++;
     set_value(store, version, from->value);
@@ -104,7 +104,7 @@ static void inherit_value(struct etcd_store *store, struct etcd_version *version
 
 static void free_versions(struct etcd_store *store, struct etcd_version *version)
 {
-    while (version != NULL) {
+    while (version != nullptr) {
         struct etcd_version *older = version->older;
         count_block(store, version_bytes(version), false);
         store->n_bytes -= etcd_value_bytes(version->value);
@@ -124,7 +124,7 @@ static void empty_key(struct etcd_store *store, struct etcd_key *key)
 
 void etcd_store_clear(struct etcd_store *store)
 {
-    for (struct etcd_key *key = etcd_index_first(&store->index); key != NULL;
+    for (struct etcd_key *key = etcd_index_first(&store->index); key != nullptr;
          key = etcd_key_next(key))
         empty_key(store, key);
     etcd_index_clear(&store->index);
@@ -139,7 +139,7 @@ static struct etcd_key *set_key(struct etcd_store *store, const char *name, bool
 {
     struct etcd_key *key = etcd_index_set(&store->index, name, exists);
 
-    if (key->newest == NULL)
+    if (key->newest == nullptr)
         count_block(store, key_bytes(key), true);
     return key;
 }
@@ -152,7 +152,7 @@ static struct etcd_version *add_version(struct etcd_store *store, const struct a
 
     version->is_delete = is_delete;
     version->older = key->newest;
-    if (object->value != NULL)
+    if (object->value != nullptr)
         set_value(store, version, etcd_pool_take(store->pool, object));
     inherit_value(store, version, version->older);
     count_present(store, key, false);
@@ -196,7 +196,7 @@ void etcd_store_apply(struct etcd_store *store, const struct apm2_object *object
     const struct apm2_object gone = {.name = object->name, .revision = object->revision};
     const struct etcd_key *key = etcd_index_find(&store->index, object->name);
 
-    if (key != NULL && key->newest->object.revision >= object->revision)
+    if (key != nullptr && key->newest->object.revision >= object->revision)
         return;
     struct etcd_version *version = add_version(store, is_delete ? &gone : object, is_delete);
     version->seen_ms = now_ms;
@@ -212,7 +212,7 @@ void etcd_store_trim_to(struct etcd_store *store, uint64_t revision)
         struct etcd_version *version = store->log[store->log_first++];
         struct etcd_key *key = version->key;
         free_versions(store, version->older);
-        version->older = NULL;
+        version->older = nullptr;
         if (version->is_delete && key->newest == version) {
             empty_key(store, key);
             etcd_index_remove(&store->index, key);
@@ -245,9 +245,9 @@ static const struct apm2_object *object_at(const struct etcd_key *key, uint64_t 
 {
     const struct etcd_version *version = key->newest;
 
-    while (version != NULL && version->object.revision > revision)
+    while (version != nullptr && version->object.revision > revision)
         version = version->older;
-    return is_live(version) ? &version->object : NULL;
+    return is_live(version) ? &version->object : nullptr;
 }
 
 const struct apm2_object *etcd_store_get(const struct etcd_store *store, const char *name,
@@ -255,7 +255,7 @@ const struct apm2_object *etcd_store_get(const struct etcd_store *store, const c
 {
     const struct etcd_key *key = etcd_index_find(&store->index, name);
 
-    return key != NULL ? object_at(key, revision) : NULL;
+    return key != nullptr ? object_at(key, revision) : nullptr;
 }
 
 struct etcd_store_walk etcd_store_walk(const struct etcd_store *store, const char *from,
@@ -267,9 +267,9 @@ struct etcd_store_walk etcd_store_walk(const struct etcd_store *store, const cha
 
 const struct apm2_object *etcd_store_next(struct etcd_store_walk *walk)
 {
-    const struct apm2_object *object = NULL;
+    const struct apm2_object *object = nullptr;
 
-    for (; object == NULL && walk->at != walk->end; walk->at = etcd_key_next(walk->at))
+    for (; object == nullptr && walk->at != walk->end; walk->at = etcd_key_next(walk->at))
         object = object_at(walk->at, walk->revision);
     return object;
 }
@@ -283,7 +283,7 @@ size_t etcd_store_count(const struct etcd_store *store, const char *from, const 
 
     if (count < store->log_end - first) {
         struct etcd_store_walk walk = etcd_store_walk(store, from, to, revision);
-        for (count = 0; etcd_store_next(&walk) != NULL;)
+        for (count = 0; etcd_store_next(&walk) != nullptr;)
             count++;
         return count;
     }
@@ -300,7 +300,7 @@ size_t etcd_store_count(const struct etcd_store *store, const char *from, const 
 
 static bool lacks_older(const struct etcd_store *past, const struct etcd_version *version)
 {
-    return version->older == NULL && version->object.revision > past->floor &&
+    return version->older == nullptr && version->object.revision > past->floor &&
            version->object.n_changes != 1;
 }
 
@@ -311,10 +311,10 @@ static uint64_t end_of_gap(const struct etcd_store *past, const struct etcd_key 
     if (strcmp(key->name + past->prefix_size, ETCD_COMPACTED_NAME) == 0 &&
         !lacks_value(key->newest))
         return 0;
-    for (const struct etcd_version *version = key->newest; version != NULL;
+    for (const struct etcd_version *version = key->newest; version != nullptr;
          version = version->older)
         if (lacks_value(version) || lacks_older(past, version) ||
-            (version->older != NULL && lacks_value(version->older)))
+            (version->older != nullptr && lacks_value(version->older)))
             return version->object.revision > past->floor ? version->object.revision : 0;
     return 0;
 }
@@ -323,7 +323,7 @@ size_t etcd_store_mark_gaps(struct etcd_store *past)
 {
     size_t n = 0;
 
-    for (struct etcd_key *key = etcd_index_first(&past->index); key != NULL;
+    for (struct etcd_key *key = etcd_index_first(&past->index); key != nullptr;
          key = etcd_key_next(key)) {
         key->has_gap = end_of_gap(past, key) != 0;
         n += key->has_gap;
@@ -333,13 +333,13 @@ size_t etcd_store_mark_gaps(struct etcd_store *past)
 
 void etcd_store_fill_gaps(struct etcd_store *past, const struct etcd_store *earlier)
 {
-    for (const struct etcd_key *found = etcd_index_first(&earlier->index); found != NULL;
+    for (const struct etcd_key *found = etcd_index_first(&earlier->index); found != nullptr;
          found = etcd_key_next(found)) {
         struct etcd_key *key = etcd_index_find(&past->index, found->name);
-        if (key == NULL || !is_live(found->newest))
+        if (key == nullptr || !is_live(found->newest))
             continue;
         count_present(past, key, false);
-        for (struct etcd_version *version = key->newest; version != NULL;
+        for (struct etcd_version *version = key->newest; version != nullptr;
              version = version->older) {
             if (lacks_older(past, version))
                 version->older = new_version(past, key, &found->newest->object);
@@ -354,15 +354,15 @@ static void adopt_versions(struct etcd_store *store, const char *name, struct et
 {
     struct etcd_key *key = etcd_index_find(&store->index, name);
 
-    if (key == NULL)
+    if (key == nullptr)
         key = set_key(store, name, is_live(newest));
     struct etcd_version **link = &key->newest;
-    while (*link != NULL && (*link)->object.revision > store->floor)
+    while (*link != nullptr && (*link)->object.revision > store->floor)
         link = &(*link)->older;
     count_present(store, key, false);
     free_versions(store, *link);
     *link = newest;
-    for (struct etcd_version *version = newest; version != NULL; version = version->older) {
+    for (struct etcd_version *version = newest; version != nullptr; version = version->older) {
         version->key = key;
         version->object.name = key->name;
         store->n_bytes += version->n_bytes;
@@ -374,7 +374,7 @@ static void trim_gaps(struct etcd_store *past)
 {
     uint64_t floor = 0;
 
-    for (const struct etcd_key *key = etcd_index_first(&past->index); key != NULL;
+    for (const struct etcd_key *key = etcd_index_first(&past->index); key != nullptr;
          key = etcd_key_next(key)) {
         const uint64_t end = end_of_gap(past, key);
         floor = end > floor ? end : floor;
@@ -385,12 +385,12 @@ static void trim_gaps(struct etcd_store *past)
 void etcd_store_prepend(struct etcd_store *store, struct etcd_store *past)
 {
     trim_gaps(past);
-    for (struct etcd_key *key = etcd_index_first(&past->index); key != NULL;
+    for (struct etcd_key *key = etcd_index_first(&past->index); key != nullptr;
          key = etcd_key_next(key)) {
         if (key->newest->object.revision <= past->floor)
             continue;
         adopt_versions(store, key->name, key->newest);
-        key->newest = NULL;
+        key->newest = nullptr;
     }
     for (size_t i = store->log_first; i < store->log_end; i++)
         append_to_log(past, store->log[i]);
@@ -400,6 +400,6 @@ void etcd_store_prepend(struct etcd_store *store, struct etcd_store *past)
     store->log_end = past->log_end;
     store->log_capacity = past->log_capacity;
     store->floor = past->floor;
-    past->log = NULL;
+    past->log = nullptr;
     etcd_store_clear(past);
 }

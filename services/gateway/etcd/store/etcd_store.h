@@ -13,7 +13,7 @@
 
 struct etcd_version {
     struct apm2_object object; /* of a delete, only the name and the revision */
-    struct etcd_value *value;  /* NULL for a delete, and for a put that kept an unknown value */
+    struct etcd_value *value;  /* nullptr for a delete, and for a put that kept an unknown value */
     struct etcd_version *older;
     struct etcd_key *key;
     uint64_t seen_ms;
@@ -37,7 +37,7 @@ struct etcd_store {
 void etcd_store_clear(struct etcd_store *store);
 /* An object that exists at `floor`. Its name is new. */
 void etcd_store_load(struct etcd_store *store, const struct apm2_object *object);
-/* No earlier change has a higher revision. A put whose value is NULL keeps the one before. The
+/* No earlier change has a higher revision. A put whose value is nullptr keeps the one before. The
  * change is ignored if its key was loaded with that revision or a later one. */
 void etcd_store_apply(struct etcd_store *store, const struct apm2_object *object, bool is_delete,
                       uint64_t now_ms);
@@ -49,7 +49,7 @@ void etcd_store_trim_to(struct etcd_store *store, uint64_t revision);
 /* The index in the log of the first change at or above the revision, or `log_end`. */
 size_t etcd_store_find_change(const struct etcd_store *store, uint64_t revision);
 
-/* NULL: it does not exist at the revision. */
+/* nullptr: it does not exist at the revision. */
 const struct apm2_object *etcd_store_get(const struct etcd_store *store, const char *name,
                                          uint64_t revision);
 

@@ -3,7 +3,7 @@
 #include "services/anti-entropy/agreement/choice.h"
 #include "tests/support/anchor_rig.h"
 
-#define LEFT_OUT 99u
+constexpr unsigned LEFT_OUT = 99;
 
 static struct setbacks setbacks;
 static struct cut_choice choice;
@@ -113,7 +113,7 @@ START_TEST(authors_share_a_small_cut_and_their_feeds_take_turns)
         }
         ck_assert_uint_eq(n, 1);
     }
-    ck_assert(memchr(was_chosen, false, sizeof(was_chosen)) == NULL);
+    ck_assert(memchr(was_chosen, false, sizeof(was_chosen)) == nullptr);
     view.cut_bytes_max = MIB;
     while (view.n_feeds < RIG_FEEDS)
         add_feed(3, 1, 2);
@@ -210,7 +210,7 @@ START_TEST(the_horizon_keeps_a_margin_for_the_signers)
 }
 END_TEST
 
-UNIT_MAIN("anchor_choice", reset, NULL, {
+UNIT_MAIN("anchor_choice", reset, nullptr, {
     tcase_add_test(tc, a_cut_has_the_news_of_authors_without_setbacks);
     tcase_add_test(tc, a_fork_is_closed_further_and_further_back);
     tcase_add_test(tc, setbacks_outlast_an_anchor_only_with_a_fork);

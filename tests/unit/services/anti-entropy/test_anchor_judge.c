@@ -48,7 +48,7 @@ static void expect_bad(const char *words, uint64_t author)
     const struct anchor_judgement judgement = judge_anchor(&view, &proposal);
 
     ck_assert_uint_eq(judgement.verdict, ANCHOR_BAD);
-    ck_assert_msg(strstr(judgement.flaw, words) != NULL, "%s", judgement.flaw);
+    ck_assert_msg(strstr(judgement.flaw, words) != nullptr, "%s", judgement.flaw);
     ck_assert_uint_eq(judgement.author, author);
     reset();
 }
@@ -185,7 +185,7 @@ START_TEST(own_records_outside_the_cut_are_found)
 }
 END_TEST
 
-UNIT_MAIN("anchor_judge", reset, NULL, {
+UNIT_MAIN("anchor_judge", reset, nullptr, {
     tcase_add_test(tc, it_continues_this_nodes_anchor);
     tcase_add_test(tc, missing_records_get_time_to_arrive);
     tcase_add_test(tc, its_time_is_near);

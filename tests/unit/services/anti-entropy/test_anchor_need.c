@@ -212,7 +212,7 @@ START_TEST(records_of_a_former_key_are_anchored_after_five_seconds)
 }
 END_TEST
 
-UNIT_MAIN("anchor_need", reset, NULL, {
+UNIT_MAIN("anchor_need", reset, nullptr, {
     tcase_add_test(tc, news_waits_for_the_interval);
     tcase_add_test(tc, a_request_lasts_until_its_time_or_an_anchor);
     tcase_add_test(tc, only_an_unsettled_fork_is_urgent);

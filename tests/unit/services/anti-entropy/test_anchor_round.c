@@ -3,7 +3,7 @@
 #include "services/anti-entropy/agreement/round.h"
 #include "tests/support/anchor_rig.h"
 
-#define NEVER 60000u
+constexpr unsigned NEVER = 60000;
 
 static const struct hash content = {{7}};
 static struct anchor_round agreed;
@@ -48,7 +48,7 @@ static struct approval approval_of(uint32_t signer, const struct hash *what)
     struct approval approval = {.key = keys[signer]};
 
     approval_statement(&view.chain, what, statement);
-    (void)crypto_sign_detached(approval.signature.b, NULL, statement, sizeof(statement),
+    (void)crypto_sign_detached(approval.signature.b, nullptr, statement, sizeof(statement),
                                secrets[signer]);
     return approval;
 }
@@ -275,7 +275,7 @@ START_TEST(a_proposal_that_cannot_be_made_or_ordered_is_replaced)
 }
 END_TEST
 
-UNIT_MAIN("anchor_round", reset, NULL, {
+UNIT_MAIN("anchor_round", reset, nullptr, {
     tcase_add_test(tc, a_need_begins_the_calls_and_only_an_anchor_ends_them);
     tcase_add_test(tc, a_node_joins_in_once_it_is_current_and_rested);
     tcase_add_test(tc, nothing_is_computed_without_a_quorum);

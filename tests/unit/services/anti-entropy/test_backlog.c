@@ -34,7 +34,7 @@ static uint64_t take_turns(uint32_t n)
 {
     uint64_t order = 0;
 
-    for (; n > 0 && backlog.queues.first != NULL; n--) {
+    for (; n > 0 && backlog.queues.first != nullptr; n--) {
         order = 10 * order + backlog_first(queue_of(backlog.queues.first))->seq;
         backlog_end_turn(&backlog, queue_of(backlog.queues.first), 1);
     }
@@ -44,7 +44,7 @@ static uint64_t take_turns(uint32_t n)
 static void drop_all(void)
 {
     backlog_drop_feed(&backlog, &feed);
-    ck_assert(backlog.queues.first == NULL && backlog.n_bytes == 0 && backlog.n_behind == 0);
+    ck_assert(backlog.queues.first == nullptr && backlog.n_bytes == 0 && backlog.n_behind == 0);
 }
 
 START_TEST(tenants_take_turns_and_an_anchor_leaves_the_later_records)
@@ -55,11 +55,12 @@ START_TEST(tenants_take_turns_and_an_anchor_leaves_the_later_records)
     ck_assert_uint_eq(feed.first_undone->seq, 3);
     ck_assert(backlog_restart(&backlog, &feed, 1));
     const struct merge_job *again = backlog_first(queue_of(backlog.queues.first));
-    ck_assert(again->is_told && again->serial == 0 && again->decoded == NULL);
+    ck_assert(again->is_told && again->serial == 0 && again->decoded == nullptr);
     ck_assert(!backlog_next(again)->is_told && backlog_next(again)->serial == 3);
     ck_assert_uint_eq(take_turns(9), 25364);
     ck_assert_ptr_null(feed.first_undone);
-    ck_assert(!backlog_restart(&backlog, &feed, _i == 0 ? 0 : 7) && backlog.queues.first == NULL);
+    ck_assert(!backlog_restart(&backlog, &feed, _i == 0 ? 0 : 7) &&
+              backlog.queues.first == nullptr);
 }
 END_TEST
 
@@ -70,9 +71,9 @@ START_TEST(memory_is_bounded)
     ck_assert(backlog.n_bytes <= 17u * MIB && feed.n_queues <= 1025);
     add(5001, BACKLOG_OWN_RECORDS, 100);
     ck_assert(queue_of(backlog.queues.last)->tenant == BACKLOG_OWN_RECORDS &&
-              job_of(feed.all.last)->decoded != NULL);
+              job_of(feed.all.last)->decoded != nullptr);
     (void)take_turns(5001);
-    ck_assert(backlog.queues.first == NULL && job_of(feed.all.first)->seq > 1 &&
+    ck_assert(backlog.queues.first == nullptr && job_of(feed.all.first)->seq > 1 &&
               job_of(feed.all.last)->seq == 5001);
 }
 END_TEST
@@ -117,7 +118,7 @@ START_TEST(a_read_passes_a_report_whose_ids_only_surround_its_own)
 }
 END_TEST
 
-UNIT_MAIN("backlog", NULL, drop_all, {
+UNIT_MAIN("backlog", nullptr, drop_all, {
     tcase_add_loop_test(tc, tenants_take_turns_and_an_anchor_leaves_the_later_records, 0, 2);
     tcase_add_test(tc, memory_is_bounded);
     tcase_add_loop_test(tc, a_read_waits_only_for_its_own_ids, 0, N_ELEMENTS(reads));

@@ -6,10 +6,10 @@
 #include "common/pure/base/must.h"
 #include "tests/support/unit.h"
 
-#define N 4u
-#define TIP 5000u
-#define CATCH_UP_NEAR 8u /* the rest is left to consensus */
-#define FORGED 99u       /* a block's author, where nobody else would know */
+constexpr unsigned N = 4;
+constexpr unsigned TIP = 5000;
+constexpr unsigned CATCH_UP_NEAR = 8; /* the rest is left to consensus */
+constexpr unsigned FORGED = 99;       /* a block's author, where nobody else would know */
 
 /* What the service would do after one event. */
 enum action_kind { DO_REQUEST, DO_KEEP, DO_ASK, DO_ACCUSE, DO_SAY };
@@ -94,7 +94,7 @@ static void note(struct action action)
 
 static void note_slot(enum action_kind kind, const struct range_slot *slot)
 {
-    if (slot == NULL)
+    if (slot == nullptr)
         note((struct action){.kind = kind, .slot = BLOCK_FETCH_SLOTS});
     else
         note((struct action){
@@ -105,7 +105,7 @@ static void note_news(struct catch_up_news news)
 {
     if (news.reason != STRIKE_NONE)
         note((struct action){.kind = DO_ACCUSE, .peer = news.peer, .reason = news.reason});
-    if (news.kept != NULL)
+    if (news.kept != nullptr)
         note_slot(DO_KEEP, news.kept);
     if (news.has_begun_or_ended)
         note((struct action){.kind = DO_SAY});
@@ -116,7 +116,7 @@ static void note_requests(void)
     struct range_slot *slot;
     uint32_t peer;
 
-    while ((slot = block_fetch_choose(&run.fetch, &peer)) != NULL)
+    while ((slot = block_fetch_choose(&run.fetch, &peer)) != nullptr)
         note((struct action){
             .kind = DO_REQUEST, .peer = peer, .request = block_fetch_ask(&run.fetch, slot, peer)});
 }
@@ -365,8 +365,8 @@ END_TEST
 
 /* ---- all of it ---- */
 
-#define PENDING_MAX 64u
-#define RUN_MS (10u * 60000u)
+constexpr unsigned PENDING_MAX = 64;
+constexpr unsigned RUN_MS = 10u * 60000u;
 
 static struct world {
     uint64_t random;
@@ -493,7 +493,7 @@ START_TEST(a_chain_at_rest_is_asked_about_on_the_beat)
 }
 END_TEST
 
-UNIT_MAIN("catch_up", setup, NULL, {
+UNIT_MAIN("catch_up", setup, nullptr, {
     tcase_add_test(tc, a_short_gap_is_left_to_consensus);
     tcase_add_loop_test(tc, a_chain_at_rest_is_asked_about_on_the_beat, 0, N_ELEMENTS(rest_rows));
     tcase_add_test(tc, ranges_are_offered_in_order);

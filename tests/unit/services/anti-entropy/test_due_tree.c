@@ -6,7 +6,7 @@
 START_TEST(the_next_due_key_is_that_of_a_plain_search)
 {
     uint64_t stamps[256] = {0};
-    struct treap_node *tree = NULL;
+    struct treap_node *tree = nullptr;
     struct rng rng = {1};
 
     for (uint32_t i = 0; i < 20000; i++) {
@@ -27,5 +27,5 @@ START_TEST(the_next_due_key_is_that_of_a_plain_search)
 }
 END_TEST
 
-UNIT_MAIN("due_tree", NULL, NULL,
+UNIT_MAIN("due_tree", nullptr, nullptr,
           { tcase_add_test(tc, the_next_due_key_is_that_of_a_plain_search); })

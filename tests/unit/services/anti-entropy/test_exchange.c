@@ -4,7 +4,7 @@
 #include "services/anti-entropy/core/exchange.h"
 #include "tests/support/feed_sample.h"
 
-#define HEADS_EVERY 10u
+constexpr unsigned HEADS_EVERY = 10;
 
 static struct exchange exchange;
 static struct exchange_actions actions;
@@ -334,7 +334,7 @@ START_TEST(a_former_key_adds_nothing_behind_the_present_one)
 
     crypto_sign_keypair(present.b, secret);
     size_t size = feed_head_statement(&sample.chain, bytes, statement);
-    crypto_sign_detached(sig.b, NULL, statement, size, secret);
+    crypto_sign_detached(sig.b, nullptr, statement, size, secret);
     feed_head_seal(head, bytes.size, &sig);
     exchange_forget(&exchange, feed);
     feed->edge = sample.edges[HEADS_EVERY];
@@ -343,7 +343,7 @@ START_TEST(a_former_key_adds_nothing_behind_the_present_one)
 }
 END_TEST
 
-UNIT_MAIN("exchange", setup, NULL, {
+UNIT_MAIN("exchange", setup, nullptr, {
     tcase_add_test(tc, a_question_that_cannot_leave_goes_to_the_next_peer);
     tcase_add_test(tc, a_peer_gets_what_it_has_credit_for);
     tcase_add_test(tc, who_cannot_read_says_so);

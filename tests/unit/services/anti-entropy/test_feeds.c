@@ -75,7 +75,7 @@ START_TEST(a_feed_that_takes_the_place_of_others_has_the_highest_name)
 }
 END_TEST
 
-UNIT_MAIN("feeds", NULL, NULL, {
+UNIT_MAIN("feeds", nullptr, nullptr, {
     tcase_add_test(tc, a_feed_that_takes_the_place_of_others_has_the_highest_name);
     tcase_add_test(tc, all_feeds_of_an_author_count_for_its_share);
     tcase_add_test(tc, evidence_has_a_share_of_its_own);

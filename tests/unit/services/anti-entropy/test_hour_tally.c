@@ -31,7 +31,7 @@ START_TEST(a_clock_that_was_ahead_leaves_no_count_for_ever)
 }
 END_TEST
 
-UNIT_MAIN("hour_tally", NULL, NULL, {
+UNIT_MAIN("hour_tally", nullptr, nullptr, {
     tcase_add_test(tc, it_forgets_after_an_hour);
     tcase_add_test(tc, a_clock_that_was_ahead_leaves_no_count_for_ever);
 })

@@ -7,8 +7,8 @@
 #include "tests/support/good_certs.h"
 #include "tests/support/unit.h"
 
-#define BLOCKS_MAX 5000u
-#define PER_BLOCK 3u
+constexpr unsigned BLOCKS_MAX = 5000;
+constexpr unsigned PER_BLOCK = 3;
 
 /* Block h holds the records (h - 1) * PER_BLOCK and on. */
 static struct world {
@@ -22,7 +22,7 @@ static struct world {
     /* Lies: */
     bool is_record_hidden;
     bool is_proof_foreign;
-    const struct world *proves; /* whose ledger its proof is of; NULL: its own */
+    const struct world *proves; /* whose ledger its proof is of; nullptr: its own */
 } own, theirs;
 
 static struct ledger_compare compare;
@@ -122,7 +122,7 @@ static void answer_heads(const struct world *world, struct wire_ledger_query que
             world->chains[query.low + (high - query.low) * (i + 1) / query.n_points];
     if (query.is_proof_wanted && world->cited > 0)
         ret_heads->message.proof =
-            prove(world->proves != NULL ? world->proves : world, ret_heads->proof);
+            prove(world->proves != nullptr ? world->proves : world, ret_heads->proof);
 }
 
 struct records {
@@ -443,7 +443,7 @@ START_TEST(ever_higher_floors_come_to_an_end)
 }
 END_TEST
 
-UNIT_MAIN("ledger_compare", all_good, NULL, {
+UNIT_MAIN("ledger_compare", all_good, nullptr, {
     tcase_add_loop_test(tc, equal_ledgers_take_one_question, 0, 6);
     tcase_add_loop_test(tc, the_first_record_that_differs_is_found, 0, 10);
     tcase_add_test(tc, a_hash_chain_that_its_records_do_not_give);

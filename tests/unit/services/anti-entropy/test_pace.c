@@ -33,5 +33,5 @@ START_TEST(a_heavy_tenant_is_slowed_down_until_the_next_anchor)
 }
 END_TEST
 
-UNIT_MAIN("pace", NULL, NULL,
+UNIT_MAIN("pace", nullptr, nullptr,
           { tcase_add_test(tc, a_heavy_tenant_is_slowed_down_until_the_next_anchor); })

@@ -23,11 +23,10 @@ uint64_t clock_mono_ms(void)
     return time_ms;
 }
 
-bool data_peers_send(struct data_peers *peers, uint32_t to, enum wire_id id, const void *message)
+bool data_peers_send(struct data_peers *, uint32_t to, enum wire_id id, const void *message)
 {
     const struct wire_range *range = message;
 
-    (void)peers;
     if (id == WIRE_pruned) {
         told_floor = ((const struct wire_pruned *)message)->floor;
         return true;
@@ -43,9 +42,8 @@ void data_peers_count_out(struct data_peers *peers, uint64_t bytes)
     (void)peers, (void)bytes;
 }
 
-bool feed_store_is_loaded(const struct feed_store *store)
+bool feed_store_is_loaded(const struct feed_store *)
 {
-    (void)store;
     return true;
 }
 
@@ -58,10 +56,8 @@ enum apm_err feed_store_read_range(struct feed_store *store, const struct store_
     return store_err;
 }
 
-enum apm_err feed_store_read_floor(struct feed_store *store,
-                                   const struct store_ledger_reader *reader)
+enum apm_err feed_store_read_floor(struct feed_store *, const struct store_ledger_reader *reader)
 {
-    (void)store;
     reader->floor(reader->context, APM_OK, &floor_height);
     return APM_OK;
 }
@@ -214,7 +210,7 @@ START_TEST(a_request_at_or_below_the_floor_is_told_the_floor)
 }
 END_TEST
 
-UNIT_MAIN("range", fixture, NULL, {
+UNIT_MAIN("range", fixture, nullptr, {
     tcase_add_loop_test(tc, who_asks_without_end_gets_its_budget, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, beyond_the_budget_answers_come_later_but_not_late);
     tcase_add_test(tc, within_the_budget_nobody_waits);

@@ -6,9 +6,9 @@
 #include "common/pure/merkle/merkle.h"
 #include "tests/support/unit.h"
 
-#define BLOCKS 3u
-#define FIRST 7u
-#define BLOCK_BYTES 1024u
+constexpr unsigned BLOCKS = 3;
+constexpr unsigned FIRST = 7;
+constexpr unsigned BLOCK_BYTES = 1024;
 
 static uint8_t bytes[BLOCKS][BLOCK_BYTES];
 static struct span blocks[BLOCKS];
@@ -57,9 +57,9 @@ START_TEST(all_of_it_is_intact)
 {
     struct hash last;
 
-    ck_assert_uint_eq(look(ids[0], span_of(NULL, 0), &last), FIRST + BLOCKS - 1);
+    ck_assert_uint_eq(look(ids[0], span_of(nullptr, 0), &last), FIRST + BLOCKS - 1);
     ck_assert(hash_eq(&last, &ids[BLOCKS]));
-    ck_assert_uint_eq(look((struct hash){{0}}, span_of(NULL, 0), &last), FIRST + BLOCKS - 1);
+    ck_assert_uint_eq(look((struct hash){{0}}, span_of(nullptr, 0), &last), FIRST + BLOCKS - 1);
 }
 END_TEST
 
@@ -69,7 +69,7 @@ START_TEST(it_ends_before_a_damaged_or_missing_bundle)
     struct hash last;
 
     put_block(1, "abc", given[_i]);
-    ck_assert_uint_eq(look(ids[0], span_of(NULL, 0), &last), FIRST);
+    ck_assert_uint_eq(look(ids[0], span_of(nullptr, 0), &last), FIRST);
     ck_assert(hash_eq(&last, &ids[1]));
 }
 END_TEST
@@ -78,7 +78,7 @@ START_TEST(another_chain_is_worth_nothing)
 {
     struct hash last;
 
-    ck_assert_uint_eq(look((struct hash){{8}}, span_of(NULL, 0), &last), FIRST - 1);
+    ck_assert_uint_eq(look((struct hash){{8}}, span_of(nullptr, 0), &last), FIRST - 1);
 }
 END_TEST
 
@@ -90,7 +90,7 @@ START_TEST(a_wrong_certificate_spoils_all)
 }
 END_TEST
 
-UNIT_MAIN("range_check", begin, NULL, {
+UNIT_MAIN("range_check", begin, nullptr, {
     tcase_add_test(tc, all_of_it_is_intact);
     tcase_add_loop_test(tc, it_ends_before_a_damaged_or_missing_bundle, 0, 2);
     tcase_add_test(tc, another_chain_is_worth_nothing);

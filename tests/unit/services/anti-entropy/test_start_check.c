@@ -42,7 +42,7 @@ START_TEST(later_anchors_are_left_to_the_ledger)
 }
 END_TEST
 
-UNIT_MAIN("start_check", NULL, NULL, {
+UNIT_MAIN("start_check", nullptr, nullptr, {
     tcase_add_test(tc, verdicts);
     tcase_add_test(tc, later_anchors_are_left_to_the_ledger);
 })

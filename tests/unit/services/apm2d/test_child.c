@@ -108,11 +108,11 @@ START_TEST(a_child_that_does_not_stop_is_killed)
 {
     a_shell_child("trap '' TERM; kill -STOP $$; while :; do sleep 0.05; done");
     child_start(&child, 1000);
-    ck_assert_int_eq(waitpid(child.pid, NULL, WUNTRACED), child.pid); /* the trap is set */
+    ck_assert_int_eq(waitpid(child.pid, nullptr, WUNTRACED), child.pid); /* the trap is set */
     ck_assert_int_eq(kill(child.pid, SIGCONT), 0);
     child_stop(&child, 1000);
     child_turn(&child, 1999);
-    ck_assert_int_eq(waitpid(child.pid, NULL, WNOHANG), 0);
+    ck_assert_int_eq(waitpid(child.pid, nullptr, WNOHANG), 0);
     child_turn(&child, 2000);
     let_it_end(2001);
     assert_last_exit("killed by signal 9");
@@ -149,7 +149,7 @@ START_TEST(a_stopped_process_is_killed_for_its_silence)
     ck_assert_int_eq(kill(child.pid, SIGSTOP), 0);
     child_said(&child, "STATUS=words alone are no sign of life", 9000);
     child_turn(&child, 16999);
-    ck_assert_int_eq(waitpid(child.pid, NULL, WNOHANG), 0);
+    ck_assert_int_eq(waitpid(child.pid, nullptr, WNOHANG), 0);
     child_turn(&child, 17000);
     let_it_end(17001);
     assert_last_exit("did not respond, killed");
@@ -204,7 +204,7 @@ START_TEST(a_child_speaks_for_itself_only)
 }
 END_TEST
 
-UNIT_MAIN("child", setup, NULL, {
+UNIT_MAIN("child", setup, nullptr, {
     tcase_add_test(tc, a_service_says_why_it_ends);
     tcase_add_test(tc, a_crash_is_answered_with_a_new_process);
     tcase_add_test(tc, a_fenced_child_is_tried_again_later);

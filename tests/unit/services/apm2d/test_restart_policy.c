@@ -15,7 +15,7 @@ struct step {
     enum process_state state;
 };
 
-#define STEPS_MAX 16
+constexpr int STEPS_MAX = 16;
 
 struct script {
     const char *label;
@@ -365,7 +365,7 @@ START_TEST(the_supervisors_absence_uses_up_no_grace)
 }
 END_TEST
 
-UNIT_MAIN("restart_policy", NULL, NULL, {
+UNIT_MAIN("restart_policy", nullptr, nullptr, {
     tcase_add_loop_test(tc, decisions, 0, N_ELEMENTS(scripts));
     tcase_add_test(tc, what_keeps_ending_is_tried_for_ever);
     tcase_add_test(tc, who_restarts_a_database_twenty_times_finds_it_up);

@@ -51,7 +51,7 @@ static void join_lines(const char *lines, struct buf *ret_text)
 
 START_TEST(a_request_is_shown_whole_and_unambiguously)
 {
-    json_t *request = json_loads(requests[_i].request, JSON_ALLOW_NUL, NULL);
+    json_t *request = json_loads(requests[_i].request, JSON_ALLOW_NUL, nullptr);
     struct buf lines, joined;
 
     ck_assert_ptr_nonnull(request);
@@ -95,10 +95,10 @@ START_TEST(steps_are_found_by_what_they_do)
 {
     const struct key key = {{1}};
     const struct definition_options options = {.approvers = &key, .n_approvers = 1, .need = 1};
-    struct definition *definition = NULL, *other = NULL;
+    struct definition *definition = nullptr, *other = nullptr;
     struct approval_policy policy;
 
-    ck_assert_int_eq(definition_load("tool", &options, &definition, NULL), APM_OK);
+    ck_assert_int_eq(definition_load("tool", &options, &definition, nullptr), APM_OK);
     ck_assert(approval_policy_of(definition, &policy));
     ck_assert(is_step(definition, policy.request, "ToolRequested"));
     ck_assert(is_step(definition, policy.vote, "tool.Vote"));
@@ -109,20 +109,20 @@ START_TEST(steps_are_found_by_what_they_do)
     json_t *json = definition_json(definition);
     (void)json_object_set_new(json_object_get(json, "steps"), "tool.Dropped",
                               json_pack("{s:s, s:s}", "from", "approved", "to", "withdrawn"));
-    ck_assert_int_eq(definition_of_json(json, NULL, &other, NULL), APM_OK);
+    ck_assert_int_eq(definition_of_json(json, nullptr, &other, nullptr), APM_OK);
     ck_assert(approval_policy_of(other, &policy));
     ck_assert_uint_eq(policy.use, DEFINITION_UNKNOWN);
     json_decref(json);
     definition_free(other);
     definition_free(definition);
 
-    ck_assert_int_eq(definition_load("work", NULL, &definition, NULL), APM_OK);
+    ck_assert_int_eq(definition_load("work", nullptr, &definition, nullptr), APM_OK);
     ck_assert(!approval_policy_of(definition, &policy));
     definition_free(definition);
 }
 END_TEST
 
-UNIT_MAIN("approval_text", NULL, NULL, {
+UNIT_MAIN("approval_text", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_request_is_shown_whole_and_unambiguously, 0, N_ELEMENTS(requests));
     tcase_add_test(tc, an_id_fits_one_requester_and_content);
     tcase_add_test(tc, steps_are_found_by_what_they_do);

@@ -119,7 +119,7 @@ static void write_contexts(const char *mode, const char *text)
     char path[256];
     (void)snprintf(path, sizeof(path), "%s/apm2/contexts.json", getenv("XDG_CONFIG_HOME"));
     FILE *file = fopen(path, mode);
-    ck_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    ck_assert(file != nullptr && fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
 START_TEST(an_edited_contexts_file_is_read_or_named_and_never_lost)
@@ -131,7 +131,7 @@ START_TEST(an_edited_contexts_file_is_read_or_named_and_never_lost)
 
     write_contexts("w", "\xef\xbb\xbf{\"clusters\": {\"mine\": \"/mine\"}\r\n");
     ck_assert_int_eq(cluster_open(&invocation, &got, &error), APM_ERR_NOT_FOUND);
-    ck_assert_msg(strstr(error.message, "contexts.json: not JSON") != NULL, "%s", error.message);
+    ck_assert_msg(strstr(error.message, "contexts.json: not JSON") != nullptr, "%s", error.message);
     ck_assert(!contexts_note(one.name, one.dir, true));
     write_contexts("a", "}");
     ck_assert(cluster_files_find("mine", found));
@@ -201,7 +201,7 @@ END_TEST
 static bool sit_at_a_terminal(const char *typed)
 {
     int ours = -1, theirs = -1;
-    if (openpty(&ours, &theirs, NULL, NULL, NULL) != 0)
+    if (openpty(&ours, &theirs, nullptr, nullptr, nullptr) != 0)
         return false;
     ck_assert_int_ge(dup2(theirs, STDIN_FILENO), 0);
     ck_assert_int_ge(dup2(theirs, STDERR_FILENO), 0);
@@ -210,25 +210,25 @@ static bool sit_at_a_terminal(const char *typed)
 }
 
 static const struct answer {
-    const char *typed; /* NULL = no terminal */
+    const char *typed; /* nullptr = no terminal */
     bool yes, json;
     enum apm_err want;
 } answers[] = {
-    {NULL, false, false, APM_ERR_USAGE},  {NULL, false, true, APM_ERR_USAGE},
-    {NULL, true, false, APM_OK},          {"y\n", false, false, APM_OK},
-    {"yes\n", false, false, APM_OK},      {"n\n", false, false, APM_ERR_FAILED},
-    {"\n", false, false, APM_ERR_FAILED}, {"yesterday\n", false, false, APM_ERR_FAILED},
-    {"y\n", false, true, APM_ERR_USAGE},  {"n\n", true, false, APM_OK},
+    {nullptr, false, false, APM_ERR_USAGE}, {nullptr, false, true, APM_ERR_USAGE},
+    {nullptr, true, false, APM_OK},         {"y\n", false, false, APM_OK},
+    {"yes\n", false, false, APM_OK},        {"n\n", false, false, APM_ERR_FAILED},
+    {"\n", false, false, APM_ERR_FAILED},   {"yesterday\n", false, false, APM_ERR_FAILED},
+    {"y\n", false, true, APM_ERR_USAGE},    {"n\n", true, false, APM_OK},
 };
 
 START_TEST(destruction_is_asked_for)
 {
     const struct answer *row = &answers[_i];
     struct invocation invocation = {0};
-    invocation.option[OPTION_yes] = row->yes ? "" : NULL;
-    invocation.option[OPTION_json] = row->json ? "" : NULL;
+    invocation.option[OPTION_yes] = row->yes ? "" : nullptr;
+    invocation.option[OPTION_json] = row->json ? "" : nullptr;
     ck_assert_int_ge(dup2(open("/dev/null", O_RDONLY), STDIN_FILENO), 0);
-    if (row->typed != NULL && !sit_at_a_terminal(row->typed)) {
+    if (row->typed != nullptr && !sit_at_a_terminal(row->typed)) {
         (void)fprintf(stderr, "skipped: no pseudo-terminals here\n");
         return;
     }

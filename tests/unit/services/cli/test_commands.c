@@ -15,7 +15,7 @@ static enum parse_verdict parse(const char *line, struct invocation *invocation,
     int n = 0;
     (void)snprintf(copy, sizeof(copy), "%s", line);
     char *rest = copy;
-    for (char *word = strsep(&rest, " "); word != NULL; word = strsep(&rest, " ")) {
+    for (char *word = strsep(&rest, " "); word != nullptr; word = strsep(&rest, " ")) {
         if (word[0] != 0)
             argv[n++] = word;
     }
@@ -29,7 +29,7 @@ static const struct good {
     enum option option; /* OPTION_END = none */
     const char *value;
 } good_rows[] = {
-    {"consensus status", "consensus status", 0, OPTION_END, NULL},
+    {"consensus status", "consensus status", 0, OPTION_END, nullptr},
     {"consensus validators --json", "consensus validators", 0, OPTION_json, ""},
     {"--json consensus validators", "consensus validators", 0, OPTION_json, ""},
     {"consensus --json validators", "consensus validators", 0, OPTION_json, ""},
@@ -38,14 +38,14 @@ static const struct good {
     {"consensus metrics --period 300", "consensus metrics", 0, OPTION_period, "300"},
     {"consensus genesis create --t0-key a", "consensus genesis create", 0, OPTION_t0_key, "a"},
     {"dev logs n1 n2 -f", "dev logs", 2, OPTION_follow, ""},
-    {"dev down n2", "dev down", 1, OPTION_END, NULL},
-    {"event submit -", "event submit", 1, OPTION_END, NULL},
+    {"dev down n2", "dev down", 1, OPTION_END, nullptr},
+    {"event submit -", "event submit", 1, OPTION_END, nullptr},
     {"observe put -7 --id x", "observe put", 1, OPTION_id, "x"},
-    {"event submit -- --odd-name", "event submit", 1, OPTION_END, NULL},
+    {"event submit -- --odd-name", "event submit", 1, OPTION_END, nullptr},
     {"event submit f --bundle 10 --bundle 20", "event submit", 1, OPTION_bundle, "20"},
     {"lease issue db/primary --holder= --ttl 1s", "lease issue", 1, OPTION_holder, ""},
     {"lease issue --help", "lease issue", 0, OPTION_help, ""},
-    {"help consensus status", "help", 2, OPTION_END, NULL},
+    {"help consensus status", "help", 2, OPTION_END, nullptr},
 };
 
 START_TEST(understood)
@@ -127,7 +127,8 @@ END_TEST
 
 START_TEST(the_words_of_a_program_are_left_to_it)
 {
-    char *argv[] = {"lease", "hold", "r", "--ttl", "5s", "--", "make", "--jobs=2", "--", "x", NULL};
+    char *argv[] = {"lease", "hold",     "r",  "--ttl", "5s",   "--",
+                    "make",  "--jobs=2", "--", "x",     nullptr};
     struct invocation invocation;
     char message[PARSE_MESSAGE_BYTES];
 
@@ -291,8 +292,8 @@ START_TEST(help_all_lists_every_command_under_its_group)
         (void)snprintf(row, sizeof(row), "\n  %s  ", command_table[i].words);
         const char *title = strstr(text, command_group_title(&command_table[i]));
         const char *at = strstr(text, row);
-        ck_assert_msg(title != NULL && at != NULL && at > title && at < strstr(title, "\n\n"), "%s",
-                      command_table[i].words);
+        ck_assert_msg(title != nullptr && at != nullptr && at > title && at < strstr(title, "\n\n"),
+                      "%s", command_table[i].words);
     }
     ck_assert_str_eq(command_group_title(command_find("fence run")), "Leases and fences");
     ck_assert_str_eq(command_group_title(command_find("help")), "About this program");
@@ -314,7 +315,7 @@ START_TEST(every_command_is_suggested_for_a_slip_in_it)
             line[at + 1] = words[at];
             (void)snprintf(quoted, sizeof(quoted), "\"%s\"", words);
             ck_assert_int_eq(parse(line, &invocation, message), PARSE_BAD);
-            ck_assert_msg(strstr(message, quoted) != NULL, "%s", message);
+            ck_assert_msg(strstr(message, quoted) != nullptr, "%s", message);
         }
     }
 }
@@ -324,11 +325,12 @@ START_TEST(help_names_every_command_and_option)
 {
     const char *text = text_of(put_help);
     for (uint32_t i = 0; i < n_commands; i++)
-        ck_assert_msg(strstr(text, command_table[i].words) != NULL, "%s", command_table[i].words);
+        ck_assert_msg(strstr(text, command_table[i].words) != nullptr, "%s",
+                      command_table[i].words);
     for (uint32_t i = 0; i < OPTION_END; i++) {
         char option[OPTION_TEXT_BYTES];
         help_option_text((enum option)i, option);
-        ck_assert_msg(strstr(text, option) != NULL, "%s", option);
+        ck_assert_msg(strstr(text, option) != nullptr, "%s", option);
     }
 }
 END_TEST
@@ -340,7 +342,7 @@ START_TEST(an_option_is_explained_for_its_command)
     for (const struct command *command = command_table; command < command_table + n_commands;
          command++) {
         for (enum option option = 0; option < OPTION_END; option++)
-            if (command_option_help(command, option) != command_option_help(NULL, option))
+            if (command_option_help(command, option) != command_option_help(nullptr, option))
                 ck_assert_msg(command->options(option), "%s lacks the option", command->words);
     }
 }
@@ -413,10 +415,10 @@ START_TEST(durations_need_units)
 END_TEST
 
 static const struct next {
-    const char *cluster; /* NULL: not named on the line */
+    const char *cluster; /* nullptr: not named on the line */
     const char *said, *want;
 } nexts[] = {
-    {NULL, "apm2 doctor", "apm2 doctor"},
+    {nullptr, "apm2 doctor", "apm2 doctor"},
     {"/c", "apm2 doctor", "apm2 --cluster /c doctor"},
     {"/c", "apm2 dev down, then apm2 dev up --fresh",
      "apm2 --cluster /c dev down, then apm2 --cluster /c dev up --fresh"},
@@ -442,9 +444,9 @@ START_TEST(what_is_suggested_can_be_typed)
 END_TEST
 
 static const struct next nexts_on_n3[] = {
-    {NULL, "apm2 ledger repair", "apm2 --node n3 ledger repair"},
+    {nullptr, "apm2 ledger repair", "apm2 --node n3 ledger repair"},
     {"/c", "apm2 ledger repair", "apm2 --cluster /c --node n3 ledger repair"},
-    {NULL, "apm2 service list --node n2", "apm2 service list --node n2"},
+    {nullptr, "apm2 service list --node n2", "apm2 service list --node n2"},
     {"/c", "apm2 dev restart n2", "apm2 --cluster /c dev restart n2"},
 };
 
@@ -463,12 +465,12 @@ START_TEST(a_value_that_is_dropped_is_named)
     static const char *const rows[][2] = {
         {"capability grant x --prefix a/ --prefix=b/", "--prefix is given more than once"},
         {"gateway add x --prefix a/ --prefix b/", "--prefix is given more than once"},
-        {"gateway add x --prefix a/ --and-prefix b/ --and-prefix c/", NULL},
+        {"gateway add x --prefix a/ --and-prefix b/ --and-prefix c/", nullptr},
         {"key new -o a --output b", "--output is given"},
         {"lease issue r --ttl 1s --holder a --ttl 2s --holder b", "is used; --ttl is given"},
         {"dev up --parameter leases_max=1 --parameter leases_max=2", "for one name"},
-        {"dev up --parameter leases_max=1 --parameter actors_max=1", NULL},
-        {"capability grant x --right a/b --right c/d --prefix a --prefix a --json --json", NULL},
+        {"dev up --parameter leases_max=1 --parameter actors_max=1", nullptr},
+        {"capability grant x --right a/b --right c/d --prefix a --prefix a --json --json", nullptr},
     };
     char message[PARSE_MESSAGE_BYTES];
     struct invocation invocation;
@@ -476,14 +478,14 @@ START_TEST(a_value_that_is_dropped_is_named)
     for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
         ck_assert_int_eq(parse(rows[i][0], &invocation, message), PARSE_OK);
         const struct override_warning warning = command_find_overrides(&invocation);
-        ck_assert_msg(rows[i][1] != NULL ? strstr(warning.text, rows[i][1]) != NULL
-                                         : warning.text[0] == 0,
+        ck_assert_msg(rows[i][1] != nullptr ? strstr(warning.text, rows[i][1]) != nullptr
+                                            : warning.text[0] == 0,
                       "%s: %s", rows[i][0], warning.text);
     }
 }
 END_TEST
 
-UNIT_MAIN("commands", NULL, NULL, {
+UNIT_MAIN("commands", nullptr, nullptr, {
     tcase_add_loop_test(tc, what_is_suggested_can_be_typed, 0, N_ELEMENTS(nexts));
     tcase_add_loop_test(tc, what_is_suggested_is_about_the_same_node, 0, N_ELEMENTS(nexts_on_n3));
     tcase_add_loop_test(tc, understood, 0, N_ELEMENTS(good_rows));

@@ -17,7 +17,7 @@ static const char *const answers[] = {
 
 START_TEST(an_answer_is_what_jansson_reads)
 {
-    json_t *wanted = json_loads(answers[_i], 0, NULL), *found = etcd_answer_parse(answers[_i]);
+    json_t *wanted = json_loads(answers[_i], 0, nullptr), *found = etcd_answer_parse(answers[_i]);
 
     ck_assert_ptr_nonnull(wanted);
     ck_assert(json_equal(found, wanted));
@@ -35,7 +35,7 @@ START_TEST(a_broken_answer_is_refused)
 }
 END_TEST
 
-UNIT_MAIN("etcd_answer", NULL, NULL, {
+UNIT_MAIN("etcd_answer", nullptr, nullptr, {
     tcase_add_loop_test(tc, an_answer_is_what_jansson_reads, 0, N_ELEMENTS(answers));
     tcase_add_loop_test(tc, a_broken_answer_is_refused, 0, N_ELEMENTS(broken));
 })

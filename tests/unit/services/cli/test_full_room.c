@@ -3,7 +3,7 @@
 
 #include "tests/support/unit.h"
 
-#define NO_SHARE (-1)
+constexpr int NO_SHARE = -1;
 
 static const struct row {
     enum outcome code;
@@ -79,10 +79,10 @@ START_TEST(a_refusal_names_its_limit)
 {
     const struct row *row = &rows[_i];
     const struct command_error error = explained(row, room_of(row, 3, 100));
-    const struct command_error unanswered = explained(row, NULL);
+    const struct command_error unanswered = explained(row, nullptr);
 
-    ck_assert_msg(strstr(error.message, row->message) != NULL, "got %s", error.message);
-    ck_assert_msg(strstr(error.hint, row->hint) != NULL, "got %s", error.hint);
+    ck_assert_msg(strstr(error.message, row->message) != nullptr, "got %s", error.message);
+    ck_assert_msg(strstr(error.hint, row->hint) != nullptr, "got %s", error.hint);
     ck_assert_str_eq(unanswered.message, "as before");
 }
 END_TEST
@@ -115,13 +115,13 @@ START_TEST(the_hint_fits_the_grantor)
         json_object_set_new(json_object_get(joint, "full_share"), "is_of_t0", json_true());
         const struct command_error of_t0 = explained(row, joint);
         const struct command_error of_key = explained(row, room_of(row, 6, 100));
-        ck_assert_msg(strstr(of_t0.hint, row->message) != NULL, "got %s", of_t0.hint);
-        ck_assert_msg(strstr(of_key.hint, row->hint) != NULL, "got %s", of_key.hint);
+        ck_assert_msg(strstr(of_t0.hint, row->message) != nullptr, "got %s", of_t0.hint);
+        ck_assert_msg(strstr(of_key.hint, row->hint) != nullptr, "got %s", of_key.hint);
     }
 }
 END_TEST
 
-UNIT_MAIN("full_room", NULL, NULL, {
+UNIT_MAIN("full_room", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_refusal_names_its_limit, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, the_hint_fits_the_rules_and_the_highest_value);
     tcase_add_test(tc, the_hint_fits_the_grantor);

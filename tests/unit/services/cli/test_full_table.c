@@ -9,9 +9,10 @@ START_TEST(a_share_above_the_table_is_noticed)
 
     ck_assert_uint_eq(full_table_exceeded(limits, "leases_max", 100), 0);
     ck_assert_uint_eq(full_table_exceeded(limits, "leases_max", 101), 100);
-    ck_assert_uint_eq(full_table_exceeded(NULL, "leases_max", 101), 0);
+    ck_assert_uint_eq(full_table_exceeded(nullptr, "leases_max", 101), 0);
     json_decref(limits);
 }
 END_TEST
 
-UNIT_MAIN("full_table", NULL, NULL, { tcase_add_test(tc, a_share_above_the_table_is_noticed); })
+UNIT_MAIN("full_table", nullptr, nullptr,
+          { tcase_add_test(tc, a_share_above_the_table_is_noticed); })

@@ -19,10 +19,10 @@ static bool read_plan(const char *words)
     (void)snprintf(copy, sizeof(copy), "%s", words);
     invocation.n_repeats = 1;
     invocation.repeats[0].option = OPTION_namespace;
-    for (char *word; words[0] != 0 && (word = strsep(&rest, ",")) != NULL;) {
+    for (char *word; words[0] != 0 && (word = strsep(&rest, ",")) != nullptr;) {
         char *mark = strpbrk(word, ":=+");
         enum option option = OPTION_right;
-        if (mark != NULL) {
+        if (mark != nullptr) {
             option =
                 *mark == '=' || (*mark == ':' && !has_prefix) ? OPTION_prefix : OPTION_and_prefix;
             has_prefix = true;
@@ -116,7 +116,7 @@ START_TEST(only_shared_rights_give_way_to_what_the_grantor_has)
                               "{\"resource_prefix\": \"locks/\", \"rights\": \"l/*\"},"
                               "{\"resource_prefix\": \"acme/\", \"rights\": \"*/*\"},"
                               "{\"resource_prefix\": \"deploy/\", \"rights\": \"ask/it\"}]",
-                              0, NULL);
+                              0, nullptr);
 
     ck_assert(read_plan(narrowings[_i][0]));
     grant_plan_narrow(&plan, held);
@@ -125,7 +125,7 @@ START_TEST(only_shared_rights_give_way_to_what_the_grantor_has)
 }
 END_TEST
 
-UNIT_MAIN("grant_plan", NULL, NULL, {
+UNIT_MAIN("grant_plan", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_right_belongs_to_the_prefixes_before_it, 0, N_ELEMENTS(lines));
     tcase_add_loop_test(tc, a_mistake_is_refused, 0, N_ELEMENTS(mistakes));
     tcase_add_loop_test(tc, what_is_too_long_is_refused_and_not_cut, 0, 2);

@@ -3,8 +3,8 @@
 #include "services/libapm2/lease/lease_term.h"
 #include "tests/support/unit.h"
 
-#define NOW UINT64_C(5000000)
-#define WALL UINT64_C(1800000000000)
+constexpr uint64_t NOW = 5000000;
+constexpr uint64_t WALL = 1800000000000;
 
 /* Of a lease for `ttl_ms`, asked for 100 ms ago. */
 static const struct row {
@@ -92,7 +92,7 @@ START_TEST(every_watcher_reaches_this_verdict)
 }
 END_TEST
 
-UNIT_MAIN("hold_times", NULL, NULL, {
+UNIT_MAIN("hold_times", nullptr, nullptr, {
     tcase_add_loop_test(tc, the_command_has_ended_before_the_lease_can, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, every_watcher_reaches_this_verdict, 0, N_ELEMENTS(verdicts));
 })

@@ -6,15 +6,15 @@
 static const struct row {
     int rules;
     size_t n_keys, key_bytes, n_leases;
-    const char *left; /* what the validators tell; NULL: nothing */
-    const char *hint; /* NULL: it fits */
+    const char *left; /* what the validators tell; nullptr: nothing */
+    const char *hint; /* nullptr: it fits */
 } rows[] = {
-    {5, 1000, 1024, 10, NULL, NULL},
-    {5, 524288, 2048, 0, NULL, "room=1024MiB"},
-    {5, 200000, 20, 0, NULL, "room=49MiB"},
-    {5, 1, 20, 64000, NULL, "room=1000MiB"},
-    {5, 3000000, 20, 0, NULL, "cannot go high enough"},
-    {4, 99999, 20, 0, NULL, "objects_max=400000"},
+    {5, 1000, 1024, 10, nullptr, nullptr},
+    {5, 524288, 2048, 0, nullptr, "room=1024MiB"},
+    {5, 200000, 20, 0, nullptr, "room=49MiB"},
+    {5, 1, 20, 64000, nullptr, "room=1000MiB"},
+    {5, 3000000, 20, 0, nullptr, "cannot go high enough"},
+    {4, 99999, 20, 0, nullptr, "objects_max=400000"},
     {5, 30720, 1024, 0, "{\"object_cells_max\": {\"left\": 98304}}", "room=30MiB"},
     {5, 1000, 1024, 0, "{\"objects_max\": {\"left\": 160, \"quota\": true}}", "quotas"},
 };
@@ -29,16 +29,17 @@ START_TEST(the_hint_names_what_suffices)
     json_t *parameters =
         json_pack("{s:{s:i, s:i, s:i, s:i}}", "parameters", "rules_version", row->rules,
                   "leases_max", 65536, "objects_max", 65536, "object_cells_max", 262144);
-    json_t *left = row->left != NULL ? json_loads(row->left, 0, NULL) : NULL;
+    json_t *left = row->left != nullptr ? json_loads(row->left, 0, nullptr) : nullptr;
     struct command_error error = {0};
 
     ck_assert_int_eq(import_room_check(&snapshot, parameters, left, &error),
-                     row->hint != NULL ? APM_ERR_REJECTED : APM_OK);
-    ck_assert_msg(row->hint == NULL || strstr(error.hint, row->hint) != NULL, "%s", error.hint);
+                     row->hint != nullptr ? APM_ERR_REJECTED : APM_OK);
+    ck_assert_msg(row->hint == nullptr || strstr(error.hint, row->hint) != nullptr, "%s",
+                  error.hint);
     json_decref(parameters);
     json_decref(left);
 }
 END_TEST
 
-UNIT_MAIN("import_room", NULL, NULL,
+UNIT_MAIN("import_room", nullptr, nullptr,
           { tcase_add_loop_test(tc, the_hint_names_what_suffices, 0, N_ELEMENTS(rows)); })

@@ -33,7 +33,7 @@ static void cleanup(void)
 }
 
 /* The exit code of whoever sits at the other end: 0 if the key was read. */
-_Noreturn static void read_key(void)
+[[noreturn]] static void read_key(void)
 {
     struct error_detail detail = {""};
     struct sign_pair read;
@@ -47,7 +47,7 @@ _Noreturn static void read_key(void)
 static void watch(int terminal, const char *until, char shown[1024])
 {
     size_t size = strlen(shown);
-    while (size < 1023 && strstr(shown, until) == NULL) {
+    while (size < 1023 && strstr(shown, until) == nullptr) {
         ssize_t n = read(terminal, shown + size, 1023 - size);
         if (n <= 0)
             return;
@@ -74,17 +74,17 @@ START_TEST(it_is_asked_for)
 {
     char shown[1024] = "";
     int terminal, status;
-    pid_t pid = forkpty(&terminal, NULL, NULL, NULL);
+    pid_t pid = forkpty(&terminal, nullptr, nullptr, nullptr);
     if (pid == 0)
         read_key();
     ck_assert_int_gt(pid, 0);
     watch(terminal, "k.pem: ", shown);
-    ck_assert_msg(strstr(shown, "Passphrase of ") != NULL, "%s", shown);
+    ck_assert_msg(strstr(shown, "Passphrase of ") != nullptr, "%s", shown);
     await_silence(terminal);
     ck_assert_int_eq(write(terminal, rows[_i].typed, strlen(rows[_i].typed)),
                      (ssize_t)strlen(rows[_i].typed));
     watch(terminal, "never shown", shown);
-    ck_assert_msg(strstr(shown, "two") == NULL, "%s", shown);
+    ck_assert_msg(strstr(shown, "two") == nullptr, "%s", shown);
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(WEXITSTATUS(status), rows[_i].exit_code);
     close(terminal);

@@ -56,7 +56,7 @@ START_TEST(it_is_extended_at_half_time_and_sooner_after_a_failure)
 }
 END_TEST
 
-UNIT_MAIN("login_plan", NULL, NULL, {
+UNIT_MAIN("login_plan", nullptr, nullptr, {
     tcase_add_test(tc, only_a_passing_fault_is_repeated_and_only_in_time);
     tcase_add_loop_test(tc, a_login_is_extended_within_both_bounds, 0, N_ELEMENTS(spans));
     tcase_add_loop_test(tc, it_is_extended_at_half_time_and_sooner_after_a_failure, 0,

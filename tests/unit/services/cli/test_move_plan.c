@@ -32,30 +32,30 @@ static const struct row {
     uint64_t mark; /* its revision */
     int flags;
     const char *steps;   /* - deletes, + creates, = replaces */
-    const char *foreign; /* NULL: there is none */
+    const char *foreign; /* nullptr: there is none */
 } rows[] = {
-    {"ax033 bx011 cx022", "", 0, 0, "+b+c+a", NULL},
-    {"ax033 bx011 cx022", "bx055", 5, 0, "+c+a", NULL},
-    {"ax033 bx011 cx022", "ax077 bx055 cx066", 7, 0, "", NULL},
+    {"ax033 bx011 cx022", "", 0, 0, "+b+c+a", nullptr},
+    {"ax033 bx011 cx022", "bx055", 5, 0, "+c+a", nullptr},
+    {"ax033 bx011 cx022", "ax077 bx055 cx066", 7, 0, "", nullptr},
     /* A gap, or a wrong order, costs all later keys. */
-    {"ax011 bx022 cx033", "ax055 cx077", 7, 0, "-c+b+c", NULL},
-    {"ax011 bx022 cx033", "ax055 bx077 cx066", 7, 0, "-c+c", NULL},
-    {"ax011 bx022", "ax055 bx055", 5, 0, "-b+b", NULL},
-    {"ax011 bx011", "ax055 bx055", 5, 0, "", NULL},
+    {"ax011 bx022 cx033", "ax055 cx077", 7, 0, "-c+b+c", nullptr},
+    {"ax011 bx022 cx033", "ax055 bx077 cx066", 7, 0, "-c+c", nullptr},
+    {"ax011 bx022", "ax055 bx055", 5, 0, "-b+b", nullptr},
+    {"ax011 bx011", "ax055 bx055", 5, 0, "", nullptr},
     /* The source has changed since the first attempt. */
-    {"ay014 cx033", "ax055 bx066 cx077", 7, 0, "-b=a", NULL},
-    {"ax214", "ax155", 5, 0, "=a", NULL},
-    {"ax211", "ax055", 5, 0, "=a", NULL},
-    {"ax211", "ax055", 5, LATE_LEASES, "", NULL},
-    {"ax011 bx022", "ax955 bx066", 6, 0, "-b+a+b", NULL},
-    {"ax016", "ax055", 5, ABOVE, "=a", NULL},
-    {"ax066", "ax055", 5, ABOVE, "-a+a", NULL},
+    {"ay014 cx033", "ax055 bx066 cx077", 7, 0, "-b=a", nullptr},
+    {"ax214", "ax155", 5, 0, "=a", nullptr},
+    {"ax211", "ax055", 5, 0, "=a", nullptr},
+    {"ax211", "ax055", 5, LATE_LEASES, "", nullptr},
+    {"ax011 bx022", "ax955 bx066", 6, 0, "-b+a+b", nullptr},
+    {"ax016", "ax055", 5, ABOVE, "=a", nullptr},
+    {"ax066", "ax055", 5, ABOVE, "-a+a", nullptr},
     /* Somebody else has written. */
-    {"ax011", "ax055", 0, 0, NULL, "a"},
-    {"ax011", "ax055", 5, OTHER_MARK, NULL, "a"},
-    {"ax011", "ay056", 5, 0, NULL, "a"},
-    {"ax011", "ax055 bx066", 5, 0, NULL, "b"},
-    {"ax011 bx022", "ax055 bx066", 5, 0, "", NULL},
+    {"ax011", "ax055", 0, 0, nullptr, "a"},
+    {"ax011", "ax055", 5, OTHER_MARK, nullptr, "a"},
+    {"ax011", "ay056", 5, 0, nullptr, "a"},
+    {"ax011", "ax055 bx066", 5, 0, nullptr, "b"},
+    {"ax011 bx022", "ax055 bx066", 5, 0, "", nullptr},
 };
 
 START_TEST(the_plan_has_just_the_missing_steps)
@@ -72,12 +72,12 @@ START_TEST(the_plan_has_just_the_missing_steps)
     struct move_plan plan = move_plan_of(&source, &target, &rules);
     for (size_t i = 0; i < plan.n_steps; i++) {
         const struct move_step step = plan.steps[i];
-        const char *put = step.copy == NULL ? "+" : "=";
-        (void)snprintf(steps + 2 * i, 3, "%s%s", step.key == NULL ? "-" : put,
-                       (step.key != NULL ? step.key : step.copy)->name);
+        const char *put = step.copy == nullptr ? "+" : "=";
+        (void)snprintf(steps + 2 * i, 3, "%s%s", step.key == nullptr ? "-" : put,
+                       (step.key != nullptr ? step.key : step.copy)->name);
     }
     ck_assert_pstr_eq(plan.foreign, row->foreign);
-    if (row->foreign == NULL)
+    if (row->foreign == nullptr)
         ck_assert_str_eq(steps, row->steps);
     move_plan_release(&plan);
     move_snapshot_release(&source);
@@ -88,9 +88,13 @@ END_TEST
 static const struct change {
     const char *after, *changed;
 } changes[] = {
-    {"bx011 cx122 dx233", NULL}, {"bx014 cx122 dx233", "b"},       {"cx122 dx233", "b"},
-    {"bx011 dx233", "c"},        {"ax044 bx011 cx122 dx233", "a"}, {"bx011 cx122 dx233 ex044", "e"},
-    {"bx011 cx122", NULL},
+    {"bx011 cx122 dx233", nullptr},
+    {"bx014 cx122 dx233", "b"},
+    {"cx122 dx233", "b"},
+    {"bx011 dx233", "c"},
+    {"ax044 bx011 cx122 dx233", "a"},
+    {"bx011 cx122 dx233 ex044", "e"},
+    {"bx011 cx122", nullptr},
 };
 
 START_TEST(only_the_end_of_a_lease_is_no_change)
@@ -127,7 +131,7 @@ START_TEST(overlapping_prefixes_become_ranges_in_order)
 }
 END_TEST
 
-UNIT_MAIN("move_plan", NULL, NULL, {
+UNIT_MAIN("move_plan", nullptr, nullptr, {
     tcase_add_loop_test(tc, the_plan_has_just_the_missing_steps, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, only_the_end_of_a_lease_is_no_change, 0, N_ELEMENTS(changes));
     tcase_add_test(tc, overlapping_prefixes_become_ranges_in_order);

@@ -235,19 +235,19 @@ static const struct row rows[] = {
 START_TEST(a_file_and_a_namespace_give_these_acts)
 {
     const struct row *row = &rows[_i];
-    const struct plan_options options = {.lost = {row->lost != NULL, {row->lost}},
-                                         .stolen = {row->stolen != NULL, {row->stolen}},
+    const struct plan_options options = {.lost = {row->lost != nullptr, {row->lost}},
+                                         .stolen = {row->stolen != nullptr, {row->stolen}},
                                          .releases_leases = row->releases_leases};
     struct snapshot snapshot = snapshot_of(row);
     struct plan plan = {.snapshot = &snapshot, .options = &options};
     struct charter *charter = parse(row->file, &plan.error);
 
-    ck_assert_msg(charter != NULL, "%s", plan.error.message);
+    ck_assert_msg(charter != nullptr, "%s", plan.error.message);
     plan.charter = charter;
     if (plan_make(&plan))
         assert_report(&plan, row);
     else
-        assert_says(plan.error.message, row->acts == NULL ? row->said : "(no refusal)");
+        assert_says(plan.error.message, row->acts == nullptr ? row->said : "(no refusal)");
     plan_release(&plan);
     charter_destroy(&charter);
     snapshot_release(&snapshot);
@@ -268,7 +268,7 @@ START_TEST(an_export_changes_nothing)
 
     for (size_t choice = 0; choice < n * n * n * n; choice++) {
         struct plan plan = {.snapshot = &snapshot, .options = &options};
-        struct charter *charter = NULL;
+        struct charter *charter = nullptr;
         struct buf text;
         for (size_t i = 0, rest = choice; i < snapshot.n_held; i++, rest /= n)
             snapshot.held[i].terms = (struct terms){prefixes[rest % n], "*/*", i % 2, 0, 0};
@@ -305,7 +305,7 @@ START_TEST(nothing_is_hidden_from_a_signer)
 {
     static const uint8_t hostile[] = {'a', '\n', 0x1b, 0xe2, 0x80, 0xae, 'b'};
     const struct policy_form form = {.need = 1, .n = 1, .keys = {key_of(1)}};
-    struct definition *usual = NULL, *unusual = NULL;
+    struct definition *usual = nullptr, *unusual = nullptr;
 
     assert_shown(EVENT_KeyNamed,
                  &(union event_payload){.KeyNamed = {key_of(1), span_of(hostile, sizeof(hostile))}},
@@ -330,7 +330,7 @@ START_TEST(nothing_is_hidden_from_a_signer)
     ck_assert_int_eq(
         json_object_del(json_object_get(json_object_get(json, "steps"), "adjudication.Used"), "by"),
         0);
-    ck_assert_int_eq(definition_of_json(json, NULL, &unusual, NULL), APM_OK);
+    ck_assert_int_eq(definition_of_json(json, nullptr, &unusual, nullptr), APM_OK);
     assert_shown(
         EVENT_SchemaRegistered,
         &(union event_payload){.SchemaRegistered = {.resource = log_text("p/"),
@@ -352,12 +352,12 @@ START_TEST(a_revocation_that_validators_would_reject_is_refused)
     const struct hash hash = bundle_events_hash(&event, 1);
     json_t *json = acts_to_json(&(struct acts){&event, 1});
 
-    ck_assert_int_eq(acts_from_json(json, &hash, &(struct acts){0}, NULL), APM_ERR_BAD_INPUT);
+    ck_assert_int_eq(acts_from_json(json, &hash, &(struct acts){0}, nullptr), APM_ERR_BAD_INPUT);
     json_decref(json);
 }
 END_TEST
 
-UNIT_MAIN("plan", NULL, NULL, {
+UNIT_MAIN("plan", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_mistake_is_refused_with_its_place, 0, N_ELEMENTS(bad_files));
     tcase_add_loop_test(tc, a_file_and_a_namespace_give_these_acts, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, an_export_changes_nothing);

@@ -72,17 +72,18 @@ START_TEST(a_plan_sets_limits_and_checks_the_room)
     struct snapshot snapshot = snapshot_of(&it->row);
     struct plan plan = {charter, &snapshot, .options = &(struct plan_options){.lost.n = 0}};
 
-    ck_assert_msg(charter != NULL, "%s", error.message);
+    ck_assert_msg(charter != nullptr, "%s", error.message);
     snapshot.limits[LIMIT_leases_max] = it->leases;
     for (enum limit limit = 0; limit < LIMITS; limit++)
         snapshot.limits[limit].value = limit_info(limit)->fallback;
-    ck_assert(plan_make(&plan) == (it->row.acts != NULL));
-    if (it->row.acts != NULL)
+    ck_assert(plan_make(&plan) == (it->row.acts != nullptr));
+    if (it->row.acts != nullptr)
         assert_report(&plan, &it->row);
     else
         assert_says(plan.error.message, it->row.said);
     char *warnings = json_show(plan.warnings, 0);
-    ck_assert_msg((strstr(warnings, "the quotas exceed") != NULL) == it->exceeds, "%s", warnings);
+    ck_assert_msg((strstr(warnings, "the quotas exceed") != nullptr) == it->exceeds, "%s",
+                  warnings);
     free(warnings);
     plan_release(&plan);
     snapshot_release(&snapshot);
@@ -101,7 +102,7 @@ START_TEST(a_bad_limit_is_refused_with_its_place)
 }
 END_TEST
 
-UNIT_MAIN("plan_quotas", NULL, NULL, {
+UNIT_MAIN("plan_quotas", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_plan_sets_limits_and_checks_the_room, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, a_bad_limit_is_refused_with_its_place, 0, 4);
 })

@@ -8,10 +8,10 @@ static void assert_plan(struct snapshot *snapshot, const struct plan_options *op
     struct plan plan = {.snapshot = snapshot, .options = options};
     struct charter *charter = parse(row->file, &plan.error);
 
-    ck_assert_msg(charter != NULL, "%s", plan.error.message);
+    ck_assert_msg(charter != nullptr, "%s", plan.error.message);
     plan.charter = charter;
-    ck_assert_msg(plan_make(&plan) == (row->acts != NULL), "%s", plan.error.message);
-    if (row->acts != NULL)
+    ck_assert_msg(plan_make(&plan) == (row->acts != nullptr), "%s", plan.error.message);
+    if (row->acts != nullptr)
         assert_report(&plan, row);
     else
         assert_says(plan.error.message, row->said);
@@ -69,7 +69,7 @@ START_TEST(a_plan_without_room_is_refused)
     for (size_t *n = &snapshot.n_types; *n < room->n_types; ++*n) {
         (void)snprintf(prefixes[*n], sizeof(prefixes[*n]), "t%u/", (unsigned int)*n);
         snapshot.types[*n].prefix = prefixes[*n];
-        ck_assert_int_eq(definition_of_json(json, NULL, &snapshot.types[*n].definition, NULL),
+        ck_assert_int_eq(definition_of_json(json, nullptr, &snapshot.types[*n].definition, nullptr),
                          APM_OK);
         if (room->n_digits > 0)
             ck_assert_uint_eq(definition_weight(snapshot.types[*n].definition), 32 * KIB);
@@ -88,7 +88,7 @@ static const struct object_row {
     int creator;
     bool releases;
     const char *named;
-    const char *payer; /* not NULL: it is a plain object */
+    const char *payer; /* not nullptr: it is a plain object */
     bool has_lease;
 } object_rows[] = {
     {{ONE LOCKS, {{A}, {B}}, .acts = "-B! ", .said = STRANDED("s/1")}, "b", .creator = 2},
@@ -146,21 +146,21 @@ START_TEST(a_plan_lists_and_deletes_what_nobody_can_move)
     snapshot.objects = mem_new(++snapshot.n_objects, sizeof(*snapshot.objects));
     snapshot.objects[0] = (struct held_object){.name = "s/1",
                                                .member = it->member,
-                                               .payer = it->payer != NULL ? it->payer : "",
+                                               .payer = it->payer != nullptr ? it->payer : "",
                                                .creator = key_of(it->creator),
                                                .created = 7,
                                                .revision = 9,
                                                .has_lease = it->has_lease,
-                                               .awaits_creator = it->payer == NULL};
+                                               .awaits_creator = it->payer == nullptr};
     assert_plan(&snapshot,
-                &(struct plan_options){.lost = {it->row.lost != NULL, {it->row.lost}},
-                                       .objects = {it->named != NULL, {it->named}},
+                &(struct plan_options){.lost = {it->row.lost != nullptr, {it->row.lost}},
+                                       .objects = {it->named != nullptr, {it->named}},
                                        .releases_objects = it->releases},
                 &it->row);
 }
 END_TEST
 
-UNIT_MAIN("plan_types", NULL, NULL, {
+UNIT_MAIN("plan_types", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_plan_without_room_is_refused, 0, N_ELEMENTS(room_rows));
     tcase_add_loop_test(tc, a_plan_lists_and_deletes_what_nobody_can_move, 0,
                         N_ELEMENTS(object_rows));

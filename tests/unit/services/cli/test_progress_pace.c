@@ -24,5 +24,5 @@ START_TEST(a_log_gets_news_at_once_and_counts_now_and_then)
 }
 END_TEST
 
-UNIT_MAIN("progress_pace", NULL, NULL,
+UNIT_MAIN("progress_pace", nullptr, nullptr,
           { tcase_add_test(tc, a_log_gets_news_at_once_and_counts_now_and_then); })

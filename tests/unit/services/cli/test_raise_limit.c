@@ -7,20 +7,20 @@ static const struct row {
     const char *assignment;
     int rules, actors_max;
     enum apm_err err;
-    const char *said; /* in the message or the note; NULL: there is no note */
+    const char *said; /* in the message or the note; nullptr: there is no note */
 } rows[] = {
-    {"leases_max=4194304", 3, 4096, APM_OK, NULL},
-    {"leases_max=65536", 3, 4096, APM_OK, NULL},
+    {"leases_max=4194304", 3, 4096, APM_OK, nullptr},
+    {"leases_max=65536", 3, 4096, APM_OK, nullptr},
     {"leases_max=4194305", 3, 4096, APM_ERR_USAGE, "at most 4194304"},
     {"actors_max=99999999999", 3, 4096, APM_ERR_USAGE, "at most 1048576"},
     {"leases_max=1,000,000", 3, 4096, APM_ERR_USAGE, "plain digits"},
     {"leases_max=", 3, 4096, APM_ERR_USAGE, "plain digits"},
     {"leases_max=65535", 3, 4096, APM_ERR_REJECTED, "is 65536, and can only be raised"},
     {"leases_max=100000", 2, 4096, APM_ERR_REJECTED, "from version 3 of the rules"},
-    {"actors_max=16384", 3, 4096, APM_OK, NULL},
+    {"actors_max=16384", 3, 4096, APM_OK, nullptr},
     {"actors_max=100000", 3, 4096, APM_OK, "set-parameter capabilities_max=100000"},
     {"capabilities_max=100000", 3, 4096, APM_OK, "set-parameter actors_max=100000"},
-    {"capabilities_max=400000", 3, 100000, APM_OK, NULL},
+    {"capabilities_max=400000", 3, 100000, APM_OK, nullptr},
 };
 
 START_TEST(an_assignment_gets_its_answer)
@@ -38,8 +38,8 @@ START_TEST(an_assignment_gets_its_answer)
         err = raise_limit_check(body, &choice, &error);
     ck_assert_int_eq(err, row->err);
     if (err == APM_OK)
-        ck_assert(raise_limit_note(body, &choice, note) == (row->said != NULL));
-    if (row->said != NULL)
+        ck_assert(raise_limit_note(body, &choice, note) == (row->said != nullptr));
+    if (row->said != nullptr)
         ck_assert_ptr_nonnull(strstr(err == APM_OK ? note : error.message, row->said));
     json_decref(body);
 }
@@ -71,7 +71,7 @@ START_TEST(a_raise_within_the_default_room_is_no_lowering)
 }
 END_TEST
 
-UNIT_MAIN("raise_limit", NULL, NULL, {
+UNIT_MAIN("raise_limit", nullptr, nullptr, {
     tcase_add_loop_test(tc, an_assignment_gets_its_answer, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, a_raise_within_the_default_room_is_no_lowering, 0, N_ELEMENTS(raises));
 })

@@ -9,7 +9,7 @@
 #include "services/cli/governance/new_card.h"
 #include "tests/support/unit.h"
 
-#define HOUR_MS 3600000u
+constexpr unsigned HOUR_MS = 3600000;
 
 static const struct row {
     const char *label;
@@ -17,10 +17,10 @@ static const struct row {
     enum apm_err want;
     const char *part;
 } rows[] = {
-    {"all work", "yyyy", APM_OK, NULL},
+    {"all work", "yyyy", APM_OK, nullptr},
     {"another is away", "yyyn", APM_ERR_USAGE, "first get n4 to work, or remove it instead"},
-    {"it is away itself", "nyyy", APM_OK, NULL},
-    {"one of five is away", "yyyyn", APM_OK, NULL},
+    {"it is away itself", "nyyy", APM_OK, nullptr},
+    {"one of five is away", "yyyyn", APM_OK, nullptr},
     {"two of five are away", "yyynn", APM_ERR_USAGE, "first get n5 to work"},
     {"three are needed", "yyy", APM_ERR_USAGE, "add-validator"},
 };
@@ -45,8 +45,8 @@ START_TEST(a_removal_leaves_a_quorum)
     json_t *list = rows_of(row->working);
 
     ck_assert_msg(removal_check(list, "n1", &error) == row->want, "%s", row->label);
-    if (row->part != NULL)
-        ck_assert_msg(strstr(error.hint, row->part) != NULL, "%s: %s", row->label, error.hint);
+    if (row->part != nullptr)
+        ck_assert_msg(strstr(error.hint, row->part) != nullptr, "%s: %s", row->label, error.hint);
     json_decref(list);
 }
 END_TEST
@@ -58,7 +58,7 @@ static struct proposal *rotation_of(const struct key *own)
     const struct electors electors = {.n_validators = 1, .validators = {*own}, .ids = {"n1"}};
     struct card card = {.id = "n1", .address = "host", .client_port = 1};
     struct error_detail detail = {""};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
 
     for (unsigned i = 0; i < CARD_SERVICES_N; i++)
         card.services[i].port = (uint16_t)(2 + i);
@@ -107,7 +107,7 @@ static struct proposal *removal_of(const char *id, uint64_t life_ms)
     static const struct hash chain = {{7}};
     const char *some = "0100000000000000000000000000000000000000000000000000000000000000";
     struct error_detail detail = {""};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
     json_t *event =
         json_pack("{s:s, s:{s:s, s:s, s:I}}", "type", "ValidatorRemoved", "payload", "id", id,
                   "replaces", some, "expires_at_ms", (json_int_t)(clock_wall_ms() + life_ms));
@@ -142,13 +142,13 @@ START_TEST(an_earlier_proposal_is_gone_on_with_if_it_can_be_relied_on)
                                      .is_withdrawn = row->is_withdrawn};
     (void)snprintf(board->list[0].author, sizeof(board->list[0].author), "%s", row->author);
     ck_assert_ptr_eq(board_find_alike(board, wanted),
-                     row->is_used ? board->list[0].proposal : NULL);
+                     row->is_used ? board->list[0].proposal : nullptr);
     proposal_destroy(&wanted);
     board_destroy(&board);
 }
 END_TEST
 
-UNIT_MAIN("removal", NULL, NULL, {
+UNIT_MAIN("removal", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_removal_leaves_a_quorum, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, a_key_that_may_be_foreign_leaves_a_quorum, 0, N_ELEMENTS(rotations));
     tcase_add_loop_test(tc, an_earlier_proposal_is_gone_on_with_if_it_can_be_relied_on, 0,

@@ -19,42 +19,42 @@ static const struct {
     const char *claims[3];
     const char *risks[3]; /* words of each */
 } cases[] = {
-    {GITHUB, WRITER, {"repository_id=42", "ref=refs/heads/main"}, {NULL}},
-    {GITHUB, READER, {"sub=repo:acme/*", "ref=refs/heads/main"}, {NULL}},
-    {GITHUB, READER, {"repository=acme/*", "ref=refs/heads/main"}, {NULL}},
-    {GITHUB, READER, {"enterprise=acme"}, {NULL}},
-    {GITHUB, WRITER, {"repository_id=42", "environment=live", "ref=refs/tags/*"}, {NULL}},
+    {GITHUB, WRITER, {"repository_id=42", "ref=refs/heads/main"}, {nullptr}},
+    {GITHUB, READER, {"sub=repo:acme/*", "ref=refs/heads/main"}, {nullptr}},
+    {GITHUB, READER, {"repository=acme/*", "ref=refs/heads/main"}, {nullptr}},
+    {GITHUB, READER, {"enterprise=acme"}, {nullptr}},
+    {GITHUB, WRITER, {"repository_id=42", "environment=live", "ref=refs/tags/*"}, {nullptr}},
     {GITHUB, WRITER, {"ref=refs/heads/main"}, {"repositories"}},
     {GITHUB, WRITER, {"actor=ann"}, {"repositories"}},
     {GITHUB, WRITER, {"job_workflow_ref=acme/ci/x.yml@refs/heads/main"}, {"repositories"}},
     {GITHUB, WRITER, {"sub=repo:acme*", "ref=refs/heads/main"}, {"repositories"}},
     {GITHUB, WRITER, {"repository_id=42", "repository_id=4*", "ref=x"}, {"repositories"}},
     {GITHUB, WRITER, {"repository_id=42", "environment=live"}, {"any branch"}},
-    {GITLAB, WRITER, {"project_id=7", "ref_protected=true"}, {NULL}},
+    {GITLAB, WRITER, {"project_id=7", "ref_protected=true"}, {nullptr}},
     {GITLAB, WRITER, {"ref_protected=true"}, {"projects"}},
     {OTHER, WRITER, {"ref_protected=true", "sub=*"}, {"every account"}},
-    {OTHER, READER, {"project_id=7"}, {NULL}},
-    {OTHER, READER, {"sub=system:serviceaccount:shop:migrate"}, {NULL}},
-    {"kubernetes", READER, {"sub=pod"}, {NULL}},
-    {OTHER, WRITER, {"sub=job", "environment=live"}, {NULL}},
+    {OTHER, READER, {"project_id=7"}, {nullptr}},
+    {OTHER, READER, {"sub=system:serviceaccount:shop:migrate"}, {nullptr}},
+    {"kubernetes", READER, {"sub=pod"}, {nullptr}},
+    {OTHER, WRITER, {"sub=job", "environment=live"}, {nullptr}},
     {OTHER, READER, {"sub=4f1c"}, {"other applications"}},
     {OTHER, WRITER, {"groups=admins"}, {"other applications"}},
     {OTHER, WRITER, {"/realm_access/roles=admin"}, {"other applications"}},
     {KEYCLOAK, WRITER, {"sub=4f1c"}, {"other applications"}},
-    {KEYCLOAK, WRITER, {"azp=deployer"}, {NULL}},
-    {KEYCLOAK, VOTER, {"sub=4f1c", "azp=console"}, {NULL}},
+    {KEYCLOAK, WRITER, {"azp=deployer"}, {nullptr}},
+    {KEYCLOAK, VOTER, {"sub=4f1c", "azp=console"}, {nullptr}},
     {KEYCLOAK, VOTER, {"sub=4f1c", "azp=*"}, {"other applications"}},
     {KEYCLOAK, VOTER, {"azp=console"}, {"every account"}},
     {KEYCLOAK, VOTER, {"email=b@x"}, {"other applications", "verified"}},
-    {KEYCLOAK, VOTER, {"email=b@x", "azp=console", "email_verified=true"}, {NULL}},
-    {KEYCLOAK, VOTER, {"email=b@x", "azp=console", "email_verified=True"}, {NULL}},
+    {KEYCLOAK, VOTER, {"email=b@x", "azp=console", "email_verified=true"}, {nullptr}},
+    {KEYCLOAK, VOTER, {"email=b@x", "azp=console", "email_verified=True"}, {nullptr}},
     {KEYCLOAK, VOTER, {"/email=b@x", "azp=console", "email_verified=*"}, {"verified"}},
-    {KEYCLOAK, VOTER, {"email=b@x", "azp=console", "sub=4f1c"}, {NULL}},
-    {ENTRA, VOTER, {"oid=4f1c", "tid=7f1c"}, {NULL}},
-    {ENTRA, VOTER, {"email=b@x", "xms_edov=1"}, {NULL}},
+    {KEYCLOAK, VOTER, {"email=b@x", "azp=console", "sub=4f1c"}, {nullptr}},
+    {ENTRA, VOTER, {"oid=4f1c", "tid=7f1c"}, {nullptr}},
+    {ENTRA, VOTER, {"email=b@x", "xms_edov=1"}, {nullptr}},
     {ENTRA, VOTER, {"email=b@x"}, {"verified"}},
     {ENTRA, VOTER, {"preferred_username=b@x"}, {"another account"}},
-    {GOOGLE, VOTER, {"sub=1077", "azp=console"}, {NULL}},
+    {GOOGLE, VOTER, {"sub=1077", "azp=console"}, {nullptr}},
     {GOOGLE, READER, {"email_verified=true"}, {"strangers", "other applications"}},
 };
 
@@ -69,7 +69,7 @@ START_TEST(a_rule_gets_its_warnings)
 
     ck_assert_ptr_null(oidc_rule_read(json, &rule));
     json_t *risks = rule_risks_of(&rule, cases[_i].use);
-    for (; cases[_i].risks[n] != NULL; n++)
+    for (; cases[_i].risks[n] != nullptr; n++)
         ck_assert_ptr_nonnull(
             strstr(json_text(json_array_get(risks, n), "risk"), cases[_i].risks[n]));
     ck_assert_uint_eq(json_array_size(risks), n);
@@ -88,7 +88,7 @@ START_TEST(a_caller_without_a_rule_gets_none)
 }
 END_TEST
 
-UNIT_MAIN("rule_risks", NULL, NULL, {
+UNIT_MAIN("rule_risks", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_rule_gets_its_warnings, 0, N_ELEMENTS(cases));
     tcase_add_test(tc, a_caller_without_a_rule_gets_none);
 })

@@ -45,7 +45,7 @@ static void edit(const struct settings_line *lines, size_t n)
 
 START_TEST(a_line_changes_in_its_place)
 {
-    const struct settings_line lines[] = {{SETTING_node, "n2"}, {SETTING_listen, NULL}};
+    const struct settings_line lines[] = {{SETTING_node, "n2"}, {SETTING_listen, nullptr}};
 
     hold("# ours\nnode: n1     # its name\nlisten: 0.0.0.0\nrun_dir: /run/node\n");
     edit(lines, N_ELEMENTS(lines));

@@ -32,12 +32,12 @@ static void make_genesis(const char *output)
         (void)snprintf(cards[i], sizeof(cards[i]), "%s/%s.card.json", dir, name);
         (void)snprintf(address, sizeof(address), "127.0.0.%d", i + 1);
         struct keygen_options options = {.id = name, .address = address};
-        ck_assert_int_eq(keygen_write(paths[i], &options, NULL, &detail), APM_OK);
+        ck_assert_int_eq(keygen_write(paths[i], &options, nullptr, &detail), APM_OK);
         files.cards[i] = cards[i];
     }
     for (int i = 4; i < 6; i++) {
         (void)snprintf(paths[i], sizeof(paths[i]), "%s/key%d.pem", dir, i);
-        ck_assert_int_eq(key_new(paths[i], NULL, NULL, &detail), APM_OK);
+        ck_assert_int_eq(key_new(paths[i], nullptr, nullptr, &detail), APM_OK);
     }
     files.t0_keys[0] = paths[4];
     files.actor_key = paths[5];
@@ -146,7 +146,7 @@ START_TEST(one_bad_line_stops_all)
     const struct bad *row = &bad_rows[_i];
     ck_assert_int_eq(read_text(row->text, 1), APM_ERR_BAD_INPUT);
     ck_assert_ptr_null(batches.list);
-    ck_assert_msg(strstr(error.message, row->line) != NULL, "%s", error.message);
+    ck_assert_msg(strstr(error.message, row->line) != nullptr, "%s", error.message);
 }
 END_TEST
 
@@ -173,7 +173,7 @@ START_TEST(anything_not_applied_is_a_failure)
         {.applied = 1}, {.rejected = 1}, {.refused = 1}, {.expired = 1}, {.undecided = 1}};
     struct invocation invocation = {.option[OPTION_json] = ""};
     for (size_t i = 0; i < N_ELEMENTS(rows); i++)
-        ck_assert_int_eq(submit_report(&invocation, NULL, 0, &rows[i]),
+        ck_assert_int_eq(submit_report(&invocation, nullptr, 0, &rows[i]),
                          i == 0 ? 0 : (rows[i].undecided > 0 ? 4 : 1));
 }
 END_TEST

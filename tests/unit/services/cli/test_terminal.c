@@ -60,7 +60,7 @@ START_TEST(texts_in_single_bytes)
 }
 END_TEST
 
-UNIT_MAIN("terminal", NULL, NULL, {
+UNIT_MAIN("terminal", nullptr, nullptr, {
     tcase_add_loop_test(tc, whole_texts, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, texts_in_single_bytes, 0, N_ELEMENTS(rows));
 })

@@ -79,7 +79,7 @@ START_TEST(a_part_or_a_slip_is_noticed)
 }
 END_TEST
 
-UNIT_MAIN("token", NULL, NULL, {
+UNIT_MAIN("token", nullptr, nullptr, {
     tcase_add_test(tc, it_comes_back_whole);
     tcase_add_test(tc, wrapped_lines_do_no_harm);
     tcase_add_test(tc, the_longest_fits);

@@ -24,7 +24,7 @@ static const char answer[] =
 static void answered(void)
 {
     buf_init(&text, 1u << 16);
-    overview = json_loads(answer, JSON_REJECT_DUPLICATES, NULL);
+    overview = json_loads(answer, JSON_REJECT_DUPLICATES, nullptr);
     ck_assert_ptr_nonnull(overview);
 }
 
@@ -45,7 +45,7 @@ static const char *shown(bool has_colour, bool is_utf8, uint32_t columns)
 
 static bool shows(const char *part)
 {
-    return strstr(buf_str(&text), part) != NULL;
+    return strstr(buf_str(&text), part) != nullptr;
 }
 
 START_TEST(says_what_the_page_says)
@@ -105,7 +105,7 @@ static const char *const odd_answers[] = {"{}", "[]", "{\"consensus\":{\"validat
 START_TEST(odd_answers_do_no_harm)
 {
     json_decref(overview);
-    overview = json_loads(odd_answers[_i], 0, NULL);
+    overview = json_loads(odd_answers[_i], 0, nullptr);
     (void)shown(true, true, 80);
 }
 END_TEST

@@ -26,7 +26,7 @@ START_TEST(a_token_counts_in_each_form)
     REFUSED(ask(basic("apm2_a")), "401 Basic credentials are");
     REFUSED(ask("Basic YW55OmFwbTJfYQ==*"), "401 Basic credentials are");
     REFUSED(ask(""), "401 none send");
-    REFUSED(ask(NULL), "401 none send");
+    REFUSED(ask(nullptr), "401 none send");
     ck_assert(!is_logged("wrong_credentials"));
     server.callers.list[0]->is_usable = false;
     REFUSED(ask("apm2_a"), "401 no caller");
@@ -47,18 +47,18 @@ START_TEST(a_route_and_a_listener_have_their_say)
     IS(ask("apm2_c"), "(nobody)");
     route.flags = 0;
     memcpy(listener.url.caller, "bob", 4);
-    IS(ask(NULL), "bob");
+    IS(ask(nullptr), "bob");
     ck_assert(!exchange->is_over);
     IS(ask("apm2_a"), "ann");
     REFUSED(ask("apm2_c"), "401 no caller");
     server.callers.list[1]->is_usable = false;
-    REFUSED(ask(NULL), "401 none the caller that this listener");
+    REFUSED(ask(nullptr), "401 none the caller that this listener");
     ck_assert(caller_file_add_key_right(&ann->file, "k", false));
     REFUSED(ask("apm2_a"), "rights by key");
     api.checks_key_rights = true;
     IS(ask("apm2_a"), "ann");
     end_request();
-    ann->session = NULL;
+    ann->session = nullptr;
     REFUSED(ask("apm2_a"), "503 the gateway cannot open a session");
     ck_assert_ptr_null(exchange->caller);
 }
@@ -131,7 +131,7 @@ static void await_turn(void)
 {
     ck_assert_uint_eq(server.tokens.n_waiting, 1);
     for (int i = 0; i < 3000 && n_turns == 0; i++) {
-        (void)poll(NULL, 0, 1);
+        (void)poll(nullptr, 0, 1);
         fire_next_timer();
     }
     ck_assert_int_gt(n_turns, 0);
@@ -197,7 +197,7 @@ END_TEST
 
 static enum sign_in sign_in(const char *name, const char *password)
 {
-    begin_request(NULL);
+    begin_request(nullptr);
     return exchange_sign_in(exchange, name, password, count_retry);
 }
 
@@ -241,28 +241,28 @@ START_TEST(a_certificate_counts_by_its_fingerprint_or_its_verdict)
         add_caller("issued", json_pack("{s:s, s:[s]}", "uri", "a:b", "authorities", "00"));
 
     ck_assert_int_eq(gnutls_init(&connection.tls_session, GNUTLS_SERVER), 0);
-    connection.tls = (struct tls *)&server; /* it is only compared with NULL */
-    REFUSED(ask(NULL), "401 none");
+    connection.tls = (struct tls *)&server; /* it is only compared with nullptr */
+    REFUSED(ask(nullptr), "401 none");
     connection.fingerprint = fingerprint;
     connection.certificate_ends_ms = clock_wall_ms() + HOUR_MS;
-    IS(ask(NULL), "pinned");
+    IS(ask(nullptr), "pinned");
     ck_assert_uint_eq(exchange->credential_ends_ms, connection.certificate_ends_ms);
     pinned->is_usable = false;
     const struct client_verdict good = {.id = issued->file.authorities.ids[0],
                                         .ends_ms = clock_wall_ms() + HOUR_MS / 2};
     connection.verdict = good;
-    IS(ask(NULL), "issued");
+    IS(ask(nullptr), "issued");
     ck_assert_uint_eq(exchange->credential_ends_ms, good.ends_ms);
     connection.verdict.id.b[0]++;
-    REFUSED(ask(NULL),
+    REFUSED(ask(nullptr),
             "401 no caller has this client certificate: its authority has been replaced");
     connection.verdict = good;
     server.callers.n_changes++;
-    REFUSED(ask(NULL), "neither its fingerprint");
+    REFUSED(ask(nullptr), "neither its fingerprint");
     ck_assert_uint_gt(connection.verdict.ends_ms, clock_wall_ms());
     connection.verdict = good;
     connection.verdict.ends_ms = clock_wall_ms();
-    REFUSED(ask(NULL), "neither its fingerprint");
+    REFUSED(ask(nullptr), "neither its fingerprint");
 }
 END_TEST
 
@@ -275,7 +275,7 @@ static const struct {
     {.host = "localhost:2379"},
     {.host = "192.0.2.1"},
     {.host = "gw.example.net:8"},
-    {.host = NULL},
+    {.host = nullptr},
     {.refusal = "400", .host = "a b"},
     {.refusal = "403 this gateway does not know", .host = "other.example.net"},
     {.host = "localhost:2379",
@@ -310,10 +310,10 @@ START_TEST(other_sites_cannot_use_a_browser)
     begin_request(json_pack("{s:s*, s:s*, s:s*}", "Origin", visits[_i].origin, "Sec-Fetch-Site",
                             visits[_i].site, "Sec-Fetch-Mode", visits[_i].mode));
     exchange->is_read = !visits[_i].is_write;
-    ck_assert(
-        admission_check_site(exchange, host != NULL ? span_of_text(host) : span_of(NULL, 0)) ==
-        (visits[_i].refusal == NULL));
-    if (visits[_i].refusal != NULL)
+    ck_assert(admission_check_site(exchange,
+                                   host != nullptr ? span_of_text(host) : span_of(nullptr, 0)) ==
+              (visits[_i].refusal == nullptr));
+    if (visits[_i].refusal != nullptr)
         REFUSED(answer, visits[_i].refusal);
     admission_name_site(exchange, span_of_text(_i == 2 ? host : visits[4 + _i % 2].host));
     IS(exchange->base_url, _i == 2 ? "http://gw.example.net:8" : "http://127.0.0.1:2379");
@@ -327,8 +327,8 @@ START_TEST(without_a_host_the_address_of_the_socket_counts)
     connection.fd = socket(AF_INET, SOCK_STREAM, 0);
     ck_assert(bind(connection.fd, (const struct sockaddr *)&own, sizeof(own)) == 0 &&
               url_read(span_of_text("https://0.0.0.0:2379"), &listener.url));
-    begin_request(NULL);
-    ck_assert(admission_check_site(exchange, span_of(NULL, 0)));
+    begin_request(nullptr);
+    ck_assert(admission_check_site(exchange, span_of(nullptr, 0)));
     IS(exchange->base_url, "https://127.0.0.1:2379");
 }
 END_TEST

@@ -44,7 +44,7 @@ START_TEST(a_user_name_counts_only_if_it_fits)
         IS(ask(basic(after(":", "job"))), "old");
         IS(ask(basic("young:apm2_a")), "plain");
     }
-    begin_request(NULL);
+    begin_request(nullptr);
     ck_assert_int_eq(exchange_sign_in(exchange, "young", after("", "job"), count_retry),
                      SIGN_IN_NAMED);
     ck_assert_int_eq(exchange_sign_in(exchange, "old", after("", "job"), count_retry),
@@ -80,7 +80,7 @@ START_TEST(an_outage_is_no_wrong_token)
     REFUSED(admit(), "503");
     ck_assert(!is_logged("wrong_credentials"));
     REFUSED(ask(after("", "stranger")), "401");
-    begin_request(NULL);
+    begin_request(nullptr);
     exchange->keys_until_ms = 1;
     ck_assert_int_eq(exchange_sign_in(exchange, "job", after("", "job"), count_retry),
                      SIGN_IN_TAKEN_OVER);

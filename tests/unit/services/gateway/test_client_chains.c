@@ -27,12 +27,12 @@ static struct made *issue(const struct made *issuer, const char *name, const cha
     X509 *certificate = new->certificate = X509_new();
     X509_NAME *subject = X509_get_subject_name(certificate);
     X509_EXTENSION *extension = X509V3_EXT_conf_nid(
-        NULL, NULL, alternatives != NULL ? NID_subject_alt_name : NID_basic_constraints,
-        alternatives != NULL ? alternatives : "CA:TRUE");
-    uint8_t *der = NULL;
+        nullptr, nullptr, alternatives != nullptr ? NID_subject_alt_name : NID_basic_constraints,
+        alternatives != nullptr ? alternatives : "CA:TRUE");
+    uint8_t *der = nullptr;
 
-    new->pair = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
-    issuer = issuer != NULL ? issuer : new;
+    new->pair = EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519");
+    issuer = issuer != nullptr ? issuer : new;
     (void)X509_NAME_add_entry_by_txt(subject, "O", MBSTRING_UTF8, (const uint8_t *)"o", -1, -1, 0);
     for (; *name != 0; name += strspn(name, "+")) { /* a plus separates common names */
         const int size = (int)strcspn(name, "+");
@@ -45,7 +45,7 @@ static struct made *issue(const struct made *issuer, const char *name, const cha
               X509_gmtime_adj(X509_getm_notBefore(certificate), -DAY_S) &&
               X509_gmtime_adj(X509_getm_notAfter(certificate), lifetime_s) &&
               X509_set_pubkey(certificate, new->pair) &&
-              X509_sign(certificate, issuer->pair, NULL));
+              X509_sign(certificate, issuer->pair, nullptr));
     X509_EXTENSION_free(extension);
     const int size = i2d_X509(certificate, &der);
     new->der = span_of(der, (size_t)size);
@@ -70,11 +70,11 @@ static struct caller *select_by(const struct made *own, const struct made *inter
 {
     struct client_chain chain = {1, {own->der}};
 
-    if (intermediate != NULL)
+    if (intermediate != nullptr)
         chain.list[chain.n++] = intermediate->der;
     verdict = callers_judge_chain(&callers, &chain);
-    if (verdict.flaw != NULL)
-        return NULL;
+    if (verdict.flaw != nullptr)
+        return nullptr;
     struct caller *caller =
         callers_find_credential(&callers, &(struct caller_credential){true, verdict.id});
     ck_assert_ptr_nonnull(caller);
@@ -82,11 +82,11 @@ static struct caller *select_by(const struct made *own, const struct made *inter
 }
 
 #define REFUSED(own, words)                                                                        \
-    ck_assert(select_by(own, NULL) == NULL && strstr(verdict.flaw, words) != NULL)
+    ck_assert(select_by(own, nullptr) == nullptr && strstr(verdict.flaw, words) != nullptr)
 
 static void set_up(void)
 {
-    root = issue(NULL, "root", NULL, 9 * DAY_S);
+    root = issue(nullptr, "root", nullptr, 9 * DAY_S);
 }
 
 static const struct {
@@ -114,8 +114,8 @@ START_TEST(a_certificate_needs_the_callers_name)
 {
     const struct caller *caller = add(root, names[_i].kind, names[_i].wanted);
 
-    ck_assert_ptr_eq(select_by(issue(root, names[_i].name, names[_i].alternatives, DAY_S), NULL),
-                     names[_i].matches ? caller : NULL);
+    ck_assert_ptr_eq(select_by(issue(root, names[_i].name, names[_i].alternatives, DAY_S), nullptr),
+                     names[_i].matches ? caller : nullptr);
 }
 END_TEST
 
@@ -127,7 +127,7 @@ static bool is_name(enum client_name_kind kind, const char *start, size_t size)
     memset(text, 'a', size);
     memcpy(text, start, strlen(start));
     text[size] = 0;
-    return client_name_read(kind, text, &name) == NULL;
+    return client_name_read(kind, text, &name) == nullptr;
 }
 
 START_TEST(a_name_is_whole_or_refused)
@@ -141,21 +141,21 @@ START_TEST(a_name_is_whole_or_refused)
     ck_assert(!is_name(CLIENT_URI, "a:*", 9) && !is_name(CLIENT_DNS_NAME, "a*", 9));
     ck_assert(is_name(CLIENT_DNS_NAME, "", 253) && !is_name(CLIENT_DNS_NAME, "", 254));
     ck_assert(!is_name(CLIENT_DNS_NAME, ".", 9) && !is_name(CLIENT_DNS_NAME, "", 0));
-    ck_assert(client_name_read(CLIENT_DNS_NAME, "Db", &name) == NULL && name.text[0] == 'd');
-    ck_assert(client_name_read(CLIENT_URI, "A:b", &name) == NULL && name.text[0] == 'A');
+    ck_assert(client_name_read(CLIENT_DNS_NAME, "Db", &name) == nullptr && name.text[0] == 'd');
+    ck_assert(client_name_read(CLIENT_URI, "A:b", &name) == nullptr && name.text[0] == 'A');
 }
 END_TEST
 
 START_TEST(the_chain_has_to_lead_to_the_authority)
 {
-    const struct made *middle = issue(root, "middle", NULL, DAY_S);
+    const struct made *middle = issue(root, "middle", nullptr, DAY_S);
     const struct made *deep = issue(middle, "app", "DNS:x", 2 * DAY_S);
-    const struct made *stranger = issue(NULL, "stranger", NULL, DAY_S);
+    const struct made *stranger = issue(nullptr, "stranger", nullptr, DAY_S);
 
     ck_assert(!callers_use_certificates(&callers));
     struct caller *app = add(root, CLIENT_COMMON_NAME, "app");
-    ck_assert(
-        client_authorities_add(&app->file.authorities, issue(NULL, "next", NULL, DAY_S)->der));
+    ck_assert(client_authorities_add(&app->file.authorities,
+                                     issue(nullptr, "next", nullptr, DAY_S)->der));
     add(stranger, CLIENT_COMMON_NAME, "app")->is_usable = false;
     ck_assert(callers_use_certificates(&callers));
     ck_assert_ptr_eq(select_by(deep, middle), app);
@@ -166,17 +166,17 @@ START_TEST(the_chain_has_to_lead_to_the_authority)
     ck_assert_ptr_nonnull(callers_judge_chain(&callers, &only_first).flaw);
     const struct client_chain junk = {1, {span_of_text("junk")}};
     ck_assert(!client_authorities_verify(&app->file.authorities, &junk, clock_wall_ms()).is_issued);
-    REFUSED(issue(NULL, "app", "DNS:x", DAY_S), "has not issued");
+    REFUSED(issue(nullptr, "app", "DNS:x", DAY_S), "has not issued");
     const struct made *foreign = issue(stranger, "app", "DNS:x", DAY_S);
-    ck_assert(select_by(foreign, stranger) == NULL && strstr(verdict.flaw, "has not issued"));
+    ck_assert(select_by(foreign, stranger) == nullptr && strstr(verdict.flaw, "has not issued"));
     REFUSED(&(struct made){.der = span_of_text("junk")}, "neither");
     pool[1].is_usable = true;
     REFUSED(issue(root, "app", "DNS:x", -60), "expired");
     REFUSED(issue(stranger, "app", "DNS:x", -60), "expired");
     ck_assert_ptr_eq(select_by(deep, middle), app);
-    ck_assert_ptr_eq(select_by(foreign, NULL), &pool[1]);
+    ck_assert_ptr_eq(select_by(foreign, nullptr), &pool[1]);
     add(middle, CLIENT_COMMON_NAME, "app");
-    ck_assert(select_by(deep, middle) == NULL && strstr(verdict.flaw, "several") != NULL);
+    ck_assert(select_by(deep, middle) == nullptr && strstr(verdict.flaw, "several") != nullptr);
 }
 END_TEST
 
@@ -185,11 +185,11 @@ START_TEST(an_earlier_kind_of_name_wins)
     const struct made *own = issue(root, "app", "DNS:x,URI:" ID, DAY_S);
 
     const struct caller *caller = add(root, CLIENT_DNS_NAME, "x");
-    ck_assert_ptr_eq(select_by(own, NULL), caller);
+    ck_assert_ptr_eq(select_by(own, nullptr), caller);
     caller = add(root, CLIENT_URI, ID);
-    ck_assert_ptr_eq(select_by(own, NULL), caller);
+    ck_assert_ptr_eq(select_by(own, nullptr), caller);
     caller = add(root, CLIENT_COMMON_NAME, "app");
-    ck_assert_ptr_eq(select_by(own, NULL), caller);
+    ck_assert_ptr_eq(select_by(own, nullptr), caller);
 }
 END_TEST
 
@@ -203,7 +203,7 @@ START_TEST(the_former_authority_counts_during_the_overlap)
     app->file.authorities.n = 0;
     app->file.has_certificate = false;
     app->file.previous_until_ms = clock_wall_ms() + 1000 * DAY_S;
-    ck_assert(select_by(own, NULL) == app && callers_use_certificates(&callers));
+    ck_assert(select_by(own, nullptr) == app && callers_use_certificates(&callers));
     app->file.previous_until_ms = clock_wall_ms();
     REFUSED(own, "neither");
     app->file.previous.is_certificate = false;
@@ -228,7 +228,7 @@ START_TEST(the_authorities_have_bounded_room)
 }
 END_TEST
 
-UNIT_MAIN("client_chains", set_up, NULL, {
+UNIT_MAIN("client_chains", set_up, nullptr, {
     tcase_add_loop_test(tc, a_certificate_needs_the_callers_name, 0, N_ELEMENTS(names));
     tcase_add_test(tc, a_name_is_whole_or_refused);
     tcase_add_test(tc, the_chain_has_to_lead_to_the_authority);

@@ -12,8 +12,8 @@ static json_t *parse(const char *text)
 
     for (size_t i = 0; text[i] != 0; i++)
         copy[i] = text[i] == '\'' ? '"' : text[i];
-    json_t *json = json_loads(copy, 0, NULL);
-    ck_assert_msg(json != NULL, "%s", copy);
+    json_t *json = json_loads(copy, 0, nullptr);
+    ck_assert_msg(json != nullptr, "%s", copy);
     return json;
 }
 
@@ -95,7 +95,7 @@ START_TEST(a_record_loses_the_changes_of_others)
 }
 END_TEST
 
-UNIT_MAIN("confinement", NULL, NULL, {
+UNIT_MAIN("confinement", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_request_names_only_the_callers_own, 0, N_ELEMENTS(inputs));
     tcase_add_loop_test(tc, a_bundle_is_shown_only_if_all_its_names_are_the_callers, 0,
                         N_ELEMENTS(bundles));

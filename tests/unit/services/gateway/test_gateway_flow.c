@@ -67,7 +67,7 @@ START_TEST(only_whole_messages_within_the_limit_are_inflated)
 }
 END_TEST
 
-UNIT_MAIN("gateway_flow", NULL, NULL, {
+UNIT_MAIN("gateway_flow", nullptr, nullptr, {
     tcase_add_test(tc, small_requests_wait_only_for_a_place);
     tcase_add_test(tc, the_rate_holds_and_starves_neither_size);
     tcase_add_test(tc, only_whole_messages_within_the_limit_are_inflated);

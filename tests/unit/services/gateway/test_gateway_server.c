@@ -11,19 +11,19 @@ static const char *const urls[][2] = {
     {"http://127.0.0.1:2379", "http://127.0.0.1:2379"},
     {"HTTPS://Gw.Example.net/", "https://gw.example.net:443"},
     {"http://dev@[0:0::1]:1", "http://[::1]:1"},
-    {"127.0.0.1:2379", NULL},
-    {"http://", NULL},
-    {"http://a:", NULL},
-    {"http://a:0", NULL},
-    {"http://a:65536", NULL},
-    {"http://a:4294967297", NULL},
-    {"http://a/v3", NULL},
-    {"http://dev:secret@a", NULL},
-    {"http://@a", NULL},
-    {"http://::1", NULL},
-    {"http://[::1", NULL},
-    {"http://[example]", NULL},
-    {"null", NULL},
+    {"127.0.0.1:2379", nullptr},
+    {"http://", nullptr},
+    {"http://a:", nullptr},
+    {"http://a:0", nullptr},
+    {"http://a:65536", nullptr},
+    {"http://a:4294967297", nullptr},
+    {"http://a/v3", nullptr},
+    {"http://dev:secret@a", nullptr},
+    {"http://@a", nullptr},
+    {"http://::1", nullptr},
+    {"http://[::1", nullptr},
+    {"http://[example]", nullptr},
+    {"null", nullptr},
 };
 
 START_TEST(a_url_has_one_spelling_or_is_refused)
@@ -32,7 +32,7 @@ START_TEST(a_url_has_one_spelling_or_is_refused)
     char printed[URL_BYTES];
 
     bool is_read = url_read(text(urls[_i][0]), &url);
-    ck_assert_msg(is_read == (urls[_i][1] != NULL), "%s", urls[_i][0]);
+    ck_assert_msg(is_read == (urls[_i][1] != nullptr), "%s", urls[_i][0]);
     if (is_read) {
         url_print(&url, printed);
         ck_assert_str_eq(printed, urls[_i][1]);
@@ -43,7 +43,7 @@ END_TEST
 static const struct {
     const char *setting, *complaint;
 } settings[] = {
-    {"http://127.9.9.9:1, http://a@[::1]:1 https://[::]:1,http://localhost:2", NULL},
+    {"http://127.9.9.9:1, http://a@[::1]:1 https://[::]:1,http://localhost:2", nullptr},
     {"http://0.0.0.0:2379", "needs TLS"},
     {"http://[::]:2379", "needs TLS"},
     {"http://127.0.0.1:1, http://128.0.0.1:1", "needs TLS"},
@@ -59,12 +59,12 @@ START_TEST(no_listener_is_unprotected)
     struct error_detail detail = {""};
 
     enum apm_err err = listeners_read(settings[_i].setting, &listeners, &detail);
-    if (settings[_i].complaint == NULL) {
+    if (settings[_i].complaint == nullptr) {
         ck_assert_msg(err == APM_OK && listeners.n == 4, "%s", detail.text);
         return;
     }
     ck_assert_int_eq(err, APM_ERR_CONFIG);
-    ck_assert_msg(strstr(detail.text, settings[_i].complaint) != NULL, "%s", detail.text);
+    ck_assert_msg(strstr(detail.text, settings[_i].complaint) != nullptr, "%s", detail.text);
     ck_assert_ptr_null(strstr(detail.text, "secret"));
 }
 END_TEST
@@ -77,7 +77,7 @@ START_TEST(decoding_gives_text_or_nothing)
     ck_assert_str_eq(decoded, "a/b\xc3\xa4%");
     free(decoded);
     for (size_t i = 0; i < N_ELEMENTS(wrong); i++)
-        ck_assert_msg(url_decode(text(wrong[i])) == NULL, "%s", wrong[i]);
+        ck_assert_msg(url_decode(text(wrong[i])) == nullptr, "%s", wrong[i]);
 }
 END_TEST
 
@@ -86,26 +86,26 @@ START_TEST(a_request_finds_its_route_or_its_api)
     static const struct route routes[] = {{.method = "GET", .path = "/v1/a"},
                                           {.method = "POST", .path = "/v1/a"},
                                           {.method = "PUT", .path = "/v1/{}/b/{*}"},
-                                          {.path = NULL}};
-    const struct api api = {.routes = routes, .realms = (const char *const[]){"/v1/", NULL}};
-    const struct api *const apis[] = {&api, NULL};
+                                          {.path = nullptr}};
+    const struct api api = {.routes = routes, .realms = (const char *const[]){"/v1/", nullptr}};
+    const struct api *const apis[] = {&api, nullptr};
 
     ck_assert_ptr_eq(router_find(apis, "HEAD", "/v1/a").route, &routes[0]);
     ck_assert_ptr_eq(router_find(apis, "POST", "/v1/a").route, &routes[1]);
     struct route_match match = router_find(apis, "PUT", "/v1/a");
-    ck_assert(match.route == NULL && strcmp(match.allowed, "GET, HEAD, POST") == 0);
+    ck_assert(match.route == nullptr && strcmp(match.allowed, "GET, HEAD, POST") == 0);
     match = router_find(apis, "PUT", "/v1/x%2Fy/b/c/d");
     ck_assert(match.route == &routes[2] && match.n_arguments == 2);
     ck_assert(span_eq(match.arguments[0], text("x%2Fy")));
     ck_assert(span_eq(match.arguments[1], text("c/d")));
     match = router_find(apis, "PUT", "/v1/x/b/");
-    ck_assert(match.api == &api && match.route == NULL && match.allowed[0] == 0);
+    ck_assert(match.api == &api && match.route == nullptr && match.allowed[0] == 0);
     ck_assert_ptr_null(router_find(apis, "GET", "/v1/ab").route);
     ck_assert_ptr_null(router_find(apis, "GET", "/v1").api);
 }
 END_TEST
 
-UNIT_MAIN("gateway_server", NULL, NULL, {
+UNIT_MAIN("gateway_server", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_url_has_one_spelling_or_is_refused, 0, N_ELEMENTS(urls));
     tcase_add_loop_test(tc, no_listener_is_unprotected, 0, N_ELEMENTS(settings));
     tcase_add_test(tc, decoding_gives_text_or_nothing);

@@ -11,9 +11,9 @@
 
 static json_t *parse(const char *text)
 {
-    json_t *json = json_loads(text, JSON_ALLOW_NUL, NULL);
+    json_t *json = json_loads(text, JSON_ALLOW_NUL, nullptr);
 
-    ck_assert_msg(json != NULL, "%s", text);
+    ck_assert_msg(json != nullptr, "%s", text);
     return json;
 }
 
@@ -40,7 +40,7 @@ START_TEST(every_operation_refuses_an_unknown_member)
     json_t *input = parse("{\"unheard_of\": 1}");
     struct error_detail detail;
 
-    for (const struct route *route = native_api.routes; route->path != NULL; route++) {
+    for (const struct route *route = native_api.routes; route->path != nullptr; route++) {
         const struct operation *operation = route->data;
         ck_assert_int_eq(
             shape_check(operation->input, input, &(struct caller_grants){.n = 1}, &detail),
@@ -141,7 +141,7 @@ END_TEST
 
 /* ---- sorted pages ---- */
 
-#define N_ROWS 101u
+constexpr unsigned N_ROWS = 101;
 
 static void feed_rows(struct row_window *window)
 {
@@ -194,7 +194,7 @@ START_TEST(pages_give_each_row_once_and_in_order)
             ck_assert_str_eq(
                 json_string_value(json_object_get(json_array_get(rows, i), "resource")), name);
         }
-        is_last = next == NULL;
+        is_last = next == nullptr;
         ck_assert(is_last == (n_seen == N_ROWS));
         ck_assert(is_last || json_array_size(rows) == limits[_i]);
         (void)snprintf(after, sizeof(after), "%s", is_last ? "" : json_string_value(next));
@@ -203,7 +203,7 @@ START_TEST(pages_give_each_row_once_and_in_order)
 }
 END_TEST
 
-UNIT_MAIN("native", NULL, NULL, {
+UNIT_MAIN("native", nullptr, nullptr, {
     tcase_add_test(tc, the_manuals_file_is_the_one_that_is_served);
     tcase_add_test(tc, every_operation_refuses_an_unknown_member);
     tcase_add_loop_test(tc, a_refusal_names_the_member, 0, N_ELEMENTS(inputs));

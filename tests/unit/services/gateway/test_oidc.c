@@ -15,7 +15,7 @@ static bool read_rule(const char *first, const char *second)
     const char *flaw = oidc_rule_read(json, &rule);
 
     json_decref(json);
-    return flaw == NULL;
+    return flaw == nullptr;
 }
 
 START_TEST(a_rule_binds_one_claim_exactly)
@@ -40,21 +40,21 @@ static bool read_subject_claim(const char *name)
     const char *flaw = oidc_rule_read(json, &rule);
 
     json_decref(json);
-    return flaw == NULL;
+    return flaw == nullptr;
 }
 
 START_TEST(a_rule_says_which_claim_names_the_subject)
 {
     /* The rule's claim, the subject, and the name that is unmet. */
     static const char *const cases[][3] = {
-        {NULL, "7", ""},
+        {nullptr, "7", ""},
         {"name", "ann", ""},
         {"/pod/name", "web", ""},
-        {"absent", NULL, "absent"},
-        {"empty", NULL, "empty"},
-        {"groups", NULL, "groups"},
-        {"nul", NULL, "nul"},
-        {"long", NULL, "long"},
+        {"absent", nullptr, "absent"},
+        {"empty", nullptr, "empty"},
+        {"groups", nullptr, "groups"},
+        {"nul", nullptr, "nul"},
+        {"long", nullptr, "long"},
         {"email", "e", "email_verified"},
     };
     json_t *claims = json_pack("{s:s, s:s, s:{s:s}, s:s, s:[s], s:s#, s:o, s:o, s:s, s:b}", "sub",
@@ -68,7 +68,7 @@ START_TEST(a_rule_says_which_claim_names_the_subject)
         ck_assert_msg(span_eq(oidc_rule_find_unmet(&rule, claims), log_text(cases[i][2])),
                       "case %zu", i);
     }
-    ck_assert(read_subject_claim("longest") && oidc_rule_subject(&rule, claims) != NULL);
+    ck_assert(read_subject_claim("longest") && oidc_rule_subject(&rule, claims) != nullptr);
     ck_assert(!read_subject_claim("") && !read_subject_claim("name=ann"));
     json_decref(claims);
 }
@@ -86,12 +86,12 @@ START_TEST(all_names_need_one_of_their_values)
         {"id=42", "sub=y*", "sub"},
         {"id=42", "absent=*", "absent"},
         {"groups=b", "safe=true", ""},
-        {"groups=c", NULL, "groups"},
-        {"/k.io/pod/name=p", NULL, ""},
-        {"/k.io/pod=p", NULL, "/k.io/pod"},
-        {"/sub/x=1", NULL, "/sub/x"},
-        {"https://x/role=r", NULL, ""},
-        {"email=e", NULL, "email_verified"},
+        {"groups=c", nullptr, "groups"},
+        {"/k.io/pod/name=p", nullptr, ""},
+        {"/k.io/pod=p", nullptr, "/k.io/pod"},
+        {"/sub/x=1", nullptr, "/sub/x"},
+        {"https://x/role=r", nullptr, ""},
+        {"email=e", nullptr, "email_verified"},
     };
     json_t *claims =
         json_pack("{s:s, s:i, s:[s, s], s:b, s:{s:{s:s}}, s:s, s:s, s:b, s:s}", "sub", "x=1", "id",
@@ -128,8 +128,8 @@ START_TEST(a_claim_is_compared_as_the_manual_says)
     };
 
     for (size_t i = 0; i < N_ELEMENTS(cases); i++) {
-        json_t *claims = json_loads(cases[i][1], 0, NULL);
-        ck_assert(claims != NULL && read_rule(cases[i][0], NULL));
+        json_t *claims = json_loads(cases[i][1], 0, nullptr);
+        ck_assert(claims != nullptr && read_rule(cases[i][0], nullptr));
         ck_assert_msg(span_eq(oidc_rule_find_unmet(&rule, claims), log_text(cases[i][2])),
                       "case %zu", i);
         json_decref(claims);
@@ -200,7 +200,7 @@ START_TEST(the_cache_knows_only_the_very_token_until_its_end)
 }
 END_TEST
 
-UNIT_MAIN("oidc", NULL, NULL, {
+UNIT_MAIN("oidc", nullptr, nullptr, {
     tcase_add_test(tc, a_rule_binds_one_claim_exactly);
     tcase_add_test(tc, a_rule_says_which_claim_names_the_subject);
     tcase_add_test(tc, all_names_need_one_of_their_values);

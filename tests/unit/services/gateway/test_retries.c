@@ -3,7 +3,7 @@
 
 #include "tests/support/unit.h"
 
-#define START_MS 1000000u
+constexpr unsigned START_MS = 1000000;
 
 struct habit {
     uint32_t n_attempts;
@@ -77,7 +77,7 @@ START_TEST(a_client_is_free_once_a_call_stays_away)
 }
 END_TEST
 
-UNIT_MAIN("retries", NULL, NULL, {
+UNIT_MAIN("retries", nullptr, nullptr, {
     tcase_add_test(tc, only_a_client_without_another_gateway_is_stuck);
     tcase_add_test(tc, other_calls_do_not_hide_the_one_that_comes_back);
     tcase_add_test(tc, a_client_is_free_once_a_call_stays_away);

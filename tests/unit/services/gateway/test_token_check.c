@@ -5,7 +5,7 @@
 
 static bool is_cached(const char *token)
 {
-    return token_cache_find(&server.tokens.cache, span_of_text(token), 0) != NULL;
+    return token_cache_find(&server.tokens.cache, span_of_text(token), 0) != nullptr;
 }
 
 static void fetch_again(void)
@@ -24,7 +24,7 @@ START_TEST(the_cache_lasts_until_the_keys_change)
     IS(ask(token), "job");
     const uint64_t n_news = server.tokens.n_news;
     tokens_turn(&server);
-    ck_assert(server.tokens.n_news == n_news && server.tokens.issuers[0]->call == NULL);
+    ck_assert(server.tokens.n_news == n_news && server.tokens.issuers[0]->call == nullptr);
     fetch_again();
     ck_assert(is_cached(token) && server.tokens.n_news == n_news + 1 && !is_logged("issuer_keys"));
     ck_assert_int_eq(unlink(keys_path), 0);
@@ -53,7 +53,7 @@ START_TEST(the_copy_of_the_keys_is_only_a_last_resort)
     add_with_rule("job", "i", "sub=job");
     struct issuer *issuer = restart();
     issuer->plan.due_ms = UINT64_MAX; /* like a fetch that is slow */
-    ck_assert(!issuer_turn(issuer) && issuer->keys == NULL);
+    ck_assert(!issuer_turn(issuer) && issuer->keys == nullptr);
     issuer->copy_ms = clock_mono_ms();
     ck_assert(issuer_turn(issuer) && json_array_size(issuer->keys) == 1 && !issuer_turn(issuer));
     ck_assert_int_eq(chmod(folder, 0707), 0);
@@ -73,7 +73,7 @@ START_TEST(an_outage_of_the_issuer_is_no_wrong_token)
     server.tokens.issuers[0]->plan.paid_ms = clock_mono_ms() + HOUR_MS; /* no further fetch */
     REFUSED(ask(token_of("i", "gw", "job")), "503");
     ck_assert(is_logged("token_refused") && !is_logged("wrong_credentials"));
-    begin_request(NULL);
+    begin_request(nullptr);
     ck_assert_int_eq(exchange_sign_in(exchange, "job", token_of("i", "gw", "job"), count_retry),
                      SIGN_IN_TAKEN_OVER);
     ck_assert(answer[0] == '5' && !is_logged("wrong_credentials"));

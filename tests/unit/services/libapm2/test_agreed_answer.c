@@ -9,7 +9,7 @@ static char *json_of(const char *text)
 {
     char *json = strdup(text);
 
-    for (char *at = json; (at = strchr(at, '\'')) != NULL;)
+    for (char *at = json; (at = strchr(at, '\'')) != nullptr;)
         *at = '"';
     return json;
 }
@@ -17,7 +17,7 @@ static char *json_of(const char *text)
 static const struct {
     const char *verb, *error;
     const char *answers[3];
-    const char *found; /* NULL: the first two differ in their fact */
+    const char *found; /* nullptr: the first two differ in their fact */
 } cases[] = {
     /* The median, whichever way the liar errs. */
     {"leases",
@@ -47,22 +47,22 @@ static const struct {
      {"{'leases':[],'queue':['z','c','b','a'],'next':1}", "{'leases':[],'queue':['a','b']}",
       "{'leases':[],'queue':['a','b','c']}"},
      "{'leases':[],'queue':['a','b','c']}"},
-    {"leases", "OK", {LEASE("'id':'1'"), LEASE("'id':'2'")}, NULL},
-    {"leases", "OK", {LEASE("'id':'1'"), "{'leases':[]}"}, NULL},
+    {"leases", "OK", {LEASE("'id':'1'"), LEASE("'id':'2'")}, nullptr},
+    {"leases", "OK", {LEASE("'id':'1'"), "{'leases':[]}"}, nullptr},
     {"capabilities",
      "OK",
      {"{'capabilities':[{'state':'live'}]}", "{'capabilities':[{'state':'revoked'}]}"},
-     NULL},
+     nullptr},
     {"event_get",
      "OK",
      {"{'state':'executed','events':[{'outcome':'X','reason':'new'}]}",
       "{'state':'ordered','events':[{'outcome':'X','reason':'old'}]}"},
      "{'state':'ordered','events':[{'outcome':'X'}]}"},
-    {"event_get", "OK", {"{'height':1}", "{'height':2}"}, NULL},
+    {"event_get", "OK", {"{'height':1}", "{'height':2}"}, nullptr},
     {"event_get",
      "OK",
      {"{'events':[{'payload':{'reason':'a'}}]}", "{'events':[{'payload':{'reason':'b'}}]}"},
-     NULL},
+     nullptr},
     {"parameters",
      "OK",
      {"{'changes':1,'used':{'n':1}}", "{'changes':1,'used':{'n':900}}",
@@ -79,17 +79,17 @@ START_TEST(answers_are_merged)
     const struct read_context context = {.rule = read_rule_for(cases[_i].verb)};
     struct agreeing agreeing = {.n_needed = 2};
     struct answer_digest digests[3];
-    char *texts[3] = {NULL};
+    char *texts[3] = {nullptr};
 
-    for (uint32_t i = 0; i < 3 && cases[_i].answers[i] != NULL; i++, agreeing.n++) {
+    for (uint32_t i = 0; i < 3 && cases[_i].answers[i] != nullptr; i++, agreeing.n++) {
         texts[i] = json_of(cases[_i].answers[i]);
         agreeing.statements[i] = (struct statement){.error = cases[_i].error, .text = texts[i]};
         digests[i] = answer_digest_of(&context, &agreeing.statements[i]);
         agreeing.digests[i] = &digests[i];
         ck_assert(hash_eq(&digests[i].fact, &digests[0].fact) ==
-                  (i == 0 || cases[_i].found != NULL));
+                  (i == 0 || cases[_i].found != nullptr));
     }
-    if (cases[_i].found != NULL) {
+    if (cases[_i].found != nullptr) {
         struct agreed_answer agreed = agreed_answer_of(&context, &agreeing);
         char *expected = json_of(cases[_i].found);
         ck_assert_str_eq(agreed.text, expected);
@@ -119,7 +119,7 @@ START_TEST(details_of_a_page_are_merged_row_by_row)
 }
 END_TEST
 
-UNIT_MAIN("agreed", NULL, NULL, {
+UNIT_MAIN("agreed", nullptr, nullptr, {
     tcase_add_loop_test(tc, answers_are_merged, 0, N_ELEMENTS(cases));
     tcase_add_test(tc, details_of_a_page_are_merged_row_by_row);
 })

@@ -58,7 +58,7 @@ START_TEST(only_facts_contradict)
 }
 END_TEST
 
-UNIT_MAIN("agreement", NULL, NULL, {
+UNIT_MAIN("agreement", nullptr, nullptr, {
     tcase_add_loop_test(tc, one_honest_validator_at_least, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, as_many_as_may_lie_and_one);
     tcase_add_test(tc, only_facts_contradict);

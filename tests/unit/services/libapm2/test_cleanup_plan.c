@@ -5,8 +5,8 @@
 #include "common/platform/os/log.h"
 #include "tests/support/unit.h"
 
-#define OLD_MS 99
-#define YOUNG_MS 100
+constexpr int OLD_MS = 99;
+constexpr int YOUNG_MS = 100;
 /* Cursors in the namespace k: before j/b, and within and after the set:s of j/a. */
 #define AT_B "766b006a2f6200"
 #define IN_SET "766b006a2f61007365743a730002"
@@ -48,7 +48,7 @@ static json_t *row(const char *id, const char *kind, int updated_ms)
 static void part(const char *next, int updated_ms)
 {
     page(next);
-    json_object_set_new(row("j/a", "set:s", updated_ms), "partial", json_boolean(next != NULL));
+    json_object_set_new(row("j/a", "set:s", updated_ms), "partial", json_boolean(next != nullptr));
 }
 
 static void expect(size_t n_removed, const char *cursor)
@@ -64,7 +64,7 @@ static void expect(size_t n_removed, const char *cursor)
 START_TEST(two_nodes_must_call_it_old_and_none_young)
 {
     for (int i = 0; i < 3; i++) {
-        page(NULL);
+        page(nullptr);
         row("j/updated", "N", i == 2 ? YOUNG_MS : OLD_MS);
         row(i == 0 ? "j/alone" : "j/old", "N", OLD_MS);
         row(i == 0 ? "j/alone" : "j/old", "N", OLD_MS);
@@ -78,8 +78,8 @@ START_TEST(nothing_outside_the_selection_is_removed)
 {
     plan.before_ms = UINT64_MAX;
     plan.kind = log_text("N");
-    page(NULL);
-    page(NULL);
+    page(nullptr);
+    page(nullptr);
     row("other", "N", OLD_MS);
     row("j/a", "M", OLD_MS);
     row("j/a", "", OLD_MS);
@@ -90,7 +90,7 @@ START_TEST(nothing_outside_the_selection_is_removed)
 START_TEST(one_node_can_neither_end_nor_hold_up_the_list)
 {
     plan.before_ms = UINT64_MAX;
-    page(NULL);
+    page(nullptr);
     row("j/b", "N", OLD_MS);
     ck_assert(!cleanup_plan_take(&plan, pages, 2));
     page("no cursor");
@@ -105,8 +105,8 @@ START_TEST(all_parts_of_a_set_must_be_old)
     part(IN_SET "10", OLD_MS);
     part(IN_SET "20", OLD_MS);
     expect(0, IN_SET "10");
-    part(NULL, OLD_MS);
-    part(NULL, _i == 0 ? YOUNG_MS : OLD_MS);
+    part(nullptr, OLD_MS);
+    part(nullptr, _i == 0 ? YOUNG_MS : OLD_MS);
     expect((size_t)_i, "");
     ck_assert_uint_eq(plan.n_listed, 1);
 }
@@ -117,15 +117,15 @@ START_TEST(the_old_end_of_a_young_set_does_not_count)
     part(IN_SET, YOUNG_MS);
     expect(0, AFTER_SET);
     ck_assert(cleanup_cursor_read(IN_SET, &plan.cursor));
-    part(NULL, OLD_MS);
-    part(NULL, OLD_MS);
+    part(nullptr, OLD_MS);
+    part(nullptr, OLD_MS);
     expect(0, "");
 }
 
 START_TEST(older_nodes_tell_only_the_age_of_a_last_value)
 {
     for (int i = 0; i < 2; i++) {
-        page(NULL);
+        page(nullptr);
         json_object_del(row("j/a", "N", 0), "updated_ms");
         json_object_del(row("j/b", "counter:n", 0), "updated_ms");
     }
@@ -138,7 +138,7 @@ START_TEST(a_value_that_is_newer_than_the_listing_is_counted)
     plan.before_ms = UINT64_MAX;
     plan.listed_ms = OLD_MS;
     for (int i = 0; i < 2; i++) {
-        page(NULL);
+        page(nullptr);
         row("j/a", "N", OLD_MS);
         row("j/b", "N", i == 0 ? OLD_MS : YOUNG_MS);
     }
@@ -151,12 +151,12 @@ START_TEST(what_exceeds_a_report_is_left_for_the_next_page)
     char id[16];
 
     plan.before_ms = UINT64_MAX;
-    page(NULL);
+    page(nullptr);
     for (int i = 0; i < 1000; i++) {
         (void)snprintf(id, sizeof(id), "j/a%d", i);
         row(id, "N", OLD_MS);
     }
-    page(NULL);
+    page(nullptr);
     row("j/b", "N", OLD_MS);
     expect(1000, AT_B "4e00");
 }

@@ -10,8 +10,8 @@
 #include "services/libapm2/cluster/cluster.h"
 #include "services/libapm2/apm2_command.h"
 
-#define NOW 100000u
-#define STAYS 9u
+constexpr unsigned NOW = 100000;
+constexpr unsigned STAYS = 9;
 
 /* The present node is 0. */
 static const struct failover_row {
@@ -203,7 +203,7 @@ START_TEST(a_refusal_of_one_event_is_not_that_of_the_others)
 }
 END_TEST
 
-UNIT_MAIN("engine_rules", NULL, NULL, {
+UNIT_MAIN("engine_rules", nullptr, nullptr, {
     tcase_add_test(tc, other_events_share_no_bundle);
     tcase_add_test(tc, a_merged_bundle_keeps_to_what_genesis_allows);
     tcase_add_test(tc, a_refusal_of_one_event_is_not_that_of_the_others);

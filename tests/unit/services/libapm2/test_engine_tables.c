@@ -6,11 +6,11 @@
 #include "services/libapm2/watch/large_item.h"
 #include "tests/support/unit.h"
 
-#define N 500u
+constexpr unsigned N = 500;
 
 static void *wait_for_latch(void *latch)
 {
-    return latch_wait(latch, CLOCK_NEVER) ? latch : NULL;
+    return latch_wait(latch, CLOCK_NEVER) ? latch : nullptr;
 }
 
 /* More latches than are woken after unlocking, and two waiters for the first one. */
@@ -26,7 +26,7 @@ START_TEST(unlocking_wakes_every_waiter_of_a_listed_latch)
     for (uint32_t i = 0; i <= N; i++) {
         struct latch *latch = &latches[i % N];
         list_append(&list, &latch->link);
-        ck_assert_int_eq(pthread_create(&threads[i], NULL, wait_for_latch, latch), 0);
+        ck_assert_int_eq(pthread_create(&threads[i], nullptr, wait_for_latch, latch), 0);
     }
     for (uint32_t i = 0; i < N; i++)
         while (atomic_load(&latches[i].state) == 0)
@@ -36,7 +36,7 @@ START_TEST(unlocking_wakes_every_waiter_of_a_listed_latch)
     latches_open_and_unlock(&list, &mutex);
     for (uint32_t i = 0; i <= N; i++)
         ck_assert(pthread_join(threads[i], &result) == 0 && result == &latches[i % N]);
-    ck_assert(list.first == NULL && pthread_mutex_trylock(&mutex) == 0);
+    ck_assert(list.first == nullptr && pthread_mutex_trylock(&mutex) == 0);
     ck_assert(latch_wait(&latches[0], 0) && !latch_wait(&other, 0));
 }
 END_TEST
@@ -49,22 +49,22 @@ START_TEST(large_items_are_shared_and_bounded)
     struct large_item *items[131];
 
     for (; bytes[0] < 128; bytes[0]++)
-        items[bytes[0]] = large_item_hold(&shared, whole, NULL);
-    ck_assert_ptr_null(large_item_hold(&shared, whole, NULL));
-    items[128] = large_item_hold(&shared, span_of(bytes, 128 * KIB), NULL);
+        items[bytes[0]] = large_item_hold(&shared, whole, nullptr);
+    ck_assert_ptr_null(large_item_hold(&shared, whole, nullptr));
+    items[128] = large_item_hold(&shared, span_of(bytes, 128 * KIB), nullptr);
     bytes[0] = 7;
-    items[129] = large_item_hold(&shared, whole, NULL);
+    items[129] = large_item_hold(&shared, whole, nullptr);
     items[130] = large_item_hold(&shared, whole, items[7]);
     ck_assert(items[129] == items[7] && items[130] == items[7]);
     for (size_t i = 0; i < N_ELEMENTS(items); i++) {
         ck_assert_ptr_nonnull(items[i]);
         large_item_release(items[i]);
     }
-    ck_assert(shared.large_bytes == 0 && shared.large_items.first == NULL);
+    ck_assert(shared.large_bytes == 0 && shared.large_items.first == nullptr);
 }
 END_TEST
 
-UNIT_MAIN("engine_tables", NULL, NULL, {
+UNIT_MAIN("engine_tables", nullptr, nullptr, {
     tcase_add_test(tc, unlocking_wakes_every_waiter_of_a_listed_latch);
     tcase_add_test(tc, large_items_are_shared_and_bounded);
 })

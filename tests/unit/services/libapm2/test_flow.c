@@ -4,7 +4,7 @@
 #include "services/libapm2/engine/window.h"
 #include "tests/support/unit.h"
 
-#define NOW 100000u
+constexpr unsigned NOW = 100000;
 
 START_TEST(the_allowance_follows_the_network)
 {
@@ -118,7 +118,7 @@ START_TEST(full_bundles_take_more_places_and_open_the_window_as_fast)
 }
 END_TEST
 
-UNIT_MAIN("flow", NULL, NULL, {
+UNIT_MAIN("flow", nullptr, nullptr, {
     tcase_add_test(tc, the_allowance_follows_the_network);
     tcase_add_test(tc, pauses_grow_and_differ);
     tcase_add_test(tc, a_distant_node_gets_time_and_a_dead_one_is_passed_over);

@@ -3,8 +3,8 @@
 
 #include "tests/support/unit.h"
 
-#define SHORT 1000u
-#define LONG 100000u
+constexpr unsigned SHORT = 1000;
+constexpr unsigned LONG = 100000;
 
 static struct inquiry inquiry;
 
@@ -65,7 +65,7 @@ START_TEST(news_do_not_take_the_place_of_the_answer)
 }
 END_TEST
 
-UNIT_MAIN("inquiry", setup, NULL, {
+UNIT_MAIN("inquiry", setup, nullptr, {
     tcase_add_test(tc, a_healthy_connection_asks_every_ten_seconds);
     tcase_add_test(tc, only_a_proof_brings_the_next_question_at_once);
     tcase_add_test(tc, a_flood_is_not_read);

@@ -57,7 +57,7 @@ static struct answer_digest testimony_at(enum answer_form form, uint64_t revisio
     struct wire_page page = page_of("", 0);
 
     page.n_records = revision;
-    const struct statement statement = {"OK", NULL,
+    const struct statement statement = {"OK", nullptr,
                                         &(struct typed_reply){REPLY_PAGE, .page = page}};
     return answer_digest_of(&(struct read_context){.form = form}, &statement);
 }
@@ -85,7 +85,7 @@ START_TEST(a_liar_cannot_move_the_position_of_a_list)
     struct agreeing agreeing = {.n = 3, .n_needed = 2};
 
     for (size_t i = 0; i < N_ELEMENTS(replies); i++)
-        agreeing.statements[i] = (struct statement){"OK", NULL, &replies[i]};
+        agreeing.statements[i] = (struct statement){"OK", nullptr, &replies[i]};
     const struct agreed_answer agreed =
         agreed_answer_of(&(struct read_context){.form = POSITION_OF_ROWS}, &agreeing);
     ck_assert_uint_eq(agreed.position.at_height, _i == 0 ? 10 : 11);
@@ -98,13 +98,13 @@ START_TEST(a_reply_of_another_kind_agrees_with_no_true_one)
     const struct read_context context = {.form = _i == 0 ? PAGE_OF_OBJECTS : POSITION_OF_OBJECTS};
     const struct typed_reply page = {.kind = REPLY_PAGE}, position = {.kind = REPLY_POSITION},
                              stream = {.kind = REPLY_STREAM};
-    const struct typed_reply *replies[] = {&page, &position, &stream, NULL};
+    const struct typed_reply *replies[] = {&page, &position, &stream, nullptr};
     const struct answer_digest right =
-        answer_digest_of(&context, &(struct statement){"OK", NULL, replies[_i]});
+        answer_digest_of(&context, &(struct statement){"OK", nullptr, replies[_i]});
 
     for (int i = 0; i < 4; i++) {
         const struct answer_digest told =
-            answer_digest_of(&context, &(struct statement){"OK", NULL, replies[i]});
+            answer_digest_of(&context, &(struct statement){"OK", nullptr, replies[i]});
         ck_assert(hash_eq(&told.fact, &right.fact) == (i == _i));
     }
 }
@@ -119,7 +119,7 @@ START_TEST(a_refusal_is_never_a_failed_compare)
 }
 END_TEST
 
-UNIT_MAIN("object_pages", NULL, NULL, {
+UNIT_MAIN("object_pages", nullptr, nullptr, {
     tcase_add_loop_test(tc, every_list_ends, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, the_revision_of_a_list_is_a_fact);
     tcase_add_loop_test(tc, a_liar_cannot_move_the_position_of_a_list, 0, 2);

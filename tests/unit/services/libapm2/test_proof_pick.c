@@ -3,9 +3,9 @@
 
 #include "tests/support/unit.h"
 
-#define N_SEATS 3u
-#define NOW_MS 1000000u
-#define END_MS 1060000u
+constexpr unsigned N_SEATS = 3;
+constexpr unsigned NOW_MS = 1000000;
+constexpr unsigned END_MS = 1060000;
 
 static struct proof answers[N_SEATS];
 static struct proof_vote votes[N_SEATS];
@@ -31,7 +31,7 @@ static void assert_first_is_useless(void)
 START_TEST(two_equal_answers_are_enough)
 {
     ck_assert_uint_eq(proof_pick(votes, 1).seats, 0);
-    votes[1].proof = NULL;
+    votes[1].proof = nullptr;
     const struct proof_pick pick = proof_pick(votes, N_SEATS);
     ck_assert_uint_eq(pick.seats, 5);
     ck_assert(pick.is_close);
@@ -71,7 +71,7 @@ START_TEST(the_closest_times_are_picked)
     ck_assert_uint_eq(proof_pick(votes, N_SEATS).seats, 6);
 }
 
-UNIT_MAIN("proof_pick", setup, NULL, {
+UNIT_MAIN("proof_pick", setup, nullptr, {
     tcase_add_test(tc, two_equal_answers_are_enough);
     tcase_add_test(tc, another_holder_does_not_count);
     tcase_add_test(tc, another_epoch_does_not_count);

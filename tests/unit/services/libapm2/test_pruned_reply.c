@@ -6,7 +6,7 @@
 #include "common/pure/event/refusal.h"
 #include "tests/support/unit.h"
 
-#define HOUR_MS 3600000u
+constexpr unsigned HOUR_MS = 3600000;
 
 static const struct row {
     uint64_t pruned_ago_ms, signed_ago_ms;
@@ -61,7 +61,7 @@ START_TEST(refusals_are_decoded_into_values)
 }
 END_TEST
 
-UNIT_MAIN("pruned_reply", NULL, NULL, {
+UNIT_MAIN("pruned_reply", nullptr, nullptr, {
     tcase_add_test(tc, refusals_are_decoded_into_values);
     tcase_add_loop_test(tc, only_a_younger_bundle_has_expired, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, other_refusals_stay);

@@ -97,7 +97,7 @@ START_TEST(a_first_node_is_awaited_only_once_it_has_taken_the_connection)
 }
 END_TEST
 
-UNIT_MAIN("seats", setup, NULL, {
+UNIT_MAIN("seats", setup, nullptr, {
     tcase_add_test(tc, a_demoted_seat_comes_back_only_after_the_others);
     tcase_add_test(tc, liars_come_after_nodes_that_are_down);
     tcase_add_loop_test(tc, much_nearer_nodes_are_preferred, 0, N_ELEMENTS(layouts));

@@ -92,7 +92,7 @@ START_TEST(only_liars_are_named)
 }
 END_TEST
 
-UNIT_MAIN("tally", NULL, NULL, {
+UNIT_MAIN("tally", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_read_settles, 0, N_ELEMENTS(reads));
     tcase_add_test(tc, details_of_fewer_will_do_in_the_end);
     tcase_add_loop_test(tc, only_liars_are_named, 0, N_ELEMENTS(hearings));

@@ -95,7 +95,7 @@ START_TEST(latency_is_of_the_bin)
 }
 END_TEST
 
-UNIT_MAIN("history", empty, NULL, {
+UNIT_MAIN("history", empty, nullptr, {
     tcase_add_test(tc, growth_goes_to_its_half_minute);
     tcase_add_test(tc, silence_leaves_empty_bins);
     tcase_add_test(tc, an_hour_is_kept_and_no_more);

@@ -37,12 +37,12 @@ static json_t *status(void)
     status_json(&snapshot, &verdict, &history, &text);
     json_error_t error;
     json_t *json = json_loads(buf_str(&text), JSON_REJECT_DUPLICATES, &error);
-    ck_assert_msg(json != NULL, "%s: %s", error.text, buf_str(&text));
+    ck_assert_msg(json != nullptr, "%s: %s", error.text, buf_str(&text));
     return json;
 }
 
-#define HAS(part) ck_assert_msg(strstr(html, part) != NULL, "no %s", part)
-#define LACKS(part) ck_assert_msg(strstr(html, part) == NULL, "%s", part)
+#define HAS(part) ck_assert_msg(strstr(html, part) != nullptr, "no %s", part)
+#define LACKS(part) ck_assert_msg(strstr(html, part) == nullptr, "%s", part)
 
 START_TEST(a_healthy_node_says_so_in_words)
 {
@@ -229,7 +229,7 @@ START_TEST(whatever_a_service_says_stays_text)
     const char *html = page();
     LACKS("<b onload");
     size_t n = 0;
-    for (const char *at = strstr(html, TAME); at != NULL; at = strstr(at + 1, TAME))
+    for (const char *at = strstr(html, TAME); at != nullptr; at = strstr(at + 1, TAME))
         n++;
     ck_assert_uint_ge(n, N_ELEMENTS(places)); /* some stand twice */
     json_decref(status());
@@ -265,7 +265,7 @@ END_TEST
 START_TEST(json_has_every_part)
 {
     json_t *json = status();
-    const char *health = NULL;
+    const char *health = nullptr;
     size_t n_services = json_array_size(json_object_get(json, "services"));
     json_t *consensus = json_object_get(json, "consensus");
     json_t *validators = json_object_get(consensus, "validators");
@@ -290,7 +290,7 @@ END_TEST
 
 static void read_with(void (*read)(struct consensus_view *, const json_t *), const char *json_text)
 {
-    json_t *json = json_loads(json_text, 0, NULL);
+    json_t *json = json_loads(json_text, 0, nullptr);
     ck_assert_ptr_nonnull(json);
     read(&snapshot.consensus, json);
     json_decref(json);
@@ -340,7 +340,7 @@ START_TEST(odd_answers_do_no_harm)
 {
     void (*const readers[])(struct consensus_view *, const json_t *) = {
         snapshot_read_validators, snapshot_read_status, snapshot_read_votes, snapshot_read_why};
-    json_t *json = json_loads(odd_answers[_i], JSON_DECODE_ANY, NULL);
+    json_t *json = json_loads(odd_answers[_i], JSON_DECODE_ANY, nullptr);
 
     for (size_t i = 0; i < N_ELEMENTS(readers); i++)
         read_with(readers[i], "{}");
@@ -411,7 +411,7 @@ START_TEST(each_reason_has_one_series_for_each_validator)
 }
 END_TEST
 
-UNIT_MAIN("status_page", well, NULL, {
+UNIT_MAIN("status_page", well, nullptr, {
     tcase_add_test(tc, a_healthy_node_says_so_in_words);
     tcase_add_test(tc, it_links_to_the_first_gateway);
     tcase_add_test(tc, charts_have_axes_with_round_numbers);

@@ -28,7 +28,7 @@ static void begin(bool binds)
     kernel_schema_derive(genesis);
     catalogue_init(&catalogue, genesis);
     free(genesis);
-    ck_assert_int_eq(definition_load("work", NULL, &work, NULL), APM_OK);
+    ck_assert_int_eq(definition_load("work", nullptr, &work, nullptr), APM_OK);
 }
 
 static void teardown(void)
@@ -122,7 +122,7 @@ START_TEST(a_genesis_that_binds_nothing_leaves_it_empty)
 }
 END_TEST
 
-UNIT_MAIN("catalogue", NULL, teardown, {
+UNIT_MAIN("catalogue", nullptr, teardown, {
     tcase_add_test(tc, rows_are_ordered_and_replace_those_in_their_place);
     tcase_add_test(tc, a_row_that_its_bytes_contradict_is_refused);
     tcase_add_test(tc, built_in_schemas_come_and_go_with_their_rules);

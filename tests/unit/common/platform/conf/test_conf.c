@@ -18,8 +18,8 @@ static void scratch(void)
     snprintf(dir, sizeof(dir), "/tmp/test_conf.XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(dir));
     file = mem_printf("%s/apm2.yaml", dir);
-    sources = (struct conf_sources){.file = NULL};
-    conf = NULL;
+    sources = (struct conf_sources){.file = nullptr};
+    conf = nullptr;
     buf_init(&message, 4096);
 }
 
@@ -95,7 +95,7 @@ START_TEST(later_sources_win)
     ck_assert_int_eq(mkdir(drop_in, 0700), 0);
     write_text(first, "port: 2\nclient_port: 2222\nheartbeat: 20ms\nbackoff_max: 2m\n");
     write_text(second, "\nclient_port: 3\nheartbeat: 30ms\nbackoff_max: 3m\n");
-    static char *environment[] = {"HOME=/", "APM2_HEARTBEAT=40ms", "APM2_BACKOFF_MAX=4m", NULL};
+    static char *environment[] = {"HOME=/", "APM2_HEARTBEAT=40ms", "APM2_BACKOFF_MAX=4m", nullptr};
     sources.environment = environment;
     sources.flags[0] = (struct conf_flag){"backoff-max", "5m"};
     sources.n_flags = 1;
@@ -222,7 +222,7 @@ START_TEST(bad_files_say_where_what_and_what_is_allowed)
     ck_assert_msg(err == APM_ERR_CONFIG, "%s: %s", row->yaml, apm_err_name(err));
     ck_assert_ptr_null(conf);
     for (size_t i = 0; i < N_ELEMENTS(row->want); i++) {
-        ck_assert_msg(strstr(buf_str(&message), row->want[i]) != NULL, "%s: \"%s\" lacks \"%s\"",
+        ck_assert_msg(strstr(buf_str(&message), row->want[i]) != nullptr, "%s: \"%s\" lacks \"%s\"",
                       row->yaml, buf_str(&message), row->want[i]);
     }
 }
@@ -343,7 +343,7 @@ START_TEST(prints_what_it_holds)
     struct buf text;
     buf_init(&text, 1u << 20);
     conf_print(conf, UINT32_MAX, CONF_FORMAT_JSON, &text);
-    json_t *root = json_loads(buf_str(&text), 0, NULL);
+    json_t *root = json_loads(buf_str(&text), 0, nullptr);
     ck_assert_ptr_nonnull(root);
     json_t *rows = json_object_get(root, "settings");
     ck_assert_uint_eq(json_array_size(rows), SETTING_END);

@@ -27,7 +27,7 @@ START_TEST(harmless_parts_are_shown)
 {
     struct buf text;
     buf_init(&text, KIB);
-    ck_assert_int_eq(conninfo_check(sound[_i][0], NULL), APM_OK);
+    ck_assert_int_eq(conninfo_check(sound[_i][0], nullptr), APM_OK);
     conninfo_print(sound[_i][0], &text);
     ck_assert_str_eq(buf_str(&text), sound[_i][1]);
     buf_release(&text);
@@ -65,21 +65,21 @@ static const char *const flawed[] = {
 static void expect_no_secret(const char *conninfo, enum apm_err wanted)
 {
     const struct db_console_setup setup = {.conninfo = conninfo, .program = "test"};
-    struct db_console *console = NULL;
+    struct db_console *console = nullptr;
     struct error_detail why;
     struct buf text;
 
     /* First, so that a string that is wrongly accepted causes no name look-up. */
-    ck_assert_msg((conninfo_check(conninfo, NULL) == APM_OK) == (wanted != APM_ERR_CONFIG), "%s",
+    ck_assert_msg((conninfo_check(conninfo, nullptr) == APM_OK) == (wanted != APM_ERR_CONFIG), "%s",
                   conninfo);
     /* Released commands exit with this error's code, whatever kept them from connecting. */
     ck_assert_int_eq(db_console_open(&setup, &console, &why), APM_ERR_DB_UNREACHABLE);
-    ck_assert_msg((strstr(why.text, "is malformed") != NULL) == (wanted == APM_ERR_CONFIG),
+    ck_assert_msg((strstr(why.text, "is malformed") != nullptr) == (wanted == APM_ERR_CONFIG),
                   "%s: %s", conninfo, why.text);
     buf_init(&text, KIB);
     conninfo_print(conninfo, &text);
     buf_text(&text, why.text);
-    ck_assert_msg(strstr(buf_str(&text), "s3cret") == NULL, "%s: %s", conninfo, buf_str(&text));
+    ck_assert_msg(strstr(buf_str(&text), "s3cret") == nullptr, "%s: %s", conninfo, buf_str(&text));
     buf_release(&text);
 }
 
@@ -116,7 +116,7 @@ START_TEST(no_punctuation_uncovers_a_password)
                        &marks[i / n / n % n], &marks[i / n / n / n], forms[_i][1]);
         buf_clear(&text);
         conninfo_print(conninfo, &text);
-        if (strchr(buf_str(&text), 'Z') != NULL)
+        if (strchr(buf_str(&text), 'Z') != nullptr)
             ck_abort_msg("%s is shown as %s", conninfo, buf_str(&text));
         free(conninfo);
     }
@@ -138,7 +138,7 @@ START_TEST(only_harmless_values_are_handed_out)
 }
 END_TEST
 
-UNIT_MAIN("conninfo", NULL, NULL, {
+UNIT_MAIN("conninfo", nullptr, nullptr, {
     tcase_add_loop_test(tc, harmless_parts_are_shown, 0, N_ELEMENTS(sound));
     tcase_add_loop_test(tc, a_misplaced_password_is_refused_and_not_shown, 0, N_ELEMENTS(flawed));
     tcase_add_test(tc, libpq_does_not_quote_a_doubtful_value);

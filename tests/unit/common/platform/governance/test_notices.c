@@ -32,7 +32,7 @@ static json_t *record_of(const char *author, long long life_ms, int n)
     static const struct hash instance = {{1}};
     const struct hash feed = {{(uint8_t)author[1]}};
     struct error_detail detail = {""};
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
     json_t *event = json_pack("{s:s, s:{s:s, s:o, s:I}}", "type", "ValidatorRemoved", "payload",
                               "id", "n4", "replaces", json_of_hex(instance.b, sizeof(instance)),
                               "expires_at_ms", (json_int_t)((long long)NOW_MS + life_ms));

@@ -6,9 +6,9 @@
 
 #include "tests/support/unit.h"
 
-#define T0 3u
-#define VALIDATORS 4u
-#define EXPIRES_MS 1000000u
+constexpr unsigned T0 = 3;
+constexpr unsigned VALIDATORS = 4;
+constexpr unsigned EXPIRES_MS = 1000000;
 
 static const struct hash chain = {{0xc4}};
 static struct electors electors;
@@ -41,7 +41,7 @@ static void begin(void)
 
 static struct proposal *removal(const char *id)
 {
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
     const char *some = "0100000000000000000000000000000000000000000000000000000000000000";
     json_t *event = json_pack("{s:s, s:{s:s, s:s, s:i}}", "type", "ValidatorRemoved", "payload",
                               "id", id, "replaces", some, "expires_at_ms", (int)EXPIRES_MS);
@@ -54,7 +54,7 @@ static struct proposal *removal(const char *id)
 /* To another machine: it knows only what is in the file. */
 static struct proposal *carried(struct proposal *proposal)
 {
-    struct proposal *there = NULL;
+    struct proposal *there = nullptr;
     json_t *json = proposal_to_json(proposal);
 
     ck_assert_msg(proposal_from_json(json, &there, &detail) == APM_OK, "%s", detail.text);
@@ -156,7 +156,7 @@ END_TEST
 
 START_TEST(a_file_that_was_changed_is_refused)
 {
-    struct proposal *proposal = removal("n4"), *read = NULL;
+    struct proposal *proposal = removal("n4"), *read = nullptr;
     json_t *json = proposal_to_json(proposal);
     json_t *payload = json_object_get(json_object_get(json, "event"), "payload");
 
@@ -173,7 +173,7 @@ END_TEST
 
 START_TEST(what_needs_no_approval_is_no_proposal)
 {
-    struct proposal *proposal = NULL;
+    struct proposal *proposal = nullptr;
     json_t *event =
         json_pack("{s:s, s:{s:s}}", "type", "LeaseReleased", "payload", "resource", "r");
 
@@ -189,12 +189,12 @@ START_TEST(each_type_that_needs_approval_has_a_kind)
     for (enum event_type type = 0; type < EVENT_NONE; type++) {
         proposal.event.type = type;
         if (approval_is_needed(type))
-            ck_assert(change_kind_of(&proposal)->is_over != NULL);
+            ck_assert(change_kind_of(&proposal)->is_over != nullptr);
     }
 }
 END_TEST
 
-UNIT_MAIN("proposal", begin, NULL, {
+UNIT_MAIN("proposal", begin, nullptr, {
     tcase_add_test(tc, each_type_that_needs_approval_has_a_kind);
     tcase_add_test(tc, signatures_of_several_machines_add_up);
     tcase_add_test(tc, copies_signed_apart_are_put_together);

@@ -12,44 +12,39 @@ static struct loop *loop;
 static struct http *http;
 static struct buf received;
 
-static void answer_echo(void *arg, const struct http_request *request, struct http_answer *answer)
+static void answer_echo(void *, const struct http_request *request, struct http_answer *answer)
 {
-    (void)arg;
     buf_printf(&answer->body, "verbose=%d exclude=%s accept=%s\n", request->verbose,
                request->exclude, request->accept);
 }
 
-static void answer_teapot(void *arg, const struct http_request *request, struct http_answer *answer)
+static void answer_teapot(void *arg, const struct http_request *, struct http_answer *answer)
 {
-    (void)request;
     answer->status = 503;
     answer->content_type = "text/odd";
     buf_text(&answer->body, arg);
 }
 
-static void answer_page(void *arg, const struct http_request *request, struct http_answer *answer)
+static void answer_page(void *arg, const struct http_request *, struct http_answer *answer)
 {
-    (void)request;
     answer->policy = arg;
     buf_text(&answer->body, "page");
 }
 
-static void answer_flood(void *arg, const struct http_request *request, struct http_answer *answer)
+static void answer_flood(void *, const struct http_request *, struct http_answer *answer)
 {
-    (void)arg;
-    (void)request;
     while (buf_text(&answer->body, "0123456789abcdef0123456789abcdef")) {
     }
 }
 
 static const struct http_route routes[] = {
-    {"/echo", answer_echo}, {"/503", answer_teapot}, {"/flood", answer_flood}, {NULL, NULL}};
+    {"/echo", answer_echo}, {"/503", answer_teapot}, {"/flood", answer_flood}, {nullptr, nullptr}};
 
 static char argument[] = "the argument";
 
 /* Asked for what the first table lacks. */
 static const struct http_route more[] = {
-    {"/503", answer_echo}, {"/page", answer_page}, {NULL, NULL}};
+    {"/503", answer_echo}, {"/page", answer_page}, {nullptr, nullptr}};
 
 static char more_argument[] = "default-src 'none'";
 
@@ -132,7 +127,7 @@ START_TEST(answers)
 {
     const char *got = ask(rows[_i].request);
     ck_assert_msg(strncmp(got, rows[_i].status, strlen(rows[_i].status)) == 0, "%s", got);
-    ck_assert_msg(strstr(got, rows[_i].part) != NULL, "%s", got);
+    ck_assert_msg(strstr(got, rows[_i].part) != nullptr, "%s", got);
 }
 END_TEST
 
@@ -201,7 +196,7 @@ START_TEST(a_flood_is_refused)
     while (clock_mono_ms() < until_ms) {
         (void)receive(fd, 1);
     }
-    for (const char *at = strstr(buf_str(&received), "HTTP/1.1 "); at != NULL;
+    for (const char *at = strstr(buf_str(&received), "HTTP/1.1 "); at != nullptr;
          at = strstr(at + 1, "HTTP/1.1 ")) {
         n_answered += strncmp(at + 9, "503", 3) == 0;
     }
@@ -269,7 +264,7 @@ END_TEST
 
 START_TEST(a_port_in_use_and_a_bad_address_are_named)
 {
-    struct http *second = NULL;
+    struct http *second = nullptr;
     struct http_config config = config_on("127.0.0.1", http_port(http));
     ck_assert_int_eq(http_start(&config, &second), APM_ERR_PORT_IN_USE);
     config = config_on("localhost", 0);
@@ -292,7 +287,7 @@ START_TEST(stops_listening_when_destroyed)
 }
 END_TEST
 
-UNIT_MAIN("http", served, NULL, {
+UNIT_MAIN("http", served, nullptr, {
     tcase_add_loop_test(tc, answers, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, head_has_no_body);
     tcase_add_test(tc, a_silent_client_is_dropped_after_five_seconds);

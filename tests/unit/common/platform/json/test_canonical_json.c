@@ -8,7 +8,7 @@
 static const struct row {
     const char *label;
     const char *in;
-    const char *want; /* NULL: refused */
+    const char *want; /* nullptr: refused */
 } rows[] = {
     {"white space goes", " { \"b\" : [ 1 , 2 ] , \"a\" : null } ", "{\"a\":null,\"b\":[1,2]}"},
     {"nested objects are sorted too", "{\"z\":{\"b\":1,\"a\":2}}", "{\"z\":{\"a\":2,\"b\":1}}"},
@@ -30,21 +30,21 @@ static const struct row {
     {"largest integers", "[9007199254740991,-9007199254740991]",
      "[9007199254740991,-9007199254740991]"},
     {"zero", "[0,-0]", "[0,0]"},
-    {"2^53", "[9007199254740992]", NULL},
-    {"-2^53", "[-9007199254740992]", NULL},
-    {"a real", "[1.5]", NULL},
-    {"a whole real", "{\"a\":{\"b\":1.0}}", NULL},
+    {"2^53", "[9007199254740992]", nullptr},
+    {"-2^53", "[-9007199254740992]", nullptr},
+    {"a real", "[1.5]", nullptr},
+    {"a whole real", "{\"a\":{\"b\":1.0}}", nullptr},
 };
 
 START_TEST(forms)
 {
     const struct row *row = &rows[_i];
-    json_t *value = json_loads(row->in, 0, NULL);
-    ck_assert_msg(value != NULL, "%s: input", row->label);
-    char *text = NULL;
+    json_t *value = json_loads(row->in, 0, nullptr);
+    ck_assert_msg(value != nullptr, "%s: input", row->label);
+    char *text = nullptr;
     size_t size = 0;
     enum apm_err err = canonical_json(value, &text, &size);
-    if (row->want == NULL) {
+    if (row->want == nullptr) {
         ck_assert_msg(err == APM_ERR_BAD_INPUT, "%s: was accepted", row->label);
     } else {
         ck_assert_msg(err == APM_OK, "%s: refused", row->label);
@@ -58,8 +58,8 @@ END_TEST
 
 START_TEST(one_member_can_be_left_out_at_the_top_only)
 {
-    json_t *value = json_loads("{\"s\":1,\"a\":{\"s\":2}}", 0, NULL);
-    char *text = NULL;
+    json_t *value = json_loads("{\"s\":1,\"a\":{\"s\":2}}", 0, nullptr);
+    char *text = nullptr;
     size_t size = 0;
     ck_assert_int_eq(canonical_json_without(value, "s", &text, &size), APM_OK);
     ck_assert_str_eq(text, "{\"a\":{\"s\":2}}");
@@ -81,7 +81,7 @@ static json_t *nested(unsigned depth)
 
 START_TEST(depth_is_bounded)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t size = 0;
     json_t *value = nested(CANONICAL_JSON_DEPTH_MAX);
     ck_assert_int_eq(canonical_json(value, &text, &size), APM_OK);
@@ -102,7 +102,7 @@ START_TEST(files)
     ck_assert_int_eq(write(fd, twice, strlen(twice)), (ssize_t)strlen(twice));
     close(fd);
     struct error_detail detail;
-    json_t *value = NULL;
+    json_t *value = nullptr;
     ck_assert_int_eq(json_read_file(path, 100, &value, &detail), APM_ERR_BAD_INPUT);
     ck_assert_ptr_nonnull(strstr(detail.text, "line 1"));
     ck_assert_int_eq(json_read_file(path, 5, &value, &detail), APM_ERR_TOO_LARGE);
@@ -120,7 +120,7 @@ START_TEST(files)
 }
 END_TEST
 
-UNIT_MAIN("canonical_json", NULL, NULL, {
+UNIT_MAIN("canonical_json", nullptr, nullptr, {
     tcase_add_loop_test(tc, forms, 0, (int)N_ELEMENTS(rows));
     tcase_add_test(tc, one_member_can_be_left_out_at_the_top_only);
     tcase_add_test(tc, depth_is_bounded);

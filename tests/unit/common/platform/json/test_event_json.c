@@ -10,9 +10,8 @@ static struct hash digest_of(enum event_type type)
     return hash_tagged("test/schema", &part, 1);
 }
 
-static bool schema_of(const void *context, enum event_type type, struct hash *ret_digest)
+static bool schema_of(const void *, enum event_type type, struct hash *ret_digest)
 {
-    (void)context;
     /* A chain that knows no revocations. */
     if (type == EVENT_CapabilityRevoked)
         return false;
@@ -20,7 +19,7 @@ static bool schema_of(const void *context, enum event_type type, struct hash *re
     return true;
 }
 
-static const struct event_json_context context = {schema_of, NULL, 1234, 5};
+static const struct event_json_context context = {schema_of, nullptr, 1234, 5};
 
 static enum apm_err parse(const char *line, struct event_draft *ret_draft,
                           struct error_detail *ret_detail)
@@ -58,12 +57,12 @@ START_TEST(spelling_does_not_change_what_is_signed)
     struct event_draft plain, other;
     ck_assert_int_eq(
         parse("{\"type\":\"LeaseRenewed\",\"payload\":{\"resource\":\"r\",\"ttl_ms\":500}}", &plain,
-              NULL),
+              nullptr),
         APM_OK);
     ck_assert_int_eq(
         parse("\xef\xbb\xbf{\r\n\"payload\": {\"ttl_ms\": 500.0, \"resource\": \"r\"},\r\n"
               "\"type\": \"LeaseRenewed\"}",
-              &other, NULL),
+              &other, nullptr),
         APM_OK);
     ck_assert(span_eq(span_of(plain.bytes, plain.size), span_of(other.bytes, other.size)));
 }
@@ -157,7 +156,7 @@ START_TEST(bad_lines_say_what_is_wrong)
     struct error_detail detail = {""};
 
     ck_assert_int_eq(parse(bad->line, &draft, &detail), APM_ERR_BAD_INPUT);
-    ck_assert_msg(strstr(detail.text, bad->says) != NULL, "%s: said \"%s\"", bad->line,
+    ck_assert_msg(strstr(detail.text, bad->says) != nullptr, "%s: said \"%s\"", bad->line,
                   detail.text);
     ck_assert_uint_eq(draft.size, 77);
 }
@@ -275,7 +274,7 @@ static json_t *plain_schema(const struct event_field *field)
     case EVENT_KIND_edits:
         break;
     }
-    return NULL;
+    return nullptr;
 }
 
 static json_t *edit_schema(bool is_small)
@@ -312,7 +311,7 @@ static json_t *edit_schema(bool is_small)
                                   plain_schema(&(struct event_field){
                                       .kind = EVENT_KIND_u64, .min = 1, .max = OBJECT_EDITS_MAX})));
     return json_pack("{s:s, s:o, s:[s*], s:b}", "type", "object", "properties", properties,
-                     "required", is_small ? "name" : NULL, "additionalProperties", 0);
+                     "required", is_small ? "name" : nullptr, "additionalProperties", 0);
 }
 
 static json_t *field_schema(const struct event_field *field)
@@ -351,11 +350,11 @@ START_TEST(schemas_match_the_tables)
                    info->name);
     json_t *file = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
 
-    if (info->fields == NULL) {
-        ck_assert_msg(file == NULL, "%s: a schema without a table", info->name);
+    if (info->fields == nullptr) {
+        ck_assert_msg(file == nullptr, "%s: a schema without a table", info->name);
         return;
     }
-    ck_assert_msg(file != NULL, "%s: %s", path, error.text);
+    ck_assert_msg(file != nullptr, "%s: %s", path, error.text);
     json_t *want = type_schema(info, file);
     ck_assert_msg(json_equal(file, want), "%s differs from schemas/events.def", path);
     json_decref(file);
@@ -384,7 +383,7 @@ START_TEST(names_and_verbs_are_used_once)
 }
 END_TEST
 
-UNIT_MAIN("event_json", NULL, NULL, {
+UNIT_MAIN("event_json", nullptr, nullptr, {
     tcase_add_test(tc, a_line_becomes_an_event);
     tcase_add_loop_test(tc, what_goes_in_comes_out, 0, N_ELEMENTS(rounds));
     tcase_add_loop_test(tc, bad_lines_say_what_is_wrong, 0, N_ELEMENTS(bads));

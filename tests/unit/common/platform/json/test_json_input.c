@@ -14,7 +14,7 @@ static struct span text_of(const char *text)
 
 START_TEST(whole_numbers_become_integers)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     const char *text =
         "\xef\xbb\xbf{\"a\": [5.0, 25e2, {\"b\": -1.0}], \"c\": [0.5, 9007199254740993.0]}";
 
@@ -28,7 +28,7 @@ END_TEST
 
 START_TEST(peers_get_no_leniency)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     ck_assert_int_eq(json_read(text_of("\xef\xbb\xbf[]"), &json, &detail), APM_ERR_BAD_INPUT);
     ck_assert_int_eq(json_read(text_of("[5.0]"), &json, &detail), APM_OK);
@@ -77,11 +77,11 @@ static const struct {
 
 START_TEST(errors_name_the_cause_and_quote_nothing)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     ck_assert_int_eq(json_input_parse(text_of(bads[_i].text), 0, &json, &detail),
                      APM_ERR_BAD_INPUT);
-    ck_assert_msg(strstr(detail.text, bads[_i].cause) != NULL, "%s", detail.text);
+    ck_assert_msg(strstr(detail.text, bads[_i].cause) != nullptr, "%s", detail.text);
     ck_assert_ptr_null(strstr(detail.text, "secret"));
 }
 END_TEST
@@ -124,13 +124,13 @@ START_TEST(a_text_is_cut_into_its_values)
     buf_init(&parts, 256);
     while (json_split_next(&split, &part))
         buf_printf(&parts, "%u<%.*s>", (unsigned)part.line, (int)part.text.size, part.text.data);
-    buf_text(&parts, split.flaw != NULL ? "!" : "");
+    buf_text(&parts, split.flaw != nullptr ? "!" : "");
     ck_assert_str_eq(buf_str(&parts), splits[_i].parts);
     buf_release(&parts);
 }
 END_TEST
 
-UNIT_MAIN("json_input", NULL, NULL, {
+UNIT_MAIN("json_input", nullptr, nullptr, {
     tcase_add_test(tc, whole_numbers_become_integers);
     tcase_add_test(tc, peers_get_no_leniency);
     tcase_add_loop_test(tc, errors_name_the_cause_and_quote_nothing, 0, N_ELEMENTS(bads));

@@ -38,10 +38,10 @@ START_TEST(a_text_is_weighed_before_it_is_parsed)
 {
     char *text = repeated(rows[_i].unit, TEXT_BYTES / strlen(rows[_i].unit));
     struct error_detail detail = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     ck_assert_int_eq(json_read(span_of(text, strlen(text)), &json, &detail), rows[_i].want);
-    ck_assert((json != NULL) == (rows[_i].want == APM_OK));
+    ck_assert((json != nullptr) == (rows[_i].want == APM_OK));
     ck_assert((detail.text[0] != 0) == (rows[_i].want != APM_OK));
     json_decref(json);
     free(text);
@@ -52,7 +52,7 @@ START_TEST(small_texts_may_be_anything)
 {
     char *text = repeated("[],", 200);
     struct error_detail detail = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     ck_assert_int_eq(json_read(span_of(text, strlen(text)), &json, &detail), APM_OK);
     ck_assert_uint_eq(json_array_size(json), 200);
@@ -66,7 +66,7 @@ static const char *const bad[] = {"", "{", "{\"a\": 1, \"a\": 2}", "[1] 2", "nul
 START_TEST(what_is_no_json_is_refused_with_a_place)
 {
     struct error_detail detail = {""};
-    json_t *json = NULL;
+    json_t *json = nullptr;
 
     ck_assert_int_eq(json_read(span_of(bad[_i], strlen(bad[_i])), &json, &detail),
                      APM_ERR_BAD_INPUT);
@@ -74,7 +74,7 @@ START_TEST(what_is_no_json_is_refused_with_a_place)
 }
 END_TEST
 
-UNIT_MAIN("json_read", NULL, NULL, {
+UNIT_MAIN("json_read", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_text_is_weighed_before_it_is_parsed, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, small_texts_may_be_anything);
     tcase_add_loop_test(tc, what_is_no_json_is_refused_with_a_place, 0, N_ELEMENTS(bad));

@@ -12,7 +12,7 @@ static struct caller_grants grants_of(const char *prefixes)
 
     for (const char *at = prefixes;; at += strcspn(at, ",") + 1) {
         memcpy(grants.list[grants.n++].prefix, at, strcspn(at, ","));
-        if (strchr(at, ',') == NULL)
+        if (strchr(at, ',') == nullptr)
             return grants;
     }
 }
@@ -27,19 +27,19 @@ static const struct {
     {"a/", "a/x", true, PREFIX_FITS, "a/x"},
     {"a/", "a", false, PREFIX_FITS, "a/"},
     {"a/", "", false, PREFIX_FITS, "a/"},
-    {"a/", "ab", false, PREFIX_FOREIGN, NULL},
-    {"a/", "A/", false, PREFIX_FOREIGN, NULL},
-    {"a/", "xa/", false, PREFIX_FOREIGN, NULL},
+    {"a/", "ab", false, PREFIX_FOREIGN, nullptr},
+    {"a/", "A/", false, PREFIX_FOREIGN, nullptr},
+    {"a/", "xa/", false, PREFIX_FOREIGN, nullptr},
     {"", "", true, PREFIX_FITS, ""},
     {"", "x", true, PREFIX_FITS, "x"},
     {"a/,b/", "a/x", true, PREFIX_FITS, "a/x"},
     {"a/,b/", "b/x", true, PREFIX_FITS, "b/x"},
     {"a/,b/", "a", false, PREFIX_FITS, "a/"},
     {"a/,b/", "b", false, PREFIX_FITS, "b/"},
-    {"a/,b/", "c/", false, PREFIX_FOREIGN, NULL},
-    {"a/,b/", "", false, PREFIX_SPANS, NULL},
-    {"a/x/,a/yy/", "a/", false, PREFIX_SPANS, NULL},
-    {"a/xx/,a/y/", "a/", false, PREFIX_SPANS, NULL},
+    {"a/,b/", "c/", false, PREFIX_FOREIGN, nullptr},
+    {"a/,b/", "", false, PREFIX_SPANS, nullptr},
+    {"a/x/,a/yy/", "a/", false, PREFIX_SPANS, nullptr},
+    {"a/xx/,a/y/", "a/", false, PREFIX_SPANS, nullptr},
     {"a/x/,a/", "", false, PREFIX_FITS, "a/"},
     {"a/,a/x/", "", false, PREFIX_FITS, "a/"},
     {"a/x/,a/y/,a/", "a", false, PREFIX_FITS, "a/"},
@@ -51,7 +51,7 @@ static const struct {
 START_TEST(a_name_needs_one_prefix_and_a_list_exactly_one)
 {
     const struct caller_grants grants = grants_of(questions[_i].prefixes);
-    const char *asked = questions[_i].asked, *narrowed = NULL;
+    const char *asked = questions[_i].asked, *narrowed = nullptr;
 
     ck_assert(caller_grants_cover(&grants, asked) == questions[_i].is_covered);
     ck_assert(caller_grants_touch(&grants, asked) == (questions[_i].fit != PREFIX_FOREIGN));
@@ -167,7 +167,7 @@ START_TEST(a_file_is_written_as_it_was_read)
     ck_assert(read_text(text)[0] == 0);
     ck_assert(file.grants.n == 3 && file.added_ms == 5 && file.login_max_ms == 6);
     char *written = caller_file_text(&file);
-    json_t *before = json_loads(text, 0, NULL), *after = json_loads(written, 0, NULL);
+    json_t *before = json_loads(text, 0, nullptr), *after = json_loads(written, 0, nullptr);
     ck_assert_msg(json_equal(before, after), "%s", written);
     json_decref(before);
     json_decref(after);
@@ -203,7 +203,7 @@ START_TEST(a_name_is_safe_in_a_path)
 }
 END_TEST
 
-UNIT_MAIN("caller_grants", NULL, NULL, {
+UNIT_MAIN("caller_grants", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_name_needs_one_prefix_and_a_list_exactly_one, 0,
                         N_ELEMENTS(questions));
     tcase_add_test(tc, a_session_lies_where_leases_are_allowed);

@@ -35,7 +35,7 @@ static unsigned empty_directory(void)
 {
     unsigned n = 0;
     DIR *open_directory = opendir(directory);
-    for (struct dirent *entry; (entry = readdir(open_directory)) != NULL;) {
+    for (struct dirent *entry; (entry = readdir(open_directory)) != nullptr;) {
         if (entry->d_name[0] != '.')
             n += unlinkat(dirfd(open_directory), entry->d_name, 0) == 0 ? 1 : 0;
     }
@@ -73,7 +73,7 @@ START_TEST(keys_card_and_safety_record_belong_together)
         ck_assert_uint_eq(card.services[i].port, ports[i]);
     }
 
-    struct slot_file *file = NULL;
+    struct slot_file *file = nullptr;
     ck_assert_int_eq(slot_file_open(sibling("safety"), &file), APM_OK);
     uint64_t counter;
     struct span bytes;
@@ -99,7 +99,7 @@ START_TEST(an_existing_file_is_refused_before_anything_is_written)
     FILE *file = fopen(sibling(suffixes[_i]), "we");
     ck_assert_ptr_nonnull(file);
     fclose(file);
-    ck_assert_int_eq(keygen_write(output, &options, NULL, &detail), APM_ERR_BUSY);
+    ck_assert_int_eq(keygen_write(output, &options, nullptr, &detail), APM_ERR_BUSY);
     ck_assert_ptr_nonnull(strstr(detail.text, suffixes[_i]));
     ck_assert_uint_eq(empty_directory(), 1);
 }
@@ -109,7 +109,7 @@ END_TEST
 START_TEST(a_failure_half_way_leaves_nothing)
 {
     ck_assert_int_eq(symlink("/nowhere/at/all", sibling("anti-entropy.pem")), 0);
-    ck_assert_int_ne(keygen_write(output, &options, NULL, &detail), APM_OK);
+    ck_assert_int_ne(keygen_write(output, &options, nullptr, &detail), APM_OK);
     ck_assert_uint_eq(empty_directory(), 1);
 }
 END_TEST
@@ -122,7 +122,7 @@ START_TEST(a_renewed_record_has_the_same_keys)
     ck_assert_int_eq(keygen_write(output, &options, &old, &detail), APM_OK);
     ck_assert(keygen_sibling(output, "next.pem", next, sizeof(next)));
     ck_assert_int_eq(unlink(sibling("safety")), 0);
-    ck_assert_msg(keygen_renew(output, next, NULL, &new, &detail) == APM_OK, "%s", detail.text);
+    ck_assert_msg(keygen_renew(output, next, nullptr, &new, &detail) == APM_OK, "%s", detail.text);
     ck_assert(key_eq(&new.key, &old.key) && key_eq(&new.feed, &old.feed));
     ck_assert(!hash_eq(&new.instance, &old.instance));
     ck_assert(card_verify(&new));
@@ -150,7 +150,7 @@ START_TEST(a_record_in_use_is_never_replaced_by_what_it_was)
     snprintf(elsewhere, sizeof(elsewhere), "%s/new.pem", directory);
     ck_assert_int_eq(keygen_write(elsewhere, &options, &next, &detail), APM_OK);
     ck_assert_int_eq(keygen_next_card(output, &own, &detail), APM_ERR_NOT_FOUND);
-    ck_assert_msg(keygen_stage(elsewhere, NULL, output, false, &detail) == APM_OK, "%s",
+    ck_assert_msg(keygen_stage(elsewhere, nullptr, output, false, &detail) == APM_OK, "%s",
                   detail.text);
     ck_assert_int_eq(keygen_take_up(output, &detail), APM_OK);
     ck_assert_int_eq(card_read(sibling("card.json"), &own, &detail), APM_OK);
@@ -174,7 +174,7 @@ START_TEST(what_was_interrupted_is_finished_at_the_next_start)
     ck_assert_int_eq(keygen_write(output, &options, &own, &detail), APM_OK);
     snprintf(elsewhere, sizeof(elsewhere), "%s/new.pem", directory);
     ck_assert_int_eq(keygen_write(elsewhere, &options, &next, &detail), APM_OK);
-    ck_assert_int_eq(keygen_stage(elsewhere, NULL, output, false, &detail), APM_OK);
+    ck_assert_int_eq(keygen_stage(elsewhere, nullptr, output, false, &detail), APM_OK);
     ck_assert_int_eq(keygen_resume(output, &detail), APM_OK); /* nothing has begun */
     ck_assert_int_eq(card_read(sibling("card.json"), &next, &detail), APM_OK);
     ck_assert(key_eq(&own.key, &next.key));
@@ -194,7 +194,7 @@ START_TEST(an_incomplete_set_of_files_replaces_nothing)
     char elsewhere[128];
     ck_assert_int_eq(keygen_write(output, &options, &old, &detail), APM_OK);
     snprintf(elsewhere, sizeof(elsewhere), "%s/new.pem", directory);
-    ck_assert_int_eq(keygen_stage(elsewhere, NULL, output, false, &detail), APM_ERR_NOT_FOUND);
+    ck_assert_int_eq(keygen_stage(elsewhere, nullptr, output, false, &detail), APM_ERR_NOT_FOUND);
     ck_assert_ptr_nonnull(strstr(detail.text, "new"));
     ck_assert_int_eq(keygen_next_card(output, &now, &detail), APM_ERR_NOT_FOUND);
     ck_assert_int_eq(card_read(sibling("card.json"), &now, &detail), APM_OK);
@@ -231,7 +231,7 @@ static const struct bad_option {
 START_TEST(bad_options_are_refused)
 {
     const struct bad_option *row = &bad_options[_i];
-    enum apm_err err = keygen_write(row->output, &row->options, NULL, &detail);
+    enum apm_err err = keygen_write(row->output, &row->options, nullptr, &detail);
     ck_assert_msg(err == APM_ERR_BAD_INPUT, "%s: got %d", row->label, err);
 }
 END_TEST
@@ -240,7 +240,7 @@ END_TEST
 static const struct change {
     const char *label;
     const char *field;
-    const char *value; /* JSON; NULL removes */
+    const char *value; /* JSON; nullptr removes */
     const char *says;
 } changes[] = {
     {"another address", "address", "\"127.0.11.9\"", "signature"},
@@ -253,9 +253,9 @@ static const struct change {
     {"no port", "client_port", "0", "client_port"},
     {"a real port", "client_port", "9096.5", "client_port"},
     {"a short key", "key", "\"00ff\"", "key"},
-    {"no instance", "instance", NULL, "instance"},
+    {"no instance", "instance", nullptr, "instance"},
     {"no services", "services", "{}", "consensus"},
-    {"no signature", "signature", NULL, "signature"},
+    {"no signature", "signature", nullptr, "signature"},
     {"a later version", "version", "2", "version"},
     {"one field more", "extra", "1", "unknown field"},
 };
@@ -263,13 +263,13 @@ static const struct change {
 START_TEST(a_changed_card_is_refused)
 {
     const struct change *row = &changes[_i];
-    ck_assert_int_eq(keygen_write(output, &options, NULL, &detail), APM_OK);
-    json_t *json = NULL;
+    ck_assert_int_eq(keygen_write(output, &options, nullptr, &detail), APM_OK);
+    json_t *json = nullptr;
     ck_assert_int_eq(json_read_file(sibling("card.json"), 100000, &json, &detail), APM_OK);
-    if (row->value == NULL)
+    if (row->value == nullptr)
         json_object_del(json, row->field);
     else
-        json_object_set_new(json, row->field, json_loads(row->value, JSON_DECODE_ANY, NULL));
+        json_object_set_new(json, row->field, json_loads(row->value, JSON_DECODE_ANY, nullptr));
     char *text = json_dumps(json, 0);
     FILE *file = fopen(sibling("card.json"), "we");
     fputs(text, file);
@@ -280,7 +280,8 @@ START_TEST(a_changed_card_is_refused)
     struct card card;
     enum apm_err err = card_read(sibling("card.json"), &card, &detail);
     ck_assert_msg(err == APM_ERR_BAD_INPUT, "%s: got %d", row->label, err);
-    ck_assert_msg(strstr(detail.text, row->says) != NULL, "%s: says %s", row->label, detail.text);
+    ck_assert_msg(strstr(detail.text, row->says) != nullptr, "%s: says %s", row->label,
+                  detail.text);
 }
 END_TEST
 
@@ -313,10 +314,10 @@ START_TEST(an_actors_key)
 {
     struct key key;
     struct sign_pair pair;
-    ck_assert_int_eq(key_new(output, NULL, &key, &detail), APM_OK);
+    ck_assert_int_eq(key_new(output, nullptr, &key, &detail), APM_OK);
     ck_assert_int_eq(keyfile_read_sign(output, &pair, &detail), APM_OK);
     ck_assert(key_eq(&key, &pair.public_key));
-    ck_assert_int_eq(key_new(output, NULL, &key, &detail), APM_ERR_BUSY);
+    ck_assert_int_eq(key_new(output, nullptr, &key, &detail), APM_ERR_BUSY);
     ck_assert_uint_eq(empty_directory(), 1);
 }
 END_TEST

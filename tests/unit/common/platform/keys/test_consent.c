@@ -94,14 +94,14 @@ START_TEST(a_node_checks_the_consents_in_a_bundle)
                 (struct payload_RootActsApproved){draft.space, 1, {{1}}, .expires_at_ms = 1};
         events[draft.n_events++] = span_of(out, event_encode(&head, &payload, out, KIB));
     }
-    const size_t size = bundle_sign(&draft, pair.secret, bytes, sizeof(bytes), NULL);
+    const size_t size = bundle_sign(&draft, pair.secret, bytes, sizeof(bytes), nullptr);
     ck_assert_int_eq(bundle_parse(span_of(bytes, size), &chain, &bundle), BUNDLE_OK);
     ck_assert_int_eq(bundle_check_proofs_under(&bundle, &chain, bundles[_i].rules),
                      bundles[_i].verdict);
 }
 END_TEST
 
-UNIT_MAIN("consent", make_key, NULL, {
+UNIT_MAIN("consent", make_key, nullptr, {
     tcase_add_loop_test(tc, an_id_names_its_member, 0, N_ELEMENTS(ids));
     tcase_add_loop_test(tc, a_consent_is_for_one_chain_and_namespace, 0, 2);
     tcase_add_loop_test(tc, a_node_checks_the_consents_in_a_bundle, 0, N_ELEMENTS(bundles));

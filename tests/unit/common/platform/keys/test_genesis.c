@@ -10,8 +10,8 @@
 #include "common/platform/os/text_file.h"
 #include "common/pure/base/hash.h"
 
-#define VALIDATORS 4u
-#define T0 5u
+constexpr unsigned VALIDATORS = 4;
+constexpr unsigned T0 = 5;
 
 static struct genesis *plan;
 static struct sign_pair t0[T0];
@@ -75,7 +75,7 @@ static void cleanup(void)
 
 static json_t *created(void)
 {
-    json_t *json = NULL;
+    json_t *json = nullptr;
     ck_assert_msg(genesis_create(plan, &json, &detail) == APM_OK, "%s", detail.text);
     return json;
 }
@@ -90,7 +90,7 @@ static void sign(json_t *json, unsigned n)
 START_TEST(signatures_are_collected_one_after_the_other)
 {
     char path[] = "/tmp/apm2-genesis-XXXXXX";
-    struct genesis *genesis = NULL;
+    struct genesis *genesis = nullptr;
     json_t *json = created();
     int fd = mkstemp(path);
     ck_assert_int_ge(fd, 0);
@@ -124,7 +124,7 @@ START_TEST(what_was_planned_is_read)
     ck_assert_int_eq(genesis_write(path, json, &detail), APM_ERR_BUSY);
     unlink(path);
     ck_assert_int_eq(genesis_write(path, json, &detail), APM_OK);
-    struct genesis *read = NULL;
+    struct genesis *read = nullptr;
     ck_assert_msg(genesis_read(path, &read, &detail) == APM_OK, "%s", detail.text);
     unlink(path);
 
@@ -169,7 +169,7 @@ START_TEST(the_largest_cluster_is_read_without_white_space)
 {
     char path[] = "/tmp/apm2-genesis-XXXXXX";
     json_t *json = created_with_all_validators();
-    struct genesis *read = NULL;
+    struct genesis *read = nullptr;
 
     close(mkstemp(path));
     ck_assert_int_eq(json_dump_file(json, path, JSON_COMPACT), 0);
@@ -185,7 +185,7 @@ END_TEST
 START_TEST(the_largest_cluster_is_written_for_released_programs)
 {
     char path[] = "/tmp/apm2-genesis-XXXXXX";
-    json_t *json = created_with_all_validators(), *read = NULL;
+    json_t *json = created_with_all_validators(), *read = nullptr;
     struct buf text;
 
     close(mkstemp(path));
@@ -221,7 +221,7 @@ END_TEST
 START_TEST(signatures_are_counted_once_per_key)
 {
     json_t *json = created();
-    struct genesis *read = NULL;
+    struct genesis *read = nullptr;
     ck_assert_uint_eq(genesis_signatures_missing(json), 3);
     sign(json, 2);
     sign(json, 2);
@@ -376,10 +376,11 @@ START_TEST(spoiled_plans_are_refused)
 {
     const struct row *row = &rows[_i];
     row->spoil();
-    json_t *json = NULL;
+    json_t *json = nullptr;
     enum apm_err err = genesis_create(plan, &json, &detail);
     ck_assert_msg(err == APM_ERR_GENESIS, "%s: got %d", row->label, err);
-    ck_assert_msg(strstr(detail.text, row->says) != NULL, "%s: says %s", row->label, detail.text);
+    ck_assert_msg(strstr(detail.text, row->says) != nullptr, "%s: says %s", row->label,
+                  detail.text);
 }
 END_TEST
 
@@ -387,12 +388,12 @@ END_TEST
 static const struct edit {
     const char *label;
     const char *field;
-    const char *value; /* NULL: removed */
+    const char *value; /* nullptr: removed */
 } edits[] = {
     {"one member more", "extra", "1"},
-    {"no actors", "actors", NULL},
+    {"no actors", "actors", nullptr},
     {"schemas not a list", "schemas", "{}"},
-    {"schemas missing", "schemas", NULL},
+    {"schemas missing", "schemas", nullptr},
     {"a real", "created_ms", "1.5"},
     {"a negative time", "created_ms", "-1"},
     {"validators not a list", "validators", "7"},
@@ -405,16 +406,16 @@ START_TEST(edited_documents_are_refused)
 {
     const struct edit *row = &edits[_i];
     json_t *json = created();
-    if (row->value == NULL)
+    if (row->value == nullptr)
         json_object_del(json, row->field);
     else
-        json_object_set_new(json, row->field, json_loads(row->value, JSON_DECODE_ANY, NULL));
+        json_object_set_new(json, row->field, json_loads(row->value, JSON_DECODE_ANY, nullptr));
     for (unsigned i = 0; i < T0; i++)
         (void)!genesis_sign(json, &t0[i], &detail);
-    struct genesis *read = NULL;
+    struct genesis *read = nullptr;
     enum apm_err err = genesis_from_json(json, &read, &detail);
     ck_assert_msg(err == APM_ERR_GENESIS, "%s: got %d", row->label, err);
-    ck_assert_msg(strstr(detail.text, "signatures") == NULL, "%s: says %s", row->label,
+    ck_assert_msg(strstr(detail.text, "signatures") == nullptr, "%s: says %s", row->label,
                   detail.text);
     json_decref(json);
 }
@@ -428,7 +429,7 @@ START_TEST(an_order_other_than_the_ids_is_refused)
     json_array_remove(validators, 0);
     json_array_append_new(validators, first);
     sign(json, 3);
-    struct genesis *read = NULL;
+    struct genesis *read = nullptr;
     ck_assert_int_eq(genesis_from_json(json, &read, &detail), APM_ERR_GENESIS);
     ck_assert_ptr_nonnull(strstr(detail.text, "order"));
     json_decref(json);
@@ -447,7 +448,7 @@ START_TEST(the_compatible_form_starts_as_planned)
 #define HIGHEST(name, max, fallback, min) .name = (max),
     const struct genesis_parameters choices[] = {
         plan->parameters, {GENESIS_PARAMETERS(LOWEST)}, {GENESIS_PARAMETERS(HIGHEST)}};
-    struct genesis *read = NULL;
+    struct genesis *read = nullptr;
 
     plan->parameters = choices[_i];
     plan->is_compatible_form = true;
@@ -485,7 +486,7 @@ END_TEST
 static bool is_read_by_clients_only(json_t *json, const char *says)
 {
     char path[] = "/tmp/apm2-genesis-XXXXXX";
-    struct genesis *read = NULL;
+    struct genesis *read = nullptr;
     const int fd = mkstemp(path);
 
     ck_assert_int_ge(fd, 0);
@@ -493,7 +494,7 @@ static bool is_read_by_clients_only(json_t *json, const char *says)
     sign(json, 3);
     ck_assert_int_eq(json_replace_file(path, json, 0644, &detail), APM_OK);
     ck_assert_int_eq(genesis_read(path, &read, &detail), APM_ERR_GENESIS);
-    ck_assert_msg(strstr(detail.text, says) != NULL, "says %s", detail.text);
+    ck_assert_msg(strstr(detail.text, says) != nullptr, "says %s", detail.text);
     const bool is_read = genesis_read_as_client(path, &read, &detail) == APM_OK;
     ck_assert(!is_read || read->parameters.bundle_events_max <= BUNDLE_EVENTS_MAX);
     unlink(path);
@@ -505,7 +506,7 @@ static bool is_read_by_clients_only(json_t *json, const char *says)
 /* Actor 1 names the rules, and actor 16 is padding. */
 static const struct entry_edit {
     size_t actor;
-    const char *id; /* NULL: removed */
+    const char *id; /* nullptr: removed */
     const char *says;
     bool suits_clients;
 } entry_edits[] = {
@@ -519,8 +520,8 @@ static const struct entry_edit {
     {16, "start:leases_max", "NAME=N", false},
     {16, "start:leases_max=many", "NAME=N", false},
     {16, "start:=1", "NAME=N", false},
-    {16, NULL, "number of actors", false}, /* a released node would start */
-    {0, NULL, "not a start entry", false},
+    {16, nullptr, "number of actors", false}, /* a released node would start */
+    {0, nullptr, "not a start entry", false},
 };
 
 START_TEST(nodes_refuse_start_entries_that_they_cannot_follow)
@@ -529,7 +530,7 @@ START_TEST(nodes_refuse_start_entries_that_they_cannot_follow)
 
     plan->is_compatible_form = true;
     json_t *json = created(), *actors = json_object_get(json, "actors");
-    if (row->id == NULL)
+    if (row->id == nullptr)
         json_array_remove(actors, row->actor);
     else
         json_object_set_new(json_array_get(actors, row->actor), "capability", json_string(row->id));

@@ -7,7 +7,7 @@
 #include "tests/support/token_maker.h"
 #include "tests/support/unit.h"
 
-#define NOW_MS 1000000u
+constexpr unsigned NOW_MS = 1000000;
 #define CLAIMS(more) "{\"iss\":\"i\",\"sub\":\"s\",\"exp\":2000" more "}"
 #define HEADER(more) "{\"alg\":\"EdDSA\"" more "}"
 
@@ -121,7 +121,7 @@ START_TEST(a_token_has_three_parts_in_base64)
     for (size_t i = 0; i < N_ELEMENTS(malformed); i++)
         ck_assert_msg(judge(malformed[i]) == JWT_MALFORMED, "%s", malformed[i]);
     ck_assert_int_eq(judge("e30.e30."), JWT_UNSIGNED);
-    ck_assert_int_eq(judge_with(NULL, token_by("EdDSA", "EdDSA")), JWT_NO_KEYS);
+    ck_assert_int_eq(judge_with(nullptr, token_by("EdDSA", "EdDSA")), JWT_NO_KEYS);
 }
 END_TEST
 
@@ -216,9 +216,9 @@ START_TEST(a_key_counts_only_for_its_purpose)
                                       "{\"x\":\"*\"}"};
 
     for (size_t i = 0; i < N_ELEMENTS(good); i++)
-        ck_assert_msg(counts_with(json_loads(good[i], 0, NULL)), "%s", good[i]);
+        ck_assert_msg(counts_with(json_loads(good[i], 0, nullptr)), "%s", good[i]);
     for (size_t i = 0; i < N_ELEMENTS(bad); i++)
-        ck_assert_msg(!counts_with(json_loads(bad[i], 0, NULL)), "%s", bad[i]);
+        ck_assert_msg(!counts_with(json_loads(bad[i], 0, nullptr)), "%s", bad[i]);
 }
 END_TEST
 
@@ -250,7 +250,7 @@ END_TEST
 /* The right key comes after so many others. */
 static json_t *keys_before(int n, const char *id)
 {
-    json_t *listed = json_array(), *other = NULL;
+    json_t *listed = json_array(), *other = nullptr;
 
     EVP_PKEY_free(made_key("Ed25519", id, &other));
     while (n-- > 0)

@@ -26,8 +26,8 @@ START_TEST(every_type_with_a_payload_is_built_in)
 
     for (unsigned int type = 0; type < EVENT_NONE; type++) {
         const struct event_info *info = event_info((enum event_type)type);
-        n += info->fields != NULL;
-        ck_assert_msg((kernel_schema_of(info->name) != NULL) == (info->fields != NULL), "%s",
+        n += info->fields != nullptr;
+        ck_assert_msg((kernel_schema_of(info->name) != nullptr) == (info->fields != nullptr), "%s",
                       info->name);
     }
     ck_assert_uint_eq(n, n_kernel_schemas);

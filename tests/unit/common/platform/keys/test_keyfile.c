@@ -53,7 +53,7 @@ START_TEST(openssl_derives_the_same_signing_key)
     struct sign_pair pair;
     struct sign_pair read;
     sign_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_sign(path, &pair, NULL, &detail), APM_OK);
+    ck_assert_int_eq(keyfile_write_sign(path, &pair, nullptr, &detail), APM_OK);
     ck_assert_int_eq(keyfile_read_sign(path, &read, &detail), APM_OK);
     ck_assert_mem_eq(&pair, &read, sizeof(pair));
     uint8_t theirs[32];
@@ -62,7 +62,7 @@ START_TEST(openssl_derives_the_same_signing_key)
     struct stat status;
     ck_assert_int_eq(stat(path, &status), 0);
     ck_assert_uint_eq(status.st_mode & 07777, 0600);
-    ck_assert_int_eq(keyfile_write_sign(path, &pair, NULL, &detail), APM_ERR_BUSY);
+    ck_assert_int_eq(keyfile_write_sign(path, &pair, nullptr, &detail), APM_ERR_BUSY);
 }
 END_TEST
 
@@ -71,7 +71,7 @@ START_TEST(openssl_derives_the_same_curve_key)
     struct curve_pair pair;
     struct curve_pair read;
     curve_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_curve(path, &pair, NULL, &detail), APM_OK);
+    ck_assert_int_eq(keyfile_write_curve(path, &pair, nullptr, &detail), APM_OK);
     ck_assert_int_eq(keyfile_read_curve(path, &read, &detail), APM_OK);
     ck_assert_mem_eq(&pair, &read, sizeof(pair));
     uint8_t theirs[32];
@@ -102,7 +102,7 @@ START_TEST(modes_open_to_others_are_refused)
     static const mode_t modes[] = {0640, 0604, 0620, 0602, 0644, 0666};
     struct sign_pair pair;
     sign_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_sign(path, &pair, NULL, &detail), APM_OK);
+    ck_assert_int_eq(keyfile_write_sign(path, &pair, nullptr, &detail), APM_OK);
     ck_assert_int_eq(chmod(path, modes[_i]), 0);
     ck_assert_int_eq(keyfile_read_sign(path, &pair, &detail), APM_ERR_KEY_FILE);
     char mode[8];
@@ -118,7 +118,7 @@ START_TEST(another_users_file_is_refused)
         return; /* only root can give a file away */
     struct sign_pair pair;
     sign_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_sign(path, &pair, NULL, &detail), APM_OK);
+    ck_assert_int_eq(keyfile_write_sign(path, &pair, nullptr, &detail), APM_OK);
     ck_assert_int_eq(chown(path, 12345, 12345), 0);
     ck_assert_int_eq(keyfile_read_sign(path, &pair, &detail), APM_ERR_KEY_FILE);
     ck_assert_ptr_nonnull(strstr(detail.text, "12345"));
@@ -136,7 +136,7 @@ START_TEST(root_makes_and_uses_keys_of_the_folders_owner)
     ck_assert_int_eq(chown(folder, 12345, 12345), 0);
     snprintf(inside, sizeof(inside), "%s/n1.pem", folder);
     sign_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_sign(inside, &pair, NULL, &detail), APM_OK);
+    ck_assert_int_eq(keyfile_write_sign(inside, &pair, nullptr, &detail), APM_OK);
     ck_assert_int_eq(stat(inside, &info), 0);
     ck_assert_uint_eq(info.st_uid, 12345);
     ck_assert_int_eq(keyfile_read_sign(inside, &pair, &detail), APM_OK);
@@ -277,7 +277,7 @@ static void refuse(const char *reason)
 {
     struct sign_pair pair;
     ck_assert_int_eq(keyfile_read_sign(path, &pair, &detail), APM_ERR_KEY_FILE);
-    ck_assert_msg(strstr(detail.text, reason) != NULL, "%s", detail.text);
+    ck_assert_msg(strstr(detail.text, reason) != nullptr, "%s", detail.text);
 }
 
 START_TEST(a_missing_or_wrong_passphrase_is_named)
@@ -316,7 +316,7 @@ START_TEST(no_wrong_passphrase_gives_a_key)
         struct passphrase wrong;
         snprintf(wrong.text, sizeof(wrong.text), "%u", i);
         ck_assert_int_eq(keyfile_open_sign(path, &wrong, &pair, &detail), APM_ERR_KEY_FILE);
-        ck_assert_msg(strstr(detail.text, "passphrase is wrong") != NULL, "%s", detail.text);
+        ck_assert_msg(strstr(detail.text, "passphrase is wrong") != nullptr, "%s", detail.text);
     }
 }
 END_TEST
@@ -390,7 +390,7 @@ START_TEST(a_public_key_is_read_whatever_its_mode)
     ck_assert_int_eq(key_content_protection(&content), KEYFILE_PLAIN);
     shell("openssl pkey -in k.pem -pubout -text | iconv -t UTF-16 >p; chmod 666 p; mv p k.pem");
     ck_assert_int_eq(key_content_read(path, PRIVATE_FILE_CHECKED, &content, &detail), APM_OK);
-    ck_assert_msg(key_content_public(path, &content, &key, NULL, &detail) == APM_OK, "%s",
+    ck_assert_msg(key_content_public(path, &content, &key, nullptr, &detail) == APM_OK, "%s",
                   detail.text);
     ck_assert_int_eq(key_content_protection(&content), KEYFILE_UNKNOWN);
     ck_assert_mem_eq(key.b, theirs, sizeof(theirs));

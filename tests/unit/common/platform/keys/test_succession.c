@@ -9,7 +9,7 @@
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/clock.h"
 
-#define N 4u
+constexpr unsigned N = 4;
 
 static struct succession *succession;
 static struct sign_pair pairs[N];
@@ -59,10 +59,8 @@ static void cleanup(void)
     free(succession);
 }
 
-static void count(void *context, const struct epoch_proof *proof)
+static void count(void *, const struct epoch_proof *)
 {
-    (void)context;
-    (void)proof;
     n_held++;
 }
 
@@ -82,7 +80,7 @@ static json_t *card_json(const struct card *card)
 
 static bool reads(json_t *news)
 {
-    bool is_good = succession_read(succession, news, count, NULL);
+    bool is_good = succession_read(succession, news, count, nullptr);
 
     json_decref(news);
     return is_good;
@@ -115,7 +113,7 @@ END_TEST
 START_TEST(a_validator_that_moved_is_followed_and_not_back)
 {
     struct card moved = cards[1];
-    json_t *json = NULL;
+    json_t *json = nullptr;
     struct error_detail detail;
     struct card copy;
 
@@ -261,7 +259,7 @@ static const char *const nonsense[] = {
 
 START_TEST(nonsense_is_refused)
 {
-    ck_assert_msg(!reads(json_loads(nonsense[_i], 0, NULL)), "%s", nonsense[_i]);
+    ck_assert_msg(!reads(json_loads(nonsense[_i], 0, nullptr)), "%s", nonsense[_i]);
 }
 END_TEST
 

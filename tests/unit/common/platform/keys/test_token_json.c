@@ -3,7 +3,7 @@
 #include "common/platform/os/buf.h"
 #include "tests/support/unit.h"
 
-/* A text, and what it is read as. NULL: it is refused. */
+/* A text, and what it is read as. nullptr: it is refused. */
 static const char *const cases[][2] = {
     {" { } ", "{}"},
     {"\t{\r\n\"a\" : [ 1 , -2.5 , true , false , null , [ ] , { } ] , \"b\" : \"\" }\n",
@@ -85,7 +85,7 @@ static int depth_read(int depth, const char *core, int n_closed)
     buf_text(&text, ",\"b\":true}");
     json_t *json = token_json_read(buf_span(&text));
     buf_release(&text);
-    if (json == NULL)
+    if (json == nullptr)
         return -1;
     ck_assert(json_is_true(json_object_get(json, "b")));
     for (json_t *at = json_object_get(json, "a"); json_is_array(at); at = json_array_get(at, 0))
@@ -115,7 +115,7 @@ START_TEST(a_text_ends_with_its_size_and_not_with_a_zero)
 }
 END_TEST
 
-UNIT_MAIN("token_json", NULL, NULL, {
+UNIT_MAIN("token_json", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_text_is_read_or_refused, 0, N_ELEMENTS(cases));
     tcase_add_test(tc, a_text_ends_with_its_size_and_not_with_a_zero);
     tcase_add_test(tc, deep_values_are_skipped);

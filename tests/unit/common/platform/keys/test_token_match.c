@@ -4,7 +4,7 @@
 #include "common/platform/keys/token_match.h"
 #include "tests/support/unit.h"
 
-#define NOW_MS 1000u
+constexpr unsigned NOW_MS = 1000;
 
 static struct caller_file files[8];
 static uint32_t n_files;
@@ -25,8 +25,8 @@ static void set_rule(struct oidc_rule *rule, const char *text)
         char *place = strncmp(text, "iss=", 4) == 0   ? rule->issuer
                       : strncmp(text, "aud=", 4) == 0 ? rule->audience
                       : strncmp(text, "key=", 4) == 0 ? rule->keys.location
-                                                      : NULL;
-        if (place != NULL)
+                                                      : nullptr;
+        if (place != nullptr)
             memcpy(place, text + 4, size - 4);
         else
             memcpy(rule->claims[rule->n_claims++], text, size);
@@ -49,7 +49,7 @@ static void show(const char *more)
 {
     json_decref(claims);
     claims = json_pack("{s:s, s:s, s:s}", "iss", "i", "aud", "a", "sub", "job");
-    ck_assert_int_eq(json_object_update_new(claims, json_loads(more, 0, NULL)), 0);
+    ck_assert_int_eq(json_object_update_new(claims, json_loads(more, 0, nullptr)), 0);
     fits = (struct token_fits){.claims = claims};
     for (uint32_t i = 0; i < n_files; i++)
         token_fits_add(&fits, &files[i], &files[i], NOW_MS);
@@ -71,7 +71,7 @@ static void expect(const char *named, enum jwt_verdict verdict, const char *call
         token_choose(&fits, named, (struct token_prover){prove, &fits});
 
     ck_assert_int_eq(choice.verdict, verdict);
-    ck_assert_pstr_eq(choice.fit != NULL ? choice.fit->file->name : NULL, caller);
+    ck_assert_pstr_eq(choice.fit != nullptr ? choice.fit->file->name : nullptr, caller);
 }
 
 static void expect_words(const char *named, const char *wanted)
@@ -97,8 +97,8 @@ START_TEST(the_oldest_caller_keeps_its_tokens_unless_another_is_named)
     show(MAIN);
     expect("", JWT_GOOD, "wide");
     expect("exact", JWT_GOOD, "exact");
-    expect("other", JWT_OTHER_CALLER, NULL);
-    expect("wid", JWT_OTHER_CALLER, NULL);
+    expect("other", JWT_OTHER_CALLER, nullptr);
+    expect("wid", JWT_OTHER_CALLER, nullptr);
     expect_words("", "wide matches; branches matches; exact matches; other refuses the claim repo: "
                      "it wants \"43\", and the token has 42");
 }
@@ -111,7 +111,7 @@ START_TEST(callers_of_one_age_are_never_guessed_between)
     add("c", 0, "ref=fix key=bad");
     add("later", 1, "repo=42");
     show(MAIN);
-    expect("", JWT_AMBIGUOUS, NULL);
+    expect("", JWT_AMBIGUOUS, nullptr);
     expect("b", JWT_GOOD, "b");
     ck_assert_str_eq(fits.list[0].file->name, "a");
     show("{\"repo\": 42, \"ref\": \"fix\"}");
@@ -132,11 +132,11 @@ static const struct {
     {"repo=42 key=bad", "repo=42 key=down", JWT_NO_KEYS, "young"},
     {"repo=42 key=bad", "repo=42 key=unknown", JWT_BAD_SIGNATURE, "old"},
     {"repo=43", "repo=42 key=bad", JWT_BAD_SIGNATURE, "young"},
-    {"repo=43 key=down", "repo=44", JWT_OTHER_CLAIMS, NULL},
-    {"repo=43 key=bad", "repo=44", JWT_BAD_SIGNATURE, NULL},
-    {"repo=43 ref=fix", "repo=42 aud=b", JWT_OTHER_AUDIENCE, NULL},
-    {"repo=42 iss=j", "repo=43 ref=fix", JWT_OTHER_CLAIMS, NULL},
-    {"repo=42 iss=j", "repo=42 iss=k", JWT_UNKNOWN_ISSUER, NULL},
+    {"repo=43 key=down", "repo=44", JWT_OTHER_CLAIMS, nullptr},
+    {"repo=43 key=bad", "repo=44", JWT_BAD_SIGNATURE, nullptr},
+    {"repo=43 ref=fix", "repo=42 aud=b", JWT_OTHER_AUDIENCE, nullptr},
+    {"repo=42 iss=j", "repo=43 ref=fix", JWT_OTHER_CLAIMS, nullptr},
+    {"repo=42 iss=j", "repo=42 iss=k", JWT_UNKNOWN_ISSUER, nullptr},
 };
 
 START_TEST(only_a_callers_own_keys_count_and_an_outage_changes_no_rights)
@@ -154,7 +154,7 @@ START_TEST(a_caller_without_a_rule_takes_no_token)
     files[0].previous_until_ms = NOW_MS + 1;
     show("{\"iss\": \"\"}");
     ck_assert_uint_eq(fits.n, 0);
-    expect("", JWT_UNKNOWN_ISSUER, NULL);
+    expect("", JWT_UNKNOWN_ISSUER, nullptr);
     expect_words("plain", "no caller named plain takes OIDC tokens");
 }
 END_TEST
@@ -276,7 +276,7 @@ START_TEST(rules_overlap_unless_a_claim_keeps_them_apart)
 }
 END_TEST
 
-UNIT_MAIN("token_match", NULL, release, {
+UNIT_MAIN("token_match", nullptr, release, {
     tcase_add_test(tc, the_oldest_caller_keeps_its_tokens_unless_another_is_named);
     tcase_add_test(tc, callers_of_one_age_are_never_guessed_between);
     tcase_add_loop_test(tc, only_a_callers_own_keys_count_and_an_outage_changes_no_rights, 0,

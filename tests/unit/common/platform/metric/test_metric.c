@@ -25,7 +25,7 @@ static bool prints(const char *line, enum metric_format format)
 {
     buf_clear(&text);
     metrics_print(metrics, format, &text);
-    return strstr(buf_str(&text), line) != NULL;
+    return strstr(buf_str(&text), line) != nullptr;
 }
 
 /* Every family and label value at 0, names and buckets as released. Process lines,
@@ -256,8 +256,8 @@ static struct metrics *mirror_of(const struct metrics *of)
         metrics_new(&(struct metric_owner){CONF_SET_CONSENSUS, "n1", "consensus"});
     buf_clear(&text);
     metrics_dump(of, &text);
-    json_t *dump = json_loads(buf_str(&text), JSON_REJECT_DUPLICATES, NULL);
-    ck_assert_msg(dump != NULL, "%s", buf_str(&text));
+    json_t *dump = json_loads(buf_str(&text), JSON_REJECT_DUPLICATES, nullptr);
+    ck_assert_msg(dump != nullptr, "%s", buf_str(&text));
     metrics_load(mirror, dump);
     json_decref(dump);
     return mirror;
@@ -298,8 +298,8 @@ static char *bring_up_to_date(struct metrics *mirror)
     buf_clear(&text);
     metrics_dump_changes(metrics, metrics_loaded_serial(mirror), &text);
     char *sent = strdup(buf_str(&text));
-    json_t *dump = json_loads(sent, JSON_REJECT_DUPLICATES, NULL);
-    ck_assert_msg(dump != NULL, "%s", sent);
+    json_t *dump = json_loads(sent, JSON_REJECT_DUPLICATES, nullptr);
+    ck_assert_msg(dump != nullptr, "%s", sent);
     metrics_load(mirror, dump);
     json_decref(dump);
     char *want = printed(metrics), *got = printed(mirror);
@@ -359,7 +359,7 @@ static const char *const foreign_dumps[] = {
 
 START_TEST(a_foreign_dump_does_no_harm)
 {
-    json_t *dump = json_loads(foreign_dumps[_i], 0, NULL);
+    json_t *dump = json_loads(foreign_dumps[_i], 0, nullptr);
     metric_add(metrics, METRIC_proposals_total, LABEL_committed, 1);
     metrics_load(metrics, dump);
     json_decref(dump);
@@ -415,17 +415,17 @@ static void *observe_often(void *arg)
         metric_add(arg, METRIC_busy_total, LABEL_rate, 1);
         metric_observe(arg, METRIC_persist, 0.5);
     }
-    return NULL;
+    return nullptr;
 }
 
 START_TEST(threads_lose_nothing)
 {
     pthread_t threads[4];
     for (size_t i = 0; i < N_ELEMENTS(threads); i++) {
-        ck_assert_int_eq(pthread_create(&threads[i], NULL, observe_often, metrics), 0);
+        ck_assert_int_eq(pthread_create(&threads[i], nullptr, observe_often, metrics), 0);
     }
     for (size_t i = 0; i < N_ELEMENTS(threads); i++) {
-        pthread_join(threads[i], NULL);
+        pthread_join(threads[i], nullptr);
     }
     struct metric_summary summary;
     metric_summarise(metrics, METRIC_persist, 0, &summary);
@@ -440,8 +440,8 @@ START_TEST(json_is_json)
     metric_add(metrics, METRIC_proposals_total, LABEL_timeout, 4);
     metric_observe(metrics, METRIC_finality, 100); /* beyond the last bound */
     metrics_json(metrics, 300, &text);
-    json_t *root = json_loads(buf_str(&text), JSON_REJECT_DUPLICATES, NULL);
-    ck_assert_msg(root != NULL, "%s", buf_str(&text));
+    json_t *root = json_loads(buf_str(&text), JSON_REJECT_DUPLICATES, nullptr);
+    ck_assert_msg(root != nullptr, "%s", buf_str(&text));
     json_t *proposals = json_object_get(root, "proposals_total");
     ck_assert_int_eq(json_integer_value(json_object_get(proposals, "timeout")), 4);
     json_t *finality = json_object_get(root, "finality");
@@ -469,7 +469,7 @@ START_TEST(another_familys_label_is_our_bug)
 }
 END_TEST
 
-UNIT_MAIN("metric", consensus_of_two, NULL, {
+UNIT_MAIN("metric", consensus_of_two, nullptr, {
     tcase_add_test(tc, text_is_as_recorded);
     tcase_add_test(tc, counters_count);
     tcase_add_test(tc, a_family_can_have_two_labels);

@@ -5,8 +5,8 @@
 
 #include "common/platform/net/connection_rank.h"
 
-#define PLACES 512u
-#define OF_ONE_KEY 25u
+constexpr unsigned PLACES = 512;
+constexpr unsigned OF_ONE_KEY = 25;
 
 static struct connection connections[GUARD_CONNECTIONS_MAX];
 
@@ -204,7 +204,7 @@ START_TEST(only_what_libzmq_held_for_a_whole_round_is_unfinished)
 }
 END_TEST
 
-UNIT_MAIN("connection_rank", NULL, NULL, {
+UNIT_MAIN("connection_rank", nullptr, nullptr, {
     tcase_add_test(tc, a_newcomer_takes_no_place_of_a_modest_tenant);
     tcase_add_test(tc, strangers_displace_nobody_in_good_standing);
     tcase_add_test(tc, half_of_a_crowd_has_a_second_for_its_handshake);

@@ -28,7 +28,7 @@ static unsigned count_descriptors(void)
     unsigned n = 0;
 
     ck_assert_ptr_nonnull(dir);
-    while (readdir(dir) != NULL)
+    while (readdir(dir) != nullptr)
         n++;
     closedir(dir);
     return n;
@@ -45,7 +45,7 @@ END_TEST
 
 START_TEST(a_context_of_the_program_is_not_filtered)
 {
-    void *ours = NULL, *theirs = zmq_ctx_new();
+    void *ours = nullptr, *theirs = zmq_ctx_new();
 
     ck_assert_int_eq(zmq_hooks_context_new(2, &ours, &detail), APM_OK);
     ck_assert_int_eq(zmq_probe(theirs), ZMQ_PROBE_ACCEPTED);
@@ -63,7 +63,7 @@ static int name_nothing(void)
 
 START_TEST(threads_without_names_are_filtered)
 {
-    void *context = NULL;
+    void *context = nullptr;
 
     replace("pthread_setname_np", (void *)name_nothing);
     ck_assert_int_eq(zmq_hooks_context_new(1, &context, &detail), APM_OK);
@@ -86,7 +86,7 @@ static const struct {
 START_TEST(a_hook_that_libzmq_bypasses_is_named)
 {
     char cause[64];
-    void *context = NULL;
+    void *context = nullptr;
 
     replace(originals[_i].name, originals[_i].function);
     ck_assert_int_eq(zmq_hooks_context_new(1, &context, &detail), APM_ERR_ZMQ_UNSUPPORTED);
@@ -100,7 +100,7 @@ END_TEST
 START_TEST(any_limit_on_descriptors_gives_an_error_or_a_context)
 {
     struct rlimit before, limit;
-    void *context = NULL;
+    void *context = nullptr;
     enum apm_err err = APM_ERR_NO_DESCRIPTORS;
 
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &before), 0);
@@ -139,16 +139,16 @@ START_TEST(libzmq_notices_a_fork)
 
     pid_t child = fork();
     if (child == 0)
-        _exit(zmq_recv(socket, NULL, 0, ZMQ_DONTWAIT) < 0 && zmq_errno() == EINTR ? 0 : 1);
+        _exit(zmq_recv(socket, nullptr, 0, ZMQ_DONTWAIT) < 0 && zmq_errno() == EINTR ? 0 : 1);
     ck_assert_int_eq(waitpid(child, &status, 0), child);
     ck_assert_int_eq(status, 0);
-    ck_assert(zmq_recv(socket, NULL, 0, ZMQ_DONTWAIT) < 0 && zmq_errno() == EAGAIN);
+    ck_assert(zmq_recv(socket, nullptr, 0, ZMQ_DONTWAIT) < 0 && zmq_errno() == EAGAIN);
     zmq_close(socket);
     zmq_ctx_term(context);
 }
 END_TEST
 
-UNIT_MAIN("zmq_hooks", NULL, NULL, {
+UNIT_MAIN("zmq_hooks", nullptr, nullptr, {
     tcase_add_test(tc, libzmq_notices_a_fork);
     tcase_add_test(tc, the_proof_leaves_no_descriptor_behind);
     tcase_add_test(tc, a_context_of_the_program_is_not_filtered);

@@ -60,7 +60,7 @@ START_TEST(other_versions_and_mechanisms_are_refused)
 }
 END_TEST
 
-UNIT_MAIN("zmtp_filter", NULL, NULL, {
+UNIT_MAIN("zmtp_filter", nullptr, nullptr, {
     tcase_add_loop_test(tc, the_verdict_does_not_depend_on_the_split, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, other_versions_and_mechanisms_are_refused);
 })

@@ -9,7 +9,7 @@
 #include "tests/support/fake_sig.h"
 #include "tests/support/unit.h"
 
-#define WRITES 40u
+constexpr unsigned WRITES = 40;
 
 static const char *const authors[] = {"n1", "n2", "n3"};
 static uint64_t seed;
@@ -73,11 +73,11 @@ static uint64_t lost_since(const struct record_merge *merge, uint64_t since_ms)
 
 static const struct write *newest_known(uint32_t n, uint32_t node)
 {
-    const struct write *newest = NULL;
+    const struct write *newest = nullptr;
 
     for (uint32_t i = 0; i < n; i++)
         if ((writes[i].known_to >> node & 1) != 0 &&
-            (newest == NULL || writes[i].place > newest->place))
+            (newest == nullptr || writes[i].place > newest->place))
             newest = &writes[i];
     return newest;
 }
@@ -96,10 +96,10 @@ static void write_all(uint64_t cut, const uint64_t ahead_ms[3])
             .author = text(authors[node]),
             .seq = i + 1,
             .hlc = hlc,
-            .place = fold_place_after(replaced != NULL ? replaced->place : 0, hlc),
+            .place = fold_place_after(replaced != nullptr ? replaced->place : 0, hlc),
             .kind = text("Progress"),
             .key = text("a"),
-            .prev = replaced != NULL ? replaced->id : (struct hash){{0}},
+            .prev = replaced != nullptr ? replaced->id : (struct hash){{0}},
             .payload = span_of(&payload, 1),
         };
         writes[i] = (struct write){.known_to = UINT64_C(1) << node,
@@ -135,7 +135,7 @@ static const uint64_t right[3] = {0, 0, 0};
 
 static bool is_followed_by(const struct write *old, const struct write *later)
 {
-    while (later != NULL && later != old)
+    while (later != nullptr && later != old)
         later = later->replaced;
     return later == old;
 }
@@ -250,7 +250,7 @@ START_TEST(the_ends_of_branches_win_and_lose)
 }
 END_TEST
 
-UNIT_MAIN("record_conflicts", NULL, NULL, {
+UNIT_MAIN("record_conflicts", nullptr, nullptr, {
     tcase_add_loop_test(tc, what_was_replaced_never_comes_back, 0, 200);
     tcase_add_loop_test(tc, who_knows_all_conflicts_with_nobody, 0, 20);
     tcase_add_loop_test(tc, each_lost_branch_is_one_conflict, 0, 200);

@@ -13,9 +13,9 @@
 #include "tests/support/fake_sig.h"
 #include "tests/support/unit.h"
 
-#define SAMPLES 60u
-#define KINDS 4u
-#define KEYS 2u
+constexpr unsigned SAMPLES = 60;
+constexpr unsigned KINDS = 4;
+constexpr unsigned KEYS = 2;
 
 static const char *const kinds[KINDS] = {"Progress", "SessionCrashDetected", "counter:requests",
                                          "once:release"};
@@ -89,7 +89,7 @@ struct expected {
 
 static struct expected expect(uint32_t kind, uint32_t key)
 {
-    struct expected expected = {.last = NULL};
+    struct expected expected = {.last = nullptr};
     uint8_t highest[3] = {0};
     bool is_said[5] = {false};
 
@@ -97,9 +97,9 @@ static struct expected expect(uint32_t kind, uint32_t key)
         const struct sample *sample = &samples[i];
         if (sample->kind != kind || sample->key != key)
             continue;
-        if (expected.last == NULL || is_after(sample, expected.last))
+        if (expected.last == nullptr || is_after(sample, expected.last))
             expected.last = sample;
-        if (expected.first == NULL || is_after(expected.first, sample))
+        if (expected.first == nullptr || is_after(expected.first, sample))
             expected.first = sample;
         if (sample->number > highest[sample->author])
             highest[sample->author] = sample->number;
@@ -119,7 +119,7 @@ static const json_t *find(const json_t *values, uint32_t kind, uint32_t key)
             strcmp(json_text(value, "id"), keys[key]) == 0)
             return value;
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool shows(const json_t *value, const struct sample *sample)
@@ -136,8 +136,8 @@ static bool is_expected(const json_t *values, uint32_t kind, uint32_t key)
     const struct expected expected = expect(kind, key);
     const json_t *value = find(values, kind, key);
 
-    if (expected.last == NULL || value == NULL)
-        return expected.last == NULL && value == NULL;
+    if (expected.last == nullptr || value == nullptr)
+        return expected.last == nullptr && value == nullptr;
     if (kind == 0)
         return shows(value, expected.last);
     if (kind == 1)
@@ -215,7 +215,7 @@ START_TEST(a_counter_skips_text_and_stops_at_the_largest_sum)
 }
 END_TEST
 
-UNIT_MAIN("record_merge", NULL, NULL, {
+UNIT_MAIN("record_merge", nullptr, nullptr, {
     tcase_add_loop_test(tc, any_order_and_repetition_give_the_state_of_the_model, 0, 200);
     tcase_add_test(tc, the_digest_is_that_of_released_versions);
     tcase_add_test(tc, a_counter_skips_text_and_stops_at_the_largest_sum);

@@ -33,7 +33,7 @@ START_TEST(the_nodes_of_a_development_cluster_take_turns)
 }
 END_TEST
 
-UNIT_MAIN("beat", NULL, NULL, {
+UNIT_MAIN("beat", nullptr, nullptr, {
     tcase_add_test(tc, a_beat_comes_once_in_each_period);
     tcase_add_test(tc, a_longer_period_falls_on_the_beats_of_a_shorter_one);
     tcase_add_test(tc, the_nodes_of_a_development_cluster_take_turns);

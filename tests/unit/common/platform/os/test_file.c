@@ -196,7 +196,7 @@ START_TEST(one_holds_the_lock)
     struct lock lock = {-1};
     struct lock second = {-1};
     pid_t holder = 0;
-    ck_assert_int_eq(lock_take(path, &lock, NULL), APM_OK);
+    ck_assert_int_eq(lock_take(path, &lock, nullptr), APM_OK);
     ck_assert_int_eq(lock_take(path, &second, &holder), APM_ERR_FENCED);
     ck_assert_int_eq(holder, getpid());
     ck_assert_int_eq(second.fd, -1);
@@ -210,7 +210,7 @@ END_TEST
 START_TEST(a_child_that_let_go_does_not_hold_it)
 {
     struct lock lock = {-1};
-    ck_assert_int_eq(lock_take(path, &lock, NULL), APM_OK);
+    ck_assert_int_eq(lock_take(path, &lock, nullptr), APM_OK);
     int alive[2], holding[2];
     char byte;
     ck_assert_int_eq(pipe(alive), 0);
@@ -226,17 +226,17 @@ START_TEST(a_child_that_let_go_does_not_hold_it)
     struct lock other = {-1};
     close(holding[1]);
     ck_assert_int_eq(read(holding[0], &byte, 1), 0);
-    ck_assert_int_eq(lock_take(path, &other, NULL), APM_ERR_FENCED);
+    ck_assert_int_eq(lock_take(path, &other, nullptr), APM_ERR_FENCED);
     lock_release(&lock);
-    ck_assert_int_eq(lock_take(path, &other, NULL), APM_OK);
+    ck_assert_int_eq(lock_take(path, &other, nullptr), APM_OK);
     lock_release(&other);
     close(alive[1]);
-    waitpid(child, NULL, 0);
+    waitpid(child, nullptr, 0);
     sweep();
 }
 END_TEST
 
-UNIT_MAIN("file", scratch, NULL, {
+UNIT_MAIN("file", scratch, nullptr, {
     tcase_add_test(tc, what_was_written_is_read);
     tcase_add_test(tc, a_byte_over_the_limit_is_too_large);
     tcase_add_test(tc, failures_are_named);

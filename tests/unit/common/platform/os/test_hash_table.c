@@ -1,12 +1,10 @@
 #include "common/platform/os/hash_table.h"
 
-#include <stdbool.h>
-
 #include "tests/sim/world/rng.h"
 #include "tests/support/unit.h"
 
-#define N 500u
-#define N_KEYS 150u
+constexpr unsigned N = 500;
+constexpr unsigned N_KEYS = 150;
 
 static struct item {
     bool is_in;
@@ -26,8 +24,8 @@ START_TEST(numbers_are_found_while_the_map_grows)
     for (uint32_t i = 0; i < N; i += 2)
         hash_table_remove(&map, &entries[i]);
     for (uint32_t i = 0; i < N; i++)
-        ck_assert_ptr_eq(hash_table_find(&map, entries[i].key), i % 2 ? &entries[i] : NULL);
-    hash_table_release(&map, NULL);
+        ck_assert_ptr_eq(hash_table_find(&map, entries[i].key), i % 2 ? &entries[i] : nullptr);
+    hash_table_release(&map, nullptr);
 }
 END_TEST
 
@@ -36,7 +34,8 @@ static bool finds_all(const struct hash_table *table, uint64_t key)
 {
     uint32_t n_found[N] = {0};
 
-    for (struct hash_link *at = hash_table_find(table, key); at != NULL; at = hash_table_next(at))
+    for (struct hash_link *at = hash_table_find(table, key); at != nullptr;
+         at = hash_table_next(at))
         n_found[OWNER_OF(at, struct item, link) - items]++;
     for (uint32_t i = 0; i < N; i++)
         if (n_found[i] != (items[i].is_in && items[i].link.key == key))
@@ -80,7 +79,7 @@ START_TEST(links_with_equal_keys_are_those_of_a_plain_search)
 }
 END_TEST
 
-UNIT_MAIN("hash_table", NULL, NULL, {
+UNIT_MAIN("hash_table", nullptr, nullptr, {
     tcase_add_test(tc, numbers_are_found_while_the_map_grows);
     tcase_add_test(tc, links_with_equal_keys_are_those_of_a_plain_search);
 })

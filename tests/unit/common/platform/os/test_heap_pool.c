@@ -42,7 +42,7 @@ START_TEST(it_closes_when_it_holds_too_much)
 
     receive(2 * MIB, 100);
     for (size_t i = 0; i < N_ELEMENTS(buffers); i++)
-        buffers[i] = mem_resize(NULL, MIB);
+        buffers[i] = mem_resize(nullptr, MIB);
     ck_assert_uint_eq(mallinfo2().hblks, n_mapped);
     /* The last one keeps the heap from shrinking. */
     for (size_t i = 0; i + 1 < N_ELEMENTS(buffers); i++)
@@ -53,7 +53,7 @@ START_TEST(it_closes_when_it_holds_too_much)
 }
 END_TEST
 
-UNIT_MAIN("heap_pool", heap_pool_set_thresholds, NULL, {
+UNIT_MAIN("heap_pool", heap_pool_set_thresholds, nullptr, {
     tcase_add_test(tc, it_is_open_only_while_much_arrives);
     if (has_glibc_heap())
         tcase_add_test(tc, it_closes_when_it_holds_too_much);

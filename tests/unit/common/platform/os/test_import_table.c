@@ -37,7 +37,7 @@ START_TEST(a_library_has_a_soname_and_a_program_has_none)
 }
 END_TEST
 
-UNIT_MAIN("import_table", NULL, NULL, {
+UNIT_MAIN("import_table", nullptr, nullptr, {
     tcase_add_test(tc, every_entry_of_that_library_alone_is_replaced);
     tcase_add_test(tc, a_name_that_is_not_imported_is_missing);
     tcase_add_test(tc, a_library_has_a_soname_and_a_program_has_none);

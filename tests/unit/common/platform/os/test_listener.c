@@ -20,7 +20,7 @@ START_TEST(a_passing_failure_does_not_turn_ipv6_off)
 }
 END_TEST
 
-UNIT_MAIN("listener", NULL, NULL, {
+UNIT_MAIN("listener", nullptr, nullptr, {
     tcase_add_test(tc, without_ipv6_all_addresses_are_those_of_ipv4);
     tcase_add_test(tc, a_passing_failure_does_not_turn_ipv6_off);
 })

@@ -49,7 +49,7 @@ END_TEST
 START_TEST(every_kind_of_field)
 {
     struct hash hash = {{0xab, 0xcd}};
-    LOG_WARN("e", F_I64("i", -3), F_F64("f", 0.25), F_BOOL("b", true), F_STR("none", NULL),
+    LOG_WARN("e", F_I64("i", -3), F_F64("f", 0.25), F_BOOL("b", true), F_STR("none", nullptr),
              F_SPAN("s", span_of("ab", 2)), F_HEX("x", span_of("\x01\xfe", 2)), F_HASH("h", &hash),
              F_ERR(APM_ERR_NO_SPACE));
     ck_assert_str_eq(
@@ -106,7 +106,7 @@ START_TEST(json_lines_parse)
               F_HEX("x", span_of("\x01", 1)), F_F64("nan", 0.0 / 0.0));
     json_error_t error;
     json_t *line = json_loads(lines(), 0, &error);
-    ck_assert_msg(line != NULL, "%s: %s", error.text, buf_str(&seen));
+    ck_assert_msg(line != nullptr, "%s: %s", error.text, buf_str(&seen));
     ck_assert_str_eq(json_string_value(json_object_get(line, "event")), "odd");
     ck_assert_str_eq(json_string_value(json_object_get(line, "v")), "a\"b\n\xef\xbf\xbd");
     ck_assert_int_eq(json_integer_value(json_object_get(line, "n")), 1ll << 53);
@@ -119,7 +119,7 @@ END_TEST
 static size_t count(const char *text, const char *word)
 {
     size_t n = 0;
-    for (const char *at = text; (at = strstr(at, word)) != NULL; at += strlen(word)) {
+    for (const char *at = text; (at = strstr(at, word)) != nullptr; at += strlen(word)) {
         n++;
     }
     return n;
@@ -171,11 +171,11 @@ START_TEST(a_reader_that_sleeps_costs_lines_not_time)
     LOG_DEBUG("awake");
     const char *line = strstr(lines(), "event=awake lost=");
     ck_assert_ptr_nonnull(line);
-    ck_assert_uint_gt(strtoull(line + strlen("event=awake lost="), NULL, 10), 1000);
+    ck_assert_uint_gt(strtoull(line + strlen("event=awake lost="), nullptr, 10), 1000);
 }
 END_TEST
 
-UNIT_MAIN("log", piped, NULL, {
+UNIT_MAIN("log", piped, nullptr, {
     tcase_add_test(tc, a_line_has_its_head);
     tcase_add_test(tc, every_kind_of_field);
     tcase_add_test(tc, values_cannot_forge_fields_or_lines);

@@ -28,7 +28,7 @@ START_TEST(the_lowest_limit_counts)
 {
     char root[] = "/tmp/memory-limit-XXXXXX";
 
-    ck_assert(mkdtemp(root) != NULL && chdir(root) == 0);
+    ck_assert(mkdtemp(root) != nullptr && chdir(root) == 0);
     for (size_t i = 0; i < N_ELEMENTS(folders); i++)
         ck_assert_int_eq(mkdir(folders[i], 0700), 0);
     for (size_t i = 0; i < N_ELEMENTS(files); i++) {
@@ -45,5 +45,5 @@ START_TEST(the_lowest_limit_counts)
 }
 END_TEST
 
-UNIT_MAIN("memory_limit", NULL, NULL,
+UNIT_MAIN("memory_limit", nullptr, nullptr,
           { tcase_add_loop_test(tc, the_lowest_limit_counts, 0, N_ELEMENTS(cases)); })

@@ -35,7 +35,7 @@ static struct span text(const char *s)
 
 static struct slot_file *open_file(void)
 {
-    struct slot_file *file = NULL;
+    struct slot_file *file = nullptr;
     ck_assert_int_eq(slot_file_open(path, &file), APM_OK);
     return file;
 }
@@ -129,7 +129,7 @@ START_TEST(two_bad_slots_are_corrupt)
     write_three();
     damage_byte(path, 56);
     damage_byte(path, SLOT_BYTES + 56);
-    struct slot_file *file = NULL;
+    struct slot_file *file = nullptr;
     ck_assert_int_eq(slot_file_open(path, &file), APM_ERR_CORRUPT);
     ck_assert_ptr_null(file);
 }
@@ -149,7 +149,7 @@ END_TEST
 
 START_TEST(refused_files)
 {
-    struct slot_file *file = NULL;
+    struct slot_file *file = nullptr;
     ck_assert_int_eq(slot_file_open(path, &file), APM_ERR_NOT_FOUND);
     ck_assert_int_eq(slot_file_create(path, 1, text("x")), APM_OK);
     struct stat status;
@@ -161,7 +161,7 @@ START_TEST(refused_files)
     ck_assert_int_eq(slot_file_open(path, &file), APM_ERR_KEY_FILE);
     ck_assert_int_eq(chmod(path, 0600), 0);
     file = open_file();
-    struct slot_file *second = NULL;
+    struct slot_file *second = nullptr;
     ck_assert_int_eq(slot_file_open(path, &second), APM_ERR_FENCED);
     slot_file_close(&file);
 }

@@ -7,7 +7,7 @@
 #include "tests/support/unit.h"
 
 #define BYTES(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
-#define LIMIT 32u
+constexpr unsigned LIMIT = 32;
 
 static struct error_detail detail;
 static struct buf text;
@@ -66,7 +66,7 @@ static const struct {
 START_TEST(other_content_is_named)
 {
     ck_assert_int_eq(read_bytes(bads[_i].bytes), bads[_i].err);
-    ck_assert_msg(strstr(detail.text, bads[_i].cause) != NULL, "%s", detail.text);
+    ck_assert_msg(strstr(detail.text, bads[_i].cause) != nullptr, "%s", detail.text);
 }
 END_TEST
 
@@ -93,7 +93,7 @@ START_TEST(a_wrong_name_is_explained)
 }
 END_TEST
 
-UNIT_MAIN("text_file", NULL, NULL, {
+UNIT_MAIN("text_file", nullptr, nullptr, {
     tcase_add_loop_test(tc, text_is_converted, 0, N_ELEMENTS(goods));
     tcase_add_loop_test(tc, other_content_is_named, 0, N_ELEMENTS(bads));
     tcase_add_test(tc, an_endless_input_is_refused_at_the_limit);

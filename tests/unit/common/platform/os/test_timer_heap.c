@@ -4,13 +4,13 @@
 #include "tests/sim/world/rng.h"
 #include "tests/support/unit.h"
 
-#define N 500u
+constexpr unsigned N = 500;
 
 START_TEST(alarms_ring_by_time_and_then_in_the_order_of_setting)
 {
     struct timer_heap timers = {.n = 0};
     struct heap_timer alarms[N] = {{0}};
-    const struct heap_timer *last = NULL;
+    const struct heap_timer *last = nullptr;
     uint32_t n_rung = 0;
 
     for (uint32_t i = 0; i < N; i++)
@@ -18,9 +18,9 @@ START_TEST(alarms_ring_by_time_and_then_in_the_order_of_setting)
     for (uint32_t i = 0; i < N; i++)
         timer_heap_set(&timers, &alarms[i], i % 5 == 0 ? CLOCK_NEVER : 1 + i * 7919 % 13);
     ck_assert_ptr_null(timer_heap_take(&timers, 0));
-    for (struct heap_timer *alarm; (alarm = timer_heap_take(&timers, 13)) != NULL;
+    for (struct heap_timer *alarm; (alarm = timer_heap_take(&timers, 13)) != nullptr;
          last = alarm, n_rung++)
-        ck_assert(last == NULL || last->at_ms < alarm->at_ms ||
+        ck_assert(last == nullptr || last->at_ms < alarm->at_ms ||
                   (last->at_ms == alarm->at_ms && last < alarm));
     ck_assert_uint_eq(n_rung, N - N / 5);
     ck_assert_uint_eq(timer_heap_next_ms(&timers), CLOCK_NEVER);
@@ -64,14 +64,14 @@ START_TEST(the_first_timer_is_that_of_a_plain_search)
         ck_assert_uint_eq(timer_heap_next_ms(&timers), at_ms[first]);
         const uint64_t now_ms = rng_below(&rng, 15);
         const bool is_due = at_ms[first] <= now_ms;
-        ck_assert_ptr_eq(timer_heap_take(&timers, now_ms), is_due ? &alarms[first] : NULL);
+        ck_assert_ptr_eq(timer_heap_take(&timers, now_ms), is_due ? &alarms[first] : nullptr);
         at_ms[first] = is_due ? CLOCK_NEVER : at_ms[first];
     }
     timer_heap_release(&timers);
 }
 END_TEST
 
-UNIT_MAIN("timer_heap", NULL, NULL, {
+UNIT_MAIN("timer_heap", nullptr, nullptr, {
     tcase_add_test(tc, alarms_ring_by_time_and_then_in_the_order_of_setting);
     tcase_add_test(tc, advancing_never_puts_off);
     tcase_add_test(tc, the_first_timer_is_that_of_a_plain_search);

@@ -30,36 +30,36 @@ static json_t *json_of(const char *text)
 {
     char *copy = mem_strdup(text);
 
-    for (char *quote = strchr(copy, '\''); quote != NULL; quote = strchr(quote, '\''))
+    for (char *quote = strchr(copy, '\''); quote != nullptr; quote = strchr(quote, '\''))
         *quote = '"';
-    json_t *json = json_loads(copy, JSON_DECODE_ANY, NULL);
-    ck_assert_msg(json != NULL, "not JSON: %s", copy);
+    json_t *json = json_loads(copy, JSON_DECODE_ANY, nullptr);
+    ck_assert_msg(json != nullptr, "not JSON: %s", copy);
     free(copy);
     return json;
 }
 
-/* NULL: refused, and `detail` says why. */
+/* nullptr: refused, and `detail` says why. */
 static struct definition *try_with(const char *text, const struct definition_options *options)
 {
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
     json_t *json = json_of(text);
     const enum apm_err err = definition_of_json(json, options, &definition, &detail);
 
     json_decref(json);
-    return err == APM_OK ? definition : NULL;
+    return err == APM_OK ? definition : nullptr;
 }
 
 static struct definition *compiled(const char *text)
 {
-    struct definition *definition = try_with(text, NULL);
+    struct definition *definition = try_with(text, nullptr);
 
-    ck_assert_msg(definition != NULL, "%s: %s", text, detail.text);
+    ck_assert_msg(definition != nullptr, "%s: %s", text, detail.text);
     return definition;
 }
 
 static void assert_told(const char *told, const char *expected)
 {
-    ck_assert_msg(strstr(told, expected) != NULL, "\"%s\" lacks \"%s\"", told, expected);
+    ck_assert_msg(strstr(told, expected) != nullptr, "\"%s\" lacks \"%s\"", told, expected);
 }
 
 static struct span text_of(const char *text)
@@ -156,7 +156,8 @@ static const char *const bad_definitions[][2] = {
 START_TEST(a_bad_definition_is_refused_at_its_place)
 {
     for (size_t i = 0; i < N_ELEMENTS(bad_definitions); i++) {
-        ck_assert_msg(try_with(bad_definitions[i][0], NULL) == NULL, "%s", bad_definitions[i][0]);
+        ck_assert_msg(try_with(bad_definitions[i][0], nullptr) == nullptr, "%s",
+                      bad_definitions[i][0]);
         assert_told(detail.text, bad_definitions[i][1]);
     }
 }
@@ -167,9 +168,9 @@ static void assert_only_extended(struct definition *definition)
 {
     static struct definition_room room;
 
-    ck_assert_msg(definition != NULL, "%s", detail.text);
+    ck_assert_msg(definition != nullptr, "%s", detail.text);
     ck_assert(definition_is_extended(definition));
-    ck_assert_ptr_null(definition_read_basic(definition_bytes(definition), &room, NULL));
+    ck_assert_ptr_null(definition_read_basic(definition_bytes(definition), &room, nullptr));
     definition_free(definition);
 }
 
@@ -190,7 +191,7 @@ START_TEST(the_basic_language_stays_as_it_was_released)
     };
 
     for (size_t i = 0; i < N_ELEMENTS(extended); i++)
-        assert_only_extended(try_with(extended[i], NULL));
+        assert_only_extended(try_with(extended[i], nullptr));
 }
 END_TEST
 
@@ -206,7 +207,7 @@ static struct definition *try_many(const char *form, const char *member, uint32_
         (void)buf_printf(&text, "%s%.*s%u%s", i > 0 ? "," : "", (int)(number - member), member, i,
                          number + 1);
     (void)buf_text(&text, gap + 2);
-    struct definition *definition = try_with(buf_str(&text), NULL);
+    struct definition *definition = try_with(buf_str(&text), nullptr);
     buf_release(&text);
     return definition;
 }
@@ -214,14 +215,14 @@ static struct definition *try_many(const char *form, const char *member, uint32_
 static const struct {
     const char *form, *member;
     uint32_t most;
-    const char *told; /* NULL: it is a limit of the basic language */
+    const char *told; /* nullptr: it is a limit of the basic language */
 } limits[] = {
     {TYPE("'a': {}, %s", MAKE), "'s#': {}", 15, "at most 16 states"},
     {TYPE("'a': {}", "%s"), "'t.#': {'to': 'a'}", 32, "at most 32 steps"},
-    {FIELD("{'properties': {%s}}"), "'#': {'$id': ''}", 510, NULL},
-    {FIELD("{'enum': [%s]}"), "#", 2047, NULL},
-    {FIELD("{'properties': {%s}}"), "'#': {'pattern': '^abcdefgh$'}", 32, NULL},
-    {FIELD("{'default': [%s]}"), "#", 5558, NULL},
+    {FIELD("{'properties': {%s}}"), "'#': {'$id': ''}", 510, nullptr},
+    {FIELD("{'enum': [%s]}"), "#", 2047, nullptr},
+    {FIELD("{'properties': {%s}}"), "'#': {'pattern': '^abcdefgh$'}", 32, nullptr},
+    {FIELD("{'default': [%s]}"), "#", 5558, nullptr},
     {FIELD("{'properties': {%s}}"), "'#': {'not': false}", 2046, "at most 2048 schemas"},
     {FIELD("{'enum': [%s]}"), "#", 8191, "at most 8192 entries"},
     {FIELD("{'allOf': [%s]}"), "{'minimum': #}", 31, "checked 33 times"},
@@ -232,11 +233,11 @@ START_TEST(each_limit_can_be_reached_but_not_passed)
 {
     struct definition *largest = try_many(limits[_i].form, limits[_i].member, limits[_i].most);
 
-    ck_assert_msg(largest != NULL, "%s", detail.text);
+    ck_assert_msg(largest != nullptr, "%s", detail.text);
     ck_assert_uint_le(definition_size(largest), DEFINITION_SIZE_OF(definition_weight(largest)));
-    ck_assert(definition_is_compatible(largest, largest, NULL));
+    ck_assert(definition_is_compatible(largest, largest, nullptr));
     struct definition *larger = try_many(limits[_i].form, limits[_i].member, limits[_i].most + 1);
-    if (limits[_i].told == NULL) {
+    if (limits[_i].told == nullptr) {
         ck_assert(!definition_is_extended(largest));
         assert_only_extended(larger);
     } else {
@@ -310,7 +311,7 @@ START_TEST(options_fill_in_approvers)
 {
     struct key keys[] = {{{1}}, {{2}}, {{3}}};
     struct definition_options options = {keys, 3, 2, .expires_ms = 5000};
-    struct definition *definition = NULL;
+    struct definition *definition = nullptr;
 
     ck_assert_int_eq(definition_load("adjudication", &options, &definition, &detail), APM_OK);
     const struct definition_approvers approvers = definition_approvers(definition);
@@ -348,8 +349,8 @@ START_TEST(each_reserved_name_is_a_step_of_one_shipped_definition)
 
     for (uint32_t i = 0; i < n_shipped_definitions; i++) {
         const char *name = shipped_definitions[i].name;
-        struct definition *definition = NULL;
-        if (definition_load(name, NULL, &definition, NULL) != APM_OK)
+        struct definition *definition = nullptr;
+        if (definition_load(name, nullptr, &definition, nullptr) != APM_OK)
             ck_assert_int_eq(definition_load(name, &(struct definition_options){keys, 1, .need = 1},
                                              &definition, &detail),
                              APM_OK);
@@ -375,15 +376,15 @@ static const char *const payloads[][3] = {
      "data.v[1].b: is required"},
     {FIELD("{'uniqueItems': true}"), "{'v': [{'a': 1, 'b': 2}, 0, {'b': 2.0, 'a': 1}]}", "twice"},
     {FIELD("{'propertyNames': {'enum': ['a']}}"), "{'v': {'b': 0}}", "v.b.(its name): must be"},
-    {FIELD("{'x-apm2-bytes': {'min': 2, 'max': 2}}"), "{'v': '0aF1'}", NULL},
+    {FIELD("{'x-apm2-bytes': {'min': 2, 'max': 2}}"), "{'v': '0aF1'}", nullptr},
     {FIELD("{'x-apm2-bytes': {'min': 2, 'max': 2}}"), "{'v': '0a'}", "4 hex digits, not 2"},
     {FIELD("{'x-apm2-bytes': {}}"), "{'v': '0a1'}", "pairs of hex digits"},
     {FIELD("{'x-apm2-bytes': {}}"), "{'v': '0g'}", "pairs of hex digits"},
     {FIELD("{'x-apm2-bytes': {}}"), "{'v': 10}", "must be a string"},
     {FIELD("{}"), "[]", "data: must be an object, not an array"},
-    {FIELD("{}"), "{'v': [[[[[[[[[[[[[[[]]]]]]]]]]]]]]]}", NULL},
+    {FIELD("{}"), "{'v': [[[[[[[[[[[[[[[]]]]]]]]]]]]]]]}", nullptr},
     {FIELD("{}"), "{'v': [[[[[[[[[[[[[[[0]]]]]]]]]]]]]]]}", "more than 16 levels"},
-    {STEP("'from': 'a'"), "{}", NULL},
+    {STEP("'from': 'a'"), "{}", nullptr},
     {STEP("'from': 'a'"), "{'\\u001b': 1}", "data.?: is an unknown field"},
     {TYPE("'a': {}", MAKE), "{}", "t.Go is not a step of t, which has t.Make"},
 };
@@ -398,7 +399,7 @@ START_TEST(a_refused_payload_names_its_field)
         const enum apm_err err =
             definition_payload_of_json(definition, "t.Go", json, &bytes, &detail);
         json_t *again = json_of_value(buf_span(&bytes));
-        ck_assert_msg((err == APM_OK) == (payloads[i][2] == NULL), "%s", payloads[i][1]);
+        ck_assert_msg((err == APM_OK) == (payloads[i][2] == nullptr), "%s", payloads[i][1]);
         if (err == APM_OK)
             ck_assert(json_equal(json, again));
         else
@@ -442,7 +443,7 @@ START_TEST(a_value_has_one_form)
         ck_assert_ptr_null(json_of_value(value));
     }
     ck_assert(hex_decode("82a161cb3fe0000000000000a162c0", 15, bytes));
-    ck_assert(value_check(span_of(bytes, 15), NULL));
+    ck_assert(value_check(span_of(bytes, 15), nullptr));
 }
 END_TEST
 
@@ -457,7 +458,7 @@ static bool fits(bool is_text, uint32_t n)
         writer_array(&writer, n);
     for (uint32_t i = 0; i < n && !is_text; i++)
         writer_nil(&writer);
-    return value_check(span_of(bytes, writer.size), NULL);
+    return value_check(span_of(bytes, writer.size), nullptr);
 }
 
 START_TEST(a_payload_is_bounded)
@@ -472,16 +473,17 @@ END_TEST
 /* Older, newer, and why they are not compatible. */
 static const char *const versions[][3] = {
     {TYPE("'b': {}", "'t.Make': {'to': 'b'}"),
-     TYPE("'a': {}, 'b': {}", "'t.Make': {'to': 'b'}, 't.Go': {'from': 'b', 'to': 'a'}"), NULL},
-    {STEP("'from': 'a', 'to': 'b', 'by': 'creator'"), STEP("'from': ['a', 'c'], 'to': 'b'"), NULL},
-    {STEP("'from': 'a', 'to': ['a', 'b']"), STEP("'moves': {'a': ['a', 'b', 'c']}"), NULL},
-    {LAPSE("'after': '1h', 'to': 'b'"), LAPSE("'after': '1s', 'to': 'b'"), NULL},
-    {CLOSED(""), CLOSED("'n': {'type': 'string'}"), NULL},
-    {FIELD("{'type': 'integer', 'exclusiveMinimum': 0}"), FIELD("{'minimum': 1}"), NULL},
-    {FIELD("{'type': 'boolean'}"), FIELD("{'enum': [true, false]}"), NULL},
-    {FIELD("{'enum': ['ab']}"), FIELD("{'pattern': '^[a-z]+$'}"), NULL},
-    {FIELD("{'pattern': '^a-[0-9]{2}$'}"), FIELD("{'pattern': '^[ab]-\\\\d+x?$'}"), NULL},
-    {STEP("'from': 'a'"), STEP("'from': 'a', 'payload': {'type': 'object'}"), NULL},
+     TYPE("'a': {}, 'b': {}", "'t.Make': {'to': 'b'}, 't.Go': {'from': 'b', 'to': 'a'}"), nullptr},
+    {STEP("'from': 'a', 'to': 'b', 'by': 'creator'"), STEP("'from': ['a', 'c'], 'to': 'b'"),
+     nullptr},
+    {STEP("'from': 'a', 'to': ['a', 'b']"), STEP("'moves': {'a': ['a', 'b', 'c']}"), nullptr},
+    {LAPSE("'after': '1h', 'to': 'b'"), LAPSE("'after': '1s', 'to': 'b'"), nullptr},
+    {CLOSED(""), CLOSED("'n': {'type': 'string'}"), nullptr},
+    {FIELD("{'type': 'integer', 'exclusiveMinimum': 0}"), FIELD("{'minimum': 1}"), nullptr},
+    {FIELD("{'type': 'boolean'}"), FIELD("{'enum': [true, false]}"), nullptr},
+    {FIELD("{'enum': ['ab']}"), FIELD("{'pattern': '^[a-z]+$'}"), nullptr},
+    {FIELD("{'pattern': '^a-[0-9]{2}$'}"), FIELD("{'pattern': '^[ab]-\\\\d+x?$'}"), nullptr},
+    {STEP("'from': 'a'"), STEP("'from': 'a', 'payload': {'type': 'object'}"), nullptr},
     {TYPE("'a': {}", MAKE), "{'type': 'u', 'states': {'a': {}}, 'steps': {" MAKE "}}",
      "type: must stay \"t\""},
     {TYPE("'a': {}, 'b': {}", MAKE), TYPE("'a': {}", MAKE), "states.b: is missing"},
@@ -520,7 +522,7 @@ START_TEST(an_incompatible_version_names_what_breaks)
         struct schema_fault fault = {0};
         const bool is_compatible = definition_is_compatible(older, newer, &fault);
         const struct schema_fault_text told = schema_fault_text(&fault);
-        ck_assert_msg(is_compatible == (versions[i][2] == NULL), "%zu: %s", i, told.text);
+        ck_assert_msg(is_compatible == (versions[i][2] == nullptr), "%zu: %s", i, told.text);
         if (!is_compatible)
             assert_told(told.text, versions[i][2]);
         definition_free(older);
@@ -552,7 +554,7 @@ START_TEST(a_diff_has_a_line_for_each_change)
 }
 END_TEST
 
-UNIT_MAIN("definition", NULL, NULL, {
+UNIT_MAIN("definition", nullptr, nullptr, {
     tcase_add_test(tc, a_bad_definition_is_refused_at_its_place);
     tcase_add_test(tc, the_basic_language_stays_as_it_was_released);
     tcase_add_loop_test(tc, each_limit_can_be_reached_but_not_passed, 0, N_ELEMENTS(limits));

@@ -18,56 +18,45 @@ static uint64_t tickets[ADMIN_TICKETS_MAX + 1];
 static size_t n_tickets;
 static uint8_t received[JSON_BYTES_MAX + 4096];
 
-static enum apm_err query_echo(void *state, struct span args, struct buf *body)
+static enum apm_err query_echo(void *, struct span args, struct buf *body)
 {
-    (void)state;
     buf_append_span(body, args);
     return APM_OK;
 }
 
-static enum apm_err query_deny(void *state, struct span args, struct buf *body)
+static enum apm_err query_deny(void *, struct span, struct buf *)
 {
-    (void)state;
-    (void)args;
-    (void)body;
     return APM_ERR_DENIED;
 }
 
-static enum apm_err query_flood(void *state, struct span args, struct buf *body)
+static enum apm_err query_flood(void *, struct span, struct buf *body)
 {
-    (void)state;
-    (void)args;
     while (buf_text(body, "0123456789abcdef0123456789abcdef")) {
     }
     return APM_OK;
 }
 
-static enum apm_err query_garble(void *state, struct span args, struct buf *body)
+static enum apm_err query_garble(void *, struct span, struct buf *body)
 {
-    (void)state;
-    (void)args;
     buf_text(body, "\xff"); /* not UTF-8: no wire string */
     return APM_OK;
 }
 
-static void query_late(void *state, uint64_t ticket, struct span args)
+static void query_late(void *, uint64_t ticket, struct span)
 {
-    (void)state;
-    (void)args;
     tickets[n_tickets] = ticket;
     n_tickets++;
 }
 
 static const struct admin_query queries[] = {
-    {"echo", "", query_echo, NULL},   {"deny", "", query_deny, NULL},
-    {"flood", "", query_flood, NULL}, {"garble", "", query_garble, NULL},
-    {"late", "", NULL, query_late},   {NULL, NULL, NULL, NULL},
+    {"echo", "", query_echo, nullptr},   {"deny", "", query_deny, nullptr},
+    {"flood", "", query_flood, nullptr}, {"garble", "", query_garble, nullptr},
+    {"late", "", nullptr, query_late},   {nullptr, nullptr, nullptr, nullptr},
 };
 
 /* The service's handler for other messages: sends the same frame back. */
-static void on_client(void *state, struct span from, struct span frame)
+static void on_client(void *, struct span from, struct span frame)
 {
-    (void)state;
     ck_assert(admin_send(admin, from, frame));
     ck_assert(!admin_send(admin, span_of("nobody", 6), frame));
 }
@@ -229,7 +218,7 @@ START_TEST(a_silent_service_is_a_timeout)
     struct buf body;
     buf_init(&body, 100);
     /* Nobody turns the loop: it listens, and does not answer. */
-    struct admin_question question = {dir, "apm2-x", "echo", NULL, 200};
+    struct admin_question question = {dir, "apm2-x", "echo", nullptr, 200};
     ck_assert_int_eq(admin_ask(&question, &body), APM_ERR_TIMED_OUT);
     question.service = "apm2-y";
     ck_assert_int_eq(admin_ask(&question, &body), APM_ERR_UNREACHABLE);
@@ -237,7 +226,7 @@ START_TEST(a_silent_service_is_a_timeout)
 }
 END_TEST
 
-UNIT_MAIN("admin", served, NULL, {
+UNIT_MAIN("admin", served, nullptr, {
     tcase_add_loop_test(tc, answers, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_later_answer_finds_its_asker_once);
     tcase_add_test(tc, more_owed_answers_than_tickets_is_busy);

@@ -37,22 +37,22 @@ static const struct limit {
     enum metric_label label;
     double value;
     enum health_level want;
-    const char *text, *command; /* NULL: no reason */
+    const char *text, *command; /* nullptr: no reason */
 } limits[] = {
     {METRIC_evidence_unacknowledged, LABEL_replay, 1, LEVEL_CRITICAL,
      "1 piece of Byzantine evidence to look into", "list"},
     {METRIC_evidence_unacknowledged, LABEL_replay, 3, LEVEL_CRITICAL, "3 pieces of", "list"},
-    {METRIC_merge_lag, LABEL_none, 10, LEVEL_HEALTHY, NULL, NULL},
+    {METRIC_merge_lag, LABEL_none, 10, LEVEL_HEALTHY, nullptr, nullptr},
     {METRIC_merge_lag, LABEL_none, 11, LEVEL_DEGRADED, "lags by 11 s on n1", "sync status"},
-    {METRIC_anchor_overdue, LABEL_none, 120, LEVEL_HEALTHY, NULL, NULL},
+    {METRIC_anchor_overdue, LABEL_none, 120, LEVEL_HEALTHY, nullptr, nullptr},
     {METRIC_anchor_overdue, LABEL_none, 121, LEVEL_DEGRADED, "n1 has waited 121 s", "sync status"},
     {METRIC_shares_full, LABEL_none, 1, LEVEL_DEGRADED, "1 share for observations is full on n1",
      "sync status"},
     {METRIC_shares_full, LABEL_none, 2, LEVEL_DEGRADED, "2 shares for observations are full",
      "sync status"},
-    {METRIC_damage_wait, LABEL_none, 10, LEVEL_HEALTHY, NULL, NULL},
+    {METRIC_damage_wait, LABEL_none, 10, LEVEL_HEALTHY, nullptr, nullptr},
     {METRIC_damage_wait, LABEL_none, 11, LEVEL_DEGRADED, "offered them for 11 s", "sync status"},
-    {METRIC_conflicts_last_hour, LABEL_none, 100, LEVEL_HEALTHY, NULL, NULL},
+    {METRIC_conflicts_last_hour, LABEL_none, 100, LEVEL_HEALTHY, nullptr, nullptr},
     {METRIC_conflicts_last_hour, LABEL_none, 101, LEVEL_DEGRADED, "101 conflicts", "conflicts"},
     {METRIC_conflicts_last_hour, LABEL_none, 501, LEVEL_CRITICAL, "more than 500", "conflicts"},
 };
@@ -68,10 +68,10 @@ START_TEST(each_limit_holds)
     metrics_destroy(&metrics);
     judge();
     ck_assert_int_eq(verdict.level, limit->want);
-    ck_assert_uint_eq(verdict.n, limit->text != NULL);
-    if (limit->text == NULL)
+    ck_assert_uint_eq(verdict.n, limit->text != nullptr);
+    if (limit->text == nullptr)
         return;
-    ck_assert_msg(strstr(verdict.reasons[0].text, limit->text) != NULL, "%s",
+    ck_assert_msg(strstr(verdict.reasons[0].text, limit->text) != nullptr, "%s",
                   verdict.reasons[0].text);
     ck_assert_ptr_nonnull(strstr(verdict.reasons[0].command, limit->command));
 }
@@ -79,7 +79,7 @@ END_TEST
 
 START_TEST(a_report_names_its_service_and_its_validator)
 {
-    (void)health_report(&reports, HEALTH_service_not_ready, NULL, "%s", "caf\xe9");
+    (void)health_report(&reports, HEALTH_service_not_ready, nullptr, "%s", "caf\xe9");
     (void)health_report(&reports, HEALTH_no_database, "n3", "%s", "");
     judge();
     ck_assert_uint_eq(verdict.n, 2);
@@ -103,13 +103,13 @@ END_TEST
 START_TEST(the_list_is_bounded)
 {
     for (uint32_t i = 0; i < 2 * REPORTS_MAX; i++)
-        (void)health_report(&reports, HEALTH_no_database, NULL, "%u", i);
+        (void)health_report(&reports, HEALTH_no_database, nullptr, "%u", i);
     ck_assert_uint_eq(reports.n, REPORTS_MAX);
     ck_assert_str_eq(reports.list[0].detail, "0");
 }
 END_TEST
 
-UNIT_MAIN("health_report", setup, NULL, {
+UNIT_MAIN("health_report", setup, nullptr, {
     tcase_add_loop_test(tc, each_limit_holds, 0, N_ELEMENTS(limits));
     tcase_add_test(tc, a_report_names_its_service_and_its_validator);
     tcase_add_test(tc, a_row_of_a_newer_program_is_left_out);

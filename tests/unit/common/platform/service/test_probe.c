@@ -12,8 +12,8 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#define PATIENCE_MS 20000u
-#define ASKED_MS 1000u
+constexpr unsigned PATIENCE_MS = 20000;
+constexpr unsigned ASKED_MS = 1000;
 
 static char dir[64];
 static void *context;
@@ -27,55 +27,44 @@ static json_int_t last_n;
 static unsigned n_asked;      /* questions the service saw */
 static const char *asks_next; /* the answered asks it at once */
 
-static enum apm_err query_count(void *state, struct span args, struct buf *ret_body)
+static enum apm_err query_count(void *, struct span, struct buf *ret_body)
 {
-    (void)state;
-    (void)args;
     n_asked++;
     buf_printf(ret_body, "{\"n\":%u}", n_asked);
     return APM_OK;
 }
 
-static enum apm_err query_deny(void *state, struct span args, struct buf *ret_body)
+static enum apm_err query_deny(void *, struct span, struct buf *)
 {
-    (void)state;
-    (void)args;
-    (void)ret_body;
     return APM_ERR_DENIED;
 }
 
-static enum apm_err query_garble(void *state, struct span args, struct buf *ret_body)
+static enum apm_err query_garble(void *, struct span, struct buf *ret_body)
 {
-    (void)state;
-    (void)args;
     buf_text(ret_body, "{\"n\":");
     return APM_OK;
 }
 
-static void query_never(void *state, uint64_t ticket, struct span args)
+static void query_never(void *, uint64_t, struct span)
 {
-    (void)state;
-    (void)ticket;
-    (void)args;
     n_asked++;
 }
 
-static const struct admin_query queries[] = {{"count", "", query_count, NULL},
-                                             {"deny", "", query_deny, NULL},
-                                             {"garble", "", query_garble, NULL},
-                                             {"never", "", NULL, query_never},
-                                             {NULL, NULL, NULL, NULL}};
+static const struct admin_query queries[] = {{"count", "", query_count, nullptr},
+                                             {"deny", "", query_deny, nullptr},
+                                             {"garble", "", query_garble, nullptr},
+                                             {"never", "", nullptr, query_never},
+                                             {nullptr, nullptr, nullptr, nullptr}};
 
-static void answered(void *arg, enum apm_err err, const json_t *body)
+static void answered(void *, enum apm_err err, const json_t *body)
 {
-    (void)arg;
     n_answers++;
     last_err = err;
     last_n = json_integer_value(json_object_get(body, "n"));
-    if (asks_next != NULL) {
+    if (asks_next != nullptr) {
         const char *verb = asks_next;
-        asks_next = NULL;
-        probe_query(&probe, verb, NULL, clock_mono_ms());
+        asks_next = nullptr;
+        probe_query(&probe, verb, nullptr, clock_mono_ms());
     }
 }
 
@@ -154,7 +143,7 @@ END_TEST
 START_TEST(an_answer_may_ask_on)
 {
     asks_next = "count";
-    probe_query(&probe, "count", NULL, clock_mono_ms());
+    probe_query(&probe, "count", nullptr, clock_mono_ms());
     wait_for(2);
     ck_assert_int_eq(last_n, 2);
 }
@@ -188,8 +177,8 @@ END_TEST
 
 START_TEST(two_at_a_time_is_our_bug)
 {
-    probe_query(&probe, "never", NULL, clock_mono_ms());
-    probe_query(&probe, "count", NULL, clock_mono_ms());
+    probe_query(&probe, "never", nullptr, clock_mono_ms());
+    probe_query(&probe, "count", nullptr, clock_mono_ms());
 }
 END_TEST
 
@@ -249,7 +238,7 @@ START_TEST(lies_are_not_answers)
     static uint8_t huge[ADMIN_FRAME_BYTES_MAX + 1];
 
     replace_by_liar();
-    probe_query(&probe, "count", NULL, ASKED_MS);
+    probe_query(&probe, "count", nullptr, ASKED_MS);
     int size = take_question(from, &request);
     reply(from, size, "garbage", 7, 0);
     reply(from, size, "", 0, 0);

@@ -87,7 +87,7 @@ START_TEST(a_killed_ones_place_can_be_taken)
 {
     up();
     kill(child, SIGKILL);
-    waitpid(child, NULL, 0);
+    waitpid(child, nullptr, 0);
     ck_assert_int_eq(ask("look"), APM_ERR_UNREACHABLE); /* though its socket file is there */
     up();
     down();
@@ -125,11 +125,11 @@ static const struct exit_row {
     {"--port", "0", 78},
     {"--prot", "1", 78},
     {"--set", "port", 64},
-    {"--port", NULL, 64},
-    {"stray", NULL, 64},
-    {"--help", NULL, 0},
-    {"--version", NULL, 0},
-    {"--config=/nonexistent.yaml", NULL, 78},
+    {"--port", nullptr, 64},
+    {"stray", nullptr, 64},
+    {"--help", nullptr, 0},
+    {"--version", nullptr, 0},
+    {"--config=/nonexistent.yaml", nullptr, 78},
     {"--health-address", "192.0.2.1", 78},
     {"--run-dir",
      "/tmp/0123456789/0123456789/0123456789/0123456789/0123456789/0123456789/"
@@ -153,13 +153,13 @@ START_TEST(a_port_in_use_is_a_configuration_error)
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     ck_assert_int_eq(bind(fd, (struct sockaddr *)&address, sizeof(address)), 0);
     ck_assert_int_eq(listen(fd, 1), 0);
-    ck_assert_int_eq(exit_code(spawn(NULL, NULL)), 78);
+    ck_assert_int_eq(exit_code(spawn(nullptr, nullptr)), 78);
     close(fd);
     sweep();
 }
 END_TEST
 
-UNIT_MAIN("service", scratch, NULL, {
+UNIT_MAIN("service", scratch, nullptr, {
     tcase_add_test(tc, queries_are_answered);
     tcase_add_test(tc, the_socket_is_for_owner_and_group);
     tcase_add_test(tc, health_and_metrics);

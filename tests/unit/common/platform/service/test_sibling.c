@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#define PATIENCE_MS 20000u
+constexpr unsigned PATIENCE_MS = 20000;
 
 static char dir[64], path[ADMIN_PATH_MAX + 1];
 static void *context, *service_context, *service;
@@ -17,9 +17,8 @@ static struct loop *loop;
 static struct sibling_client *sibling;
 static unsigned n_received;
 
-static void received(void *arg, struct span frame)
+static void received(void *, struct span frame)
 {
-    (void)arg;
     ck_assert(span_eq(frame, log_text("answer")));
     n_received++;
 }

@@ -4,7 +4,7 @@
 #include "tests/support/made_up_state_file.h"
 #include "tests/support/unit.h"
 
-#define HEIGHT 12u
+constexpr unsigned HEIGHT = 12;
 #define DEBTS span_of("debts", 5)
 
 static uint8_t piece[STATE_PIECE_BYTES];
@@ -12,7 +12,7 @@ static uint8_t piece[STATE_PIECE_BYTES];
 static enum apm_err read_all(void)
 {
     struct state_file file = {0};
-    enum apm_err err = state_file_open(state_path_of(data_dir, HEIGHT).text, &file, NULL);
+    enum apm_err err = state_file_open(state_path_of(data_dir, HEIGHT).text, &file, nullptr);
 
     for (uint32_t i = 0; err == APM_OK && i < file.manifest.n_pieces; i++)
         err = state_file_piece(&file, i, piece);
@@ -26,7 +26,7 @@ START_TEST(a_file_is_read_as_written_even_without_its_name)
     struct state_file file;
 
     made_up_file(&state, DEBTS);
-    ck_assert_int_eq(state_file_open(state_path_of(data_dir, HEIGHT).text, &file, NULL), APM_OK);
+    ck_assert_int_eq(state_file_open(state_path_of(data_dir, HEIGHT).text, &file, nullptr), APM_OK);
     ck_assert_int_eq(unlink(state_path_of(data_dir, HEIGHT).text), 0);
     ck_assert(hash_eq(&file.manifest.id, &state.manifest.id) && span_eq(file.debts, DEBTS));
     ck_assert_int_eq(state_file_piece(&file, 2, piece), APM_OK);
@@ -45,7 +45,7 @@ START_TEST(a_large_removed_file_is_read_until_it_is_closed)
     struct stat info;
 
     made_up_file(&state, DEBTS);
-    ck_assert_int_eq(state_file_open(path.text, &file, NULL), APM_OK);
+    ck_assert_int_eq(state_file_open(path.text, &file, nullptr), APM_OK);
     ck_assert_int_eq(truncate(path.text, 64 * MIB), 0);
     ck_assert_int_eq(state_file_remove(path.text), APM_OK);
     ck_assert_int_eq(state_file_remove(path.text), APM_OK);
@@ -98,7 +98,7 @@ START_TEST(a_resumed_draft_keeps_its_pieces_and_loses_its_excess)
     ck_assert_int_eq(state_draft_piece(&draft, manifest, 1, piece), APM_OK);
     ck_assert_int_eq(state_draft_piece(&draft, manifest, 0, piece), APM_ERR_CORRUPT);
     ck_assert_int_eq(state_draft_put(&draft, 0, made_up_piece(&state, 0)), APM_OK);
-    ck_assert_int_eq(state_draft_finish(&draft, data_dir, manifest, span_of(NULL, 0)), APM_OK);
+    ck_assert_int_eq(state_draft_finish(&draft, data_dir, manifest, span_of(nullptr, 0)), APM_OK);
     state_draft_close(&draft);
     ck_assert_int_eq(read_all(), APM_OK);
 }

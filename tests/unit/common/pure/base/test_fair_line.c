@@ -88,7 +88,7 @@ START_TEST(who_asks_most_in_a_group_makes_room)
 }
 END_TEST
 
-UNIT_MAIN("fair_line", empty, NULL, {
+UNIT_MAIN("fair_line", empty, nullptr, {
     tcase_add_test(tc, askers_take_turns);
     tcase_add_test(tc, who_asks_one_after_the_other_is_not_preferred);
     tcase_add_test(tc, who_asks_most_makes_room);

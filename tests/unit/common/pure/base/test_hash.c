@@ -22,10 +22,10 @@ END_TEST
 
 START_TEST(a_tag_is_hashed_with_its_zero)
 {
-    const struct span parts[] = {span_of("ab", 2), {NULL, 0}, span_of("c", 1)};
+    const struct span parts[] = {span_of("ab", 2), {nullptr, 0}, span_of("c", 1)};
     struct hash tagged = hash_tagged("t", parts, N_ELEMENTS(parts));
     struct hash whole = hash_bytes(span_of("t\0abc", 5));
-    struct hash alone = hash_tagged("tabc", NULL, 0);
+    struct hash alone = hash_tagged("tabc", nullptr, 0);
     struct hash alone_whole = hash_bytes(span_of("tabc\0", 5));
 
     ck_assert(hash_eq(&tagged, &whole));
@@ -102,7 +102,7 @@ START_TEST(many_hashes_are_those_of_libsodium)
 }
 END_TEST
 
-UNIT_MAIN("hash", NULL, NULL, {
+UNIT_MAIN("hash", nullptr, nullptr, {
     tcase_add_loop_test(tc, known_hashes, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_tag_is_hashed_with_its_zero);
     tcase_add_loop_test(tc, many_hashes_are_those_of_libsodium, 0, 5);

@@ -6,7 +6,7 @@
 #include "tests/sim/world/rng.h"
 #include "tests/support/unit.h"
 
-#define N 12u
+constexpr unsigned N = 12;
 
 static struct item {
     uint64_t filler; /* so that the link is not at the item's address */
@@ -40,12 +40,12 @@ static void model_insert(struct model *model, struct item *item, bool is_first)
 
 static bool agrees(const struct list *list, const struct model *model)
 {
-    const struct list_link *link = list->first, *previous = NULL;
+    const struct list_link *link = list->first, *previous = nullptr;
 
     for (size_t i = 0; i < model->n; i++, previous = link, link = link->next)
         if (link != &model->at[i]->link || link->previous != previous || link->list != list)
             return false;
-    return link == NULL && list->last == previous;
+    return link == nullptr && list->last == previous;
 }
 
 static void change(struct rng *rng)
@@ -62,8 +62,8 @@ static void change(struct rng *rng)
         ck_assert_ptr_null(item->link.list);
     } else if (kind < 19) {
         item = OWNER_OF(list_take(&lists[to]), struct item, link);
-        ck_assert_ptr_eq(item, models[to].n > 0 ? models[to].at[0] : NULL);
-        ck_assert(item == NULL || item->link.list == NULL);
+        ck_assert_ptr_eq(item, models[to].n > 0 ? models[to].at[0] : nullptr);
+        ck_assert(item == nullptr || item->link.list == nullptr);
         model_remove(item);
     } else {
         list_append_all(&lists[to], &lists[1 - to]);
@@ -83,4 +83,4 @@ START_TEST(lists_keep_the_order_of_arrays)
 }
 END_TEST
 
-UNIT_MAIN("list", NULL, NULL, { tcase_add_test(tc, lists_keep_the_order_of_arrays); })
+UNIT_MAIN("list", nullptr, nullptr, { tcase_add_test(tc, lists_keep_the_order_of_arrays); })

@@ -2,7 +2,7 @@
 
 #include "tests/support/unit.h"
 
-#define NOW 100000u
+constexpr unsigned NOW = 100000;
 
 START_TEST(only_a_busy_caller_waits_for_a_merge)
 {
@@ -101,7 +101,7 @@ START_TEST(the_wait_of_a_busy_key_is_bounded)
 }
 END_TEST
 
-UNIT_MAIN("merge_line", NULL, NULL, {
+UNIT_MAIN("merge_line", nullptr, nullptr, {
     tcase_add_test(tc, only_a_busy_caller_waits_for_a_merge);
     tcase_add_test(tc, a_crowd_leaves_when_its_last_caller_is_back);
     tcase_add_test(tc, a_slow_or_absent_crowd_delays_little);

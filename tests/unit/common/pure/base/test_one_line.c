@@ -52,7 +52,7 @@ START_TEST(a_terminal_finds_no_command)
 }
 END_TEST
 
-UNIT_MAIN("one_line", NULL, NULL, {
+UNIT_MAIN("one_line", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_message_becomes_one_line, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_line_fits);
     tcase_add_test(tc, a_terminal_finds_no_command);

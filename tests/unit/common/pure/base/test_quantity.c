@@ -79,13 +79,13 @@ START_TEST(other_forms_are_refused)
 
     ck_assert_msg(!quantity_read(bad->text, bad->units, &value), "%s", bad->text);
     ck_assert_uint_eq(value, 99);
-    ck_assert_msg(bad->flaw[0] == 0 ? flaw == NULL
-                                    : flaw != NULL && strstr(flaw, bad->flaw) != NULL,
-                  "%s: %s", bad->text, flaw != NULL ? flaw : "no flaw");
+    ck_assert_msg(bad->flaw[0] == 0 ? flaw == nullptr
+                                    : flaw != nullptr && strstr(flaw, bad->flaw) != nullptr,
+                  "%s: %s", bad->text, flaw != nullptr ? flaw : "no flaw");
 }
 END_TEST
 
-UNIT_MAIN("quantity", NULL, NULL, {
+UNIT_MAIN("quantity", nullptr, nullptr, {
     tcase_add_loop_test(tc, unambiguous_forms_are_read, 0, N_ELEMENTS(goods));
     tcase_add_loop_test(tc, other_forms_are_refused, 0, N_ELEMENTS(bads));
 })

@@ -36,7 +36,7 @@ START_TEST(long_text_is_cut)
 }
 END_TEST
 
-UNIT_MAIN("quote", NULL, NULL, {
+UNIT_MAIN("quote", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_quotation_ends_before_a_password, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, long_text_is_cut);
 })

@@ -4,8 +4,8 @@
 #include "tests/sim/world/rng.h"
 #include "tests/support/unit.h"
 
-#define N 12u
-#define NOWHERE 2u
+constexpr unsigned N = 12;
+constexpr unsigned NOWHERE = 2;
 
 static struct ring_link links[N];
 static uint32_t rings[2] = {SLOT_NONE, SLOT_NONE};
@@ -74,4 +74,4 @@ START_TEST(rings_keep_the_order_of_ranks)
 }
 END_TEST
 
-UNIT_MAIN("ring", NULL, NULL, { tcase_add_test(tc, rings_keep_the_order_of_ranks); })
+UNIT_MAIN("ring", nullptr, nullptr, { tcase_add_test(tc, rings_keep_the_order_of_ranks); })

@@ -2,7 +2,7 @@
 
 #include "tests/support/unit.h"
 
-#define SLOTS 500u
+constexpr unsigned SLOTS = 500;
 
 /* Keys of an odd size within larger elements, as callers have them. */
 struct element {
@@ -123,7 +123,7 @@ START_TEST(a_key_twice_is_our_bug)
 }
 END_TEST
 
-UNIT_MAIN("slot_index", NULL, NULL, {
+UNIT_MAIN("slot_index", nullptr, nullptr, {
     tcase_add_loop_test(tc, an_index_finds_what_is_in_it_and_nothing_else, 0, 8);
     tcase_add_test(tc, chosen_keys_do_not_collide_for_another_seed);
     tcase_add_test_raise_signal(tc, a_key_twice_is_our_bug, SIGABRT);

@@ -50,5 +50,5 @@ START_TEST(a_text_names_one_key_or_none)
 }
 END_TEST
 
-UNIT_MAIN("ssh_key", NULL, NULL,
+UNIT_MAIN("ssh_key", nullptr, nullptr,
           { tcase_add_loop_test(tc, a_text_names_one_key_or_none, 0, N_ELEMENTS(texts)); })

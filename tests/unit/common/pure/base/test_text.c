@@ -40,7 +40,7 @@ START_TEST(bytes_need_exactly_their_digits)
 }
 END_TEST
 
-UNIT_MAIN("text", NULL, NULL, {
+UNIT_MAIN("text", nullptr, nullptr, {
     tcase_add_loop_test(tc, hex_digits_get_one_spelling, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, bytes_need_exactly_their_digits);
 })

@@ -4,7 +4,7 @@
 #include "tests/sim/world/rng.h"
 #include "tests/support/unit.h"
 
-#define N 4096u
+constexpr unsigned N = 4096;
 
 static struct item {
     uint32_t key;
@@ -15,7 +15,7 @@ static struct treap_node *model[N];
 
 static uint32_t size_of(const struct treap_node *tree)
 {
-    return tree != NULL ? OWNER_OF(tree, struct item, node)->n_below : 0;
+    return tree != nullptr ? OWNER_OF(tree, struct item, node)->n_below : 0;
 }
 
 static int compare(const void *key, const struct treap_node *node)
@@ -37,8 +37,8 @@ static bool holds(const struct treap_node *tree, size_t from, size_t to, uint64_
     uint32_t n = 0;
 
     for (size_t i = from; i < to; i++)
-        n += model[i] != NULL;
-    if (tree == NULL)
+        n += model[i] != nullptr;
+    if (tree == nullptr)
         return n == 0;
     const size_t at = OWNER_OF(tree, struct item, node)->key;
     return at >= from && at < to && model[at] == tree && size_of(tree) == n &&
@@ -59,7 +59,7 @@ static void put(struct treap_node **tree, uint32_t key, uint64_t priority)
 /* In the second run, many priorities are equal. */
 START_TEST(order_priorities_and_summaries_hold_after_each_change)
 {
-    struct treap_node *tree = NULL;
+    struct treap_node *tree = nullptr;
     struct rng rng = {1};
 
     for (uint32_t step = 0; step < 5000; step++) {
@@ -68,7 +68,7 @@ START_TEST(order_priorities_and_summaries_hold_after_each_change)
             put(&tree, key, _i == 0 ? rng_next(&rng) : rng_below(&rng, 4));
         } else {
             ck_assert_ptr_eq(treap_take(&tree, &key, &rules), model[key]);
-            model[key] = NULL;
+            model[key] = nullptr;
         }
         ck_assert(holds(tree, 0, 100, UINT64_MAX));
     }
@@ -77,7 +77,7 @@ END_TEST
 
 static uint32_t depth_of(const struct treap_node *tree)
 {
-    if (tree == NULL)
+    if (tree == nullptr)
         return 0;
     const uint32_t low = depth_of(tree->children[0]), high = depth_of(tree->children[1]);
     return 1 + (low > high ? low : high);
@@ -86,7 +86,7 @@ static uint32_t depth_of(const struct treap_node *tree)
 /* A random tree of n nodes is about 4.3 ln n deep, which is 36 here. */
 START_TEST(sorted_input_leaves_the_tree_shallow)
 {
-    struct treap_node *tree = NULL;
+    struct treap_node *tree = nullptr;
     struct rng rng = {1};
 
     for (uint32_t i = 0; i < N; i++)
@@ -96,7 +96,7 @@ START_TEST(sorted_input_leaves_the_tree_shallow)
 }
 END_TEST
 
-UNIT_MAIN("treap", NULL, NULL, {
+UNIT_MAIN("treap", nullptr, nullptr, {
     tcase_add_loop_test(tc, order_priorities_and_summaries_hold_after_each_change, 0, 2);
     tcase_add_test(tc, sorted_input_leaves_the_tree_shallow);
 })

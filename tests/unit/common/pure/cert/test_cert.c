@@ -258,7 +258,7 @@ START_TEST(the_real_check_is_ed25519)
     struct sig sig;
 
     ck_assert_int_eq(crypto_sign_seed_keypair(key.b, secret, seed), 0);
-    ck_assert_int_eq(crypto_sign_detached(sig.b, NULL, (const uint8_t *)"m", 1, secret), 0);
+    ck_assert_int_eq(crypto_sign_detached(sig.b, nullptr, (const uint8_t *)"m", 1, secret), 0);
     ck_assert(sig_check_ed25519(&key, span_of("m", 1), &sig));
     ck_assert(!sig_check_ed25519(&key, span_of("n", 1), &sig));
     sig.b[40] ^= 1;
@@ -266,7 +266,7 @@ START_TEST(the_real_check_is_ed25519)
 }
 END_TEST
 
-UNIT_MAIN("cert", all_good, NULL, {
+UNIT_MAIN("cert", all_good, nullptr, {
     tcase_add_test(tc, what_is_good_verifies);
     tcase_add_loop_test(tc, one_flip_is_refused, 0, N_ELEMENTS(flips));
     tcase_add_test(tc, signatures_do_not_move_between_statements);

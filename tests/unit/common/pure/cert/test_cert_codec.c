@@ -201,7 +201,7 @@ START_TEST(entries_without_a_certificate)
     ck_assert_int_eq(entry.kind, ENTRY_ROOT);
     ck_assert_int_eq(entry_verify(&set, &entry), CERT_OK);
 
-    ck_assert_int_eq(entry_decode(span_of(NULL, 0), &entry), CERT_OK);
+    ck_assert_int_eq(entry_decode(span_of(nullptr, 0), &entry), CERT_OK);
     ck_assert_int_eq(entry.kind, ENTRY_NONE);
     ck_assert_uint_eq(entry_encode(&entry, bytes, sizeof(bytes)), 0);
     struct hash digest = entry_digest(&entry);
@@ -281,7 +281,7 @@ START_TEST(statements_are_the_golden_ones)
 }
 END_TEST
 
-UNIT_MAIN("cert_codec", all_good, NULL, {
+UNIT_MAIN("cert_codec", all_good, nullptr, {
     tcase_add_loop_test(tc, every_form_comes_back_and_ends_where_it_should, 0, N_ELEMENTS(forms));
     tcase_add_loop_test(tc, every_flipped_bit_is_refused, 0, N_ELEMENTS(forms));
     tcase_add_test(tc, a_full_set_fits_its_limits);

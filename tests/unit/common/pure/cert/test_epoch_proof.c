@@ -8,7 +8,7 @@ static struct epoch_proof *proof_at(int i)
                                  &proofs.new_root};
     return all[i];
 }
-#define N_PROOFS 4
+constexpr int N_PROOFS = 4;
 
 START_TEST(good_proofs_verify)
 {
@@ -251,7 +251,7 @@ START_TEST(who_has_caught_up_signs_for_it)
 }
 END_TEST
 
-UNIT_MAIN("epoch_proof", all_good_proofs, NULL, {
+UNIT_MAIN("epoch_proof", all_good_proofs, nullptr, {
     tcase_add_loop_test(tc, good_proofs_verify, 0, N_PROOFS);
     tcase_add_loop_test(tc, spoiled_proofs_do_not, 0, N_ELEMENTS(spoiled));
     tcase_add_loop_test(tc, proofs_survive_their_bytes, 0, N_PROOFS);

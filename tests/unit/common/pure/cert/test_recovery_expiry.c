@@ -13,7 +13,7 @@ START_TEST(the_latest_time_and_the_longest_text_come_back)
     ck_assert_uint_eq(recovery_expires_at_ms(&recovery), UINT64_C(99999999999000));
     ck_assert(span_eq(recovery_text(&recovery), span_of(text, sizeof(text))));
 
-    recovery_set_reason(&recovery, 1000, span_of(NULL, 0));
+    recovery_set_reason(&recovery, 1000, span_of(nullptr, 0));
     ck_assert_uint_eq(recovery_expires_at_ms(&recovery), 1000);
     ck_assert_uint_eq(recovery_text(&recovery).size, 0);
 }
@@ -35,7 +35,7 @@ START_TEST(any_other_reason_names_no_time)
 }
 END_TEST
 
-UNIT_MAIN("recovery_expiry", NULL, NULL, {
+UNIT_MAIN("recovery_expiry", nullptr, nullptr, {
     tcase_add_test(tc, the_latest_time_and_the_longest_text_come_back);
     tcase_add_loop_test(tc, any_other_reason_names_no_time, 0, N_ELEMENTS(without_time));
 })

@@ -29,7 +29,7 @@ static struct approval approve(uint8_t number, const struct hash *of_chain,
     uint8_t statement[APPROVAL_STATEMENT_BYTES];
 
     approval_statement(of_chain, content, statement);
-    (void)crypto_sign_detached(approval.signature.b, NULL, statement, sizeof(statement),
+    (void)crypto_sign_detached(approval.signature.b, nullptr, statement, sizeof(statement),
                                person.secret);
     return approval;
 }
@@ -153,7 +153,7 @@ static struct bundle_view bundle_of_removal(struct span approvals, uint32_t n)
     struct bundle_view bundle;
 
     ck_assert_uint_gt(size, 0);
-    size = bundle_sign(&draft, sender.secret, bytes, sizeof(bytes), NULL);
+    size = bundle_sign(&draft, sender.secret, bytes, sizeof(bytes), nullptr);
     ck_assert_int_eq(bundle_parse(span_of(bytes, size), &chain, &bundle), BUNDLE_OK);
     return bundle;
 }
@@ -212,7 +212,7 @@ START_TEST(a_candidate_joins_in_a_bundle_of_its_own)
 
     ck_assert_uint_gt(size, 0);
     for (draft.n_events = 1; draft.n_events <= 2; draft.n_events++) {
-        size = bundle_sign(&draft, sender.secret, bytes, sizeof(bytes), NULL);
+        size = bundle_sign(&draft, sender.secret, bytes, sizeof(bytes), nullptr);
         ck_assert_int_eq(bundle_parse(span_of(bytes, size), &chain, &bundle), BUNDLE_OK);
         ck_assert_int_eq(bundle_check_proofs(&bundle, &chain),
                          draft.n_events == 1 ? BUNDLE_BAD_PROOF : BUNDLE_NOT_ALONE);
@@ -244,7 +244,7 @@ START_TEST(older_rules_ask_nothing_of_a_later_type)
                                        .n_events = (uint32_t)_i};
     struct bundle_view bundle;
 
-    size = bundle_sign(&draft, sender.secret, bytes, sizeof(bytes), NULL);
+    size = bundle_sign(&draft, sender.secret, bytes, sizeof(bytes), nullptr);
     ck_assert_int_eq(bundle_parse(span_of(bytes, size), &chain, &bundle), BUNDLE_OK);
     ck_assert_int_eq(bundle_check_proofs_under(&bundle, &chain, 2), BUNDLE_OK);
     ck_assert_int_eq(bundle_check_proofs_under(&bundle, &chain, 3),
@@ -264,7 +264,7 @@ START_TEST(every_type_with_approvals_needs_them)
 }
 END_TEST
 
-UNIT_MAIN("approval", NULL, NULL, {
+UNIT_MAIN("approval", nullptr, nullptr, {
     tcase_add_test(tc, every_type_with_approvals_needs_them);
     tcase_add_loop_test(tc, older_rules_ask_nothing_of_a_later_type, 1, 3);
     tcase_add_test(tc, approvals_are_no_part_of_what_is_approved);

@@ -65,7 +65,7 @@ static enum bundle_verdict parse(struct span bytes)
 static enum bundle_verdict sign_and_parse(void)
 {
     static uint8_t out[2 * BUNDLE_BYTES_MAX];
-    size_t size = bundle_sign(&fix.draft, fix.secret, out, sizeof(out), NULL);
+    size_t size = bundle_sign(&fix.draft, fix.secret, out, sizeof(out), nullptr);
     ck_assert_uint_gt(size, 0);
     return parse(span_of(out, size));
 }
@@ -307,11 +307,11 @@ START_TEST(sizes_are_bounded)
     fix.draft.n_events = BUNDLE_EVENTS_MAX;
     ck_assert_int_eq(sign_and_parse(), BUNDLE_OK);
     fix.draft.n_events++;
-    ck_assert_uint_eq(bundle_sign(&fix.draft, fix.secret, big, sizeof(big), NULL), 0);
+    ck_assert_uint_eq(bundle_sign(&fix.draft, fix.secret, big, sizeof(big), nullptr), 0);
     fix.draft.n_events = 1;
-    ck_assert_uint_eq(bundle_sign(&fix.draft, fix.secret, out, sizeof(out), NULL), 0);
+    ck_assert_uint_eq(bundle_sign(&fix.draft, fix.secret, out, sizeof(out), nullptr), 0);
     fix.draft.space = span_of(big, ID_BYTES_MAX + 1);
-    ck_assert_uint_eq(bundle_sign(&fix.draft, fix.secret, big, sizeof(big), NULL), 0);
+    ck_assert_uint_eq(bundle_sign(&fix.draft, fix.secret, big, sizeof(big), nullptr), 0);
 }
 END_TEST
 
@@ -410,7 +410,7 @@ static enum bundle_verdict skim_one(uint32_t n_events, enum flaw flaw, uint8_t o
         events[n_events / 2] = span_of("none", 4);
     draft.events = events;
     draft.n_events = n_events;
-    size_t size = bundle_sign(&draft, fix.secret, out, ROOM_BYTES, NULL);
+    size_t size = bundle_sign(&draft, fix.secret, out, ROOM_BYTES, nullptr);
     ck_assert_uint_gt(size, 0);
     if (flaw == CHANGED_EVENT)
         out[size - 1] ^= 4;
@@ -444,7 +444,7 @@ START_TEST(bundles_checked_together_get_their_own_verdicts)
 }
 END_TEST
 
-UNIT_MAIN("bundle", sign_a_bundle, NULL, {
+UNIT_MAIN("bundle", sign_a_bundle, nullptr, {
     tcase_add_test(tc, a_signed_bundle_is_good);
     tcase_add_test(tc, a_reopened_bundle_is_the_parsed_one);
     tcase_add_test(tc, the_id_covers_the_signature);

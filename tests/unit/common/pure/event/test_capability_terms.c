@@ -81,7 +81,7 @@ START_TEST(common_rights_have_the_limits_of_a_grant)
 }
 END_TEST
 
-UNIT_MAIN("capability_terms", NULL, NULL, {
+UNIT_MAIN("capability_terms", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_descendant_keeps_what_fits, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, common_rights_have_the_limits_of_a_grant, 0, 4);
 })

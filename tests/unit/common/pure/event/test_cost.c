@@ -23,7 +23,7 @@ static struct bundle_view bundle_with(enum event_type type, const union event_pa
     struct bundle_view bundle;
 
     ck_assert_int_eq(crypto_sign_seed_keypair(draft.actor.b, secret, seed), 0);
-    size_t size = bundle_sign(&draft, secret, out, sizeof(out), NULL);
+    size_t size = bundle_sign(&draft, secret, out, sizeof(out), nullptr);
     ck_assert_int_eq(bundle_parse(span_of(out, size), &chain, &bundle), BUNDLE_OK);
     ck_assert_uint_eq(bundle.cost, cost_of_event(type, event.size));
     return bundle;
@@ -56,7 +56,7 @@ START_TEST(a_bundle_that_fits_no_block_is_refused)
 }
 END_TEST
 
-UNIT_MAIN("cost", NULL, NULL, {
+UNIT_MAIN("cost", nullptr, nullptr, {
     tcase_add_test(tc, what_it_costs_follows_from_its_bytes);
     tcase_add_test(tc, a_bundle_that_fits_no_block_is_refused);
 })

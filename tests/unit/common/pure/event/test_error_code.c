@@ -57,7 +57,7 @@ START_TEST(a_report_of_a_later_version_is_refused_likewise)
 }
 END_TEST
 
-UNIT_MAIN("error_code", NULL, NULL, {
+UNIT_MAIN("error_code", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_name_gives_its_codes, 0, N_ELEMENTS(names));
     tcase_add_loop_test(tc, a_released_sentence_gives_its_kind, 0, N_ELEMENTS(sentences));
     tcase_add_test(tc, a_report_of_a_later_version_is_refused_likewise);

@@ -67,7 +67,7 @@ START_TEST(rights_have_a_bounded_length)
 }
 END_TEST
 
-UNIT_MAIN("rights", NULL, NULL, {
+UNIT_MAIN("rights", nullptr, nullptr, {
     tcase_add_test(tc, rights_are_sorted_names);
     tcase_add_test(tc, a_star_covers_what_is_still_to_come);
     tcase_add_test(tc, rights_have_a_bounded_length);

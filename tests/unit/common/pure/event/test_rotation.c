@@ -29,8 +29,8 @@ static struct span rotation_event(const struct key *old, const struct key *signe
     ck_assert_int_eq(crypto_sign_seed_keypair(payload.KeyRotated.new_key.b, new_secret, seed), 0);
     struct rotation rotation = {chain, *signed_for, payload.KeyRotated.new_key};
     rotation_statement(&rotation, statement);
-    (void)crypto_sign_detached(payload.KeyRotated.possession.b, NULL, statement, sizeof(statement),
-                               new_secret);
+    (void)crypto_sign_detached(payload.KeyRotated.possession.b, nullptr, statement,
+                               sizeof(statement), new_secret);
     size_t size = event_encode(&head, &payload, bytes, sizeof(bytes));
     ck_assert_uint_gt(size, 0);
     return span_of(bytes, size);
@@ -50,7 +50,7 @@ static struct bundle_view sign(const struct span *events, uint32_t n)
     };
     struct bundle_view bundle;
 
-    size_t size = bundle_sign(&draft, secret, bytes, sizeof(bytes), NULL);
+    size_t size = bundle_sign(&draft, secret, bytes, sizeof(bytes), nullptr);
     ck_assert_int_eq(bundle_parse(span_of(bytes, size), &chain, &bundle), BUNDLE_OK);
     return bundle;
 }
@@ -96,7 +96,7 @@ START_TEST(a_bundle_holds_few_rotations)
 }
 END_TEST
 
-UNIT_MAIN("rotation", make_actor, NULL, {
+UNIT_MAIN("rotation", make_actor, nullptr, {
     tcase_add_test(tc, a_new_key_must_sign_for_its_rotation);
     tcase_add_test(tc, a_bundle_holds_few_rotations);
 })

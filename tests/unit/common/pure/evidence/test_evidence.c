@@ -218,7 +218,7 @@ START_TEST(a_timeout_with_anothers_certificate)
 }
 END_TEST
 
-UNIT_MAIN("evidence", evidence_rig, NULL, {
+UNIT_MAIN("evidence", evidence_rig, nullptr, {
     tcase_add_loop_test(tc, two_statements_of_one_type_and_rank_accuse, 0, N_ELEMENTS(types));
     tcase_add_loop_test(tc, whoever_pairs_them_gets_the_same_bytes, 0, N_ELEMENTS(types));
     tcase_add_test(tc, an_offence_has_one_id_whatever_shows_it);

@@ -157,7 +157,7 @@ START_TEST(what_a_session_brought_accuses_nobody)
 }
 END_TEST
 
-UNIT_MAIN("evidence_record", evidence_rig, NULL, {
+UNIT_MAIN("evidence_record", evidence_rig, nullptr, {
     tcase_add_loop_test(tc, a_signed_header_around_a_bad_certificate_accuses, 1, 5);
     tcase_add_test(tc, a_good_certificate_does_not);
     tcase_add_test(tc, nor_a_bad_one_that_the_header_does_not_cite);

@@ -220,7 +220,7 @@ START_TEST(names_have_no_strange_bytes)
 }
 END_TEST
 
-UNIT_MAIN("feed", fill, NULL, {
+UNIT_MAIN("feed", fill, nullptr, {
     tcase_add_test(tc, a_head_is_its_authors);
     tcase_add_test(tc, a_flipped_bit_anywhere_is_seen);
     tcase_add_loop_test(tc, a_feed_is_followed_in_pieces, 0, 7);

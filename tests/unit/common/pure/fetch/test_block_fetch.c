@@ -4,9 +4,9 @@
 
 #include "tests/support/unit.h"
 
-#define N 4u
-#define ALL_HEARD 0xeu
-#define TIP 5000u
+constexpr unsigned N = 4;
+constexpr unsigned ALL_HEARD = 0xeu;
+constexpr unsigned TIP = 5000;
 
 static struct block_fetch fetch;
 static struct strikes strikes;
@@ -30,7 +30,7 @@ static struct sent ask(void)
     struct sent sent = {.peer = SOURCE_NONE};
     struct range_slot *slot = block_fetch_choose(&fetch, &sent.peer);
 
-    if (slot != NULL)
+    if (slot != nullptr)
         sent.request = block_fetch_ask(&fetch, slot, sent.peer);
     return sent;
 }
@@ -355,7 +355,7 @@ START_TEST(new_places_forget_the_requests_but_not_the_ready_range)
 }
 END_TEST
 
-UNIT_MAIN("block_fetch", NULL, NULL, {
+UNIT_MAIN("block_fetch", nullptr, nullptr, {
     tcase_add_test(tc, the_window_covers_the_gap_and_peers_take_turns);
     tcase_add_test(tc, a_full_window_moves_only_when_blocks_are_committed);
     tcase_add_test(tc, ranges_are_delivered_in_order);

@@ -2,7 +2,7 @@
 
 #include "tests/support/unit.h"
 
-#define START_MS 100000u
+constexpr unsigned START_MS = 100000;
 
 static struct position at;
 
@@ -92,7 +92,7 @@ START_TEST(one_block_is_asked_for_before_anti_entropy_is_waited_for)
 }
 END_TEST
 
-#define DAY_MS UINT64_C(86400000)
+constexpr uint64_t DAY_MS = 86400000;
 
 static const struct keeping new_all = {.is_all = true, .began_empty = true};
 static const struct keeping fed_all = {.is_all = true, .n_blocks = 128, .began_empty = true};
@@ -167,7 +167,7 @@ START_TEST(only_many_blocks_that_would_be_pruned_anyway_are_skipped)
 }
 END_TEST
 
-UNIT_MAIN("planner", setup, NULL, {
+UNIT_MAIN("planner", setup, nullptr, {
     tcase_add_test(tc, a_short_gap_is_fetched_at_once);
     tcase_add_test(tc, a_wide_gap_is_left_to_anti_entropy_while_it_works);
     tcase_add_test(tc, without_anti_entropy_consensus_fetches_a_wide_gap);

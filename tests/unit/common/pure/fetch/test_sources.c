@@ -2,9 +2,9 @@
 
 #include "tests/support/unit.h"
 
-#define N 4u
-#define ALL_HEARD 0xeu
-#define QUICK_MS 20u
+constexpr unsigned N = 4;
+constexpr unsigned ALL_HEARD = 0xeu;
+constexpr unsigned QUICK_MS = 20;
 #define PATIENCE_MS (sources.config.limits.patience_min_ms)
 #define LOST_MS (sources.config.limits.lost_ms)
 
@@ -247,7 +247,7 @@ START_TEST(dropped_requests_are_nobodys_fault)
 }
 END_TEST
 
-UNIT_MAIN("sources", setup, NULL, {
+UNIT_MAIN("sources", setup, nullptr, {
     tcase_add_test(tc, peers_take_turns_unless_paused_or_struck);
     tcase_add_test(tc, silent_peers_are_asked_only_if_no_other_can_be);
     tcase_add_test(tc, a_peer_is_not_asked_for_what_it_has_pruned);

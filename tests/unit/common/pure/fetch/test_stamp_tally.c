@@ -41,7 +41,7 @@ START_TEST(answers_out_of_range_say_nothing)
 }
 END_TEST
 
-UNIT_MAIN("stamp_tally", NULL, NULL, {
+UNIT_MAIN("stamp_tally", nullptr, nullptr, {
     tcase_add_test(tc, one_witness_outweighs_a_liar);
     tcase_add_test(tc, answers_out_of_range_say_nothing);
 })

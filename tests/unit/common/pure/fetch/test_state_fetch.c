@@ -7,12 +7,12 @@
 #include "tests/support/good_proofs.h"
 #include "tests/support/unit.h"
 
-#define N 4u
-#define PEERS 0xeu
-#define PIECES 9u
-#define LAST_BYTES 100u
-#define STEP_MS 50u
-#define RUN_MS 120000u
+constexpr unsigned N = 4;
+constexpr unsigned PEERS = 0xeu;
+constexpr unsigned PIECES = 9;
+constexpr unsigned LAST_BYTES = 100;
+constexpr unsigned STEP_MS = 50;
+constexpr unsigned RUN_MS = 120000;
 
 static struct state_fetch fetch;
 static struct strikes strikes;
@@ -48,7 +48,7 @@ static void carry(struct sample *sample)
               WIRE_OK);
 }
 
-/* A state at this height, certified in the epoch that the proof opens; NULL: in ours. */
+/* A state at this height, certified in the epoch that the proof opens; nullptr: in ours. */
 static void make(struct sample *sample, uint64_t height, const struct epoch_proof *proof,
                  uint64_t signers)
 {
@@ -68,7 +68,7 @@ static void make(struct sample *sample, uint64_t height, const struct epoch_proo
     size_t size = wire_encode(WIRE_state_manifest, &record, sample->manifest_bytes, KIB);
     ck_assert(state_manifest_decode(span_of(sample->manifest_bytes, size), &sample->manifest));
     sample->proof = span_of(sample->proof_bytes, 0);
-    if (proof != NULL) {
+    if (proof != nullptr) {
         epoch_proof_set(&set, proof, &of);
         sample->proof.size = epoch_proof_encode(proof, sample->proof_bytes, EPOCH_PROOF_BYTES_MAX);
     }
@@ -94,7 +94,7 @@ enum manner { HONEST, LIES, SWAPS, HALF, DRIPS, SILENT };
 
 static struct peer {
     enum manner manner;
-    const struct sample *offered; /* NULL: it does not answer queries */
+    const struct sample *offered; /* nullptr: it does not answer queries */
     const struct sample *held;    /* beside that one */
     uint32_t n_delivered;
 } peers[N];
@@ -107,16 +107,14 @@ static struct pending {
 static uint32_t n_opened, n_debts, n_stored;
 static uint32_t n_in_draft;
 
-static void count_proof(void *context, uint32_t peer, struct span proof)
+static void count_proof(void *, uint32_t peer, struct span)
 {
-    (void)context;
-    (void)proof;
     n_proofs[peer]++;
 }
 
 static void begin(uint64_t proven_epoch)
 {
-    const struct survey_config survey = {&set, proven_epoch, RULES_PRUNING, count_proof, NULL};
+    const struct survey_config survey = {&set, proven_epoch, RULES_PRUNING, count_proof, nullptr};
     const struct sources_config sources = {planner_piece_limits, &strikes, 0, N};
 
     memset(&fetch, 0, sizeof(fetch));
@@ -129,8 +127,8 @@ static void setup(void)
     set.rules = RULES_PRUNING;
     memset(ones, 1, sizeof(ones));
     view = (struct survey_view){.now_ms = 1000, .able = PEERS, .committed = 20, .from_height = 21};
-    make(&older, 100, NULL, SIGNERS);
-    make(&newer, 200, NULL, SIGNERS);
+    make(&older, 100, nullptr, SIGNERS);
+    make(&newer, 200, nullptr, SIGNERS);
     for (uint32_t i = 1; i < N; i++)
         peers[i] = (struct peer){.offered = &older};
     begin(set.epoch);
@@ -140,7 +138,7 @@ static void setup(void)
 
 static bool has(const struct sample *sample, const struct wire_piece_request *request)
 {
-    return sample != NULL && hash_eq(&sample->manifest.id, &request->state);
+    return sample != nullptr && hash_eq(&sample->manifest.id, &request->state);
 }
 
 static void deliver(const struct fetch_order *order)
@@ -149,7 +147,7 @@ static void deliver(const struct fetch_order *order)
     struct peer *peer = &peers[order->peer];
     struct wire_piece piece = {request->request, request->state, request->number,
                                !has(peer->offered, request) && !has(peer->held, request),
-                               span_of(NULL, 0)};
+                               span_of(nullptr, 0)};
 
     if (peer->manner == SWAPS && piece.number < PIECES)
         piece.number = (piece.number + 1) % PIECES;
@@ -181,9 +179,9 @@ static void post(const struct fetch_order *order)
 
 static void obey(const struct fetch_order *order)
 {
-    const struct sample *offered = order->peer < N ? peers[order->peer].offered : NULL;
+    const struct sample *offered = order->peer < N ? peers[order->peer].offered : nullptr;
 
-    if (order->kind == FETCH_ORDER_QUERY && offered != NULL)
+    if (order->kind == FETCH_ORDER_QUERY && offered != nullptr)
         (void)state_fetch_take_offer(&fetch, &view, order->peer, &offered->offer);
     if (order->kind == FETCH_ORDER_REQUEST)
         post(order);
@@ -252,7 +250,7 @@ static void certify_another(void)
 
 static void certify_by_two(void)
 {
-    make(&other, 900, NULL, 0x5);
+    make(&other, 900, nullptr, 0x5);
 }
 
 static void spoil_a_signature(void)
@@ -283,7 +281,7 @@ static const struct {
 /* The liar's pieces would be the right ones for its manifest. */
 START_TEST(a_state_under_a_wrong_certificate_is_not_taken)
 {
-    make(&other, 900, NULL, SIGNERS);
+    make(&other, 900, nullptr, SIGNERS);
     forgeries[_i].spoil();
     peers[1].offered = &other;
     assert_takes(&older, 1000);
@@ -316,7 +314,7 @@ END_TEST
 
 START_TEST(the_first_peer_to_answer_does_not_decide_alone)
 {
-    peers[2].offered = peers[3].offered = NULL;
+    peers[2].offered = peers[3].offered = nullptr;
     view.able = 0x2;
     ck_assert_uint_ge(run_to(FETCH_PIECES), SURVEY_FEW_MS);
     assert_takes(&older, 1000);
@@ -325,7 +323,7 @@ END_TEST
 
 START_TEST(a_peer_that_offers_nothing_is_not_waited_for)
 {
-    peers[1].offered = NULL;
+    peers[1].offered = nullptr;
     ck_assert_uint_le(run_to(FETCH_PIECES), SURVEY_REST_MS + STEP_MS);
 }
 END_TEST
@@ -484,7 +482,7 @@ START_TEST(a_new_epoch_ends_the_fetch_under_the_old_certificate)
 }
 END_TEST
 
-UNIT_MAIN("state_fetch", setup, NULL, {
+UNIT_MAIN("state_fetch", setup, nullptr, {
     tcase_add_test(tc, the_highest_state_comes_from_all_that_have_it);
     tcase_add_loop_test(tc, a_state_under_a_wrong_certificate_is_not_taken, 0,
                         N_ELEMENTS(forgeries));

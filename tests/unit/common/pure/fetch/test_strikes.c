@@ -39,7 +39,7 @@ START_TEST(right_answers_forgive_but_are_not_forgotten)
 }
 END_TEST
 
-UNIT_MAIN("strikes", clear, NULL, {
+UNIT_MAIN("strikes", clear, nullptr, {
     tcase_add_test(tc, each_strike_doubles_the_pause);
     tcase_add_test(tc, right_answers_forgive_but_are_not_forgotten);
 })

@@ -42,7 +42,7 @@ START_TEST(nobody_takes_the_last_place_for_ever)
 }
 END_TEST
 
-UNIT_MAIN("fold", NULL, NULL, {
+UNIT_MAIN("fold", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_kind_says_its_rule, 0, 7);
     tcase_add_test(tc, a_counter_takes_numbers_only);
     tcase_add_test(tc, nobody_takes_the_last_place_for_ever);

@@ -3,15 +3,15 @@
 
 #include "tests/support/unit.h"
 
-#define HOUR_MS UINT64_C(3600000)
-#define DAY_MS (24 * HOUR_MS)
+constexpr uint64_t HOUR_MS = 3600000;
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 
 /* Computed with Python's hashlib, by the rule in docs/execution.md. */
-#define START_MS UINT64_C(1800000000000)
-#define MINUTE_MARK_MS UINT64_C(1800000019681)
-#define SECOND_MARK_MS UINT64_C(1800000000049)
-#define EARLIER_MINUTE_MARK_MS UINT64_C(1799999996044)
-#define EARLIER_SECOND_MARK_MS UINT64_C(1799999999441)
+constexpr uint64_t START_MS = 1800000000000;
+constexpr uint64_t MINUTE_MARK_MS = 1800000019681;
+constexpr uint64_t SECOND_MARK_MS = 1800000000049;
+constexpr uint64_t EARLIER_MINUTE_MARK_MS = 1799999996044;
+constexpr uint64_t EARLIER_SECOND_MARK_MS = 1799999999441;
 
 static struct binding at(uint64_t at_ms)
 {
@@ -69,7 +69,7 @@ START_TEST(the_life_chooses_the_mark)
 }
 END_TEST
 
-UNIT_MAIN("binding", NULL, NULL, {
+UNIT_MAIN("binding", nullptr, nullptr, {
     tcase_add_test(tc, a_minute_has_one_mark_for_a_set);
     tcase_add_test(tc, a_mark_counts_only_for_a_life_that_it_can_stand_for);
     tcase_add_test(tc, a_bound_proposal_never_lasts_longer_than_was_asked);

@@ -83,13 +83,13 @@ START_TEST(a_cluster_without_t0_keys_is_not_open_to_all)
 {
     const struct t0_set none = {0};
     const struct electorate nobody = {.t0 = &none};
-    struct support support = electorate_count(&nobody, EVENT_ValidatorAdded, span_of(NULL, 0));
+    struct support support = electorate_count(&nobody, EVENT_ValidatorAdded, span_of(nullptr, 0));
 
     ck_assert(!support_suffices(&support));
 }
 END_TEST
 
-UNIT_MAIN("electorate", NULL, NULL, {
+UNIT_MAIN("electorate", nullptr, nullptr, {
     tcase_add_loop_test(tc, only_a_whole_majority_of_one_kind_decides, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, new_t0_keys_approve_themselves_too);
     tcase_add_test(tc, only_validators_approve_new_rules);

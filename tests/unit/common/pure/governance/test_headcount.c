@@ -4,7 +4,7 @@
 #include "common/pure/event/approval.h"
 #include "common/pure/governance/headcount.h"
 
-static const struct span nobody = {NULL, 0};
+static const struct span nobody = {nullptr, 0};
 
 static struct members first(uint32_t n)
 {
@@ -68,7 +68,7 @@ START_TEST(a_change_that_keeps_the_validators_is_never_refused)
 }
 END_TEST
 
-UNIT_MAIN("headcount", NULL, NULL, {
+UNIT_MAIN("headcount", nullptr, nullptr, {
     tcase_add_test(tc, a_removal_needs_a_quorum_of_the_rest);
     tcase_add_loop_test(tc, a_replaced_validator_counts_if_it_works_and_has_approved, 0, 2);
     tcase_add_test(tc, a_validator_that_joins_raises_the_quorum_and_does_not_count);

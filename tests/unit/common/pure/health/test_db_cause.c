@@ -85,7 +85,7 @@ START_TEST(a_lock_stays_the_cause_between_two_attempts)
 }
 END_TEST
 
-UNIT_MAIN("db_cause", NULL, NULL, {
+UNIT_MAIN("db_cause", nullptr, nullptr, {
     tcase_add_loop_test(tc, each_sight_has_its_cause, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_lock_stays_the_cause_between_two_attempts);
 })

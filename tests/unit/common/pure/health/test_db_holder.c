@@ -3,7 +3,7 @@
 
 #include "tests/support/unit.h"
 
-#define PID 4711u
+constexpr unsigned PID = 4711;
 
 static const struct db_holder idle = {
     .pid = PID, .is_namesake = true, .awaits_client = true, .is_idle = true};
@@ -87,7 +87,7 @@ START_TEST(its_own_session_is_ended_once_it_is_silent)
 }
 END_TEST
 
-UNIT_MAIN("db_holder", NULL, NULL, {
+UNIT_MAIN("db_holder", nullptr, nullptr, {
     tcase_add_test(tc, a_living_process_is_another_one);
     tcase_add_test(tc, a_hanging_commit_is_neither_blamed_nor_ended);
     tcase_add_test(tc, a_commit_that_ends_behind_a_proxy_is_no_sign_of_life);

@@ -55,7 +55,7 @@ START_TEST(a_signer_is_blamed_only_after_its_disk_has_answered)
 }
 END_TEST
 
-UNIT_MAIN("disk_cause", NULL, NULL, {
+UNIT_MAIN("disk_cause", nullptr, nullptr, {
     tcase_add_loop_test(tc, each_trial_has_its_cause, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, a_signer_is_blamed_only_after_its_disk_has_answered, 0,
                         N_ELEMENTS(silences));

@@ -3,7 +3,7 @@
 
 #include "tests/support/unit.h"
 
-#define HOUR_MS UINT64_C(3600000)
+constexpr uint64_t HOUR_MS = 3600000;
 
 static struct growth growth;
 

@@ -108,11 +108,11 @@ static const struct row {
     const char *label;
     void (*happens)(void);
     enum health_level want;
-    const char *part, *command; /* of the only reason; NULL: there is none */
+    const char *part, *command; /* of the only reason; nullptr: there is none */
 } rows[] = {
     {"removed", removed, LEVEL_DEGRADED, "n5 was removed at height 13", "node join"},
     {"not approved", not_approved, LEVEL_DEGRADED, "T0 has not approved n5", "governance list"},
-    {"just approved", just_approved, LEVEL_HEALTHY, NULL, NULL},
+    {"just approved", just_approved, LEVEL_HEALTHY, nullptr, nullptr},
     {"elsewhere", taken_for_another, LEVEL_DEGRADED, "n1 at 10.0.0.66", "change-address"},
     {"two machines", twice_there, LEVEL_DEGRADED, "two machines use the key of n3", "rotate"},
     {"a rival", with_rival, LEVEL_CRITICAL, "somebody follows a recovery", "validators"},
@@ -130,10 +130,10 @@ START_TEST(each_says_what_it_is)
     row->happens();
     verdict_reach(&facts, &verdict);
     ck_assert_msg(verdict.level == row->want, "%s: %s", row->label, health_word(verdict.level));
-    ck_assert_msg(verdict.n == (row->part != NULL), "%s: %u reasons", row->label, verdict.n);
-    if (row->part == NULL)
+    ck_assert_msg(verdict.n == (row->part != nullptr), "%s: %u reasons", row->label, verdict.n);
+    if (row->part == nullptr)
         return;
-    ck_assert_msg(strstr(verdict.reasons[0].text, row->part) != NULL, "%s: %s", row->label,
+    ck_assert_msg(strstr(verdict.reasons[0].text, row->part) != nullptr, "%s: %s", row->label,
                   verdict.reasons[0].text);
     ck_assert_ptr_nonnull(strstr(verdict.reasons[0].command, row->command));
 }
@@ -155,7 +155,7 @@ START_TEST(a_node_that_moved_is_told_to_say_so)
     facts.moved_port = 30090;
     verdict_reach(&facts, &verdict);
     ck_assert_ptr_nonnull(strstr(verdict.reasons[1].text, "say 10.0.0.77 port 30090"));
-    facts.moved_to = NULL;
+    facts.moved_to = nullptr;
     facts.validators[facts.self].host = "a.test";
     verdict_reach(&facts, &verdict);
     ck_assert_ptr_nonnull(strstr(verdict.reasons[1].text,
@@ -209,7 +209,7 @@ START_TEST(a_node_that_needs_a_state_names_no_false_cause)
 }
 END_TEST
 
-UNIT_MAIN("outsider", well, NULL, {
+UNIT_MAIN("outsider", well, nullptr, {
     tcase_add_loop_test(tc, each_says_what_it_is, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, a_node_that_moved_is_told_to_say_so);
     tcase_add_loop_test(tc, a_node_that_needs_a_state_names_no_false_cause, 0, N_ELEMENTS(states));

@@ -92,9 +92,9 @@ static void begin(uint32_t n)
     }
 }
 
-#define N1 1u
-#define N2 2u
-#define N7 64u
+constexpr unsigned N1 = 1;
+constexpr unsigned N2 = 2;
+constexpr unsigned N7 = 64;
 #define OTHERS (UINT64_MAX - 1)
 #define KIND(name) (1u << PORT_##name)
 
@@ -143,7 +143,7 @@ START_TEST(one_fault_is_one_reason)
     ck_assert_uint_eq(verdict.n, row->silent == OTHERS ? 2 : 1);
     const struct reason *reason = &verdict.reasons[verdict.n - 1];
     ck_assert_str_eq(reason->id, row->id);
-    ck_assert_msg(strstr(reason->text, row->text) != NULL, "%s", reason->text);
+    ck_assert_msg(strstr(reason->text, row->text) != nullptr, "%s", reason->text);
 }
 END_TEST
 
@@ -197,7 +197,7 @@ START_TEST(the_original_names_its_copy)
 }
 END_TEST
 
-UNIT_MAIN("ports", NULL, NULL, {
+UNIT_MAIN("ports", nullptr, nullptr, {
     tcase_add_loop_test(tc, each_sighting_has_its_cause, 0, N_ELEMENTS(sightings));
     tcase_add_test(tc, a_fault_counts_after_three_failures_and_eight_seconds);
     tcase_add_test(tc, one_success_ends_a_fault_and_one_odd_failure_does_not_rename_it);

@@ -62,7 +62,7 @@ START_TEST(every_row_can_be_filled_in)
 }
 END_TEST
 
-UNIT_MAIN("reasons", setup, NULL, {
+UNIT_MAIN("reasons", setup, nullptr, {
     tcase_add_test(tc, the_lightest_are_dropped);
     tcase_add_test(tc, a_reason_is_one_line);
     tcase_add_test(tc, a_reason_has_the_columns_of_its_row);

@@ -8,12 +8,13 @@ static const enum host_kind kinds[] = {HOST_SYSTEMD, HOST_DEVELOPMENT, HOST_CONT
 static void assert_fits(enum host_kind host, const char *command)
 {
     bool has_systemd =
-        strstr(command, "systemctl") != NULL || strstr(command, "journalctl") != NULL;
+        strstr(command, "systemctl") != nullptr || strstr(command, "journalctl") != nullptr;
     bool is_for_people = command[0] == '#';
 
-    ck_assert_msg(command[0] != 0 && strstr(command, "NODE") == NULL, "%s", command);
+    ck_assert_msg(command[0] != 0 && strstr(command, "NODE") == nullptr, "%s", command);
     ck_assert_msg(!has_systemd || host == HOST_SYSTEMD, "%s", command);
-    ck_assert_msg(strstr(command, "apm2 dev") == NULL || host == HOST_DEVELOPMENT, "%s", command);
+    ck_assert_msg(strstr(command, "apm2 dev") == nullptr || host == HOST_DEVELOPMENT, "%s",
+                  command);
     ck_assert_msg(!is_for_people || host >= HOST_CONTAINER, "%s", command);
 }
 
@@ -59,7 +60,7 @@ START_TEST(a_command_names_its_node)
 }
 END_TEST
 
-UNIT_MAIN("remedy", NULL, NULL, {
+UNIT_MAIN("remedy", nullptr, nullptr, {
     tcase_add_loop_test(tc, each_host_has_its_own_commands, 0, 6);
     tcase_add_loop_test(tc, a_command_names_its_node, 0, 6);
 })

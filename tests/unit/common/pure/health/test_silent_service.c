@@ -24,8 +24,8 @@ static uint32_t count_advice(const char *id, const char *part)
 
     verdict_reach(&facts, &verdict);
     for (uint32_t i = 0; i < verdict.n; i++)
-        n += (id == NULL || strcmp(verdict.reasons[i].id, id) == 0) &&
-             strstr(verdict.reasons[i].command, part) != NULL;
+        n += (id == nullptr || strcmp(verdict.reasons[i].id, id) == 0) &&
+             strstr(verdict.reasons[i].command, part) != nullptr;
     return n;
 }
 
@@ -45,10 +45,10 @@ START_TEST(nothing_is_to_be_restarted_while_a_disk_may_hang)
 
     facts.crashes[0].is_alive = facts.crashes[1].is_alive = true;
     facts.own_reports = &disk;
-    ck_assert_uint_eq(count_advice(NULL, "restart"), 0);
-    facts.own_reports = NULL;
+    ck_assert_uint_eq(count_advice(nullptr, "restart"), 0);
+    facts.own_reports = nullptr;
     facts.is_consensus_up = false;
-    ck_assert_uint_eq(count_advice(NULL, "restart"), 0);
+    ck_assert_uint_eq(count_advice(nullptr, "restart"), 0);
     ck_assert_uint_eq(count_advice("service_stuck", "doctor"), 2);
 }
 END_TEST
@@ -75,7 +75,7 @@ START_TEST(a_fault_of_the_database_is_named_once)
 }
 END_TEST
 
-UNIT_MAIN("silent_service", fixture, NULL, {
+UNIT_MAIN("silent_service", fixture, nullptr, {
     tcase_add_test(tc, stopped_and_hanging_have_their_own_advice);
     tcase_add_test(tc, nothing_is_to_be_restarted_while_a_disk_may_hang);
     tcase_add_test(tc, the_reason_for_an_end_outlasts_the_process);

@@ -63,7 +63,7 @@ START_TEST(slow_votes_explain_trouble)
 }
 END_TEST
 
-UNIT_MAIN("slowness", well, NULL, {
+UNIT_MAIN("slowness", well, nullptr, {
     tcase_add_test(tc, slow_blocks_weigh);
     tcase_add_test(tc, a_few_blocks_count_if_half_of_them_are_slow);
     tcase_add_test(tc, slow_votes_explain_trouble);

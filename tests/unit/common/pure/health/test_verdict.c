@@ -204,15 +204,15 @@ static const struct row {
     const char *label;
     void (*happens)(void);
     enum health_level want;
-    const char *parts[2]; /* of some reason; NULL: no more are expected */
+    const char *parts[2]; /* of some reason; nullptr: no more are expected */
     const char *command;
 } rows[] = {
     {"silent", silent, LEVEL_DEGRADED, {LAST, "n3 is not heard from"}, "systemctl status apm2d"},
     {"never heard", never_heard, LEVEL_DEGRADED, {LAST, "n3 is not heard from"}, "# on n3"},
     {"talks only", idle, LEVEL_DEGRADED, {LAST, "n3 is connected and signs nothing"}, "# on n3"},
     {"never votes", voting_for_nothing, LEVEL_DEGRADED, {LAST, "of the last 50"}, "journalctl"},
-    {"back since", back_since, LEVEL_HEALTHY, {NULL}, NULL},
-    {"votes late", voting_late, LEVEL_HEALTHY, {NULL}, NULL},
+    {"back since", back_since, LEVEL_HEALTHY, {nullptr}, nullptr},
+    {"votes late", voting_late, LEVEL_HEALTHY, {nullptr}, nullptr},
     {"observes", observing, LEVEL_DEGRADED, {LAST, "n3 observes: it signs nothing"}, "# on n3"},
     {"itself observes", itself_observing, LEVEL_DEGRADED, {LAST, "because the file is"}, "# on n1"},
     {"no database", without_database, LEVEL_DEGRADED, {LAST, "its database"}, "doctor  # on n3"},
@@ -229,7 +229,7 @@ static const struct row {
     {"a clock", clock_ahead, LEVEL_DEGRADED, {"n3 is 1 s ahead of the others'"}, "chronyc"},
     {"a clock far off", clock_far_behind, LEVEL_CRITICAL, {"n3 is 7 s behind"}, "# on n3"},
     {"this clock", own_clock_behind, LEVEL_DEGRADED, {"n1 is 3 s behind"}, "# on n1"},
-    {"two clocks", own_clock_unheard, LEVEL_HEALTHY, {NULL}, NULL},
+    {"two clocks", own_clock_unheard, LEVEL_HEALTHY, {nullptr}, nullptr},
     {"no room", no_room, LEVEL_DEGRADED, {"the disk of n1 is full"}, "doctor"},
     {"paused", paused, LEVEL_CRITICAL, {"n1 is paused"}, "recover"},
     {"expired", after_expired_recovery, LEVEL_CRITICAL, {"recovery that expired"}, "recover"},
@@ -240,7 +240,7 @@ static const struct row {
      {"70 the state of n1 differs from that of n4"},
      "ledger states"},
     {"two states", two_states_differ, LEVEL_CRITICAL, {"n2 and 1 more"}, "ledger states"},
-    {"a few crashes", crashed_thrice, LEVEL_HEALTHY, {NULL}, NULL},
+    {"a few crashes", crashed_thrice, LEVEL_HEALTHY, {nullptr}, nullptr},
     {"crash loop", crash_loop, LEVEL_DEGRADED, {"restarted 4 times"}, "-t apm2-anti-entropy"},
     {"another key", key_replaced, LEVEL_DEGRADED, {"registered another key"}, "rotate-key"},
     {"a service gone", service_gone, LEVEL_DEGRADED, {"anti-entropy does not"}, "service list"},
@@ -250,17 +250,17 @@ static const struct row {
 START_TEST(each_fact_weighs)
 {
     const struct row *row = &rows[_i];
-    uint32_t n = row->parts[0] == NULL ? 0 : row->parts[1] == NULL ? 1 : 2;
+    uint32_t n = row->parts[0] == nullptr ? 0 : row->parts[1] == nullptr ? 1 : 2;
 
     row->happens();
     verdict_reach(&facts, &verdict);
     ck_assert_msg(verdict.level == row->want, "%s: %s", row->label, health_word(verdict.level));
     ck_assert_msg(verdict.n == n, "%s: %u reasons", row->label, verdict.n);
     for (uint32_t i = 0; i < n; i++)
-        ck_assert_msg(strstr(verdict.reasons[i].text, row->parts[i]) != NULL, "%s: %s", row->label,
-                      verdict.reasons[i].text);
+        ck_assert_msg(strstr(verdict.reasons[i].text, row->parts[i]) != nullptr, "%s: %s",
+                      row->label, verdict.reasons[i].text);
     if (n > 0)
-        ck_assert_msg(strstr(verdict.reasons[n - 1].command, row->command) != NULL, "%s: %s",
+        ck_assert_msg(strstr(verdict.reasons[n - 1].command, row->command) != nullptr, "%s: %s",
                       row->label, verdict.reasons[n - 1].command);
 }
 END_TEST
@@ -275,12 +275,12 @@ static const struct limit {
         uint64_t value;
     } facts[3];
     enum health_level want;
-    const char *part, *command; /* NULL: no reason */
+    const char *part, *command; /* nullptr: no reason */
 } limits[] = {
-    {"all is well", {{0}}, LEVEL_HEALTHY, NULL, NULL},
-    {"nearly there", {IS(tip_height, CHAIN_WINDOW)}, LEVEL_HEALTHY, NULL, NULL},
+    {"all is well", {{0}}, LEVEL_HEALTHY, nullptr, nullptr},
+    {"nearly there", {IS(tip_height, CHAIN_WINDOW)}, LEVEL_HEALTHY, nullptr, nullptr},
     {"behind", {IS(tip_height, 99)}, LEVEL_DEGRADED, "n1 is behind: at height 0 of 99", "sync"},
-    {"waits", {IS(n_waiting, 1), IS(waiting_ms, 2000)}, LEVEL_HEALTHY, NULL, NULL},
+    {"waits", {IS(n_waiting, 1), IS(waiting_ms, 2000)}, LEVEL_HEALTHY, nullptr, nullptr},
     {"waits long", {IS(n_waiting, 1), IS(waiting_ms, 2001)}, LEVEL_DEGRADED, "1 bundle w", "why"},
     {"a queue moves",
      {IS(n_waiting, 9), IS(waiting_ms, 60000), IS(committed_ms, 10)},
@@ -289,7 +289,7 @@ static const struct limit {
      "why"},
     {"stuck", {IS(n_waiting, 1), IS(waiting_ms, 6001)}, LEVEL_CRITICAL, "nothing is being", "why"},
     {"lacks a block", {IS(lacking_ms, 10001)}, LEVEL_CRITICAL, "n1 lacks the newest", "recover"},
-    {"chain time", {IS(chain_ahead_ms, 5999)}, LEVEL_HEALTHY, NULL, NULL},
+    {"chain time", {IS(chain_ahead_ms, 5999)}, LEVEL_HEALTHY, nullptr, nullptr},
     {"chain time an hour ahead",
      {IS(chain_ahead_ms, 3600000)},
      LEVEL_CRITICAL,
@@ -314,21 +314,21 @@ static const struct limit {
     {"one connection left",
      {IS(n_connections, 511), IS(connections_max, 512)},
      LEVEL_HEALTHY,
-     NULL,
-     NULL},
+     nullptr,
+     nullptr},
     {"no connection left",
      {IS(n_connections, 512), IS(connections_max, 512)},
      LEVEL_DEGRADED,
      "client_connections_max",
      "config show"},
-    {"5 elections", {IS(n_elections, 5)}, LEVEL_HEALTHY, NULL, NULL},
+    {"5 elections", {IS(n_elections, 5)}, LEVEL_HEALTHY, nullptr, nullptr},
     {"6 elections", {IS(n_elections, 6)}, LEVEL_DEGRADED, "6 leaders were replaced", "--verbose"},
     {"11 elections", {IS(n_elections, 11)}, LEVEL_CRITICAL, "11 leaders", "--verbose"},
-    {"5%", {IS(n_committed, 950), IS(n_rejected, 50)}, LEVEL_HEALTHY, NULL, NULL},
+    {"5%", {IS(n_committed, 950), IS(n_rejected, 50)}, LEVEL_HEALTHY, nullptr, nullptr},
     {"5.1%", {IS(n_committed, 949), IS(n_rejected, 51)}, LEVEL_DEGRADED, "51 of 1000", "grep"},
     {"too slow", {IS(n_committed, 949), IS(n_late, 51)}, LEVEL_DEGRADED, "in time", "grep -i time"},
     {"10.1%", {IS(n_committed, 899), IS(n_rejected, 101)}, LEVEL_CRITICAL, "more than 10%", "grep"},
-    {"too few", {IS(n_committed, 1), IS(n_rejected, 18)}, LEVEL_HEALTHY, NULL, NULL},
+    {"too few", {IS(n_committed, 1), IS(n_rejected, 18)}, LEVEL_HEALTHY, nullptr, nullptr},
 };
 
 START_TEST(each_limit_holds)
@@ -339,10 +339,10 @@ START_TEST(each_limit_holds)
         memcpy((char *)&facts + limit->facts[i].field, &limit->facts[i].value, sizeof(uint64_t));
     verdict_reach(&facts, &verdict);
     ck_assert_msg(verdict.level == limit->want, "%s: %s", limit->label, health_word(verdict.level));
-    ck_assert_msg((verdict.n == 0) == (limit->part == NULL), "%s: %u", limit->label, verdict.n);
-    if (limit->part == NULL)
+    ck_assert_msg((verdict.n == 0) == (limit->part == nullptr), "%s: %u", limit->label, verdict.n);
+    if (limit->part == nullptr)
         return;
-    ck_assert_msg(strstr(verdict.reasons[0].text, limit->part) != NULL, "%s: %s", limit->label,
+    ck_assert_msg(strstr(verdict.reasons[0].text, limit->part) != nullptr, "%s: %s", limit->label,
                   verdict.reasons[0].text);
     ck_assert_ptr_nonnull(strstr(verdict.reasons[0].command, limit->command));
 }
@@ -450,7 +450,7 @@ START_TEST(words_are_levels)
 }
 END_TEST
 
-UNIT_MAIN("verdict", well, NULL, {
+UNIT_MAIN("verdict", well, nullptr, {
     tcase_add_loop_test(tc, each_fact_weighs, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, each_limit_holds, 0, N_ELEMENTS(limits));
     tcase_add_test(tc, many_elections_name_who_was_replaced);

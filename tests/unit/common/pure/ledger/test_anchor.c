@@ -83,7 +83,7 @@ START_TEST(the_largest_fits)
 }
 END_TEST
 
-UNIT_MAIN("anchor", NULL, NULL, {
+UNIT_MAIN("anchor", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_ledger_goes_on_from_it, 0, 18);
     tcase_add_test(tc, no_other_length_is_an_anchor);
     tcase_add_test(tc, heads_out_of_order_or_of_the_future_are_refused);

@@ -3,7 +3,7 @@
 #include "common/pure/base/ids.h"
 #include "tests/support/unit.h"
 
-#define NOW_MS UINT64_C(1800000000000)
+constexpr uint64_t NOW_MS = 1800000000000;
 #define HOURS_AGO(n) (NOW_MS - UINT64_C(3600000) * (n))
 
 static const struct row {
@@ -33,6 +33,6 @@ START_TEST(a_copy_is_judged_by_its_last_attempt_and_its_age)
 }
 END_TEST
 
-UNIT_MAIN("backup_copy", NULL, NULL, {
+UNIT_MAIN("backup_copy", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_copy_is_judged_by_its_last_attempt_and_its_age, 0, N_ELEMENTS(rows));
 })

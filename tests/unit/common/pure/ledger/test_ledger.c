@@ -15,7 +15,7 @@ static struct span named(const char *name)
 static void one_namespace(void)
 {
     ledger_init(&ledger);
-    ck_assert(ledger_head_of(&ledger, named("kernel")) != NULL);
+    ck_assert(ledger_head_of(&ledger, named("kernel")) != nullptr);
     height = 3;
     record = (struct ledger_record){.index = 1};
     record.subject = ledger_derived_subject(named("event"));
@@ -33,7 +33,7 @@ START_TEST(heads_stay_sorted_and_are_found)
 {
     static const char *const names[] = {"kernel", "b", "a", "kern", "kernels", "z", "Z"};
     for (size_t i = 0; i < N_ELEMENTS(names); i++)
-        ck_assert(ledger_head_of(&ledger, named(names[i])) != NULL);
+        ck_assert(ledger_head_of(&ledger, named(names[i])) != nullptr);
 
     ck_assert_uint_eq(ledger.n, N_ELEMENTS(names));
     for (uint32_t i = 1; i < ledger.n; i++)
@@ -200,7 +200,7 @@ START_TEST(the_order_of_namespaces_leaves_no_trace)
 }
 END_TEST
 
-UNIT_MAIN("ledger", one_namespace, NULL, {
+UNIT_MAIN("ledger", one_namespace, nullptr, {
     tcase_add_test(tc, heads_stay_sorted_and_are_found);
     tcase_add_test(tc, names_that_cannot_be_told_apart_are_refused);
     tcase_add_test(tc, namespaces_end_at_the_limit);

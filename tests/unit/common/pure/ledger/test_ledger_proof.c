@@ -3,7 +3,7 @@
 #include "tests/support/good_certs.h"
 #include "tests/support/unit.h"
 
-#define SPACES 3u
+constexpr unsigned SPACES = 3;
 
 static uint8_t bytes[LEDGER_PROOF_BYTES_MAX];
 static size_t size;
@@ -79,7 +79,7 @@ START_TEST(no_byte_of_it_can_be_another)
 }
 END_TEST
 
-UNIT_MAIN("ledger_proof", fixture, NULL, {
+UNIT_MAIN("ledger_proof", fixture, nullptr, {
     tcase_add_test(tc, what_a_quorum_signed_is_proven);
     tcase_add_test(tc, no_byte_of_it_can_be_another);
 })

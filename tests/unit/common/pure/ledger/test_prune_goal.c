@@ -66,7 +66,7 @@ START_TEST(every_limit_calls_for_its_blocks)
 }
 END_TEST
 
-UNIT_MAIN("prune_goal", NULL, NULL, {
+UNIT_MAIN("prune_goal", nullptr, nullptr, {
     tcase_add_loop_test(tc, the_strictest_limit_decides, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, every_limit_calls_for_its_blocks);
 })

@@ -67,7 +67,7 @@ START_TEST(the_kth_record_of_a_namespace)
     ck_assert(records_find(&records, text(row->space), row->k, &record));
     ck_assert_uint_eq(record.index, row->index);
     ck_assert_uint_eq(record.code, row->code);
-    ck_assert_ptr_eq(record.bundle, row->bundle < 0 ? NULL : &bundles[row->bundle]);
+    ck_assert_ptr_eq(record.bundle, row->bundle < 0 ? nullptr : &bundles[row->bundle]);
     ck_assert_uint_eq(record.position, row->position);
     ck_assert_int_eq(wire_decode_as(WIRE_event, record.event, &event), WIRE_OK);
     ck_assert(span_eq(event.type, text(row->type)));

@@ -3,7 +3,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/merkle/merkle.h"
 
-#define LEAVES_MAX 64
+constexpr int LEAVES_MAX = 64;
 
 static struct hash leaves[LEAVES_MAX];
 
@@ -17,7 +17,7 @@ static void some_leaves(void)
 static struct hash root_by_definition(const struct hash *list, size_t n)
 {
     if (n == 0)
-        return hash_bytes(span_of(NULL, 0));
+        return hash_bytes(span_of(nullptr, 0));
     if (n == 1)
         return list[0];
     size_t split = 1;
@@ -161,7 +161,7 @@ START_TEST(a_path_to_nowhere_is_our_bug)
 }
 END_TEST
 
-UNIT_MAIN("merkle", some_leaves, NULL, {
+UNIT_MAIN("merkle", some_leaves, nullptr, {
     tcase_add_test(tc, prefixes_are_those_of_the_rfc);
     tcase_add_loop_test(tc, the_frontier_gives_the_root_of_the_definition, 0, LEAVES_MAX + 1);
     tcase_add_loop_test(tc, a_root_of_hashes_hashes_each_as_a_leaf, 0, LEAVES_MAX + 1);

@@ -81,7 +81,7 @@ START_TEST(only_its_namespace_restores_a_sealed_feed)
     struct anchored feed;
 
     list(ANCHORED_CLOSED, true);
-    ck_assert(memmem(items[0].data, items[0].size, "acme", 4) == NULL);
+    ck_assert(memmem(items[0].data, items[0].size, "acme", 4) == nullptr);
     ck_assert(items[0].size + 3 <= feeds[0].head.size - 4 + CUT_FEED_EXTRA_BYTES);
     for (size_t cursor = 0; sealed_next(&both, &cursor, &sealed); n++) {
         ck_assert(
@@ -152,7 +152,7 @@ START_TEST(horizons)
 }
 END_TEST
 
-UNIT_MAIN("cut", rig_reset, NULL, {
+UNIT_MAIN("cut", rig_reset, nullptr, {
     tcase_add_test(tc, malformed_cuts_are_refused);
     tcase_add_test(tc, malformed_feeds_are_refused);
     tcase_add_test(tc, only_its_namespace_restores_a_sealed_feed);

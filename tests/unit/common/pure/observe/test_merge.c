@@ -22,7 +22,7 @@ static void send(struct drawn drawn)
 
 static void remove_at(uint64_t stamp)
 {
-    send(report_of(REPORT_REMOVE, NULL, 0, stamp));
+    send(report_of(REPORT_REMOVE, nullptr, 0, stamp));
 }
 
 static const struct wire_state_entry *first_of(enum entry_range range)
@@ -57,7 +57,7 @@ END_TEST
 START_TEST(a_large_removal_runs_in_slices_and_holds_back_only_its_id)
 {
     static struct job removal, other;
-    struct drawn drawn = report_of(REPORT_REMOVE, NULL, 0, AT(500));
+    struct drawn drawn = report_of(REPORT_REMOVE, nullptr, 0, AT(500));
 
     rig_begin(_i == 1);
     for (uint64_t i = 1; i <= 100; i++)
@@ -87,7 +87,7 @@ END_TEST
 START_TEST(a_write_from_a_slow_clock_after_a_removal_is_listed)
 {
     struct drawn slow = report_of(shapes[_i / 2].op, shapes[_i / 2].kind, 7, AT(10));
-    struct drawn older = report_of(REPORT_REMOVE, NULL, 0, AT(5));
+    struct drawn older = report_of(REPORT_REMOVE, nullptr, 0, AT(5));
 
     slow.carried = AT(21);
     older.carried = AT(30);
@@ -273,7 +273,7 @@ END_TEST
 
 START_TEST(a_node_knows_the_removals_that_it_has_carried)
 {
-    struct drawn removal = report_of(REPORT_REMOVE, _i == 0 ? NULL : "once:o", 0, AT(4));
+    struct drawn removal = report_of(REPORT_REMOVE, _i == 0 ? nullptr : "once:o", 0, AT(4));
 
     send(report_of(REPORT_PUT, "once:o", 1, AT(5)));
     rig_merge(&removal, 1);
@@ -289,7 +289,7 @@ END_TEST
 /* Either set of validators may carry, and the smaller one says how many have to. */
 START_TEST(witnesses_count_across_a_change_of_validators)
 {
-    struct drawn removal = report_of(REPORT_REMOVE, NULL, 0, AT(9));
+    struct drawn removal = report_of(REPORT_REMOVE, nullptr, 0, AT(9));
 
     send(report_of(REPORT_PUT, "State", 1, AT(5)));
     merge.validators[_i].size -= sizeof(uint64_t);
@@ -306,9 +306,8 @@ static struct {
     uint32_t n;
 } planned;
 
-static void note_planned(void *context, struct span key)
+static void note_planned(void *, struct span key)
 {
-    (void)context;
     planned.marks[planned.n++ % 64] = mark_of(key);
 }
 
@@ -316,12 +315,12 @@ static void demand_planned(struct span key)
 {
     const uint64_t mark = mark_of(key);
 
-    ck_assert(memmem(planned.marks, planned.n * sizeof(mark), &mark, sizeof(mark)) != NULL);
+    ck_assert(memmem(planned.marks, planned.n * sizeof(mark), &mark, sizeof(mark)) != nullptr);
 }
 
 static bool get_planned(void *context, struct span key, struct wire_state_entry *ret_entry)
 {
-    if (strchr("antv", key.data[0]) != NULL)
+    if (strchr("antv", key.data[0]) != nullptr)
         demand_planned(key);
     return map_get(context, key, ret_entry);
 }
@@ -347,7 +346,7 @@ START_TEST(a_plan_names_the_rows_that_are_read)
                  {REPORT_REMOVE, "set:s", 3}};
     static struct job job;
 
-    merge.map = (struct entry_map){NULL,           get_planned,  map_put,     map_walk,
+    merge.map = (struct entry_map){nullptr,        get_planned,  map_put,     map_walk,
                                    search_planned, note_planned, note_planned};
     merge.anchor = 1;
     for (uint32_t i = 0; i < 3; i++) {

@@ -5,8 +5,8 @@
 #include "tests/oracle/observations/obs_model.h"
 #include "tests/support/merge_rig.h"
 
-#define STAGES_MAX 4u
-#define COPIES_MAX 160u
+constexpr unsigned STAGES_MAX = 4;
+constexpr unsigned COPIES_MAX = 160;
 
 static struct {
     uint64_t seed;
@@ -266,11 +266,11 @@ static void run_seed(uint64_t seed)
 START_TEST(values_are_those_of_the_model)
 {
     const char *wanted = getenv("MERGE_SEEDS");
-    const uint64_t n = wanted != NULL ? strtoull(wanted, NULL, 10) : 1500;
+    const uint64_t n = wanted != nullptr ? strtoull(wanted, nullptr, 10) : 1500;
 
     for (uint64_t seed = 1; seed <= n; seed++)
         run_seed(seed);
 }
 END_TEST
 
-UNIT_MAIN("merge_laws", NULL, map_clear, { tcase_add_test(tc, values_are_those_of_the_model); })
+UNIT_MAIN("merge_laws", nullptr, map_clear, { tcase_add_test(tc, values_are_those_of_the_model); })

@@ -111,7 +111,7 @@ START_TEST(records_of_the_rules_5_are_ignored)
 }
 END_TEST
 
-UNIT_MAIN("merge_rules_4", NULL, map_clear, {
+UNIT_MAIN("merge_rules_4", nullptr, map_clear, {
     tcase_add_test(tc, anchors_have_the_released_bytes);
     tcase_add_test(tc, the_conversion_keeps_all_values);
     tcase_add_test(tc, records_of_the_rules_5_are_ignored);

@@ -77,7 +77,7 @@ START_TEST(a_carrier_with_a_long_list_gets_one_entry_for_each_report)
     struct entry_key usage;
 
     entry_key_usage(&usage, text("n3"), text(""));
-    map_put(NULL, entry_key_span(&usage), &(struct wire_state_entry){.count = 20000 - 2});
+    map_put(nullptr, entry_key_span(&usage), &(struct wire_state_entry){.count = 20000 - 2});
     drawn.items[drawn.n++] = drawn.items[0];
     for (uint32_t i = 0; i < 3; i++, drawn.stamp += 2)
         carry(drawn, i < 2 ? 3 : 2);
@@ -95,7 +95,7 @@ START_TEST(a_liar_charges_nothing_to_an_account)
     ck_assert_uint_gt(before.count, 2 * 400); /* it pays for the memory of its own report */
     carry(counted, 3);
     carry(report_of(REPORT_PUT, "State", 1, AT(6)), 3);
-    carry(report_of(REPORT_REMOVE, NULL, 0, AT(7)), 3);
+    carry(report_of(REPORT_REMOVE, nullptr, 0, AT(7)), 3);
     merge.horizon_ms = DRAW_BEGIN_MS + 1;
     carry(report_of(REPORT_PUT, "State", 1, AT(0)), 3);
     release_at(20000);
@@ -141,7 +141,7 @@ END_TEST
 
 START_TEST(an_own_copy_is_shown_again_after_an_unfinished_removal)
 {
-    const struct drawn removal = report_of(REPORT_REMOVE, NULL, 0, AT(50));
+    const struct drawn removal = report_of(REPORT_REMOVE, nullptr, 0, AT(50));
     struct entry_key at = {.size = 0};
     static struct job job;
 
@@ -166,11 +166,11 @@ END_TEST
 START_TEST(an_unconfirmed_removal_helps_no_other_after_a_hand_back)
 {
     send(report_of(REPORT_PUT, "State", 1, AT(0)));
-    carry(report_of(REPORT_REMOVE, NULL, 0, AT(1)), 0);
+    carry(report_of(REPORT_REMOVE, nullptr, 0, AT(1)), 0);
     rig_set_joint(false);
     merge.self = mark_of(text("n0"));
     rig_show_own();
-    carry(report_of(REPORT_REMOVE, NULL, 0, AT(2)), 3);
+    carry(report_of(REPORT_REMOVE, nullptr, 0, AT(2)), 3);
     ck_assert_uint_eq(count_rows(RANGE_VALUE), 1);
 }
 END_TEST

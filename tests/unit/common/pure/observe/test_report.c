@@ -5,7 +5,7 @@ static const struct {
     uint64_t op;
     const char *kind, *id, *value, *file, *flaw;
 } items[] = {
-    {REPORT_PUT, "State", "a", "\1", "file", NULL},
+    {REPORT_PUT, "State", "a", "\1", "file", nullptr},
     {REPORT_OPS, "counter:c", "a", "\1", "", "op:"},
     {REPORT_PUT, "State", "", "\1", "", "id:"},
     {REPORT_PUT, "State", "a b", "\1", "", "id:"},
@@ -15,9 +15,9 @@ static const struct {
     {REPORT_PUT, "counter:c", "a", "\xff", "", "value: a counter"},
     {REPORT_ADD, "State", "a", "\1", "", "kind: only a counter"},
     {REPORT_SUBTRACT, "set:s", "a", "\1", "", "kind: only a counter"},
-    {REPORT_SUBTRACT, "counter:c", "a", "\1", "", NULL},
-    {REPORT_REMOVE, "", "a", "", "", NULL},
-    {REPORT_REMOVE, "set:s", "a", "\1", "", NULL},
+    {REPORT_SUBTRACT, "counter:c", "a", "\1", "", nullptr},
+    {REPORT_REMOVE, "", "a", "", "", nullptr},
+    {REPORT_REMOVE, "set:s", "a", "\1", "", nullptr},
     {REPORT_REMOVE, "State", "a", "\1", "", "only a set's"},
     {REPORT_REMOVE, "State", "a", "", "file", "file:"},
 };
@@ -28,7 +28,7 @@ START_TEST(a_flaw_of_an_item_is_named)
         &(struct wire_reported){items[_i].op, text(items[_i].kind), text(items[_i].id),
                                 text(items[_i].value), text(items[_i].file)});
 
-    ck_assert((flaw == NULL) == (items[_i].flaw == NULL));
+    ck_assert((flaw == nullptr) == (items[_i].flaw == nullptr));
     ck_assert(span_begins_with(text(flaw), text(items[_i].flaw)));
     ck_assert_str_eq(report_right(items[_i].op),
                      items[_i].op == REPORT_REMOVE ? "observe/remove" : "observe/put");
@@ -39,7 +39,7 @@ static const struct drawn sample = {.key = 1,
                                     .stamp = INT64_MAX / 2,
                                     .n = 4,
                                     .items = {{REPORT_PUT, "m", "State", 1, false},
-                                              {REPORT_REMOVE, "z", NULL, 0, false},
+                                              {REPORT_REMOVE, "z", nullptr, 0, false},
                                               {REPORT_PUT, "b", "State", 1, false},
                                               {REPORT_PUT, "c", "State", 1, false}}};
 static struct job job;
@@ -121,7 +121,7 @@ START_TEST(a_signature_is_for_one_report_and_one_chain)
     ck_assert(report_verify(&chain, &id, &report));
     (void)crypto_sign_keypair(report.actor.b, secret);
     report_statement(&chain, &id, statement);
-    (void)crypto_sign_detached(report.signature.b, NULL, statement, sizeof(statement), secret);
+    (void)crypto_sign_detached(report.signature.b, nullptr, statement, sizeof(statement), secret);
     ck_assert(report_verify(&chain, &id, &report));
     ck_assert(!report_verify(&id, &id, &report) && !report_verify(&chain, &chain, &report));
 }
@@ -139,7 +139,7 @@ START_TEST(the_successor_of_a_key_ends_its_range)
 }
 END_TEST
 
-UNIT_MAIN("report", NULL, NULL, {
+UNIT_MAIN("report", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_flaw_of_an_item_is_named, 0, N_ELEMENTS(items));
     tcase_add_test(tc, a_flawed_report_is_refused);
     tcase_add_loop_test(tc, a_report_has_one_claim_about_its_own_key, 0, N_ELEMENTS(carryings));

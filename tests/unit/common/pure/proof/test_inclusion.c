@@ -4,15 +4,12 @@
 #include "common/pure/base/hash.h"
 #include "tests/support/unit.h"
 
-#define HEIGHT 5u
+constexpr unsigned HEIGHT = 5;
 
 static struct ledger ledger;
 
-static bool accept_all(const struct key *key, struct span message, const struct sig *sig)
+static bool accept_all(const struct key *, struct span, const struct sig *)
 {
-    (void)key;
-    (void)message;
-    (void)sig;
     return true;
 }
 
@@ -61,7 +58,7 @@ START_TEST(the_path_of_another_head_leads_elsewhere)
         ck_assert_int_eq(verify_among(7, 0, other), PROOF_NOT_INCLUDED);
 }
 
-UNIT_MAIN("inclusion", NULL, NULL, {
+UNIT_MAIN("inclusion", nullptr, nullptr, {
     tcase_add_test(tc, every_head_has_a_path_to_the_ledger_root);
     tcase_add_test(tc, the_path_of_another_head_leads_elsewhere);
 })

@@ -106,12 +106,12 @@ START_TEST(a_signature_of_a_state_is_no_approval_nor_the_reverse)
     set.check = sig_check_ed25519;
     size_t size = statement_state(&set.chain, set.epoch, &content, statement);
     ck_assert_str_eq((const char *)statement, APPROVAL_TAG); /* which released signers know */
-    (void)crypto_sign_detached(approval.signature.b, NULL, statement, size, secret);
+    (void)crypto_sign_detached(approval.signature.b, nullptr, statement, size, secret);
     ck_assert_int_eq(state_signature_verify(&set, 0, &content, &approval.signature), CERT_OK);
     ck_assert(!approval_verify(&approval, &set.chain, &content));
 
     approval_statement(&set.chain, &content, statement);
-    (void)crypto_sign_detached(approval.signature.b, NULL, statement, size, secret);
+    (void)crypto_sign_detached(approval.signature.b, nullptr, statement, size, secret);
     ck_assert(approval_verify(&approval, &set.chain, &content));
     ck_assert_int_eq(state_signature_verify(&set, 0, &content, &approval.signature),
                      CERT_BAD_SIGNATURE);
@@ -130,7 +130,7 @@ START_TEST(what_is_signed_is_frozen)
 }
 END_TEST
 
-UNIT_MAIN("state_certificate", fixture, NULL, {
+UNIT_MAIN("state_certificate", fixture, nullptr, {
     tcase_add_test(tc, each_piece_is_checked_by_itself);
     tcase_add_test(tc, size_and_pieces_have_to_agree);
     tcase_add_test(tc, a_certificate_survives_its_encoding);

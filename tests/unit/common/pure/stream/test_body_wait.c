@@ -37,7 +37,7 @@ START_TEST(delays_beyond_the_grace_period_add_up)
 }
 END_TEST
 
-UNIT_MAIN("body_wait", NULL, NULL, {
+UNIT_MAIN("body_wait", nullptr, nullptr, {
     tcase_add_test(tc, a_larger_body_may_take_longer);
     tcase_add_test(tc, delays_beyond_the_grace_period_add_up);
 })

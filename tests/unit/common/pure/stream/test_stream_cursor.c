@@ -141,7 +141,7 @@ START_TEST(eras_travel_whole_and_in_order)
 }
 END_TEST
 
-UNIT_MAIN("stream_cursor", NULL, NULL, {
+UNIT_MAIN("stream_cursor", nullptr, nullptr, {
     tcase_add_test(tc, a_cursor_is_read_as_it_was_printed);
     tcase_add_test(tc, a_cursor_in_the_wrong_place_or_damaged_is_refused);
     tcase_add_test(tc, only_a_reader_beyond_the_cut_is_refused);

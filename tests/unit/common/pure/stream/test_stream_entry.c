@@ -8,10 +8,10 @@
 #include "tests/support/queue_rig.h"
 #include "tests/support/validators_world.h"
 
-#define N_BLOCKS 2000u
-#define N_RESOURCES 8u /* r0 and r1 serve as sessions */
-#define N_DELEGATES 3u
-#define ENTRIES_MAX 256u
+constexpr unsigned N_BLOCKS = 2000;
+constexpr unsigned N_RESOURCES = 8; /* r0 and r1 serve as sessions */
+constexpr unsigned N_DELEGATES = 3;
+constexpr unsigned ENTRIES_MAX = 256;
 
 static const char *const resources[N_RESOURCES] = {"r0", "r1", "r2", "r3", "r4", "r5", "r6", "r7"};
 
@@ -73,7 +73,7 @@ static void read_block(const struct world *world, const struct wire_header *head
     segment.first_seq = ledger_find(ledger, text("kernel"))->n_records - segment.n;
     authority_list_eras(world->authority, text("kernel"), &eras);
     for (uint64_t at = segment.first_seq; at < segment.first_seq + segment.n; at++) {
-        if (stream_entry_at(&segment, STREAM_CHANGES, at) == NULL)
+        if (stream_entry_at(&segment, STREAM_CHANGES, at) == nullptr)
             continue;
         size_t size = stream_item_encode(&segment, STREAM_CHANGES, at, item);
         ck_assert_int_eq(wire_decode_as(WIRE_stream_change, span_of(item, size), &change), WIRE_OK);
@@ -317,5 +317,5 @@ START_TEST(the_changes_give_the_executed_holders)
 }
 END_TEST
 
-UNIT_MAIN("stream_entry", NULL, worlds_end,
+UNIT_MAIN("stream_entry", nullptr, worlds_end,
           { tcase_add_loop_test(tc, the_changes_give_the_executed_holders, 0, 6); })

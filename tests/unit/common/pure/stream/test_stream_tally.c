@@ -5,8 +5,8 @@
 #include "common/pure/stream/stream_digest.h"
 #include "tests/support/unit.h"
 
-#define N_POSITIONS 400u
-#define ITEM_BYTES 64u
+constexpr unsigned N_POSITIONS = 400;
+constexpr unsigned ITEM_BYTES = 64;
 
 enum lie { HONEST, INVENTS, HIDES, REORDERS, ALTERS, STANDS_STILL, RUNS_AHEAD, N_LIES };
 
@@ -224,7 +224,7 @@ START_TEST(unsound_pages_are_known)
 }
 END_TEST
 
-UNIT_MAIN("stream_tally", NULL, NULL, {
+UNIT_MAIN("stream_tally", nullptr, nullptr, {
     tcase_add_loop_test(tc, f_liars_change_nothing_and_hold_up_nothing, 0, 12 * N_LIES);
     tcase_add_test(tc, a_digest_confirms_a_body_and_a_false_one_delays_nothing);
     tcase_add_loop_test(tc, a_false_or_absent_body_is_asked_for_again, 0, 2);

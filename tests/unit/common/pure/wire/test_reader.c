@@ -7,8 +7,8 @@
 /* What is read, and what it is worth as a number: the value, a size or a count. */
 enum op { U64, I64, BOOL, STR, BIN, ARRAY, MAP, SKIP };
 
-#define MAX 300u /* for texts, bytes and counts */
-#define DEPTH 3u /* for skips */
+constexpr unsigned MAX = 300; /* for texts, bytes and counts */
+constexpr unsigned DEPTH = 3; /* for skips */
 
 static int64_t read_as(enum op op, struct reader *reader)
 {
@@ -322,7 +322,7 @@ START_TEST(a_bin_written_in_place_gets_its_shortest_head)
     writer_bin(&slow, span_of(content, size));
     for (size_t capacity = size + 2; capacity <= slow.size; capacity++) {
         struct writer writer = writer_of(got, capacity);
-        writer_bin(&writer, span_of(NULL, 0));
+        writer_bin(&writer, span_of(nullptr, 0));
         memcpy(got + writer.size, content, size);
         writer_fill_bin(&writer, size);
         ck_assert_int_eq(writer.overflow, capacity < slow.size);
@@ -331,7 +331,7 @@ START_TEST(a_bin_written_in_place_gets_its_shortest_head)
 }
 END_TEST
 
-UNIT_MAIN("reader", NULL, NULL, {
+UNIT_MAIN("reader", nullptr, nullptr, {
     tcase_add_loop_test(tc, values_and_verdicts, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, the_first_verdict_stays);
     tcase_add_test(tc, integers_come_back);

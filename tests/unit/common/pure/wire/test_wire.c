@@ -8,7 +8,7 @@
 #include "tests/support/wire_print.h"
 #include "tests/support/wire_sample.h"
 
-#define MUTATIONS 100000u
+constexpr unsigned MUTATIONS = 100000;
 
 static size_t encode_sample(const struct sample *sample, uint8_t *out, size_t capacity)
 {
@@ -231,7 +231,7 @@ START_TEST(the_encoder_refuses_what_the_decoder_would)
     struct wire_query query = {.verb = span_of("\xff", 1)};
     struct wire_certificate certificate = {.body = span_of(zeros, ENTRY_BYTES_MAX + 1)};
     struct wire_bundle_request request = {.ids = span_of(zeros, 33)};
-    struct wire_bundles bundles = {.bundles = {BLOCK_BUNDLES_MAX + 1, items, {NULL, 0}}};
+    struct wire_bundles bundles = {.bundles = {BLOCK_BUNDLES_MAX + 1, items, {nullptr, 0}}};
 
     ck_assert_uint_eq(wire_encode(WIRE_query, &query, out, sizeof(out)), 0);
     query.verb = span_of(zeros, ID_BYTES_MAX + 1);
@@ -285,7 +285,7 @@ END_TEST
 
 START_TEST(print_is_json)
 {
-    static const struct span items[] = {{(const uint8_t *)"\x01\xff", 2}, {NULL, 0}};
+    static const struct span items[] = {{(const uint8_t *)"\x01\xff", 2}, {nullptr, 0}};
     struct wire_message message = {.id = WIRE_answer};
     char out[256];
 
@@ -296,7 +296,7 @@ START_TEST(print_is_json)
                           "\"body\": \"a\\u0022\\u000a\\u009b\xc3\xa9\\u007f\"}");
     ck_assert_uint_eq(size, strlen(out));
 
-    message = (struct wire_message){.id = WIRE_bundles, .bundles = {{2, items, {NULL, 0}}}};
+    message = (struct wire_message){.id = WIRE_bundles, .bundles = {{2, items, {nullptr, 0}}}};
     ck_assert_uint_eq(wire_print(&message, out, 16), 15);
     ck_assert_str_eq(out, "{\"id\": \"bund...");
     (void)wire_print(&message, out, sizeof(out));
@@ -317,7 +317,7 @@ START_TEST(any_message_prints_at_any_size)
 }
 END_TEST
 
-UNIT_MAIN("wire", NULL, NULL, {
+UNIT_MAIN("wire", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_message_comes_back_as_it_was, 0, N_ELEMENTS(samples));
     tcase_add_loop_test(tc, a_message_cut_anywhere_is_truncated, 0, N_ELEMENTS(samples));
     tcase_add_loop_test(tc, a_byte_too_many_is_trailing, 0, N_ELEMENTS(samples));

@@ -177,7 +177,7 @@ START_TEST(all_delegates_together_give_a_key_256_capabilities)
 }
 END_TEST
 
-UNIT_MAIN("actor", NULL, worlds_end, {
+UNIT_MAIN("actor", nullptr, worlds_end, {
     tcase_add_test(tc, each_giver_has_places_of_its_own);
     tcase_add_test(tc, an_actor_goes_with_its_last_capability);
     tcase_add_test(tc, a_share_of_actors_counts_all_below);

@@ -282,7 +282,7 @@ START_TEST(a_widened_capability_of_a_policy_keeps_its_vote)
 }
 END_TEST
 
-UNIT_MAIN("amend", NULL, worlds_end, {
+UNIT_MAIN("amend", nullptr, worlds_end, {
     tcase_add_test(tc, a_descendant_does_not_get_back_what_it_has_lost);
     tcase_add_loop_test(tc, the_state_root_covers_each_term, 0, 5);
     tcase_add_test(tc, older_rules_do_not_know_it);

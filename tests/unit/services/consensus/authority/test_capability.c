@@ -240,7 +240,7 @@ START_TEST(actors_are_bounded)
 }
 END_TEST
 
-UNIT_MAIN("capability", NULL, worlds_end, {
+UNIT_MAIN("capability", nullptr, worlds_end, {
     tcase_add_test(tc, a_grant_makes_an_actor_with_exactly_its_rights);
     tcase_add_test(tc, an_id_is_taken_while_its_capability_lives);
     tcase_add_loop_test(tc, a_delegation_is_a_subset, 0, N_ELEMENTS(rows));

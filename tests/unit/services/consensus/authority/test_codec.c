@@ -19,15 +19,14 @@ static struct {
     size_t sizes[8], n;
 } written;
 
-static bool note_piece(void *context, struct span piece)
+static bool note_piece(void *, struct span piece)
 {
-    (void)context;
     ck_assert_uint_lt(written.n, N_ELEMENTS(written.sizes));
     written.sizes[written.n++] = piece.size;
     return true;
 }
 
-static const struct codec_sink sink = {written.piece, sizeof(written.piece), note_piece, NULL};
+static const struct codec_sink sink = {written.piece, sizeof(written.piece), note_piece, nullptr};
 
 /* The longest integer has ten bytes, and begins at each place of a piece. */
 START_TEST(all_pieces_but_the_last_are_full_and_none_is_empty)
@@ -39,7 +38,7 @@ START_TEST(all_pieces_but_the_last_are_full_and_none_is_empty)
         codec_bytes(&codec, (uint8_t[]){7}, 1);
     codec_u64(&codec, &(uint64_t){UINT64_MAX});
     ck_assert_uint_eq(written.n, size / 16);
-    ck_assert_pstr_eq(codec_end(&codec), NULL);
+    ck_assert_pstr_eq(codec_end(&codec), nullptr);
     ck_assert_uint_eq(written.n, (size + 15) / 16);
     for (size_t i = 0; i < written.n; i++)
         ck_assert_uint_eq(written.sizes[i], i < size / 16 ? 16 : size % 16);
@@ -82,8 +81,8 @@ START_TEST(an_integer_has_one_form)
         uint64_t value;
         const char *fault;
     } rows[] = {
-        {BYTES("\x80\1"), 128, NULL},
-        {BYTES("\xff\xff\xff\xff\xff\xff\xff\xff\xff\1"), UINT64_MAX, NULL},
+        {BYTES("\x80\1"), 128, nullptr},
+        {BYTES("\xff\xff\xff\xff\xff\xff\xff\xff\xff\1"), UINT64_MAX, nullptr},
         {BYTES("\xff\xff\xff\xff\xff\xff\xff\xff\xff\2"), 0, "an integer is malformed"},
         {BYTES("\x81\0"), 0, "an integer is malformed"},
         {BYTES("\x81"), 0, "it ends too early"},
@@ -113,7 +112,7 @@ START_TEST(a_string_replaces_a_longer_one_and_has_no_zero_byte)
 }
 END_TEST
 
-UNIT_MAIN("codec", NULL, NULL, {
+UNIT_MAIN("codec", nullptr, nullptr, {
     tcase_add_loop_test(tc, all_pieces_but_the_last_are_full_and_none_is_empty, 0, 17);
     tcase_add_test(tc, nothing_is_written_after_a_fault);
     tcase_add_test(tc, every_value_is_zero_after_a_fault);

@@ -120,7 +120,7 @@ START_TEST(older_objects_get_their_members_with_rules_6)
                                        .time_ms = world->time_ms};
     execution_begin(world->execution, &header, world->bundles, 1);
     uint32_t n_slices = 1;
-    while (execution_go_on(world->execution, 1) == NULL)
+    while (execution_go_on(world->execution, 1) == nullptr)
         n_slices++;
     ck_assert_uint_ge(n_slices, 3);
     expect_member(world, "s/0", "acme");
@@ -183,7 +183,7 @@ START_TEST(the_root_deletes_objects_and_writes_none)
     ck_assert_int_eq(root_edits(world, EVENT_ObjectsTransacted, delete_of("s/1")),
                      _i == 5 ? OUTCOME_NO_RIGHT : OUTCOME_APPLIED);
     ck_assert_str_eq(state_of(world, "s/1"), _i == 5 ? "booked" : "none");
-    world_watcher.block = NULL;
+    world_watcher.block = nullptr;
 }
 END_TEST
 
@@ -197,7 +197,7 @@ START_TEST(an_act_of_later_rules_has_the_outcome_that_released_programs_give_it)
 }
 END_TEST
 
-UNIT_MAIN("creator", NULL, worlds_end, {
+UNIT_MAIN("creator", nullptr, worlds_end, {
     tcase_add_loop_test(tc, the_key_that_replaces_a_lost_one_controls_its_objects, 5, 7);
     tcase_add_test(tc, a_rival_gains_nothing_from_a_stolen_key);
     tcase_add_loop_test(tc, a_worker_keeps_its_objects_while_it_can_take_their_steps, 0, 3);

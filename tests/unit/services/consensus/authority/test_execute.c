@@ -333,7 +333,7 @@ START_TEST(records_stand_in_the_order_of_the_block)
 }
 END_TEST
 
-UNIT_MAIN("execute", NULL, worlds_end, {
+UNIT_MAIN("execute", nullptr, worlds_end, {
     tcase_add_test(tc, equal_blocks_give_equal_roots);
     tcase_add_test(tc, every_change_shows_in_the_root);
     tcase_add_loop_test(tc, every_field_stands_in_the_authority_root, 0, N_ELEMENTS(differences));

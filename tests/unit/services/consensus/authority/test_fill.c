@@ -83,7 +83,7 @@ START_TEST(the_busiest_live_delegate_without_a_quota_is_named)
 }
 END_TEST
 
-UNIT_MAIN("fill", NULL, worlds_end, {
+UNIT_MAIN("fill", nullptr, worlds_end, {
     tcase_add_loop_test(tc, it_rises_to_the_first_refusal, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, ended_capabilities_count_as_free);
     tcase_add_test(tc, the_busiest_live_delegate_without_a_quota_is_named);

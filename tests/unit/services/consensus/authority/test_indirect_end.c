@@ -9,9 +9,9 @@
 #include "tests/support/lease_rig.h"
 #include "tests/support/validators_world.h"
 
-#define LONG_MS 900000u
+constexpr unsigned LONG_MS = 900000;
 #define MANY (5u * BLOCK_EXPIRIES_MAX)
-#define EVENTS_OF_BUNDLE 100u
+constexpr unsigned EVENTS_OF_BUNDLE = 100;
 
 /* The first two own the roots. */
 enum { OWNER_A, OWNER_B, WORKER, LEAD, NEIGHBOUR, SPARE };
@@ -120,7 +120,7 @@ static void add_event(struct world *world, unsigned int actor, enum event_type t
 struct grant {
     unsigned int actor, subject;
     const char *id;
-    const char *from, *prefix; /* NULL: the actor's root; any resource */
+    const char *from, *prefix; /* nullptr: the actor's root; any resource */
     uint32_t leases_max;
     uint64_t ttl_ms;
 };
@@ -129,10 +129,11 @@ static void add_grant(struct world *world, struct grant grant)
 {
     const char *root = grant.actor == OWNER_A ? "root-a" : "root-b";
     union event_payload payload = {
-        .CapabilityDelegated = {.from = text(grant.from != NULL ? grant.from : root),
+        .CapabilityDelegated = {.from = text(grant.from != nullptr ? grant.from : root),
                                 .capability_id = text(grant.id),
                                 .subject = actor_key(grant.subject),
-                                .resource_prefix = text(grant.prefix != NULL ? grant.prefix : ""),
+                                .resource_prefix =
+                                    text(grant.prefix != nullptr ? grant.prefix : ""),
                                 .leases_max = grant.leases_max,
                                 .ttl_ms = grant.ttl_ms}};
 
@@ -171,13 +172,13 @@ static struct resource numbered(const char *prefix, uint32_t number)
     return resource;
 }
 
-/* `session` is a resource, or NULL. */
+/* `session` is a resource, or nullptr. */
 static void add_issue(struct world *world, unsigned int actor, const char *resource,
                       const char *session)
 {
     union event_payload payload = issue_of(resource, "holder", LONG_MS);
 
-    if (session != NULL)
+    if (session != nullptr)
         payload.LeaseIssued.session = grant_of(world, session);
     add_event(world, actor, EVENT_LeaseIssued, &payload);
 }
@@ -185,7 +186,7 @@ static void add_issue(struct world *world, unsigned int actor, const char *resou
 static void add_issues(struct world *world, unsigned int actor, const char *prefix, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++)
-        add_issue(world, actor, numbered(prefix, i).name, NULL);
+        add_issue(world, actor, numbered(prefix, i).name, nullptr);
 }
 
 static void add_release(struct world *world, unsigned int actor, const char *resource)
@@ -253,7 +254,7 @@ START_TEST(a_lease_that_loses_its_heir_is_not_omitted)
     else if (_i == BY_ROTATION)
         add_rotation(world, OWNER_B, WORKER, SPARE);
     else if (_i == BY_QUOTA)
-        add_issue(world, WORKER, "other", NULL);
+        add_issue(world, WORKER, "other", nullptr);
     else
         release_by_t0(world);
     apply_all(world);
@@ -313,7 +314,7 @@ START_TEST(a_second_revocation_changes_no_list)
 
     add_revocation(world, OWNER_A, "neighbour", true);
     add_revocation(world, LEAD, "payer", true);
-    add_issue(world, LEAD, "of-the-lead", NULL);
+    add_issue(world, LEAD, "of-the-lead", nullptr);
     apply_all(world);
     const struct list early = list_now(world, "");
     ck_assert_uint_eq(early.n_held, 1);
@@ -334,7 +335,7 @@ START_TEST(other_tenants_do_not_restart_a_list_of_released_leases)
     ck_assert_uint_eq(all.n_held, MANY);
     for (uint32_t i = 0; i < 6; i++) {
         GRANT(world, OWNER_B, SPARE + 2 * i, numbered("c", i).name, .leases_max = 1);
-        add_issue(world, SPARE + 2 * i, numbered("x/", i).name, NULL);
+        add_issue(world, SPARE + 2 * i, numbered("x/", i).name, nullptr);
         add_rotation(world, OWNER_B, SPARE + 2 * i, SPARE + 2 * i + 1);
         add_revocation(world, OWNER_B, numbered("c", i).name, true);
         apply_all(world);
@@ -388,7 +389,7 @@ START_TEST(thousands_of_ended_sessions_omit_no_lease)
     for (uint32_t i = 0; i < 2 * n; i++) {
         const struct resource session = numbered("s/", i % n);
         if (i < n)
-            add_issue(world, OWNER_A, session.name, NULL);
+            add_issue(world, OWNER_A, session.name, nullptr);
         else
             add_issue(world, OWNER_A, numbered("m/", i).name, session.name);
         if (world->n_events == MANY)
@@ -410,10 +411,10 @@ END_TEST
 
 /* ---- random histories ---- */
 
-#define TENANTS 4u
-#define CAPABILITIES 14u
-#define RESOURCES 48u
-#define LISTS 8u
+constexpr unsigned TENANTS = 4;
+constexpr unsigned CAPABILITIES = 14;
+constexpr unsigned RESOURCES = 48;
+constexpr unsigned LISTS = 8;
 
 struct tenants {
     unsigned int keys[TENANTS];
@@ -451,7 +452,7 @@ static void add_random_grant(struct world *world, struct tenants *tenants)
     const uint64_t ttl_ms = roll(world, 6) == 0 ? 100 : 0;
 
     GRANT(world, actor, tenants->keys[id % TENANTS], numbered("c", id).name,
-          is_direct ? NULL : from.name, .leases_max = leases_max, .ttl_ms = ttl_ms);
+          is_direct ? nullptr : from.name, .leases_max = leases_max, .ttl_ms = ttl_ms);
 }
 
 static void add_random_event(struct world *world, struct tenants *tenants)
@@ -465,7 +466,7 @@ static void add_random_event(struct world *world, struct tenants *tenants)
     if (kind < 10) {
         add_random_grant(world, tenants);
     } else if (kind < 20) {
-        add_issue(world, *key, resource.name, NULL);
+        add_issue(world, *key, resource.name, nullptr);
     } else if (kind < 27) {
         add_issue(world, *key, resource.name, numbered("r", number % (2 * TENANTS)).name);
     } else if (kind < 32) {
@@ -541,7 +542,7 @@ START_TEST(an_heir_changes_in_the_block_in_which_its_share_becomes_full_or_gets_
     expect_heir(world, true, 0);
     add_issues(world, filler, "f/", 2);
     expect_heir(world, true, 1);
-    add_issue(world, filler, "last", NULL);
+    add_issue(world, filler, "last", nullptr);
     expect_heir(world, false, 0);
     GRANT(world, OWNER_B, WORKER, "too-young", .leases_max = 1);
     expect_heir(world, false, 1);
@@ -568,7 +569,7 @@ START_TEST(a_release_by_t0_after_the_removal_of_the_last_one_restarts_no_list)
 }
 END_TEST
 
-UNIT_MAIN("indirect_end", NULL, worlds_end, {
+UNIT_MAIN("indirect_end", nullptr, worlds_end, {
     tcase_add_loop_test(tc, a_lease_that_loses_its_heir_is_not_omitted, 0, LOSSES);
     tcase_add_loop_test(tc, a_lease_that_gains_an_heir_is_not_revived, 0, 2);
     tcase_add_test(tc, a_releaser_that_is_replaced_revives_no_lease);

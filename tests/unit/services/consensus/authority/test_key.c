@@ -25,8 +25,8 @@ static union event_payload rotation_of(const struct key *old, const struct signe
     uint8_t statement[ROTATION_BYTES];
 
     rotation_statement(&rotation, statement);
-    (void)crypto_sign_detached(payload.KeyRotated.possession.b, NULL, statement, sizeof(statement),
-                               new->secret);
+    (void)crypto_sign_detached(payload.KeyRotated.possession.b, nullptr, statement,
+                               sizeof(statement), new->secret);
     return payload;
 }
 
@@ -336,7 +336,7 @@ START_TEST(actors_are_listed_in_the_order_of_their_coming)
 }
 END_TEST
 
-UNIT_MAIN("key", NULL, worlds_end, {
+UNIT_MAIN("key", nullptr, worlds_end, {
     tcase_add_test(tc, the_new_key_holds_what_the_old_one_held);
     tcase_add_test(tc, what_was_cut_from_it_stays);
     tcase_add_test(tc, a_chain_of_rotations_is_followed);

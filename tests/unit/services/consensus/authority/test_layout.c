@@ -57,12 +57,12 @@ START_TEST(a_table_grows_in_few_steps_up_to_its_reservation)
     struct table table = world->authority->lease_table;
 
     ck_assert(table_reach(&table, table.n_usable) && n_extensions == 0);
-    ck_assert(!authority_find_lease(world->authority, text("kernel"), text("a"), NULL));
+    ck_assert(!authority_find_lease(world->authority, text("kernel"), text("a"), nullptr));
     ck_assert_uint_eq(crowd_add(world, 0, EVENT_LeaseIssued, 0, 10000), 10000);
     ck_assert(n_extensions > 0 && n_extensions <= (size_t)3 * table.n_columns);
     ck_assert_uint_eq(world->authority->lease_table.n_usable, 10000);
     ck_assert(!table_reach(&table, 10001) && n_exhaustions == 1);
-    table.host = NULL;
+    table.host = nullptr;
     ck_assert(!table_reach(&table, 10001));
 }
 END_TEST
@@ -163,7 +163,7 @@ START_TEST(a_genesis_has_a_limited_number_of_namespaces_and_validators)
 }
 END_TEST
 
-UNIT_MAIN("layout", NULL, worlds_end, {
+UNIT_MAIN("layout", nullptr, worlds_end, {
     tcase_add_test(tc, a_table_grows_in_few_steps_up_to_its_reservation);
     tcase_add_loop_test(tc, the_pool_of_types_grows_with_its_use, 0, 2);
     tcase_add_loop_test(tc, an_exhausted_pool_adds_no_type, 0, 4);

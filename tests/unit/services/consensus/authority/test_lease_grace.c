@@ -4,8 +4,8 @@
 #include "common/pure/event/cost.h"
 #include "tests/support/lease_rig.h"
 
-#define TTL_MS 10000u
-#define OUTAGE_MS 60000u
+constexpr unsigned TTL_MS = 10000;
+constexpr unsigned OUTAGE_MS = 60000;
 
 static enum outcome ask_for_grace(struct world *world, const char *resource)
 {
@@ -123,7 +123,7 @@ START_TEST(more_leases_than_one_block_can_sweep_all_get_grace)
 }
 END_TEST
 
-UNIT_MAIN("lease_grace", NULL, worlds_end, {
+UNIT_MAIN("lease_grace", nullptr, worlds_end, {
     tcase_add_test(tc, a_block_in_time_ends_the_lease);
     tcase_add_loop_test(tc, an_outage_postpones_only_the_hand_over_and_only_once, 0, 3);
     tcase_add_test(tc, a_read_never_ends_a_lease_that_a_delayed_renewal_may_keep);

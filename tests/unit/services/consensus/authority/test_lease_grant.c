@@ -133,7 +133,7 @@ START_TEST(only_a_live_lease_of_the_signer_is_a_session)
 }
 END_TEST
 
-UNIT_MAIN("lease_grant", NULL, worlds_end, {
+UNIT_MAIN("lease_grant", nullptr, worlds_end, {
     tcase_add_test(tc, the_grant_has_to_be_named_outside_its_own_bundle);
     tcase_add_test(tc, a_token_is_the_number_of_its_record);
     tcase_add_test(tc, others_wait_until_no_clock_can_be_before_the_end);

@@ -4,11 +4,11 @@
  */
 #include "tests/support/queue_rig.h"
 
-#define N_BLOCKS 3000u
-#define N_ACTORS 3u /* the delegates 2, 3 and 4 */
-#define N_RESOURCES 2u
-#define ASKS_MAX (8 * N_BLOCKS)
-#define GRACE_MS 100u
+constexpr unsigned N_BLOCKS = 3000;
+constexpr unsigned N_ACTORS = 3; /* the delegates 2, 3 and 4 */
+constexpr unsigned N_RESOURCES = 2;
+constexpr unsigned ASKS_MAX = 8 * N_BLOCKS;
+constexpr unsigned GRACE_MS = 100;
 
 static const char *const resources[N_RESOURCES] = {"r0", "r1"};
 static const char *const sessions[N_ACTORS] = {"s0", "s1", "s2"};
@@ -136,7 +136,7 @@ static struct ask *find_waiting(const struct hash *id)
         if (run.asks[i].is_waiting && hash_eq(&run.asks[i].id, id))
             return &run.asks[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool may_be_gone(const struct ask *ask)
@@ -203,7 +203,7 @@ static void read_record(const struct lease_record *record, const struct lease_re
         ask->claimed_ms = run.world->time_ms;
     } else if (record->type == EVENT_LeaseIssued) {
         const struct ask *ask = &run.asks[number_in(payload->LeaseIssued.holder)];
-        bool is_replacement = before != NULL && before->type == EVENT_LeaseReleased &&
+        bool is_replacement = before != nullptr && before->type == EVENT_LeaseReleased &&
                               !record->is_derived && ask->is_replacement;
         read_grant(record, resource, is_replacement);
     } else if (record->type == EVENT_LeaseExpired) {
@@ -212,7 +212,7 @@ static void read_record(const struct lease_record *record, const struct lease_re
         read_end(resource, &payload->LeaseReleased.lease_id, false);
     } else if (record->type != EVENT_LeaseConflict) {
         struct ask *ask = find_waiting(&payload->LeaseClaimed.lease_id);
-        if (ask == NULL) {
+        if (ask == nullptr) {
             run.leases[resource].is_claimed = true;
             return;
         }
@@ -250,7 +250,7 @@ static void apply_and_judge(void)
     uint32_t n = apply_and_list(run.world, records, N_ELEMENTS(records));
 
     for (uint32_t i = 0; i < n; i++)
-        read_record(&records[i], i > 0 ? &records[i - 1] : NULL);
+        read_record(&records[i], i > 0 ? &records[i - 1] : nullptr);
     for (uint32_t i = 0; i < N_RESOURCES; i++)
         compare(i);
     while (run.first_waiting < run.n_asks && !run.asks[run.first_waiting].is_waiting)
@@ -280,5 +280,5 @@ START_TEST(the_ledger_shows_one_holder_and_the_order_of_asking)
 }
 END_TEST
 
-UNIT_MAIN("lease_order", NULL, worlds_end,
+UNIT_MAIN("lease_order", nullptr, worlds_end,
           { tcase_add_loop_test(tc, the_ledger_shows_one_holder_and_the_order_of_asking, 1, 7); })

@@ -189,7 +189,7 @@ START_TEST(the_limits_are_in_the_state_root)
 }
 END_TEST
 
-UNIT_MAIN("lease_ttl", NULL, worlds_end, {
+UNIT_MAIN("lease_ttl", nullptr, worlds_end, {
     tcase_add_loop_test(tc, every_way_to_a_lease_is_limited, LEAD, HAND + 1);
     tcase_add_test(tc, descendants_lose_a_limit_but_gain_none);
     tcase_add_test(tc, a_lease_does_not_escape_an_amendment_with_its_revoked_capability);

@@ -1,7 +1,7 @@
 /* Waiting for a lease under rules 3: order, hand-over, dead waiters, quotas, and older rules. */
 #include "tests/support/queue_rig.h"
 
-#define GRACE_MS 1000u
+constexpr unsigned GRACE_MS = 1000;
 
 static struct world *world;
 

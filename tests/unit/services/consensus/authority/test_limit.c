@@ -133,7 +133,7 @@ static uint32_t n_holders(void)
 {
     const char *text = getenv("LIMIT_HOLDERS");
 
-    return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 20000;
+    return text != nullptr ? (uint32_t)strtoul(text, nullptr, 10) : 20000;
 }
 
 static void let_each_hold_one(struct world *world, uint32_t n)
@@ -217,7 +217,7 @@ static void reload(struct world *world)
     ck_assert_int_eq(madvise(world->arena, world->arena_size, MADV_DONTNEED), 0);
     world->execution = execution_load(world->arena, world->arena_size, &world->genesis,
                                       &(struct slot_seed){{9}}, &codec);
-    ck_assert_pstr_eq(codec_end(&codec), NULL);
+    ck_assert_pstr_eq(codec_end(&codec), nullptr);
     world->authority = execution_authority(world->execution);
 }
 
@@ -260,7 +260,7 @@ START_TEST(no_limit_of_genesis_exceeds_its_highest_value)
 }
 END_TEST
 
-UNIT_MAIN("limit", NULL, worlds_end, {
+UNIT_MAIN("limit", nullptr, worlds_end, {
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, the_roots_shares_and_the_waiters_follow_the_leases);
     tcase_add_test(tc, grants_need_both_of_their_limits);

@@ -10,7 +10,7 @@
 
 enum { ROOT, GATEWAY = 2, JOB, OTHER };
 
-#define TTL_MS 60000u
+constexpr unsigned TTL_MS = 60000;
 #define EVENT(Type, ...) EVENT_##Type, (&(union event_payload){.Type = {__VA_ARGS__}})
 
 static void add_login(struct world *world, struct key key, const char *identity)
@@ -237,8 +237,8 @@ START_TEST(a_consent_covers_each_of_its_parts)
 
     ck_assert_int_eq(crypto_sign_keypair(key.b, secret), 0);
     login_consent_statement(&meant, statement);
-    ck_assert_int_eq(crypto_sign_detached(signature.b, NULL, statement, sizeof(statement), secret),
-                     0);
+    ck_assert_int_eq(
+        crypto_sign_detached(signature.b, nullptr, statement, sizeof(statement), secret), 0);
     ck_assert(login_consent_verify(&meant, &key, &signature));
     ck_assert(!joint_consent_verify(&meant.place, &key, &signature));
     others[0].place.chain.b[0]++;
@@ -249,7 +249,7 @@ START_TEST(a_consent_covers_each_of_its_parts)
 }
 END_TEST
 
-UNIT_MAIN("login", NULL, worlds_end, {
+UNIT_MAIN("login", nullptr, worlds_end, {
     tcase_add_test(tc, a_login_cannot_leave_its_name_behind);
     tcase_add_test(tc, neither_the_voucher_nor_another_login_ends_a_lease);
     tcase_add_test(tc, further_parts_have_the_name_and_the_voucher_of_the_first);

@@ -233,7 +233,7 @@ START_TEST(the_root_moves_no_login_to_another_key)
 }
 END_TEST
 
-UNIT_MAIN("member", NULL, worlds_end, {
+UNIT_MAIN("member", nullptr, worlds_end, {
     tcase_add_loop_test(tc, acts_run_only_as_they_were_approved, 0, 3);
     tcase_add_test(tc, the_root_takes_no_lease);
     tcase_add_test(tc, the_root_moves_no_login_to_another_key);

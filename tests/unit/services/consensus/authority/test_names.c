@@ -4,8 +4,8 @@
 
 #include "tests/support/unit.h"
 
-#define N 300u
-#define LINE 512u
+constexpr unsigned N = 300;
+constexpr unsigned LINE = 512;
 
 static uint8_t bytes[N * LINE];
 static uint32_t used[N];
@@ -68,7 +68,7 @@ START_TEST(short_texts_share_lines_and_leave_them_to_other_sizes)
 }
 END_TEST
 
-UNIT_MAIN("names", NULL, NULL, {
+UNIT_MAIN("names", nullptr, nullptr, {
     tcase_add_test(tc, texts_of_any_size_come_and_go);
     tcase_add_test(tc, short_texts_share_lines_and_leave_them_to_other_sizes);
 })

@@ -4,7 +4,7 @@
 #include "common/pure/ledger/replay.h"
 #include "tests/support/validators_world.h"
 
-#define OWNER 7u
+constexpr unsigned OWNER = 7;
 
 static union event_payload creation_of(const char *name, struct span approvals)
 {
@@ -140,7 +140,7 @@ START_TEST(its_root_gets_a_part_of_the_room)
 }
 END_TEST
 
-UNIT_MAIN("namespace", NULL, worlds_end, {
+UNIT_MAIN("namespace", nullptr, worlds_end, {
     tcase_add_test(tc, t0_makes_one_and_its_owner_acts_in_it);
     tcase_add_test(tc, approvals_by_strangers_are_few);
     tcase_add_test(tc, it_begins_with_a_block_and_a_bundle_of_its_own);

@@ -4,7 +4,7 @@
 
 #include "tests/support/unit.h"
 
-#define HEIGHTS_MAX 20u
+constexpr unsigned HEIGHTS_MAX = 20;
 
 static struct nonces nonces;
 
@@ -102,8 +102,8 @@ START_TEST(the_first_height_is_known_as_long_as_the_nonce_is_used)
 }
 END_TEST
 
-#define ACTORS 3u
-#define NUMBERS 60u
+constexpr unsigned ACTORS = 3;
+constexpr unsigned NUMBERS = 60;
 
 static uint32_t next_random(uint32_t *state)
 {

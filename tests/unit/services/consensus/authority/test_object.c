@@ -6,7 +6,7 @@
 #include "tests/support/crowd_world.h"
 #include "tests/support/object_rig.h"
 
-#define TTL_MS 1000u
+constexpr unsigned TTL_MS = 1000;
 
 static uint64_t revision_of(const struct world *world, const char *name)
 {
@@ -171,7 +171,7 @@ START_TEST(the_door_and_execution_refuse_a_malformed_list_alike)
         authority_admit(world->authority, bundle, world->height + 1);
     ck_assert_int_eq(refusal.code, OUTCOME_BAD_PAYLOAD);
     ck_assert_str_eq(refusal.field, "changes");
-    ck_assert_msg(strstr(refusal.reason, flawed[_i].flaw) != NULL, "%s", refusal.reason);
+    ck_assert_msg(strstr(refusal.reason, flawed[_i].flaw) != nullptr, "%s", refusal.reason);
     ck_assert_int_eq(world_apply(world)->codes.data[0], OUTCOME_BAD_PAYLOAD);
 }
 END_TEST
@@ -417,7 +417,7 @@ START_TEST(revisions_grow_across_a_recovery_that_cuts_history)
 }
 END_TEST
 
-UNIT_MAIN("object", NULL, worlds_end, {
+UNIT_MAIN("object", nullptr, worlds_end, {
     tcase_add_test(tc, a_revision_is_the_records_number_plus_one);
     tcase_add_test(tc, one_failed_expectation_changes_nothing);
     tcase_add_test(tc, a_range_expectation_notices_every_change_in_it);

@@ -11,9 +11,9 @@
 #include "tests/support/object_rig.h"
 #include "tests/support/unit.h"
 
-#define N_BLOCKS 700u
-#define PAST 16u
-#define ENTRIES_MAX 512u
+constexpr unsigned N_BLOCKS = 700;
+constexpr unsigned PAST = 16;
+constexpr unsigned ENTRIES_MAX = 512;
 
 struct model {
     uint64_t n_records;
@@ -105,7 +105,7 @@ static void follow_record(const struct stream_segment *segment, uint64_t positio
     const struct stream_entry *entry = stream_entry_at(segment, STREAM_RECORDS, position);
     struct wire_stream_objects item = {.position = position};
     size_t size =
-        stream_entry_at(segment, STREAM_OBJECTS, position) == NULL
+        stream_entry_at(segment, STREAM_OBJECTS, position) == nullptr
             ? 0
             : stream_objects_encode(segment, &(struct eras){.n = 1}, position, false, bytes);
 
@@ -143,12 +143,12 @@ static void follow_block(const struct world *world, const struct wire_header *he
 
 static const char *read_selection(const char *args, struct object_question *ret_question)
 {
-    json_t *json = json_loads(args, 0, NULL);
+    json_t *json = json_loads(args, 0, nullptr);
     struct wire_page_request request;
 
     ck_assert_int_eq(json_object_set_new(json, "table", json_string("objects")), 0);
     const char *flaw = read_json_parse_page(json, &request);
-    if (flaw == NULL)
+    if (flaw == nullptr)
         flaw = object_question_read(&request, ret_question);
     json_decref(json);
     return flaw;
@@ -184,7 +184,7 @@ static uint32_t draw_selection(struct world *world, char args[64])
                                    : "prefix",
                        kind == 4 ? "" : (const char *)name.data);
     for (uint32_t i = 0; i < RANDOM_OBJECTS; i++) {
-        const bool is_in[] = {i >= a && i < b, i == a, i > a,
+        const bool is_in[] = {i >= a && i<b, i == a, i> a,
                               strncmp((const char *)random_object_name(i).data,
                                       (const char *)name.data, name.size) == 0,
                               true};
@@ -264,7 +264,7 @@ START_TEST(lists_and_watches_agree_with_a_model)
         for (uint32_t n = 0; n < 4; n++)
             check_list(world);
     }
-    world_watcher.block = NULL;
+    world_watcher.block = nullptr;
     for (size_t i = 0; i < N_ELEMENTS(usual); i++)
         ck_assert_msg(n_outcomes[usual[i]] > 0, "no %s", outcome_name((uint8_t)usual[i]));
     ck_assert(n_seen[OBJECT_WAS_DELETED] > 0 && n_seen[OBJECT_HAS_EXPIRED] > 0);
@@ -273,7 +273,7 @@ END_TEST
 
 /* ---- more objects than a page ---- */
 
-#define N_MANY 3000u
+constexpr unsigned N_MANY = 3000;
 
 /* In an order that is neither that of the names nor its reverse. */
 static void change_many(struct world *world, uint32_t step, enum object_action action, size_t size)
@@ -346,13 +346,14 @@ START_TEST(a_bad_selection_is_not_taken_for_all_objects)
     struct object_question question;
 
     for (size_t i = 0; i < N_ELEMENTS(bad_questions); i++)
-        ck_assert_msg(read_selection(bad_questions[i], &question) != NULL, "%s", bad_questions[i]);
+        ck_assert_msg(read_selection(bad_questions[i], &question) != nullptr, "%s",
+                      bad_questions[i]);
 }
 END_TEST
 
 /* ---- the index ---- */
 
-#define N_NAMES 4096u
+constexpr unsigned N_NAMES = 4096;
 
 static uint32_t weight_of(const struct name_node *nodes, uint32_t slot)
 {
@@ -381,7 +382,7 @@ START_TEST(the_index_stays_balanced)
             continue;
         const uint32_t before = weight_of(nodes, nodes[slot].children[0]);
         const uint32_t after = weight_of(nodes, nodes[slot].children[1]);
-        const struct name_range below = {span_of(NULL, 0), name_order_name(&order, slot)};
+        const struct name_range below = {span_of(nullptr, 0), name_order_name(&order, slot)};
         ck_assert(before <= 3 * after && after <= 3 * before);
         ck_assert_uint_eq(name_order_count(&order, root, &below), n++);
     }
@@ -389,7 +390,7 @@ START_TEST(the_index_stays_balanced)
 }
 END_TEST
 
-UNIT_MAIN("object_query", NULL, worlds_end, {
+UNIT_MAIN("object_query", nullptr, worlds_end, {
     tcase_add_loop_test(tc, lists_and_watches_agree_with_a_model, 0, 2);
     tcase_add_test(tc, pages_of_an_earlier_height_fit_together);
     tcase_add_test(tc, large_values_push_out_only_the_past_of_objects);

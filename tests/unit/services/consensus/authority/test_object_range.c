@@ -94,7 +94,7 @@ START_TEST(a_compare_chooses_the_branch_and_watchers_see_only_that)
                      OUTCOME_APPLIED);
     ck_assert(has(world, "yes") == compares[_i].holds && has(world, "no") != compares[_i].holds &&
               !has(world, "a") && !has(world, "b"));
-    world_watcher.block = NULL;
+    world_watcher.block = nullptr;
 }
 END_TEST
 
@@ -179,7 +179,7 @@ START_TEST(the_objects_of_a_lease_end_in_one_block)
 }
 END_TEST
 
-UNIT_MAIN("object_range", NULL, worlds_end, {
+UNIT_MAIN("object_range", nullptr, worlds_end, {
     tcase_add_loop_test(tc, a_compare_chooses_the_branch_and_watchers_see_only_that, 0,
                         N_ELEMENTS(compares));
     tcase_add_test(tc, a_range_is_deleted_whole_or_not_at_all);

@@ -181,7 +181,7 @@ START_TEST(the_rules_5_take_only_sealed_cuts)
 }
 END_TEST
 
-UNIT_MAIN("observations", NULL, worlds_end, {
+UNIT_MAIN("observations", nullptr, worlds_end, {
     tcase_add_test(tc, a_report_counts_for_the_tenant_and_each_quota_above_it);
     tcase_add_test(tc, only_own_rotations_under_the_rules_5_keep_the_origin);
     tcase_add_test(tc, a_report_outlasts_its_authors_own_rotation_by_five_minutes);

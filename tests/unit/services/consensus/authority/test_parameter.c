@@ -84,7 +84,7 @@ START_TEST(what_may_not_change_is_refused)
 }
 END_TEST
 
-UNIT_MAIN("parameter", NULL, worlds_end, {
+UNIT_MAIN("parameter", nullptr, worlds_end, {
     tcase_add_test(tc, t0_sets_it_and_no_approval_works_twice);
     tcase_add_test(tc, a_namespace_has_its_clock);
     tcase_add_test(tc, new_rules_need_those_who_know_them_and_only_rise);

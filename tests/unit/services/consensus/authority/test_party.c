@@ -189,12 +189,13 @@ START_TEST(only_t0_keys_are_the_signers_of_its_acts)
     for (uint32_t event = 0; event < 2; event++) {
         const struct party party = recorded(world, event);
         ck_assert(party_is_t0(&party) && party.signers.size == 2 * sizeof(struct key));
-        ck_assert(memmem(party.signers.data, party.signers.size, first.b, sizeof(first.b)) != NULL);
+        ck_assert(memmem(party.signers.data, party.signers.size, first.b, sizeof(first.b)) !=
+                  nullptr);
     }
 }
 END_TEST
 
-UNIT_MAIN("party", NULL, worlds_end, {
+UNIT_MAIN("party", nullptr, worlds_end, {
     tcase_add_test(tc, a_write_keeps_its_member_through_rotations_and_new_capabilities);
     tcase_add_loop_test(tc, a_key_that_changes_its_member_takes_no_writes_along, 0, 3);
     tcase_add_test(tc, a_rotation_into_a_forgotten_key_takes_no_writes_along);

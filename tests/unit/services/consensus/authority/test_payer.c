@@ -6,7 +6,7 @@ enum { OPERATOR, OTHER_ROOT, VICTIM, RIVAL, TEAM, SPARE };
 
 #define GRANT(world, actor, id, subject)                                                           \
     ck_assert_int_eq(do_grant((world), (actor), (id), (subject), "*/*"), OUTCOME_APPLIED)
-#define HOUR_MS 3600000u
+constexpr unsigned HOUR_MS = 3600000;
 
 static void revoke_with_leases(struct world *world, unsigned int actor, const char *id)
 {
@@ -196,7 +196,7 @@ START_TEST(no_actors_count_for_an_ended_capability)
 }
 END_TEST
 
-UNIT_MAIN("payer", NULL, worlds_end, {
+UNIT_MAIN("payer", nullptr, worlds_end, {
     tcase_add_test(tc, a_capability_from_further_above_goes_before_an_older_gift);
     tcase_add_test(tc, a_later_gift_from_elsewhere_does_not_pay);
     tcase_add_test(tc, a_lease_outlives_the_gift_that_paid_for_it);

@@ -3,7 +3,7 @@
 #include "tests/support/type_rig.h"
 #include "tests/support/unit.h"
 
-#define TENANT 2u
+constexpr unsigned TENANT = 2;
 
 /* The tenant may write objects and issue leases below "a/". */
 static struct world *tenant_world(uint64_t rules)
@@ -155,7 +155,7 @@ START_TEST(a_range_may_end_just_behind_a_prefix_of_the_highest_characters)
 }
 END_TEST
 
-UNIT_MAIN("permit", NULL, worlds_end, {
+UNIT_MAIN("permit", nullptr, worlds_end, {
     tcase_add_loop_test(tc, only_a_right_lets_content_in, 0, N_ELEMENTS(bundles));
     tcase_add_test(tc, a_right_ends_by_the_clock_and_then_nothing_is_told);
     tcase_add_loop_test(tc, a_range_needs_the_right_for_all_its_names, 0, N_ELEMENTS(ranges));

@@ -29,14 +29,14 @@ START_TEST(an_unknown_namespace_is_empty)
                                                 world->time_ms};
 
     ck_assert(authority_has_space(state, KERNEL) && !authority_has_space(state, NOWHERE));
-    ck_assert(!authority_find_full_share(state, &question, NULL));
-    ck_assert(!authority_find_full_object_share(state, &question, NULL));
-    ck_assert(!authority_find_scope(state, &question, NULL));
+    ck_assert(!authority_find_full_share(state, &question, nullptr));
+    ck_assert(!authority_find_full_object_share(state, &question, nullptr));
+    ck_assert(!authority_find_scope(state, &question, nullptr));
     ck_assert_uint_eq(authority_root_changes(state, NOWHERE), 0);
-    ck_assert(!authority_key_name_at(state, NOWHERE, 0, NULL));
+    ck_assert(!authority_key_name_at(state, NOWHERE, 0, nullptr));
     ck_assert_uint_eq(authority_count_versions(state, NOWHERE), 0);
     ck_assert_uint_eq(
-        authority_list_places(state, &(struct queue_name){NOWHERE, text("a")}, NULL, 0), 0);
+        authority_list_places(state, &(struct queue_name){NOWHERE, text("a")}, nullptr, 0), 0);
     (void)world_apply(world);
     const struct bundle_view *bundle = world_bundle_in(world, 0, "nowhere");
     add_step(world, (struct step_wish){.name = "t.New", .object = "t/1"});
@@ -181,14 +181,14 @@ static const struct {
     const char *ids[2], *denied;
     uint64_t quota_mib;
 } reports[] = {
-    {"kernel", 0, {"a", "z"}, NULL, 0},
-    {"kernel", 2, {"a", "a1"}, NULL, 8},
-    {"kernel", 2, {"ab", "ab1"}, NULL, 12},   /* the larger of two quotas, */
-    {"kernel", 2, {"abc", "abc1"}, NULL, 12}, /* whichever came first */
-    {"kernel", 2, {"a", "b"}, NULL, 4},       /* the smallest that an item needs */
-    {"kernel", 2, {"b", "a"}, NULL, 4},
-    {"kernel", 3, {"b1", "b1"}, NULL, 4}, /* its granter's */
-    {"kernel", 3, {"b2", "b2"}, NULL, 2},
+    {"kernel", 0, {"a", "z"}, nullptr, 0},
+    {"kernel", 2, {"a", "a1"}, nullptr, 8},
+    {"kernel", 2, {"ab", "ab1"}, nullptr, 12},   /* the larger of two quotas, */
+    {"kernel", 2, {"abc", "abc1"}, nullptr, 12}, /* whichever came first */
+    {"kernel", 2, {"a", "b"}, nullptr, 4},       /* the smallest that an item needs */
+    {"kernel", 2, {"b", "a"}, nullptr, 4},
+    {"kernel", 3, {"b1", "b1"}, nullptr, 4}, /* its granter's */
+    {"kernel", 3, {"b2", "b2"}, nullptr, 2},
     {"kernel", 2, {"a", "z"}, "z", 0},
     {"kernel", 9, {"a", "b"}, "a", 0},
     {"nowhere", 0, {"a", "b"}, "a", 0},
@@ -215,8 +215,8 @@ START_TEST(a_report_needs_a_right_for_each_item)
     }
     const struct report_permit permit =
         observations_permit(world->authority, &report, world->time_ms);
-    ck_assert_int_eq(permit.is_allowed, reports[_i].denied == NULL);
-    ck_assert(reports[_i].denied == NULL || span_eq(permit.denied.id, text(reports[_i].denied)));
+    ck_assert_int_eq(permit.is_allowed, reports[_i].denied == nullptr);
+    ck_assert(reports[_i].denied == nullptr || span_eq(permit.denied.id, text(reports[_i].denied)));
     ck_assert_uint_eq(permit.quota, reports[_i].quota_mib * MIB);
 }
 END_TEST
@@ -399,7 +399,7 @@ START_TEST(a_block_lists_each_place_that_it_changes_once)
 }
 END_TEST
 
-UNIT_MAIN("query", NULL, worlds_end, {
+UNIT_MAIN("query", nullptr, worlds_end, {
     tcase_add_test(tc, an_unknown_namespace_is_empty);
     tcase_add_loop_test(tc, each_namespace_lists_its_own_roots, 0, 3);
     tcase_add_test(tc, an_event_has_a_schema_from_its_rules_on);

@@ -283,7 +283,7 @@ START_TEST(every_capability_can_pass_on_the_right_to_read)
 }
 END_TEST
 
-UNIT_MAIN("read_right", NULL, worlds_end, {
+UNIT_MAIN("read_right", nullptr, worlds_end, {
     tcase_add_test(tc, only_t0_chooses);
     tcase_add_test(tc, the_choice_needs_rules_6_and_stands_in_the_root);
     tcase_add_test(tc, a_key_of_another_namespace_reads_nothing);

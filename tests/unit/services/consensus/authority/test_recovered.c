@@ -4,7 +4,7 @@
 #include "common/pure/cert/epoch_proof.h"
 #include "tests/support/validators_world.h"
 
-#define TTL_MS 1000000u
+constexpr unsigned TTL_MS = 1000000;
 
 static struct member member_of(unsigned int n, unsigned int generation)
 {
@@ -229,7 +229,7 @@ START_TEST(only_the_newest_eras_are_listed)
 }
 END_TEST
 
-UNIT_MAIN("recovered", NULL, worlds_end, {
+UNIT_MAIN("recovered", nullptr, worlds_end, {
     tcase_add_test(tc, tokens_jump_to_the_time_of_the_first_block);
     tcase_add_test(tc, the_offset_is_under_the_root);
     tcase_add_test(tc, tokens_stay_below_2_to_the_53);

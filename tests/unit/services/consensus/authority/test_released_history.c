@@ -291,6 +291,6 @@ START_TEST(a_history_gives_the_released_digest)
 }
 END_TEST
 
-UNIT_MAIN("released_history", NULL, worlds_end, {
+UNIT_MAIN("released_history", nullptr, worlds_end, {
     tcase_add_loop_test(tc, a_history_gives_the_released_digest, 0, N_ELEMENTS(histories));
 })

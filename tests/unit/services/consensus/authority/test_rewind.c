@@ -4,9 +4,9 @@
 #include "tests/support/queue_rig.h"
 #include "tests/support/validators_world.h"
 
-#define TRUE_MS UINT64_C(1800000000000)
+constexpr uint64_t TRUE_MS = 1800000000000;
 #define YEAR_MS (365 * 24 * HOUR_MS)
-#define MARGIN_MS 30000u
+constexpr unsigned MARGIN_MS = 30000;
 
 static struct world *world_now(void)
 {
@@ -240,8 +240,8 @@ START_TEST(the_block_gives_the_same_state_in_parts)
         ck_assert_int_eq(approve(both[i], approved_by_validators(3)), OUTCOME_APPLIED);
     }
     apply_at(both[0], TRUE_MS);
-    execution_begin(both[1]->execution, &header, NULL, 0);
-    while (execution_go_on(both[1]->execution, 10) == NULL)
+    execution_begin(both[1]->execution, &header, nullptr, 0);
+    while (execution_go_on(both[1]->execution, 10) == nullptr)
         n_parts++;
     ck_assert_uint_ge(n_parts, 9);
     const struct hash root = execution_state_root(both[1]->execution);
@@ -284,7 +284,7 @@ START_TEST(a_rewind_alone_does_not_push_tokens_into_the_future)
 }
 END_TEST
 
-UNIT_MAIN("rewind", NULL, worlds_end, {
+UNIT_MAIN("rewind", nullptr, worlds_end, {
     tcase_add_test(tc, a_quorum_or_t0_opens_the_way_for_one_block);
     tcase_add_test(tc, older_rules_know_no_rewind);
     tcase_add_test(tc, a_lease_of_the_future_lasts_its_ttl_and_the_margin);

@@ -340,7 +340,7 @@ START_TEST(a_delegate_with_two_capabilities_is_one_tenant)
 }
 END_TEST
 
-UNIT_MAIN("room", NULL, worlds_end, {
+UNIT_MAIN("room", nullptr, worlds_end, {
     tcase_add_test(tc, a_delegate_leaves_leases_to_its_root_and_that_to_the_others);
     tcase_add_loop_test(tc, a_delegate_leaves_places_for_capabilities_and_actors, 0, 2);
     tcase_add_test(tc, replacing_keys_makes_no_more_actors_than_were_counted);

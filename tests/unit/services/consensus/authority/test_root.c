@@ -3,28 +3,28 @@
 
 #include "tests/support/validators_world.h"
 
-#define HEIR 100u
-#define LONG_MS 900000u
+constexpr unsigned HEIR = 100;
+constexpr unsigned LONG_MS = 900000;
 
 struct choice {
     uint64_t number;
     bool keeps, releases;
-    const char *space, *id; /* NULL: "root-a" of kernel */
+    const char *space, *id; /* nullptr: "root-a" of kernel */
     struct span approvals;  /* empty: enough of T0 */
 };
 
 static union event_payload replacement_of(struct choice choice)
 {
     return (union event_payload){
-        .NamespaceRootReplaced = {.name = text(choice.space != NULL ? choice.space : "kernel"),
-                                  .capability_id = text(choice.id != NULL ? choice.id : "root-a"),
-                                  .owner = actor_key(HEIR),
-                                  .number = choice.number,
-                                  .keep_delegations = choice.keeps,
-                                  .release_leases = choice.releases,
-                                  .expires_at_ms = 1000000 + SOON_MS,
-                                  .approvals = choice.approvals.size > 0 ? choice.approvals
-                                                                         : approved_by_t0(2)}};
+        .NamespaceRootReplaced = {
+            .name = text(choice.space != nullptr ? choice.space : "kernel"),
+            .capability_id = text(choice.id != nullptr ? choice.id : "root-a"),
+            .owner = actor_key(HEIR),
+            .number = choice.number,
+            .keep_delegations = choice.keeps,
+            .release_leases = choice.releases,
+            .expires_at_ms = 1000000 + SOON_MS,
+            .approvals = choice.approvals.size > 0 ? choice.approvals : approved_by_t0(2)}};
 }
 
 /* Voters and execution must agree. */
@@ -48,7 +48,7 @@ static enum outcome replace_root(struct world *world, struct choice choice)
 {
     const union event_payload payload = replacement_of(choice);
 
-    return submit_as(world, validator_key(0, 0), choice.space != NULL ? choice.space : "kernel",
+    return submit_as(world, validator_key(0, 0), choice.space != nullptr ? choice.space : "kernel",
                      EVENT_NamespaceRootReplaced, &payload);
 }
 
@@ -228,7 +228,7 @@ START_TEST(the_choice_about_leases_stands_in_the_authority_root)
 }
 END_TEST
 
-UNIT_MAIN("root", NULL, worlds_end, {
+UNIT_MAIN("root", nullptr, worlds_end, {
     tcase_add_test(tc, only_t0_decides_and_only_once);
     tcase_add_test(tc, it_names_a_root_of_its_bundles_namespace);
     tcase_add_loop_test(tc, the_operator_chooses_what_becomes_of_delegations_and_leases, 0, 4);

@@ -3,8 +3,8 @@
 #include "tests/support/authority_history.h"
 #include "tests/support/lease_rig.h"
 
-#define HEIGHTS 300u
-#define RESOURCES 12u
+constexpr unsigned HEIGHTS = 300;
+constexpr unsigned RESOURCES = 12;
 
 static struct row_walk walk;
 
@@ -216,7 +216,7 @@ START_TEST(a_height_is_whole_or_forgotten)
 }
 END_TEST
 
-UNIT_MAIN("row_walk", NULL, worlds_end, {
+UNIT_MAIN("row_walk", nullptr, worlds_end, {
     tcase_add_test(tc, every_height_reads_as_it_did);
     tcase_add_loop_test(tc, a_later_block_changes_no_list, 0, ROW_TABLES);
     tcase_add_loop_test(tc, leases_that_several_blocks_remove_end_at_one_height, 0, ENDINGS);

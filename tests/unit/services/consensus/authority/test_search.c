@@ -5,8 +5,8 @@
 #include "tests/support/queue_rig.h"
 #include "tests/support/type_rig.h"
 
-#define N_ACTORS 5u
-#define N_IDS 120u
+constexpr unsigned N_ACTORS = 5;
+constexpr unsigned N_IDS = 120;
 
 static const char *const prefixes[] = {"", "", "", "a", "ab", "t"};
 static const char *const rights[] = {
@@ -103,4 +103,5 @@ START_TEST(random_trees_give_the_released_root)
 }
 END_TEST
 
-UNIT_MAIN("search", NULL, worlds_end, { tcase_add_test(tc, random_trees_give_the_released_root); })
+UNIT_MAIN("search", nullptr, worlds_end,
+          { tcase_add_test(tc, random_trees_give_the_released_root); })

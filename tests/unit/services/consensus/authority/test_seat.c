@@ -7,7 +7,7 @@
 /* #N stands for the key of actor N. */
 #define KEYS "'need':2,'keys':[#2,#3,#4]"
 #define GROUPS "'need':2,'groups':{'a':[#2,#3],'b':[#4,#5]}"
-#define ROBOT 6u
+constexpr unsigned ROBOT = 6;
 
 static const char *policy(const char *approvers)
 {
@@ -154,7 +154,7 @@ START_TEST(groups_are_disjoint_named_and_bounded)
 
     for (size_t i = 0; i < N_ELEMENTS(refused); i++) {
         EXPECT(do_register(world, 0, "s/", policy(refused[i][0])), SCHEMA_INVALID);
-        ck_assert_msg(strstr(door.text, refused[i][1]) != NULL, "%s", door.text);
+        ck_assert_msg(strstr(door.text, refused[i][1]) != nullptr, "%s", door.text);
     }
     EXPECT(VOTE(4, YES), APPLIED);
     EXPECT(VOTE(3, YES), VOTE_REPEATED);
@@ -257,7 +257,7 @@ START_TEST(an_imposed_key_gains_no_vote)
 }
 END_TEST
 
-UNIT_MAIN("seat", NULL, worlds_end, {
+UNIT_MAIN("seat", nullptr, worlds_end, {
     tcase_add_test(tc, a_group_has_one_yes);
     tcase_add_loop_test(tc, a_group_is_out_of_reach_with_its_last_key, 0, 3);
     tcase_add_test(tc, a_change_needs_groups_and_new_groups_void_the_votes);

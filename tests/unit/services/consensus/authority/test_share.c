@@ -240,7 +240,7 @@ START_TEST(an_ended_id_can_be_used_again)
 }
 END_TEST
 
-UNIT_MAIN("share", NULL, worlds_end, {
+UNIT_MAIN("share", nullptr, worlds_end, {
     tcase_add_test(tc, a_share_limits_the_capability_and_all_below_it);
     tcase_add_test(tc, the_full_share_is_named);
     tcase_add_test(tc, the_oldest_with_room_pays);

@@ -115,7 +115,7 @@ START_TEST(a_reserved_id_marks_the_capability_of_a_policy)
 }
 END_TEST
 
-UNIT_MAIN("shared_names", NULL, worlds_end, {
+UNIT_MAIN("shared_names", nullptr, worlds_end, {
     tcase_add_loop_test(tc, no_member_gives_an_etcd_lease_to_another, 0, N_WORLDS);
     tcase_add_loop_test(tc, no_member_keeps_the_compacted_revision_for_itself, 0, N_WORLDS);
     tcase_add_loop_test(tc, a_reserved_id_marks_the_capability_of_a_policy, 0, ORDINARY);

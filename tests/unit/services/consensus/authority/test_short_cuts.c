@@ -120,9 +120,8 @@ END_TEST
 
 static uint32_t n_tested;
 
-static bool is_in_set(const struct authority *authority, uint32_t slot, const void *set)
+static bool is_in_set(const struct authority *, uint32_t slot, const void *set)
 {
-    (void)authority;
     n_tested++;
     return (*(const uint32_t *)set >> slot & 1) != 0;
 }
@@ -153,9 +152,8 @@ END_TEST
 
 static uint32_t n_reported;
 
-static void note_progress(void *context, uint64_t height, uint32_t n_events)
+static void note_progress(void *, uint64_t height, uint32_t n_events)
 {
-    (void)context;
     ck_assert(height == 1 && n_events > n_reported);
     n_reported = n_events;
 }
@@ -171,16 +169,16 @@ START_TEST(a_block_is_executed_in_parts_and_reports_its_progress)
             (void)world_bundle(world, 0);
         world_event(world, EVENT_LeaseIssued, &issue);
     }
-    execution_observe(world->execution, (struct execution_observer){note_progress, NULL});
+    execution_observe(world->execution, (struct execution_observer){note_progress, nullptr});
     execution_begin(world->execution, &header, world->bundles, world->n_bundles);
-    for (uint32_t before = 0; execution_go_on(world->execution, LEASE_AHEAD_MAX) == NULL;
+    for (uint32_t before = 0; execution_go_on(world->execution, LEASE_AHEAD_MAX) == nullptr;
          before = n_reported)
         ck_assert_uint_le(n_reported, before + LEASE_AHEAD_MAX);
     ck_assert_uint_eq(n_reported, 3 * LEASE_AHEAD_MAX);
 }
 END_TEST
 
-UNIT_MAIN("short_cuts", NULL, worlds_end, {
+UNIT_MAIN("short_cuts", nullptr, worlds_end, {
     tcase_add_test(tc, the_filter_rules_out_capabilities_that_lack_a_right);
     tcase_add_test(tc, lease_events_get_their_keys_ahead_of_their_turn);
     tcase_add_test(tc, leases_can_be_prefetched_from_any_event_of_the_largest_bundle);

@@ -20,12 +20,12 @@ static const char *save(void)
     saved = (struct state_bytes){.data = memory, .capacity = sizeof(memory)};
     struct codec codec = {.sink = state_bytes_sink(&saved)};
     execution_save(world->execution, &codec);
-    return codec_end(&codec) != NULL ? codec.fault : "";
+    return codec_end(&codec) != nullptr ? codec.fault : "";
 }
 
 static const char *load(void)
 {
-    void *arena = mmap(NULL, world->arena_size, PROT_READ | PROT_WRITE,
+    void *arena = mmap(nullptr, world->arena_size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     struct span left = state_bytes_span(&saved);
     struct codec codec = {.source = &(struct codec_source){state_bytes_next, &left}};
@@ -33,9 +33,9 @@ static const char *load(void)
     ck_assert_ptr_ne(arena, MAP_FAILED);
     const struct execution *loaded =
         execution_load(arena, world->arena_size, &world->genesis, &(struct slot_seed){{7}}, &codec);
-    ck_assert_int_eq(loaded != NULL, codec_is_good(&codec));
+    ck_assert_int_eq(loaded != nullptr, codec_is_good(&codec));
     ck_assert_int_eq(munmap(arena, world->arena_size), 0);
-    return codec_end(&codec) != NULL ? codec.fault : "";
+    return codec_end(&codec) != nullptr ? codec.fault : "";
 }
 
 static void expect_fault(const char *damage, const char *said)
@@ -44,13 +44,13 @@ static void expect_fault(const char *damage, const char *said)
 
     if (*fault == 0)
         fault = load();
-    ck_assert_msg(*fault != 0 && strstr(fault, said) != NULL, "%s: \"%s\"", damage, fault);
+    ck_assert_msg(*fault != 0 && strstr(fault, said) != nullptr, "%s: \"%s\"", damage, fault);
 }
 
 /* Runs the statement while the field has that value. */
 #define WITH(field, value, statement)                                                              \
     do {                                                                                           \
-        __typeof__(field) swapped[2] = {(field), (value)};                                         \
+        typeof(field) swapped[2] = {(field), (value)};                                             \
         (field) = swapped[1];                                                                      \
         statement;                                                                                 \
         (field) = swapped[0];                                                                      \
@@ -76,7 +76,7 @@ static void expect_fault_of_text(const char *right, const char *wrong, const cha
     uint8_t *at = memmem(saved.data, saved.size, right, strlen(right));
     ck_assert_ptr_nonnull(at);
     memcpy(at, text(wrong).data, text(wrong).size);
-    ck_assert_msg(strstr(load(), said) != NULL, "%s as %s: \"%s\"", right, wrong, load());
+    ck_assert_msg(strstr(load(), said) != nullptr, "%s as %s: \"%s\"", right, wrong, load());
 }
 
 static struct capability *capability(const char *id)

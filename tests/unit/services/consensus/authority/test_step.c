@@ -134,7 +134,7 @@ START_TEST(a_full_share_refuses_only_steps_that_need_room)
     enum outcome outcome = world_do(world, 0, EVENT_CapabilityGranted, &grant);
     char name[8] = "o/a";
 
-    world_watcher.block = NULL;
+    world_watcher.block = nullptr;
     for (; outcome == OUTCOME_APPLIED && name[2] < 'z'; name[2]++)
         outcome = STEP(world, 2, "shop.Placed", name, CENTS(5));
     EXPECT(outcome, OBJECT_SHARE_FULL);
@@ -209,13 +209,13 @@ START_TEST(a_block_records_few_lapses_but_no_step_finds_an_overdue_state)
 {
     struct world *world = world_of_types();
 
-    world_watcher.block = NULL;
+    world_watcher.block = nullptr;
     add_for_all(world, "shop.Placed", "{'cents':5}");
     ck_assert_uint_eq(world_apply(world)->n_applied, N_OVERDUE);
     pass_time(world, 1000);
     ck_assert_uint_eq(world->executed.n_derived, BLOCK_LAPSES_MAX);
     ck_assert_uint_eq(authority_due_ms(world->authority), world->time_ms + 1);
-    add_for_all(world, "shop.Paid", NULL);
+    add_for_all(world, "shop.Paid", nullptr);
     ck_assert_uint_eq(world_apply(world)->n_applied, 0);
     ck_assert_uint_eq(world->executed.n_derived, N_OVERDUE - BLOCK_LAPSES_MAX);
 }
@@ -226,7 +226,7 @@ START_TEST(a_rewind_moves_lapses_back)
     struct world *world = world_of_types();
     uint64_t true_ms = world->time_ms;
 
-    world_watcher.block = NULL;
+    world_watcher.block = nullptr;
     world->time_ms += 3600000;
     EXPECT(STEP(world, 0, "shop.Placed", "o/1", CENTS(5)), APPLIED);
     const union event_payload rewind = {.ParameterChanged = {text(PARAMETER_REWIND), 1,
@@ -485,7 +485,7 @@ static bool survives(const struct world *world, struct span bytes)
 {
     const struct wire_header header = {
         .rules_version = world->rules, .height = world->height + 1, .time_ms = world->time_ms * 2};
-    void *arena = mmap(NULL, world->arena_size, PROT_READ | PROT_WRITE,
+    void *arena = mmap(nullptr, world->arena_size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     struct codec codec = {.source = &(struct codec_source){state_bytes_next, &bytes}};
     struct executed executed;
@@ -493,9 +493,9 @@ static bool survives(const struct world *world, struct span bytes)
     ck_assert_ptr_ne(arena, MAP_FAILED);
     struct execution *execution =
         execution_load(arena, world->arena_size, &world->genesis, &(struct slot_seed){{1}}, &codec);
-    bool is_loaded = codec_end(&codec) == NULL;
+    bool is_loaded = codec_end(&codec) == nullptr;
     if (is_loaded && execution_height(execution) == world->height)
-        execution_apply(execution, &header, NULL, 0, &executed);
+        execution_apply(execution, &header, nullptr, 0, &executed);
     ck_assert_int_eq(munmap(arena, world->arena_size), 0);
     return is_loaded;
 }
@@ -528,7 +528,7 @@ START_TEST(a_rewind_leaves_an_overdue_state_overdue)
 {
     struct world *world = world_of_types();
 
-    world_watcher.block = NULL;
+    world_watcher.block = nullptr;
     add_for_all(world, "shop.Placed", "{'cents':5}");
     (void)world_apply(world);
     world->time_ms += 1000;
@@ -537,12 +537,12 @@ START_TEST(a_rewind_leaves_an_overdue_state_overdue)
                                                              approved_by_validators(3)}};
     EXPECT(change(world, EVENT_ParameterChanged, &rewind), APPLIED);
     world->time_ms -= 500;
-    add_for_all(world, "shop.Paid", NULL);
+    add_for_all(world, "shop.Paid", nullptr);
     ck_assert_uint_eq(world_apply(world)->n_applied, 0);
 }
 END_TEST
 
-UNIT_MAIN("step", NULL, worlds_end, {
+UNIT_MAIN("step", nullptr, worlds_end, {
     tcase_add_test(tc, a_rejection_names_the_field_or_the_state);
     tcase_add_test(tc, rights_are_delegated_and_narrowed_as_text);
     tcase_add_test(tc, conditions_and_targets_are_checked);

@@ -11,7 +11,7 @@ static uint32_t roll(uint32_t n)
     return (uint32_t)(random_state >> 33) % n;
 }
 
-#define SLOTS 64u
+constexpr unsigned SLOTS = 64;
 
 /* Alike but for a few bits. */
 static struct hash crowded_key(uint32_t n)
@@ -106,7 +106,7 @@ START_TEST(the_heap_gives_the_earliest_then_the_lowest_key)
 }
 END_TEST
 
-UNIT_MAIN("table", NULL, NULL, {
+UNIT_MAIN("table", nullptr, nullptr, {
     tcase_add_test(tc, a_table_finds_what_is_in_it);
     tcase_add_test(tc, the_heap_gives_the_earliest_then_the_lowest_key);
 })

@@ -317,7 +317,7 @@ START_TEST(a_delegate_leaves_as_many_names_as_it_has)
 }
 END_TEST
 
-UNIT_MAIN("team", NULL, worlds_end, {
+UNIT_MAIN("team", nullptr, worlds_end, {
     tcase_add_test(tc, a_revoked_approver_neither_votes_nor_consents);
     tcase_add_loop_test(tc, an_unused_approval_loses_the_yes_however_the_capability_ends, 0, 4);
     tcase_add_test(tc, only_an_owner_gives_a_vote_back);

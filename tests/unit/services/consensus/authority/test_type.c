@@ -76,8 +76,8 @@ START_TEST(a_bad_definition_is_refused_by_name)
 
     EXPECT(do_register(world, 0, "p/", bad_rows[_i].definition), SCHEMA_INVALID);
     EXPECT(door.code, SCHEMA_INVALID);
-    ck_assert_msg(strstr(door.text, bad_rows[_i].said) != NULL, "%s", door.text);
-    ck_assert_msg(strstr(door.note, bad_rows[_i].said) != NULL, "%s", door.note);
+    ck_assert_msg(strstr(door.text, bad_rows[_i].said) != nullptr, "%s", door.text);
+    ck_assert_msg(strstr(door.note, bad_rows[_i].said) != nullptr, "%s", door.note);
     ck_assert_uint_eq(version_for(world, "p/").number, 0);
 }
 END_TEST
@@ -140,7 +140,7 @@ START_TEST(a_new_version_has_to_be_compatible)
 
     EXPECT(do_register(world, 0, "o/", ORDER_WITH(99, "", "")), SCHEMA_INCOMPATIBLE);
     EXPECT(door.code, SCHEMA_INCOMPATIBLE);
-    ck_assert_msg(strstr(door.text, "cents") != NULL, "%s", door.text);
+    ck_assert_msg(strstr(door.text, "cents") != nullptr, "%s", door.text);
     EXPECT(STEP(world, 0, "shop.Placed", "o/1", CENTS(101)), BAD_PAYLOAD);
     EXPECT(do_register(world, 0, "o/", ORDER_WITH(200, "", "")), APPLIED);
     EXPECT(STEP(world, 0, "shop.Placed", "o/1", CENTS(101)), APPLIED);
@@ -181,7 +181,8 @@ START_TEST(objects_and_old_digests_outlive_a_new_version)
     struct world *world = world_of_orders();
     const struct hash old = digest_of(ORDER);
 
-    for (const char *const *name = (const char *const[]){"o/1", "o/2", "o/3", NULL}; *name; name++)
+    for (const char *const *name = (const char *const[]){"o/1", "o/2", "o/3", nullptr}; *name;
+         name++)
         EXPECT(STEP(world, 0, "shop.Placed", *name, CENTS(5)), APPLIED);
     EXPECT(do_register(world, 0, "o/", newer), APPLIED);
     ck_assert_str_eq(state_of(world, "o/1"), "open");
@@ -381,7 +382,7 @@ START_TEST(each_version_stands_in_the_root)
 }
 END_TEST
 
-UNIT_MAIN("type", NULL, worlds_end, {
+UNIT_MAIN("type", nullptr, worlds_end, {
     tcase_add_test(tc, a_type_is_in_force_from_the_next_record);
     tcase_add_loop_test(tc, a_bad_definition_is_refused_by_name, 0, (int)N_ELEMENTS(bad_rows));
     tcase_add_test(tc, too_large_a_definition_is_not_read);

@@ -9,7 +9,7 @@
 enum { OWNER = 0, APPROVER = 2, TENANT, RIVAL };
 
 #define RETIRED "'retired':true,"
-#define LARGE 40000
+constexpr int LARGE = 40000;
 
 /* Version `n` of a type, with a description of so many digits. Valid for the next three calls. */
 static const char *sized(unsigned int n, int n_digits, const char *members)
@@ -126,15 +126,15 @@ static const char *restart(struct world *world)
     struct codec saving = {.sink = state_bytes_sink(&bytes)};
 
     execution_save(world->execution, &saving);
-    if (codec_end(&saving) != NULL)
+    if (codec_end(&saving) != nullptr)
         return saving.fault;
-    void *arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
+    void *arena = mmap(nullptr, size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     struct span left = state_bytes_span(&bytes);
     struct codec codec = {.source = &(struct codec_source){state_bytes_next, &left}};
     struct execution *loaded =
         execution_load(arena, size, &world->genesis, &(struct slot_seed){{7, 7}}, &codec);
-    if (codec_end(&codec) != NULL)
+    if (codec_end(&codec) != nullptr)
         return codec.fault;
     world->execution = loaded;
     world->authority = execution_authority(loaded);
@@ -446,16 +446,16 @@ START_TEST(a_watch_learns_a_version_that_its_record_cannot_hold)
     EXPECT(STEP(world, OWNER, "a.Used", "p/2"), STEP_WRONG_STATE);
     ck_assert_str_eq(derived_types(world), "ObjectLapsed ApproversNamed ");
     ck_assert_uint_eq(last_derived(world).ApproversNamed.votes_version, 257);
-    world_watcher.block = NULL;
+    world_watcher.block = nullptr;
 }
 END_TEST
 
 #define REFUSED(field, value, why)                                                                 \
     do {                                                                                           \
-        const __typeof__(field) before = (field);                                                  \
+        const typeof(field) before = (field);                                                      \
         (field) = (value);                                                                         \
         const char *fault = restart(world);                                                        \
-        ck_assert_msg(strstr(fault, why) != NULL, "%s = %s: \"%s\"", #field, #value, fault);       \
+        ck_assert_msg(strstr(fault, why) != nullptr, "%s = %s: \"%s\"", #field, #value, fault);    \
         (field) = before;                                                                          \
     } while (0)
 
@@ -508,11 +508,11 @@ START_TEST(the_fill_is_that_of_the_tenant_nearest_to_its_end)
     churn(world, RIVAL, "s/", 1, 6);
     ck_assert_uint_eq(load_of(world, ROOM_OF_VERSIONS), _i == 5 ? 10 + 3 : 4 + 2);
     ck_assert_uint_eq(load_of(world, ROOM_OF_DEFINITION_BYTES), (_i == 5 ? 13 : 6) * size);
-    ck_assert(!authority_space_fills(world->authority, world->authority->n_spaces, NULL));
+    ck_assert(!authority_space_fills(world->authority, world->authority->n_spaces, nullptr));
 }
 END_TEST
 
-UNIT_MAIN("type_room", NULL, worlds_end, {
+UNIT_MAIN("type_room", nullptr, worlds_end, {
     tcase_set_timeout(tc, 60);
     tcase_add_loop_test(tc, a_type_changes_without_end_and_its_objects_and_programs_go_on, 0, 2);
     tcase_add_test(tc, a_shelf_that_rules_5_have_filled_has_room_under_rules_6);

@@ -26,7 +26,7 @@ static void add(struct undo_entry entry, const char *name, uint32_t n)
         struct writer writer = writer_of(undo_store_next_bytes(store), entry.size);
 
         writer_bin(&writer, text(name));
-        undo_store_add(store, &entry, NULL);
+        undo_store_add(store, &entry, nullptr);
     }
 }
 
@@ -49,7 +49,7 @@ static uint32_t count_of_height(uint64_t height)
     const struct undo_entry *entry;
     uint32_t n = 0;
 
-    for (uint32_t i = 0; (entry = undo_entry_above(store, 0, i)) != NULL; i++)
+    for (uint32_t i = 0; (entry = undo_entry_above(store, 0, i)) != nullptr; i++)
         n += entry->height == height;
     return n;
 }
@@ -192,7 +192,7 @@ static uint32_t writer_of_entry(uint32_t table, const char *name)
     const struct undo_entry *entry;
     uint32_t writer = 0, n = 0;
 
-    for (uint32_t i = 0; (entry = undo_entry_above(store, world->height - 1, i)) != NULL; i++) {
+    for (uint32_t i = 0; (entry = undo_entry_above(store, world->height - 1, i)) != nullptr; i++) {
         if (entry->table != table)
             continue;
         struct reader reader = reader_of(undo_bytes(store, entry));

@@ -5,9 +5,9 @@
 #include "services/consensus/authority/history/undo_log.h"
 #include "tests/support/type_rig.h"
 
-#define QUIET 0u
-#define BUSY 1u
-#define QUIET_BYTES 3000u
+constexpr unsigned QUIET = 0;
+constexpr unsigned BUSY = 1;
+constexpr unsigned QUIET_BYTES = 3000;
 
 static struct world *world;
 static struct object_search past;

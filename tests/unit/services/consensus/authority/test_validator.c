@@ -391,7 +391,7 @@ START_TEST(an_anchor_needs_a_quorum_and_has_one_successor)
 }
 END_TEST
 
-UNIT_MAIN("validator", NULL, worlds_end, {
+UNIT_MAIN("validator", nullptr, worlds_end, {
     tcase_add_test(tc, an_anchor_needs_a_quorum_and_has_one_successor);
     tcase_add_test(tc, t0_or_a_quorum_of_validators_removes_one);
     tcase_add_test(tc, an_approval_is_good_for_one_card_and_some_time);

@@ -316,7 +316,7 @@ START_TEST(a_name_that_reads_like_a_parameter_changes_no_rules)
 }
 END_TEST
 
-UNIT_MAIN("validator_card", NULL, worlds_end, {
+UNIT_MAIN("validator_card", nullptr, worlds_end, {
     tcase_add_test(tc, two_validators_share_no_key_record_or_port);
     tcase_add_test(tc, a_card_has_an_id_of_1_to_64_bytes);
     tcase_add_test(tc, an_entry_names_the_approved_card_and_a_recent_block);

@@ -117,7 +117,7 @@ START_TEST(a_further_yes_keeps_the_approval_however_one_approver_leaves)
     world->time_ms += 100;
     VOTE(AL, YES, VOTE_REPEATED);
     VOTE(CY, YES, APPLIED);
-    ck_assert(strstr(derived_types(world), "AdjudicationResolved") != NULL);
+    ck_assert(strstr(derived_types(world), "AdjudicationResolved") != nullptr);
     if (_i == 0)
         EXPECT(root_does(world, EVENT(CapabilityRevoked, .capability_id = text("@dyn:dan"))),
                APPLIED);
@@ -208,7 +208,7 @@ START_TEST(older_rules_refuse_both_members_with_any_value)
 }
 END_TEST
 
-UNIT_MAIN("veto", NULL, worlds_end, {
+UNIT_MAIN("veto", nullptr, worlds_end, {
     tcase_add_loop_test(tc, by_default_one_approver_can_veto, 0, 2);
     tcase_add_test(tc, a_cancel_is_a_no_and_the_others_approve_again);
     tcase_add_test(tc, enough_cancels_deny_a_request);

@@ -5,9 +5,9 @@
 #include "services/consensus/authority/submission/permit.h"
 #include "tests/support/validators_world.h"
 
-#define START_MS UINT64_C(1800000000000)
-#define HOUR_MS UINT64_C(3600000)
-#define DAY_MS (24 * HOUR_MS)
+constexpr uint64_t START_MS = 1800000000000;
+constexpr uint64_t HOUR_MS = 3600000;
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 
 static struct world *world_under(uint64_t rules)
 {
@@ -71,7 +71,8 @@ static union event_payload proposal_of(const struct world *world, enum event_typ
                                                                0, 0, end_ms, by}};
     if (type == EVENT_RootActsApproved)
         return (union event_payload){.RootActsApproved = {text("payments"), n_roots_changed + 1,
-                                                          bundle_events_hash(NULL, 0), end_ms, by}};
+                                                          bundle_events_hash(nullptr, 0), end_ms,
+                                                          by}};
     if (type == EVENT_ProposalVoided)
         return (union event_payload){.ProposalVoided = {{{7}}, end_ms, by}};
     return t0_change(world, 1, 2, end_ms);
@@ -119,7 +120,7 @@ static struct world *world_for(enum event_type type)
 
 static struct hash id_of(const struct world *world, enum event_type type, uint64_t end_ms)
 {
-    const union event_payload payload = proposal_of(world, type, end_ms, span_of(NULL, 0));
+    const union event_payload payload = proposal_of(world, type, end_ms, span_of(nullptr, 0));
 
     return approval_content(&(struct hash){{0}}, type, &payload);
 }
@@ -372,7 +373,7 @@ START_TEST(the_validators_approvals_are_not_bound)
     struct world *world = world_under(RULES_VOIDING);
     const uint64_t end_ms = bound_expiry(world, DAY_MS);
     const union event_payload rules = {
-        .ParameterChanged = {text("rules_version=6"), 1, end_ms, span_of(NULL, 0)}};
+        .ParameterChanged = {text("rules_version=6"), 1, end_ms, span_of(nullptr, 0)}};
 
     replace_t0(world, 0, 1);
     ck_assert_int_eq(change(world, EVENT_ParameterChanged, &rules), OUTCOME_NOT_APPROVED);
@@ -445,7 +446,7 @@ START_TEST(older_rules_know_neither_voids_nor_bindings)
 }
 END_TEST
 
-UNIT_MAIN("voids", NULL, worlds_end, {
+UNIT_MAIN("voids", nullptr, worlds_end, {
     tcase_add_loop_test(tc, a_void_ends_one_proposal_of_any_kind_and_no_other, 0,
                         N_ELEMENTS(kinds));
     tcase_add_test(tc, only_the_threshold_of_t0_voids_and_only_once);

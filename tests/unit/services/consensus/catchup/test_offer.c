@@ -7,7 +7,7 @@ static const struct offer_intake held = {.frame = frame, .size = sizeof(frame)};
 
 START_TEST(what_is_held_is_due_at_once)
 {
-    const struct offer_intake nothing = {.frame = NULL};
+    const struct offer_intake nothing = {.frame = nullptr};
     const struct commit_log log = {.n = COMMIT_LOG_BUSY - 1, .bytes = COMMIT_LOG_BUSY_BYTES - 1};
 
     ck_assert(offer_is_due(&held, &log));
@@ -25,7 +25,7 @@ START_TEST(it_waits_while_the_log_is_busy)
 }
 END_TEST
 
-UNIT_MAIN("offer", NULL, NULL, {
+UNIT_MAIN("offer", nullptr, nullptr, {
     tcase_add_test(tc, what_is_held_is_due_at_once);
     tcase_add_test(tc, it_waits_while_the_log_is_busy);
 })

@@ -86,7 +86,7 @@ START_TEST(of_too_many_debts_the_largest_are_told)
 }
 END_TEST
 
-UNIT_MAIN("told_debts", NULL, teardown, {
+UNIT_MAIN("told_debts", nullptr, teardown, {
     tcase_add_loop_test(tc, a_liar_moves_a_debt_only_between_the_honest_figures, 0,
                         N_ELEMENTS(lies));
     tcase_add_test(tc, a_liar_cannot_make_a_debt_by_repeating_it);

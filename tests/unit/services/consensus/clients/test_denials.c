@@ -18,5 +18,5 @@ START_TEST(a_flood_gets_ten_lines_in_ten_seconds_and_is_counted)
 }
 END_TEST
 
-UNIT_MAIN("denials", NULL, NULL,
+UNIT_MAIN("denials", nullptr, nullptr,
           { tcase_add_test(tc, a_flood_gets_ten_lines_in_ten_seconds_and_is_counted); })

@@ -107,7 +107,7 @@ START_TEST(the_order_is_that_of_numbered_turns)
 }
 END_TEST
 
-UNIT_MAIN("past_line", empty, NULL, {
+UNIT_MAIN("past_line", empty, nullptr, {
     tcase_add_test(tc, no_connection_takes_more_places_than_it_leaves);
     tcase_add_test(tc, no_connection_takes_more_bytes_than_it_leaves);
     tcase_add_test(tc, few_are_read_at_a_time);

@@ -52,7 +52,7 @@ START_TEST(one_connection_leaves_room_for_others)
 }
 END_TEST
 
-UNIT_MAIN("recheck", NULL, tear_down, {
+UNIT_MAIN("recheck", nullptr, tear_down, {
     tcase_add_test(tc, requests_share_a_later_round);
     tcase_add_test(tc, one_connection_leaves_room_for_others);
 })

@@ -20,13 +20,12 @@ static void arrive(const struct client_listener_route *route, struct span reply)
     ck_assert_uint_eq(number, rig.n_arrived[route->connection]++);
 }
 
-static void receive(void *context, const struct client_listener_route *route, struct span frame,
+static void receive(void *, const struct client_listener_route *route, struct span frame,
                     uint32_t n)
 {
     struct wire_batch batch;
     struct span reply;
 
-    (void)context;
     rig.n_frames++;
     if (wire_decode_as(WIRE_batch, frame, &batch) != WIRE_OK) {
         ck_assert_uint_gt(frame.size, BATCH_BYTES_MAX - 5);
@@ -42,7 +41,7 @@ static void receive(void *context, const struct client_listener_route *route, st
 static void begin(void)
 {
     memset(&rig, 0, sizeof(rig));
-    rig.batches = reply_batches_new((struct reply_sender){receive, NULL});
+    rig.batches = reply_batches_new((struct reply_sender){receive, nullptr});
 }
 
 static void end(void)

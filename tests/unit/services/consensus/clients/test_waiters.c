@@ -2,7 +2,7 @@
 
 #include "tests/support/unit.h"
 
-#define MAX 8
+constexpr int MAX = 8;
 
 static struct waiters *waiters;
 
@@ -64,7 +64,7 @@ END_TEST
 START_TEST(places_end_and_come_back)
 {
     for (uint8_t round = 0; round < 5; round++) {
-        struct waiter *last = NULL;
+        struct waiter *last = nullptr;
         for (uint8_t i = 0; i + 1 < MAX; i++)
             hang(i, round, i);
         last = waiters_take(waiters);
@@ -110,7 +110,7 @@ START_TEST(an_index_never_taken_is_our_bug)
 }
 END_TEST
 
-UNIT_MAIN("waiters", eight, NULL, {
+UNIT_MAIN("waiters", eight, nullptr, {
     tcase_add_test(tc, an_outcome_claims_all_who_wait_and_no_others);
     tcase_add_test(tc, places_end_and_come_back);
     tcase_add_test(tc, repeats_leave_half_of_the_places);

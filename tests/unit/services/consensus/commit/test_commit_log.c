@@ -34,5 +34,5 @@ START_TEST(rows_end_with_a_proof)
 }
 END_TEST
 
-UNIT_MAIN("commit_log", NULL, NULL,
+UNIT_MAIN("commit_log", nullptr, nullptr,
           { tcase_add_loop_test(tc, rows_end_with_a_proof, 0, N_ELEMENTS(rows)); })

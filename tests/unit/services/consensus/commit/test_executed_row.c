@@ -105,7 +105,7 @@ START_TEST(an_empty_block_has_a_row)
     (void)world_apply(world);
     struct commit_entry nothing = {.height = 2};
     struct executed_row row;
-    executed_row_init(&row, &nothing, NULL, world_apply(world));
+    executed_row_init(&row, &nothing, nullptr, world_apply(world));
     ck_assert_uint_eq(row.row.n_segments, 0);
     ck_assert_uint_eq(row.row.bundles.size, 0);
     ck_assert_uint_eq(row.row.proof.size, 0);

@@ -4,8 +4,8 @@
 #include "common/pure/base/ids.h"
 #include "services/consensus/commit/rows_pace.h"
 
-#define SENT_MS 10000u
-#define UNRECORDED_MAX 20u
+constexpr unsigned SENT_MS = 10000;
+constexpr unsigned UNRECORDED_MAX = 20;
 
 /* Times count from the last transaction, which began right after a block. */
 static const struct row {
@@ -36,5 +36,5 @@ START_TEST(rows_are_written_in_time)
 }
 END_TEST
 
-UNIT_MAIN("rows_pace", NULL, NULL,
+UNIT_MAIN("rows_pace", nullptr, nullptr,
           { tcase_add_loop_test(tc, rows_are_written_in_time, 0, N_ELEMENTS(rows)); })

@@ -3,8 +3,8 @@
 
 #include "services/consensus/commit/waste.h"
 
-#define HOUR_MS UINT64_C(3600000)
-#define START_MS (1000 * HOUR_MS) /* time without waste earns nothing */
+constexpr uint64_t HOUR_MS = 3600000;
+constexpr uint64_t START_MS = 1000 * HOUR_MS; /* time without waste earns nothing */
 
 static const struct wasted large = {4, 4 * (MIB - WASTE_BUNDLE_BYTES)}, small = {1024, 0};
 static struct waste waste;
@@ -52,7 +52,7 @@ START_TEST(the_allowance_is_whole_after_a_rewind)
 }
 END_TEST
 
-UNIT_MAIN("waste", fixture, NULL, {
+UNIT_MAIN("waste", fixture, nullptr, {
     tcase_add_loop_test(tc, large_and_small_bundles_use_up_the_allowance, 0, 2);
     tcase_add_test(tc, the_allowance_is_whole_after_a_rewind);
     tcase_add_test(tc, rare_accidents_never_add_up);

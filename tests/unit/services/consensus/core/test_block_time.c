@@ -4,7 +4,7 @@
 #include "common/pure/governance/rules.h"
 #include "tests/support/core_solo_blocks.h"
 
-#define HOUR_MS 3600000u
+constexpr unsigned HOUR_MS = 3600000;
 
 static uint64_t wall_ms(void)
 {
@@ -38,8 +38,8 @@ static bool gets_vote(struct proposal proposal, uint64_t age_ms)
     proposal = dated(proposal, wall_ms() - age_ms);
     solo_give(&proposal);
     ck_assert_int_eq(solo_noted(NOTE_REFUSED),
-                     solo_signed(INTENT_VOTE) != NULL ? REASON_END : REASON_BAD_TIME);
-    return solo_signed(INTENT_VOTE) != NULL;
+                     solo_signed(INTENT_VOTE) != nullptr ? REASON_END : REASON_BAD_TIME);
+    return solo_signed(INTENT_VOTE) != nullptr;
 }
 
 /* The next term that another validator leads begins after a timeout. */
@@ -165,7 +165,7 @@ START_TEST(a_voter_executes_the_root_before_it_judges_the_time)
     ck_assert_ptr_null(solo_signed(INTENT_VOTE));
     ck_assert_int_eq(solo_noted(NOTE_REFUSED), REASON_END);
     execute_root(rewinds);
-    ck_assert_int_eq(solo_signed(INTENT_VOTE) != NULL, rewinds == goes_back);
+    ck_assert_int_eq(solo_signed(INTENT_VOTE) != nullptr, rewinds == goes_back);
 }
 END_TEST
 
@@ -227,7 +227,7 @@ START_TEST(a_leader_that_does_not_go_back_is_left)
 }
 END_TEST
 
-UNIT_MAIN("block_time", NULL, solo_end, {
+UNIT_MAIN("block_time", nullptr, solo_end, {
     tcase_add_loop_test(tc, a_proposal_has_to_be_fresh, 0, N_ELEMENTS(ages));
     tcase_add_test(tc, waiting_for_bundles_does_not_make_it_late);
     tcase_add_test(tc, the_bound_grows_with_terms_that_it_ends_and_shrinks_with_fresh_blocks);

@@ -2,7 +2,7 @@
 #include "tests/support/core_rig.h"
 #include "tests/support/unit.h"
 
-#define LEADER 1u /* of term 1: V[(1 + offset 0) mod 4] */
+constexpr unsigned LEADER = 1; /* of term 1: V[(1 + offset 0) mod 4] */
 
 static void expect_heights(uint64_t height)
 {

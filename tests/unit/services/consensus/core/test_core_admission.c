@@ -42,7 +42,7 @@ START_TEST(newer_signatures_make_an_observer)
     answer.rank_answer.timeout.term = row->rank.term;
     solo_say(&answer);
     ck_assert_msg(solo_look().is_observing == row->observes, "%s", row->label);
-    ck_assert((solo_seen(ACTION_PERSIST) != NULL) == row->observes); /* the mark is durable */
+    ck_assert((solo_seen(ACTION_PERSIST) != nullptr) == row->observes); /* the mark is durable */
 
     answer.from = 3;
     solo_say(&answer);
@@ -59,8 +59,8 @@ START_TEST(silence_is_no_consent)
     solo_boot(&record);
     for (uint32_t i = 0; i < 50; i++) {
         solo_tick(SOLO_PATIENCE_MS);
-        ck_assert(solo_sent(SEND_RANK_QUERY) != NULL);
-        ck_assert(solo_seen(ACTION_PERSIST) == NULL);
+        ck_assert(solo_sent(SEND_RANK_QUERY) != nullptr);
+        ck_assert(solo_seen(ACTION_PERSIST) == nullptr);
     }
     answer.rank_answer.nonce = solo.config.nonce;
     solo_say(&answer);
@@ -108,11 +108,11 @@ START_TEST(certificates_remember_who_signed)
     const struct action *answer = solo_sent(SEND_RANK_ANSWER);
     ck_assert(rank_eq(answer->send.rank_answer.vote->rank, record.high_qc.rank));
     ck_assert(hash_eq(&answer->send.rank_answer.vote->block, &record.high_qc.block));
-    ck_assert(answer->send.rank_answer.timeout == NULL);
+    ck_assert(answer->send.rank_answer.timeout == nullptr);
     query.from = 2;
     solo_say(&query);
     answer = solo_sent(SEND_RANK_ANSWER);
-    ck_assert(answer->send.rank_answer.vote == NULL);
+    ck_assert(answer->send.rank_answer.vote == nullptr);
     ck_assert_uint_eq(answer->send.rank_answer.timeout->term, 4);
 }
 END_TEST

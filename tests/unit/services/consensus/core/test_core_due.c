@@ -6,7 +6,7 @@
 
 #include "tests/support/core_solo_blocks.h"
 
-#define STEP_MS 50u
+constexpr unsigned STEP_MS = 50;
 #define STALL_MS (2u * SOLO_PATIENCE_MS)
 
 static uint64_t wall_ms(void)
@@ -119,7 +119,7 @@ START_TEST(our_own_slow_execution_is_not_held_against_the_leader)
 }
 END_TEST
 
-UNIT_MAIN("core_due", NULL, solo_end, {
+UNIT_MAIN("core_due", nullptr, solo_end, {
     tcase_add_loop_test(tc, a_leader_proposes_once_when_its_clock_reaches_the_due_time, 0, 2);
     tcase_add_test(tc, work_that_is_left_over_does_not_wait_for_the_clock);
     tcase_add_test(tc, with_nothing_due_an_idle_leader_proposes_nothing);

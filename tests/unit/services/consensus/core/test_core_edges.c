@@ -187,7 +187,7 @@ END_TEST
 
 /* ---- ranges ---- */
 
-#define RANGE_N 3u
+constexpr unsigned RANGE_N = 3;
 
 struct range {
     struct wire_header headers[RANGE_N];
@@ -239,7 +239,7 @@ START_TEST(nothing_gets_a_vote_on_an_outline_before_it_is_executed)
     solo.is_slow = true;
     solo_say(&range.input);
     solo_give(&block);
-    ck_assert((solo_signed(INTENT_VOTE) == NULL) == range.input.range.is_outline);
+    ck_assert((solo_signed(INTENT_VOTE) == nullptr) == range.input.range.is_outline);
 }
 END_TEST
 
@@ -285,7 +285,7 @@ static void proof_of_another_block(struct range *range)
 
 static void no_proof(struct range *range)
 {
-    range->input.range.proof = NULL;
+    range->input.range.proof = nullptr;
 }
 
 static const struct range_row {
@@ -310,7 +310,7 @@ START_TEST(ranges_that_do_not_link)
     make_range(&range);
     range_rows[_i].spoil(&range);
     solo_say(&range.input);
-    ck_assert_msg(solo_seen(ACTION_COMMIT) == NULL, "%s: committed", range_rows[_i].label);
+    ck_assert_msg(solo_seen(ACTION_COMMIT) == nullptr, "%s: committed", range_rows[_i].label);
     ck_assert_uint_eq(solo_look().committed.height, 0);
 }
 END_TEST
@@ -338,7 +338,7 @@ START_TEST(a_root_too_old_to_be_cited_is_not_restored)
     first.header.prev_root = root;
     solo_seal(&first);
     solo_give(&first);
-    ck_assert((solo_signed(INTENT_VOTE) != NULL) == (_i == 1));
+    ck_assert((solo_signed(INTENT_VOTE) != nullptr) == (_i == 1));
     ck_assert_int_eq(solo_noted(NOTE_REFUSED), REASON_END);
 }
 END_TEST

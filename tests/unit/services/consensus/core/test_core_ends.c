@@ -100,7 +100,7 @@ static void enter_recovery(enum expiry expiry, uint32_t leader)
     proof.recovery.set = members_digest(&proof.next);
     if (expiry != MISSING)
         recovery_set_reason(&proof.recovery, expiry == IN_TIME ? now_ms + 2000 : now_ms,
-                            span_of(NULL, 0));
+                            span_of(nullptr, 0));
     give_proof(&proof);
     solo_tick(1);
     ck_assert_uint_eq(solo_look().leader, leader);
@@ -120,7 +120,7 @@ START_TEST(only_a_recovery_in_time_gets_a_vote_for_its_first_block)
     enter_recovery((enum expiry)_i, 1);
     struct proposal first = first_after_recovery();
     solo_give(&first);
-    ck_assert_int_eq(solo_signed(INTENT_VOTE) != NULL, _i == IN_TIME);
+    ck_assert_int_eq(solo_signed(INTENT_VOTE) != nullptr, _i == IN_TIME);
 }
 END_TEST
 
@@ -289,7 +289,7 @@ START_TEST(a_config_block_is_voted_for_as_its_event_was_judged)
     if (_i == NO_SET)
         next.n = 0;
     say_config(&block.id, _i != REJECTED, &next);
-    ck_assert((solo_signed(INTENT_VOTE) != NULL) == (_i == ACCEPTED));
+    ck_assert((solo_signed(INTENT_VOTE) != nullptr) == (_i == ACCEPTED));
     ck_assert_int_eq(solo_noted(NOTE_REFUSED), _i == ACCEPTED ? REASON_END : REASON_BAD_CONFIG);
 }
 END_TEST
@@ -313,7 +313,7 @@ START_TEST(above_a_config_block_only_empty_blocks_are_voted_for)
         above.header.next_set = members_digest(&next);
     solo_seal(&above);
     solo_give(&above);
-    ck_assert((solo_signed(INTENT_VOTE) != NULL) == (_i == 0));
+    ck_assert((solo_signed(INTENT_VOTE) != nullptr) == (_i == 0));
     const enum note_reason want[] = {REASON_END, REASON_NOT_EMPTY, REASON_BAD_CONFIG};
     ck_assert_int_eq(solo_noted(NOTE_REFUSED), want[_i]);
 }

@@ -32,7 +32,7 @@ static void lead_term_one(void)
 static void hand_over_and_back(void)
 {
     const struct proposal *ours = solo_build(true);
-    ck_assert(ours != NULL && ours->header.handoff == 2 + 1);
+    ck_assert(ours != nullptr && ours->header.handoff == 2 + 1);
     struct proposal last = *ours;
     struct qc qc = solo_qc(&last);
     solo_certify(&last);

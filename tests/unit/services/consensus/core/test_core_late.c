@@ -121,10 +121,10 @@ START_TEST(in_a_large_set_the_leader_alone_spreads_certificates)
     bool sent_qc = false, sent_cc = false;
     for (uint32_t voter = 2; voter < n; voter++) {
         say_vote(voter, (struct rank){1, 1, 1}, 0x21);
-        sent_qc |= solo_sent(SEND_QC) != NULL;
-        sent_cc |= solo_sent(SEND_CC) != NULL; /* with the leader's own */
+        sent_qc |= solo_sent(SEND_QC) != nullptr;
+        sent_cc |= solo_sent(SEND_CC) != nullptr; /* with the leader's own */
         say_commit_vote(voter, (struct rank){1, 1, 1}, 0x21);
-        sent_cc |= solo_sent(SEND_CC) != NULL;
+        sent_cc |= solo_sent(SEND_CC) != nullptr;
     }
     ck_assert(rank_eq(core_high_qc(solo.core)->rank, (struct rank){1, 1, 1}));
     ck_assert(sent_qc == (_i == 1));
@@ -308,7 +308,7 @@ START_TEST(a_checkpoint_goes_to_who_lacks_it)
     beat.heartbeat.committed_height = row->height;
     beat.heartbeat.checkpoints = row->checkpoints;
     solo_say(&beat);
-    ck_assert_msg((solo_sent(SEND_CHECKPOINT) != NULL) == row->is_sent, "%s", row->label);
+    ck_assert_msg((solo_sent(SEND_CHECKPOINT) != nullptr) == row->is_sent, "%s", row->label);
 }
 END_TEST
 

@@ -3,8 +3,8 @@
 
 #include "tests/support/core_solo_blocks.h"
 
-#define OTHER 2u /* neither we nor the leader */
-#define LAST 3u
+constexpr unsigned OTHER = 2; /* neither we nor the leader */
+constexpr unsigned LAST = 3;
 
 START_TEST(a_wrong_signature_ends_the_term_if_the_leader_sent_it)
 {
@@ -98,8 +98,8 @@ START_TEST(who_was_passed_over_asks_the_voters_for_the_next_block)
     ck_assert_ptr_null(solo_seen(ACTION_NEED_BLOCK)); /* one voter may lie */
     say_vote(LAST, &child);
     const struct action *asked = solo_seen(ACTION_NEED_BLOCK);
-    ck_assert((asked != NULL) == is_passed_over);
-    ck_assert(asked == NULL || asked->need.signers == (1u << OTHER | 1u << LAST));
+    ck_assert((asked != nullptr) == is_passed_over);
+    ck_assert(asked == nullptr || asked->need.signers == (1u << OTHER | 1u << LAST));
 }
 END_TEST
 

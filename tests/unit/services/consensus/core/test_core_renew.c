@@ -6,7 +6,7 @@
 
 #include "tests/support/core_solo_blocks.h"
 
-#define NEXT_LEADER 2u /* of term 2, after a timeout */
+constexpr unsigned NEXT_LEADER = 2; /* of term 2, after a timeout */
 
 static struct proposal open_block;
 
@@ -58,7 +58,7 @@ static bool is_renewed(const struct proposal *block)
 {
     const struct intent *vote = solo_signed(INTENT_VOTE);
 
-    return vote != NULL && rank_eq(vote->vote.rank, (struct rank){1, 2, 1}) &&
+    return vote != nullptr && rank_eq(vote->vote.rank, (struct rank){1, 2, 1}) &&
            hash_eq(&vote->vote.block, &block->id) && hash_eq(&vote->vote.parent, &block->id) &&
            rank_eq(vote->vote.parent_rank, block->header.rank);
 }
@@ -151,7 +151,7 @@ START_TEST(other_requests_are_not_followed)
     enter_term_two(NEXT_LEADER);
     refused_rows[_i].spoil(&request);
     solo_say(&request);
-    ck_assert_msg(solo_signed(INTENT_VOTE) == NULL, "%s", refused_rows[_i].label);
+    ck_assert_msg(solo_signed(INTENT_VOTE) == nullptr, "%s", refused_rows[_i].label);
 }
 END_TEST
 
@@ -285,7 +285,7 @@ START_TEST(a_leader_certifies_the_open_block_again)
     ck_assert_ptr_null(solo_seen(ACTION_BUILD));
     const struct action *entry = solo_sent(SEND_ENTRY);
     const struct action *vote = solo_sent(SEND_VOTE);
-    ck_assert(entry != NULL && entry->send.to == TO_ALL && entry < vote);
+    ck_assert(entry != nullptr && entry->send.to == TO_ALL && entry < vote);
     ck_assert(vote->send.to == TO_ALL);
 
     solo_pend(true, false);

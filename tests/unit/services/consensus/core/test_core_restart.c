@@ -30,7 +30,7 @@ START_TEST(a_term_voted_in_is_not_begun_again)
     ck_assert(solo_look().is_leader);
     ck_assert_uint_eq(solo_look().term.term, 2);
     solo_pend(true, false);
-    ck_assert((solo_seen(ACTION_BUILD) != NULL) == (_i == 1));
+    ck_assert((solo_seen(ACTION_BUILD) != nullptr) == (_i == 1));
 }
 END_TEST
 
@@ -136,7 +136,7 @@ START_TEST(a_proposal_grown_too_old_ends_the_term)
     solo_say(&restored);
     solo_admit();
     ck_assert_int_eq(solo_noted(NOTE_TIMED_OUT), _i == 0 ? REASON_END : REASON_BAD_TIME);
-    ck_assert((solo_signed(INTENT_VOTE) != NULL) == (_i == 0)); /* the same vote again */
+    ck_assert((solo_signed(INTENT_VOTE) != nullptr) == (_i == 0)); /* the same vote again */
 }
 END_TEST
 
@@ -163,7 +163,7 @@ START_TEST(a_timeout_whose_certificate_is_lost_is_replaced)
     record.high_qc.rank = record.timeout_high;
     solo_boot(&record);
     solo_admit();
-    for (int i = 0; i < 20 && solo_signed(INTENT_TIMEOUT) == NULL; i++)
+    for (int i = 0; i < 20 && solo_signed(INTENT_TIMEOUT) == nullptr; i++)
         solo_tick(SOLO_BEAT_MS);
     ck_assert_ptr_nonnull(solo_signed(INTENT_TIMEOUT));
     ck_assert_uint_eq(solo_signed(INTENT_TIMEOUT)->timeout.term, 2);

@@ -6,7 +6,7 @@
 
 #include "tests/support/core_solo_blocks.h"
 
-#define STEP_MS 50u
+constexpr unsigned STEP_MS = 50;
 #define STALL_MS (2u * SOLO_PATIENCE_MS)
 
 /* The leader beats, and its heartbeat says no more than that. */
@@ -59,7 +59,7 @@ START_TEST(a_leader_that_gives_up_is_followed_at_once)
         .epoch = 1, .term = 1, .high = root.rank, .voter = (uint64_t)input.from};
     input.timeout.high_qc = &root;
     solo_say(&input);
-    ck_assert((solo_signed(INTENT_TIMEOUT) != NULL) == (_i == 1));
+    ck_assert((solo_signed(INTENT_TIMEOUT) != nullptr) == (_i == 1));
 }
 END_TEST
 

@@ -5,7 +5,7 @@
 
 #include "tests/support/safety_sample.h"
 
-#define SELF 2u
+constexpr unsigned SELF = 2;
 
 /* The set of the epoch that follows `before`, with our key and instance at SELF. */
 static struct epoch_proof proof_after(uint64_t before)
@@ -149,7 +149,7 @@ START_TEST(a_step_takes_the_epoch_over)
     struct hash root = epoch_proof_root(&proof);
     uint32_t refused;
 
-    ck_assert_int_eq(take_step(NULL, 0, &proposed, &refused), SAFETY_OK);
+    ck_assert_int_eq(take_step(nullptr, 0, &proposed, &refused), SAFETY_OK);
     ck_assert_uint_eq(record.epoch, _i == 0 ? 3 : 5);
     ck_assert(hash_eq(&record.high_qc.block, &root));
     ck_assert(rank_eq(record.high_qc.rank, (struct rank){record.epoch, 0, 0}));
@@ -200,7 +200,7 @@ START_TEST(an_epoch_is_not_entered_without_its_proof)
     uint32_t refused = 9;
 
     row->spoil(&proposed);
-    enum safety_verdict got = take_step(NULL, 0, &proposed, &refused);
+    enum safety_verdict got = take_step(nullptr, 0, &proposed, &refused);
     ck_assert_msg(got == row->want, "%s: got %s", row->label, safety_verdict_text(got));
     ck_assert_uint_eq(refused, 0);
     ck_assert_mem_eq(&record, &before, sizeof(record));
@@ -236,7 +236,7 @@ START_TEST(an_observer_takes_no_step)
 
     proposed.counter++;
     record.observing = true;
-    ck_assert_int_eq(take_step(NULL, 0, &proposed, &refused), SAFETY_OBSERVING);
+    ck_assert_int_eq(take_step(nullptr, 0, &proposed, &refused), SAFETY_OBSERVING);
     ck_assert_uint_eq(refused, 0);
     ck_assert_uint_eq(record.counter, proposed.counter - 1);
 }
@@ -291,7 +291,7 @@ START_TEST(a_certificate_with_signers_is_not_none)
 }
 END_TEST
 
-UNIT_MAIN("safety_epoch", pinned_fixture, NULL, {
+UNIT_MAIN("safety_epoch", pinned_fixture, nullptr, {
     tcase_add_loop_test(tc, only_as_whom_the_set_pins, INTENT_PROPOSAL, INTENT_CHECKPOINT + 1);
     tcase_add_loop_test(tc, who_is_not_pinned_signs_nothing, INTENT_PROPOSAL,
                         INTENT_CHECKPOINT + 1);

@@ -45,7 +45,7 @@ static const struct intent any[] = {
     {.kind = INTENT_CHECKPOINT, .checkpoint = {.height = 2, .block = {{'B'}}}},
 };
 
-#define ANY_LENGTH 4u
+constexpr unsigned ANY_LENGTH = 4;
 
 struct outcome {
     enum safety_verdict verdict;
@@ -104,7 +104,7 @@ END_TEST
 /* ---- an honest core: nothing it signs is refused, whatever the disk does ---- */
 
 enum event { VOTE, CERTIFY, COMMIT_VOTE, TIME_OUT, NEXT_TERM, CHECKPOINT, SAVE, EVENT_END };
-#define RUN_LENGTH 5u
+constexpr unsigned RUN_LENGTH = 5;
 
 /* A core by what it signs: its record, and each write that it asked for. */
 static struct run {
@@ -309,7 +309,7 @@ START_TEST(an_honest_core_is_never_refused)
 }
 END_TEST
 
-UNIT_MAIN("safety_order", NULL, NULL, {
+UNIT_MAIN("safety_order", nullptr, nullptr, {
     tcase_add_test(tc, where_a_write_ends_changes_no_verdict);
     tcase_add_test(tc, an_honest_core_is_never_refused);
 })

@@ -62,8 +62,8 @@ static enum safety_start reconcile(const struct start_row *row, bool is_pinned, 
     struct safety_found found = {
         .file_state = row->file_state,
         .is_newest_torn = row->is_torn,
-        .file = row->file_state == SAFETY_FILE_GOOD ? &file : NULL,
-        .store = row->store_kind == NONE ? NULL : &store,
+        .file = row->file_state == SAFETY_FILE_GOOD ? &file : nullptr,
+        .store = row->store_kind == NONE ? nullptr : &store,
         .instance = is_pinned ? record.instance : filled(0x33),
     };
     return safety_reconcile(&found, ret_record, ret_reason);
@@ -98,7 +98,7 @@ START_TEST(a_repair_is_one_step_of_the_signer)
     ck_assert_int_eq(reconcile(&start_rows[4], true, false, &merged, &reason), SAFETY_START_REPAIR);
     record.counter = start_rows[4].file;
     uint32_t refused;
-    ck_assert_int_eq(take_step(NULL, 0, &merged, &refused), SAFETY_OK);
+    ck_assert_int_eq(take_step(nullptr, 0, &merged, &refused), SAFETY_OK);
     ck_assert_mem_eq(&record, &merged, sizeof(record));
 }
 END_TEST
@@ -141,7 +141,7 @@ START_TEST(every_reason_has_words_of_its_own)
 }
 END_TEST
 
-UNIT_MAIN("safety_start", safety_fixture, NULL, {
+UNIT_MAIN("safety_start", safety_fixture, nullptr, {
     tcase_add_loop_test(tc, starts, 0, N_ELEMENTS(start_rows));
     tcase_add_test(tc, a_repair_is_one_step_of_the_signer);
     tcase_add_test(tc, another_key_s_file_observes);

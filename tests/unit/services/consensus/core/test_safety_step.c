@@ -102,13 +102,13 @@ START_TEST(a_step_without_intents_repairs)
     proposed.last_vote_id = filled('R');
     proposed.last_proposal = (struct rank){2, 1, 1};
     uint32_t refused;
-    ck_assert_int_eq(take_step(NULL, 0, &proposed, &refused), SAFETY_OK);
+    ck_assert_int_eq(take_step(nullptr, 0, &proposed, &refused), SAFETY_OK);
     ck_assert(rank_eq(record.last_vote, proposed.last_vote));
     ck_assert(rank_eq(record.last_proposal, (struct rank){2, 5, 3}));
 
     proposed.counter++;
     proposed.instance = filled(0x12);
-    ck_assert_int_eq(take_step(NULL, 0, &proposed, &refused), SAFETY_MALFORMED);
+    ck_assert_int_eq(take_step(nullptr, 0, &proposed, &refused), SAFETY_MALFORMED);
 }
 END_TEST
 
@@ -165,7 +165,7 @@ static const struct spoiled {
 
 static struct span text_span(const char *text)
 {
-    return text == NULL ? span_of(NULL, 0) : span_of(text, strlen(text));
+    return text == nullptr ? span_of(nullptr, 0) : span_of(text, strlen(text));
 }
 
 START_TEST(spoiled_records_are_refused)
@@ -267,7 +267,7 @@ START_TEST(an_epoch_is_entered_with_its_proof)
     struct hash root = header_id(&proofs.own.root);
     uint32_t refused;
 
-    ck_assert_int_eq(take_step(NULL, 0, &proposed, &refused), SAFETY_OK);
+    ck_assert_int_eq(take_step(nullptr, 0, &proposed, &refused), SAFETY_OK);
     ck_assert_uint_eq(record.epoch, 3);
     ck_assert(rank_eq(record.high_qc.rank, (struct rank){3, 0, 0}));
     ck_assert(hash_eq(&record.high_qc.block, &root));
@@ -318,7 +318,7 @@ START_TEST(an_epoch_that_pins_another_is_refused)
         proposed.proof.kind = EPOCH_PROOF_NONE;
     else
         proposed.proof.next.list[0].key = fake_key(98); /* not the set that the block names */
-    ck_assert_int_ne(take_step(NULL, 0, &proposed, &refused), SAFETY_OK);
+    ck_assert_int_ne(take_step(nullptr, 0, &proposed, &refused), SAFETY_OK);
     ck_assert_uint_eq(record.epoch, 2);
 }
 END_TEST
@@ -336,7 +336,7 @@ START_TEST(the_proof_survives_the_records_bytes)
 }
 END_TEST
 
-UNIT_MAIN("safety_step", safety_fixture, NULL, {
+UNIT_MAIN("safety_step", safety_fixture, nullptr, {
     tcase_add_test(tc, a_step_is_all_or_nothing);
     tcase_add_test(tc, the_proposed_record_approves_nothing);
     tcase_add_test(tc, a_commit_vote_keeps_its_certificate);

@@ -3,9 +3,9 @@
 
 #include "tests/support/unit.h"
 
-#define TRUE_MS INT64_C(1800000000000) /* when the boot clock says 0 */
-#define HOUR_MS INT64_C(3600000)
-#define WAIT_MS 600000u
+constexpr int64_t TRUE_MS = 1800000000000; /* when the boot clock says 0 */
+constexpr int64_t HOUR_MS = 3600000;
+constexpr unsigned WAIT_MS = 600000;
 
 static struct steady_clock steady;
 static uint64_t boot_ms;
@@ -301,7 +301,7 @@ START_TEST(a_liar_whose_time_keeps_jumping_does_not_silence_the_others)
 }
 END_TEST
 
-UNIT_MAIN("steady_clock", NULL, NULL, {
+UNIT_MAIN("steady_clock", nullptr, nullptr, {
     tcase_add_test(tc, a_time_is_confirmed_once_a_quorum_has_reached_it);
     tcase_add_test(tc, small_steps_count_at_once);
     tcase_add_loop_test(tc, a_step_of_all_clocks_counts_after_a_wait, 0, N_ELEMENTS(steps));

@@ -83,7 +83,7 @@ START_TEST(only_own_votes_are_pushed_out)
     ck_assert_int_eq(cast((struct rank){1, 7, 4}, 0, 'A'), VOTE_STALE);
     for (uint64_t seq = 1; seq <= 9; seq++) {
         const struct ballot *kept = vote_set_find(&set, 0, (struct rank){1, 7, seq});
-        ck_assert((kept != NULL) == (seq > 9 - BALLOTS_KEPT));
+        ck_assert((kept != nullptr) == (seq > 9 - BALLOTS_KEPT));
     }
     ck_assert_ptr_nonnull(vote_set_find(&set, 1, RANK));
     ck_assert_ptr_null(vote_set_find(&set, 64, RANK));
@@ -158,7 +158,7 @@ START_TEST(an_empty_set_is_our_bug)
 }
 END_TEST
 
-UNIT_MAIN("vote_set", one_vote_of_four, NULL, {
+UNIT_MAIN("vote_set", one_vote_of_four, nullptr, {
     tcase_add_loop_test(tc, verdicts, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, the_first_vote_stands);
     tcase_add_test(tc, only_own_votes_are_pushed_out);

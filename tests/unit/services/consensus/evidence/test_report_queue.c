@@ -3,7 +3,7 @@
 #include "common/pure/evidence/report.h"
 #include "tests/support/unit.h"
 
-#define PEERS 4u
+constexpr unsigned PEERS = 4;
 
 static struct report_queue *queue;
 static uint8_t *frame;

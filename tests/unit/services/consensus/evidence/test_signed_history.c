@@ -2,7 +2,7 @@
 
 #include "tests/support/unit.h"
 
-#define N 4u
+constexpr unsigned N = 4;
 
 static struct signed_history *history;
 static struct span earlier;
@@ -10,7 +10,7 @@ static struct span earlier;
 static void fresh(void)
 {
     history = signed_history_new(N);
-    earlier = span_of(NULL, 0);
+    earlier = span_of(nullptr, 0);
 }
 
 static void done(void)

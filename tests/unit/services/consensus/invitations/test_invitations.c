@@ -6,8 +6,8 @@
 
 #include "tests/support/unit.h"
 
-#define NOW_MS 1000000u
-#define TTL_MS 60000u
+constexpr unsigned NOW_MS = 1000000;
+constexpr unsigned TTL_MS = 60000;
 
 static const struct invitation_life life = {NOW_MS, TTL_MS}, later = {NOW_MS + TTL_MS, TTL_MS};
 static char dir[] = "/tmp/invitations-XXXXXX";
@@ -57,7 +57,7 @@ static enum apm_err spend(const struct hash *secret, const struct card *card, ui
 {
     struct invitation *invitation = invitations_find(list, secret, now_ms);
 
-    return invitation == NULL
+    return invitation == nullptr
                ? APM_ERR_NOT_FOUND
                : invitations_spend(list, invitation, card, now_ms + REQUEST_LIFE_MS, &detail);
 }

@@ -269,8 +269,8 @@ static uint32_t next_random(uint32_t *state)
     return *state >> 8;
 }
 
-#define MODEL_BUNDLES 200u
-#define MODEL_BLOCKS 20u
+constexpr unsigned MODEL_BUNDLES = 200;
+constexpr unsigned MODEL_BLOCKS = 20;
 
 /* What is known of each bundle, the slow way. */
 struct model {
@@ -366,7 +366,7 @@ START_TEST(a_long_run_matches_a_model)
     ck_assert_uint_eq(mempool_size(pool).bytes, (uint64_t)model_n_here(&model) * BODY_BYTES);
     for (uint32_t number = 0; number < MODEL_BUNDLES; number++) {
         struct hash id = id_of(number);
-        ck_assert((mempool_body(pool, &id) != NULL) == model.is_here[number]);
+        ck_assert((mempool_body(pool, &id) != nullptr) == model.is_here[number]);
     }
 }
 END_TEST

@@ -7,10 +7,11 @@
 #include "services/consensus/replica/charged.h"
 #include "tests/support/mempool_rig.h"
 
-#define HOUR_MS 3600000u
-#define PUT_BYTES 720u /* what the small pool's signers may add in a fifth of an hour */
+constexpr unsigned HOUR_MS = 3600000;
+constexpr unsigned PUT_BYTES =
+    720; /* what the small pool's signers may add in a fifth of an hour */
 
-#define REPEATED 777777u /* whose bundles are listed again and again */
+constexpr unsigned REPEATED = 777777; /* whose bundles are listed again and again */
 #define MANY (DEBTORS_MAX + 76u)
 
 static uint32_t n_items;

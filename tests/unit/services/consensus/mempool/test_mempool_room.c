@@ -5,10 +5,10 @@
 
 #include "tests/support/mempool_rig.h"
 
-#define N_NODES 4u
-#define SMALL_BYTES 20u
+constexpr unsigned N_NODES = 4;
+constexpr unsigned SMALL_BYTES = 20;
 /* From this number on. Each other key is a tenant of its own. */
-#define KEYS_OF_ONE_TENANT 5000u
+constexpr unsigned KEYS_OF_ONE_TENANT = 5000;
 
 static const struct mempool_limits limits = {
     .bundles_max = 256,
@@ -135,7 +135,7 @@ START_TEST(a_renewal_passes_the_backlog_of_its_own_key)
     renewal.is_renewal = true;
     ck_assert_int_eq(add_item(renewal, 21), MEMPOOL_ADDED);
     expect_taken_by_all(0, 999);
-    n = mempool_pick(pools[1], &(struct mempool_chain){.n = 0}, &budget, NULL, ids);
+    n = mempool_pick(pools[1], &(struct mempool_chain){.n = 0}, &budget, nullptr, ids);
     for (uint32_t i = 0; i < n; i++)
         n_found += hash_eq(&ids[i], &renewal.id);
     ck_assert_uint_eq(n_found, 1);

@@ -6,9 +6,9 @@
 
 #include "tests/support/mempool_rig.h"
 
-#define BLOCK_COST 60000u
-#define SENDERS_MAX 64u
-#define TENANTS_MAX 8u
+constexpr unsigned BLOCK_COST = 60000;
+constexpr unsigned SENDERS_MAX = 64;
+constexpr unsigned TENANTS_MAX = 8;
 
 struct sender {
     uint32_t tenant, cost, bytes, window;
@@ -53,7 +53,7 @@ static void fill_window(struct sender *sender)
 static void order_block(void)
 {
     struct hash ids[64], block = block_of('A');
-    const uint32_t n = mempool_pick(pool, &(struct mempool_chain){.n = 0}, &budget, NULL, ids);
+    const uint32_t n = mempool_pick(pool, &(struct mempool_chain){.n = 0}, &budget, nullptr, ids);
     uint64_t cost = 0, bytes = 0;
 
     for (uint32_t i = 0, number; i < n; i++) {

@@ -9,9 +9,9 @@
 #include "common/pure/base/hash.h"
 #include "services/consensus/mempool/verify_pool.h"
 
-#define JOBS_MAX 64u
+constexpr unsigned JOBS_MAX = 64;
 /* Of one origin that is alone: half of what clients may have. */
-#define JOBS_OF_ONE (JOBS_MAX / 4)
+constexpr unsigned JOBS_OF_ONE = JOBS_MAX / 4;
 
 static struct verify_pool *pool;
 static struct hash chain;

@@ -3,7 +3,7 @@
 
 #include "services/consensus/mempool/verify_queue.h"
 
-#define JOBS_MAX 64u
+constexpr unsigned JOBS_MAX = 64;
 
 static struct verify_queue queue;
 

@@ -46,7 +46,7 @@ START_TEST(the_least_block_holds_two_of_the_most_expensive_bundles)
 }
 END_TEST
 
-UNIT_MAIN("block_size", NULL, NULL, {
+UNIT_MAIN("block_size", nullptr, nullptr, {
     tcase_add_loop_test(tc, blocks_grow_only_while_the_distance_is_what_they_wait_for, 0,
                         N_ELEMENTS(lines));
     tcase_add_test(tc, the_least_block_holds_two_of_the_most_expensive_bundles);

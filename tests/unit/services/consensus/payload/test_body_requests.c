@@ -51,7 +51,7 @@ START_TEST(who_never_sends_cannot_keep_others_from_being_asked)
 }
 END_TEST
 
-UNIT_MAIN("body_requests", fixture, NULL, {
+UNIT_MAIN("body_requests", fixture, nullptr, {
     tcase_add_test(tc, repeats_back_off);
     tcase_add_test(tc, who_never_sends_cannot_keep_others_from_being_asked);
     tcase_add_test(tc, others_are_not_held_back);

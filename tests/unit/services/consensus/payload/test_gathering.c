@@ -3,8 +3,8 @@
 #include "services/consensus/payload/gathering.h"
 #include "common/pure/base/ids.h"
 
-#define BUILT_MS 5000u
-#define LONG_MAX_MS 60u
+constexpr unsigned BUILT_MS = 5000;
+constexpr unsigned LONG_MAX_MS = 60;
 #define NEVER UINT64_MAX
 
 /* Times count from the last block. */
@@ -109,7 +109,7 @@ START_TEST(clients_that_stay_away_delay_a_block_only_briefly)
 }
 END_TEST
 
-UNIT_MAIN("gathering", NULL, NULL, {
+UNIT_MAIN("gathering", nullptr, nullptr, {
     tcase_add_loop_test(tc, the_short_wait_ends_when_it_should, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, clients_that_come_back_share_one_block);
     tcase_add_test(tc, independent_requests_seldom_meet_the_long_wait);

@@ -54,7 +54,7 @@ START_TEST(large_ones_are_limited_by_their_bytes)
 }
 END_TEST
 
-UNIT_MAIN("kept_aside", NULL, release, {
+UNIT_MAIN("kept_aside", nullptr, release, {
     tcase_add_test(tc, the_newest_push_out_the_oldest);
     tcase_add_test(tc, large_ones_are_limited_by_their_bytes);
 })

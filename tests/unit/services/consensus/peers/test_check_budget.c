@@ -3,7 +3,7 @@
 
 #include "services/consensus/peers/check_budget.h"
 
-#define START_MS 1000u
+constexpr unsigned START_MS = 1000;
 
 static struct check_budget budget;
 
@@ -51,7 +51,7 @@ START_TEST(nothing_is_saved_up)
 }
 END_TEST
 
-UNIT_MAIN("check_budget", fixture, NULL, {
+UNIT_MAIN("check_budget", fixture, nullptr, {
     tcase_add_test(tc, a_flood_is_cut_off);
     tcase_add_test(tc, who_votes_for_what_is_committed_is_never_cut_off);
     tcase_add_test(tc, nothing_is_saved_up);

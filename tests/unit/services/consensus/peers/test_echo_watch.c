@@ -56,7 +56,7 @@ START_TEST(late_answers_show_none)
 }
 END_TEST
 
-UNIT_MAIN("echo_watch", start, NULL, {
+UNIT_MAIN("echo_watch", start, nullptr, {
     tcase_add_loop_test(tc, answers_to_another_machine_show_a_copy_until_they_stop, 0, 2);
     tcase_add_test(tc, liars_alone_cannot_show_one);
     tcase_add_test(tc, answers_to_the_process_before_a_restart_show_none);

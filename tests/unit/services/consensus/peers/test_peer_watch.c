@@ -2,9 +2,9 @@
 
 #include "tests/support/unit.h"
 
-#define SILENCE_MS 2000u
-#define START_MS 10000u
-#define PEER 3
+constexpr unsigned SILENCE_MS = 2000;
+constexpr unsigned START_MS = 10000;
+constexpr int PEER = 3;
 
 static struct peer_watch watch;
 
@@ -160,7 +160,7 @@ START_TEST(a_node_that_starts_again_and_again_is_one)
 }
 END_TEST
 
-UNIT_MAIN("peer_watch", started, NULL, {
+UNIT_MAIN("peer_watch", started, nullptr, {
     tcase_add_test(tc, back_after_a_silence);
     tcase_add_test(tc, two_machines_with_one_key);
     tcase_add_test(tc, a_node_that_starts_again_and_again_is_one);

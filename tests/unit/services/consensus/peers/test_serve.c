@@ -9,7 +9,7 @@ static const uint8_t proposal[256u * KIB];
 static struct driver driver;
 static struct peers connections;
 static struct server server;
-static struct store_reader reading; /* `done` is NULL while nothing is read */
+static struct store_reader reading; /* `done` is nullptr while nothing is read */
 static uint64_t time_ms, served_bytes;
 static uint32_t n_waiting;
 static bool is_in_memory;
@@ -19,9 +19,8 @@ uint64_t clock_mono_ms(void)
     return time_ms;
 }
 
-struct mempool_size mempool_size(const struct mempool *pool)
+struct mempool_size mempool_size(const struct mempool *)
 {
-    (void)pool;
     return (struct mempool_size){.bundles = n_waiting};
 }
 
@@ -46,13 +45,13 @@ uint64_t bus_send_bulk(struct bus *bus, uint64_t peers, struct span body)
 struct span peers_encode(struct peers *peers, enum wire_id id, const void *message)
 {
     (void)peers, (void)id, (void)message;
-    return span_of(NULL, 0);
+    return span_of(nullptr, 0);
 }
 
 struct pooled_block *block_pool_find(struct block_pool *pool, const struct hash *id)
 {
     (void)pool, (void)id;
-    return NULL;
+    return nullptr;
 }
 
 struct span store_new_proposal(const struct store *store, const struct hash *id)
@@ -70,18 +69,16 @@ enum apm_err store_read_block(struct store *store, const struct hash *id,
     return APM_OK;
 }
 
-enum apm_err store_read_range(struct store *store, const struct store_range *range,
+enum apm_err store_read_range(struct store *store, const struct store_range *,
                               const struct store_reader *reader)
 {
-    (void)range;
-    return store_read_block(store, NULL, reader);
+    return store_read_block(store, nullptr, reader);
 }
 
-const struct anchor *store_floor(const struct store *store)
+const struct anchor *store_floor(const struct store *)
 {
     static const struct anchor none;
 
-    (void)store;
     return &none;
 }
 
@@ -124,15 +121,15 @@ START_TEST(ten_seconds_of_requests)
                                            .outcomes = {proposal, sizeof(proposal) - KIB}};
 
     driver = (struct driver){.committed_ms = row->committed_ms};
-    connections = (struct peers){.bus = NULL};
+    connections = (struct peers){.bus = nullptr};
     server = (struct server){.driver = &driver, .peers = &connections};
     is_in_memory = row->is_in_memory;
     n_waiting = row->n_waiting;
     served_bytes = 0;
     for (time_ms = 10000; time_ms < 20000; time_ms++) {
-        reading.done = NULL;
+        reading.done = nullptr;
         row->ask();
-        if (reading.done == NULL)
+        if (reading.done == nullptr)
             continue;
         served_bytes += sizeof(proposal);
         reading.row(reading.context, &stored);
@@ -144,5 +141,5 @@ START_TEST(ten_seconds_of_requests)
 }
 END_TEST
 
-UNIT_MAIN("serve", NULL, NULL,
+UNIT_MAIN("serve", nullptr, nullptr,
           { tcase_add_loop_test(tc, ten_seconds_of_requests, 0, N_ELEMENTS(rows)); })

@@ -80,7 +80,7 @@ START_TEST(ranges_leave_room_for_single_blocks_and_for_others)
 }
 END_TEST
 
-UNIT_MAIN("serve_budget", fixture, NULL, {
+UNIT_MAIN("serve_budget", fixture, nullptr, {
     tcase_add_test(tc, who_asks_without_end_gets_its_share);
     tcase_add_test(tc, a_read_that_finds_nothing_counts);
     tcase_add_test(tc, small_blocks_count_for_more_than_their_bytes);

@@ -31,7 +31,7 @@ START_TEST(a_rest_ends_soon)
 }
 END_TEST
 
-UNIT_MAIN("read_pace", NULL, NULL, {
+UNIT_MAIN("read_pace", nullptr, nullptr, {
     tcase_add_loop_test(tc, answers_take_a_quarter_of_the_time, 0, 8);
     tcase_add_test(tc, a_short_answer_needs_no_rest);
     tcase_add_test(tc, a_rest_ends_soon);

@@ -52,7 +52,7 @@ static void read_page(const struct wire_message *message, struct page_question *
     memset(ret_question, 0, sizeof(*ret_question));
     ck_assert(read_request_of(message, &request) && request.id == QUERY_page);
     ck_assert(read_request_space(&request, &space) && span_eq(space, log_text("n")));
-    ck_assert_pstr_eq(page_question_read(&request, ret_question), NULL);
+    ck_assert_pstr_eq(page_question_read(&request, ret_question), nullptr);
     query_args_release(&request.args);
 }
 
@@ -111,7 +111,7 @@ START_TEST(a_bad_typed_request_names_its_flaw)
     ck_assert(read_request_of(&bad[_i].message, &request));
     const char *flaw = request.id == QUERY_page ? page_question_read(&request, &page)
                                                 : stream_question_read(&request, &stream);
-    ck_assert(flaw != NULL && strncmp(flaw, bad[_i].flaw, strlen(bad[_i].flaw)) == 0);
+    ck_assert(flaw != nullptr && strncmp(flaw, bad[_i].flaw, strlen(bad[_i].flaw)) == 0);
 }
 END_TEST
 
@@ -128,7 +128,7 @@ START_TEST(waiting_arguments_stay_parsed_unless_that_takes_much_memory)
     struct query_args args = {.text = buf_span(&text)};
     const json_t *parsed = query_json(&args);
     struct query_args copy = query_args_copy(&args, room);
-    ck_assert(query_json(&args) == parsed && copy.json == (_i == 0 ? parsed : NULL));
+    ck_assert(query_json(&args) == parsed && copy.json == (_i == 0 ? parsed : nullptr));
     query_args_release(&args);
     buf_release(&text);
     ck_assert_uint_eq(query_u64(&copy, "seq", 0), 7);
@@ -136,7 +136,7 @@ START_TEST(waiting_arguments_stay_parsed_unless_that_takes_much_memory)
 }
 END_TEST
 
-UNIT_MAIN("read_request", NULL, NULL, {
+UNIT_MAIN("read_request", nullptr, nullptr, {
     tcase_add_loop_test(tc, both_forms_ask_the_same_question, 0, N_ELEMENTS(pairs));
     tcase_add_loop_test(tc, a_bad_typed_request_names_its_flaw, 0, N_ELEMENTS(bad));
     tcase_add_loop_test(tc, waiting_arguments_stay_parsed_unless_that_takes_much_memory, 0, 2);

@@ -291,7 +291,7 @@ START_TEST(requests_gather_only_for_a_crowd_without_writers)
 }
 END_TEST
 
-UNIT_MAIN("read_rounds", started, NULL, {
+UNIT_MAIN("read_rounds", started, nullptr, {
     tcase_add_test(tc, no_read_no_question);
     tcase_add_test(tc, a_quorum_with_this_node_answers);
     tcase_add_test(tc, a_single_validator_asks_nobody);

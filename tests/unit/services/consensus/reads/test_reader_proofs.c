@@ -20,7 +20,7 @@ static struct sig sign(const struct hash *chain, const struct key *of)
     struct sig sig;
 
     reader_statement(chain, of, statement);
-    ck_assert_int_eq(crypto_sign_detached(sig.b, NULL, statement, sizeof(statement), secret), 0);
+    ck_assert_int_eq(crypto_sign_detached(sig.b, nullptr, statement, sizeof(statement), secret), 0);
     return sig;
 }
 
@@ -56,7 +56,7 @@ START_TEST(a_false_signature_is_checked_once)
 }
 END_TEST
 
-UNIT_MAIN("reader_proofs", started, NULL, {
+UNIT_MAIN("reader_proofs", started, nullptr, {
     tcase_add_test(tc, a_signature_on_the_connection_proves_the_actor);
     tcase_add_test(tc, it_is_good_there_only);
     tcase_add_test(tc, a_false_signature_is_checked_once);

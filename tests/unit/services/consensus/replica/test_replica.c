@@ -3,8 +3,8 @@
 
 #include "tests/support/validators_world.h"
 
-#define BUNDLE_BYTES 1000u
-#define NOW_MS 5000u
+constexpr unsigned BUNDLE_BYTES = 1000;
+constexpr unsigned NOW_MS = 5000;
 
 static struct replica *replica;
 static uint32_t n_parts; /* of the last block */
@@ -20,10 +20,10 @@ static void make_twin(const struct authority_genesis *genesis)
 static void apply_in_parts(const struct world *world, const struct wire_header *header)
 {
     const struct replica_block block = {header, world->bundles, world->n_bundles, NOW_MS};
-    const struct applied *applied = NULL;
+    const struct applied *applied = nullptr;
 
     replica_begin(replica, &block);
-    for (n_parts = 0; applied == NULL; n_parts++)
+    for (n_parts = 0; applied == nullptr; n_parts++)
         applied = replica_go_on(replica, 1);
     ck_assert(hash_eq(&applied->executed->state_root, &world->executed.state_root));
     ck_assert(span_eq(applied->executed->codes, world->executed.codes));

@@ -16,9 +16,9 @@ static void restrict_to(__rlimit_resource_t resource, const char *name, rlim_t m
     rlim_t now_kib = 0;
 
     ck_assert_ptr_nonnull(status);
-    while (fgets(line, sizeof(line), status) != NULL)
+    while (fgets(line, sizeof(line), status) != nullptr)
         if (strncmp(line, name, strlen(name)) == 0)
-            now_kib = strtoull(line + strlen(name), NULL, 10);
+            now_kib = strtoull(line + strlen(name), nullptr, 10);
     ck_assert_int_eq(fclose(status), 0);
     const rlim_t max = now_kib * KIB + more_mib * MIB;
     ck_assert_int_eq(setrlimit(resource, &(struct rlimit){max, max}), 0);
@@ -80,7 +80,7 @@ START_TEST(too_little_is_refused_with_the_remedy)
 }
 END_TEST
 
-UNIT_MAIN("replica_arena", NULL, NULL, {
+UNIT_MAIN("replica_arena", nullptr, nullptr, {
     const int stopped = apm_err_exit(APM_ERR_FAILED);
     tcase_add_loop_test(tc, only_slots_in_use_count_as_memory, 0, 1);
     tcase_add_loop_exit_test(tc, only_slots_in_use_count_as_memory, stopped, 1, 2);

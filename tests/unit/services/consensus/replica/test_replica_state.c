@@ -7,8 +7,8 @@
 #include "tests/support/state_sample.h"
 
 #define STATE_BYTES_MAX (256u * KIB)
-#define SHARE_BYTES 1000u
-#define NOW_MS 5000
+constexpr unsigned SHARE_BYTES = 1000;
+constexpr int NOW_MS = 5000;
 
 struct copy {
     void *arena;
@@ -25,9 +25,9 @@ static void *new_arena(struct copy *copy)
 {
     size_t size = replica_size(&STATE_SAMPLE_LIMITS);
 
-    if (copy->arena != NULL)
+    if (copy->arena != nullptr)
         ck_assert_int_eq(munmap(copy->arena, size), 0);
-    copy->arena = mmap(NULL, size, PROT_READ | PROT_WRITE,
+    copy->arena = mmap(nullptr, size, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     ck_assert_ptr_ne(copy->arena, MAP_FAILED);
     config.seed.bytes[0]++;
@@ -116,7 +116,7 @@ START_TEST(a_restored_replica_stays_equal_to_its_twin)
             ck_assert_msg(span_eq(save(&steady), save(&restored)),
                           "the restored replica saves other bytes at height %llu",
                           (unsigned long long)world->height);
-            ck_assert_pstr_eq(restore(state_bytes_span(&restored.saved)), NULL);
+            ck_assert_pstr_eq(restore(state_bytes_span(&restored.saved)), nullptr);
         }
         if (roll(world, 100) == 0)
             recover(world, n_recoveries++ % 2 == 0 && world->rules >= RULES_RECOVERY);
@@ -161,7 +161,7 @@ static void print_samples(FILE *out)
         for (size_t i = 0; i < sizeof(hash.b); i++)
             (void)fprintf(out, "%02x", hash.b[i]);
         (void)fputc('\n', out);
-        if (getenv("UPDATE_GOLDEN") != NULL)
+        if (getenv("UPDATE_GOLDEN") != nullptr)
             write_sample(rules, bytes);
     }
 }
@@ -180,7 +180,7 @@ START_TEST(a_short_or_long_state_is_refused)
         ck_assert_pstr_eq(restore(span_of(bytes.data, size)), "it ends too early");
     ck_assert_pstr_eq(restore(span_of(bytes.data, bytes.size - 1)), "it ends too early");
     ck_assert_pstr_eq(restore(span_of(bytes.data, bytes.size + 1)), "bytes follow its end");
-    ck_assert_pstr_eq(restore(bytes), NULL);
+    ck_assert_pstr_eq(restore(bytes), nullptr);
 }
 END_TEST
 
@@ -203,7 +203,7 @@ START_TEST(the_last_roots_and_the_header_come_back)
     for (uint32_t i = 0; i < REPLICA_ROOTS + 9; i++)
         if (world_apply(world)->height == 10)
             oldest = world->executed.state_root;
-    ck_assert_pstr_eq(restore(save(&steady)), NULL);
+    ck_assert_pstr_eq(restore(save(&steady)), nullptr);
     ck_assert(replica_root_at(restored.replica, 10, &root) && hash_eq(&root, &oldest));
     ck_assert(!replica_root_at(restored.replica, 9, &root));
     ck_assert(!replica_root_at(restored.replica, world->height + 1, &root));
@@ -259,7 +259,7 @@ START_TEST(debts_come_back_on_another_clock)
     world_bundle(world, 0)->bytes = span_of(world->bytes, (DEBT_LIMIT_CLIENT + 1) * SHARE_BYTES);
     world_event(world, EVENT_LeaseIssued, &payload);
     (void)world_apply(world);
-    ck_assert_pstr_eq(restore(save(&steady)), NULL);
+    ck_assert_pstr_eq(restore(save(&steady)), nullptr);
     ck_assert(replica_save_debts(steady.replica, state_bytes_sink(&steady.saved)));
     ck_assert_uint_eq(steady.saved.size, DEBT_ITEM_BYTES);
     ck_assert(!replica_restore_debts(restored.replica, span_of(steady.memory, 71), -1000));

@@ -92,7 +92,8 @@ END_TEST
 START_TEST(killed_at_any_moment)
 {
     struct sign_result result;
-    const uint64_t rounds = config.program != NULL ? 2 : 60; /* another program may start slowly */
+    const uint64_t rounds =
+        config.program != nullptr ? 2 : 60; /* another program may start slowly */
     for (uint64_t round = 1; round <= rounds; round++) {
         start();
         uint64_t before = hello.record.last_vote.seq;
@@ -222,7 +223,7 @@ START_TEST(a_repair_writes_the_node_s_record)
     hello.record.last_vote = (struct rank){1, 3, 1};
     hello.record.last_vote_id = filled('M');
     struct sign_result result;
-    ck_assert_int_eq(sign(NULL, 0, &result), SIGNER_SIGNED);
+    ck_assert_int_eq(sign(nullptr, 0, &result), SIGNER_SIGNED);
     ck_assert_uint_eq(result.n_sigs, 0);
     struct intent intent = vote(5, 'A');
     ck_assert_int_eq(sign(&intent, 1, &result), SIGNER_REFUSED);
@@ -272,7 +273,7 @@ static void expect_observer(enum safety_file_state state)
     struct sign_result result;
     ck_assert_int_eq(sign(&intent, 1, &result), SIGNER_REFUSED);
     ck_assert_int_eq(result.verdict, SAFETY_OBSERVING);
-    ck_assert_int_eq(sign(NULL, 0, &result), SIGNER_REFUSED);
+    ck_assert_int_eq(sign(nullptr, 0, &result), SIGNER_REFUSED);
 }
 
 START_TEST(no_file_observes)
@@ -314,7 +315,7 @@ END_TEST
 
 START_TEST(one_signer_a_file)
 {
-    struct signer *second = NULL;
+    struct signer *second = nullptr;
     struct signer_hello other;
     start();
     ck_assert_int_eq(signer_start(&config, &second, &other, &detail), APM_ERR_FENCED);

@@ -20,7 +20,7 @@ START_TEST(the_node_learns_of_its_death)
     ck_assert_int_eq(kill(signer_pid(signer), SIGKILL), 0);
     struct sign_result result;
     ck_assert_int_eq(await(&result), SIGNER_GONE);
-    ck_assert_int_eq(request(NULL, 0), APM_ERR_FAILED);
+    ck_assert_int_eq(request(nullptr, 0), APM_ERR_FAILED);
 }
 END_TEST
 
@@ -38,8 +38,8 @@ START_TEST(it_dies_with_the_node)
     }
     int child;
     ck_assert_int_eq(read(ends[0], &child, sizeof(child)), sizeof(child));
-    ck_assert_int_eq(waitpid(node, NULL, 0), node);
-    ck_assert_int_eq(waitpid(child, NULL, 0), child); /* ours now; hangs if it lives on */
+    ck_assert_int_eq(waitpid(node, nullptr, 0), node);
+    ck_assert_int_eq(waitpid(child, nullptr, 0), child); /* ours now; hangs if it lives on */
 }
 END_TEST
 
@@ -79,10 +79,10 @@ static int count_fds(int pid)
     char path[64];
     (void)snprintf(path, sizeof(path), "/proc/%d/fd", pid);
     DIR *dir = opendir(path);
-    if (dir == NULL)
+    if (dir == nullptr)
         return -1;
     int n = 0;
-    for (struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir))
+    for (struct dirent *entry = readdir(dir); entry != nullptr; entry = readdir(dir))
         n += entry->d_name[0] != '.';
     closedir(dir);
     return n;
@@ -105,7 +105,7 @@ START_TEST(it_keeps_only_what_it_needs)
     ck_assert_ptr_nonnull(strstr(text, "NoNewPrivs:\t1"));
 
     struct rlimit core;
-    ck_assert_int_eq(prlimit(signer_pid(signer), RLIMIT_CORE, NULL, &core), 0);
+    ck_assert_int_eq(prlimit(signer_pid(signer), RLIMIT_CORE, nullptr, &core), 0);
     ck_assert_uint_eq(core.rlim_max, 0);
     if (geteuid() == 0) { /* it is not dumpable: nobody else may look */
         ck_assert_int_le(count_fds(signer_pid(signer)), 5); /* 0..2, socket, file */

@@ -24,7 +24,7 @@ static struct state_count settle(void)
     const struct state_count count = state_book_count(&book, &set);
     struct saved_state *spare;
 
-    while ((spare = state_book_spare(&book)) != NULL)
+    while ((spare = state_book_spare(&book)) != nullptr)
         spare->has_file = false;
     return count;
 }
@@ -84,7 +84,7 @@ static void assert_certified(uint64_t height)
 {
     const struct saved_state *state = state_book_certified(&book, set.epoch);
 
-    ck_assert(state != NULL && state->manifest.height == height);
+    ck_assert(state != nullptr && state->manifest.height == height);
     ck_assert_int_eq(state_certificate_verify(&set, &state->certificate, &state->manifest),
                      CERT_OK);
 }

@@ -50,7 +50,7 @@ static struct saver_result await_result(void)
     struct saver_result result;
 
     while (!state_saver_reap(&saver, &result))
-        (void)poll(NULL, 0, 2);
+        (void)poll(nullptr, 0, 2);
     return result;
 }
 
@@ -67,7 +67,7 @@ START_TEST(of_points_that_come_too_fast_the_last_is_saved_as_it_was)
     const struct saver_result last = await_result();
     ck_assert(last.height == 9 && last.err == APM_OK);
     ck_assert_uint_eq(state_folder_next(data_dir, 1), 9);
-    ck_assert_int_eq(state_file_open(state_path_of(data_dir, 9).text, &file, NULL), APM_OK);
+    ck_assert_int_eq(state_file_open(state_path_of(data_dir, 9).text, &file, nullptr), APM_OK);
     ck_assert(hash_eq(&file.manifest.state_root, &root));
     state_file_close(&file);
 }

@@ -47,5 +47,5 @@ START_TEST(a_failed_proposal_is_counted_and_logged_once)
 }
 END_TEST
 
-UNIT_MAIN("notes", NULL, NULL,
+UNIT_MAIN("notes", nullptr, nullptr,
           { tcase_add_loop_test(tc, a_failed_proposal_is_counted_and_logged_once, 0, 2); })

@@ -66,7 +66,7 @@ START_TEST(the_oldest_are_forgotten)
 }
 END_TEST
 
-UNIT_MAIN("trace", setup, NULL, {
+UNIT_MAIN("trace", setup, nullptr, {
     tcase_add_test(tc, the_first_time_counts);
     tcase_add_test(tc, without_a_height_it_is_the_newest_executed);
     tcase_add_test(tc, the_oldest_are_forgotten);

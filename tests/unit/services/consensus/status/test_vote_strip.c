@@ -92,7 +92,7 @@ START_TEST(a_flood_of_ranks_is_bounded)
 }
 END_TEST
 
-UNIT_MAIN("vote_strip", empty, NULL, {
+UNIT_MAIN("vote_strip", empty, nullptr, {
     tcase_add_test(tc, votes_before_and_after_the_commit_count);
     tcase_add_test(tc, a_taken_slot_is_empty);
     tcase_add_test(tc, the_newest_sixty_are_kept);

@@ -17,7 +17,7 @@
 #define BIG (3u * MIB) /* two of them fit into a half */
 #define PAGE ((off_t)JOURNAL_PAGE_BYTES)
 #define HALF ((off_t)JOURNAL_HALF_BYTES)
-#define RELEASED_HEAD 96u
+constexpr unsigned RELEASED_HEAD = 96;
 
 static char directory[64];
 static char path[96], aside[128];

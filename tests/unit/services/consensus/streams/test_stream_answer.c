@@ -201,13 +201,13 @@ START_TEST(a_bad_question_names_its_flaw)
 
     for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
         const char *flaw = read_question(rows[i][0], &question);
-        ck_assert_msg(flaw != NULL && strncmp(flaw, rows[i][1], strlen(rows[i][1])) == 0, "%s",
+        ck_assert_msg(flaw != nullptr && strncmp(flaw, rows[i][1], strlen(rows[i][1])) == 0, "%s",
                       rows[i][0]);
     }
 }
 END_TEST
 
-UNIT_MAIN("stream_answer", NULL, teardown, {
+UNIT_MAIN("stream_answer", nullptr, teardown, {
     tcase_add_test(tc, every_record_on_the_shelf_is_found);
     tcase_add_test(tc, the_shelf_is_bounded);
     tcase_add_test(tc, a_filter_selects_by_name_prefix_or_type);

@@ -48,7 +48,7 @@ static struct world *world_after_bolts_work(void)
 
 static bool contains(struct span bytes, const char *word)
 {
-    return memmem(bytes.data, bytes.size, word, strlen(word)) != NULL;
+    return memmem(bytes.data, bytes.size, word, strlen(word)) != nullptr;
 }
 
 START_TEST(a_question_names_a_readable_prefix_or_has_its_hash)
@@ -96,7 +96,7 @@ START_TEST(a_page_has_only_readable_names)
         struct stream_answer answer;
         stream_answer_init(&answer, 0);
         answer.eras = &eras;
-        answer.scope = is_limited ? &scope : NULL;
+        answer.scope = is_limited ? &scope : nullptr;
         stream_answer_add(&answer, &question, &last.segment);
         const struct span items = span_of(answer.items.data, answer.items.size);
         ck_assert_uint_eq(answer.page.end, last.segment.n);
@@ -129,8 +129,8 @@ START_TEST(a_record_about_several_objects_keeps_its_readable_writes)
     const struct stream_entry grant = {
         .record = {.bundle = &last.bundle, .event = record_of(GRANT("w", OTHER))}};
 
-    ck_assert(span_eq(stream_reader_event(&signer, &grant, NULL), grant.record.event));
-    ck_assert_uint_eq(stream_reader_event(&scope, &grant, NULL).size, 0);
+    ck_assert(span_eq(stream_reader_event(&signer, &grant, nullptr), grant.record.event));
+    ck_assert_uint_eq(stream_reader_event(&scope, &grant, nullptr).size, 0);
     expect_event(&scope, whole, whole);
     expect_event(&scope, TRANSACTION(COMPARE("acme/y"), hidden, own, delete_of("locks/x")),
                  TRANSACTION(own, delete_of("locks/x")));
@@ -204,7 +204,7 @@ START_TEST(a_derived_record_with_a_name_is_no_supplement)
 }
 END_TEST
 
-UNIT_MAIN("stream_reader", NULL, worlds_end, {
+UNIT_MAIN("stream_reader", nullptr, worlds_end, {
     tcase_add_test(tc, a_question_names_a_readable_prefix_or_has_its_hash);
     tcase_add_test(tc, only_a_key_in_the_file_asks_for_what_t0_has_approved);
     tcase_add_loop_test(tc, a_page_has_only_readable_names, 0, STREAM_KINDS);

@@ -16,10 +16,8 @@ static void stop(void)
     author_checks_stop(&checks);
 }
 
-static bool is_first_byte_zero(const struct key *key, struct span message, const struct sig *sig)
+static bool is_first_byte_zero(const struct key *, struct span message, const struct sig *)
 {
-    (void)key;
-    (void)sig;
     return message.size == 1 && message.data[0] == 0;
 }
 

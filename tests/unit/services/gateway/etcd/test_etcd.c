@@ -156,16 +156,16 @@ static void run_txn(struct run *run, const char *request, uint64_t drift)
     struct etcd_parser parser = {.arena = &run->arena, .prefix = PREFIX};
     char *text = mem_strdup(request);
 
-    for (char *at = strchr(text, '\''); at != NULL; at = strchr(at, '\''))
+    for (char *at = strchr(text, '\''); at != nullptr; at = strchr(at, '\''))
         *at = '"';
-    json_t *body = json_loads(text, 0, NULL);
-    ck_assert_msg(body != NULL, "no JSON: %s", text);
+    json_t *body = json_loads(text, 0, nullptr);
+    ck_assert_msg(body != nullptr, "no JSON: %s", text);
     *run = (struct run){.verdict = ETCD_PLAN_REFUSE};
     run->op =
         etcd_parse(&parser, etcd_json_read(&run->arena, &etcd__txn_request__descriptor, body));
     run->plan = (struct etcd_plan){PREFIX, run->reads, .reads_max = parser.n_items + 1};
     run->plan.error = run->arena.error;
-    while (run->op != NULL &&
+    while (run->op != nullptr &&
            (run->verdict = etcd_plan_make(&run->plan, run->op)) == ETCD_PLAN_READ)
         for (size_t i = 0; i < run->plan.n_reads; i++)
             if (!run->reads[i].is_done)
@@ -298,8 +298,8 @@ END_TEST
 
 /* ---- the store ---- */
 
-#define NAMES 40u
-#define REVISIONS 600u
+constexpr unsigned NAMES = 40;
+constexpr unsigned REVISIONS = 600;
 
 /* `written` has each name's last revision, or 0. */
 static bool store_shows(const struct etcd_store *store, uint64_t revision, const uint64_t *written)
@@ -309,12 +309,12 @@ static bool store_shows(const struct etcd_store *store, uint64_t revision, const
     for (uint32_t i = 0; i < NAMES; i++) {
         const struct apm2_object *object =
             etcd_store_get(store, (const char[]){(char)('A' + i), 0}, revision);
-        if (object == NULL ? written[i] != 0
-                           : object != etcd_store_next(&walk) ||
-                                 memcmp(object->value, &written[i], sizeof(*written)) != 0)
+        if (object == nullptr ? written[i] != 0
+                              : object != etcd_store_next(&walk) ||
+                                    memcmp(object->value, &written[i], sizeof(*written)) != 0)
             return false;
     }
-    return etcd_store_next(&walk) == NULL;
+    return etcd_store_next(&walk) == nullptr;
 }
 
 START_TEST(the_store_has_every_revision_from_its_floor_on)
@@ -427,12 +427,12 @@ static const struct {
     {"{" IF(IN_HEX) THEN(GET(A) "," ENTER(IN_HEX)) "," ELSE(GET(IN_HEX)) "}", PREFIX "Q/2a"},
     {"{" IF(IN_HEX IS_NEW ",'result':'GREATER'") ELSE(ENTER(IN_HEX)) "}", PREFIX "Q/2a"},
     {"{" IF(IN_DECIMAL IS_NEW) THEN(ENTER(IN_DECIMAL)) "}", PREFIX "Q/42"},
-    {"{" IF(MISNAMED IS_NEW) THEN(ENTER(MISNAMED)) "}", NULL},
-    {"{" IF(IN_HEX IS_NEW) THEN(PUT(IN_HEX)) "}", NULL},
-    {"{" IF(IN_HEX IS_NEW) THEN(ENTER(IN_HEX)) "," ELSE(PUT(A)) "}", NULL},
-    {"{" IF(A IS_NEW) THEN(ENTER(IN_HEX)) "," ELSE(GET(IN_HEX)) "}", NULL},
+    {"{" IF(MISNAMED IS_NEW) THEN(ENTER(MISNAMED)) "}", nullptr},
+    {"{" IF(IN_HEX IS_NEW) THEN(PUT(IN_HEX)) "}", nullptr},
+    {"{" IF(IN_HEX IS_NEW) THEN(ENTER(IN_HEX)) "," ELSE(PUT(A)) "}", nullptr},
+    {"{" IF(A IS_NEW) THEN(ENTER(IN_HEX)) "," ELSE(GET(IN_HEX)) "}", nullptr},
     /* A proclamation of a leader whose key has been replaced. */
-    {"{" IF(IN_HEX IS_NEW ",'create_revision':2") THEN(ENTER(IN_HEX)) "}", NULL},
+    {"{" IF(IN_HEX IS_NEW ",'create_revision':2") THEN(ENTER(IN_HEX)) "}", nullptr},
 };
 
 START_TEST(only_the_recipe_of_a_lock_finds_its_key_in_the_way)
@@ -442,14 +442,14 @@ START_TEST(only_the_recipe_of_a_lock_finds_its_key_in_the_way)
     run_txn(&run, entries[_i].request, 0);
     ck_assert(run.verdict == ETCD_PLAN_ANSWER || run.verdict == ETCD_PLAN_WRITE);
     const struct etcd_entry entry = etcd_entry_in_the_way(&run.plan, run.op);
-    ck_assert_pstr_eq(entry.found != NULL ? entry.found->name : NULL, entries[_i].in_the_way);
-    ck_assert(entry.found == NULL || etcd_name_to_lease(PREFIX, entry.lease) == 42);
+    ck_assert_pstr_eq(entry.found != nullptr ? entry.found->name : nullptr, entries[_i].in_the_way);
+    ck_assert(entry.found == nullptr || etcd_name_to_lease(PREFIX, entry.lease) == 42);
     ck_assert_str_eq(etcd_entry_suffix(INT64_MIN).text, "-8000000000000000");
     etcd_arena_release(&run.arena);
 }
 END_TEST
 
-UNIT_MAIN("etcd", NULL, NULL, {
+UNIT_MAIN("etcd", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_range_has_the_names_of_exactly_its_keys, 0, N_ELEMENTS(shapes));
     tcase_add_test(tc, names_stay_readable_and_below_the_prefix);
     tcase_add_test(tc, a_lease_has_one_name);

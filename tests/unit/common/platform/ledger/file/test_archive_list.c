@@ -48,4 +48,4 @@ START_TEST(other_names_are_ignored)
 }
 END_TEST
 
-UNIT_MAIN("archive_list", NULL, NULL, { tcase_add_test(tc, other_names_are_ignored); })
+UNIT_MAIN("archive_list", nullptr, nullptr, { tcase_add_test(tc, other_names_are_ignored); })

@@ -9,7 +9,7 @@
 #include "tests/support/damage.h"
 #include "tests/support/unit.h"
 
-#define BLOCKS 3u
+constexpr unsigned BLOCKS = 3;
 #define FILE_BYTES_MAX (64u * KIB)
 
 static const struct hash chain = {{0xc4, 1}}, other_chain = {{0xc4, 2}};
@@ -57,7 +57,7 @@ static void begin(void)
     ck_assert_ptr_nonnull(mkdtemp(folder));
     (void)snprintf(path, sizeof(path), "%s/ledger.db", folder);
     (void)snprintf(next_path, sizeof(next_path), "%s/ledger.db.next", folder);
-    write_file(span_of(NULL, 0));
+    write_file(span_of(nullptr, 0));
 }
 
 static void end(void)
@@ -213,7 +213,7 @@ START_TEST(a_watch_counts_only_a_whole_backup_of_its_chain)
     ck_assert_int_eq(unlink(path), 0);
     ck_assert_uint_eq(watch_to_the_end(&watch, &chain, 1), 0);
     ck_assert_int_eq(watch.error.err, APM_ERR_NOT_FOUND);
-    write_file(span_of(NULL, 0));
+    write_file(span_of(nullptr, 0));
     ck_assert_uint_eq(watch_to_the_end(&watch, &chain, 1), 5);
 }
 END_TEST

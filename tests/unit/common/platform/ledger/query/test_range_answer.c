@@ -21,7 +21,8 @@ static void add_citing(uint64_t epoch, const struct qc *justify, const char *pro
     const struct wire_header header = {.height = answer.n_rows + 1, .rank = {.epoch = epoch}};
     uint8_t head[HEADER_BYTES_MAX], cited[QC_BYTES_MAX], bytes[2 * HEADER_BYTES_MAX];
     const struct wire_proposal proposal = {
-        .justify = span_of(cited, justify != NULL ? qc_encode(justify, cited, sizeof(cited)) : 0),
+        .justify =
+            span_of(cited, justify != nullptr ? qc_encode(justify, cited, sizeof(cited)) : 0),
         .header = span_of(head, wire_encode(WIRE_header, &header, head, sizeof(head)))};
     const struct wire_sync_block block = {
         .proposal = span_of(bytes, wire_encode(WIRE_proposal, &proposal, bytes, sizeof(bytes)))};
@@ -31,7 +32,7 @@ static void add_citing(uint64_t epoch, const struct qc *justify, const char *pro
 
 static void add(uint64_t epoch, const char *proof)
 {
-    add_citing(epoch, NULL, proof);
+    add_citing(epoch, nullptr, proof);
 }
 
 /* Blocks without a proof of their own, a digit each: its term. A block's id is its height. */
@@ -40,7 +41,7 @@ static void add_chain(const char *terms)
     struct qc qc = {.signers = 1};
 
     for (uint8_t i = 0; terms[i] != 0; i++) {
-        add_citing(1, i > 0 ? &qc : NULL, "");
+        add_citing(1, i > 0 ? &qc : nullptr, "");
         qc.parent = qc.block;
         qc.parent_rank = qc.rank;
         qc.block.b[0] = i + 1;
@@ -123,7 +124,7 @@ START_TEST(a_grandchild_proves_a_block)
 }
 END_TEST
 
-UNIT_MAIN("range_answer", setup, NULL, {
+UNIT_MAIN("range_answer", setup, nullptr, {
     tcase_add_loop_test(tc, a_grandchild_proves_a_block, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, it_ends_at_the_last_proof);
     tcase_add_test(tc, the_root_of_a_recovery_needs_no_proof);

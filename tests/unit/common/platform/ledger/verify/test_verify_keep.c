@@ -55,7 +55,7 @@ START_TEST(a_complete_run_counts_for_new_only)
     verify_keep_end(&keep, &position);
     ck_assert(!is_kept(false));
     ck_assert(is_kept(true));
-    verify_keep_end(&keep, NULL); /* damage was found */
+    verify_keep_end(&keep, nullptr); /* damage was found */
     ck_assert(!is_kept(true));
 }
 END_TEST

@@ -5,8 +5,8 @@
 
 #include "tests/support/unit.h"
 
-#define N_NAMES 300u
-#define N_RANGES 200u
+constexpr unsigned N_NAMES = 300;
+constexpr unsigned N_RANGES = 200;
 
 static unsigned draw(unsigned below)
 {
@@ -25,7 +25,7 @@ START_TEST(a_range_is_found_exactly_if_one_contains_the_name)
         unsigned from, n;
         bool is_in;
     } all[N_RANGES];
-    struct etcd_ranges ranges = {.root = NULL};
+    struct etcd_ranges ranges = {.root = nullptr};
 
     for (unsigned i = 0; i < N_ELEMENTS(names); i++)
         (void)snprintf(names[i], sizeof(names[i]), "%03u", i);
@@ -49,7 +49,7 @@ START_TEST(a_range_is_found_exactly_if_one_contains_the_name)
             exists |= has;
             is_right |= has && found == &all[k].node;
         }
-        if (exists ? !is_right : found != NULL)
+        if (exists ? !is_right : found != nullptr)
             ck_abort_msg("step %u", step);
     }
 }
@@ -57,7 +57,7 @@ END_TEST
 
 static unsigned depth_of(const struct treap_node *node)
 {
-    if (node == NULL)
+    if (node == nullptr)
         return 0;
     const unsigned left = depth_of(node->children[0]), right = depth_of(node->children[1]);
     return 1 + (left > right ? left : right);
@@ -67,7 +67,7 @@ START_TEST(many_watches_of_one_key_leave_the_tree_shallow)
 {
     static const struct etcd_range key = {ETCD_RANGE_ONE, "k", "k"};
     static struct etcd_range_node nodes[20000];
-    struct etcd_ranges ranges = {.root = NULL};
+    struct etcd_ranges ranges = {.root = nullptr};
 
     for (size_t i = 0; i < N_ELEMENTS(nodes); i++)
         etcd_ranges_add(&ranges, &nodes[i], &key);
@@ -76,7 +76,7 @@ START_TEST(many_watches_of_one_key_leave_the_tree_shallow)
 }
 END_TEST
 
-UNIT_MAIN("etcd_ranges", NULL, NULL, {
+UNIT_MAIN("etcd_ranges", nullptr, nullptr, {
     tcase_add_test(tc, a_range_is_found_exactly_if_one_contains_the_name);
     tcase_add_test(tc, many_watches_of_one_key_leave_the_tree_shallow);
 })

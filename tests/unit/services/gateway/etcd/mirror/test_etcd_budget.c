@@ -63,7 +63,7 @@ START_TEST(the_mirror_that_takes_most_gives_way)
 }
 END_TEST
 
-UNIT_MAIN("etcd_budget", NULL, NULL, {
+UNIT_MAIN("etcd_budget", nullptr, nullptr, {
     tcase_add_test(tc, the_default_follows_the_memory);
     tcase_add_loop_test(tc, the_mirror_that_takes_most_gives_way, 0, N_ELEMENTS(cases));
 })

@@ -27,5 +27,5 @@ START_TEST(a_store_is_full_when_little_is_left)
 }
 END_TEST
 
-UNIT_MAIN("etcd_fullness", NULL, NULL,
+UNIT_MAIN("etcd_fullness", nullptr, nullptr,
           { tcase_add_loop_test(tc, a_store_is_full_when_little_is_left, 0, N_ELEMENTS(cases)); })

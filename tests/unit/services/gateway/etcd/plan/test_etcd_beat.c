@@ -5,8 +5,8 @@
 #include "tests/support/unit.h"
 
 /* The wall clock is this far ahead of the monotonic one, and on a beat when that shows 0. */
-#define WALL_AHEAD_MS UINT64_C(1800000000000)
-#define WRITE_MS 8u
+constexpr uint64_t WALL_AHEAD_MS = 1800000000000;
+constexpr unsigned WRITE_MS = 8;
 
 static struct etcd_beat beat;
 
@@ -107,7 +107,7 @@ START_TEST(a_stream_that_has_overlapped_waits_without_a_pause)
 }
 END_TEST
 
-UNIT_MAIN("etcd_beat", setup, NULL, {
+UNIT_MAIN("etcd_beat", setup, nullptr, {
     tcase_add_test(tc, a_new_stream_does_not_wait_before_its_first_answer);
     tcase_add_loop_test(tc, all_arrivals_of_a_period_are_due_at_its_end, 0, N_ELEMENTS(periods));
     tcase_add_test(tc, the_beat_is_that_of_the_wall_clock);

@@ -44,4 +44,4 @@ START_TEST(each_request_takes_its_way)
 }
 END_TEST
 
-UNIT_MAIN("etcd_choice", NULL, NULL, { tcase_add_test(tc, each_request_takes_its_way); })
+UNIT_MAIN("etcd_choice", nullptr, nullptr, { tcase_add_test(tc, each_request_takes_its_way); })

@@ -37,7 +37,7 @@ START_TEST(less_is_under_way_for_a_minute_after_the_use_of_a_lease)
 }
 END_TEST
 
-UNIT_MAIN("etcd_large_writes", NULL, NULL, {
+UNIT_MAIN("etcd_large_writes", nullptr, nullptr, {
     tcase_add_test(tc, writes_take_turns_in_the_order_of_their_arrival);
     tcase_add_test(tc, less_is_under_way_for_a_minute_after_the_use_of_a_lease);
 })

@@ -64,7 +64,7 @@ START_TEST(validators_know_the_names_of_leases_and_compactions)
 }
 END_TEST
 
-UNIT_MAIN("etcd_rights", NULL, NULL, {
+UNIT_MAIN("etcd_rights", nullptr, nullptr, {
     tcase_add_test(tc, validators_know_the_names_of_leases_and_compactions);
     tcase_add_loop_test(tc, a_range_lies_wholly_within_the_rights, 0, N_ELEMENTS(cases));
     tcase_add_loop_test(tc, a_transaction_needs_the_rights_for_both_branches, 0, 3);

@@ -5,10 +5,10 @@
 
 #include "tests/support/unit.h"
 
-#define NAMES 60u
-#define REVISIONS 120u
-#define HORIZON 70u
-#define LOADED 100u
+constexpr unsigned NAMES = 60;
+constexpr unsigned REVISIONS = 120;
+constexpr unsigned HORIZON = 70;
+constexpr unsigned LOADED = 100;
 
 /* One name at one revision. It exists if `n_changes` is not 0. */
 struct cell {
@@ -48,7 +48,7 @@ static void follow(struct etcd_store *store, uint64_t after, uint64_t last)
         for (uint32_t i = 0; i < NAMES; i++) {
             struct apm2_object object = object_of(revision, i);
             if (table[revision][i].value != revision)
-                object.value = NULL;
+                object.value = nullptr;
             if (object.revision == revision)
                 etcd_store_apply(store, &object, object.n_changes == 0, 0);
         }
@@ -78,13 +78,13 @@ static bool shows(const struct etcd_store *store, uint64_t revision)
         const struct cell *cell = &table[revision][i];
         n_live += cell->n_changes > 0;
         n_changed += cell->revision == revision && revision > store->floor;
-        if ((object != NULL) != (cell->n_changes > 0) ||
+        if ((object != nullptr) != (cell->n_changes > 0) ||
             etcd_store_count(store, names[i], names[NAMES], revision) != n_live ||
             etcd_store_count(store, "", names[i], revision) + n_live !=
                 etcd_store_count(store, "", names[NAMES], revision))
             return false;
-        if (object != NULL && (object->revision != cell->revision || object->value_size != 8 ||
-                               memcmp(object->value, &cell->value, 8) != 0))
+        if (object != nullptr && (object->revision != cell->revision || object->value_size != 8 ||
+                                  memcmp(object->value, &cell->value, 8) != 0))
             return false;
     }
     return etcd_store_find_change(store, revision + 1) - etcd_store_find_change(store, revision) ==
@@ -115,7 +115,7 @@ static uint64_t check_past(uint64_t oldest)
     ck_assert(store.n_bytes == store.n_present_bytes && pool.n_bytes == store.n_bytes &&
               pool.n_present_bytes == store.n_bytes);
     etcd_store_clear(&store);
-    ck_assert(pool.n_bytes == 0 && pool.n_present_bytes == 0 && pool.values.buckets == NULL);
+    ck_assert(pool.n_bytes == 0 && pool.n_present_bytes == 0 && pool.values.buckets == nullptr);
     return floor;
 }
 
@@ -157,7 +157,7 @@ START_TEST(stores_share_a_value_only_if_it_is_equal)
 }
 END_TEST
 
-UNIT_MAIN("etcd_store", NULL, NULL, {
+UNIT_MAIN("etcd_store", nullptr, nullptr, {
     tcase_add_test(tc, a_loaded_store_gets_every_revision_from_the_horizon_on);
     tcase_add_test(tc, a_pruned_version_shortens_the_history_and_falsifies_none);
     tcase_add_test(tc, stores_share_a_value_only_if_it_is_equal);
