@@ -19,12 +19,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
-from typing import NoReturn, TypeVar
+from typing import NoReturn
 
 from .relink import ROOT, Build, BuildError
-
-Item = TypeVar("Item")
-Answer = TypeVar("Answer")
 
 PROCESSORS = len(os.sched_getaffinity(0))
 SAMPLE_S = 0.25
@@ -141,7 +138,9 @@ def run(
     return Result(process.returncode, output, max(cpu_s, used.ru_utime + used.ru_stime), exceeded)
 
 
-def in_parallel(work: Callable[[Item], Answer], items: Iterable[Item], jobs: int) -> list[Answer]:
+def in_parallel[Item, Answer](
+    work: Callable[[Item], Answer], items: Iterable[Item], jobs: int
+) -> list[Answer]:
     with ThreadPoolExecutor(jobs) as pool:
         try:
             return list(pool.map(work, items))

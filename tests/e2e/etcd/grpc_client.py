@@ -66,7 +66,7 @@ def as_answer(error: Any) -> Json:
 
 
 class GrpcStream:
-    def __init__(self, client: "GrpcClient", path: str, bodies: list[Json]) -> None:
+    def __init__(self, client: GrpcClient, path: str, bodies: list[Json]) -> None:
         self.client, self.path = client, path
         self.requests: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
         for body in bodies:

@@ -1,6 +1,5 @@
 """What the tests of the Python package share. APM2_CLUSTER and APM2_KEY name a running cluster."""
 
-import contextlib
 import os
 import subprocess
 import sys
@@ -29,12 +28,6 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.name = f"python/{self.id().rsplit('.', 1)[1]}"
         self.other = self.enterContext(apm2.connect())
-
-    def enterContext(self, manager):
-        """unittest has this only from Python 3.11 on."""
-        stack = contextlib.ExitStack()
-        self.addCleanup(stack.close)
-        return stack.enter_context(manager)
 
     def until(self, condition, what):
         end = time.monotonic() + PATIENCE_S

@@ -4,8 +4,6 @@ It leaves a second consortium, which limits reads by prefix, in the namespace `p
 first, after an hour.
 """
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 import json

@@ -16,25 +16,14 @@ such as "1m30s".
 These calls block the calling thread or greenlet. `apm2.aio` has the same calls for asyncio.
 """
 
-import importlib as _importlib
-import typing as _typing
-
 from ._blocking import Election, Lease, Session, Watch, connect, lease
 from ._errors import Error
 from ._objects import Object, ObjectList
 from ._observations import Cleaned, Observation, Reported
 from ._values import Duration as Duration
 
-if _typing.TYPE_CHECKING:
-    from . import aio as aio
-else:
-
-    def __getattr__(name):
-        """Imports `aio` only when it is used, because asyncio takes long to import."""
-        if name == "aio":
-            return _importlib.import_module(".aio", __name__)
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-
+# asyncio takes long to import.
+lazy from . import aio as aio
 
 __all__ = [
     "Election",

@@ -1,12 +1,10 @@
 """Requests that k of n keys approve. Results are dicts, as `apm2 approval show --json` prints."""
 
-from __future__ import annotations
-
 import enum
 import json
 import time
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol
 
 from . import _values
 from ._base import BaseSession
@@ -16,7 +14,7 @@ from ._library import ApprovalTask, library
 from ._objects import Request, _awaitable, _blocking, _hex
 from ._values import Duration
 
-Approval: TypeAlias = dict[str, Any]
+type Approval = dict[str, Any]
 
 _Verb = enum.IntEnum(
     "_Verb", "GET LIST REQUEST APPROVE DENY USE WITHDRAW RETRACT CANCEL POLICIES", start=0

@@ -1,14 +1,12 @@
 """What the blocking classes and those for asyncio share: everything but the waiting."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import json
 import operator
 import warnings
 from collections.abc import Iterator
-from typing import Any, Generic, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 from . import _values
 from ._errors import Closed, Code, Error
@@ -242,14 +240,10 @@ class BaseLease:
         raise TypeError("a lease cannot be copied or pickled; pass its token instead")
 
 
-_Session = TypeVar("_Session", bound=BaseSession)
-_Lease = TypeVar("_Lease", bound=BaseLease)
-
-
-class BaseElection(Generic[_Session, _Lease]):
+class BaseElection[S: BaseSession, L: BaseLease]:
     def __init__(
         self,
-        session: _Session,
+        session: S,
         resource: str,
         holder: str | None = None,
         *,
@@ -259,7 +253,7 @@ class BaseElection(Generic[_Session, _Lease]):
         self._resource = resource
         self._holder = holder
         self._namespace = namespace
-        self._lease: _Lease | None = None
+        self._lease: L | None = None
 
     @property
     def is_leader(self) -> bool:

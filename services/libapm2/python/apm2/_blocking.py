@@ -1,14 +1,12 @@
 """Sessions, leases and elections for threads and greenlets."""
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import time
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from . import _base, _values, _watch
 from ._approvals import Approvals
@@ -21,8 +19,6 @@ from ._objects import Objects
 from ._observations import Observations
 from ._values import Duration, Path
 from ._waiting import wait_for
-
-_T = TypeVar("_T")
 
 
 def _check_function(function: object, name: str) -> None:
@@ -396,7 +392,7 @@ class Election(_base.BaseElection[Session, Lease]):
             with contextlib.suppress(Error):
                 lease.release(timeout=lease.seconds_left)
 
-    def run(self, work: Callable[[Lease], _T]) -> _T:
+    def run[T](self, work: Callable[[Lease], T]) -> T:
         """Calls `work(lease)` as the leader, resigns, and returns the result.
 
         `work` has to stop when the lease is lost; see Lease.check and Lease.wait_lost. If it then

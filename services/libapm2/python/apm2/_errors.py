@@ -21,7 +21,7 @@ class Code(enum.Enum):
     OTHER = enum.auto()
 
     @classmethod
-    def of(cls, name: str) -> "Code":
+    def of(cls, name: str) -> Code:
         return cls.__members__.get(name, cls.OTHER)
 
 

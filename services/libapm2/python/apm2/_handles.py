@@ -5,8 +5,6 @@ each pointer straight into its owner, and clears it there when it frees the obje
 finalizer frees what an interruption has left.
 """
 
-from __future__ import annotations
-
 import _thread
 import atexit
 import contextlib

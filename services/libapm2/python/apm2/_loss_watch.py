@@ -1,7 +1,5 @@
 """One thread for all blocking leases that have an `on_lost`. It runs only while there are some."""
 
-from __future__ import annotations
-
 import os
 import threading
 import time

@@ -1,7 +1,5 @@
 """Objects and the steps of registered types: everything but the waiting."""
 
-from __future__ import annotations
-
 import base64
 import ctypes
 import dataclasses
@@ -9,7 +7,7 @@ import functools
 import json
 import operator
 from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
-from typing import Any, Concatenate, Generic, ParamSpec, TypeAlias, TypeVar
+from typing import Any, Concatenate
 
 from . import _values, _watch
 from ._base import PROOF_PARTY, BaseLease, BaseSession
@@ -18,11 +16,7 @@ from ._handles import Call, Link
 from ._library import Change, Expectation, ProofOptions, Selection, Step, Transaction, library
 from ._values import Duration
 
-Value: TypeAlias = bytes | bytearray | memoryview | str
-
-_T = TypeVar("_T")
-_P = ParamSpec("_P")
-_Watch = TypeVar("_Watch", bound=_watch.BaseWatch)
+type Value = bytes | bytearray | memoryview | str
 
 
 @dataclasses.dataclass(frozen=True)
@@ -127,12 +121,12 @@ def _array(kind: type[ctypes.Structure], items: Sequence[ctypes.Structure]) -> A
 
 
 @dataclasses.dataclass(frozen=True)
-class Request(Generic[_T]):
+class Request[T]:
     """A call that is still to be started, and what reads its result."""
 
     function: Callable[..., Any]
     options: ctypes.Structure
-    read: Callable[[Call], _T]
+    read: Callable[[Call], T]
 
     def start(self, call: Call) -> None:
         call.start(call.link.pointer, self.function, self.options)
@@ -144,12 +138,12 @@ class Requests:
     def __init__(self, session: BaseSession) -> None:
         self._session = session
 
-    def _options(self, kind: type[_T], namespace: str | None, timeout: Duration | None) -> _T:
+    def _options[T](self, kind: type[T], namespace: str | None, timeout: Duration | None) -> T:
         options: Any = kind()
         options.size = ctypes.sizeof(options)
         options.space = _values.text(self._session._namespace(namespace), "namespace")
         options.timeout_ms = _values.timeout_ms(timeout)
-        result: _T = options
+        result: T = options
         return result
 
     def change(
@@ -314,14 +308,14 @@ class Requests:
         return Request(library.apm2_call_proof, options, Call.text)
 
 
-class BaseObjects(Generic[_Watch]):
+class BaseObjects[W: _watch.BaseWatch]:
     """`wait` waits for a call, and `watch` makes a watch, each in its module's way."""
 
     def __init__(
         self,
         session: BaseSession,
         wait: Callable[[Call], Any],
-        watch: Callable[[Link, _watch.Plan], _Watch],
+        watch: Callable[[Link, _watch.Plan], W],
     ) -> None:
         self._requests = Requests(session)
         self._session = session
@@ -337,7 +331,7 @@ class BaseObjects(Generic[_Watch]):
         namespace: str | None = None,
         timeout: Duration | None = None,
         max_lag: Duration | None = 30,
-    ) -> _Watch:
+    ) -> W:
         """The present object, or all below a prefix, and then each change. An item's "object" is
         an Object, or None if it tells of an absence. With a cursor or a revision as `start`, only
         the changes from there on come. See Session.watch for the other arguments."""
@@ -346,7 +340,7 @@ class BaseObjects(Generic[_Watch]):
 
     def history(
         self, name: str, *, namespace: str | None = None, timeout: Duration | None = 30
-    ) -> _Watch:
+    ) -> W:
         """All changes of the object that are not pruned, up to the newest."""
         plan = self._plan(namespace, name, None, "oldest")
         plan.options.ends_at_newest = True
@@ -359,11 +353,11 @@ class BaseObjects(Generic[_Watch]):
         return plan._replace(open=library.apm2_watch_objects, finish=_with_object)
 
 
-def _blocking(
-    make: Callable[Concatenate[Any, _P], Request[_T]],
-) -> Callable[Concatenate[Any, _P], _T]:
+def _blocking[T, **P](
+    make: Callable[Concatenate[Any, P], Request[T]],
+) -> Callable[Concatenate[Any, P], T]:
     @functools.wraps(make)
-    def method(self: Any, /, *args: _P.args, **keywords: _P.kwargs) -> _T:
+    def method(self: Any, /, *args: P.args, **keywords: P.kwargs) -> T:
         request = make(self._requests, *args, **keywords)
         with Call(self._session._link) as call:
             request.start(call)
@@ -373,11 +367,11 @@ def _blocking(
     return method
 
 
-def _awaitable(
-    make: Callable[Concatenate[Any, _P], Request[_T]],
-) -> Callable[Concatenate[Any, _P], Coroutine[Any, Any, _T]]:
+def _awaitable[T, **P](
+    make: Callable[Concatenate[Any, P], Request[T]],
+) -> Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]:
     @functools.wraps(make)
-    async def method(self: Any, /, *args: _P.args, **keywords: _P.kwargs) -> _T:
+    async def method(self: Any, /, *args: P.args, **keywords: P.kwargs) -> T:
         request = make(self._requests, *args, **keywords)
         with Call(self._session._link) as call:
             request.start(call)
@@ -387,7 +381,7 @@ def _awaitable(
     return method
 
 
-class Objects(BaseObjects[_Watch]):
+class Objects[W: _watch.BaseWatch](BaseObjects[W]):
     """`session.objects`: named values with revisions. f + 1 validators confirm every result."""
 
     put = _blocking(Requests.put)
@@ -399,7 +393,7 @@ class Objects(BaseObjects[_Watch]):
     prove = _blocking(Requests.prove)
 
 
-class AsyncObjects(BaseObjects[_Watch]):
+class AsyncObjects[W: _watch.BaseWatch](BaseObjects[W]):
     """The same for asyncio. A write that was sent may take effect although it is cancelled."""
 
     put = _awaitable(Requests.put)

@@ -1,7 +1,5 @@
 """Observations: signed reports and merged values."""
 
-from __future__ import annotations
-
 import base64
 import ctypes
 import dataclasses
@@ -10,7 +8,7 @@ import json
 import operator
 import warnings
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping
-from typing import Any, Concatenate, Generic, ParamSpec, TypeAlias, TypeVar
+from typing import Any, Concatenate
 
 from . import _values
 from ._base import BaseSession
@@ -20,16 +18,14 @@ from ._library import Cleanup, ObserveQuery, Report, ReportItem, library
 from ._objects import Request
 from ._values import Duration
 
-Json: TypeAlias = dict[str, Any]
-_T = TypeVar("_T")
-_P = ParamSpec("_P")
+type Json = dict[str, Any]
 
 _OPS = ("put", "add", "remove", "subtract")
 _ITEM_MEMBERS = {"op", "id", "kind", "value", "amount", "file"}
 _LIST, _GET, _WATCH, _CONFLICTS, _LATE, _FILE, _PROOF = range(7)
 _WAIT_MS = 5000
 _OUTAGES = {Code.UNREACHABLE, Code.DB_UNREACHABLE, Code.TIMED_OUT, Code.BUSY, Code.NOT_CURRENT}
-_NOTHING: Any = object()
+_NOTHING = sentinel("_NOTHING")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -174,17 +170,17 @@ class _Changes:
 
 
 @dataclasses.dataclass
-class Pages(Generic[_T]):
+class Pages[T]:
     """A query that goes on from page to page."""
 
     query: ObserveQuery
-    items_of: Callable[[Json], Iterable[_T]]
+    items_of: Callable[[Json], Iterable[T]]
     is_done: bool = False
 
-    def request(self) -> Request[Iterable[_T]]:
+    def request(self) -> Request[Iterable[T]]:
         return Request(library.apm2_call_observations, self.query, self._read)
 
-    def _read(self, call: Call) -> Iterable[_T]:
+    def _read(self, call: Call) -> Iterable[T]:
         try:
             page = _json(call)
         except Error as error:
@@ -461,44 +457,44 @@ class _Base:
         self._session = session
         self._wait = wait
 
-    def _run(self, request: Request[_T]) -> _T:
+    def _run[T](self, request: Request[T]) -> T:
         with Call(self._session._link) as call:
             request.start(call)
             self._wait(call)
             return request.read(call)
 
-    async def _await(self, request: Request[_T]) -> _T:
+    async def _await[T](self, request: Request[T]) -> T:
         with Call(self._session._link) as call:
             request.start(call)
             await self._wait(call)
             return request.read(call)
 
 
-def _blocking(
-    make: Callable[Concatenate[Requests, _P], Request[_T]],
-) -> Callable[Concatenate[_Base, _P], _T]:
+def _blocking[T, **P](
+    make: Callable[Concatenate[Requests, P], Request[T]],
+) -> Callable[Concatenate[_Base, P], T]:
     @functools.wraps(make)
-    def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> _T:
+    def method(self: _Base, /, *args: P.args, **keywords: P.kwargs) -> T:
         return self._run(make(self._requests, *args, **keywords))
 
     return method
 
 
-def _awaitable(
-    make: Callable[Concatenate[Requests, _P], Request[_T]],
-) -> Callable[Concatenate[_Base, _P], Coroutine[Any, Any, _T]]:
+def _awaitable[T, **P](
+    make: Callable[Concatenate[Requests, P], Request[T]],
+) -> Callable[Concatenate[_Base, P], Coroutine[Any, Any, T]]:
     @functools.wraps(make)
-    async def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> _T:
+    async def method(self: _Base, /, *args: P.args, **keywords: P.kwargs) -> T:
         return await self._await(make(self._requests, *args, **keywords))
 
     return method
 
 
-def _iterated(
-    make: Callable[Concatenate[Requests, _P], Pages[_T]],
-) -> Callable[Concatenate[_Base, _P], Iterator[_T]]:
+def _iterated[T, **P](
+    make: Callable[Concatenate[Requests, P], Pages[T]],
+) -> Callable[Concatenate[_Base, P], Iterator[T]]:
     @functools.wraps(make)
-    def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> Iterator[_T]:
+    def method(self: _Base, /, *args: P.args, **keywords: P.kwargs) -> Iterator[T]:
         pages = make(self._requests, *args, **keywords)
         while not pages.is_done:
             yield from self._run(pages.request())
@@ -506,11 +502,11 @@ def _iterated(
     return method
 
 
-def _iterated_async(
-    make: Callable[Concatenate[Requests, _P], Pages[_T]],
-) -> Callable[Concatenate[_Base, _P], AsyncIterator[_T]]:
+def _iterated_async[T, **P](
+    make: Callable[Concatenate[Requests, P], Pages[T]],
+) -> Callable[Concatenate[_Base, P], AsyncIterator[T]]:
     @functools.wraps(make)
-    async def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> AsyncIterator[_T]:
+    async def method(self: _Base, /, *args: P.args, **keywords: P.kwargs) -> AsyncIterator[T]:
         pages = make(self._requests, *args, **keywords)
         while not pages.is_done:
             for item in await self._await(pages.request()):
@@ -519,11 +515,11 @@ def _iterated_async(
     return method
 
 
-def _to_the_end(
-    make: Callable[Concatenate[Requests, _P], Cleaning],
-) -> Callable[Concatenate[_Base, _P], Cleaned]:
+def _to_the_end[**P](
+    make: Callable[Concatenate[Requests, P], Cleaning],
+) -> Callable[Concatenate[_Base, P], Cleaned]:
     @functools.wraps(make)
-    def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> Cleaned:
+    def method(self: _Base, /, *args: P.args, **keywords: P.kwargs) -> Cleaned:
         cleaning = make(self._requests, *args, **keywords)
         while self._run(cleaning.request()).next is not None:
             pass
@@ -532,11 +528,11 @@ def _to_the_end(
     return method
 
 
-def _to_the_end_async(
-    make: Callable[Concatenate[Requests, _P], Cleaning],
-) -> Callable[Concatenate[_Base, _P], Coroutine[Any, Any, Cleaned]]:
+def _to_the_end_async[**P](
+    make: Callable[Concatenate[Requests, P], Cleaning],
+) -> Callable[Concatenate[_Base, P], Coroutine[Any, Any, Cleaned]]:
     @functools.wraps(make)
-    async def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> Cleaned:
+    async def method(self: _Base, /, *args: P.args, **keywords: P.kwargs) -> Cleaned:
         cleaning = make(self._requests, *args, **keywords)
         while (await self._await(cleaning.request())).next is not None:
             pass

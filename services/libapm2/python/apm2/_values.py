@@ -4,14 +4,14 @@ import ctypes
 import datetime
 import math
 import os
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from . import _keys
 from ._errors import Error
 from ._library import FOREVER, Detail, library
 
-Duration: TypeAlias = float | str | datetime.timedelta
-Path: TypeAlias = str | bytes | os.PathLike[str] | os.PathLike[bytes]
+Duration = float | str | datetime.timedelta
+type Path = str | bytes | os.PathLike[str] | os.PathLike[bytes]
 
 # Longer durations count as unlimited, so that adding them to a clock cannot overflow.
 _FINITE_MS_MAX = 2**53

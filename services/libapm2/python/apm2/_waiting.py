@@ -1,7 +1,5 @@
 """Waits for a call in a thread or a greenlet, and has what waiting in any event loop needs."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import math

@@ -1,7 +1,5 @@
 """What the blocking watches and those for asyncio share: everything but the waiting."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import json

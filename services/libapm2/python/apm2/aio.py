@@ -6,8 +6,6 @@
 Cancelling a call takes its request back. A release or a close goes on in the background.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect
@@ -17,7 +15,7 @@ import time
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from . import _base, _values, _waiting, _watch
 from ._approvals import AsyncApprovals
@@ -31,7 +29,6 @@ from ._values import Duration, Path
 
 __all__ = ["Election", "Error", "Lease", "LeaseRequest", "Session", "Watch", "connect", "lease"]
 
-_T = TypeVar("_T")
 
 # A watch with a backlog lets other tasks run this often.
 _BACKLOG_SLICE_S = 0.005
@@ -471,7 +468,7 @@ class Election(_base.BaseElection[Session, Lease]):
             with contextlib.suppress(Error):
                 await lease.release(timeout=lease.seconds_left)
 
-    async def run(self, work: Callable[[Lease], Awaitable[_T]]) -> _T:
+    async def run[T](self, work: Callable[[Lease], Awaitable[T]]) -> T:
         """Awaits `work(lease)` as the leader, resigns, and returns the result. If the lease is
         lost, `work` is cancelled, and the candidate campaigns and calls it again."""
         try:
@@ -489,7 +486,7 @@ class Election(_base.BaseElection[Session, Lease]):
             await self.resign()
 
 
-async def _until_done_or_lost(working: asyncio.Future[_T], lease: Lease) -> None:
+async def _until_done_or_lost[T](working: asyncio.Future[T], lease: Lease) -> None:
     """The work has ended when this returns, so that it never runs beside the next leader's."""
     losing = asyncio.create_task(lease.wait_lost())
     both: list[asyncio.Future[Any]] = [working, losing]

@@ -1,7 +1,5 @@
 """Commit certificates, and the epoch proofs that lead from genesis to later validators."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Any
 

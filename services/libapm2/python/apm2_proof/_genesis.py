@@ -1,7 +1,5 @@
 """The genesis file, which is all that a verifier trusts."""
 
-from __future__ import annotations
-
 import json
 import os
 from typing import Any
