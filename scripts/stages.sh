@@ -338,9 +338,15 @@ begin_stages() {
     trap 'exit 143' TERM
 }
 
-# need_packages GROUP...: installs them, or ends the run as failed.
+# need_packages GROUP...: installs them and the toolchain, or ends the run as failed.
 need_packages() {
-    timeout --foreground 20m scripts/packages "$@" || { echo "0 passed, 1 failed" && exit 1; }
+    local path
+    if ! path=$(scripts/toolchain gcc python) ||
+        ! timeout --foreground 20m scripts/packages "$@"; then
+        echo "0 passed, 1 failed"
+        exit 1
+    fi
+    PATH=$path
 }
 
 end_stages() {

@@ -83,7 +83,7 @@ tokens_measure() {
     local result
     is_wanted ours tokens || return 0
     "$root/scripts/packages" etcd-clients >&2
-    result=$(PYTHONPATH=$root/tests/e2e/etcd:$root/tests/e2e/python /usr/bin/python3 -B \
+    result=$(PYTHONPATH=$root/tests/e2e/etcd:$root/tests/e2e/python python3 -B \
         "$root/tests/bench/tokens.py" "$build/services/cli/apm2" "$dir/c" "${host_of[ours]}" \
         "${pid_of[ours]}")
     record ours tokens "$result"

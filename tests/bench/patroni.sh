@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # scripts/bench and gateway.sh set the variables
 # For scripts/bench --gateway: from kill -9 of Patroni's primary until another member takes writes.
 
-patroni_do() { /usr/bin/python3 -B "$root/tests/e2e/etcd/patroni_cluster.py" "$@"; }
+patroni_do() { python3 -B "$root/tests/e2e/etcd/patroni_cluster.py" "$@"; }
 
 # patroni_fail_over SYSTEM: three members with Patroni's default timing, `runs` times.
 patroni_fail_over() {

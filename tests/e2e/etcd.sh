@@ -15,20 +15,18 @@ must "$E2E_HERE/../../scripts/packages" etcd-clients
 etcd_program() {
     local name=$1
     shift
-    /usr/bin/python3 "$E2E_HERE/etcd/$name.py" "$@" >"$WORK/$name.out" 2>"$WORK/$name.err" ||
+    python3 "$E2E_HERE/etcd/$name.py" "$@" >"$WORK/$name.out" 2>"$WORK/$name.err" ||
         fail "$name $*: $(tail -n 3 "$WORK/$name.err" | cut -c 1-300 | paste -sd ' ');" \
             "see $WORK/$name.err"
 }
 
-# etcd_go_make MODULE OUTPUT [PACKAGE]: builds a program of a folder in etcd/, or skips the test.
+# etcd_go_make MODULE OUTPUT [PACKAGE]: builds a program of a folder in etcd/.
 etcd_go_make() {
-    local needed found
-    needed=$(sed -n 's/^go //p' "$E2E_HERE/etcd/$1/go.mod")
-    found=$(env -C / go env GOVERSION 2>/dev/null) || found=
-    printf '%s\n' "$needed" "${found#go}" | sort -VC ||
-        skip "it needs Go $needed or later in PATH, which has ${found:-none}"
+    local path
+    path=$("$E2E_HERE/../../scripts/toolchain" go) || fail "Go cannot be had"
     # In the test's own folder for caches, Go would compile all modules again.
-    must env -u XDG_CACHE_HOME go build -C "$E2E_HERE/etcd/$1" -buildvcs=false -o "${@:2}"
+    must env -u XDG_CACHE_HOME "PATH=$path" \
+        go build -C "$E2E_HERE/etcd/$1" -buildvcs=false -o "${@:2}"
 }
 
 etcd_go_build() {
@@ -112,9 +110,9 @@ patroni_do() {
 
 # patroni_up HOSTS [NAME=VALUE...]: three members, which an observer watches until patroni_down.
 patroni_up() {
-    at_exit /usr/bin/python3 "$E2E_HERE/etcd/patroni_cluster.py" "$PATRONI" down
+    at_exit python3 "$E2E_HERE/etcd/patroni_cluster.py" "$PATRONI" down
     patroni_do up "$E2E_NET" "$1" "$PATRONI_TTL_S" "${@:2}"
-    /usr/bin/python3 "$E2E_HERE/etcd/patroni_cluster.py" "$PATRONI" observe >"$WORK/looks" &
+    python3 "$E2E_HERE/etcd/patroni_cluster.py" "$PATRONI" observe >"$WORK/looks" &
     patroni_observer=$!
     patroni_do settle
 }

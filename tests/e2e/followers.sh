@@ -50,7 +50,7 @@ followers_start() {
     install -m 600 "$APM2_KEY" copy.pem
     follow single "$APM2_BIN" --cluster single/genesis.json --node "$1" lease watch --prefix seen/
     for name in watch write idle; do
-        follow "$name" /usr/bin/python3 -m follower "$name" "$name/genesis.json"
+        follow "$name" python3 -m follower "$name" "$name/genesis.json"
     done
     bearer=(-H "Authorization: Bearer $(caller_add follower)")
     gateway_start gateway.run "$gateway_host" --genesis "$WORK/gateway/genesis.json"

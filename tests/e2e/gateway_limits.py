@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """One caller exceeds each limit of a gateway tenfold, while another one keeps reading."""
 
 import argparse

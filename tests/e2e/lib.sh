@@ -428,3 +428,8 @@ small_or_full() {
         echo "$1"
     fi
 }
+
+# The PATH of a new login on a host that has the project's compiler and Python.
+toolchain_path() {
+    echo "$(dirname "$(command -v cc)"):$(dirname "$(command -v python3)"):/usr/bin:/bin"
+}

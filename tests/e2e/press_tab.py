@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """press_tab.py SHELL SETUP TEXT: types the text and Tab into an interactive shell.
 
 The shell runs the command SETUP first. Prints the line as the shell has completed it.

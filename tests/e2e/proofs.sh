@@ -10,8 +10,8 @@ verify_in_c() { # FILE OPTION...
 }
 
 verify_in_python() { # FILE OPTION...
-    env -i PYTHONPATH="$E2E_HERE/../../services/libapm2/python" /usr/bin/python3 -SB -m apm2_proof \
-        "$@" --genesis "$DIR/genesis.json"
+    env -i PYTHONPATH="$E2E_HERE/../../services/libapm2/python" "$(command -v python3)" -SB \
+        -m apm2_proof "$@" --genesis "$DIR/genesis.json"
 }
 
 # is_proven NAME JQ_CONDITION: both verifiers give the same report, of which this is true.

@@ -5,12 +5,12 @@ export APM2_BIN APM2_CLUSTER=$DIR APM2_KEY=$DIR/operator.pem PYTHONDONTWRITEBYTE
 export APM2_LIBRARY=${APM2_BIN%/*}/../libapm2/libapm2.so.0
 export PYTHONPATH=$E2E_HERE/../../services/libapm2/python:$E2E_HERE/python
 
-# run_modules MODULE...: side by side, with Debian's Python, which has gevent.
+# run_modules MODULE...: side by side.
 run_modules() {
     local module failed=()
     local -A pids
     for module in "$@"; do
-        timeout "${MODULE_LIMIT_S:-600}" /usr/bin/python3 -X faulthandler -m unittest -v "$module" \
+        timeout "${MODULE_LIMIT_S:-600}" python3 -X faulthandler -m unittest -v "$module" \
             >"$WORK/$module.log" 2>&1 &
         pids[$module]=$!
     done

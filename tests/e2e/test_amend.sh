@@ -21,7 +21,7 @@ job() {
 }
 job fitting locks/new/db &
 job unfit locks/old/db &
-APM2_KEY=worker.pem /usr/bin/python3 "$E2E_HERE/../support/narrowed_worker.py" . locks/new/ \
+APM2_KEY=worker.pem python3 "$E2E_HERE/../support/narrowed_worker.py" . locks/new/ \
     2>program.said &
 program=$!
 at_exit touch "$WORK/over" "$WORK/amended"

@@ -61,7 +61,7 @@ use_etcdctl() {
 }
 
 resolves() {
-    /usr/bin/python3 -c 'import dns.message, dns.query, sys
+    python3 -c 'import dns.message, dns.query, sys
 answer = dns.query.udp(dns.message.make_query("db.test", "A"), sys.argv[1], 5, 5353).answer
 sys.exit(str(answer[0][0]) != "192.0.2.7")' "$E2E_NET.50" 2>/dev/null
 }
@@ -79,7 +79,8 @@ use_coredns() {
 
 use_all() {
     use_etcdctl
-    etcd_program etcd3_users "$url"
+    # Its messages were generated for protobuf 3, and only this implementation still reads them.
+    PROTOCOL_BUFFERS_PYTHON_IMPLEMENTATION=python etcd_program etcd3_users "$url"
     [[ $E2E_SCALE == full ]] || return 0
     must ./etcd-go concurrency "$url"
     use_coredns

@@ -79,7 +79,7 @@ answers 200 '.result | .canceled and (.compact_revision | tonumber > 1)' "$url" 
     '{"create_request": {"key": "YQ==", "start_revision": 1}}'
 oldest=$(jq -sr 'last.result.compact_revision' "$WORK/answer")
 answers 200 true "$url" kv/put '{"key": "YQ=="}'
-/usr/bin/python3 - "$url" "$oldest" <<PYTHON || fail "watches above the floor at $oldest"
+python3 - "$url" "$oldest" <<PYTHON || fail "watches above the floor at $oldest"
 import sys
 sys.path.insert(0, "$E2E_HERE/etcd")
 from client import Client, revision

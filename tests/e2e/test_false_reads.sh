@@ -62,7 +62,7 @@ expect 64 away lease get db/primary --stale --confirmed
 
 lie refuse n1
 expect 0 away capability grant guest --grantee "$(printf '2%.0s' {1..64})" --right lease/issue
-expect 0 /usr/bin/python3 -c '
+expect 0 python3 -c '
 import apm2
 
 with apm2.connect() as session:

@@ -14,8 +14,8 @@ for link in ${FAR_LINKS:-300-0 600-0 1500-0 20-2 300-2}; do # round trip in ms, 
     home=$WORK/$link
     mkdir "$home" && cp "$DIR/genesis.json" "$home"
     FAR_HOME=$home FAR_LOG=$home/connections APM2_CLUSTER=$home/genesis.json timeout 400 \
-        /usr/bin/python3 "$E2E_HERE/far_host.py" "$E2E_NET" "${link%-*}" "${link#*-}" \
-        /usr/bin/python3 -m unittest -v test_far >"$home/log" 2>&1 &
+        python3 "$E2E_HERE/far_host.py" "$E2E_NET" "${link%-*}" "${link#*-}" \
+        python3 -m unittest -v test_far >"$home/log" 2>&1 &
     pids[$link]=$!
 done
 failed=()

@@ -50,7 +50,7 @@ must apm2 namespace list
 grep -q '^first-run .* nobody' said || fail "a single key rules the demo's namespace: $(<said)"
 
 # The printed lines are all that a shell needs.
-env -i PATH=/usr/bin:/bin PYTHONDONTWRITEBYTECODE=1 bash -ec "$(grep '^ *export ' first)
+env -i "PATH=$(toolchain_path)" PYTHONDONTWRITEBYTECODE=1 bash -ec "$(grep '^ *export ' first)
     apm2 version && python3 -c 'import apm2'" >paths 2>&1 || fail "the paths: $(<paths)"
 
 # ---- on a terminal ----

@@ -66,7 +66,7 @@ followers_work misled
 
 # ---- another cluster at the old addresses ----
 
-follow other /usr/bin/python3 -m other_cluster "$E2E_NET.31" "$(field n1 chain_id)" \
+follow other python3 -m other_cluster "$E2E_NET.31" "$(field n1 chain_id)" \
     "$E2E_NET".{1,2,3,4}
 new_host lost
 began_s=$SECONDS

@@ -16,7 +16,7 @@ issue() { # FILE SUBJECT ISSUER [option of openssl]...
 }
 
 shorten() { # FILE ISSUER SECONDS_FROM_NOW
-    must /usr/bin/python3 -c '
+    must python3 -c '
 import datetime as d, sys
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization as s

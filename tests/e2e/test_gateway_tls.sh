@@ -14,7 +14,7 @@ certify() { # NAME
 }
 
 certify_until() { # NAME SECONDS_FROM_NOW
-    must /usr/bin/python3 -c '
+    must python3 -c '
 import datetime as d, sys
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization as s

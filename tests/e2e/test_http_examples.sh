@@ -9,6 +9,7 @@
 
 root=$(cd "$E2E_HERE/../.." && pwd)
 examples=$root/docs/examples
+PATH=$("$root/scripts/toolchain" go) || fail "Go cannot be had"
 : "${GO_BIN:=go}" "${NODE_BIN:=node}"
 for tool in "$GO_BIN" "$NODE_BIN"; do
     command -v "$tool" >/dev/null || skip "$tool is missing: scripts/packages web"

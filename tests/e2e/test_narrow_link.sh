@@ -14,7 +14,7 @@ over_link() {
     # shellcheck disable=SC2016 # for the inner shell
     local script='head -c "$1" <(exec timeout 60 "${@:3}") >"$2"; kill $! 2>/dev/null
         sed -n "s/^ *far: *\([0-9]*\).*/\1/p" /proc/net/dev >"$2.received"'
-    FAR_MBIT=3 APM2_CLUSTER=$WORK/genesis.json APM2_KEY=$DIR/operator.pem /usr/bin/python3 \
+    FAR_MBIT=3 APM2_CLUSTER=$WORK/genesis.json APM2_KEY=$DIR/operator.pem python3 \
         "$E2E_HERE/far_host.py" "$E2E_NET" 100 0 bash -c "$script" - "$size" "$WORK/$1" \
         "$APM2_BIN" --timeout 40s "${@:2}"
 }

@@ -57,7 +57,7 @@ expect 0 apm2 object put shown/escape --file escape
 printf '\377\376' | must apm2 object put shown/binary -
 for words in 'get shown/escape' 'get shown/binary' 'list shown/' 'history shown/escape'; do
     # shellcheck disable=SC2086 # its words
-    expect 0 /usr/bin/python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' \
+    expect 0 python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' \
         "$APM2_BIN" --cluster "$DIR" object $words </dev/null
     grep -qF -e '\u001B]0;title\u0007' -e 'base64://4=' out || fail "$words: $(<out)"
 done

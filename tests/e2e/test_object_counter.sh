@@ -23,7 +23,7 @@ await_increments() {
     wait_until 90 "ten more increments" has_reached $(($(count) + 10))
 }
 
-/usr/bin/python3 "$E2E_HERE/object_counter.py" 50 "$WORK" "$WORK/stop" >"$WORK/clients" 2>&1 &
+python3 "$E2E_HERE/object_counter.py" 50 "$WORK" "$WORK/stop" >"$WORK/clients" 2>&1 &
 clients=$!
 at_exit kill "$clients"
 

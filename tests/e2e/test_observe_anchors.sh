@@ -31,7 +31,7 @@ must apm2 key new --output counter.pem
 must apm2 capability grant counter --grantee counter.pem --prefix rows --right 'observe/*'
 set_all 'observation_quota: 64KiB' 'observation_horizon: 15s'
 add_many() {
-    /usr/bin/python3 -c 'import apm2, sys
+    python3 -c 'import apm2, sys
 apm2.connect(sys.argv[1], "counter.pem").observations.report(
     [{"op": "add", "id": "rows", "kind": "counter:n"}] * 50, copies=4, timeout=5)' \
         "$DIR/genesis.json" 2>added

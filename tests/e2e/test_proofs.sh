@@ -41,7 +41,7 @@ refused 77 "needs an actor's signature" env -u APM2_KEY "$APM2_BIN" --cluster "$
     observe put '{}' --kind EvidencePublished
 refused 64 'leave --output out' apm2 proof get --lease a --output >(cat)
 
-must timeout 60 /usr/bin/python3 - "$bundle" "$DIR/genesis.json" <<'PYTHON'
+must timeout 60 python3 - "$bundle" "$DIR/genesis.json" <<'PYTHON'
 import asyncio, sys
 import apm2, apm2.aio, apm2_proof
 

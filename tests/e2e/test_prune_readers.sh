@@ -40,7 +40,7 @@ proves() { # OPTION...
 }
 
 follow() { # SEQ
-    timeout 60 /usr/bin/python3 -c 'import apm2, sys
+    timeout 60 python3 -c 'import apm2, sys
 with apm2.connect() as session:
     print(next(session.follow(int(sys.argv[1])))["seq"])' "$1"
 }

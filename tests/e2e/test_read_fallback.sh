@@ -6,7 +6,7 @@
 
 # python_reads LIST_OR_ALL: by default these reads fall back, and with confirmed=True they fail.
 python_reads() {
-    expect 0 /usr/bin/python3 - "$1" <<'PYTHON'
+    expect 0 python3 - "$1" <<'PYTHON'
 import sys
 
 import apm2

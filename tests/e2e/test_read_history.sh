@@ -8,13 +8,13 @@ seconds=${READ_HISTORY_S:-$(small_or_full 15 600)}
 
 start_with_false_reads
 lie all n1
-expect 0 /usr/bin/python3 "$E2E_HERE/read_history.py" "$seconds"
+expect 0 python3 "$E2E_HERE/read_history.py" "$seconds"
 note "$(jq -c 'del(.examples)' "$WORK/out")"
 shows '.wrong == 0 and .wrong_watches == 0 and .watches >= 4'
 shows '.named == ["n1"]'
 shows '.writes > 0 and ([.reads[]] | min) > 0'
 
-expect 0 /usr/bin/python3 "$E2E_HERE/read_history.py" 5 --trust-node
+expect 0 python3 "$E2E_HERE/read_history.py" 5 --trust-node
 note "trusting: $(jq -c '{reads: ([.reads[]] | add), wrong, watches, wrong_watches}' "$WORK/out")"
 shows '.wrong > 0 and .wrong_watches > 0'
 pass

@@ -47,7 +47,7 @@ expect 75 wait "$holder"
 
 # ---- concurrent writes, which the library merges where it may ----
 
-expect 0 /usr/bin/python3 -c '
+expect 0 python3 -c '
 import apm2, concurrent.futures
 with apm2.connect() as session, concurrent.futures.ThreadPoolExecutor(40) as pool:
     list(pool.map(lambda i: session.objects.put(f"many/{i}", "x" * 500), range(200)))

@@ -28,7 +28,7 @@ fi
 # The environment of a new login, so that the page has to set whatever else it needs.
 as_user() {
     timeout -k 10 300 "${become[@]}" env -i "HOME=$home" "TMPDIR=$home/tmp" \
-        PATH=/usr/local/bin:/usr/bin:/bin PYTHONDONTWRITEBYTECODE=1 "$@"
+        "PATH=$(toolchain_path)" PYTHONDONTWRITEBYTECODE=1 "$@"
 }
 
 at_exit as_user "$APM2_BIN" dev down

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Both verifiers of proofs say the same, and the right thing."""
 
 import collections

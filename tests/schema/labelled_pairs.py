@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares our verdicts on compatibility with those of Apicurio Registry's test data.
 
     tests/schema/labelled_pairs.py FILE [-v]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the official JSON Schema tests from Debian's libtest-json-schema-acceptance-perl.
 
 A schema that is accepted must give every verdict of the suite. Any other must be refused for a

@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""Compares our validator with python3-jsonschema, and tests the claims of compatibility.
+#!/usr/bin/env python3
+"""Compares our validator with Python's jsonschema, and tests the claims of compatibility.
 
 SCHEMA_CASES is the number of random schemas for each property, and SCHEMA_SEED the first seed.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Gives `apm2 schema check` schemas as people have them. APM2_BIN names the command."""
 
 import json

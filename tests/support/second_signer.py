@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """second_signer - a signer of another make, as a hardware module would bring one.
 
 It knows services/consensus/signer/PROTOCOL.md and shares no code with the built-in signer.
