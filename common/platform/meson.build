@@ -70,58 +70,34 @@ node_platform_sources = files(
   'governance/board.c', 'governance/board_load.c', 'governance/change.c', 'governance/notices.c',
   'governance/acts.c', 'governance/proposal.c', 'governance/void_list.c',
 )
-kernel_schemas = files(
-  '../../schemas/kernel/CapabilityDelegated.json', '../../schemas/kernel/CapabilityGranted.json',
-  '../../schemas/kernel/CapabilityRevoked.json', '../../schemas/kernel/EpochChanged.json',
-  '../../schemas/kernel/KeyRotated.json',
-  '../../schemas/kernel/LeaseAbandoned.json', '../../schemas/kernel/LeaseAwaited.json',
-  '../../schemas/kernel/LeaseClaimed.json',
-  '../../schemas/kernel/LeaseConflict.json', '../../schemas/kernel/LeaseExpired.json',
-  '../../schemas/kernel/LeaseIssued.json', '../../schemas/kernel/LeaseReleased.json',
-  '../../schemas/kernel/LeaseRenewed.json', '../../schemas/kernel/NamespaceCreated.json',
-  '../../schemas/kernel/NamespaceRootReplaced.json',
-  '../../schemas/kernel/ObjectExpired.json', '../../schemas/kernel/ObjectsChanged.json',
-  '../../schemas/kernel/ObjectsReplaced.json', '../../schemas/kernel/ObjectsTransacted.json',
-    '../../schemas/kernel/ObjectsSettled.json', '../../schemas/kernel/ObjectsRemoved.json',
-    '../../schemas/kernel/LeaseRenewedWithGrace.json',
-  '../../schemas/kernel/ParameterChanged.json',
-  '../../schemas/kernel/AdjudicationResolved.json', '../../schemas/kernel/AdjudicationTimeout.json',
-  '../../schemas/kernel/ObjectLapsed.json', '../../schemas/kernel/ObjectStepped.json',
-  '../../schemas/kernel/ObservationsAnchored.json',
-  '../../schemas/kernel/SchemaApproved.json', '../../schemas/kernel/SchemaRegistered.json',
-  '../../schemas/kernel/ToolDecided.json',
-  '../../schemas/kernel/ProposalVoided.json',
-  '../../schemas/kernel/ReadsChosen.json',
-  '../../schemas/kernel/RootActsApproved.json',
-  '../../schemas/kernel/MemberAssigned.json',
-  '../../schemas/kernel/KeyEnrolled.json',
-  '../../schemas/kernel/LoginExtended.json',
-  '../../schemas/kernel/PartyNamed.json', '../../schemas/kernel/ApproversNamed.json',
-  '../../schemas/kernel/SignerNamed.json',
-  '../../schemas/kernel/CapabilityAmended.json',
-  '../../schemas/kernel/KeyNamed.json', '../../schemas/kernel/SchemaDefined.json',
-  '../../schemas/kernel/ValidatorAdded.json',
-  '../../schemas/kernel/RootSetChanged.json', '../../schemas/kernel/ValidatorKeyRotated.json', '../../schemas/kernel/ValidatorReinstated.json',
-  '../../schemas/kernel/ValidatorRemoved.json',
-)
-kernel_schemas_c = custom_target('kernel_schemas',
-  input: ['../../schemas/embed.sh', kernel_schemas],
-  output: 'kernel_schemas.c',
-  command: ['sh', '@INPUT0@', '@OUTPUT@', 'common/platform/keys/kernel_schema.h', 'kernel_schema',
-    kernel_schemas])
-shipped_definitions = files(
-  '../../schemas/types/adjudication.json', '../../schemas/types/policy.json',
-  '../../schemas/types/receipt.json', '../../schemas/types/session.json',
-  '../../schemas/types/tool.json', '../../schemas/types/work.json',
-)
-platform_sources += custom_target('shipped_definitions',
-  input: ['../../schemas/embed.sh', shipped_definitions],
-  output: 'shipped_definitions.c',
-  command: ['sh', '@INPUT0@', '@OUTPUT@', 'common/platform/schema/definition_json.h',
-    'shipped_definition', shipped_definitions])
+kernel_schemas = [
+  'CapabilityDelegated', 'CapabilityGranted', 'CapabilityRevoked', 'EpochChanged', 'KeyRotated',
+  'LeaseAbandoned', 'LeaseAwaited', 'LeaseClaimed', 'LeaseConflict', 'LeaseExpired', 'LeaseIssued',
+  'LeaseReleased', 'LeaseRenewed', 'NamespaceCreated', 'NamespaceRootReplaced', 'ObjectExpired',
+  'ObjectsChanged', 'ObjectsReplaced', 'ObjectsTransacted', 'ObjectsSettled', 'ObjectsRemoved',
+  'LeaseRenewedWithGrace', 'ParameterChanged', 'AdjudicationResolved', 'AdjudicationTimeout',
+  'ObjectLapsed', 'ObjectStepped', 'ObservationsAnchored', 'SchemaApproved', 'SchemaRegistered',
+  'ToolDecided', 'ProposalVoided', 'ReadsChosen', 'RootActsApproved', 'MemberAssigned',
+  'KeyEnrolled', 'LoginExtended', 'PartyNamed', 'ApproversNamed', 'SignerNamed',
+  'CapabilityAmended', 'KeyNamed', 'SchemaDefined', 'ValidatorAdded', 'RootSetChanged',
+  'ValidatorKeyRotated', 'ValidatorReinstated', 'ValidatorRemoved',
+]
+shipped_definitions = ['adjudication', 'policy', 'receipt', 'session', 'tool', 'work']
+foreach table : [['kernel_schema', 'keys/kernel_schema.h', 'kernel', kernel_schemas],
+    ['shipped_definition', 'schema/definition_json.h', 'types', shipped_definitions]]
+  rows = ''
+  foreach name : table[3]
+    rows += '{"@0@", (const char *)@1@},\n'.format(name,
+      embedded_file.format('schemas' / table[2] / name + '.json'))
+  endforeach
+  platform_sources += configure_file(input: embedded_template, output: table[0] + 's.c',
+    configuration: {'header': 'common/platform' / table[1],
+      'definitions': 'const struct @0@ @0@s[] = {\n@1@};\nconst uint32_t n_@0@s = @2@;'.format(
+        table[0], rows, table[3].length())})
+endforeach
 # libapm2 links only this part, so that every build notices a source that pip's build would lack.
 client_deps = [sodium, crypto, zmq, jansson, threads, math]
-client_platform = static_library('client_platform', platform_sources, kernel_schemas_c,
+client_platform = static_library('client_platform', platform_sources,
   c_pch: is_python_package ? [] : precompiled,
   include_directories: root_inc, dependencies: client_deps)
 client_platform_dep = declare_dependency(link_with: [client_platform, common_pure, common_signature],
@@ -129,20 +105,23 @@ client_platform_dep = declare_dependency(link_with: [client_platform, common_pur
 if is_python_package
   subdir_done()
 endif
-migrations = custom_target('migrations',
-  output: 'migrations.c',
-  input: ['../../schemas/sql/grants.sql', '../../schemas/sql/0001_consensus.sql',
-    '../../schemas/sql/0002_block_height.sql', '../../schemas/sql/0003_evidence.sql',
-    '../../schemas/sql/0004_feeds.sql', '../../schemas/sql/0005_schemas.sql',
-    '../../schemas/sql/0006_epochs.sql', '../../schemas/sql/0007_conflicts.sql',
-    '../../schemas/sql/0008_journal.sql',
-    '../../schemas/sql/0009_compression.sql', '../../schemas/sql/0010_statistics.sql',
-    '../../schemas/sql/0011_states.sql', '../../schemas/sql/0012_floor.sql',
-    '../../schemas/sql/0013_definitions.sql',
-    '../../schemas/sql/0014_reserve.sql',
-    '../../schemas/sql/0015_names.sql', '../../schemas/sql/0016_observations.sql',
-    '../../schemas/sql/0017_reserve_noise.sql'],
-  command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
+migration_names = [
+  '0001_consensus', '0002_block_height', '0003_evidence', '0004_feeds', '0005_schemas',
+  '0006_epochs', '0007_conflicts', '0008_journal', '0009_compression', '0010_statistics',
+  '0011_states', '0012_floor', '0013_definitions', '0014_reserve', '0015_names',
+  '0016_observations', '0017_reserve_noise',
+]
+rows = ''
+foreach name : migration_names
+  rows += '{@0@, "@1@", (const char *)@2@},\n'.format(name.split('_')[0].to_int(), name,
+    embedded_file.format('schemas/sql' / name + '.sql'))
+endforeach
+migrations = configure_file(input: embedded_template, output: 'migrations.c',
+  configuration: {'header': 'common/platform/db/migrate.h',
+    'definitions': '\n'.join('const struct migration migrations[] = {', rows, '};',
+      'const uint32_t n_migrations = @0@;'.format(migration_names.length()),
+      'const char *const migrate_grants = (const char *)@0@;'.format(
+        embedded_file.format('schemas/sql/grants.sql')))})
 platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, curl, systemd, threads, math]
 common_platform = static_library('common_platform', node_platform_sources, migrations,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],

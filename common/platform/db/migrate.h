@@ -22,7 +22,7 @@ struct migration {
 extern const struct migration migrations[];
 extern const uint32_t n_migrations;
 /* schemas/sql/grants.sql: run every time, where the roles exist. */
-extern const char migrate_grants[];
+extern const char *const migrate_grants;
 
 struct migrate_report {
     uint32_t n_applied; /* by this call */

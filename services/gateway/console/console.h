@@ -17,7 +17,7 @@ struct console_file {
     size_t size;
 };
 
-/* Written by embed.sh. The last row has a NULL name. */
+/* meson.build lists them. The last row has a null name. */
 extern const struct console_file console_files[];
 
 #endif

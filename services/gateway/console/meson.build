@@ -1,9 +1,14 @@
+console_files = [
+  'index.html', 'console.css', 'icon.svg', 'main.js', 'account.js', 'address.js', 'api.js',
+  'command.js', 'dom.js', 'parts.js', 'history.js', 'approvals.js', 'capabilities.js', 'leases.js',
+  'objects.js', 'observations.js', 'file.js', 'names.js', 'types.js', 'vote.js',
+]
+rows = ''
+foreach name : console_files
+  rows += '{"@0@", @1@, sizeof(@1@) - 1},\n'.format(name,
+    embedded_file.format('services/gateway/console/files' / name))
+endforeach
 gateway_api_sources += files('console.c', 'refusal_page.c')
-gateway_api_sources += custom_target('console_files', output: 'console_files.c',
-  input: files('files/index.html', 'files/console.css', 'files/icon.svg', 'files/main.js',
-    'files/account.js', 'files/address.js', 'files/api.js',
-    'files/command.js', 'files/dom.js', 'files/parts.js', 'files/history.js',
-    'files/approvals.js', 'files/capabilities.js', 'files/leases.js', 'files/objects.js',
-    'files/observations.js', 'files/file.js', 'files/names.js',
-    'files/types.js', 'files/vote.js'),
-  command: ['sh', files('embed.sh'), '@OUTPUT@', '@INPUT@'])
+gateway_api_sources += configure_file(input: embedded_template, output: 'console_files.c',
+  configuration: {'header': 'services/gateway/console/console.h',
+    'definitions': 'const struct console_file console_files[] = {\n@0@{}};'.format(rows)})
