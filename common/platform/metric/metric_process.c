@@ -27,6 +27,7 @@ static uint64_t resident_bytes(void)
     }
     unsigned long long total = 0;
     unsigned long long resident = 0;
+    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel writes them */
     int n = fscanf(statm, "%llu %llu", &total, &resident);
     (void)fclose(statm);
     return n == 2 ? resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
