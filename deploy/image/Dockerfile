@@ -8,12 +8,19 @@
 #
 #   docker build -f deploy/image/Dockerfile --target node -t apm2 .
 ARG BASE=debian:bookworm-slim
+ARG MICROMAMBA=mambaorg/micromamba:2
 
+FROM ${MICROMAMBA} AS micromamba
+
+# Debian's compiler is too old, so micromamba installs GCC 16. Only this stage has either of them.
 FROM ${BASE} AS package
-COPY scripts/packages /src/scripts/
-RUN /src/scripts/packages build package
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY scripts/packages scripts/toolchain scripts/quietly /src/scripts/
+ENV APM2_TOOLS=/opt/tools
+RUN /src/scripts/packages build package && /src/scripts/toolchain gcc
 COPY . /src
-RUN /src/scripts/package --describe /src && cd /src && dpkg-buildpackage -b -us -uc
+RUN cd /src && scripts/package --describe /src \
+    && PATH=$(scripts/toolchain gcc) dpkg-buildpackage -b -us -uc
 
 # The user has a fixed number, so that a volume has the same owner in each image and version. A new
 # volume takes its owner from the folder that it covers. Any other user id is in the group 0.

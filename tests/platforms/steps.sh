@@ -25,13 +25,16 @@ step() {
 install_packages() {
     scripts/package
     scripts/quietly apt-get -y --no-install-recommends install \
-        ./build-package/{apm2,apm2-client,libapm2-0,libapm2-dev,python3-apm2}_*.deb
+        ./build-package/{apm2,apm2-client,libapm2-0,libapm2-dev}_*.deb
+    PATH=$(scripts/toolchain python)
+    python3 -m venv /srv/venv
+    /srv/venv/bin/pip install --quiet --no-index "$(scripts/wheel)"
 }
 
 # use_packages NAME: with the installed programs. Python writes that object, and HTTP reads it.
 use_packages() {
     apm2 dev up --dir "$cluster" --net "$net" --gateway
-    APM2_CLUSTER=$cluster/genesis.json APM2_KEY=$cluster/operator.pem python3 -c "
+    APM2_CLUSTER=$cluster/genesis.json APM2_KEY=$cluster/operator.pem /srv/venv/bin/python -c "
 import apm2
 with apm2.connect() as session:
     session.objects.put('$1', b'stored')"
