@@ -60,8 +60,8 @@ grpc_measure() {
 }
 
 etcd_go_build() {
-    go build -C "$root/tests/e2e/etcd/go" -buildvcs=false -o "$dir/etcd-go" && return
-    say "bench: no rows for gRPC: they need Go 1.27 or later in PATH (https://go.dev/dl)"
+    go_compile "$root/tests/e2e/etcd/go" "$dir/etcd-go" && return
+    say "bench: no rows for gRPC, because its client was not built"
     return 1
 }
 

@@ -6,7 +6,7 @@
 link_execute() {
     local libraries
     read -ra libraries < <(pkg-config --libs check libsodium)
-    cc -std=c2x -O2 -D_GNU_SOURCE -I"$tree" -I"$build" -o "$dir/execute" \
+    cc -std=c23 -O2 -D_GNU_SOURCE -I"$tree" -I"$build" -o "$dir/execute" \
         "$root/tests/bench/execute.c" -Wl,-z,now -Wl,--start-group \
         "$build/services/consensus/libconsensus_authority.a" "$build/common/pure/libcommon_pure.a" \
         "$build/common/platform/signature/libcommon_signature.a" -Wl,--end-group "${libraries[@]}"
@@ -14,7 +14,9 @@ link_execute() {
 
 ours_instructions() { # PHASE
     [[ -e $dir/execute ]] || link_execute || return 1
-    CK_FORK=no BENCH_PHASE=$1 valgrind -q --tool=callgrind --toggle-collect='measure_block*' \
+    # callgrind counts each byte of `rep stosb`, which glibc's memset uses from 2 KiB on.
+    GLIBC_TUNABLES=glibc.cpu.x86_rep_stosb_threshold=0x7fffffff \
+        CK_FORK=no BENCH_PHASE=$1 valgrind -q --tool=callgrind --toggle-collect='measure_block*' \
         --callgrind-out-file="$dir/callgrind" "$dir/execute" >"$dir/execute.log" 2>&1 ||
         { cat "$dir/execute.log" >&2 && return 1; }
     grep '^{' "$dir/execute.log" |

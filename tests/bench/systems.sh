@@ -119,13 +119,18 @@ node_ticks() { # SYSTEM: a line for each node
     "$1_nodes" | while read -r pids; do ticks_below "${pids//,/ }"; done
 }
 
+go_compile() { # FOLDER OUTPUT
+    local path
+    path=$("$root/scripts/toolchain" go) && PATH=$path go build -C "$1" -buildvcs=false -o "$2" .
+}
+
 # go_build FOLDER PROGRAM: the first time this takes minutes; Go's cache then serves every clone.
 declare -A is_built
 go_build() {
     [[ ! -v is_built[$2] ]] || return 0
     say "bench: building $2"
-    go build -C "$root/tests/bench/$1" -buildvcs=false -o "$programs/$2" . || {
-        say "bench: no figures from $2, which needs Go 1.27 or later in PATH (https://go.dev/dl)"
+    go_compile "$root/tests/bench/$1" "$programs/$2" || {
+        say "bench: no figures from $2, which was not built"
         return 1
     }
     is_built[$2]=1
