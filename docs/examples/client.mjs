@@ -1,4 +1,4 @@
-// A client of the HTTP API for Node.js 18 or later, without any package.
+// A client of the HTTP API for Node.js 26 or later, without any package.
 //
 // APM2_GATEWAYS lists the gateways' URLs with commas. APM2_TOKEN is the caller's token, if they
 // need one.
@@ -31,7 +31,6 @@ export class Refusal extends Error {
   }
 }
 
-// This avoids fetch(), which in Node.js 18 can ignore its signal after a garbage collection.
 async function request(gateway, path, { body, ...options }) {
   const url = new URL(`${gateways[gateway]}/v1/${path}`);
   const transport = url.protocol === "https:" ? https : http;
