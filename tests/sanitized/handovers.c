@@ -123,7 +123,7 @@ EXPORT int close(int fd)
     return (int)syscall(SYS_close, fd);
 }
 
-/* ---- what the runtime of gcc 12 does not know ---- */
+/* ---- what the sanitizer's runtime does not know ---- */
 
 /* The sanitizer sees no join here, but it does in the function that takes the wall clock's time.
  * The wait is rounded up to whole seconds. */

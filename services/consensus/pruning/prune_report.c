@@ -45,7 +45,7 @@ static const char *step_of(const struct pruner *pruner)
     static const char *const steps[] = {PRUNE_STEPS(STEP_TEXT)};
 #undef STEP_TEXT
 
-    /* gcc 12 reads an atomic subscript with a plain load unless it is told otherwise. */
+    /* GCC reads an atomic subscript with a plain load unless it is told otherwise. */
     if (pruner->job != nullptr)
         return steps[atomic_load(&pruner->job->progress.step)];
     return pruner->stage == PASS_COPYING ? "copying the state" : "waiting";
