@@ -10,8 +10,8 @@
 # A stage runs in a process of its own, and its output is kept in build/test-logs/NAME.log. Its last
 # line of the form "N passed, N failed" is its count. A stage also fails if it counts no test, is
 # still running after MINUTES, leaves a process behind, or calls a command that is not installed.
-# MINUTES only catches a test that hangs, so it is about ten times the usual duration. A stage is
-# never repeated; standstills.sh says when a single test is.
+# MINUTES only catches a test that hangs, so it is about ten times the usual duration. Neither a
+# stage nor a test is ever repeated.
 #
 # The stages form one queue with two workers. Those marked `first` run before anything else. Then
 # the main worker runs the unmarked ones in turn, and the second worker uses the CPU time that they
@@ -28,8 +28,6 @@ program=$(realpath "$0")
 me=${program##*/}
 logs=$root/build/test-logs
 cd "$root" || exit
-# shellcheck source=standstills.sh
-. scripts/standstills.sh
 # shellcheck source=passes.sh
 . scripts/passes.sh
 # shellcheck source=slices.sh
@@ -63,41 +61,25 @@ add_up_counts() {
         END { print p + 0 " passed, " f + 0 " failed" (s ? ", " s " skipped" : "") }'
 }
 
-# meson_results LOG...: "PASSED FAILED late|- BEGAN_MS ENDED_MS NAME" for each program's last run.
-# It counts Check's own tests, or one test for a program that does not use Check. A crash or a
-# time-out is a failure although Check counts none, and so is a program of Check without a test.
+# meson_results LOG: "PASSED FAILED" for each program. It counts Check's own tests, or one test for
+# a program that does not use Check. A crash or a time-out is a failure although Check counts none,
+# and so is a program of Check without a test.
 meson_results() {
-    jq -rs '
-        group_by(.name)[][-1] | ((.stdout // "") + (.stderr // "")) as $text
+    jq -r '
+        ((.stdout // "") + (.stderr // "")) as $text
         | ($text | capture("Checks: (?<n>[0-9]+), Failures: (?<f>[0-9]+), Errors: (?<e>[0-9]+)")
             // {n: "1", f: "0", e: "0"} | map_values(tonumber)) as $check
         | ([$check.f + $check.e, if .result == "OK" and $check.n > 0 then 0 else 1 end] | max) as $f
-        | ($f > 0 and $f == ([$text | scan(":E:.*Test timeout expired")] | length)
-            and ($text | test("Sanitizer|runtime error") | not)) as $is_late
-        | [([$check.n - $f, 0] | max), $f, if $is_late then "late" else "-" end,
-            (.starttime, .starttime + .duration | . * 1000 | floor),
-            (.name | sub("^.* / "; "") | sub("^.* - [^:]*:"; ""))]
-        | map(tostring) | join(" ")' "$@"
+        | "\([$check.n - $f, 0] | max) \($f)"' "$1"
 }
 
-# meson_suite BUILD_DIR SUITE [meson test option...]. A program is repeated only if Check says that
-# all its failures were time-outs. One that meson has stopped never told what else it had found.
+# meson_suite BUILD_DIR SUITE [meson test option...]
 meson_suite() {
-    local log=$1/meson-logs/$2 meson=(meson test -C "$1" --no-rebuild --print-errorlogs "${@:3}")
-    local kind began_ms ended_ms name late=() status=0
-    rm -f "$log".json "$log".repeat.json
-    "${meson[@]}" --suite "$2" --logbase "$2" || status=$?
-    while read -r _ _ kind began_ms ended_ms name; do
-        if [[ $kind == late ]] && stood_still "$began_ms" "$ended_ms"; then
-            count_repeat "$name; both tries are in the stage's log"
-            late+=("$name")
-        fi
-    done < <(meson_results "$log".json)
-    if ((${#late[@]} > 0)); then
-        status=0
-        "${meson[@]}" --suite "$2" --logbase "$2.repeat" "${late[@]}" || status=$?
-    fi
-    meson_results "$log".*json | awk '{ passed += $1; failed += $2 }
+    local log=$1/meson-logs/$2.json status=0
+    rm -f "$log"
+    meson test -C "$1" --no-rebuild --print-errorlogs "${@:3}" --suite "$2" --logbase "$2" ||
+        status=$?
+    meson_results "$log" | awk '{ passed += $1; failed += $2 }
         END { print passed + 0 " passed, " failed + 0 " failed"; exit failed > 0 }' || status=1
     return "$status"
 }
@@ -172,11 +154,10 @@ add_up_times() { # FILE...
 }
 
 print_result() { # NAME FILE
-    local passed failed skipped repeated wall_s cpu_s remark
-    read -r passed failed skipped repeated wall_s cpu_s remark <"$2"
-    printf '%-16s %5d passed %3d failed %2d skipped %2d repeated %12s, CPU %12s%s\n' "$1" \
-        "$passed" "$failed" "$skipped" "$repeated" "$(duration "$wall_s")" "$(duration "$cpu_s")" \
-        "${remark:+  $remark}"
+    local passed failed skipped wall_s cpu_s remark
+    read -r passed failed skipped wall_s cpu_s remark <"$2"
+    printf '%-16s %5d passed %3d failed %2d skipped %12s, CPU %12s%s\n' "$1" "$passed" "$failed" \
+        "$skipped" "$(duration "$wall_s")" "$(duration "$cpu_s")" "${remark:+  $remark}"
 }
 
 # after_stage NAME IS_CLEAN: called when $results/NAME is written. A caller may define its own.
@@ -188,19 +169,18 @@ after_stage() {
 # supervise stage|prepare NAME [FILE]: runs that function, at idle priority until the file exists.
 supervise() {
     APM2_TEST_RUN=$run_id/$2/ APM2_TEST_STAGE=$2 APM2_TEST_PASSES=${passes_of[$2]-} \
-        APM2_TEST_MISSING=$results/$2.missing APM2_REPEATS=$results/$2.repeats \
+        APM2_TEST_MISSING=$results/$2.missing \
         scripts/supervise --minutes "${minutes_of[$2]}" --times "${times_of[$2]}.$1" \
         --pause-while "$APM2_TEST_QUIET" ${3:+--idle-until "$3"} -- "$program" "--$1" "$2" \
         2>&1 </dev/null
 }
 
-# run_stage NAME [FILE]: writes "PASSED FAILED SKIPPED REPEATED WALL_S CPU_S" to $results/NAME. With
-# a FILE for `supervise`, the output is shown only if the stage fails.
+# run_stage NAME [FILE]: writes "PASSED FAILED SKIPPED WALL_S CPU_S" to $results/NAME. With a FILE
+# for `supervise`, the output is shown only if the stage fails.
 run_stage() {
     local name=$1 idle_until=${2-} start=$SECONDS status=0 missing=$results/$1.missing log tee_pid
-    local repeats=$results/$1.repeats passed failed skipped is_clean=true
+    local passed failed skipped is_clean=true
     printf '\n== %s%s\n' "$name" "${idle_until:+ (in the background: build/test-logs/$name.log)}"
-    : >"$repeats"
     flock "$results/$name.preparing" true
     # Not a pipeline, which would wait for a left-over process that holds its end.
     exec {log}> >(
@@ -236,8 +216,7 @@ run_stage() {
     fi
     # A stage can fail without a failed test: it does not build, hangs, or leaves a process behind.
     ((status == 0 || failed > 0)) || failed=1
-    echo "$passed $failed $((skipped)) $(wc -l <"$repeats")" \
-        "$(add_up_times "${times_of[$name]}".*)" >"$results/$name"
+    echo "$passed $failed $((skipped)) $(add_up_times "${times_of[$name]}".*)" >"$results/$name"
     after_stage "$name" "$is_clean"
     [[ $failed == 0 || -z $idle_until ]] || cat "$logs/$name.log"
     echo "== $name: $passed passed, $failed failed in $(duration $((SECONDS - start)))"
@@ -329,9 +308,6 @@ begin_stages() {
         times_of[$name]=$results/$name.times
     done
     export APM2_TEST_SCRATCH=$results APM2_TEST_QUIET=$results/quiet
-    export APM2_STANDSTILLS=$results/standstills
-    : >"$APM2_STANDSTILLS"
-    watch_for_standstills >/dev/null 2>&1 &
     trap clean_up_stages EXIT
     trap 'exit 129' HUP
     trap 'exit 130' INT
@@ -350,8 +326,8 @@ need_packages() {
 }
 
 end_stages() {
-    local name passed failed skipped repeated failures=() is_complete=true
-    local n_passed=0 n_failed=0 n_skipped=0 n_repeated=0
+    local name passed failed skipped failures=() is_complete=true
+    local n_passed=0 n_failed=0 n_skipped=0
     echo
     for name in "${stages[@]}"; do
         if [[ ! -e $results/$name ]]; then
@@ -360,21 +336,19 @@ end_stages() {
             continue
         fi
         print_result "$name" "$results/$name"
-        read -r passed failed skipped repeated _ <"$results/$name"
+        read -r passed failed skipped _ <"$results/$name"
         n_passed=$((n_passed + passed))
         n_failed=$((n_failed + failed))
         n_skipped=$((n_skipped + skipped))
-        n_repeated=$((n_repeated + repeated))
         ((failed == 0)) || failures+=("$name")
     done
-    sed "s/^/$me: REPEATED: /" "$results"/*.repeats 2>/dev/null || true
     for name in "${failures[@]}"; do
         echo "$me: FAILED: $name; see build/test-logs/$name.log"
     done
     # A stage without a result was lost, unless a failure has stopped the run before it.
     $is_complete || ((n_failed > 0)) || n_failed=1
     ((n_skipped > 0)) || n_skipped=
-    echo "$me: took $(duration "$SECONDS"), with $n_repeated repeated"
+    echo "$me: took $(duration "$SECONDS")"
     echo "$n_passed passed, $n_failed failed${n_skipped:+, $n_skipped skipped}"
     ((n_failed == 0))
 }

@@ -3,11 +3,10 @@
 
 # expect CODE COMMAND...: its output goes to $WORK/out, and its messages to $WORK/said.
 expect() {
-    local expected=$1 code=0 e2e_began_ms=$((${EPOCHREALTIME/[.,]/} / 1000))
+    local expected=$1 code=0
     shift
     "$@" >"$WORK/out" 2>"$WORK/said" || code=$?
-    ((code == expected)) ||
-        fail_command "$e2e_began_ms" "$code" "$*: exit $code instead of $expected: $(<"$WORK/said")"
+    ((code == expected)) || fail "$*: exit $code instead of $expected: $(<"$WORK/said")"
 }
 
 # shows FILTER: jq finds it true of that output.

@@ -203,12 +203,11 @@ release_rows() {
 # Without load all four come to one position, and so do their databases. E2E_SETTLE_S bounds how
 # long the first may take.
 assert_agreement() {
-    local began_ms split
-    began_ms=$(now_ms)
+    local split
     if ! holds_within "${E2E_SETTLE_S:-30}" is_agreed; then
         split=$(tolerant positions | sort -u | cut -d ' ' -f 1 | uniq -d)
         [[ -z $split ]] || fail "the nodes differ at height $split"
-        fail_late "$began_ms" "not in time: one last_committed_hash and state_root on all nodes"
+        fail "not in time: one last_committed_hash and state_root on all nodes"
     fi
     await_rows "$(field "${NODES[0]}" height)"
 }

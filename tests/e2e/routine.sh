@@ -10,15 +10,12 @@ unset APM2_FIRST_NODE
 
 # run_drill FORM
 run_drill() {
-    local began_ms status=0 operations
+    local operations
     read -ra operations <<<"${ROUTINE_OPERATIONS-}"
     cd "$WORK" || fail "cannot enter $WORK"
     unset APM2_KEY APM2_LOG_LEVEL
-    began_ms=$(now_ms)
     export E2E_NAME GATEWAY_BIN TMPDIR=$WORK PYTHONPATH=$PYTHONPATH:$E2E_HERE/etcd
     export SLOW_GATEWAY_BIN=${E2E_BUILT:-${APM2_BIN%/*}/../../tests/e2e}/apm2-gateway-slow
     GRPC_ENABLE_FORK_SUPPORT=0 python3 "$E2E_HERE/routine/drill.py" "$1" \
-        "${E2E_SEED:-$RANDOM}" "${operations[@]}" 2>drill.err || status=$?
-    ((status != 4)) || fail_late "$began_ms" "$(tail -n 1 drill.err)"
-    ((status == 0)) || fail "$(tail -n 1 drill.err)"
+        "${E2E_SEED:-$RANDOM}" "${operations[@]}" 2>drill.err || fail "$(tail -n 1 drill.err)"
 }

@@ -2,8 +2,7 @@
 # How a test passes and fails. lib.sh includes this.
 #
 # A failure is a line in $E2E_DIR/failures, from which with-cluster makes the verdict. It therefore
-# counts in a pipeline, in $(...) and in a background job too, wherever their output goes. A line is
-# "wrong REASON", or "late BEGAN_MS ENDED_MS REASON" for a wait that ran out of time.
+# counts in a pipeline, in $(...) and in a background job too, wherever their output goes.
 
 now_ms() {
     echo $((${EPOCHREALTIME/[.,]/} / 1000))
@@ -42,36 +41,16 @@ skip() {
     e2e_conclude "skip $E2E_NAME $*"
 }
 
-e2e_record_failure() {
+# fail REASON
+fail() {
     echo "${*//$'\n'/ }" >>"$E2E_DIR/failures"
     [[ -e $WORK/evidence.txt ]] || tolerant collect_evidence >"$WORK/evidence.txt" 2>&1 </dev/null
     exit 1
 }
 
-# fail REASON: a wrong result. Such a test is never repeated.
-fail() {
-    e2e_record_failure wrong "$@"
-}
-
-# fail_late BEGAN_MS REASON: a wait that began then has run out of time.
-fail_late() {
-    e2e_record_failure late "$1" "$(now_ms)" "${@:2}"
-}
-
-# fail_command BEGAN_MS EXIT_CODE REASON: for a command whose messages are in $WORK/said.
-fail_command() {
-    # Exit codes of NOT_CURRENT, UNDECIDED and timeout(1). TIMED_OUT shares its code.
-    if [[ $2 =~ ^(3|4|124)$ ]] || { (($2 == 1)) && grep -qE 'TIMED_OUT|timed out' "$WORK/said"; }
-    then
-        fail_late "$1" "$3"
-    fi
-    fail "$3"
-}
-
 # must COMMAND...: what it says is kept in $WORK/said.
 must() {
-    local e2e_began_ms=$((${EPOCHREALTIME/[.,]/} / 1000))
-    "$@" >"$WORK/said" 2>&1 || fail_command "$e2e_began_ms" $? "$*: $(head -n 2 "$WORK/said")"
+    "$@" >"$WORK/said" 2>&1 || fail "$*: $(head -n 2 "$WORK/said")"
 }
 
 # ---- missing answers ----
@@ -167,6 +146,5 @@ holds_within() {
 
 # wait_until SECONDS WHAT COMMAND...: like holds_within, but fails the test with WHAT.
 wait_until() {
-    local e2e_began_ms=$((${EPOCHREALTIME/[.,]/} / 1000))
-    holds_within "$1" "${@:3}" || fail_late "$e2e_began_ms" "not in time: $2"
+    holds_within "$1" "${@:3}" || fail "not in time: $2"
 }

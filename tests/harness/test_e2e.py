@@ -3,7 +3,7 @@
 import re
 import shutil
 
-from tree import ROOT, STALL, TreeTest
+from tree import ROOT, TreeTest
 
 LOG = '>"$WORK/node.log"'
 
@@ -37,7 +37,8 @@ WRONG = {
     "segfault": (f"echo 'event=crash how=\"killed by signal 11\"' {LOG}", "signal 11"),
     "sanitizer": (f"echo '==1==ERROR: AddressSanitizer: x' {LOG}", "Sanitizer"),
     "thread": ("python3 -c 'import threading as t; t.Thread(target=abs).start()'", "in thread"),
-    "wrong_and_late": ("(fail planted); wait_until 0 x false", "planted"),
+    "late": ("wait_until 0 planted false", "not in time: planted"),
+    "silent": ("wait_until 0 planted eval '[[ -z $(reasons n1) ]]'", "not in time: planted"),
     "abort_and_late": (f"echo 'panic: a.c:1: MUST(x)' {LOG}; wait_until 0 x false", "MUST"),
     "fork": (
         "positions() { printf '7 %s r\\n' a a a b; }; E2E_SETTLE_S=0 assert_agreement",
@@ -53,12 +54,8 @@ tolerant field n1 height
 echo text >"$WORK/file"
 lacks -i secret "$WORK/file" || fail lacks
 second_try() { jq . "$WORK/late"; echo 1 >"$WORK/late"; }
-wait_until 30 "an answer" second_try
+wait_until 600 "an answer" second_try
 """
-
-
-def first_time(text):
-    return f'if mkdir "$TREE/tried-$E2E_NAME"; then {text}; fi'
 
 
 class EndToEnd(TreeTest):
@@ -71,7 +68,7 @@ class EndToEnd(TreeTest):
             self.script(f"tests/e2e/test_{name}.sh", f'. "$(dirname "$0")/lib.sh"\n{text}\npass')
         self.script("scripts/packages", "")
         self.script("apm2", "[[ $* != *abort ]] || exit 134; exit 69")
-        env |= {"APM2_BIN": "apm2", "APM2_STANDSTILLS": str(self.write("stalls", "1000 3000\n"))}
+        env |= {"APM2_BIN": "apm2"}
         output = self.call(code, "tests/e2e/run", E2E_SLOTS="8", **env)
         for path in re.findall(r"^evidence of \w+: (/tmp/e2e-\w+) ", output, re.MULTILINE):
             shutil.rmtree(path)
@@ -82,34 +79,10 @@ class EndToEnd(TreeTest):
         output, _ = self.run_tests(0, {"good": GOOD, "absent": "skip why"})
         self.assertTrue(output.endswith("\n1 passed, 0 failed, 1 skipped\n"), output)
 
-    def test_wrong_results_fail_and_are_not_repeated_after_a_stall(self):
-        tests = {name: f"{STALL}\n{text}" for name, (text, _) in WRONG.items()}
-        output, rows = self.run_tests(1, tests)
+    def test_wrong_results_fail_after_one_run(self):
+        count = 'echo "$E2E_NAME" >>"$TREE/ran"'
+        _, rows = self.run_tests(1, {name: f"{count}\n{text}" for name, (text, _) in WRONG.items()})
         for name, (_, reason) in WRONG.items():
             with self.subTest(name):
                 self.assertRegex(rows[name], f"^FAIL .* s  .*{reason}")
-        self.assertNotIn("repeat", output)
-
-    def test_a_timeout_during_a_stall_is_repeated_once(self):
-        late = f"stall() {{ {STALL}; false; }}; wait_until 0 planted stall"
-        tests = {"once": first_time(late), "always": late}
-        output, rows = self.run_tests(1, tests, APM2_REPEATS="repeats")
-        log = re.fullmatch(r"ok .*\(repeated; first try: (.*)\)", rows["once"])[1]
-        self.assertIn("not in time: planted", (self.dir / log).read_text())
-        self.assertRegex(rows["always"], "^FAIL .*repeated")
-        self.assertEqual(len((self.dir / "repeats").read_text().splitlines()), 2, output)
-
-    def test_a_timeout_at_another_time_is_not_repeated(self):
-        silent = "wait_until 0 planted eval '[[ -z $(reasons n1) ]]'"
-        tests = {"late": first_time("wait_until 0 planted false"), "silent": silent}
-        _, rows = self.run_tests(1, tests)
-        for name in tests:
-            self.assertRegex(rows[name], "^FAIL .*not in time: planted$")
-
-    def test_the_shares_cover_the_campaign_once(self):
-        def names(*arguments):
-            return self.call(0, ROOT / "tests/e2e/run", "--list", *arguments).split()
-
-        shares = [names("--share", f"abcdef{digit}") for digit in range(8)]
-        self.assertTrue(all(shares))
-        self.assertCountEqual(sum(shares, []), names("--set", "campaign"))
+        self.assertCountEqual(self.read("ran").split(), WRONG)

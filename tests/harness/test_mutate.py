@@ -86,7 +86,7 @@ class Limit(unittest.TestCase):
 
     def test_a_child_in_another_process_group_is_ended(self):
         with mock.patch("os.killpg", wraps=os.killpg) as kill:
-            child = int(run(["bash", "-c", "set -m; sleep 5 & echo $!"], Limits()).output)
+            child = int(run(["bash", "-c", "set -m; sleep 600 & echo $!"], Limits()).output)
         kill.assert_any_call(child, signal.SIGKILL)
 
 

@@ -2,7 +2,7 @@
 
 import re
 
-from tree import ROOT, STALL, CampaignTest
+from tree import ROOT, CampaignTest
 
 PASSED = "echo '100%: Checks: 2, Failures: 0, Errors: 0'"
 LATE = "echo 'a.c:1:E:s:t:0: (after this point) Test timeout expired'"
@@ -10,7 +10,7 @@ LATE = "echo 'a.c:1:E:s:t:0: (after this point) Test timeout expired'"
 
 class Stages(CampaignTest):
     def test_a_failed_stage_is_never_repeated(self):
-        self.define(a=f"{STALL}; echo overflow; as_one_test false")
+        self.define(a="echo overflow; as_one_test false")
         self.probe(1, "a")
         self.assertIn("overflow", (self.dir / "build/test-logs/a.log").read_text())
 
@@ -52,7 +52,7 @@ class Stages(CampaignTest):
             output = self.call(code, "scripts/check", "actionlint")
             self.assertRegex(output, rf"\n0 passed, {count}\n$")
 
-    def test_check_programs_are_repeated_only_for_timeouts(self):
+    def test_each_failure_of_a_check_program_counts_although_a_second_try_would_pass(self):
         first_tries = {
             "late": f"echo '50%: Checks: 2, Failures: 0, Errors: 1'; {LATE}; exit 1",
             "both": f"echo '0%: Checks: 2, Failures: 1, Errors: 1'; {LATE}; exit 1",
@@ -61,14 +61,13 @@ class Stages(CampaignTest):
         }
         rows = ["project('p')"]
         for name, text in first_tries.items():
-            self.script(name, f"{STALL}; if mkdir {name}.tried; then {text}; fi; {PASSED}")
+            self.script(name, f"if mkdir {name}.tried; then {text}; fi; {PASSED}")
             rows.append(f"test('{name}', find_program('{name}'), suite: ['s', 'other'])")
         self.write("meson.build", "\n".join(rows))
         self.call(0, "meson", "setup", "build")
         self.define(a="meson_suite build s")
         output = self.probe(1, "a")
-        self.assertRegex(output, r"\na +2 passed +4 failed +0 skipped +1 repeated")
-        self.assertIn("REPEATED: late", output)
+        self.assertRegex(output, r"\na +1 passed +5 failed +0 skipped ")
         self.assertIn("timeout expired", (self.dir / "build/test-logs/a.log").read_text())
 
     def test_a_slice_fails_with_a_wrong_answer_or_with_none(self):

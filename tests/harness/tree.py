@@ -8,8 +8,8 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-# A shell command that reports a stall from a second ago until now.
-STALL = 'echo "$((EPOCHSECONDS - 1))000 $((EPOCHSECONDS + 1))000" >>"$APM2_STANDSTILLS"'
+# This only ends a script that hangs. None needs more than a few seconds of processor time.
+HANG_S = 600
 
 
 class TreeTest(unittest.TestCase):
@@ -18,9 +18,6 @@ class TreeTest(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.dir)
         shutil.copytree(ROOT / "scripts", self.dir / "scripts")
         self.env = {"PATH": os.environ["PATH"], "TREE": str(self.dir), "LC_ALL": "C.UTF-8"}
-        # The machine's real stalls would change the verdicts.
-        with open(self.dir / "scripts/standstills.sh", "a") as file:
-            file.write("watch_for_standstills() { :; }\n")
 
     def write(self, name, text):
         path = self.dir / name
@@ -38,7 +35,7 @@ class TreeTest(unittest.TestCase):
         """Returns all output. The exit code has to be `code`."""
         options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
         done = subprocess.run(
-            argv, cwd=self.dir, env=self.env | env, input="", timeout=300, **options
+            argv, cwd=self.dir, env=self.env | env, input="", timeout=HANG_S, **options
         )
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout

@@ -12,11 +12,7 @@ PATIENCE_S = 60
 
 
 class Failure(Exception):
-    """A wrong result."""
-
-
-class Late(Failure):
-    """A wait that ran out of time, which may be the machine's fault."""
+    """A wrong result, or a wait that ran out of time."""
 
 
 def require(condition, complaint):
@@ -29,7 +25,7 @@ def until(what, condition, pause_s=0.1):
     end = time.monotonic() + PATIENCE_S
     while not (result := condition()):
         if time.monotonic() > end:
-            raise Late(f"not in time: {what}")
+            raise Failure(f"not in time: {what}")
         time.sleep(pause_s)
     return result
 
@@ -154,16 +150,15 @@ class Consortium:
                 argv, capture_output=True, text=True, input="", timeout=2 * PATIENCE_S
             )
         except subprocess.TimeoutExpired:
-            raise Late(f"`apm2 {words}` hangs") from None
+            raise Failure(f"`apm2 {words}` hangs") from None
 
     def run(self, cluster, words, *arguments):
         """Returns what the command printed, as JSON if that was asked for."""
         done = self.attempt(cluster, words, *arguments)
         if done.returncode != 0:
-            kind = Late if done.returncode in (3, 4) else Failure
             line = " ".join(map(str, [words, *arguments]))
             said = " ".join((done.stdout + done.stderr).splitlines()[-6:])
-            raise kind(f"`apm2 {line}` exits with {done.returncode}: {said}")
+            raise Failure(f"`apm2 {line}` exits with {done.returncode}: {said}")
         return json.loads(done.stdout) if "--json" in arguments else done.stdout
 
     def on_node(self, node, words, *arguments):

@@ -1,7 +1,7 @@
 """Runs the drill: drill.py FORM SEED [OPERATION...]. See README.md.
 
 Figures go to standard output. After a failure, the last line of standard error names the operation
-and the program, and the exit code is 4 if only time ran out, or else 1.
+and the program, and the exit code is 1.
 """
 
 import contextlib
@@ -12,7 +12,7 @@ import sys
 import time
 import traceback
 
-from consortium import Consortium, Failure, Late, Process, require, until
+from consortium import Consortium, Failure, Process, require, until
 from etcd_programs import EtcdKeys, EtcdLease
 from gateway_pair import GatewayPair
 from native_programs import LOCK, Leader, Login, Observer, Standby, Watcher, Worker
@@ -172,7 +172,7 @@ class Drill:
         n_stalls = sum(seconds > STALL_MAX_S for seconds, _, _ in waits)
         if n_stalls > 0 and not self.form.is_short:
             self.stage = waits[0][2]
-            raise Late(f"waits above {STALL_MAX_S} s: {'; '.join(texts[:n_stalls])}")
+            raise Failure(f"waits above {STALL_MAX_S} s: {'; '.join(texts[:n_stalls])}")
 
 
 def choose(form, seed, names):
@@ -209,8 +209,7 @@ def main(form_name, seed, *names):
         if others := [each.name for each in stopped if not text.startswith(f"{each.name}:")]:
             text += f" (also stopped: {', '.join(others)})"
         print(f"E2E_SEED={seed}, in {drill.stage}: {text}".replace("\n", " "), file=sys.stderr)
-        faults = [error, *(each.fault for each in stopped)]
-        return 4 if all(isinstance(fault, Late) for fault in faults) else 1
+        return 1
     finally:
         Process.end_all()
 

@@ -6,7 +6,7 @@ import time
 
 import grpc
 from client import b64, prefix, revision, unb64
-from consortium import PATIENCE_S, Failure, Late, require
+from consortium import PATIENCE_S, Failure, require
 from grpc_client import GrpcClient
 from program import Program
 
@@ -94,7 +94,7 @@ class Watch:
         try:
             return self.reader.submit(self.stream.next).result(2 * PATIENCE_S)
         except concurrent.futures.TimeoutError:
-            raise Late(f"the watch reports nothing after revision {self.seen}") from None
+            raise Failure(f"the watch reports nothing after revision {self.seen}") from None
 
     def next_events(self):
         # After the end of an open stream, the next one is a new call with a retry of its own.

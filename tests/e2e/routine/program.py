@@ -5,7 +5,7 @@ import re
 import threading
 import time
 
-from consortium import Failure, Late, Process, require, until
+from consortium import Failure, Process, require, until
 
 
 class Program:
@@ -71,9 +71,8 @@ class Program:
         try:
             yield
         except Exception as error:
-            kind = Late if isinstance(error, Late) else Failure
             text = error if isinstance(error, Failure) else repr(error)
-            raise kind(f"{self.name}: {text}") from error
+            raise Failure(f"{self.name}: {text}") from error
 
     @contextlib.contextmanager
     def timed(self, what):
