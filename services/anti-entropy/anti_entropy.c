@@ -125,6 +125,10 @@ static void anti_entropy_health(void *state, struct health *health)
     health_add(health, "database", is_up, "%s", is_up ? "up" : feed_store_detail(entropy->store));
     health_add(health, "feeds", feed_store_is_loaded(entropy->store), "%u",
                entropy->replicator.exchange.feeds.n);
+    /* They never fail, and show how far this service has followed consensus. */
+    health_add(health, "epoch", true, "%llu",
+               (unsigned long long)entropy->roster.members.members.set.epoch);
+    health_add(health, "namespaces", true, "%u", entropy->roster.ledgers->n);
 }
 
 static void anti_entropy_report(void *state, struct health_reports *reports)

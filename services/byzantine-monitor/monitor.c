@@ -131,4 +131,8 @@ void monitor_health(void *state, struct health *health)
     bool is_up = store_is_up(monitor->store) && monitor->is_loaded;
 
     health_add(health, "database", is_up, "%s", is_up ? "up" : store_detail(monitor->store));
+    /* It never fails, and shows the newest epoch whose evidence this service can judge. */
+    health_add(health, "epoch", true, "%llu",
+               (unsigned long long)min_u64(monitor->members.members.set.epoch,
+                                           lineage_newest(&monitor->lineage)));
 }
