@@ -22,7 +22,7 @@ has_asked() {
 
 # start JOB OPTION... -- COMMAND...: `approval run` in the background, with SIGINT not ignored.
 start() {
-    env --default-signal=INT "$APM2_BIN" --cluster "$DIR" approval run "${@:2}" \
+    env --default-signal=INT "$APM2_BIN" --cluster "$DIR" "${PATIENT[@]}" approval run "${@:2}" \
         >"$1.out" 2>"$1.err" &
     pid[$1]=$!
     at_exit end_job "$1"

@@ -8,7 +8,7 @@ start_with_liar() {
     built=$(dirname "$APM2_BIN")/../../tests/e2e
     cp "$built/libcrooked.so" "$E2E_DIR/" || fail "libcrooked.so is not built"
     LD_PRELOAD=$E2E_DIR/libcrooked.so CROOKED_NODE=$DIR/$1 \
-        "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" >"$WORK/up" 2>&1 ||
+        "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" "${PATIENT[@]}" >"$WORK/up" 2>&1 ||
         fail "dev up: $(tail -n 1 "$WORK/up")"
 }
 
@@ -32,6 +32,6 @@ EOF
     chmod 755 "$bin/apm2-consensus"
 
     APM2_BIN=$bin/apm2
-    "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" >"$WORK/up" 2>&1 ||
+    "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" "${PATIENT[@]}" >"$WORK/up" 2>&1 ||
         fail "dev up: $(tail -n 1 "$WORK/up")"
 }

@@ -89,19 +89,6 @@ compare_with_etcd() {
     done
 }
 
-# v3 URL PATH BODY [curl option...]: prints the status. The answer is in $WORK/answer.
-v3() {
-    curl -s -m 60 -o "$WORK/answer" -w '%{http_code}' -d "$3" "${@:4}" "$1/v3/$2"
-}
-
-# answers STATUS FILTER URL PATH BODY [curl option...]: and jq finds the filter true of its lines.
-answers() {
-    local status
-    status=$(v3 "${@:3}")
-    [[ $status == "$1" && $(jq -s "last | $2" "$WORK/answer") == true ]] ||
-        fail "$4 $5: not $1 and $2, but $status $(head -c 400 "$WORK/answer")"
-}
-
 # patroni_do COMMAND ARGUMENT...: see etcd/patroni_cluster.py. Its output is in $said.
 patroni_do() {
     etcd_program patroni_cluster "$PATRONI" "$@"

@@ -24,13 +24,3 @@ says() {
 prints() {
     [[ $(<"$WORK/out") == "$1" ]] || fail "printed \"$(head -c 600 "$WORK/out")\", not \"$1\""
 }
-
-status_succeeds() {
-    apm2 consensus status --json >"$WORK/out" 2>"$WORK/said"
-}
-
-# Leaves the status for `shows`. Anti-entropy restarts in each new epoch, and the node is degraded
-# for that moment.
-await_healthy_status() {
-    wait_until 30 "consensus status exits 0" status_succeeds
-}

@@ -24,5 +24,5 @@ lie() {
 
 # away ARGUMENTS...: the command, as on a host without a node.
 away() {
-    timeout -k 5 120 "$APM2_BIN" --cluster "$DIR/genesis.json" "$@"
+    timeout -k 5 240 "$APM2_BIN" --cluster "$DIR/genesis.json" "${PATIENT[@]}" "$@"
 }

@@ -46,8 +46,8 @@ gateway_end() { # PID
 
 # gateway_metric HOST SERIES: as in 'apm2_gateway_watches' or 'reason="too_many"'.
 gateway_metric() {
-    curl -sf --noproxy '*' -m 5 "http://$1:9475/metrics" | grep -v '^#' | grep -F -m 1 -- "$2" |
-        awk '{ print $NF }'
+    curl -sf --noproxy '*' -m "${E2E_PATIENCE_S:-5}" "http://$1:9475/metrics" | grep -v '^#' |
+        grep -F -m 1 -- "$2" | awk '{ print $NF }'
 }
 
 # Exports PROXY_BIN, the path of oauth2-proxy from conda-forge, or skips the test.
@@ -67,7 +67,8 @@ oauth2_proxy_install() {
 gateway_answers() {
     local wanted=$1
     shift
-    GATEWAY_STATUS=$(curl -s --noproxy '*' -m 30 -o "$WORK/body" -w '%{http_code}' "$@")
+    GATEWAY_STATUS=$(curl -s --noproxy '*' -m "${E2E_PATIENCE_S:-30}" -o "$WORK/body" \
+        -w '%{http_code}' "$@")
     [[ $GATEWAY_STATUS == "$wanted" ]]
 }
 
@@ -77,6 +78,20 @@ gateway_expect() {
         fail "$2: status $GATEWAY_STATUS, not $1: $(head -c 300 "$WORK/body")"
 }
 
+# v3 URL PATH BODY [curl option...]: prints the status. The answer is in $WORK/answer.
+v3() {
+    curl -s -m "${E2E_PATIENCE_S:-60}" -o "$WORK/answer" -w '%{http_code}' -d "$3" "${@:4}" \
+        "$1/v3/$2"
+}
+
+# answers STATUS FILTER URL PATH BODY [curl option...]: and jq finds the filter true of its lines.
+answers() {
+    local status
+    status=$(v3 "${@:3}")
+    [[ $status == "$1" && $(jq -s "last | $2" "$WORK/answer") == true ]] ||
+        fail "$4 $5: not $1 and $2, but $status $(head -c 400 "$WORK/answer")"
+}
+
 # gateway_watch NAME URL [option of curl]...: watches etcd's key "k" into $WORK/NAME.stream. Once
 # the stream has ended, $WORK/NAME.ended has curl's exit code.
 gateway_watch() {
@@ -84,7 +99,7 @@ gateway_watch() {
     shift 2
     (
         trap - EXIT
-        curl -sN --noproxy '*' -m 120 -d '{"create_request":{"key":"aw=="}}' "$url/v3/watch" "$@" \
+        curl -sN --noproxy '*' -m 600 -d '{"create_request":{"key":"aw=="}}' "$url/v3/watch" "$@" \
             >"$WORK/$name.stream"
         publish "$WORK/$name.ended" $?
     ) &

@@ -72,7 +72,8 @@ void connect_all(struct hostile *hostile, const char *key_file)
 
 void disconnect(struct hostile *hostile)
 {
-    static const int linger_ms = 2000;
+    /* Some tests lie to nodes that are down. Those of the set `ci` do not, and lose no message. */
+    const int linger_ms = getenv("E2E_PATIENCE_S") != nullptr ? -1 : 2000;
 
     for (uint32_t i = 0; i < hostile->members->n; i++)
         if (hostile->dealers[i] != nullptr) {

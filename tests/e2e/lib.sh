@@ -47,26 +47,37 @@ collect_evidence() {
 
 # ---- the operator's command ----
 
+# The option that replaces a command's own time-out in the sets `main` and `ci`. `apm2` adds it, and
+# so does a test that runs $APM2_BIN itself.
+PATIENT=(${E2E_PATIENCE_S:+--timeout "${E2E_PATIENCE_S}s"})
+
 # A crash fails the test even where the command is expected to fail.
 apm2() {
     local status=0
-    timeout -k 5 "${APM2_LIMIT_S:-120}" "$APM2_BIN" --cluster "$DIR" --no-color "$@" || status=$?
+    [[ " $*" == *' --timeout'* ]] || set -- "${PATIENT[@]}" "$@"
+    timeout -k 5 "${APM2_LIMIT_S:-$((120 + ${E2E_PATIENCE_S:-0}))}" \
+        "$APM2_BIN" --cluster "$DIR" --no-color "$@" || status=$?
     case $status in
     132 | 134 | 135 | 136 | 139) fail "apm2 $* was ended by signal $((status - 128))" ;;
     esac
     return "$status"
 }
 
+# status_within SECONDS NODE [option...]: its status as JSON, or nothing.
+status_within() {
+    apm2 --node "$2" --timeout "${E2E_PATIENCE_S:-$1}s" consensus status --json "${@:3}" 2>/dev/null
+}
+
 # field NODE NAME: one value of a node's status.
 field() {
-    apm2 --node "$1" --timeout 5s consensus status --verbose --json 2>/dev/null | jq -r ".$2"
+    status_within 5 "$1" --verbose | jq -r ".$2"
 }
 
 # The leader of the newest term that anybody knows of.
 leader() {
     local node
     for node in "${NODES[@]}"; do
-        apm2 --node "$node" --timeout 3s consensus status --json 2>/dev/null
+        status_within 3 "$node"
     done | jq -rs 'map(select(.term)) | max_by(.term).leader_id'
 }
 
@@ -80,7 +91,7 @@ service_pid() {
 highest() {
     local node
     for node in "${NODES[@]}"; do
-        apm2 --node "$node" --timeout 1s consensus status --json 2>/dev/null
+        status_within 1 "$node"
     done | awk '/"height"/ { gsub(/[^0-9]/, ""); if ($0 + 0 > max) max = $0 + 0 }
                 END { print max + 0; exit NR == 0 }' || no_answer "no node tells its height"
 }
@@ -117,13 +128,12 @@ trouble() {
 # Everybody works, as this node sees it. The verdict also remembers the last minutes, in which
 # the test may have replaced many leaders.
 is_healthy() {
-    [[ $(apm2 --node "$1" --timeout 3s consensus status --json 2>/dev/null |
-        tolerant jq '.active_validators == .validator_count') == true ]]
+    [[ $(status_within 3 "$1" | tolerant jq '.active_validators == .validator_count') == true ]]
 }
 
 # reasons NODE: why it is not healthy, one a line.
 reasons() {
-    apm2 --node "$1" --timeout 3s consensus status --json 2>/dev/null | jq -r '.reasons[].text'
+    status_within 3 "$1" | jq -r '.reasons[].text'
 }
 
 # has_no_complaint NODE: its verdict is "healthy", or only remembers that the machine was slow.
@@ -148,14 +158,21 @@ height_is_above() {
     (($(highest) > $1))
 }
 
+# settle: returns when every running service of NODES has caught up with the height and the epoch
+# that the cluster has now. Call it before reading anything that follows consensus: another node,
+# a database, the registry, a gauge or the status. settle.py lists what it waits for.
+settle() {
+    python3 -BS "$E2E_HERE/settle.py" "${E2E_PATIENCE_S:-60}" "$DIR" "${NODES[@]}" \
+        2>"$WORK/settle.$BASHPID" || fail "settle: $(tail -n 1 "$WORK/settle.$BASHPID")"
+}
+
 # ---- agreement ----
 
 # One line per node: height, last_committed_hash, state_root.
 positions() {
     local node
     for node in "${NODES[@]}"; do
-        apm2 --node "$node" --timeout 5s consensus status --json 2>/dev/null |
-            jq -r '"\(.height) \(.last_committed_hash) \(.state_root)"'
+        status_within 5 "$node" | jq -r '"\(.height) \(.last_committed_hash) \(.state_root)"'
     done
 }
 
@@ -169,7 +186,7 @@ has_rows_up_to() { # HEIGHT NODE
     [[ $(query "$2" "SELECT coalesce(max(height), 0) >= $1 FROM committed" 2>&1) == t ]]
 }
 
-# Rows are written behind finality, so a test waits for them before it reads a database.
+# Only the rows, for a cluster in which other services may be broken on purpose.
 await_rows() { # HEIGHT
     local node
     for node in "${NODES[@]}"; do
@@ -204,7 +221,7 @@ release_rows() {
 # long the first may take.
 assert_agreement() {
     local split
-    if ! holds_within "${E2E_SETTLE_S:-30}" is_agreed; then
+    if ! holds_within "${E2E_SETTLE_S:-${E2E_PATIENCE_S:-30}}" is_agreed; then
         split=$(tolerant positions | sort -u | cut -d ' ' -f 1 | uniq -d)
         [[ -z $split ]] || fail "the nodes differ at height $split"
         fail "not in time: one last_committed_hash and state_root on all nodes"
@@ -284,8 +301,8 @@ submit() {
     shift 2
     mkdir -p "$WORK/acks"
     "$E2E_HERE/events.sh" "$events" "$E2E_NAME-$name" >"$WORK/$name.events"
-    APM2_LIMIT_S=300 apm2 --timeout 60s event submit "$WORK/$name.events" --json "$@" \
-        >"$WORK/acks/$name.json" 2>"$WORK/acks/$name.err" || code=$?
+    APM2_LIMIT_S=300 apm2 --timeout "${E2E_PATIENCE_S:-60}s" event submit "$WORK/$name.events" \
+        --json "$@" >"$WORK/acks/$name.json" 2>"$WORK/acks/$name.err" || code=$?
     rm -f "$WORK/$name.events"
     ((code <= 1 || code == 4 || code == e2e_down_code)) ||
         echo "$name: exit $code: $(<"$WORK/acks/$name.err")" >>"$WORK/submit-errors"

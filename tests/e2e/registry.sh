@@ -35,7 +35,7 @@ handshake() {
 register_some() {
     jq '.steps["shop.Placed"].payload.properties.cents.maximum = 500000' "$ORDER" >"$WORK/v2.json"
     must apm2 namespace create shop --approve-with "$DIR"/t0/t0-{1,2,3}.pem --wait
-    wait_until 60 "all know the namespace" all_healthy
+    settle
     must apm2 schema register "$ORDER" --prefix orders/
     must apm2 schema register "$ORDER" --prefix returns/
     must apm2 schema register "$ORDER" --prefix orders/ --namespace shop

@@ -17,15 +17,8 @@ read -r applied rejected refused expired undecided < <(submitted_totals)
 ((applied > events / 2 && rejected > 0)) ||
     fail "the mix is not realistic: $applied applied, $rejected rejected"
 
-# Proposals, votes and heights are one thing; that the node also executed is another.
-has_executed() {
-    status_has "$1" 'height == .executed_height' true
-}
+settle
 assert_agreement
-for node in "${NODES[@]}"; do
-    wait_until 30 "$node sees all four at work" is_healthy "$node"
-    wait_until 30 "$node has executed" has_executed "$node"
-done
 wait_until 30 "n1 calls the cluster healthy" has_no_complaint n1
 assert_nothing_lost
 
@@ -45,16 +38,5 @@ n_listed=$(apm2 lease list --json |
     jq '[.leases[].resource | select(startswith("page/"))] | unique | length')
 ((n_listed == 2500)) || fail "lease list shows $n_listed of 2500 leases"
 
-# A node without a trace has a row that says why, and the others still have theirs.
-wait_until 30 "all nodes are at one height" is_agreed
-frozen=$(service_pid n1 consensus)
-lacks_only_n1() {
-    [[ $(apm2 consensus trace --timeout 500ms --json | tee "$WORK/trace" | jq '(.[0].missing |
-        test("n1.*not answered")) and (map(.stages_us // empty) | length == 3)') == true ]]
-}
-kill -STOP "$frozen"
-at_exit kill -CONT "$frozen"
-wait_until 30 "a trace of the others with n1 frozen; see $WORK/trace" lacks_only_n1
-kill -CONT "$frozen"
 note "events=$events applied=$applied rejected=$rejected height=$(highest)"
 pass

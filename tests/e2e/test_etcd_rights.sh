@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Callers share one key space, and each reaches only the keys that its rights cover, by any call.
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/etcd.sh"
+. "$(dirname "$0")/gateway.sh"
 
 url=$(gateway_url n1)
 declare -A tokens
@@ -58,7 +58,7 @@ may app watch "{\"create_request\": $(range / 0)}" \
     '.result.cancel_reason | test("permission denied")'
 gateway_expect 401 "the native API" "$url/v1/objects" -u ":${tokens[app]}"
 may admin kv/range "$(range /c /t)" '.count == "2"'
-may viewer lease/grant '{"TTL": 5}' # as `etcdctl elect --listen` does
+may viewer lease/grant '{"TTL": 600}' # as `etcdctl elect --listen` does
 
 # A wrong password must not make a client go on as the bound caller.
 answers 400 true "$url" auth/authenticate '{"name": "app", "password": "wrong"}'

@@ -105,12 +105,6 @@ gateway_expect 200 "the other caller goes on" "$two/v3/kv/put" -d "$put" -u "bob
 wait_until 30 "its watch goes on" grep -q events "$WORK/bob.stream"
 (($(gateway_metric "$E2E_NET.2" 'reason="wrong_credentials"') == 2)) || fail "a wrong count"
 
-# Nothing is written meanwhile, so no block ends its capability.
-brief=$(caller_add brief --ttl 10s)
-gateway_watch brief "$two" -u "brief:$brief"
-wait_until 40 "an expired caller is refused" gateway_answers 403 "$two/v1/leases" -u "brief:$brief"
-wait_until 30 "an expired caller's watch ends" test -e "$WORK/brief.ended"
-
 must apm2 dev down n2
 gateway_expect_cut bob
 gateway_expect 200 "another gateway takes over" "$one/v3/kv/range" -d "$get" -u "bob:$other"

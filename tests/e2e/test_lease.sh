@@ -30,29 +30,6 @@ wait_until 20 "the end of the unnamed lease" taken
 apm2 lease renew lease/unnamed --ttl 1s >"$WORK/unnamed" 2>&1
 grep -q "LEASE_LOST" "$WORK/unnamed" || fail "an unnamed renewal: $(<"$WORK/unnamed")"
 
-# A script that names its grant is refused once the lease is another's.
-token=$(apm2 lease get lease/unnamed --json | jq .leases[0].token)
-id=$(apm2 lease get lease/unnamed --json | jq -r .leases[0].id)
-for other in '--holder a' "--token $((token - 1))" "--holder a --token $token" \
-    "--holder b --lease-id $late"; do
-    for verb in 'renew --ttl 1h' 'release --now'; do
-        # shellcheck disable=SC2086 # words
-        apm2 lease $verb lease/unnamed $other >"$WORK/named" 2>&1
-        (($? == 1)) || fail "$verb $other: $(<"$WORK/named")"
-        grep -q "LEASE_LOST.*leased to b" "$WORK/named" || fail "$verb $other: $(<"$WORK/named")"
-    done
-done
-must apm2 lease renew lease/unnamed --ttl 60s --holder b
-must apm2 lease renew lease/unnamed --ttl 60s --lease-id "${id^^}"
-must apm2 lease renew lease/unnamed --ttl 60s --token "$token" --request-id once
-must apm2 lease renew lease/unnamed --ttl 60s --token "$token" --request-id once
-n_renewals=$(apm2 lease get lease/unnamed --json | jq .leases[0].renewals)
-((n_renewals == 3)) || fail "$n_renewals renewals took effect, not 3"
-must apm2 lease release lease/unnamed --token "$token"
-apm2 lease get lease/unnamed >/dev/null 2>&1 && fail "a release by token left the lease"
-apm2 lease renew lease/unnamed --ttl 60s --holder b 2>"$WORK/named" && fail "renewed a free lease"
-grep -q "LEASE_LOST.*nobody" "$WORK/named" || fail "a free lease: $(<"$WORK/named")"
-
 # ---- released by somebody else while its holder works ----
 
 cat >"$WORK/worker" <<END

@@ -9,7 +9,7 @@ outlast_the_test
 
 submit singles 300
 submit bundles "$(small_or_full 600 1000000)" --bundle "$(small_or_full 20 100)"
-assert_agreement
+settle
 
 # diff CODE PEER [OPTION...]: compares n1 with it and expects this exit code.
 diff_with() {
@@ -58,6 +58,7 @@ diff_with 64 n2 --namespace nowhere
 
 apm2 --node n4 service stop consensus >"$WORK/stop" 2>&1 || fail "service stop: $(<"$WORK/stop")"
 submit meanwhile 50
+settle
 diff_with 0 n4
 is '.result == "behind" and .peer.height < .own.height and .height == .peer.height'
 note "behind: exchanges=$(jq .exchanges "$WORK/diff") bytes=$(jq .bytes "$WORK/diff")"
@@ -69,7 +70,7 @@ apm2 --node n4 service start consensus >"$WORK/start" 2>&1 ||
 
 # ---- forged: from the middle on, n3 has other hash chains ----
 
-assert_agreement
+settle
 height=$(query n3 "SELECT height FROM segment_v1 WHERE namespace = 'kernel'
     AND height >= (SELECT max(height) / 2 FROM segment_v1) ORDER BY height LIMIT 1")
 first=$(query n3 "SELECT first_seq FROM segment_v1 WHERE namespace = 'kernel' AND height = $height")

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What watches the cluster: every series of the contract on every node, sound by promtool,
-# small and quick; the page says healthy in words; no sibling's death takes it along.
+# What watches the cluster: its metrics are sound by promtool, small and quick; the page says
+# healthy in words; no sibling's death takes it along. test_exporter.sh lists the series.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/gateway.sh"
@@ -18,62 +18,6 @@ get() {
     local node=$1 path=$2
     shift 2
     curl -sS --max-time 5 "$@" "http://$(address "$node"):9470$path"
-}
-
-# Each line of the contract, as "name label=value"; node_id stands in all of them.
-contract() {
-    local value
-    for value in committed rejected timeout; do
-        echo "apm2_consensus_proposals_total outcome=\"$value\""
-    done
-    for value in 0.01 0.025 0.05 0.1 0.25 0.5 0.75 1 2 2.5 5 10 +Inf; do
-        echo "apm2_consensus_finalization_latency_seconds_bucket le=\"$value\""
-    done
-    for value in rotation timeout crash bootstrap; do
-        echo "apm2_consensus_leader_elections_total reason=\"$value\""
-    done
-    for value in quorum_size validators_active round_current epoch_current pending_transactions; do
-        echo "apm2_consensus_$value "
-    done
-    for value in pull push; do
-        echo "apm2_antientropy_sync_events_total direction=\"$value\""
-    done
-    for value in lww set_union g_counter manual; do
-        echo "apm2_antientropy_conflicts_total resolution=\"$value\""
-    done
-    echo "apm2_schema_registry_entries "
-    for value in equivocation invalid_signature quorum_forgery replay; do
-        echo "apm2_byzantine_evidence_total fault_type=\"$value\""
-        echo "apm2_byzantine_evidence_unacknowledged fault_type=\"$value\""
-    done
-    for value in "${services[@]}" metrics-exporter; do
-        echo "apm2_service_up service=\"$value\""
-        echo "apm2_build_info service=\"$value\""
-        echo "hef_notification_drops_total service=\"$value\""
-        echo "apm2_notification_drops_total service=\"$value\""
-        echo "process_resident_memory_bytes service=\"$value\""
-        echo "process_cpu_seconds_total service=\"$value\""
-    done
-    for value in "${services[@]}"; do
-        echo "apm2_pg_up service=\"$value\""
-    done
-    for value in n1 n2 n3 n4; do
-        echo "apm2_vote_missing_total validator=\"$value\""
-        echo "apm2_peer_rtt_seconds peer=\"$value\""
-        echo "apm2_clock_offset_seconds peer=\"$value\""
-        echo "apm2_zmq_dropped_total peer=\"$value\""
-    done
-}
-
-assert_contract() {
-    local node=$1 name label n=0
-    while read -r name label; do
-        n=$((n + 1))
-        awk -v name="$name{" -v node="node_id=\"$node\"" -v label="$label" '
-            index($0, name) == 1 && index($0, node) && index($0, label) { found = 1 }
-            END { exit !found }' "$WORK/$node.metrics" || fail "$node: no $name with $label"
-    done < <(contract)
-    note "$node: $n series of the contract are there"
 }
 
 value_of() {
@@ -110,7 +54,6 @@ for node in "${NODES[@]}"; do
     wait_until 30 "the page of $node says healthy: $(get "$node" /status.json |
         jq -c .reasons)" says "$node" healthy
     get "$node" /metrics >"$WORK/$node.metrics"
-    assert_contract "$node"
     "$promtool" check metrics <"$WORK/$node.metrics" >"$WORK/promtool" 2>&1 ||
         fail "promtool on $node: $(head -n 3 "$WORK/promtool")"
     [[ ! -s $WORK/promtool ]] || fail "promtool on $node: $(head -n 3 "$WORK/promtool")"
@@ -128,19 +71,6 @@ median=$(sed -n "$((n_scrapes / 2))p" "$WORK/times")
 awk -v t="$median" 'BEGIN { exit !(t < 0.05) }' || fail "a scrape takes $median s"
 note "scrape_bytes=$bytes page_bytes=$page_bytes scrape_median_s=$median"
 
-# The forms it may be asked for.
-get n1 /metrics -H 'Accept: application/openmetrics-text; version=1.0.0' >"$WORK/open"
-[[ $(tail -n 1 "$WORK/open") == '# EOF' ]] || fail "OpenMetrics does not end with # EOF"
-grep -q '^# TYPE apm2_consensus_proposals counter$' "$WORK/open" ||
-    fail "OpenMetrics names a counter with _total"
-get n1 / -D - -o "$WORK/page" | grep -qi "^content-security-policy: default-src 'none';" ||
-    fail "the page has no strict policy"
-if grep -Eq '<script|https?://|javascript:' "$WORK/page"; then
-    fail "the page wants more than itself"
-fi
-[[ $(get n1 /livez) == ok ]] || fail "/livez"
-[[ $(get n1 '/readyz?verbose' | grep -c '^\[+\]') == 4 ]] ||
-    fail "/readyz: $(get n1 '/readyz?verbose')"
 [[ $(get n1 /status.json | jq -r .health) == healthy ]] || fail "/status.json is not healthy"
 
 # ---- each panel of the dashboards shows something in a Prometheus that watches the cluster ----

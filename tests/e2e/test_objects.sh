@@ -24,7 +24,7 @@ expect 0 apm2 object get app/a --json
 shows ".value == \"two\" and .revision == $second and .created_revision == $first and
     .changes == 2 and .confirmed"
 
-head -c 32768 /dev/urandom >largest
+python3 -c 'import sys; sys.stdout.buffer.write(bytes(range(256)) * 128)' >largest
 expect 0 apm2 object put app/b - <largest
 expect 0 apm2 object get app/b
 cmp -s out largest || fail "a binary value came back changed"

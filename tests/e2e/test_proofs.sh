@@ -10,7 +10,7 @@ lease_events a b a >"$WORK/events"
 bundle=$(submit_bundle "$WORK/events") || [[ -n $bundle ]] || fail "$(<"$WORK/submit.err")"
 issue between x >/dev/null || fail "no lease"
 last=$(issue last x) || fail "no lease"
-assert_agreement
+settle
 
 prove held ".lease | .holder == \"svc-a\" and .token == $token and .nonce == \"4711\"" \
     --lease db/primary --nonce 4711
@@ -41,15 +41,18 @@ refused 77 "needs an actor's signature" env -u APM2_KEY "$APM2_BIN" --cluster "$
     observe put '{}' --kind EvidencePublished
 refused 64 'leave --output out' apm2 proof get --lease a --output >(cat)
 
-must timeout 60 python3 - "$bundle" "$DIR/genesis.json" <<'PYTHON'
+must python3 - "$bundle" "$DIR/genesis.json" <<'PYTHON'
 import asyncio, sys
 import apm2, apm2.aio, apm2_proof
+from support import PATIENCE_S
 
 bundle, genesis = sys.argv[1], apm2_proof.Genesis.read(sys.argv[2])
 with apm2.connect() as session:
-    report = apm2_proof.verify(session.prove_bundle(bundle, content=True), genesis)
+    proof = session.prove_bundle(bundle, content=True, timeout=PATIENCE_S)
+    report = apm2_proof.verify(proof, genesis)
     assert [event["payload"]["resource"] for event in report["content"]["events"]] == list("aba")
-    assert apm2_proof.verify(session.prove_record(0), genesis)["record"]["seq"] == 0
+    proof = session.prove_record(0, timeout=PATIENCE_S)
+    assert apm2_proof.verify(proof, genesis)["record"]["seq"] == 0
     assert session.ask("event_get", seq=0)["namespace"] == "kernel"
     try:
         session.ask("lease_proof", namespace="kernel", resource="a", nonce="1", stale=True)
@@ -60,7 +63,8 @@ with apm2.connect() as session:
 
 async def many_at_once():
     async with apm2.aio.connect() as session:
-        return await asyncio.gather(*(session.prove_lease("a", nonce) for nonce in range(40)))
+        calls = (session.prove_lease("a", nonce, timeout=PATIENCE_S) for nonce in range(40))
+        return await asyncio.gather(*calls)
 
 
 for nonce, text in enumerate(asyncio.run(many_at_once())):

@@ -49,7 +49,7 @@ answers_are() {
 # ---- rules 2 ----
 
 lacks LeaseAwaited "$DIR/genesis.json" || fail "genesis names a type that 0.1.1 does not know"
-wait_until 20 "the registry" apm2 schema list >/dev/null 2>&1
+settle
 knows_waiting && fail "a schema of rules 3 is listed under rules 2"
 must apm2 key new --output "$WORK/worker.pem"
 must apm2 capability grant worker --grantee "$WORK/worker.pem" --right 'lease/*'
@@ -66,7 +66,8 @@ done
 for node in "${NODES[@]}"; do
     wait_until 20 "rules 3 on $node" status_has "$node" rules_version 3
 done
-wait_until 20 "the schemas of rules 3 are listed" knows_waiting
+settle
+knows_waiting || fail "the schemas of rules 3 are not listed"
 
 # ---- the order, and a recall ----
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Reads are current on every node, also from a host without one. A node that is cut off says so.
+# Reads are current on every node, also from a host without one. A node that is cut off says so,
+# and a trace names one that stands still.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
@@ -69,6 +70,18 @@ wait_until 10 "a quick lease while $still stands still" is_quick 1500 away
 unset APM2_KEY
 wait_until 10 "a quick lease on the host where $still stands still" is_quick 2000 apm2
 kill -CONT "$pid"
+
+# A node without a trace has a row that says why, and the others still have theirs.
+settle
+frozen=$(service_pid n1 consensus)
+lacks_only_n1() {
+    [[ $(apm2 consensus trace --timeout 500ms --json | tee "$WORK/trace" | jq '(.[0].missing |
+        test("n1.*not answered")) and (map(.stages_us // empty) | length == 3)') == true ]]
+}
+kill -STOP "$frozen"
+at_exit kill -CONT "$frozen"
+wait_until 30 "a trace of the others with n1 frozen; see $WORK/trace" lacks_only_n1
+kill -CONT "$frozen"
 
 # n1 alone: the others stand still.
 pids=()

@@ -5,18 +5,14 @@
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
-serves_schemas() {
-    apm2 --node "$1" schema list --json >/dev/null 2>&1
-}
-
 has_row() {
     [[ $(query n4 "SELECT count(*) FROM schema_text WHERE type = 'LeaseIssued'") == 1 ]]
 }
 
 # ---- listed and served ----
 
+settle
 for node in "${NODES[@]}"; do
-    wait_until 20 "$node's registry" serves_schemas "$node"
     apm2 --node "$node" schema list --json | jq -S .schemas >"$WORK/$node"
     cmp -s "$WORK/n1" "$WORK/$node" || fail "$node lists other schemas than n1"
 done
@@ -54,8 +50,8 @@ replaces() {
     before=$(grep -c event=schema_texts_replaced "$log")
     query n4 "UPDATE schema_text SET $1 = $2 WHERE type = 'LeaseIssued'"
     apm2 service restart schema-registry --node n4 >/dev/null 2>&1
-    wait_until 30 "the registry of n4" serves_schemas n4
-    wait_until 30 "its row again" has_row
+    settle
+    has_row || fail "the row with a changed $1 is not written again"
     wait_until 30 "a changed $1 is reported" has_reported "$log" $((before + 1))
     [[ $(query n4 "SELECT count(*) FROM schema_text WHERE text LIKE '%257%'") == 0 ]] ||
         fail "the changed text of n4 stays"
@@ -68,18 +64,18 @@ replaces type "'LeaseIssuee'"
 
 query n4 "DELETE FROM schema_text"
 apm2 service restart schema-registry --node n4 >/dev/null 2>&1
-wait_until 30 "the emptied table of n4" has_row
+settle
+has_row || fail "the emptied table of n4 stays empty"
 query n4 "DROP TABLE schema_text CASCADE"
 apm2 service restart schema-registry --node n4 >/dev/null 2>&1
-wait_until 30 "the dropped table of n4" has_row
-wait_until 30 "the registry of n4" serves_schemas n4
+settle
+has_row || fail "the dropped table of n4 is not made again"
 
 # The same while the registry runs.
 handshake() {
     apm2 --node n4 schema handshake --peer "$1" --json >"$WORK/handshake" 2>&1
 }
 n_schemas=$(wc -l <"$WORK/listed")
-assert_agreement
 handshake n1 || fail "handshake: exit $?: $(<"$WORK/handshake")"
 [[ $(jq -r '"\(.result) \(.stored) \(.new)"' "$WORK/handshake") == "identical $n_schemas 0" ]] ||
     fail "handshake: $(<"$WORK/handshake")"
@@ -107,7 +103,7 @@ apm2 service start anti-entropy --node n1 >/dev/null 2>&1
 apm2 key new --output "$WORK/a.pem" >/dev/null || fail "key new: exit $?"
 apm2 capability grant rotated-test --grantee "$WORK/a.pem" --right 'lease/*' >/dev/null ||
     fail "grant: exit $?"
-grant=$(apm2 lease issue rotated/r --holder x --ttl 60s --key "$WORK/a.pem" --json |
+grant=$(apm2 lease issue rotated/r --holder x --ttl 1h --key "$WORK/a.pem" --json |
     jq -r .lease_id) || fail "issue: exit $?"
 apm2 key rotate --key "$WORK/a.pem" --output "$WORK/b.pem" >/dev/null 2>&1 ||
     fail "rotate: exit $?"
@@ -125,7 +121,7 @@ apm2 lease release rotated/r --key "$WORK/b.pem" --lease-id "$grant" >/dev/null 
 # Lost: who granted it all rotates it.
 apm2 key rotate --actor "$WORK/b.pem" --output "$WORK/c.pem" >/dev/null 2>&1 ||
     fail "rotating another's key: exit $?"
-apm2 lease issue rotated/s --holder x --ttl 60s --key "$WORK/c.pem" >/dev/null ||
+apm2 lease issue rotated/s --holder x --ttl 1h --key "$WORK/c.pem" >/dev/null ||
     fail "issue with the third key: exit $?"
 assert_agreement
 pass

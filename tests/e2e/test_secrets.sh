@@ -49,7 +49,7 @@ prints first-secret
 
 # Power of a member: "Read everything"
 must apm2 object put acme/plain open-secret
-await_rows "$(highest)"
+settle
 is_stored() {
     local rows="block_v1 WHERE position('$1'::bytea IN bundles) > 0"
     [[ $(query n2 "SELECT count(*) FROM $rows") != 0 ]]

@@ -72,7 +72,8 @@ apm2 lease issue shares/1/a --holder x --ttl 60s --key "$WORK/job.pem" >/dev/nul
     fail "lease: exit $?"
 order=$(apm2 capability list | awk '$1 ~ /^shares-(team|one|vast)$/ { print $1 }' | xargs)
 [[ $order == "shares-team shares-one shares-vast" ]] || fail "capability list begins with: $order"
-wait_until 30 "the leases in the metrics" are_leases_counted
+settle
+are_leases_counted || fail "the metrics do not count the leases"
 
 # ---- the others go on ----
 

@@ -72,8 +72,10 @@ n=$(children | wc -l)
 wait_until 10 "the status line" heard "^STATUS=$n/$n up; height [0-9]*; term"
 wait_until 20 "$node healthy under its own apm2d" is_healthy "$node"
 fed=$(grep -c '^WATCHDOG=1$' "$said")
-sleep 3
-(($(grep -c '^WATCHDOG=1$' "$said") >= fed + 2)) || fail "the watchdog is not fed"
+is_fed() {
+    (($(grep -c '^WATCHDOG=1$' "$said") >= fed + 2))
+}
+wait_until 5 "the watchdog is fed" is_fed
 [[ -S $run_dir/apm2d.sock ]] || fail "no control socket in the run directory"
 
 # One dies, the others do not notice.

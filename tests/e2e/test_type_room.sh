@@ -46,14 +46,11 @@ change_log 124
 
 expect 1 apm2 schema register "$ORDER" --prefix orders/
 says SCHEMA_FULL
-await_healthy_status
+settle
+expect 0 apm2 consensus status --json
 shows '.notices | any(.text | contains("versions of types are at 100 %"))'
-# shellcheck disable=SC2317 # called by wait_until
-is_gauge_full() {
-    curl -sS "http://$E2E_NET.1:9470/metrics" | grep -x 'apm2_authority_namespace_fill_ratio.* 1' \
-        >/dev/null
-}
-wait_until 60 "the gauge of Apm2NamespaceRoomLow" is_gauge_full
+curl -sS "http://$E2E_NET.1:9470/metrics" >metrics
+grep -qx 'apm2_authority_namespace_fill_ratio.* 1' metrics || fail "no Apm2NamespaceRoomLow"
 joint_file kernel acme
 echo "types: {orders/: $ORDER}" >>kernel.yaml
 expect 1 apm2 namespace plan kernel.yaml
@@ -63,10 +60,12 @@ says 'SCHEMA_FULL: there is no room for the version at orders/'
 
 move_to_rules 6
 expect 0 apm2 namespace plan kernel.yaml
-await_healthy_status
+settle
+expect 0 apm2 consensus status --json
 shows '.notices | any(.text | contains("versions of types")) | not'
 change_log 150
-wait_until 30 "the registry has the last version" has_last_version
+settle
+has_last_version || fail "the registry lacks the last version"
 expect 0 apm2 schema history --json
 shows '(.versions | length == 512) and [.versions[] | select(.prefix == "past/").version] == [1, 3]'
 expect 0 apm2 schema history log/ # of 556 versions, 44 are gone, and one of them is a policy's

@@ -47,7 +47,8 @@ expect 1 as acme governance submit void.json
 must offline sign void.json --key "${T0_KEYS[2]}"
 epoch=$(apm2 consensus status --json | jq .epoch)
 must as acme governance submit void.json
-await_healthy_status
+settle
+expect 0 apm2 consensus status --json
 shows ".epoch == $epoch"
 
 expect 1 as bolt governance submit expel.json

@@ -2,7 +2,8 @@
 # For tests that change the validators: who they are, and with which keys.
 
 validators() {
-    apm2 --node "$1" --timeout 3s consensus validators --json 2>/dev/null | jq -r '.validators[].id'
+    apm2 --node "$1" --timeout "${E2E_PATIENCE_S:-3}s" consensus validators --json 2>/dev/null |
+        jq -r '.validators[].id'
 }
 
 # all_have ID...: the set that each node has in force.

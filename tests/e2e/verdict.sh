@@ -144,7 +144,8 @@ holds_within() {
     done
 }
 
-# wait_until SECONDS WHAT COMMAND...: like holds_within, but fails the test with WHAT.
+# wait_until SECONDS WHAT COMMAND...: like holds_within, but fails the test with WHAT. In the sets
+# `main` and `ci`, E2E_PATIENCE_S takes the place of SECONDS.
 wait_until() {
-    holds_within "$1" "${@:3}" || fail "not in time: $2"
+    holds_within "${E2E_PATIENCE_S:-$1}" "${@:3}" || fail "not in time: $2"
 }

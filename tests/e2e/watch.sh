@@ -7,7 +7,8 @@ declare -A watcher_pids
 watcher() {
     local name=$1
     shift
-    "$APM2_BIN" --cluster "$DIR" --json "$@" >"$WORK/$name" 2>"$WORK/$name.err" &
+    "$APM2_BIN" --cluster "$DIR" --json "${PATIENT[@]}" "$@" \
+        >"$WORK/$name" 2>"$WORK/$name.err" &
     watcher_pids[$name]=$!
     at_exit kill -9 $!
 }

@@ -129,7 +129,7 @@ class Memory(CampaignTest):
             "x": '[[ -e $APM2_TEST_QUIET ]] || fail "no pause"; . "$E2E_HERE/of_x.sh"',
             "y": '[[ ! -e $APM2_TEST_QUIET ]] && ! mkdir "$TREE/build/once" || fail planted',
         }
-        self.write("tests/e2e/tests.txt", "x ci alone own 1\ny ci waits own 1\n")
+        self.write("tests/e2e/tests.txt", "x gate alone own 1\ny gate waits own 1\n")
         for name in ("run", "with-cluster", "lib.sh", "verdict.sh", "cached-initdb"):
             shutil.copy(ROOT / "tests/e2e" / name, self.dir / "tests/e2e")
         for name, text in tests.items():
@@ -137,7 +137,7 @@ class Memory(CampaignTest):
             self.script(f"tests/e2e/test_{name}.sh", f"{start}\n{text}\npass")
         self.edit("tests/e2e/of_x.sh")
         self.script("build/services/cli/apm2", "exit 69")
-        self.define("e2e_inputs a '--set ci'", a="tests/e2e/run --set ci")
+        self.define("e2e_inputs a '--set gate'", a="tests/e2e/run --set gate")
         shutil.rmtree(self.probe(1, "axy").split("evidence of y: ")[1].split()[0])
         self.probe(0, "ay")
         for name, ran in ("test_y.sh", "ay"), ("of_x.sh", "ax"), ("verdict.sh", "axy"):

@@ -2,6 +2,8 @@
 
 import re
 import shutil
+import subprocess
+import unittest
 
 from tree import ROOT, TreeTest
 
@@ -59,9 +61,9 @@ wait_until 600 "an answer" second_try
 
 
 class EndToEnd(TreeTest):
-    def run_tests(self, code, tests, **env):
+    def run_tests(self, code, tests, row="gate waits", **env):
         """Returns the output, and the closing table's row for each test."""
-        self.write("tests/e2e/tests.txt", "".join(f"{name} main waits own 1\n" for name in tests))
+        self.write("tests/e2e/tests.txt", "".join(f"{name} {row} own 1\n" for name in tests))
         for name in ("run", "with-cluster", "lib.sh", "verdict.sh", "cached-initdb"):
             shutil.copy(ROOT / "tests/e2e" / name, self.dir / "tests/e2e")
         for name, text in tests.items():
@@ -86,3 +88,34 @@ class EndToEnd(TreeTest):
             with self.subTest(name):
                 self.assertRegex(rows[name], f"^FAIL .* s  .*{reason}")
         self.assertCountEqual(self.read("ran").split(), WRONG)
+
+    def test_in_ci_a_wait_and_a_command_have_the_common_limit(self):
+        text = """third_try() { echo >>"$WORK/tries"; (($(wc -l <"$WORK/tries") == 3)); }
+            wait_until 0 "the third try" third_try
+            [[ $(APM2_BIN=echo apm2 x) == *' --timeout 120s x' ]] || fail impatient
+            [[ $(APM2_BIN=echo apm2 x --timeout 1s) != *120s* ]] || fail twice"""
+        self.run_tests(0, {"patient": text}, "ci waits")
+
+    def test_ci_takes_no_test_that_asserts_timing(self):
+        output, _ = self.run_tests(64, {"timed": ""}, "ci alone")
+        self.assertIn("timed asserts timing", output)
+
+
+# What makes a test depend on the machine's speed or on chance.
+UNSTEADY = re.compile(
+    r"\b(now_ms|SECONDS|EPOCH\w+|date|sleep|holds_within|issue_brief|gap_start|load_start"
+    r"|hold_rows|S?RANDOM|urandom|E2E_SEED|timeout \d+|ttl[ =]\d+m?s|(-m|max-time) \d+)\b"
+)
+
+
+class FixedList(unittest.TestCase):
+    def test_no_test_of_main_or_ci_measures_time_or_sets_a_short_limit(self):
+        argv = [ROOT / "tests/e2e/run", "--list", "--set", "main", "ci"]
+        names = subprocess.check_output(argv, text=True).split()
+        self.assertIn("lock", names)
+        for name in names:
+            lines = (ROOT / f"tests/e2e/test_{name}.sh").read_text().splitlines()
+            # A limit that the test waits for says so.
+            code = [line for line in lines if not re.search(r"^\s*#|# runs out", line)]
+            with self.subTest(name):
+                self.assertEqual(list(filter(UNSTEADY.search, code)), [])

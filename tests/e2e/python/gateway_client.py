@@ -19,7 +19,9 @@ import jsonschema
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 OPENAPI = json.loads((ROOT / "docs/openapi.json").read_text())
 GATEWAYS = os.environ["GATEWAYS"].split()
-PATIENCE_S = 90
+PATIENCE_S = int(os.environ.get("E2E_PATIENCE_S", 90))
+# In the sets `main` and `ci`, this replaces the commands' own time-outs.
+PATIENT = [f"--timeout={PATIENCE_S}s"] if "E2E_PATIENCE_S" in os.environ else []
 
 succeeded = set()
 """The paths that have answered with 200."""
@@ -27,7 +29,7 @@ succeeded = set()
 
 def command(*words, stdin=None):
     done = subprocess.run(
-        [os.environ["APM2_BIN"], *map(str, words)],
+        [os.environ["APM2_BIN"], *PATIENT, *map(str, words)],
         input=stdin,
         capture_output=True,
         text=True,

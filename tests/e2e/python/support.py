@@ -9,7 +9,9 @@ import unittest
 
 import apm2
 
-PATIENCE_S = 60
+PATIENCE_S = int(os.environ.get("E2E_PATIENCE_S", 60))
+# In the sets `main` and `ci`, the leases of a session outlast the test.
+TTL_S = 3600 if "E2E_PATIENCE_S" in os.environ else None
 # Short, so that a loss shows soon, but it outlasts a stall of 5 s.
 BRIEF_TTL_S = 8
 
@@ -27,7 +29,7 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         self.name = f"python/{self.id().rsplit('.', 1)[1]}"
-        self.other = self.enterContext(apm2.connect())
+        self.other = self.enterContext(apm2.connect(ttl=TTL_S))
 
     def until(self, condition, what):
         end = time.monotonic() + PATIENCE_S
