@@ -8,6 +8,7 @@
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/service/crash_count.h"
 #include "common/pure/base/must.h"
 #include "common/pure/ledger/replay.h"
 #include "common/pure/governance/rules.h"
@@ -289,8 +290,10 @@ void anti_entropy_follow(struct anti_entropy *entropy)
     }
     LOG_INFO("validators_changed", F_U64("epoch", next->members.set.epoch),
              F_STR("meaning", may ? "following them" : "starting anew to follow them"));
-    if (!may)
+    if (!may) {
+        crash_count_note(entropy->env->run_dir, "anti-entropy", RUN_PLANNED);
         (void)raise(SIGTERM);
+    }
     free(peers);
     free(next);
 }

@@ -9,6 +9,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/service/crash_count.h"
 #include "common/platform/service/health_report.h"
 #include "common/platform/service/verdict_json.h"
 #include "common/pure/base/must.h"
@@ -86,13 +87,23 @@ static bool has_evidence(const struct poll *poll)
     return metric_value(poll->mirror, METRIC_evidence_unacknowledged) > 0;
 }
 
-/* A restart is no trouble yet, nor is a start. */
-static bool is_missing(const struct exporter *exporter, enum sibling which)
-{
-    uint64_t now_ms = clock_mono_ms(), heard_ms = exporter->polls[which].heard_ms;
+/* A service that restarts by its own plan, as for a new epoch, may be silent for this long. */
+constexpr uint64_t PLANNED_SILENCE_MS = 15000;
 
-    return !exporter->snapshot.services[which].is_up &&
-           now_ms > (heard_ms != 0 ? heard_ms : exporter->started_ms) + STALE_MS;
+/* A short silence is no trouble yet, because it may be a start or a restart. During a planned
+ * restart, the service also need not be ready. */
+static bool is_judged(const struct exporter *exporter, enum sibling which)
+{
+    const struct service_view *view = &exporter->snapshot.services[which];
+    const uint64_t heard_ms = exporter->polls[which].heard_ms;
+    const uint64_t silent_ms = clock_mono_ms() - (heard_ms != 0 ? heard_ms : exporter->started_ms);
+
+    if (view->is_ready)
+        return true;
+    if (!view->is_up && silent_ms <= STALE_MS)
+        return false;
+    return silent_ms > PLANNED_SILENCE_MS ||
+           !crash_count_is_restarting(exporter->env->run_dir, sibling_table[which].name);
 }
 
 /* Consensus reaches the verdict on the whole node, so it has to know of the other services. */
@@ -102,7 +113,7 @@ static char *siblings_json(const struct exporter *exporter)
 
     for (enum sibling i = 0; i < SIBLINGS_ASKED; i++) {
         const struct service_view *view = &exporter->snapshot.services[i];
-        if (i == SIBLING_CONSENSUS || (!view->is_up && !is_missing(exporter, i)))
+        if (i == SIBLING_CONSENSUS || !is_judged(exporter, i))
             continue;
         json_array_append_new(services, json_pack("{s:s,s:b,s:b,s:s}", "name",
                                                   sibling_table[i].name, "up", view->is_up, "ready",

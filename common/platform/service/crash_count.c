@@ -7,9 +7,13 @@
 #include "common/platform/os/mem.h"
 #include "schemas/services.def"
 
+/* The steps of a restart that the service has planned itself. */
+enum restart : uint32_t { RESTART_NONE, RESTART_PLANNED, RESTART_STOPPED, RESTART_STARTED };
+
 struct record {
     uint32_t n_crashes;
     uint32_t is_running, was_stopped, end_lasts;
+    enum restart restart;
     struct health_report end;
 };
 
@@ -25,10 +29,29 @@ static struct record read_record(const char *path)
     return file_note_read(path, &record, sizeof(record)) ? record : (struct record){0};
 }
 
+static enum restart restart_after(enum restart restart, enum run_event event)
+{
+    switch (event) {
+    case RUN_PLANNED:
+        return RESTART_PLANNED;
+    case RUN_STOPPED:
+        return restart == RESTART_PLANNED ? RESTART_STOPPED : RESTART_NONE;
+    case RUN_STARTED:
+        return restart == RESTART_STOPPED ? RESTART_STARTED : RESTART_NONE;
+    case RUN_SETTLED:
+    case RUN_CALM:
+    case RUN_REFUSED:
+        break;
+    }
+    /* The run that has planned the restart may still note these. */
+    return restart == RESTART_STARTED ? RESTART_NONE : restart;
+}
+
 void crash_count_note(const char *run_dir, const char *service, enum run_event event)
 {
     char *path = path_of(run_dir, service);
     struct record record = read_record(path);
+    const enum restart restart = restart_after(record.restart, event);
 
     switch (event) {
     case RUN_STARTED:
@@ -43,9 +66,12 @@ void crash_count_note(const char *run_dir, const char *service, enum run_event e
         record = (struct record){.was_stopped = event == RUN_STOPPED};
         break;
     case RUN_REFUSED:
+    case RUN_PLANNED:
         break;
     }
-    record.is_running = event != RUN_STOPPED && event != RUN_REFUSED;
+    record.restart = restart;
+    if (event != RUN_PLANNED)
+        record.is_running = event != RUN_STOPPED && event != RUN_REFUSED;
     record.was_stopped = record.was_stopped && !record.is_running;
     file_note_write(path, &record, sizeof(record));
     free(path);
@@ -61,6 +87,15 @@ void crash_count_note_end(const char *run_dir, const char *service,
     record.end_lasts = lasts;
     file_note_write(path, &record, sizeof(record));
     free(path);
+}
+
+bool crash_count_is_restarting(const char *run_dir, const char *service)
+{
+    char *path = path_of(run_dir, service);
+    const struct record record = read_record(path);
+
+    free(path);
+    return record.restart != RESTART_NONE;
 }
 
 #define SERVICE_NAME(NAME, name, purpose) (name),

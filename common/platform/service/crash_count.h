@@ -1,6 +1,6 @@
 /*
- * crash_count - how often a service has crashed in a row, and why it ended last, in
- * <run_dir>/<name>.crashes.
+ * crash_count - how often a service has crashed in a row, why it ended last, and whether it is
+ * restarting by its own plan, in <run_dir>/<name>.crashes.
  *
  * The service keeps the file itself, so the count is the same under every supervisor. It marks the
  * file when it starts, and the next start counts a crash if the mark is still there. The file only
@@ -23,6 +23,7 @@ enum run_event {
     RUN_CALM,    /* it has run for CRASH_COUNT_CALM_MS: the count begins again */
     RUN_STOPPED, /* on request: the same */
     RUN_REFUSED, /* it ends with an error and was never ready, which is no crash */
+    RUN_PLANNED, /* it is about to stop itself, so that its supervisor starts it again */
 };
 
 /* `service` is the short name, as in "consensus". The caller holds the service's lock. */
@@ -32,6 +33,10 @@ void crash_count_note(const char *run_dir, const char *service, enum run_event e
  * holds until a later run has settled; if it `lasts`, until one is calm or is stopped. */
 void crash_count_note_end(const char *run_dir, const char *service,
                           const struct health_report *reason, bool lasts);
+
+/* True from RUN_PLANNED until the next run has settled. Anything else that happens in between, such
+ * as a crash, a refused start or a second stop, ends it. It does not end if no next run begins. */
+bool crash_count_is_restarting(const char *run_dir, const char *service);
 
 /* Of all services of the node. A count that is not known is 0. */
 void crash_count_read(const char *run_dir, struct crash_facts ret_crashes[SERVICES_MAX]);

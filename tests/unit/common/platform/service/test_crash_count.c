@@ -64,9 +64,55 @@ START_TEST(a_damaged_file_counts_nothing)
 }
 END_TEST
 
+static bool is_restarting_after(enum run_event event)
+{
+    (void)after(event);
+    return crash_count_is_restarting(dir, "anti-entropy");
+}
+
+static void restart_by_plan(void)
+{
+    ck_assert(is_restarting_after(RUN_PLANNED));
+    ck_assert(is_restarting_after(RUN_STOPPED));
+    ck_assert(is_restarting_after(RUN_STARTED));
+}
+
+START_TEST(a_planned_restart_lasts_until_the_next_run_settles_or_ends)
+{
+    static const enum run_event ends[] = {RUN_SETTLED, RUN_STOPPED, RUN_REFUSED, RUN_STARTED};
+
+    ck_assert(!is_restarting_after(RUN_STARTED));
+    restart_by_plan();
+    ck_assert(!crash_count_is_restarting(dir, "consensus"));
+    ck_assert(!is_restarting_after(ends[_i]));
+    ck_assert(!is_restarting_after(RUN_STARTED));
+}
+END_TEST
+
+START_TEST(a_planned_restart_is_no_crash_but_a_crash_before_its_stop_is)
+{
+    (void)after(RUN_STARTED);
+    restart_by_plan();
+    ck_assert_uint_eq(after(RUN_PLANNED), 0);
+    ck_assert_uint_eq(after(RUN_STARTED), 1);
+    ck_assert(!crash_count_is_restarting(dir, "anti-entropy"));
+}
+END_TEST
+
+START_TEST(a_run_that_was_never_ready_may_plan_a_restart)
+{
+    ck_assert(!is_restarting_after(RUN_STARTED) && is_restarting_after(RUN_PLANNED));
+    ck_assert(is_restarting_after(RUN_STOPPED) && is_restarting_after(RUN_REFUSED));
+    ck_assert(is_restarting_after(RUN_STARTED));
+}
+END_TEST
+
 UNIT_MAIN("crash_count", begin, end, {
     tcase_add_test(tc, a_stop_ends_the_row);
     tcase_add_test(tc, a_long_run_ends_the_row_but_may_still_crash);
     tcase_add_test(tc, a_refused_start_changes_nothing);
     tcase_add_test(tc, a_damaged_file_counts_nothing);
+    tcase_add_loop_test(tc, a_planned_restart_lasts_until_the_next_run_settles_or_ends, 0, 4);
+    tcase_add_test(tc, a_planned_restart_is_no_crash_but_a_crash_before_its_stop_is);
+    tcase_add_test(tc, a_run_that_was_never_ready_may_plan_a_restart);
 })
