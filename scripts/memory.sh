@@ -103,7 +103,7 @@ add_earlier_times() {
         find "${memory_of[$1]}" -maxdepth 1 -name 'times.*' ! -name "times.$run_id*" -delete
         return
     fi
-    counts=$(cut -d ' ' -f -4 "$results/$1")
+    counts=$(cut -d ' ' -f -3 "$results/$1")
     echo "$counts $(add_up_times "${memory_of[$1]}"/times.*) ($(wc -l <"$reused") reused)" \
         >"$results/$1"
 }

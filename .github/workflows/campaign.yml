@@ -1,5 +1,6 @@
-# Runs the gate of scripts/campaign, with one job for each part. The logs of a run in which all jobs
-# have passed are the evidence for releasing its commit.
+# Runs scripts/campaign, with one job for each part. At night, a part runs only if its inputs have
+# changed since its last pass. A run by hand is the gate: it remembers nothing, and its logs are the
+# evidence for releasing its commit.
 name: Campaign
 
 on:
@@ -24,8 +25,10 @@ jobs:
       - name: List the parts
         id: list
         shell: bash
+        env:
+          GROUP: ${{ github.event_name == 'schedule' && 'nightly' || 'gate' }}
         run: |
-          parts=$(scripts/campaign --list | jq --raw-input --null-input --compact-output '[inputs]')
+          parts=$(scripts/campaign --list "$GROUP" | cut -d ' ' -f 1 | jq -Rnc '[inputs]')
           echo "parts=$parts" >>"$GITHUB_OUTPUT"
 
   part:
@@ -37,7 +40,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 355 # GitHub ends a job after 360
-    # Every part gets root, Go and micromamba, so there is no list of needs to keep up to date.
+    # Every part gets root and micromamba, so there is no list of needs to keep up to date.
     container:
       image: debian:12
       # Parts mount file systems, make network namespaces and start container engines, whose layers
@@ -54,23 +57,26 @@ jobs:
       - name: Install git
         run: |
           apt-get -q update
-          apt-get -q -y install --no-install-recommends ca-certificates git
+          apt-get -q -y install --no-install-recommends bzip2 ca-certificates git
           git config --system --add safe.directory '*'
 
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # several parts build released versions from the history
+          fetch-depth: 0 # some tests read released versions from the history
           persist-credentials: false
 
-      - uses: actions/setup-go@v5
-        with:
-          go-version-file: tests/e2e/etcd/go/go.mod
-          cache: false
-
+      # scripts/toolchain installs GCC, Python and Go with it.
       - uses: mamba-org/setup-micromamba@v2
         with:
-          micromamba-version: 2.0.5-0
           init-shell: none
+
+      - name: Recall the passes of earlier nights
+        if: github.event_name == 'schedule'
+        uses: actions/cache@v4
+        with:
+          path: build/test-memory
+          key: passes-${{ matrix.part }}-of-${{ github.run_id }}
+          restore-keys: passes-${{ matrix.part }}-of-
 
       - name: Run the part
         timeout-minutes: 330 # leaves time to keep the logs

@@ -1,4 +1,5 @@
-# Runs .ci/run for each change. That script makes a bare Debian 12 and tests a fresh clone in it.
+# Runs .ci/run for each change. The container is a bare Debian 12, so it cannot hide a package that
+# scripts/packages does not name.
 name: CI
 
 on:
@@ -16,15 +17,29 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 100 # .ci/run ends itself after 85
+    timeout-minutes: 90
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size 2g # some tests make namespaces
     steps:
+      - name: Install git
+        run: |
+          apt-get -q update
+          apt-get -q -y install --no-install-recommends bzip2 ca-certificates git
+          git config --system --add safe.directory '*'
+
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the tests build released versions from the history
+          fetch-depth: 0 # some tests read released versions from the history
           persist-credentials: false
 
+      # scripts/toolchain installs GCC, Python and Go with it.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+
       - name: Run .ci/run
-        run: sudo --preserve-env=CI .ci/run
+        run: .ci/run
 
       - name: Keep the logs
         if: always()

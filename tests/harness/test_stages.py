@@ -23,23 +23,35 @@ class Stages(CampaignTest):
         )
         self.assertRegex(self.probe(1, "abcd"), r"passed, 4 failed\n$")
 
-    def test_a_strict_run_fails_a_part_that_skips_and_trusts_no_earlier_pass(self):
+    def test_a_strict_run_fails_a_part_that_skips(self):
         self.write("tests/data", "")
         self.define(a="echo '3 passed, 0 failed, 1 skipped'", b="as_one_test true")
         self.probe(0, "ab")
-        output = self.probe(1, "ab", "--strict")
+        output = self.probe(1, "a", "--strict")
         self.assertRegex(output, r"FAILED: a;.*\n.*\n4 passed, 1 failed, 1 skipped\n$")
-        self.probe(0, "b", "--strict", "b")
 
-    def test_the_list_has_every_part_of_the_gate_and_no_other(self):
-        self.define("extra=(b)", a="false", b="false", c="false")
-        self.assertEqual(self.probe(0, "", "--list"), "a\nc\n")
+    def test_ci_and_the_gate_trust_no_earlier_pass_and_the_gate_allows_no_skip(self):
+        self.write("tests/data", "")
+        skips = "echo '3 passed, 0 failed, 1 skipped'"
+        self.define("ci=(a) gate=(b=1 c=1)", a="as_one_test true", b="as_one_test true", c=skips)
+        self.probe(0, "abc", "a", "b", "c")
+        self.probe(0, "a", "ci")
+        self.assertIn("FAILED: c;", self.probe(1, "bc", "gate"))
 
-    def test_each_part_of_the_gate_ends_itself_before_the_workflow_does(self):
+    def test_a_part_that_no_list_names_runs_at_night(self):
+        self.define("ci=(a) gate=(b=7) by_hand=(c)", a="false", b="false", c="false", d="false")
+        self.assertEqual(self.probe(0, "", "--list"), "b 7\nd\n")
+        self.assertEqual(self.probe(0, "", "--list", "gate"), "b 7\n")
+
+    def test_the_recorded_times_of_the_gate_add_up_to_two_hours_at_most(self):
+        rows = self.call(0, "scripts/campaign", "--list", "gate").splitlines()
+        self.assertIn(sum(int(row.split()[1]) for row in rows), range(1, 121))
+
+    def test_each_nightly_part_ends_itself_before_the_workflow_does(self):
         workflow = (ROOT / ".github/workflows/campaign.yml").read_text()
         limit = int(re.search(r"Run the part\n +timeout-minutes: (\d+)", workflow)[1])
         minutes = dict(re.findall(r"^stage (\S+) (\d+)", self.read("scripts/campaign"), re.M))
-        parts = self.call(0, "scripts/campaign", "--list").split()
+        parts = re.findall(r"^\S+", self.call(0, "scripts/campaign", "--list"), re.M)
         self.assertIn("e2e-campaign", parts)
         for part in parts:
             with self.subTest(part):
