@@ -33,6 +33,7 @@ if get_option('b_sanitize') == 'none' and get_option('buildtype') != 'debug'
 endif
 add_project_link_arguments(cc.get_supported_link_arguments([
     '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,--as-needed',
+    '-Wl,--build-id', # Debian's packages of debug symbols need it, and not every GCC adds it
   ]), language: 'c')
 
 root_inc = include_directories('.')

@@ -24,6 +24,8 @@ step() {
 
 install_packages() {
     scripts/package
+    # Debian leaves out the symbols of a program without a build id, and only warns.
+    ls build-package/{apm2,apm2-client,libapm2-0}-dbgsym_*.deb
     scripts/quietly apt-get -y --no-install-recommends install \
         ./build-package/{apm2,apm2-client,libapm2-0,libapm2-dev}_*.deb
     PATH=$(scripts/toolchain python)
