@@ -6,8 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import ROOT, expect, wait_until
+from interface import python_environment
 from new_cluster import remote
-from programs import python_environment
 
 JOB = 'touch "$0/held"; until [ -e "$0/over" ]; do sleep 0.1; done'
 

@@ -83,6 +83,7 @@ class Cluster:
     def __init__(self, work, build):
         self.work = work
         self.build = build
+        self.is_patient = True
         self.dir = work.dir / "cluster"
         self.genesis = self.dir / "genesis.json"
         self.operator = self.dir / "operator.pem"
@@ -92,15 +93,10 @@ class Cluster:
             "APM2_PASSPHRASE_FILE": str(self.dir / "passphrase"),
         }
 
-    def run(self, *args, **options):
-        argv = [self.build.apm2, *args]
-        if "--approve-with" in args:
-            # These commands give each node only 3 s to answer, and then ask to be repeated.
-            done = self.work.run(argv, self.env, **options | {"code": None})
-            if "TIMED_OUT" not in done.stderr:
-                expect(done.returncode == 0, f"{argv[1:]}: exit {done.returncode}\n{done.stderr}")
-                return done
-        return self.work.run(argv, self.env, **options)
+    def run(self, *args, is_patient=True, **options):
+        """A patient command does not give up when the machine is slow."""
+        patience = [f"--timeout={PATIENCE_S}s"] if is_patient and self.is_patient else []
+        return self.work.run([self.build.apm2, *patience, *args], self.env, **options)
 
     @contextlib.contextmanager
     def running(self, *args):
@@ -131,33 +127,44 @@ class Cluster:
     def status(self, node):
         return self.ask("consensus", "status", "--node", node, code=None)
 
-    def wait_for_agreement(self, nodes):
-        """Until all these nodes are active validators with one state. Returns its height.
+    def validator_status(self, node, n_active):
+        """Health is no criterion: it also depends on evidence, and on the machine's load."""
+        status = self.status(node)
+        is_well = status.get("seat") == "validator" and status["quorum_met"]
+        expect(is_well and status["active_validators"] == n_active, f"{node}: {status}")
+        return status
 
-        Their health is no criterion: it also depends on evidence, and on the machine's load.
-        """
+    def wait_for_agreement(self, nodes):
+        """Until all these nodes are active validators with one state. Returns its height."""
 
         def agree():
-            states = set()
-            for node in nodes:
-                status = self.status(node)
-                is_well = status.get("seat") == "validator" and status["quorum_met"]
-                expect(is_well and status["active_validators"] == len(nodes), f"{node}: {status}")
-                states.add((status["height"], status["executed_height"], status["state_root"]))
+            rows = [self.validator_status(node, len(nodes)) for node in nodes]
+            states = {(row["height"], row["executed_height"], row["state_root"]) for row in rows}
             expect(len(states) == 1, f"the nodes differ: {states}")
             return states.pop()[0]
 
         return wait_until(agree)
+
+    def wait_for_catch_up(self, nodes):
+        """For a cluster whose clients go on: until each node has executed all present blocks."""
+        rows = [wait_until(lambda n=node: self.validator_status(n, len(nodes))) for node in nodes]
+        goal = max(row["height"] for row in rows)
+
+        def has_caught_up(node):
+            height = self.validator_status(node, len(nodes))["executed_height"]
+            expect(height >= goal, f"{node} has executed {height} of {goal} blocks")
+
+        for node in nodes:
+            wait_until(lambda node=node: has_caught_up(node))
 
     def verify_chain(self, node, height):
         """The node's database gets to this height, and all of it verifies."""
 
         def verify():
             result = self.ask("ledger", "verify-chain", "--node", node)
-            reached = result.get("height", result["blocks"])  # 0.1 tells no height
-            expect(result["ok"] and reached >= height, f"{node}: {result}")
+            expect(result["ok"] and result["height"] >= height, f"{node}: {result}")
 
-        wait_until(verify, 10)
+        wait_until(verify)
 
 
 class DevCluster(Cluster):
@@ -204,6 +211,12 @@ class RestoredCluster(Cluster):
                 stdout=log,
                 stderr=log,
             )
+
+    def start_all(self, build):
+        """Returns the height on which they agree."""
+        for node in self.nodes:
+            self.start(node, build)
+        return self.wait_for_agreement(self.nodes)
 
     def stop(self, node):
         stop_processes([self.supervisors.pop(node)])

@@ -29,7 +29,7 @@ def check_development(report, build):
             before = contents(cluster)
         for line, code in [
             ("consensus genesis verify cluster/genesis.json", EXIT_CONFIGURATION),
-            (f"dev up --timeout 5s --dir {cluster.dir}", EXIT_CONFIGURATION),
+            (f"dev up --dir {cluster.dir}", EXIT_CONFIGURATION),
             (f"dev add-node --dir {cluster.dir}", EXIT_CONFIGURATION),
             ("db migrate --node n1", EXIT_CONFIGURATION),
             ("ledger verify-chain --node n1", EXIT_CONFIGURATION),
@@ -44,7 +44,7 @@ def check_development(report, build):
         for service in ("consensus", "anti-entropy", "schema-registry", "byzantine-monitor"):
             with report.check(f"{DEVELOPMENT}: apm2-{service} names the version"):
                 argv = [build.program(service, f"apm2-{service}"), "-c", cluster.config("n1")]
-                expect_version(work.run(argv, code=EXIT_CONFIGURATION, timeout=20))
+                expect_version(work.run(argv, code=EXIT_CONFIGURATION))
         with report.check(
             f"{DEVELOPMENT}: struct apm2_why compiles, and libapm2 names the version"
         ):

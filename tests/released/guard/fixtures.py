@@ -38,10 +38,6 @@ class Fixture:
                     path.touch(0o600)
                     path.write_bytes(archive.extractfile(member).read())
 
-    def interface(self):
-        paths = self.dir.glob("interface*.txt")
-        return {fact for path in paths for fact in path.read_text().splitlines()}
-
 
 def releases():
     """Oldest first."""

@@ -29,7 +29,7 @@ class Gateway:
         (work.dir / "gateway.yaml").write_text(
             f"run_dir: {work.dir}/gateway\ngenesis: {self.cluster.genesis}\n"
             f"gateway_callers: {self.cluster.dir}/callers\nhealth_address: {self.address}\n"
-            f"gateway_listen: http://{host}:{PORT}\ngateway_timeout: {PATIENCE_S - 10}s\n"
+            f"gateway_listen: http://{host}:{PORT}\ngateway_timeout: {PATIENCE_S}s\n"
         )
         argv = [self.cluster.build.program("gateway", "apm2-gateway"), "-c", "gateway.yaml"]
         with open(work.dir / "gateway.log", "a") as log:

@@ -20,9 +20,9 @@ RELEASED = Path(__file__).resolve().parent.parent
 ROOT = RELEASED.parent.parent
 PROGRAMS = RELEASED / "programs"
 
-# Generous, because a busy machine must not fail the guard. Nothing waits this long in a good run.
-PATIENCE_S = 60
-BUILD_S = 1800
+# The limit of every wait. It only catches a hang: nothing waits this long on a slow machine.
+PATIENCE_S = 300
+BUILD_S = 3600
 
 
 class Failure(Exception):
@@ -39,7 +39,7 @@ def wait_until(condition, seconds=PATIENCE_S):
 
     An attempt that began in time is never the last: it may have looked too early and ended late.
     """
-    deadline = time.monotonic() + seconds
+    deadline, pause_s = time.monotonic() + seconds, 0.1
     while True:
         is_last = time.monotonic() > deadline
         try:
@@ -47,7 +47,8 @@ def wait_until(condition, seconds=PATIENCE_S):
         except Failure as failure:
             if is_last:
                 raise Failure(f"after {seconds} s: {failure}") from None
-        time.sleep(0.1)
+        time.sleep(pause_s)
+        pause_s = min(1.2 * pause_s, 2)
 
 
 def execute(argv, code=0, timeout=2 * PATIENCE_S, **options):
@@ -107,23 +108,19 @@ class Build:
 
     @property
     def headers(self):
-        return [
-            path
-            for name in ("apm2.h", "apm2_objects.h", "apm2_observe.h")
-            if (path := self.include_dir / name).exists()
-        ]
+        return [self.include_dir / name for name in ("apm2.h", "apm2_objects.h", "apm2_observe.h")]
 
     @property
     def python_dir(self):
         return self.source / "services/libapm2/python"
 
     def compile(self):
-        """Builds the programs of a node and the library, unoptimised because that is quickest."""
+        """Builds the programs and the library without the tests, unoptimised, which is quickest."""
         directory = self.source / "build"
         if not (directory / "build.ninja").exists():
             # An interrupted setup may have left this.
             shutil.rmtree(directory / "meson-private", ignore_errors=True)
-            # Without optimisation, floor() is a call into libm, which the releases do not link.
+            # Without optimisation, floor() is a call into libm, which the build does not link.
             options = ["-Dbuildtype=debug", "-Dtests=false", "-Dc_link_args=-lm"]
             execute(["meson", "setup", *options, directory, self.source], timeout=BUILD_S)
         execute(["ninja", "-C", directory], timeout=BUILD_S)
@@ -218,15 +215,19 @@ class Report:
                 raise failure
 
     def parts_side_by_side(self, parts):
-        """Runs each (function, *args) in a process of its own, and prints their lines in order."""
+        """Runs each (function, *args) in a process of its own, and prints their lines in order.
+
+        Only a few run at a time, so that no part takes longer when there are more releases.
+        """
 
         def run(part, sender):
             report = Report()
-            with contextlib.redirect_stdout(io.StringIO()) as lines:
+            with slots, contextlib.redirect_stdout(io.StringIO()) as lines:
                 report.part(*part)
             sender.send((report.passed, report.failed, lines.getvalue()))
 
         context, receivers = multiprocessing.get_context("fork"), []
+        slots = context.Semaphore(os.process_cpu_count() + 1)
         for part in parts:
             receiver, sender = context.Pipe(duplex=False)
             context.Process(target=run, args=(part, sender), daemon=True).start()

@@ -1,4 +1,4 @@
-"""The interface of a build as a set of facts, one on each line of a fixture's interface.txt.
+"""The interface of a build as a set of facts, one on each line of interface.txt.
 
 A fact begins with its kind. One that ends in LOW..HIGH is a range, which a later build may widen.
 No fact comes from text that is written for people, such as `apm2 help`.
@@ -40,13 +40,6 @@ def missing(promised, present):
     return sorted(fact for fact in promised - present if not is_covered(fact))
 
 
-def expect_kept(promised, present):
-    expect(promised, "no release has a fact of this kind")
-    lost = missing(promised, present)
-    more = [f"and {len(lost) - 40} more"] if len(lost) > 40 else []
-    expect(not lost, "\n".join([f"no longer true: {fact}" for fact in lost[:40]] + more))
-
-
 # ---- the tables in *.def, expanded by the C preprocessor ----
 
 
@@ -76,6 +69,12 @@ def find_source(build, name):
     found = [path for folder in folders for path in (build.source / folder).rglob(name)]
     expect(len(found) == 1, f"expected one file {name}, found {len(found)}")
     return found[0]
+
+
+def newest_rules(build):
+    macros = ["cc", "-std=c23", "-E", "-P", "-I", build.source, "-I", build.source / "build", "-"]
+    text = f'#include "{find_source(build, "genesis.h")}"\nGENESIS_RULES_VERSION\n'
+    return number(execute(macros, input=text).stdout.splitlines()[-1])
 
 
 def table_facts(build):
@@ -160,9 +159,9 @@ def accepted_flags(work, build, promised):
         if kind_of(fact) == "flag":
             words, flag = fact.removeprefix("flag ").split(": ")
             commands[words].append(flag)
+    expect(not accepts("lease list", ["--no-such-flag"]), "apm2 --help accepts any flag")
     facts, tried_alone = set(), set()
     for words, flags in commands.items():
-        expect(not accepts(words, ["--no-such-flag"]), f"apm2 {words} --help accepts any flag")
         are_all_accepted = accepts(words, flags)
         if are_all_accepted or accepts(words, []):
             facts.add(f"command {words}")

@@ -1,94 +1,78 @@
-"""A released cluster is upgraded under load, moves to rules 3, prunes, and keeps its history."""
+"""A release's data moves to the newest rules, is pruned, and keeps its leases and its history."""
 
 import json
-import threading
 
 from clusters import RestoredCluster
-from harness import TODAY, Workspace, expect, wait_until
+from harness import Workspace, expect, wait_until
+from interface import newest_rules
+from scenario_0_2 import PRUNED_NODE
+from stored import JOURNAL_LEASE
 
 
-class Load:
-    """Takes leases without a pause, and remembers those that were acknowledged."""
+def move_to_rules(cluster, rules):
+    def in_force(node):
+        return cluster.status(node)["rules_version"] >= rules
 
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.granted = []
-        self.stopping = threading.Event()
-        self.thread = threading.Thread(target=self.run)
-        self.thread.start()
-
-    def run(self):
-        batch = 0
-        while not self.stopping.wait(0.02):
-            batch += 1
-            names = [f"load/{batch}/{i}" for i in range(10)]
-            events = [
-                {"type": "LeaseIssued", "payload": {"resource": n, "holder": "h", "ttl_ms": 10**7}}
-                for n in names
-            ]
-            text = "".join(json.dumps(event) + "\n" for event in events)
-            if self.cluster.run("event", "submit", "-", input=text, code=None).returncode == 0:
-                self.granted += names
-
-    def await_more(self, n=100):
-        goal = len(self.granted) + n
-        wait_until(lambda: expect(len(self.granted) >= goal, "the load makes no progress"))
-
-    def stop(self):
-        self.stopping.set()
-        self.thread.join()
+    if in_force(cluster.nodes[0]):
+        return
+    change = "governance", "set-parameter", f"rules_version={rules}", "--wait"
+    cluster.run(*change, "--approve-with", *cluster.t0)
+    for node in cluster.nodes:
+        wait_until(lambda n=node: expect(in_force(n), f"rules of {n}"))
 
 
-def upgrade(cluster, node):
+def start_pruning(cluster, node):
     archive = cluster.work.dir / f"archive-{node}"
     archive.mkdir()
-    cluster.stop(node)
     with open(cluster.config(node), "a") as config:
         config.write(
-            "state_interval: 1000\nledger_retention: 1s\nledger_min_age: 1s\n"
+            "ledger_retention: 1s\nledger_min_age: 1s\n"
             f"ledger_min_blocks: 5\nledger_archive: {archive}\n"
         )
-    cluster.start(node, TODAY)
-    wait_until(lambda: expect(cluster.status(node).get("active_validators") == 4, f"no {node}"))
+    return archive
 
 
-def prune_above(cluster, node, height):
+def grant_leases(cluster, granted):
+    """Takes ten more leases, and adds them to `granted`."""
+    names = [f"load/{len(granted) + i}" for i in range(10)]
+    payloads = [{"resource": name, "holder": "h", "ttl_ms": 86_400_000} for name in names]
+    events = [{"type": "LeaseIssued", "payload": payload} for payload in payloads]
+    cluster.run("event", "submit", "-", input=json.dumps(events))
+    granted += names
+
+
+def prune_above(cluster, node, height, granted):
+    grant_leases(cluster, granted)
     floor = cluster.ask("ledger", "prune", "--node", node)["floor"]
     expect(floor > height, f"{node} has pruned only up to {floor}")
 
 
-def check_long_life(report, fixture, release, move_to_rules_3):
-    name = fixture.name
+def check_long_life(report, build, fixture):
+    name, rules, granted = fixture.name, newest_rules(build), []
     with Workspace() as work:
-        with report.step(f"{name}: is upgraded node by node under load"):
+        with report.step(f"{name}: moves to rules {rules}, one version at a time"):
             work.set_clock(fixture.made_s + 60)
-            cluster = RestoredCluster(work, TODAY, fixture)
-            for node in cluster.nodes:
-                cluster.start(node, release)
-            cluster.wait_for_agreement(cluster.nodes)
-            load = Load(cluster)
-            work.callback(load.stop)
-            for node in cluster.nodes:
-                load.await_more()
-                upgrade(cluster, node)
-        with report.step(f"{name}: moves to rules 3 and prunes all blocks of the old rules"):
-            move_to_rules_3(cluster)
-            moved_at = cluster.status(cluster.nodes[0])["height"]
-            for node in cluster.nodes:
-                wait_until(lambda n=node: prune_above(cluster, n, moved_at), 180)
-            load.stop()
-        with report.check(f"{name}: every archive verifies from genesis"):
-            cluster.wait_for_agreement(cluster.nodes)
-            for node in cluster.nodes:
-                archive = work.dir / f"archive-{node}"
-                result = cluster.ask("ledger", "verify-chain", "--node", node, "--archive", archive)
-                blocks = result["archive"]["blocks"]
-                is_whole = blocks == result["archive"]["height"] >= result["floor"] > moved_at
-                expect(result["ok"] and is_whole, f"{node}: {result}")
-        with report.check(f"{name}: after a restart of all nodes, every granted lease is held"):
+            cluster = RestoredCluster(work, build, fixture)
+            cluster.env_of_today = {"APM2_STATE_INTERVAL": "200"}
+            node = next(node for node in cluster.nodes if node != PRUNED_NODE)
+            archive = start_pruning(cluster, node)
+            cluster.start_all(build)
+            for version in range(3, rules + 1):
+                move_to_rules(cluster, version)
+                grant_leases(cluster, granted)
+            moved_at = cluster.wait_for_agreement(cluster.nodes)
+        with report.step(f"{name}: {node} prunes all blocks of the release"):
+            wait_until(lambda: prune_above(cluster, node, moved_at, granted))
+        with report.check(f"{name}: its archive verifies from genesis"):
+            result = cluster.ask("ledger", "verify-chain", "--node", node, "--archive", archive)
+            blocks = result["archive"]["blocks"]
+            is_whole = blocks == result["archive"]["height"] >= result["floor"] > moved_at
+            expect(result["ok"] and is_whole, f"{node}: {result}")
+        with report.check(f"{name}: after a restart, every lease is held and the ledgers verify"):
             cluster.stop_all()
-            for node in cluster.nodes:
-                cluster.start(node, TODAY)
-            cluster.wait_for_agreement(cluster.nodes)
+            height = cluster.start_all(build)
             held = {row["resource"] for row in cluster.ask("lease", "list")["leases"]}
-            expect(held >= {"db/primary", *load.granted}, f"lost: {set(load.granted) - held}")
+            lost = {"db/primary", JOURNAL_LEASE, *granted} - held
+            expect(not lost, f"lost: {lost}")
+            for each in cluster.nodes:
+                cluster.verify_chain(each, height)

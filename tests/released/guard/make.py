@@ -1,4 +1,4 @@
-"""Makes the fixture of a release, with that release's own programs."""
+"""Makes the fixture and the interface list of a release, with that release's own programs."""
 
 import argparse
 import json
@@ -7,18 +7,20 @@ import shutil
 import signal
 import subprocess
 import time
+from itertools import takewhile
 from pathlib import Path
 
 import interface
 import run
 from clusters import DevCluster, dump, psql
-from fixtures import DEVELOPMENT, FIXTURES, Fixture, pack, releases, version_key
+from fixtures import FIXTURES, Fixture, pack, releases, version_key
 from harness import PROGRAMS, Build, Report, Workspace, execute, expect, wait_until
+from manual import shown_facts
 from openapi import api_facts
+from promise import BREAKS, INTERFACE, Promise
 from scenario import NODES, Scenario
-from stored import JOURNAL_LEASE, record_answers
+from stored import JOURNAL_LEASE, check_release, record_answers
 
-DEVELOPMENT_NET = "127.0.209"
 USERS_PROGRAMS = ("client", "calls", "reports")
 
 
@@ -100,10 +102,10 @@ def expect_no_paths(contents, *paths):
             expect(not any(form in data for form in forms), f"{file.name} holds the path {path}")
 
 
-def steady_facts(build, name):
+def steady_facts(build):
     """The facts of the scenario that every one of several readings shows."""
     with Workspace() as work:
-        scenario = Scenario(DevCluster(work, build), name)
+        scenario = Scenario(DevCluster(work, build))
         scenario.play()
         played = scenario.facts - scenario.read_facts
         readings = []
@@ -121,8 +123,18 @@ def build_facts(work, build, abi):
     return facts | interface.python_facts(work, build) | api_facts(build)
 
 
+def write_promise(facts):
+    """The new release has no breaks yet."""
+    INTERFACE.write_text("".join(f"{fact}\n" for fact in sorted(facts)))
+    lines = BREAKS.read_text().splitlines(keepends=True)
+    BREAKS.write_text("".join(takewhile(lambda line: line.startswith("#"), lines)))
+
+
 def make_release(report, name, build):
-    earlier = [old for old in releases() if version_key(old.name) < version_key(name)]
+    earlier = releases()
+    with report.step("the changelog names each break of breaks.txt"):
+        expect(version_key(name) > version_key(earlier[-1].name), "a later release exists")
+        last = Promise(earlier[-1])
     with Workspace() as work:
         contents = work.dir / "contents"
         (contents / "programs").mkdir(parents=True)
@@ -133,7 +145,7 @@ def make_release(report, name, build):
             facts = build_facts(work, build, contents / "libapm2.abi")
         with report.step("the cluster is made"), Workspace() as other:
             cluster = DevCluster(other, build, [f"127.0.{200 + len(earlier)}"])
-            scenario = Scenario(cluster, name)
+            scenario = Scenario(cluster)
             scenario.play(lambda: make_evidence(cluster), is_for_fixture=True)
             stopped = crash_after_a_grant(cluster)
             try:
@@ -149,26 +161,15 @@ def make_release(report, name, build):
             expect_no_paths(contents, work.dir.parent / "apm2-released-")
             pack(contents, fixture.archive)
         with report.step("a second cluster shows which facts are steady"):
-            facts |= scenario.facts & steady_facts(build, name)
-        facts -= set().union(*(old.interface() for old in earlier))
-        (fixture.dir / "interface.txt").write_text("".join(f"{fact}\n" for fact in sorted(facts)))
+            facts |= scenario.facts & steady_facts(build)
+        facts |= {f"program {path.name}" for path in programs}
+        write_promise(shown_facts(build.source, facts | (last.facts - last.broken)))
     # The release has to pass its own guard.
-    for part in (run.check_lists, run.check_library, run.check_programs):
-        report.part(part, build, [*earlier, fixture])
-    report.part(run.check_data, build, [fixture])
-
-
-def make_development(report, name, build):
-    with Workspace() as work, report.step("the cluster is made"):
-        cluster = DevCluster(work, build, [DEVELOPMENT_NET])
-        cluster.run("dev", "up", "--dir", cluster.dir, "--net", cluster.net)
-        cluster.run("lease", "issue", "db/primary", "--holder", "svc-a", "--ttl", "1h")
-        cluster.run("observe", "put", "1", "--kind", "note", "--node", "n1")
-        cluster.verify_chain("n1", 1)
-        contents = work.dir / "contents"
-        collect(cluster, ["n1"], contents)
-        expect_no_paths(contents, work.dir, build.source)
-        write_fixture(name, build, cluster, ["n1"], contents)
+    with report.step(f"the changelog has a section for {name}"):
+        promise = Promise(fixture)
+    for part in run.INTERFACE_PARTS.values():
+        report.part(part, build, promise)
+    report.part(check_release, build, fixture)
 
 
 def main():
@@ -179,8 +180,7 @@ def main():
     if (FIXTURES / args.name).exists():
         parser.error(f"{FIXTURES / args.name} exists, and a released fixture is never made again")
     report = Report()
-    maker = make_development if args.name == DEVELOPMENT else make_release
-    report.part(maker, args.name, Build(args.source.resolve()))
+    report.part(make_release, args.name, Build(args.source.resolve()))
     report.finish()
 
 

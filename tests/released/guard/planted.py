@@ -1,39 +1,66 @@
 """Plants each kind of break in a copy of the tree, and demands that the guard fails for its reason.
 
 The copy is built in build/released/planted/. A plant looks for text that a release has frozen, in
-whichever file it is now, so refactoring does not outdate it.
+whichever file it is now, so refactoring does not outdate it. Some plants also name their break,
+rightly or wrongly, in breaks.txt and in the changelog.
 """
 
 import argparse
 import contextlib
+import itertools
 import re
 import shutil
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
+from fixtures import releases
 from harness import BUILD_S, ROOT, Build, Report, execute, expect
 
 COPY = Build(ROOT / "build/released/planted")
 FOLDERS = ("common", "deploy", "schemas", "scripts", "services", "tests/released")
-FILES = ("docs/openapi.json", "meson.build", "meson_options.txt")
+FILES = ("CHANGELOG.md", "docs/openapi.json", "meson.build", "meson_options.txt")
 
 
 @dataclass(frozen=True)
 class Plant:
     name: str
-    files: str  # a pattern of names
+    files: str | None  # a pattern of names; None changes no source
     old: str  # a regular expression
     new: str
-    reasons: dict  # for each part of the guard that has to fail, what it has to say
+    reasons: dict  # for each part of the guard, why it has to fail; None if it has to pass
+    breaks: str = ""  # a paragraph for breaks.txt
+    entry: str = ""  # a line for the changelog
+    is_entry_released: bool = False  # the line goes into the last release's section
+
+
+ENTRY = "`--active-only` is now `--only-active`."
+FLAG = "flag consensus validators: --active-only"
+RENAMED_FLAG = Plant(
+    "renamed-flag",
+    "*",
+    r"(?<=[(_])active_only\b",
+    "only_active",
+    {"lists": f"no longer true: {FLAG}"},
+)
+NAMED_BREAK = replace(RENAMED_FLAG, breaks=f"> {ENTRY}\n{FLAG}", entry=ENTRY)
+NOT_IN_CHANGELOG = {"lists": "not in the next release's changelog"}
+
+
+def naming(name, fact, entry, reasons):
+    """A break that breaks.txt and the changelog name, while the sources stay as they are."""
+    return Plant(name, None, "", "", reasons, f"> {entry}\n{fact}", entry)
 
 
 PLANTS = [
-    Plant(
-        "renamed-flag",
-        "*",
-        r"(?<=[(_])active_only\b",
-        "only_active",
-        {"lists": r"no longer true: flag consensus validators: --active-only"},
+    naming("break-that-is-none", FLAG, ENTRY, {"lists": f"but still true: {FLAG}"}),
+    naming("break-of-no-promise", f"{FLAG}-x", ENTRY, {"lists": "but never promised"}),
+    naming("break-in-other-words", FLAG, "`--x` is gone.", {"lists": "words do not name it"}),
+    naming("break-of-stored-data", "migration 0002_*", "Edited.", {"lists": "stored data or"}),
+    RENAMED_FLAG,
+    replace(NAMED_BREAK, name="named-break", reasons={"lists": None}),
+    replace(NAMED_BREAK, name="break-not-in-changelog", reasons=NOT_IN_CHANGELOG, entry=""),
+    replace(
+        NAMED_BREAK, name="break-in-old-section", reasons=NOT_IN_CHANGELOG, is_entry_released=True
     ),
     Plant(
         "field-in-struct",
@@ -85,8 +112,10 @@ def copy_tree():
             path.unlink()
 
 
-@contextlib.contextmanager
-def planted(plant):
+def edited_sources(plant):
+    """{path: its text with the plant}"""
+    if plant.files is None:
+        return {}
     folders = (COPY.source / folder for folder in ("common", "schemas", "services"))
     paths = [path for folder in folders for path in folder.rglob(plant.files)]
     texts = {
@@ -94,17 +123,41 @@ def planted(plant):
     }
     matches = {path: text for path, text in texts.items() if re.search(plant.old, text)}
     expect(matches, f"no file {plant.files} holds {plant.old}")
+    return {path: re.sub(plant.old, plant.new, text) for path, text in matches.items()}
+
+
+def edited_notes(plant):
+    breaks, changelog = COPY.source / "tests/released/breaks.txt", COPY.source / "CHANGELOG.md"
+    newer, heading, older = changelog.read_text().partition(f"\n## {releases()[-1].name} ")
+    if plant.is_entry_released:
+        older = older.replace("\n", f"\n\n- {plant.entry}\n", 1)
+    else:
+        newer += f"\n## Unreleased\n\n- {plant.entry}\n"
+    return {breaks: f"{breaks.read_text()}\n{plant.breaks}\n", changelog: newer + heading + older}
+
+
+@contextlib.contextmanager
+def edited(texts):
+    originals = {path: path.read_text() for path in texts}
     try:
-        for path, text in matches.items():
-            path.write_text(re.sub(plant.old, plant.new, text))
+        for path, text in texts.items():
+            path.write_text(text)
         yield
     finally:
-        for path, text in matches.items():
+        for path, text in originals.items():
             path.write_text(text)
 
 
 def guard(parts, code):
-    return execute([COPY.source / "tests/released/run", *parts], code, BUILD_S).stdout
+    run = [COPY.source / "tests/released/run", "--release", releases()[-1].name]
+    return execute([*run, *parts], code, BUILD_S).stdout
+
+
+def check_plant(plant):
+    with edited(edited_notes(plant)):
+        for part, reason in plant.reasons.items():
+            output = guard([part], 0 if reason is None else 1)
+            expect(re.search(reason or "", output), f"{part} fails for another reason:\n{output}")
 
 
 def check_plants(report, plants):
@@ -112,12 +165,15 @@ def check_plants(report, plants):
         copy_tree()
         COPY.compile()
         guard(sorted({part for plant in plants for part in plant.reasons}), 0)
-    for plant in plants:
-        with report.check(f"{plant.name} is caught"), planted(plant):
+    # Plants with the same change of the sources share a build.
+    for _, group in itertools.groupby(plants, lambda plant: (plant.files, plant.old, plant.new)):
+        group = list(group)
+        with edited(edited_sources(group[0])):
             COPY.compile()
-            for part, reason in plant.reasons.items():
-                output = guard([part], 1)
-                expect(re.search(reason, output), f"{part} fails for another reason:\n{output}")
+            for plant in group:
+                verdict = "is caught" if any(plant.reasons.values()) else "passes"
+                with report.check(f"{plant.name} {verdict}"):
+                    check_plant(plant)
 
 
 def main():

@@ -45,7 +45,8 @@ def use_as_client(cluster, client, address):
     run("fence", "run", "--token", str(token), cluster.work.dir, "--", "true")
 
 
-def check_recovery(report, build, fixture, client):
+def check_recovery(report, build, fixture, client=None):
+    """The build recovers the cluster. `client` is another build whose command then uses it."""
     with Workspace() as work:
         with report.step(f"{fixture.name}: its backup is recovered onto new keys"):
             work.set_clock(fixture.made_s + 60)
@@ -54,4 +55,4 @@ def check_recovery(report, build, fixture, client):
             height = cluster.wait_for_agreement(cluster.nodes)
             cluster.verify_chain(cluster.nodes[-1], height)
         with report.check(f"{fixture.name}: a client finds the recovered cluster"):
-            use_as_client(cluster, client, address)
+            use_as_client(cluster, client or build, address)

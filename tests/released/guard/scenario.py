@@ -11,8 +11,7 @@ import scenario_0_2
 import scenario_0_3
 import scenario_0_4
 import scenario_0_5
-from fixtures import is_of_0_2, is_of_0_3, is_of_0_4, is_of_0_5
-from harness import TODAY, expect, json_documents, wait_until
+from harness import expect, json_documents, wait_until
 from interface import json_facts, route_facts
 from programs import run_python_code
 
@@ -71,15 +70,8 @@ UNSTEADY = re.compile(
 
 
 class Scenario:
-    """It has the steps that the release `version` can play."""
-
-    def __init__(self, cluster, version):
+    def __init__(self, cluster):
         self.cluster = cluster
-        self.version = version
-        self.is_of_0_2 = is_of_0_2(version)
-        self.is_of_0_3 = is_of_0_3(version)
-        self.is_of_0_4 = is_of_0_4(version)
-        self.is_of_0_5 = is_of_0_5(version)
         self.facts = set()
         self.read_facts = set()  # of the last read()
 
@@ -109,10 +101,8 @@ class Scenario:
         return self.cluster.dir / name
 
     def play(self, while_n4_is_down=lambda: None, is_for_fixture=False):
-        if self.is_of_0_2:
-            self.cluster.env |= scenario_0_2.SETTINGS
-        if self.cluster.build is TODAY or self.is_of_0_3:  # its pruned node is to stay so
-            self.cluster.env["APM2_LEDGER_REFILL"] = "false"
+        self.cluster.env |= scenario_0_2.SETTINGS
+        self.cluster.env["APM2_LEDGER_REFILL"] = "false"  # its pruned node is to stay so
         self.type("dev up", "--dir", self.cluster.dir, "--net", self.cluster.net)
         self.path("passphrase").write_text("the passphrase of a test\n")
         self.path("passphrase").chmod(0o600)
@@ -121,27 +111,20 @@ class Scenario:
         self.wrappers()
         self.failures()
         self.validators(while_n4_is_down)
-        if self.is_of_0_5 and is_for_fixture:  # before the proposals that are to stay valid
+        if is_for_fixture:  # before the proposals that are to stay valid
             scenario_0_5.replace_t0(self, NODES)
         self.namespaces()
         self.observations()
-        if self.is_of_0_2:
-            scenario_0_2.play(self, NODES)
-        if self.is_of_0_3:
-            scenario_0_3.play(self)
-        if self.is_of_0_4:
-            scenario_0_4.play(self)
-        if self.is_of_0_5:
-            scenario_0_5.play(self)
-        if self.is_of_0_5 and is_for_fixture:
+        scenario_0_2.play(self, NODES)
+        scenario_0_3.play(self)
+        scenario_0_4.play(self)
+        scenario_0_5.play(self)
+        if is_for_fixture:
             scenario_0_5.age_a_policy(self)
-        if self.is_of_0_4 and is_for_fixture:
             scenario_0_4.raise_revisions(self)
-        if self.is_of_0_2:
-            scenario_0_2.pruning(self)
+        scenario_0_2.pruning(self)
         self.files()
-        if self.is_of_0_5:
-            scenario_0_5.files(self)
+        scenario_0_5.files(self)
         self.cluster.wait_for_agreement(NODES)
         self.read()
 
@@ -178,7 +161,7 @@ class Scenario:
         self.type("key show", rotated)
 
     def wrappers(self):
-        hold = ["lease", "hold", "db/job", "--holder", "job", "--ttl", "30s", "--"]
+        hold = ["lease", "hold", "db/job", "--holder", "job", "--ttl", "1h", "--"]
         done = self.cluster.run(*hold, "sh", "-c", "env; exit 7", code=7)
         names = [line.split("=")[0] for line in done.stdout.splitlines()]
         self.facts |= {f"environment lease hold: {n}" for n in names if n.startswith("APM2_LEASE")}
@@ -279,11 +262,9 @@ class Scenario:
 
     def read(self):
         """Changes nothing, so it can be repeated until every field has been seen."""
-        reader = Scenario(self.cluster, self.version)
-        lines = READS + (scenario_0_2.READS if self.is_of_0_2 else [])
-        lines += scenario_0_3.READS if self.is_of_0_3 else []
-        lines += scenario_0_4.READS if self.is_of_0_4 else []
-        for line in lines + (scenario_0_5.READS if self.is_of_0_5 else []):
+        reader = Scenario(self.cluster)
+        parts = scenario_0_2, scenario_0_3, scenario_0_4, scenario_0_5
+        for line in READS + [line for part in parts for line in part.READS]:
             # The last 20 records need not be of all kinds.
             reader.type(line, *(["--lines", "1000"] if line == "ledger tail" else []), code=None)
         facts = reader.facts | route_facts(f"{self.cluster.net}.1")

@@ -160,7 +160,7 @@ def set_parameter(s, assignment):
 
 
 def raise_revisions(s):
-    """Only for a fixture: the programs of earlier releases take a token for a record's number."""
+    """Only for a fixture, to save time. Leaves a cursor from after the raise."""
     set_parameter(s, f"revisions={REVISIONS}")
     for value in range(10):  # enough for another saved state
         s.cluster.run("object", "put", "raised", value)

@@ -3,13 +3,14 @@
 import json
 import re
 import shutil
+from collections import defaultdict
 
 import stored_0_2
 import stored_0_3
 import stored_0_4
 import stored_0_5
 from clusters import RestoredCluster
-from harness import Failure, Workspace, expect, wait_until
+from harness import Failure, Workspace, expect, json_documents, wait_until
 from refusals import check_refusals
 from scenario_0_2 import PRUNED_NODE
 from scenario_0_5 import AGED
@@ -142,7 +143,7 @@ class Opening:
         for node in nodes[1:]:
             self.cluster.start(node, self.cluster.build)
         self.cluster.wait_for_agreement(nodes)
-        wait_until(lambda: self.cluster.run("lease", "get", JOURNAL_LEASE), 20)
+        wait_until(lambda: self.cluster.run("lease", "get", JOURNAL_LEASE))
 
     def questions(self):
         """Everything that the cluster holds. The fixture keeps these questions with the answers."""
@@ -171,6 +172,25 @@ class Opening:
         evidence = self.ask("consensus byzantine-evidence list --node n1")["evidence"]
         lines += [f"consensus byzantine-evidence show {row['id']}" for row in evidence]
         return [f"{line} --node n1" for line in lines]
+
+
+def records_of(cluster, questions):
+    """The answers to these `event get` questions.
+
+    One command for each record would take most of the guard's time. So only each namespace's first
+    and last questions are put as they are, and `ledger tail` prints the records between them.
+    """
+    spaces, answers = defaultdict(dict), {}
+    for question in questions:
+        space, seq = re.search(r"--namespace (\S+) --seq (\d+)", question).groups()
+        spaces[space][int(seq)] = question
+    for space, asked in spaces.items():
+        tail = "--json", "ledger", "tail", "--from=0", f"--namespace={space}", "--node=n1"
+        records = json_documents(cluster.run(*tail).stdout)
+        answers |= {asked[row["seq"]]: row for row in records if row["seq"] in asked}
+        for question in asked[min(asked)], asked[max(asked)]:
+            answers[question] = cluster.ask(*question.split())
+    return answers
 
 
 def compare(released, answers):
@@ -273,18 +293,18 @@ def check_release(report, build, fixture, only_replays=False):
         records = {q: a for q, a in released["cluster"].items() if q.startswith("event get ")}
         state = {q: a for q, a in released["cluster"].items() if q not in records}
         with report.check(f"{name}: {len(state)} answers are those of the release"):
-            wait_until(lambda: compare(state, opening.answers(state)), 5)
+            wait_until(lambda: compare(state, opening.answers(state)))
         if late_node:
             with report.step(f"{name}: the pruned node votes too"):
                 cluster.start(late_node, build)
                 cluster.wait_for_agreement(cluster.nodes)
         with report.check(f"{name}: the validators are those of the release"):
-            wait_until(lambda: compare(validators, opening.answers(validators)), 20)
+            wait_until(lambda: compare(validators, opening.answers(validators)))
         for title, check in checks_of(fixture):
             with report.check(f"{name}: {title}"):
                 check(cluster)
         with report.check(f"{name}: for {len(records)} records, answers are those of the release"):
-            compare(records, opening.answers(records))
+            compare(records, records_of(cluster, records))
         with report.check(f"{name}: its records have proofs"):
             prove_old_records(cluster)
         with report.check(f"{name}: the stored keys commit"):

@@ -51,6 +51,9 @@ def continue_revisions(cluster):
     with cluster.running("--json", "object", "watch", "raised", "--from", cursor) as watch:
         change = json_documents(watch.stdout.readline())[0]
     expect(change["revision"] == revision, f"the watch tells {change}")
+    record = cluster.ask("event", "get", "--token", revision)
+    said = cluster.run("proof", "get", "--seq", revision, code=1).stderr
+    expect(f"token of record {record['seq']}" in said, said)
 
 
 def use_the_login(cluster):
