@@ -3,6 +3,12 @@ unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
 # Where it is installed, gold links the many test programs in half the time.
 quick_linker = get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-fuse-ld=gold') : []
 
+# It only catches a hang. Check's own limit comes first, and names the test.
+hang_s = 4 * cc.get_define('PATIENCE_S', prefix: '#include "tests/support/patience.h"',
+  include_directories: root_inc, dependencies: check).to_int()
+# The suite `timed` holds the claims that need a real clock. Only the campaign runs it.
+timed_env = ['TIMED_TESTS=1']
+
 quick_check = declare_dependency(dependencies: check, link_args: '-Wl,--wrap=_mark_point',
   link_with: static_library('sampled_marks', 'support/sampled_marks.c'))
 

@@ -3,5 +3,5 @@ exchange_sim = executable('exchange_sim',
   'exchange_sim.c', 'act.c', 'check.c', 'liar.c', 'observe.c', 'shelf.c', 'world.c',
   'anchors.c', 'mergers.c', 'tables.c',
   include_directories: root_inc, dependencies: entropy_parts_dep)
-test('exchange sim', exchange_sim, args: ['1', '100'], suite: 'sim', timeout: 120)
-test('anchor sim', exchange_sim, args: ['--anchors', '1', '6'], suite: 'sim', timeout: 120)
+test('exchange sim', exchange_sim, args: ['1', '100'], suite: 'sim', timeout: hang_s)
+test('anchor sim', exchange_sim, args: ['--anchors', '1', '6'], suite: 'sim', timeout: hang_s)

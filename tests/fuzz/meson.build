@@ -26,7 +26,7 @@ foreach group : fuzz_targets
       test(target,
         executable('replay_' + name, file, link_whole: fuzz_frame, include_directories: root_inc,
           dependencies: group[0]),
-        args: [meson.current_source_dir() / 'corpus' / name], suite: 'unit', timeout: 60)
+        args: [meson.current_source_dir() / 'corpus' / name], suite: 'unit', timeout: hang_s)
     endif
   endforeach
 endforeach

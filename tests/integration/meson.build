@@ -21,11 +21,16 @@ integration_tests = {
   'merged_tables': [['../support/pg.c'], [entropy_dep]],
   'store_read': [['../support/pg.c', '../support/store_rig.c'], [node_dep]],
 }
+with_timed_cases = ['bus', 'bus_connections', 'client_answers', 'db_site', 'port_probe', 'store_journal']
 foreach name, parts : integration_tests
-  test(name, executable('test_integration_' + name, ['test_@0@.c'.format(name)] + parts[0],
+  program = executable('test_integration_' + name, ['test_@0@.c'.format(name)] + parts[0],
       include_directories: root_inc, dependencies: parts[1] + [check, threads, pq],
       c_args: [unoptimised, '-DPG_SCRIPT="@0@"'.format(meson.project_source_root() / 'tests/support/pg.sh'),
-        '-DFENCE_SQL="@0@"'.format(meson.project_source_root() / 'deploy/fences/postgresql.sql')]),
-    suite: 'integration', timeout: 300,
+        '-DFENCE_SQL="@0@"'.format(meson.project_source_root() / 'deploy/fences/postgresql.sql')])
+  test(name, program, suite: 'integration', timeout: hang_s,
     priority: name in ['db', 'db_site', 'store', 'store_faults', 'store_journal'] ? 1 : 0) # the longest
+  if name in with_timed_cases
+    test(name + ' timed', program, suite: 'timed', timeout: hang_s, env: timed_env,
+      is_parallel: false)
+  endif
 endforeach

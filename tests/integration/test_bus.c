@@ -18,6 +18,13 @@ static void expect_alive(void)
     expect(buses[0], 1, text("still here"));
 }
 
+static void await_refusal(uint64_t n_before)
+{
+    for (int i = 0; i < PATIENCE_MS / 10 && zap_refused(sites[0].zap) == n_before; i++)
+        usleep(10000);
+    ck_assert_uint_gt(zap_refused(sites[0].zap), n_before);
+}
+
 START_TEST(two_peers_exchange)
 {
     open_both();
@@ -38,22 +45,22 @@ START_TEST(two_peers_exchange)
 }
 END_TEST
 
-/* As much as the queue takes, to a peer that reads nothing. */
-static unsigned fill_bulk(struct span body)
+/* Sends to a peer that reads nothing, until the queue is full. That takes a bounded amount. */
+static void fill_bulk(struct span body)
 {
-    unsigned n = 0;
-    for (int i = 0; i < PATIENCE_MS / 10 && bus_send_bulk(buses[0], 2, body) == 0; i++)
-        usleep(10000); /* until it is connected */
-    for (int idle = 0; n < 1000 && idle < 20; n++, idle++) {
-        if (bus_send_bulk(buses[0], 2, body) != 0)
+    unsigned n_sent = 0;
+
+    for (int idle = 0; idle < 20 || bus_bulk_room(buses[0], 1) >= body.size; idle++) {
+        if (bus_send_bulk(buses[0], 2, body) != 0) {
+            ck_assert_uint_lt(++n_sent, 1000);
             idle = 0;
-        else
+        } else {
             usleep(10000);
+        }
     }
-    return n;
 }
 
-START_TEST(a_vote_overtakes_bodies_and_what_waits_is_bounded)
+START_TEST(a_vote_overtakes_bodies)
 {
     static uint8_t body[MIB];
     struct bus_message message;
@@ -61,8 +68,7 @@ START_TEST(a_vote_overtakes_bodies_and_what_waits_is_bounded)
     open_both();
     send_soon(0, 1, text("hello"));
     expect(buses[1], 0, text("hello"));
-    ck_assert_uint_lt(fill_bulk(span_of(body, sizeof(body))), 1000);
-    ck_assert_uint_lt(bus_bulk_room(buses[0], 1), sizeof(body));
+    fill_bulk(span_of(body, sizeof(body)));
 
     ck_assert(bus_send(buses[0], 1, text("vote")));
     usleep(SILENCE_MS * 1000);
@@ -75,12 +81,11 @@ START_TEST(a_vote_overtakes_bodies_and_what_waits_is_bounded)
 }
 END_TEST
 
-START_TEST(what_a_deaf_peer_left_is_taken_back)
+START_TEST(what_a_deaf_peer_left_is_bounded_and_taken_back)
 {
     static uint8_t body[MIB];
     open_both();
-    (void)fill_bulk(span_of(body, sizeof(body)));
-    ck_assert_uint_lt(bus_bulk_room(buses[0], 1), sizeof(body));
+    fill_bulk(span_of(body, sizeof(body)));
 
     bus_destroy(&buses[1]);
     for (int i = 0; i < PATIENCE_MS / 10 && bus_bulk_room(buses[0], 1) < BUS_BULK_BYTES_MAX; i++) {
@@ -100,8 +105,8 @@ START_TEST(an_unknown_key_reaches_no_decoder)
     curve_pair_new(&stranger);
     void *dealer = dealer_to(context, PORT, &stranger);
     zmq_send(dealer, "let me in", 9, ZMQ_DONTWAIT);
+    await_refusal(before);
     expect_silence(buses[0]);
-    ck_assert_uint_gt(zap_refused(sites[0].zap), before);
     expect_alive();
     close_dealer(context, dealer);
 }
@@ -189,14 +194,12 @@ START_TEST(who_was_refused_gets_in_once_it_is_known)
     ck_assert_int_eq(bus_set_peers(buses[0], nullptr, 0, &detail), APM_OK);
     uint64_t refused = zap_refused(sites[0].zap);
     ck_assert_int_eq(open_bus(1, (struct bus_rate){0}), APM_OK);
-    for (int i = 0; i < PATIENCE_MS / 10 && zap_refused(sites[0].zap) == refused; i++)
-        usleep(10000);
-    ck_assert_uint_gt(zap_refused(sites[0].zap), refused);
+    await_refusal(refused);
 
     struct bus_peer peer = peer_of(1);
     ck_assert_int_eq(bus_set_peers(buses[0], &peer, 1, &detail), APM_OK);
     uint64_t start_ms = clock_mono_ms();
-    while (!bus_send(buses[1], 0, text("late")) && clock_mono_ms() < start_ms + 20000) {
+    while (!bus_send(buses[1], 0, text("late")) && clock_mono_ms() < start_ms + PATIENCE_MS) {
         (void)bus_turn(buses[1], clock_mono_ms());
         usleep(10000);
     }
@@ -331,8 +334,8 @@ END_TEST
 
 UNIT_MAIN("bus", two_sites, close_bus, {
     tcase_add_test(tc, two_peers_exchange);
-    tcase_add_test(tc, a_vote_overtakes_bodies_and_what_waits_is_bounded);
-    tcase_add_test(tc, what_a_deaf_peer_left_is_taken_back);
+    tcase_add_test(timed, a_vote_overtakes_bodies);
+    tcase_add_test(tc, what_a_deaf_peer_left_is_bounded_and_taken_back);
     tcase_add_test(tc, an_unknown_key_reaches_no_decoder);
     tcase_add_test(tc, a_dead_handler_lets_nobody_in);
     tcase_add_test(tc, a_plain_connection_is_refused);

@@ -13,6 +13,8 @@
 #include <sys/resource.h>
 
 #define SILENT (BUS_CONNECTIONS_MAX + 200u)
+constexpr unsigned TURN_MS = 20;
+constexpr unsigned TURNS_MAX = PATIENCE_MS / TURN_MS;
 
 /* Both ends are ours: twice what a bus counts on. */
 static void raise_descriptors(void)
@@ -30,7 +32,7 @@ static uint32_t turn(struct bus *bus, unsigned n)
     static uint64_t now_ms = 1000;
     uint32_t n_cut = 0;
     for (unsigned i = 0; i < n; i++) {
-        usleep(20000); /* libzmq's thread has its share */
+        usleep(TURN_MS * 1000); /* libzmq's thread has its share */
         now_ms += 200;
         n_cut += bus_turn(bus, now_ms);
     }
@@ -105,7 +107,7 @@ START_TEST(a_peers_unfinished_messages_are_cut_off_whatever_its_address)
         const struct raw_curve curve = connect_as_peer(htonl(INADDR_LOOPBACK + i));
         ck_assert(raw_curve_begin(&curve, (size_t)4 * MIB));
     }
-    for (unsigned i = 0; i < 200 && n_cut < 3; i++)
+    for (unsigned i = 0; i < TURNS_MAX && n_cut < 3; i++)
         n_cut += turn(buses[0], 1);
     ck_assert_uint_eq(n_cut, 3); /* two fit */
     send_soon(1, 0, text("its own"));
@@ -117,7 +119,7 @@ static void await_no_deadline(int alarm_fd)
 {
     eventfd_t n_rings;
 
-    for (unsigned i = 0; i < 1000 && bus_deadline_ms(buses[0]) != CLOCK_NEVER; i++)
+    for (unsigned i = 0; i < TURNS_MAX && bus_deadline_ms(buses[0]) != CLOCK_NEVER; i++)
         (void)turn(buses[0], 1);
     (void)eventfd_read(alarm_fd, &n_rings);
 }
@@ -167,7 +169,7 @@ START_TEST(a_bus_wants_turns_while_a_peer_is_away)
 {
     (void)open_quiet_buses();
     bus_destroy(&buses[1]);
-    for (unsigned i = 0; i < 1000 && bus_deadline_ms(buses[0]) == CLOCK_NEVER; i++)
+    for (unsigned i = 0; i < TURNS_MAX && bus_deadline_ms(buses[0]) == CLOCK_NEVER; i++)
         (void)turn(buses[0], 1);
     (void)turn(buses[0], 5);
     ck_assert_uint_ne(bus_deadline_ms(buses[0]), CLOCK_NEVER);
@@ -235,7 +237,7 @@ START_TEST(a_peer_that_answered_is_dialled_again)
     }
     bus_destroy(&buses[1]);
     ck_assert_int_eq(reopen_bus(1, (struct bus_rate){0}), APM_OK);
-    for (unsigned i = 0; i < 200 && !bus_socket_has_message(bus_socket(buses[1])); i++) {
+    for (unsigned i = 0; i < TURNS_MAX && !bus_socket_has_message(bus_socket(buses[1])); i++) {
         (void)bus_send(buses[0], 1, text("again"));
         (void)turn(buses[0], 1);
     }
@@ -337,7 +339,7 @@ START_TEST(sockets_of_other_contexts_are_not_restricted)
 END_TEST
 
 UNIT_MAIN("bus connections", two_sites, close_bus, {
-    tcase_add_test(tc, silent_connections_make_room_for_peers);
+    tcase_add_test(timed, silent_connections_make_room_for_peers);
     tcase_add_test(tc, a_peer_holds_a_few_connections_only);
     tcase_add_test(tc, a_peers_unfinished_messages_are_cut_off_whatever_its_address);
     tcase_add_test(tc, a_quiet_bus_is_woken_by_a_connection_and_by_an_unfinished_message);

@@ -144,5 +144,5 @@ UNIT_MAIN("client_answers", open_listener, close_listener, {
     tcase_add_test(tc, one_deaf_client_gets_no_more_than_its_part);
     tcase_add_loop_test(tc, many_deaf_clients_share_one_limit_whatever_the_size_of_the_answers, 0,
                         (int)N_ELEMENTS(answer_sizes));
-    tcase_add_test(tc, the_deaf_go_before_one_who_has_just_got_more);
+    tcase_add_test(timed, the_deaf_go_before_one_who_has_just_got_more);
 })

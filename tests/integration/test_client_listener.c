@@ -4,6 +4,7 @@
 #include "tests/support/unit.h"
 
 #include <arpa/inet.h>
+#include <dirent.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -204,6 +205,16 @@ static unsigned turn_for(struct client_listener *listener, uint64_t ms)
     return n_cut;
 }
 
+/* Turns until the listener has cut at least this many connections, and returns how many. */
+static unsigned await_cuts(struct client_listener *listener, unsigned n)
+{
+    unsigned n_cut = 0;
+    for (int i = 0; i < PATIENCE_MS / 20 && n_cut < n; i++)
+        n_cut += turn_for(listener, 20);
+    ck_assert_uint_ge(n_cut, n);
+    return n_cut;
+}
+
 static void must_serve(struct client_listener *listener, struct client_connection *client)
 {
     struct client_listener_message message;
@@ -236,7 +247,7 @@ START_TEST(a_message_without_end_is_cut_off)
         (void)begin_message();
         n_cut += turn_for(listener, 80);
     }
-    ck_assert_uint_gt(n_cut, 0);
+    (void)await_cuts(listener, n_cut == 0);
     ck_assert_uint_gt(sent_bytes, CLIENT_LISTENER_WAITING_BYTES_MAX / 2);
     must_serve(listener, client);
     client_connection_destroy(&client);
@@ -279,7 +290,7 @@ START_TEST(a_whole_message_hides_no_unfinished_one)
         client_listener_message_release(&message);
         ck_assert_int_eq(client_listener_receive(listener, &message), CLIENT_LISTENER_NOTHING);
     }
-    ck_assert_uint_gt(n_cut, 0);
+    (void)await_cuts(listener, n_cut == 0);
     client_listener_destroy(&listener);
 }
 END_TEST
@@ -292,6 +303,8 @@ START_TEST(who_hangs_up_in_a_message_leaves_no_backlog)
     for (size_t i = 0; i < N_ELEMENTS(fds); i++)
         close(fds[i]);
     ck_assert_uint_eq(turn_for(listener, 200), 0);
+    for (int i = 0; i < PATIENCE_MS / 20 && client_listener_has_backlog(listener); i++)
+        ck_assert_uint_eq(turn_for(listener, 20), 0);
     ck_assert(!client_listener_has_backlog(listener));
     client_listener_destroy(&listener);
 }
@@ -305,6 +318,18 @@ static void raise_files(void)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &files), 0);
 }
 
+static unsigned count_descriptors(void)
+{
+    DIR *folder = opendir("/proc/self/fd");
+    unsigned n = 0;
+
+    ck_assert_ptr_nonnull(folder);
+    while (readdir(folder) != nullptr)
+        n++;
+    (void)closedir(folder);
+    return n;
+}
+
 START_TEST(connections_beyond_the_bound_are_shut_and_the_rest_stay)
 {
     struct client_listener *listener = open_door();
@@ -312,6 +337,7 @@ START_TEST(connections_beyond_the_bound_are_shut_and_the_rest_stay)
     must_serve(listener, client);
     static int fds[CLIENT_LISTENER_HELD(CLIENT_LISTENER_ADMITTED_DEFAULT) + 20];
     raise_files();
+    const unsigned n_open = count_descriptors();
     unsigned n_cut = 0;
     for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
         fds[i] = tcp_to(PORT);
@@ -324,7 +350,9 @@ START_TEST(connections_beyond_the_bound_are_shut_and_the_rest_stay)
     for (size_t i = 0; i < N_ELEMENTS(fds); i++)
         close(fds[i]);
 
-    /* Their places are free again. */
+    /* Their places are free again, once libzmq has closed its ends too. */
+    while (count_descriptors() > n_open)
+        ck_assert_uint_eq(turn_for(listener, 20), 0);
     ck_assert_uint_eq(turn_for(listener, 500), 0);
     for (size_t i = 0; i < 100; i++)
         fds[i] = tcp_to(PORT);
@@ -358,7 +386,7 @@ START_TEST(talkers_make_room_for_a_newcomer)
     ck_assert_int_eq(door_next(listener, &message, PATIENCE_MS), CLIENT_LISTENER_MESSAGE);
     struct client_listener_route route = message.route;
     client_listener_message_release(&message);
-    ck_assert_uint_ge(turn_for(listener, 300), 1);
+    (void)await_cuts(listener, 1);
     ck_assert_int_eq(client_listener_send(listener, &route, text("welcome")), APM_OK);
 
     for (size_t i = 0; i < N_ELEMENTS(talkers); i++)

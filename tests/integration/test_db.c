@@ -9,9 +9,9 @@
 #include "common/platform/db/migrate.h"
 #include "common/platform/os/clock.h"
 #include "tests/support/pg.h"
+#include "tests/support/test_clock.h"
 
 #define DATABASE "db_test"
-constexpr unsigned PATIENCE_MS = 20000;
 
 static struct pg pg;
 static char conninfo[160];
@@ -22,7 +22,7 @@ static const struct db_statement statements[] = {
     [ONE] = {"one", "SELECT 1::bigint"},
     [DIVIDE_BY_ZERO] = {"divide_by_zero", "SELECT 1 / (count(*) - count(*)) FROM fence"},
     [ROLLBACK] = {"rollback", "ROLLBACK"},
-    [SLEEP] = {"sleep", "SELECT pg_sleep(5)"},
+    [SLEEP] = {"sleep", "SELECT pg_sleep(3600)"},
     [SAME] = {"same", "SELECT $1::bigint, $2::bytea, $3::text, ($4::bytea IS NULL)::int::bigint,"
                       " ($5::bigint[])[2], (($6::bytea[])[2] IS NULL)::int::bigint,"
                       " array_length($6::bytea[], 1)::bigint"},
@@ -53,7 +53,7 @@ static struct db_setup setup_of(void)
         .n_statements = N_STATEMENTS,
         .schema_min = 1,
         .schema_max = n_migrations,
-        .timeout_ms = PATIENCE_MS / 2,
+        .timeout_ms = PATIENCE_MS,
         .seed = 5,
     };
 }
@@ -68,11 +68,10 @@ static void turn(struct db *db)
     db_ready(db, clock_mono_ms());
 }
 
-static struct db *connected_with(uint64_t timeout_ms)
+static struct db *connected(void)
 {
     char given[512];
     struct db_setup setup = setup_of();
-    setup.timeout_ms = timeout_ms;
     (void)snprintf(given, sizeof(given), "%s", setup.conninfo);
     setup.conninfo = given;
     struct db *db = db_new(&setup);
@@ -82,11 +81,6 @@ static struct db *connected_with(uint64_t timeout_ms)
         turn(db);
     ck_assert_msg(db_is_up(db), "%s", db_detail(db));
     return db;
-}
-
-static struct db *connected(void)
-{
-    return connected_with(setup_of().timeout_ms);
 }
 
 /* Turns until the connection has come to a final error. */
@@ -255,11 +249,11 @@ START_TEST(a_server_that_forgets_is_refused)
     migrated();
     (void)snprintf(sql, sizeof(sql), "ALTER SYSTEM SET %s = off", settings[_i]);
     pg_exec(&pg, "postgres", sql, nullptr);
-    pg_exec(&pg, "postgres", "SELECT pg_reload_conf(), pg_sleep(0.3)", nullptr);
+    pg_reload(&pg);
     struct db_setup setup = setup_of();
     enum apm_err err = refused(&setup, detail);
     pg_exec(&pg, "postgres", "ALTER SYSTEM RESET ALL", nullptr);
-    pg_exec(&pg, "postgres", "SELECT pg_reload_conf(), pg_sleep(0.3)", nullptr);
+    pg_reload(&pg);
     ck_assert_int_eq(err, APM_ERR_CONFIG);
     ck_assert_ptr_nonnull(strstr(detail, settings[_i]));
 }
@@ -375,16 +369,18 @@ END_TEST
 START_TEST(a_silent_server_is_dropped_and_tried_again)
 {
     migrated();
-    struct db *db = connected_with(1000);
+    struct db *db = connected();
     struct answer answer = {.is_there = false}, after = {.is_there = false};
-    uint64_t before = clock_mono_ms();
     run(db, SLEEP, &answer);
     db_flush(db);
+    test_clock_stop();
+    turn(db); /* the silence begins */
+    test_clock_advance_ms(setup_of().timeout_ms);
     await(db, &answer);
     ck_assert_int_eq(answer.err, APM_ERR_DB_UNREACHABLE);
-    ck_assert_uint_lt(clock_mono_ms() - before, 5000); /* when the server would answer */
 
-    while (!db_is_up(db) && clock_mono_ms() - before < PATIENCE_MS)
+    test_clock_run();
+    while (!db_is_up(db))
         turn(db);
     run(db, ONE, &after);
     db_flush(db);
@@ -397,9 +393,9 @@ END_TEST
 START_TEST(idle_time_is_not_silence)
 {
     migrated();
-    struct db *db = connected_with(1000);
+    struct db *db = connected();
     turn(db);
-    poll(nullptr, 0, 1200);
+    test_clock_advance_ms(2 * setup_of().timeout_ms);
     struct answer answer = {.is_there = false};
     run(db, ONE, &answer);
     db_flush(db);
@@ -415,7 +411,7 @@ static bool has_answered_slowly;
 static void on_answer_slowly(void *db, enum apm_err err, const struct db_rows *)
 {
     ck_assert_int_eq(err, APM_OK);
-    (void)poll(nullptr, 0, 300);
+    test_clock_advance_ms(300);
     run(db, SLEEP, nullptr);
     db_flush(db);
     has_answered_slowly = true;
@@ -439,9 +435,7 @@ END_TEST
 static Suite *suite(void)
 {
     Suite *db = suite_create("db");
-    TCase *tc = tcase_create("db");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, fresh, nullptr);
+    TCase *tc = patient_case(db, "db", fresh, nullptr);
     tcase_add_test(tc, migrating_twice_is_migrating_once);
     tcase_add_test(tc, a_dropped_table_of_schemas_is_made_anew);
     tcase_add_test(tc, a_changed_migration_is_refused);
@@ -459,7 +453,6 @@ static Suite *suite(void)
     tcase_add_test(tc, a_silent_server_is_dropped_and_tried_again);
     tcase_add_test(tc, idle_time_is_not_silence);
     tcase_add_test(tc, a_slow_callback_is_not_the_servers_silence);
-    suite_add_tcase(db, tc);
     return db;
 }
 

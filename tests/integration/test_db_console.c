@@ -26,13 +26,14 @@ START_TEST(who_holds_the_lock_is_named)
     struct migrate_report report;
     ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_OK);
     struct db_console_setup setup = {
-        .conninfo = conninfo, .program = "vacuum-by-hand", .timeout_ms = 200};
+        .conninfo = conninfo, .program = "vacuum-by-hand", .timeout_ms = PATIENCE_MS};
     struct db_console *holder = nullptr, *waiter = nullptr;
     struct error_detail why;
     ck_assert_int_eq(db_console_open(&setup, &holder, &why), APM_OK);
     PQclear(db_console_run(holder, "BEGIN; LOCK TABLE fence IN ACCESS EXCLUSIVE MODE"));
 
     setup.program = "reader";
+    setup.timeout_ms = 200;
     setup.is_patient = _i == 1; /* with the server's work, but not with others' locks */
     ck_assert_int_eq(db_console_open(&setup, &waiter, &why), APM_OK);
     ck_assert_ptr_null(db_console_run(waiter, "SELECT * FROM fence"));
@@ -50,7 +51,8 @@ START_TEST(only_the_patient_wait_for_long_work)
     struct db_console *console = nullptr;
     struct error_detail why;
     ck_assert_int_eq(db_console_open(&setup, &console, &why), APM_OK);
-    PGresult *result = db_console_run(console, "SELECT pg_sleep(1)");
+    PGresult *result =
+        db_console_run(console, setup.is_patient ? "SELECT pg_sleep(1)" : "SELECT pg_sleep(3600)");
     ck_assert_int_eq(PQresultStatus(result) == PGRES_TUPLES_OK, _i == 1);
     PQclear(result);
     db_console_close(&console);
@@ -90,7 +92,7 @@ START_TEST(the_patient_give_up_a_silent_connection_and_its_locks)
     ck_assert_msg(strstr(why.text, "has gone silent") != nullptr, "%s", why.text);
     ck_assert_int_eq(db_console_open(&(struct db_console_setup){.conninfo = conninfo,
                                                                 .program = "next",
-                                                                .timeout_ms = 10000},
+                                                                .timeout_ms = PATIENCE_MS},
                                      &next, &why),
                      APM_OK);
     ck_assert_msg(db_console_do(next, "SELECT pg_advisory_lock(1)", &why) == APM_OK, "%s",
@@ -127,13 +129,10 @@ END_TEST
 int main(void)
 {
     Suite *suite = suite_create("db_console");
-    TCase *tc = tcase_create("db_console");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, fresh, nullptr);
+    TCase *tc = patient_case(suite, "db_console", fresh, nullptr);
     tcase_add_loop_test(tc, who_holds_the_lock_is_named, 0, 2);
     tcase_add_loop_test(tc, only_the_patient_wait_for_long_work, 0, 2);
     tcase_add_loop_test(tc, the_patient_give_up_a_silent_connection_and_its_locks, 0, 2);
     tcase_add_loop_test(tc, a_reset_session_holds_no_lock_and_commits_durably, 0, 2);
-    suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

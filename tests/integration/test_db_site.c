@@ -17,7 +17,6 @@
 #include "tests/support/pg.h"
 
 #define DATABASE "site"
-constexpr unsigned PATIENCE_MS = 30000;
 
 static struct pg pg;
 
@@ -317,9 +316,8 @@ END_TEST
 int main(void)
 {
     Suite *suite = suite_create("db_site");
-    TCase *tc = tcase_create("db_site");
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fresh, nullptr);
+    TCase *tc = patient_case(suite, "db_site", fresh, nullptr);
+    TCase *timed = timed_case(suite, fresh, nullptr);
     tcase_add_test(tc, a_user_without_a_schema_is_told_what_to_do);
     tcase_add_loop_test(tc, a_backup_is_tried_beside_the_tables_of_an_own_schema, 0, 2);
     tcase_add_test(tc, granted_roles_reach_an_own_schema);
@@ -328,9 +326,8 @@ int main(void)
     tcase_add_test(tc, nodes_share_a_database);
     tcase_add_test(tc, a_list_leads_past_a_read_only_server);
     tcase_add_test(tc, a_read_only_server_can_still_be_read);
-    tcase_add_test(tc, a_list_leads_past_a_silent_host);
+    tcase_add_test(timed, a_list_leads_past_a_silent_host);
     tcase_add_test(tc, the_settings_of_a_role_do_not_reach_our_sessions);
     tcase_add_loop_test(tc, a_check_that_did_not_finish_has_not_passed, 0, 3);
-    suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

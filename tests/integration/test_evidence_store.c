@@ -14,7 +14,6 @@
 #include "tests/support/pg.h"
 
 #define DATABASE "evidence_test"
-constexpr unsigned PATIENCE_MS = 20000;
 
 static struct pg pg;
 static char conninfo[512];
@@ -298,15 +297,12 @@ END_TEST
 int main(void)
 {
     Suite *suite = suite_create("evidence_store");
-    TCase *tc = tcase_create("evidence_store");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, migrated, nullptr);
+    TCase *tc = patient_case(suite, "evidence_store", migrated, nullptr);
     tcase_add_test(tc, what_is_kept_is_counted_and_found_after_a_restart);
     tcase_add_test(tc, an_offence_counts_once_and_the_smallest_record_stands);
     tcase_add_test(tc, what_a_session_brings_adds_up);
     tcase_add_test(tc, a_full_share_stops_one_member_and_one_kind);
     tcase_add_test(tc, the_first_acknowledgement_stands);
     tcase_add_test(tc, who_was_overtaken_writes_nothing_and_says_so);
-    suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

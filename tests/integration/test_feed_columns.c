@@ -71,11 +71,8 @@ int main(void)
     if (sodium_init() < 0)
         return EXIT_FAILURE;
     Suite *suite = suite_create("feed_columns");
-    TCase *tc = tcase_create("feed_columns");
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fixture, clear);
+    TCase *tc = patient_case(suite, "feed_columns", fixture, clear);
     tcase_add_test(tc, many_twins_do_not_hold_up_a_write);
     tcase_add_test(tc, an_audit_finds_each_changed_column);
-    suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

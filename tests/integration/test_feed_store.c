@@ -209,15 +209,12 @@ int main(void)
     if (sodium_init() < 0)
         return EXIT_FAILURE;
     Suite *suite = suite_create("feed_store");
-    TCase *tc = tcase_create("feed_store");
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fixture, clear);
+    TCase *tc = patient_case(suite, "feed_store", fixture, clear);
     tcase_add_test(tc, what_was_put_is_listed_and_served);
     tcase_add_test(tc, another_process_finds_it_and_this_one_is_fenced);
     tcase_add_test(tc, a_lost_connection_loses_and_doubles_nothing);
     tcase_add_test(tc, a_forgotten_feed_is_written_anew);
     tcase_add_test(tc, a_page_reads_only_its_own_records);
     tcase_add_test(tc, a_chunk_of_a_long_feed_reads_only_its_own_heads);
-    suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

@@ -92,6 +92,7 @@ START_TEST(a_newer_token_waits_for_the_transactions_of_older_ones)
     ck_assert_str_eq(run(new, "SET lock_timeout = '100ms'"), "");
     ck_assert_str_eq(run(new, "SELECT apm2_fence.enter('r', 12)"), "55P03"); /* not available */
     ck_assert_str_eq(run(old, "COMMIT"), "");
+    ck_assert_str_eq(run(new, "RESET lock_timeout"), "");
     ck_assert_str_eq(run(new, "SELECT apm2_fence.enter('r', 12)"), "");
     ck_assert_str_eq(run(beside, "INSERT INTO t VALUES (4)"), "APM75");
     ck_assert_int_eq(pg_number(&pg, DATABASE, "SELECT sum(v) FROM t"), 1 + 2);
@@ -139,15 +140,12 @@ END_TEST
 static Suite *suite(void)
 {
     Suite *fence = suite_create("fence");
-    TCase *tc = tcase_create("fence");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, setup, nullptr);
+    TCase *tc = patient_case(fence, "fence", setup, nullptr);
     tcase_add_loop_test(tc, an_old_token_is_refused_once_a_newer_one_has_entered, 0,
                         sizeof(writes) / sizeof(writes[0]));
     tcase_add_test(tc, a_newer_token_waits_for_the_transactions_of_older_ones);
     tcase_add_test(tc, a_writer_cannot_change_what_the_fence_remembers);
     tcase_add_test(tc, a_part_is_not_guarded_alone);
-    suite_add_tcase(fence, tc);
     return fence;
 }
 

@@ -15,7 +15,7 @@ START_TEST(its_file_does_not_compress)
 {
     char conninfo[160];
     const struct db_console_setup setup = {
-        .conninfo = conninfo, .program = "test", .timeout_ms = 30000};
+        .conninfo = conninfo, .program = "test", .timeout_ms = PATIENCE_MS};
     struct db_console *console = nullptr;
     struct migrate_report report;
     struct ledger_error error;
@@ -46,10 +46,8 @@ END_TEST
 int main(void)
 {
     Suite *suite = suite_create("ledger_reserve");
-    TCase *tc = tcase_create("ledger_reserve");
+    TCase *tc = patient_case(suite, "ledger_reserve", nullptr, nullptr);
 
-    tcase_set_timeout(tc, 60);
     tcase_add_test(tc, its_file_does_not_compress);
-    suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

@@ -160,13 +160,10 @@ int main(void)
     if (sodium_init() < 0)
         return EXIT_FAILURE;
     Suite *suite = suite_create("merged_tables");
-    TCase *tc = tcase_create("merged_tables");
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fixture, clear);
+    TCase *tc = patient_case(suite, "merged_tables", fixture, clear);
     tcase_add_checked_fixture(tc, fill_layers, close_tables);
     tcase_add_test(tc, readers_see_the_anchor_and_later_writes_between_all_pages);
     tcase_add_test(tc, an_end_between_two_pages_leaves_the_live_layer_whole);
     tcase_add_test(tc, clearing_the_draft_spares_the_other_layers);
-    suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

@@ -1,6 +1,7 @@
 /* port_probe, port_watch: what a probe finds at libzmq's sockets, and at other programs. */
 #define PORT 29160
 #include "tests/support/buses.h"
+#include "tests/support/test_clock.h"
 #include "tests/support/unit.h"
 
 #include <poll.h>
@@ -23,7 +24,9 @@ static enum port_cause probe(struct port_target target, const struct curve_pair 
 {
     struct port_probe it = {.target = target, .own = own};
 
+    test_clock_stop(); /* each of these ports answers, however late */
     port_probe_all(&it, 1);
+    test_clock_run();
     return it.cause;
 }
 
@@ -189,6 +192,6 @@ END_TEST
 UNIT_MAIN("port_probe", two_sites, close_bus, {
     tcase_add_test(tc, a_bus_shows_its_key_and_admits_only_its_peers);
     tcase_add_test(tc, the_port_for_clients_admits_a_probe_and_gives_it_no_place);
-    tcase_add_test(tc, other_programs_are_told_apart_in_one_round);
+    tcase_add_test(timed, other_programs_are_told_apart_in_one_round);
     tcase_add_test(tc, a_watch_follows_a_port_and_forgets_one_that_has_moved);
 })

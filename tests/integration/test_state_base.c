@@ -165,15 +165,12 @@ END_TEST
 int main(void)
 {
     Suite *suite = suite_create("state_base");
-    TCase *tc = tcase_create("state_base");
+    TCase *tc = patient_case(suite, "state_base", fixture, cleanup);
 
     if (sodium_init() < 0)
         return EXIT_FAILURE;
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, fixture, cleanup);
     tcase_add_test(tc, the_rows_follow_the_files_and_the_ledger);
     tcase_add_test(tc, one_base_is_whole_at_each_step_and_through_lost_connections);
     tcase_add_test(tc, a_base_needs_a_certificate_its_block_and_right_pieces);
-    suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

@@ -79,7 +79,7 @@ START_TEST(a_second_process_does_not_disturb_the_first)
     struct rig second;
     rig_open(&second, &pg, DATABASE, 'A');
     /* A process shows that it lives by using its connection. */
-    for (int i = 0; i < 200 && !rig_has_failed(&second); i++) {
+    for (int i = 0; i < PATIENCE_MS / 100 && !rig_has_failed(&second); i++) {
         rig_turn_ms(&rig, 50);
         rig_turn_ms(&second, 50);
     }
@@ -162,6 +162,11 @@ START_TEST(killed_sessions_lose_no_write)
 }
 END_TEST
 
+static bool is_down(const struct rig *seen)
+{
+    return !rig_is_up(seen);
+}
+
 START_TEST(a_crashed_server_loses_no_acknowledged_write)
 {
     for (uint64_t i = 1; i <= 40; i++)
@@ -169,8 +174,7 @@ START_TEST(a_crashed_server_loses_no_acknowledged_write)
     rig_commit(&rig, 1, 30);
     rig_persist_start(&rig, 41, BLOCK_BYTES);
     pg_crash(&pg);
-    rig_turn_ms(&rig, 300);
-    ck_assert(!store_is_up(rig.store));
+    ck_assert(rig_turn_until(&rig, is_down));
     ck_assert_str_ne(store_detail(rig.store), "");
     pg_start(&pg);
     ck_assert(rig_wait_persisted(&rig, 41));
@@ -182,11 +186,6 @@ START_TEST(a_crashed_server_loses_no_acknowledged_write)
     ck_assert_uint_eq(rig.committed, 41);
 }
 END_TEST
-
-static bool is_down(const struct rig *seen)
-{
-    return !rig_is_up(seen);
-}
 
 /* The server committed, its answer was lost: the row equals the write. */
 START_TEST(a_write_that_went_through_unseen_is_completed)
@@ -217,7 +216,7 @@ END_TEST
 START_TEST(another_row_than_ours_is_not_taken_for_it)
 {
     pg_end_sessions(&pg, "apm2-consensus/n1");
-    rig_turn_ms(&rig, 20);
+    ck_assert(rig_turn_until(&rig, is_down));
     rig_persist_start(&rig, 1, 0);
     pg_exec(&pg, DATABASE,
             "UPDATE safety SET counter = 1, record = 'another'::bytea,"
@@ -319,9 +318,7 @@ END_TEST
 static Suite *suite(void)
 {
     Suite *store = suite_create("store");
-    TCase *tc = tcase_create("store");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, loaded, nullptr);
+    TCase *tc = patient_case(store, "store", loaded, nullptr);
     tcase_add_test(tc, an_empty_store_says_so);
     tcase_add_test(tc, what_was_persisted_is_there_after_a_start);
     tcase_add_test(tc, proofs_of_epochs_come_back_in_order);
@@ -341,7 +338,6 @@ static Suite *suite(void)
     tcase_add_test(tc, a_committed_block_is_never_replaced);
     tcase_add_test(tc, a_service_user_can_do_its_work);
     tcase_add_test(tc, it_turns_in_a_loop);
-    suite_add_tcase(store, tc);
     return store;
 }
 

@@ -14,6 +14,7 @@
 
 #define DATABASE "faults"
 constexpr unsigned BLOCK_BYTES = 100;
+constexpr uint64_t NO_ANSWER_MS = 2500; /* for a server that never answers */
 
 static struct pg pg;
 static struct rig rig;
@@ -27,7 +28,7 @@ static void on_server(const char *sql)
 static void reload(const char *sql)
 {
     on_server(sql);
-    on_server("SELECT pg_reload_conf(), pg_sleep(0.3)");
+    pg_reload(&pg);
 }
 
 /* Limits and rights do not apply to a superuser. */
@@ -64,10 +65,10 @@ static void expect_cure(uint64_t counter)
 }
 
 /* As `apm2 doctor` asks. */
-static enum db_cause inspected(void)
+static enum db_cause inspected(uint64_t timeout_ms)
 {
     const struct db_console_setup setup = {
-        .conninfo = rig.conninfo, .program = "apm2-doctor", .timeout_ms = 2500};
+        .conninfo = rig.conninfo, .program = "apm2-doctor", .timeout_ms = timeout_ms};
     struct db_symptoms symptoms = {.known = DB_CAUSE_NONE};
     struct db_finding finding = {.cause = DB_CAUSE_NONE};
     struct db_sight sight;
@@ -98,7 +99,7 @@ static const struct refusal {
 
 static void end_sessions(void)
 {
-    on_server("SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity"
+    on_server("SELECT pg_terminate_backend(pid, 3600000) FROM pg_stat_activity"
               " WHERE usename = 'service'");
 }
 
@@ -108,10 +109,10 @@ START_TEST(a_refusal_is_named_and_outlasted)
     end_sessions();
     rig_persist_start(&rig, 2, BLOCK_BYTES);
     expect(refusals[_i].cause, refusals[_i].part);
-    ck_assert_int_eq(inspected(), refusals[_i].cause);
+    ck_assert_int_eq(inspected(PATIENCE_MS), refusals[_i].cause);
     on_server(refusals[_i].cure);
     expect_cure(2);
-    ck_assert_int_eq(inspected(), DB_CAUSE_NONE);
+    ck_assert_int_eq(inspected(PATIENCE_MS), DB_CAUSE_NONE);
 }
 END_TEST
 
@@ -132,8 +133,7 @@ END_TEST
 START_TEST(an_idle_store_finds_a_lost_standby_and_so_does_the_next_start)
 {
     reload("ALTER SYSTEM SET synchronous_standby_names = 'gone'");
-    ck_assert_int_eq(inspected(), DB_CAUSE_STANDBY);
-    rig_turn_ms(&rig, 10000);
+    ck_assert_int_eq(inspected(NO_ANSWER_MS), DB_CAUSE_STANDBY);
     expect(DB_CAUSE_STANDBY, "synchronous standby");
     rig_close(&rig);
     rig_open_as(&rig, &pg, DATABASE, "service");
@@ -226,17 +226,15 @@ START_TEST(a_full_queue_of_connections_is_silence)
     ck_assert_int_eq(connect(waiting, (struct sockaddr *)&address, length), 0);
     (void)snprintf(rig.conninfo, sizeof(rig.conninfo), "host=@apm2-test-%d port=5432",
                    (int)getpid());
-    ck_assert_int_eq(inspected(), DB_CAUSE_SILENT);
+    ck_assert_int_eq(inspected(NO_ANSWER_MS), DB_CAUSE_SILENT);
 }
 END_TEST
 
 static Suite *suite(void)
 {
     Suite *faults = suite_create("store_faults");
-    TCase *tc = tcase_create("store_faults");
+    TCase *tc = patient_case(faults, "store_faults", loaded, nullptr);
 
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, loaded, nullptr);
     tcase_add_loop_test(tc, a_refusal_is_named_and_outlasted, 0, N_ELEMENTS(refusals));
     tcase_add_test(tc, the_holder_of_a_lock_is_named);
     tcase_add_loop_test(tc, an_older_copy_gets_no_write, 0, 2);
@@ -244,7 +242,6 @@ static Suite *suite(void)
     tcase_add_test(tc, another_nodes_database_gets_no_write);
     tcase_add_test(tc, an_idle_store_finds_a_lost_standby_and_so_does_the_next_start);
     tcase_add_test(tc, a_full_queue_of_connections_is_silence);
-    suite_add_tcase(faults, tc);
     return faults;
 }
 

@@ -154,16 +154,13 @@ END_TEST
 static Suite *suite(void)
 {
     Suite *store = suite_create("store_read");
-    TCase *tc = tcase_create("store_read");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, loaded, nullptr);
+    TCase *tc = patient_case(store, "store_read", loaded, nullptr);
     tcase_add_test(tc, ranges_end_at_their_limits);
     tcase_add_test(tc, blocks_and_bundles_are_found);
     tcase_add_test(tc, records_are_found_by_number);
     tcase_add_test(tc, loading_survives_lost_connections);
     tcase_add_loop_test(tc, a_gap_in_the_chain_is_corruption, 0, 3);
     tcase_add_test(tc, another_chain_is_refused);
-    suite_add_tcase(store, tc);
     return store;
 }
 

@@ -21,7 +21,7 @@ differential = executable('differential',
   'differential.c', 'play.c', 'questions.c', 'questions_of_reads.c', 'script.c', 'trial.c',
   link_with: oracle, override_options: lightly_optimised,
   include_directories: root_inc, dependencies: [authority_dep, platform_dep])
-test('oracle', differential, args: ['--no-shrink', '--seeds', '100'], suite: 'sim', timeout: 300)
+test('oracle', differential, args: ['--no-shrink', '--seeds', '100'], suite: 'sim', timeout: hang_s)
 # A capability ends while a promise is not backed; a block drops many ended capabilities; a key
 # reads an ended login below its own capability; a key with other capabilities logs in before its
 # namespace becomes joint (two seeds); a vote ends with the first block of new rules.

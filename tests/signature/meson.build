@@ -5,7 +5,7 @@ chosen_challenge = '-Wl,--wrap=crypto_core_ed25519_scalar_reduce'
 differential = executable('differential', 'differential.c', 'field_cases.c', 'point_cases.c',
   'signature_cases.c', include_directories: root_inc, link_with: forge, link_args: chosen_challenge,
   dependencies: [pure_dep, crypto])
-test('ed25519_differential', differential, suite: ['unit', 'pure'], timeout: 240)
+test('ed25519_differential', differential, suite: ['unit', 'pure'], timeout: hang_s)
 alias_target('pure_tests', pure_programs, differential)
 
 foreach name : ['key_tables', 'sig_check']
@@ -14,5 +14,5 @@ foreach name : ['key_tables', 'sig_check']
       link_args: name == 'sig_check' ? ['-Wl,--wrap=crypto_sign_verify_detached']
         : ['-Wl,--wrap=curve_add', '-Wl,--wrap=curve_double',
            '-Wl,--wrap=curve_multiples']),
-    suite: 'unit', timeout: 120)
+    suite: 'unit', timeout: hang_s)
 endforeach

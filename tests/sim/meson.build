@@ -20,11 +20,11 @@ sim_shared = static_library('sim_shared', 'checkers/signed.c', 'faults/falsify.c
 sim = executable('sim', sim_sources, link_with: sim_shared, c_pch: precompiled,
   include_directories: root_inc,
   dependencies: [core_dep, replica_dep])
-test('sim', sim, args: ['--seeds', '500'], suite: 'sim', timeout: 120)
-test('sim real', sim, args: ['--real', '--seeds', '10'], suite: 'sim', timeout: 120)
-test('sim wan', sim, args: ['--wan', '--validators', '16'], suite: 'sim', timeout: 120)
-test('sim twins', sim, args: ['--twins', '2'], suite: 'sim', timeout: 120)
-test('sim scenarios', sim, suite: 'sim', timeout: 120,
+test('sim', sim, args: ['--seeds', '500'], suite: 'sim', timeout: hang_s)
+test('sim real', sim, args: ['--real', '--seeds', '10'], suite: 'sim', timeout: hang_s)
+test('sim wan', sim, args: ['--wan', '--validators', '16'], suite: 'sim', timeout: hang_s)
+test('sim twins', sim, args: ['--twins', '2'], suite: 'sim', timeout: hang_s)
+test('sim scenarios', sim, suite: 'sim', timeout: hang_s,
   args: files('scenarios/all_observe_and_recover.txt', 'scenarios/another_chain.txt',
     'scenarios/asking_again.txt', 'scenarios/body_behind_a_certificate.txt',
     'scenarios/commit_vote_after_timeout.txt', 'scenarios/database_from_before_the_epoch.txt',
@@ -44,5 +44,5 @@ test('sim scenarios', sim, suite: 'sim', timeout: 120,
     'scenarios/leader_starts_behind.txt', 'scenarios/rewinding_block_time.txt',
     'scenarios/two_first_blocks.txt', 'scenarios/two_proposals.txt', 'scenarios/validator_back_alone.txt',
     'scenarios/vote_in_vain.txt', 'scenarios/votes_ahead.txt', 'scenarios/waking_the_muted.txt', 'scenarios/wrong_state.txt'))
-test('sim transcripts', files('transcripts'), args: sim, suite: 'sim', timeout: 120)
-test('sim replays', files('replays'), args: sim, suite: 'sim', timeout: 120)
+test('sim transcripts', files('transcripts'), args: sim, suite: 'sim', timeout: hang_s)
+test('sim replays', files('replays'), args: sim, suite: 'sim', timeout: hang_s)

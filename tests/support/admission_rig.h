@@ -19,6 +19,7 @@
 #include "services/gateway/server/caller_lookup.h"
 #include "services/gateway/server/exchange_life.h"
 #include "services/gateway/server/token_check.h"
+#include "tests/support/test_clock.h"
 #include "tests/support/token_maker.h"
 #include "tests/support/unit.h"
 
@@ -224,6 +225,7 @@ static inline void set_up(void)
 {
     static char genesis[64];
 
+    test_clock_stop();
     ck_assert_ptr_nonnull(mkdtemp(folder));
     (void)snprintf(keys_path, sizeof(keys_path), "%s/keys", folder);
     (void)snprintf(genesis, sizeof(genesis), "%s/genesis.json", folder);

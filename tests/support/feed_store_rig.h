@@ -14,8 +14,6 @@
 #include "common/platform/os/clock.h"
 #include "services/anti-entropy/store/store.h"
 
-#define PATIENCE_MS 20000u
-
 static struct pg pg;
 static char conninfo[160];
 static struct loop *loop;

@@ -3,6 +3,7 @@
 #include <libpq-fe.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,9 +11,12 @@
 
 static bool script(const char *verb, const char *dir)
 {
+    char patience[16];
+    (void)snprintf(patience, sizeof(patience), "%d", PATIENCE_S);
     pid_t child = fork();
     MUST(child >= 0);
     if (child == 0) {
+        (void)setenv("PGCTLTIMEOUT", patience, 0);
         execl(PG_SCRIPT, PG_SCRIPT, verb, dir, (char *)nullptr);
         _exit(127);
     }
@@ -36,17 +40,16 @@ int pg_run_suite(struct pg *pg, Suite *suite)
 {
     SRunner *runner = srunner_create(suite);
     bool is_there = pg_create(pg);
-    int failed = 0;
+    bool has_passed = false;
 
     if (is_there) {
-        srunner_run_all(runner, CK_NORMAL);
-        failed = srunner_ntests_failed(runner);
+        has_passed = run_cases(runner);
         pg_destroy(pg);
     }
     srunner_free(runner);
     if (!is_there)
         return 77;
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return has_passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 void pg_crash(const struct pg *pg)
@@ -82,6 +85,16 @@ void pg_exec(const struct pg *pg, const char *database, const char *sql, char re
     }
     PQclear(result);
     PQfinish(conn);
+}
+
+void pg_reload(const struct pg *pg)
+{
+    char before[256], after[256];
+
+    pg_exec(pg, "postgres", "SELECT pg_conf_load_time(), pg_reload_conf()", before);
+    do
+        pg_exec(pg, "postgres", "SELECT pg_conf_load_time(), pg_sleep(0.01)", after);
+    while (strcmp(before, after) == 0);
 }
 
 void pg_fresh_database(const struct pg *pg, const char *name)

@@ -10,6 +10,8 @@
 #include <check.h>
 #include <stddef.h>
 
+#include "tests/support/patience.h"
+
 struct pg {
     char dir[64];
 };
@@ -17,6 +19,8 @@ struct pg {
 /* False when the machine has no PostgreSQL to offer. */
 bool pg_create(struct pg *pg);
 void pg_destroy(struct pg *pg);
+/* Returns once new sessions get what ALTER SYSTEM has set. */
+void pg_reload(const struct pg *pg);
 
 /* Runs the tests beside an instance of their own. Returns the program's exit code: 77, which meson
  * counts as skipped, without PostgreSQL. */

@@ -20,8 +20,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WAIT_MS 5000u
-
 /* The service: counts what happens to it and tells when asked. */
 struct counter {
     struct service_env *env;
@@ -149,7 +147,8 @@ static unsigned free_port(void)
 
 static void write_settings(const char *more)
 {
-    char *text = mem_printf("run_dir: %s\nhealth_port: %u\n%s", run_dir, port, more);
+    char *text = mem_printf("run_dir: %s\nhealth_port: %u\ndrain_timeout: %ds\n%s", run_dir, port,
+                            PATIENCE_S, more);
     ck_assert_int_eq(file_replace(file, span_of(text, strlen(text))), APM_OK);
     free(text);
 }
@@ -179,13 +178,13 @@ static int exit_code(pid_t pid)
 static enum apm_err ask(const char *verb)
 {
     buf_clear(&body);
-    const struct admin_question question = {run_dir, "apm2-counter", verb, "{}", WAIT_MS};
+    const struct admin_question question = {run_dir, "apm2-counter", verb, "{}", PATIENCE_MS};
     return admin_ask(&question, &body);
 }
 
 static void wait_until_up(void)
 {
-    uint64_t until_ms = clock_mono_ms() + WAIT_MS;
+    uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
     while (ask("look") != APM_OK) {
         ck_assert_uint_lt(clock_mono_ms(), until_ms);
         usleep(10000);
@@ -263,7 +262,7 @@ static bool has_logged(const char *text)
 
 static void wait_until_logged(const char *text)
 {
-    uint64_t until_ms = clock_mono_ms() + WAIT_MS;
+    uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
     while (!has_logged(text)) {
         ck_assert_msg(clock_mono_ms() < until_ms, "not logged: %s", text);
         usleep(50000);

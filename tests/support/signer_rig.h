@@ -14,6 +14,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/slot_file.h"
 #include "services/consensus/signer/signer.h"
+#include "tests/support/patience.h"
 
 static char directory[64];
 static char key_path[96];
@@ -102,7 +103,7 @@ static inline enum apm_err request(const struct intent *intents, uint32_t n_inte
 static inline void await_input(void)
 {
     struct pollfd pollfd = {.fd = signer_fd(signer), .events = POLLIN};
-    ck_assert_int_eq(poll(&pollfd, 1, 10000), 1);
+    ck_assert_int_eq(poll(&pollfd, 1, PATIENCE_MS), 1);
 }
 
 static inline enum signer_event await(struct sign_result *ret_result)

@@ -16,8 +16,8 @@
 
 #include "common/platform/net/zap.h"
 #include "common/platform/net/zmq_hooks.h"
+#include "tests/support/patience.h"
 
-#define PATIENCE_MS 20000
 /* How long a frame that must not come is waited for: far above the few ms that the
  * same frame takes when it may. */
 #define SILENCE_MS 700

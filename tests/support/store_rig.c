@@ -11,8 +11,6 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/store/journal.h"
 
-constexpr unsigned PATIENCE_MS = 20000;
-
 /* ---- what the store says ---- */
 
 static void on_persisted(void *context, uint64_t token)

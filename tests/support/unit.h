@@ -12,22 +12,22 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/* body adds tests to `tc`; setup runs before each, teardown after; nullptr for none. */
+#include "tests/support/patience.h"
+
+/* body adds tests to `tc`, or to `timed` (patience.h). setup runs before each test and teardown
+ * after it; nullptr for none. */
 #define UNIT_MAIN(suite_name, setup, teardown, body)                                               \
     int main(void)                                                                                 \
     {                                                                                              \
         if (sodium_init() < 0)                                                                     \
             return EXIT_FAILURE;                                                                   \
         Suite *suite = suite_create(suite_name);                                                   \
-        TCase *tc = tcase_create(suite_name);                                                      \
-        tcase_set_timeout(tc, 60);                                                                 \
-        tcase_add_checked_fixture(tc, setup, teardown);                                            \
-        body suite_add_tcase(suite, tc);                                                           \
+        TCase *tc = patient_case(suite, suite_name, setup, teardown);                              \
+        [[maybe_unused]] TCase *timed = timed_case(suite, setup, teardown);                        \
         SRunner *runner = srunner_create(suite);                                                   \
-        srunner_run_all(runner, CK_NORMAL);                                                        \
-        int failed = srunner_ntests_failed(runner);                                                \
+        body const bool has_passed = run_cases(runner);                                            \
         srunner_free(runner);                                                                      \
-        return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;                                          \
+        return has_passed ? EXIT_SUCCESS : EXIT_FAILURE;                                           \
     }
 
 #endif

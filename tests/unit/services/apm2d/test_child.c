@@ -191,7 +191,7 @@ START_TEST(a_child_speaks_for_itself_only)
     child.notify_path = path;
     child_start(&child, 1000);
     pid_t pid = child.pid;
-    for (int i = 0; i < 100 && ear.pid == 0; i++)
+    for (int i = 0; i < PATIENCE_MS / 100 && ear.pid == 0; i++)
         loop_turn(loop, 100);
     ck_assert_int_eq(ear.pid, pid);
     ck_assert_str_eq(ear.words, "READY=1");

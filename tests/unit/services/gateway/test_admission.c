@@ -130,7 +130,7 @@ END_TEST
 static void await_turn(void)
 {
     ck_assert_uint_eq(server.tokens.n_waiting, 1);
-    for (int i = 0; i < 3000 && n_turns == 0; i++) {
+    for (int i = 0; i < PATIENCE_MS && n_turns == 0; i++) {
         (void)poll(nullptr, 0, 1);
         fire_next_timer();
     }

@@ -1,5 +1,6 @@
 #include "common/platform/http/http.h"
 #include "common/platform/os/clock.h"
+#include "tests/support/test_clock.h"
 #include "tests/support/unit.h"
 
 #include <arpa/inet.h>
@@ -58,6 +59,7 @@ static struct http_config config_on(const char *address, uint16_t port)
 
 static void served(void)
 {
+    test_clock_stop();
     loop_block_signals();
     loop = loop_new();
     const struct http_config config = config_on("127.0.0.1", 0);
@@ -75,19 +77,32 @@ static int connect_to(uint16_t port)
     return fd;
 }
 
-/* Turns the loop until the server closes or `turns` are over. True when it closed. */
-static bool receive(int fd, int turns)
+/* Turns the loop once, and reads. True when the server has closed. */
+static bool receive_some(int fd)
 {
     uint8_t chunk[4096];
-    for (int i = 0; i < turns; i++) {
-        loop_turn(loop, 10);
-        ssize_t size = read(fd, chunk, sizeof(chunk));
-        if (size == 0) {
+
+    loop_turn(loop, 1);
+    ssize_t size = read(fd, chunk, sizeof(chunk));
+    if (size > 0)
+        buf_append(&received, chunk, (size_t)size);
+    return size == 0;
+}
+
+/* The time stands still meanwhile. */
+static void receive_all(int fd)
+{
+    while (!receive_some(fd))
+        continue;
+}
+
+/* Lets this much time pass, unless the server closes. True when it has closed. */
+static bool receive_for(int fd, uint64_t duration_ms)
+{
+    for (uint64_t ms = 0; ms < duration_ms; ms += 10) {
+        if (receive_some(fd))
             return true;
-        }
-        if (size > 0) {
-            buf_append(&received, chunk, (size_t)size);
-        }
+        test_clock_advance_ms(10);
     }
     return false;
 }
@@ -96,7 +111,7 @@ static const char *ask(const char *request)
 {
     int fd = connect_to(http_port(http));
     ck_assert_int_eq(write(fd, request, strlen(request)), (ssize_t)strlen(request));
-    ck_assert(receive(fd, 1000));
+    receive_all(fd);
     close(fd);
     return buf_str(&received);
 }
@@ -144,8 +159,9 @@ START_TEST(a_silent_client_is_dropped_after_five_seconds)
 {
     int fd = connect_to(http_port(http));
     ck_assert_int_eq(write(fd, "GET /ec", 7), 7);
-    ck_assert(!receive(fd, 200)); /* 2 s */
-    ck_assert(receive(fd, 900));
+    ck_assert(!receive_for(fd, 4900));
+    test_clock_advance_ms(200);
+    receive_all(fd);
     close(fd);
 }
 END_TEST
@@ -158,7 +174,7 @@ START_TEST(a_dripping_client_is_cut_off)
     bool is_closed = false;
     while (!is_closed && clock_mono_ms() < start_ms + 15000) {
         (void)send(fd, "G", 1, MSG_NOSIGNAL);
-        is_closed = receive(fd, 30);
+        is_closed = receive_for(fd, 300);
     }
     uint64_t took_ms = clock_mono_ms() - start_ms;
     ck_assert(is_closed);
@@ -176,7 +192,7 @@ START_TEST(a_client_that_asks_again_stays)
     for (int i = 0; i < 4; i++) {
         buf_clear(&received);
         ck_assert_int_gt(write(fd, again, strlen(again)), 0);
-        ck_assert(!receive(fd, 200)); /* 2 s */
+        ck_assert(!receive_for(fd, 2000));
         ck_assert_ptr_nonnull(strstr(buf_str(&received), "the argument"));
     }
     close(fd);
@@ -192,10 +208,7 @@ START_TEST(a_flood_is_refused)
     for (unsigned i = 0; i < 5 * HTTP_REQUESTS_PER_S; i++) {
         (void)send(fd, request, strlen(request), MSG_NOSIGNAL);
     }
-    uint64_t until_ms = clock_mono_ms() + 2000;
-    while (clock_mono_ms() < until_ms) {
-        (void)receive(fd, 1);
-    }
+    (void)receive_for(fd, 2000);
     for (const char *at = strstr(buf_str(&received), "HTTP/1.1 "); at != nullptr;
          at = strstr(at + 1, "HTTP/1.1 ")) {
         n_answered += strncmp(at + 9, "503", 3) == 0;
@@ -203,7 +216,7 @@ START_TEST(a_flood_is_refused)
     ck_assert_uint_ge(n_answered, HTTP_REQUESTS_PER_S / 2);
     ck_assert_uint_lt(n_answered, 4 * HTTP_REQUESTS_PER_S);
     close(fd);
-    usleep(100000); /* time brings new ones */
+    test_clock_advance_ms(1000); /* time brings new ones */
     buf_clear(&received);
     ck_assert_ptr_nonnull(strstr(ask("GET /echo" CLOSE "\r\n"), "HTTP/1.1 200"));
 }
@@ -219,7 +232,7 @@ START_TEST(the_sixty_fifth_connection_waits_or_is_closed)
     /* Whoever got in is served still. */
     const char request[] = "GET /echo" CLOSE "\r\n";
     ck_assert_int_gt(write(fds[0], request, strlen(request)), 0);
-    ck_assert(receive(fds[0], 1000));
+    receive_all(fds[0]);
     ck_assert_ptr_nonnull(strstr(buf_str(&received), "HTTP/1.1 200"));
     for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
         close(fds[i]);
@@ -234,12 +247,9 @@ START_TEST(a_crowd_of_silent_clients_gets_less_time)
         fds[i] = connect_to(http_port(http));
         loop_turn(loop, 1);
     }
-    for (uint64_t end_ms = clock_mono_ms() + HTTP_CROWDED_TIMEOUT_MS; clock_mono_ms() <= end_ms;) {
-        loop_turn(loop, 10);
-    }
     loop_turn(loop, 10);
-    char byte;
-    ck_assert_int_eq(recv(fds[0], &byte, 1, MSG_DONTWAIT), 0);
+    test_clock_advance_ms(HTTP_CROWDED_TIMEOUT_MS);
+    receive_all(fds[0]);
     ck_assert_ptr_nonnull(strstr(ask("GET /echo" CLOSE "\r\n"), "200"));
     for (size_t i = 0; i < N_ELEMENTS(fds); i++) {
         close(fds[i]);

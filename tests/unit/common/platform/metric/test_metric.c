@@ -3,6 +3,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "tests/support/golden.h"
+#include "tests/support/test_clock.h"
 #include "tests/support/unit.h"
 
 #include <jansson.h>
@@ -16,6 +17,7 @@ static struct buf text;
 static void consensus_of_two(void)
 {
     static const char *const names[] = {"n1", "n2"};
+    test_clock_stop();
     metrics = metrics_new(&(struct metric_owner){CONF_SET_CONSENSUS, "n1", "consensus"});
     metrics_name_series(metrics, names, 2);
     buf_init(&text, METRIC_TEXT_BYTES_MAX);
@@ -152,7 +154,7 @@ START_TEST(the_maximum_is_that_of_the_period)
     metric_summarise(metrics, METRIC_block_bytes, 3, &summary);
     ck_assert(summary.is_estimated && summary.max == 300 && summary.p99 == 300);
     metric_summarise(metrics, METRIC_block_bytes, 9, &summary);
-    ck_assert(summary.max == 5000 || clock_mono_ms() > now_ms + 5000);
+    ck_assert_double_eq(summary.max, 5000);
     metric_summarise(metrics, METRIC_block_bytes, 600, &summary);
     ck_assert_double_eq(summary.max, 9000000);
 }

@@ -1,5 +1,6 @@
 #include "common/platform/os/buf.h"
 #include "common/platform/os/log.h"
+#include "tests/support/test_clock.h"
 #include "tests/support/unit.h"
 
 #include <jansson.h>
@@ -11,6 +12,7 @@ static struct buf seen;
 /* The log writes into a pipe; `lines` reads what has arrived. */
 static void piped(void)
 {
+    test_clock_stop();
     ck_assert_int_eq(pipe(ends), 0);
     buf_init(&seen, 1u << 20);
     log_init("apm2-test", "n1");
@@ -152,7 +154,7 @@ START_TEST(what_was_suppressed_is_said)
         LOG_WARN("flood");
     }
     log_flush(); /* too early: says nothing */
-    sleep(10);
+    test_clock_advance_ms(10000);
     log_flush();
     ck_assert_uint_eq(count(lines(), "event=flood"), 101);
     ck_assert_ptr_nonnull(strstr(buf_str(&seen), "event=flood suppressed=7\n"));

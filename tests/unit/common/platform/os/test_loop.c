@@ -82,13 +82,10 @@ START_TEST(more_is_asked_for_without_waiting)
     loop_add_fd(loop, ends[1], POLLOUT, into(&seen));
     loop_turn(loop, 1000);
     loop_set_events(loop, ends[1], 0);
-    uint64_t before_ms = clock_mono_ms();
-    loop_turn(loop, 5000);
-    loop_turn(loop, 5000);
-    loop_turn(loop, 5000);
+    for (int i = 0; i < 3; i++)
+        loop_turn(loop, CLOCK_NEVER); /* no event would end a wait */
     ck_assert_int_eq(seen.calls, 4);
     ck_assert_int_eq(seen.revents, 0);
-    ck_assert_uint_lt(clock_mono_ms() - before_ms, 5000);
     loop_turn(loop, 10);
     ck_assert_int_eq(seen.calls, 4);
 }
@@ -236,7 +233,6 @@ START_TEST(the_earliest_deadline_wakes_it)
     loop_run(loop);
     uint64_t took_ms = clock_mono_ms() - start_ms;
     ck_assert_uint_ge(took_ms, 60);
-    ck_assert_uint_lt(took_ms, 1000);
     ck_assert_int_lt(seen.calls, 10); /* it slept, it did not spin */
     ck_assert_uint_ge(loop_turned_ms(loop), start_ms + 59);
 
@@ -244,6 +240,16 @@ START_TEST(the_earliest_deadline_wakes_it)
     int before = seen.calls;
     loop_turn(loop, 0);
     ck_assert_int_eq(seen.calls, before);
+}
+END_TEST
+
+START_TEST(a_deadline_is_not_overslept)
+{
+    seen.deadline_ms = clock_mono_ms() + 60;
+    const uint64_t late_ms = seen.deadline_ms + 1000;
+    loop_add_hook(loop, (struct loop_hook){on_turn, deadline_of, &seen});
+    loop_run(loop);
+    ck_assert_uint_lt(clock_mono_ms(), late_ms);
 }
 END_TEST
 
@@ -278,5 +284,6 @@ UNIT_MAIN("loop", fresh, nullptr, {
     tcase_add_test(tc, a_socket_that_was_used_is_looked_at);
     tcase_add_test(tc, a_resting_socket_is_reported_when_its_rest_ends);
     tcase_add_test(tc, the_earliest_deadline_wakes_it);
+    tcase_add_test(timed, a_deadline_is_not_overslept);
     tcase_add_test(tc, signals_arrive_in_the_loop_only);
 })

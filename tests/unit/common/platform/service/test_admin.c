@@ -101,10 +101,10 @@ static void send_query(uint64_t request, const char *verb, const char *args)
     ck_assert_int_eq(zmq_send(client, out, size, 0), (int)size);
 }
 
-/* The next frame to arrive while the loop turns; size 0 when none does. */
-static struct span next_frame(void)
+/* The next frame to arrive while the loop turns for this long; size 0 when none does. */
+static struct span next_frame(int wait_ms)
 {
-    for (int i = 0; i < 200; i++) {
+    for (int i = 0; i < wait_ms / 5; i++) {
         loop_turn(loop, 5);
         int size = zmq_recv(client, received, sizeof(received), ZMQ_DONTWAIT);
         if (size >= 0) {
@@ -117,7 +117,7 @@ static struct span next_frame(void)
 static void expect_answer(uint64_t request, const char *error, const char *body)
 {
     struct wire_answer answer;
-    ck_assert_int_eq(wire_decode_as(WIRE_answer, next_frame(), &answer), WIRE_OK);
+    ck_assert_int_eq(wire_decode_as(WIRE_answer, next_frame(PATIENCE_MS), &answer), WIRE_OK);
     ck_assert_uint_eq(answer.request, request);
     ck_assert_msg(span_eq(answer.error, log_text(error)), "%.*s", (int)answer.error.size,
                   (const char *)answer.error.data);
@@ -159,7 +159,7 @@ START_TEST(a_later_answer_finds_its_asker_once)
     expect_answer(7, "OK", "{}");
     admin_answer(admin, tickets[0], APM_OK, log_text("{}")); /* used up */
     admin_answer(admin, 0, APM_OK, log_text("{}"));
-    ck_assert_uint_eq(next_frame().size, 0);
+    ck_assert_uint_eq(next_frame(1000).size, 0);
     ended();
 }
 END_TEST
@@ -193,7 +193,7 @@ START_TEST(other_messages_go_to_the_client_door)
     uint8_t out[64];
     size_t size = wire_encode(WIRE_submit, &submit, out, sizeof(out));
     ck_assert_int_eq(zmq_send(client, out, size, 0), (int)size);
-    ck_assert(span_eq(next_frame(), span_of(out, size)));
+    ck_assert(span_eq(next_frame(PATIENCE_MS), span_of(out, size)));
     ended();
 }
 END_TEST

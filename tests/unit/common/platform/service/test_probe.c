@@ -12,7 +12,6 @@
 #include <unistd.h>
 #include <zmq.h>
 
-constexpr unsigned PATIENCE_MS = 20000;
 constexpr unsigned ASKED_MS = 1000;
 
 static char dir[64];

@@ -9,8 +9,6 @@
 #include <unistd.h>
 #include <zmq.h>
 
-constexpr unsigned PATIENCE_MS = 20000;
-
 static char dir[64], path[ADMIN_PATH_MAX + 1];
 static void *context, *service_context, *service;
 static struct loop *loop;
@@ -65,7 +63,7 @@ static void turn_until_send_returns(bool expected)
 
 static void turn_until_received(unsigned n)
 {
-    for (int i = 0; i < 200 && n_received < n; i++)
+    for (int i = 0; i < PATIENCE_MS / 10 && n_received < n; i++)
         loop_turn(loop, 10);
     ck_assert_uint_eq(n_received, n);
 }

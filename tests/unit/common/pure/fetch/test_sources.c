@@ -5,7 +5,7 @@
 constexpr unsigned N = 4;
 constexpr unsigned ALL_HEARD = 0xeu;
 constexpr unsigned QUICK_MS = 20;
-#define PATIENCE_MS (sources.config.limits.patience_min_ms)
+#define PATIENCE_MIN_MS (sources.config.limits.patience_min_ms)
 #define LOST_MS (sources.config.limits.lost_ms)
 
 static struct sources sources;
@@ -127,7 +127,7 @@ START_TEST(one_at_a_time_means_among_all_peers)
     begin(&planner_serial_limits, ALL_HEARD);
     (void)ask(1);
     ck_assert_uint_eq(chosen(), 0);
-    now_ms += PATIENCE_MS;
+    now_ms += PATIENCE_MIN_MS;
     ck_assert_int_eq(due(), SOURCE_LOST);
     ck_assert_uint_eq(chosen(), 0xe);
 }
@@ -136,8 +136,8 @@ END_TEST
 START_TEST(what_is_late_is_told_once_and_then_lost)
 {
     (void)ask(1);
-    ck_assert_uint_eq(sources_deadline_ms(&sources), now_ms + PATIENCE_MS);
-    now_ms += PATIENCE_MS - 1;
+    ck_assert_uint_eq(sources_deadline_ms(&sources), now_ms + PATIENCE_MIN_MS);
+    now_ms += PATIENCE_MIN_MS - 1;
     ck_assert_int_eq(due(), SOURCE_NOT_DUE);
     now_ms += 1;
     ck_assert_int_eq(due(), SOURCE_LATE);
@@ -183,7 +183,7 @@ START_TEST(a_peer_that_drips_does_not_pass_for_a_slow_link)
         now_ms += LOST_MS / 2;
         ck_assert_int_eq(due(), SOURCE_LATE);
         answer(1, request);
-        ck_assert_uint_eq(sources.patience_ms, PATIENCE_MS);
+        ck_assert_uint_eq(sources.patience_ms, PATIENCE_MIN_MS);
     }
 }
 END_TEST
@@ -206,13 +206,13 @@ START_TEST(only_a_peer_that_is_heard_is_given_more_time)
 {
     begin(&planner_serial_limits, 0x2);
     (void)ask(1);
-    now_ms += PATIENCE_MS;
+    now_ms += PATIENCE_MIN_MS;
     ck_assert_int_eq(due(), SOURCE_LOST);
-    ck_assert_uint_eq(sources.patience_ms, 2 * PATIENCE_MS);
+    ck_assert_uint_eq(sources.patience_ms, 2 * PATIENCE_MIN_MS);
     (void)ask(2);
-    now_ms += PATIENCE_MS;
+    now_ms += PATIENCE_MIN_MS;
     ck_assert_int_eq(due(), SOURCE_LOST);
-    ck_assert_uint_eq(sources.patience_ms, 2 * PATIENCE_MS);
+    ck_assert_uint_eq(sources.patience_ms, 2 * PATIENCE_MIN_MS);
 }
 END_TEST
 

@@ -131,7 +131,6 @@ START_TEST(a_forgotten_name_enters_the_root)
 END_TEST
 
 UNIT_MAIN("key_name", nullptr, worlds_end, {
-    tcase_set_timeout(tc, 60);
     tcase_add_loop_test(tc, the_oldest_name_of_a_former_key_gives_way, 5, 7);
     tcase_add_test(tc, a_tenant_forgets_its_own_names_first_and_none_in_use);
     tcase_add_test(tc, a_forgotten_name_enters_the_root);

@@ -261,7 +261,6 @@ START_TEST(no_limit_of_genesis_exceeds_its_highest_value)
 END_TEST
 
 UNIT_MAIN("limit", nullptr, worlds_end, {
-    tcase_set_timeout(tc, 120);
     tcase_add_test(tc, the_roots_shares_and_the_waiters_follow_the_leases);
     tcase_add_test(tc, grants_need_both_of_their_limits);
     tcase_add_loop_test(tc, a_refused_change_leaves_the_limits, 0, N_ELEMENTS(refused));

@@ -344,7 +344,6 @@ START_TEST(an_object_is_charged_to_its_last_writer_also_after_an_expulsion)
 END_TEST
 
 UNIT_MAIN("promise", nullptr, worlds_end, {
-    tcase_set_timeout(tc, 60);
     tcase_add_loop_test(tc, a_quota_stays_free_among_greedy_neighbours, 0, 6);
     tcase_add_loop_test(tc, quotas_reserve_at_most_half_of_a_table, 11, 14);
     tcase_add_test(tc, a_promise_begins_with_the_rules_and_ends_with_its_grant);

@@ -513,7 +513,6 @@ START_TEST(the_fill_is_that_of_the_tenant_nearest_to_its_end)
 END_TEST
 
 UNIT_MAIN("type_room", nullptr, worlds_end, {
-    tcase_set_timeout(tc, 60);
     tcase_add_loop_test(tc, a_type_changes_without_end_and_its_objects_and_programs_go_on, 0, 2);
     tcase_add_test(tc, a_shelf_that_rules_5_have_filled_has_room_under_rules_6);
     tcase_add_test(tc, types_come_and_go_without_end);

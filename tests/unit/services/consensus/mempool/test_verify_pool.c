@@ -86,7 +86,7 @@ static enum apm_err submit(struct body *body, uint64_t tag)
 static size_t await(struct verify_job *ret_jobs, size_t max)
 {
     struct pollfd pollfd = {.fd = verify_pool_fd(pool), .events = POLLIN};
-    ck_assert_int_eq(poll(&pollfd, 1, 10000), 1);
+    ck_assert_int_eq(poll(&pollfd, 1, PATIENCE_MS), 1);
     return verify_pool_drain(pool, ret_jobs, max);
 }
 

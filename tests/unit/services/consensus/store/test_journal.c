@@ -119,7 +119,7 @@ static bool put_bytes(uint64_t number, size_t size)
     if (!journal_write(journal, number, parts, N_ELEMENTS(parts)))
         return false;
     struct pollfd written = {.fd = journal_fd(journal), .events = POLLIN};
-    ck_assert_int_eq(poll(&written, 1, 20000), 1);
+    ck_assert_int_eq(poll(&written, 1, PATIENCE_MS), 1);
     ck_assert_int_eq(journal_look(journal), JOURNAL_WRITTEN);
     ck_assert_int_eq(journal_look(journal), JOURNAL_IDLE);
     return true;
@@ -430,7 +430,7 @@ START_TEST(a_copy_that_is_put_back_under_a_running_node_stays_whole)
     overwrite(0, copy, sizeof(copy));
     struct pollfd written = {.fd = journal_fd(journal), .events = POLLIN};
     ck_assert(journal_write(journal, 2, &part, 1));
-    ck_assert_int_eq(poll(&written, 1, 20000), 1);
+    ck_assert_int_eq(poll(&written, 1, PATIENCE_MS), 1);
     ck_assert_int_eq(journal_look(journal), JOURNAL_DEAD);
     reopen();
     ck_assert_int_eq(finding(), JOURNAL_INTACT);
@@ -542,7 +542,7 @@ START_TEST(a_write_that_no_start_would_find_does_not_count)
     else /* as `cp` of a copy from before the first entry does */
         ck_assert(truncate(path, 0) == 0 && truncate(path, (off_t)JOURNAL_FILE_BYTES) == 0);
     ck_assert(journal_write(journal, 2, &part, 1));
-    ck_assert_int_eq(poll(&written, 1, 20000), 1);
+    ck_assert_int_eq(poll(&written, 1, PATIENCE_MS), 1);
     unlink(aside);
     ck_assert_int_eq(journal_look(journal), JOURNAL_DEAD);
     static const char *const causes[] = {"deleted", "moved", "cut short", "overwritten"};
