@@ -519,7 +519,9 @@ static void measure_all(void)
     struct world *world = world_with((struct authority_limits){.actors = CAPABILITIES_DEFAULT});
     crowd_key(world, price_crowding);
     register_types(world);
-    for (uint32_t round = 0; round < PRICE_ROUNDS; round++)
+    /* The outcomes need only a second round, in the state that all rows have left. */
+    const uint32_t n_rounds = getenv("ONLY_OUTCOMES") != nullptr ? 2 : PRICE_ROUNDS;
+    for (uint32_t round = 0; round < n_rounds; round++)
         for (size_t i = 0; i < N_ELEMENTS(rows); i++)
             rows[i](world);
 }

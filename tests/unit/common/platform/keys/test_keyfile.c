@@ -198,6 +198,23 @@ END_TEST
 
 static const struct passphrase right = {"two words"};
 
+static void shell(const char *line)
+{
+    char command[512];
+    snprintf(command, sizeof(command), "cd %s && umask 077 && %s", directory, line);
+    ck_assert_int_eq(system(command), 0);
+}
+
+/* For tests of where the passphrase comes from. Our own encryption is slow on purpose. */
+static void write_cheaply(const struct sign_pair *pair, const struct passphrase *passphrase)
+{
+    ck_assert_int_eq(keyfile_write_sign(path, pair, nullptr, &detail), APM_OK);
+    ck_assert_int_eq(setenv("WORDS", passphrase->text, 1), 0);
+    shell("openssl pkcs8 -topk8 -v2 aes-256-cbc -iter 1 -passout env:WORDS -in k.pem -out new.pem"
+          " && mv new.pem k.pem");
+    ck_assert(keyfile_is_encrypted(path));
+}
+
 static void give_passphrase(const char *text)
 {
     char file[128];
@@ -260,7 +277,7 @@ START_TEST(the_service_managers_credential_opens_it)
     struct sign_pair pair;
     char credential[128];
     sign_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_sign(path, &pair, &right, &detail), APM_OK);
+    write_cheaply(&pair, &right);
     give_passphrase("two words\n");
     snprintf(credential, sizeof(credential), "%s/apm2.passphrase", directory);
     ck_assert_int_eq(rename(getenv("APM2_PASSPHRASE_FILE"), credential), 0);
@@ -284,7 +301,7 @@ START_TEST(a_missing_or_wrong_passphrase_is_named)
 {
     struct sign_pair pair;
     sign_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_sign(path, &pair, &right, &detail), APM_OK);
+    write_cheaply(&pair, &right);
     refuse("set APM2_PASSPHRASE_FILE");
     ck_assert_int_eq(setenv("CREDENTIALS_DIRECTORY", directory, 1), 0);
     refuse("credential apm2.passphrase"); /* the manager gave others */
@@ -350,13 +367,6 @@ END_TEST
 /* ---- as people save them ---- */
 
 /* Runs a shell command in the test's directory. */
-static void shell(const char *line)
-{
-    char command[512];
-    snprintf(command, sizeof(command), "cd %s && umask 077 && %s", directory, line);
-    ck_assert_int_eq(system(command), 0);
-}
-
 #define MAKE(algorithm) "openssl genpkey -quiet -algorithm " algorithm
 
 static const struct {
@@ -416,7 +426,7 @@ START_TEST(passphrase_files_open_new_and_old_keys)
     struct sign_pair pair, read;
     char command[256];
     sign_pair_new(&pair);
-    ck_assert_int_eq(keyfile_write_sign(path, &pair, &saved[_i].used, &detail), APM_OK);
+    write_cheaply(&pair, &saved[_i].used);
     give_passphrase("");
     snprintf(command, sizeof(command), "printf '%s' >passphrase; sed -i 's/^/  /; s/$/\\r/' k.pem",
              saved[_i].file);
