@@ -15,8 +15,10 @@ def move_to_rules(cluster, rules):
 
     if in_force(cluster.nodes[0]):
         return
-    change = "governance", "set-parameter", f"rules_version={rules}", "--wait"
-    cluster.run(*change, "--approve-with", *cluster.t0)
+    proposal = cluster.ask("governance", "set-parameter", f"rules_version={rules}")["id"]
+    for node in cluster.nodes[:3]:
+        approve = ["governance", "approve", proposal, "--yes", "--node", node]
+        wait_until(lambda approve=approve: cluster.run(*approve))
     for node in cluster.nodes:
         wait_until(lambda n=node: expect(in_force(n), f"rules of {n}"))
 
