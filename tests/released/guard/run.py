@@ -122,7 +122,12 @@ def check_replay(report, build, fixture):
 
 
 INTERFACE_PARTS = {"programs": check_programs, "lists": check_lists, "library": check_library}
-DATA_PARTS = {"data": check_release, "rules": check_long_life, "recovery": check_recovery}
+DATA_PARTS = {
+    "replay": check_replay,
+    "data": check_release,
+    "rules": check_long_life,
+    "recovery": check_recovery,
+}
 PARTS = [*INTERFACE_PARTS, *DATA_PARTS, "development"]
 
 
@@ -147,8 +152,10 @@ def parse_options():
 
 
 def check_parts(report, options):
-    parts = options.parts or (["lists", "library"] if options.quick else PARTS)
+    parts = options.parts or [part for part in PARTS if part != "replay"]  # `data` includes it
     fixtures = [old for old in reversed(releases()) if options.release in (None, old.name)]
+    if options.quick:
+        parts, fixtures = ["lists", "library", "replay"], fixtures[:1]
     jobs = []
     if checks := [check for part, check in INTERFACE_PARTS.items() if part in parts]:
         with report.step("the changelog names each break of breaks.txt"):
@@ -156,7 +163,6 @@ def check_parts(report, options):
         jobs += [(check, TODAY, promise) for check in checks]
     for part, check in DATA_PARTS.items():
         jobs += [(check, TODAY, fixture) for fixture in fixtures if part in parts]
-    jobs += [(check_replay, TODAY, releases()[-1])] if options.quick else []
     jobs += [(check_development, TODAY)] if "development" in parts else []
     report.parts_side_by_side(jobs)
 

@@ -3,14 +3,13 @@
 import json
 import re
 import shutil
-from collections import defaultdict
 
 import stored_0_2
 import stored_0_3
 import stored_0_4
 import stored_0_5
 from clusters import RestoredCluster
-from harness import Failure, Workspace, expect, json_documents, wait_until
+from harness import Failure, Workspace, expect, wait_until
 from refusals import check_refusals
 from scenario_0_2 import PRUNED_NODE
 from scenario_0_5 import AGED
@@ -174,25 +173,6 @@ class Opening:
         return [f"{line} --node n1" for line in lines]
 
 
-def records_of(cluster, questions):
-    """The answers to these `event get` questions.
-
-    One command for each record would take most of the guard's time. So only each namespace's first
-    and last questions are put as they are, and `ledger tail` prints the records between them.
-    """
-    spaces, answers = defaultdict(dict), {}
-    for question in questions:
-        space, seq = re.search(r"--namespace (\S+) --seq (\d+)", question).groups()
-        spaces[space][int(seq)] = question
-    for space, asked in spaces.items():
-        tail = "--json", "ledger", "tail", "--from=0", f"--namespace={space}", "--node=n1"
-        records = json_documents(cluster.run(*tail).stdout)
-        answers |= {asked[row["seq"]]: row for row in records if row["seq"] in asked}
-        for question in asked[min(asked)], asked[max(asked)]:
-            answers[question] = cluster.ask(*question.split())
-    return answers
-
-
 def compare(released, answers):
     found = [
         f"{question}: {difference}"
@@ -304,7 +284,7 @@ def check_release(report, build, fixture, only_replays=False):
             with report.check(f"{name}: {title}"):
                 check(cluster)
         with report.check(f"{name}: for {len(records)} records, answers are those of the release"):
-            compare(records, records_of(cluster, records))
+            compare(records, opening.answers(records))
         with report.check(f"{name}: its records have proofs"):
             prove_old_records(cluster)
         with report.check(f"{name}: the stored keys commit"):
