@@ -1,5 +1,6 @@
 #include "services/cli/cluster/watcher_client.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +22,7 @@
 #include "common/platform/service/program.h"
 
 #define ANSWER_BYTES_MAX (192u * KIB)
-constexpr int ANSWER_TIMEOUT_S = 5;
+constexpr unsigned ANSWER_TIMEOUT_S = 5;
 constexpr unsigned LAUNCH_TRIES = 50;
 constexpr unsigned LAUNCH_PAUSE_MS = 100;
 
@@ -34,7 +35,7 @@ static int dial(const char *dir)
     int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -1;
-    struct timeval timeout = {.tv_sec = ANSWER_TIMEOUT_S};
+    struct timeval timeout = {.tv_sec = 1};
     if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0 &&
         setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0)
         return fd;
@@ -72,11 +73,23 @@ static bool send_query(int fd, const char *verb, const json_t *args)
     return size > 0 && send(fd, bytes, size, MSG_NOSIGNAL) == (ssize_t)size;
 }
 
+/* It waits a second at a time, so a machine that stands still uses up only one. A call that has a
+ * time-out fails with EINTR when the process is continued, even without a signal handler. */
+static ssize_t receive_in_time(int fd, uint8_t *bytes)
+{
+    for (unsigned waited_s = 0; waited_s < ANSWER_TIMEOUT_S; waited_s++) {
+        const ssize_t n = recv(fd, bytes, ANSWER_BYTES_MAX, 0);
+        if (n >= 0 || (errno != EAGAIN && errno != EINTR))
+            return n;
+    }
+    return -1;
+}
+
 static enum apm_err receive_answer(int fd, uint8_t *bytes, json_t **ret_state,
                                    struct command_error *error)
 {
     struct wire_answer answer;
-    ssize_t n = recv(fd, bytes, ANSWER_BYTES_MAX, 0);
+    ssize_t n = receive_in_time(fd, bytes);
     if (n <= 0 || wire_decode_as(WIRE_answer, span_of(bytes, (size_t)n), &answer) != WIRE_OK)
         return command_fail(error, APM_ERR_TIMED_OUT, "apm2d does not answer");
     const enum apm_err err = admin_err_named(answer.error);

@@ -251,11 +251,26 @@ static enum apm_err give_up(const struct cluster *cluster, const struct node_sig
     return APM_ERR_UNHEALTHY;
 }
 
-static enum apm_err look(const struct cluster *cluster, struct node_sight *sights,
-                         struct command_error *error)
+/* On a busy machine, apm2d may be silent for some seconds while it starts the nodes. */
+static enum apm_err ask_watcher(const char *dir, uint64_t timeout_ms, json_t **ret_state,
+                                struct command_error *error)
+{
+    const uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
+
+    for (;;) {
+        const enum apm_err err = watcher_ask(dir, "status", nullptr, ret_state, error);
+        if (err != APM_ERR_TIMED_OUT || clock_mono_ms() > deadline_ms)
+            return err;
+        *error = (struct command_error){};
+        clock_sleep_ms(PAUSE_MS);
+    }
+}
+
+static enum apm_err look(const struct cluster *cluster, uint64_t timeout_ms,
+                         struct node_sight *sights, struct command_error *error)
 {
     json_t *state = nullptr;
-    enum apm_err err = watcher_ask(cluster->dir, "status", nullptr, &state, error);
+    enum apm_err err = ask_watcher(cluster->dir, timeout_ms, &state, error);
     const json_t *nodes = json_object_get(state, "nodes");
     for (uint32_t i = 0; err == APM_OK && i < cluster->n; i++) {
         err = look_at_processes(&cluster->nodes[i], json_array_get(nodes, i), &sights[i], error);
@@ -290,7 +305,7 @@ static enum apm_err wait_healthy(const struct cluster *cluster, uint64_t timeout
     char line[64], last[64] = "";
     uint64_t looked_ms = clock_mono_ms(), waited_ms = 0, well_ms = CLOCK_NEVER;
     for (;;) {
-        enum apm_err err = look(cluster, sights, ret_error);
+        enum apm_err err = look(cluster, timeout_ms - waited_ms, sights, ret_error);
         if (err != APM_OK)
             return err;
         describe(cluster, sights, line, sizeof(line));
@@ -337,7 +352,7 @@ enum apm_err dev_wait_started(const struct cluster *cluster, uint32_t index, uin
 
     for (;;) {
         json_t *state = nullptr;
-        enum apm_err err = watcher_ask(cluster->dir, "status", nullptr, &state, ret_error);
+        enum apm_err err = ask_watcher(cluster->dir, timeout_ms, &state, ret_error);
         const json_t *entry = json_array_get(json_object_get(state, "nodes"), index);
         if (err == APM_OK)
             err = look_at_processes(&cluster->nodes[index], entry, sight, ret_error);
