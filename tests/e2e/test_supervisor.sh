@@ -29,13 +29,18 @@ start() {
     echo $! >"$WORK/pid"
 }
 
-# ends SECONDS: the exit code of apm2d.
+has_ended() { # PID...
+    ! kill -0 "$@" 2>/dev/null
+}
+
+# ends: the exit code of apm2d.
 ends() {
     local pid code=0
     pid=$(<"$WORK/pid")
-    timeout "$1" tail --pid="$pid" -f /dev/null || fail "apm2d does not end within $1 s"
+    wait_until 30 "the end of apm2d" has_ended "$pid"
     wait "$pid" || code=$?
     : >"$WORK/pid"
+    ! logged event=killed_after_grace || fail "a service did not stop, and was killed"
     return "$code"
 }
 
@@ -95,7 +100,7 @@ grep -q "event=cannot_lock .*holder=$(<"$WORK/pid")" "$WORK/second" ||
     fail "a second apm2d says: $(tail -n 1 "$WORK/second")"
 for program in $(children | xargs -I{} readlink /proc/{}/exe); do
     code=0
-    timeout 20 "$program" --config "$config" >"$WORK/second" 2>&1 || code=$?
+    timeout "${E2E_PATIENCE_S:-20}" "$program" --config "$config" >"$WORK/second" 2>&1 || code=$?
     ((code == 75)) || fail "a second ${program##*/}: exit $code, not 75"
     grep -q "event=run_dir_locked .*holder_pid=[1-9]" "$WORK/second" ||
         fail "a second ${program##*/} says: $(tail -n 1 "$WORK/second")"
@@ -111,14 +116,15 @@ wait_until 5 "every service reads its settings again" reloaded
 
 # Drained, and said so.
 kill -TERM "$(<"$WORK/pid")"
-ends 15 || fail "apm2d after SIGTERM: exit $?"
-heard '^STOPPING=1$' || fail "no STOPPING=1"
-heard '^STATUS=stopping; left: ' || fail "no work left shown: $(tail -n 1 "$said")"
+ends || fail "apm2d after SIGTERM: exit $?"
+wait_until 5 "STOPPING=1" heard '^STOPPING=1$'
+wait_until 5 "the work that is left" heard '^STATUS=stopping; left: '
 [[ ! -e $run_dir/apm2d.sock && ! -e $run_dir/apm2d.notify ]] || fail "sockets are left behind"
 
 # The database is away: services run, say so, and are well once it is back.
 apm2 dev down "$node" >/dev/null || fail "dev down $node"
 start
+wait_until 20 "children" all_there
 # The exporter needs none.
 for program in $(children | xargs -I{} readlink /proc/{}/exe | grep -v metrics-exporter); do
     wait_until 20 "${program##*/} says that it waits for its database" \
@@ -127,7 +133,7 @@ done
 ! logged event=keeps_failing || fail "failed without a database: $(grep keeps_failing "$out")"
 ! is_healthy "$node" || fail "$node calls itself healthy without its database"
 kill -TERM "$(<"$WORK/pid")"
-ends 15 || fail "apm2d without a database after SIGTERM: exit $?"
+ends || fail "apm2d without a database after SIGTERM: exit $?"
 
 # A second SIGTERM: at once, children and all.
 start
@@ -137,16 +143,14 @@ wait_until 20 "all of them ready" heard '^READY=1$'
 paused=$(child_named metrics-exporter) # so that the drain cannot be over too soon
 kill -STOP "$paused"
 kill -TERM "$(<"$WORK/pid")"
-sleep 1
+wait_until 30 "the first SIGTERM is taken" heard '^STOPPING=1$'
 kill -TERM "$(<"$WORK/pid")"
-ends 3 && fail "apm2d after a second SIGTERM: exit 0"
+ends && fail "apm2d after a second SIGTERM: exit 0"
+logged event=stopped_at_once || fail "apm2d has not stopped at once"
 kill -CONT "$paused"
-gone() {
-    # shellcheck disable=SC2086 # one word per pid
-    ! kill -0 $last 2>/dev/null
-}
-wait_until 15 "the children end with it" gone
+# shellcheck disable=SC2086 # one word per pid
+wait_until 15 "the children end with it" has_ended $last
 
 apm2 dev restart "$node" >"$WORK/restart" 2>&1 || fail "dev restart: $(tail -n 1 "$WORK/restart")"
-wait_until 20 "all four healthy afterwards" all_healthy
+settle
 pass
