@@ -5,7 +5,8 @@ whole_sql = static_library('whole_sql',
   'database/sql_feeds.c', 'database/sql_merged.c',
   include_directories: root_inc, dependencies: platform_dep)
 whole_sources = files(
-  'whole.c',
+  'whole.c', 'script/script.c', 'script/script_text.c', 'script/shrink.c',
+  'system/chance.c',
   'system/clock.c', 'system/constants.c', 'system/crypto.c', 'system/descriptor.c', 'system/disk.c',
   'system/files.c', 'system/job.c', 'system/log.c', 'system/process.c', 'system/saver.c',
   'system/heap.c', 'system/threads.c', 'system/trace.c', 'system/work.c',

@@ -189,12 +189,13 @@ static void note_block(const struct replica *replica, const struct replica_block
                   header->height);
     if (!hash_eq(&past->root, &executed->state_root))
         violation("same results", "block %" PRIu64 " gives another state", header->height);
+    struct rng rng = chance_now("execution", this_host()->index);
     if (true_us < this_host()->holds_results_until_us)
         job_sleep(this_host()->holds_results_until_us - true_us);
     else if (true_us < this_host()->executes_slowly_until_us)
-        job_sleep(draw(0, 400) * MS);
+        job_sleep(draw_with(&rng, 0, 400) * MS);
     else if (this_host()->block_us > 0)
-        job_sleep(draw(0, this_host()->block_us));
+        job_sleep(draw_with(&rng, 0, this_host()->block_us));
 }
 
 WRAP(void, replica_begin, struct replica *replica, const struct replica_block *block)

@@ -24,8 +24,9 @@ struct pg_conn {
 PGconn *PQconnectdbParams(const char *const *keywords, const char *const *values, int expands)
 {
     PGconn *conn = mem_new(1, sizeof(*conn));
+    struct rng rng = chance_now("login", this_host()->index);
 
-    job_sleep(draw_scale(500, 20000));
+    job_sleep(draw_scale_with(&rng, 500, 20000));
     conn->socket = server_connect();
     conn->is_broken = conn->socket == nullptr;
     conn->fd = conn->is_broken ? -1 : descriptor_install(this_job->process, conn->socket);

@@ -340,7 +340,8 @@ static void *serve(void *argument)
         struct packet *packet = descriptor_await(socket);
         struct sql_request *requests = packet->tag;
         free(packet);
-        job_sleep(draw(50, true_us < server->slow_until_us ? server->slow_us : 500));
+        struct rng rng = chance_now("database", this_job->chance.name);
+        job_sleep(draw_with(&rng, 50, true_us < server->slow_until_us ? server->slow_us : 500));
         if (requests == nullptr)
             break;
         struct pg_result *results = answer_all(backend, requests);

@@ -147,6 +147,7 @@ void gateways_found(struct genesis *plan)
     for (uint32_t i = 0; i < GATEWAYS; i++) {
         struct gateway *gateway = &gateways[i];
         gateway->host = host_new(phrase("g%u", i + 1).text);
+        chance_use("host %s", gateway->host->name);
         gateway->timeout_ms = one_in(3) ? draw(8000, 20000) : 0;
         gateway->shared_bytes =
             has_small_mirrors && one_in(2) ? draw_scale(4, 128) * KIB : AMPLE_MIRROR;
@@ -181,6 +182,7 @@ static void *supervise(void *argument)
 {
     struct gateway *gateway = argument;
 
+    chance_use("supervisor of %s", gateway->host->name);
     for (;;) {
         job_sleep(draw_scale(10, 1000) * MS);
         if (true_us < gateway->down_until_us)

@@ -27,6 +27,8 @@ static const char *const names[LIES] = {"false claims",  "missing claims", "repl
                                         "lone removals", "withheld feeds", "false anchors",
                                         "false entries", "forged writes",  "keyless writes"};
 
+static_assert(LIES <= LIES_MAX);
+
 static const struct key thief = {{0xba, 0xd0}};
 /* Relayed reports of all nodes, which a liar could take from their feeds. */
 static struct span seen[SEEN_MAX];
@@ -34,7 +36,7 @@ static uint32_t n_seen;
 
 static bool tells(const struct site *site, enum lie lie)
 {
-    return (site->lies_about_reports >> lie & 1) != 0;
+    return true_us < site->lies.about_reports_until_us[lie];
 }
 
 /* The bytes are never freed. */
@@ -149,6 +151,7 @@ static void *inject_reports(void *argument)
 {
     const struct site *site = argument;
 
+    chance_use("false reports of %s", site->host->name);
     for (; run.phase == PHASE_TROUBLE; job_sleep(draw(0, 6000) * MS)) {
         if (tells(site, LONE_REMOVALS))
             (void)site_send_anti_entropy(site, forge_removal(), WIRE_observe_answer);
@@ -162,21 +165,31 @@ static void *inject_reports(void *argument)
     return nullptr;
 }
 
-void false_reports_draw(struct site *site)
+void false_reports_draw(const struct line *period)
+{
+    for (enum lie lie = 0; lie < (run.observing.has_hand_overs ? LIES : FORGED_WRITES); lie++) {
+        struct line line =
+            line_of(LINE_LIE_ABOUT_OBSERVATIONS, names[lie], period->host, period->at_ms);
+        line.for_ms = period->for_ms;
+        if (run.only != nullptr ? run_allows(names[lie]) : one_in(2))
+            script_add(run.script, line);
+    }
+}
+
+void false_reports_begin(struct site *site, const struct line *line, uint64_t until_us)
 {
     static bool has_job[SITES_MAX];
+    enum lie lie = 0;
 
+    while (lie < LIES && strcmp(names[lie], line->name) != 0)
+        lie++;
+    run_require(lie < LIES, line, "the name of a lie");
+    run_require(run.has_observations, line, "observations");
+    run_require(lie < FORGED_WRITES || run.observing.has_hand_overs, line, "joint observations");
+    site->lies.about_reports_until_us[lie] = until_us;
     if (!has_job[site - run.sites])
         (void)job_start(this_job->process, inject_reports, site);
     has_job[site - run.sites] = true;
-    site->lies_about_reports = 0;
-    for (enum lie lie = 0; lie < (run.observing.has_hand_overs ? LIES : FORGED_WRITES); lie++) {
-        if (!run_has(names[lie], 2))
-            continue;
-        site->lies_about_reports |= 1u << lie;
-        trace("FAULT %s lies about observations: %s", site->host->name, names[lie]);
-        trace_count("lie about observations", names[lie]);
-    }
 }
 
 /* ---- to peers ---- */
@@ -206,7 +219,7 @@ bool false_reports_send(struct net_connection *connection, struct span frame)
     const struct site *site = site_of(this_host());
     struct wire_message message;
 
-    if (site->lies_about_reports == 0 || wire_decode(frame, &message) != WIRE_OK)
+    if (!site->has_lied || wire_decode(frame, &message) != WIRE_OK)
         return false;
     if (tells(site, WITHHELD_FEEDS) && (message.id == WIRE_chunk || message.id == WIRE_anchor_vote))
         return connection->ends[NET_LISTENER]->host->index % 4 != true_us / (5 * SECOND) % 4;

@@ -11,7 +11,9 @@
 #include "tests/whole/net/net.h"
 #include "tests/whole/run/run.h"
 
-void false_reports_draw(struct site *site);
+/* Adds the lies that the seed draws for the host and time of this line to the script. */
+void false_reports_draw(const struct line *period);
+void false_reports_begin(struct site *site, const struct line *line, uint64_t until_us);
 /* Returns what takes the place of a frame between the two services of the running host. */
 struct span false_reports_local(struct span frame);
 /* True: the frame for a peer is withheld, or another one was sent in its place. */

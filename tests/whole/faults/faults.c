@@ -65,6 +65,12 @@ static void cut_all_power(const struct strike *strike)
     faults_cut_all_power();
 }
 
+static void die_for_good(const struct strike *strike)
+{
+    strike->site->is_dead = true;
+    host_cut_power(strike->host);
+}
+
 static void crash_at_write(const struct strike *strike)
 {
     strike->host->disk->writes_until_crash = draw_scale(1, 256);
@@ -283,24 +289,11 @@ static void begin_outage(const struct strike *strike)
         kill_node(&(struct strike){site->host, site, until_us});
 }
 
-/* Clients and faults rest for minutes, so that a gateway which starts afterwards finds changes from
- * both sides of its recent past. */
-static void let_minutes_pass(void)
-{
-    const uint64_t pause_us = draw(240, 400) * SECOND;
-
-    trace("FAULT a long pause of %" PRIu64 " s", pause_us / SECOND);
-    trace_count("fault", "long pause");
-    run.idle_until_us = true_us + pause_us;
-    run.trouble_until_us += pause_us + 8 * SECOND;
-    job_sleep(pause_us + 4 * SECOND);
-    kill_gateway(&(struct strike){.host = DRAW_FROM(gateways).host});
-}
-
 /* The other faults are too short for a gap of several ranges, which anti-entropy would fetch. They
  * begin when this node comes back. */
 static void miss_many_blocks(void)
 {
+    chance_use("long absence");
     struct site *site = site_draw();
     const uint64_t began_us = true_us, height = history.height + draw(100, 600);
 
@@ -370,23 +363,61 @@ static const struct fault gateway_faults[] = {
     {"outage", ANY_GATEWAY, begin_outage},
 };
 
-static struct host *draw_victim(enum victim victim)
-{
-    if (victim == ANY_GATEWAY || (victim == ANY_HOST && run.has_gateways && one_in(2)))
-        return DRAW_FROM(gateways).host;
-    struct site *site = victim == FRAGILE_SITE ? run.fragile : site_draw();
+static const struct fault death = {"death", FAULTY_SITE, die_for_good};
 
-    while (victim == FAULTY_SITE && !site->is_faulty)
-        site = site_draw();
-    return victim == ANY_HOST && one_in(3) ? run.users[draw(0, run.n_users - 1)].host : site->host;
+/* ---- following the script ---- */
+
+static const struct fault *fault_of(const struct line *line)
+{
+    for (size_t i = 0; i < N_ELEMENTS(faults); i++)
+        if (strcmp(faults[i].name, line->name) == 0)
+            return &faults[i];
+    for (size_t i = 0; i < N_ELEMENTS(gateway_faults); i++)
+        if (strcmp(gateway_faults[i].name, line->name) == 0)
+            return &gateway_faults[i];
+    run_require(strcmp(death.name, line->name) == 0, line, "the name of a fault");
+    run_require(run.has_lasting_faults && !run.has_liars, line, "lasting faults without liars");
+    return &death;
 }
 
-static void strike_with(const struct fault *fault)
+static bool may_hit(enum victim victim, const struct host *host)
 {
-    struct host *host = draw_victim(fault->victim);
-    const struct strike strike = {
-        host, site_of(host), least(true_us + draw_scale(100, 30000) * MS, run.trouble_until_us)};
+    static const struct host *fragile;
+    const struct site *site = site_of(host);
 
+    if (victim == FRAGILE_SITE && fragile == nullptr)
+        fragile = host;
+    switch (victim) {
+    case ANY_HOST:
+        return true;
+    case ANY_SITE:
+        return site != nullptr;
+    case FAULTY_SITE:
+        return site != nullptr && site->is_faulty;
+    case FRAGILE_SITE:
+        return site != nullptr && host == fragile;
+    case ANY_GATEWAY:
+        return gateway_of(host) != nullptr;
+    }
+    return false;
+}
+
+static struct phrase newcomer_name(void)
+{
+    return phrase("n%u", run.genesis->n_validators + 1);
+}
+
+static void strike_with(const struct line *line)
+{
+    const struct fault *fault = fault_of(line);
+    struct host *host = host_named(line->host);
+
+    if (host == nullptr && strcmp(line->host, newcomer_name().text) == 0)
+        return; /* an earlier change has kept the operator from adding it yet */
+    run_require(host != nullptr && may_hit(fault->victim, host), line, "another host");
+    const struct strike strike = {host, site_of(host),
+                                  least(true_us + line->for_ms * MS, run.trouble_until_us)};
+    chance_use("fault %s", script_stream_of(run.script, line).text);
     trace("FAULT %s: %s, until %.3f", fault->name, host->name, (double)strike.until_us / 1e6);
     trace_count("fault", fault->name);
     fault->strike(&strike);
@@ -402,50 +433,94 @@ static void heal(struct site *site)
     }
 }
 
-static void *kill_for_good(void *argument)
-{
-    struct site *site = argument;
-
-    job_sleep(draw(0, (uint32_t)run.trouble_until_us));
-    trace("FAULT %s dies for good", site->host->name);
-    site->is_dead = true;
-    host_cut_power(site->host);
-    return nullptr;
-}
-
 void faults_run(void)
 {
-    const struct fault *chosen[N_ELEMENTS(faults) + N_ELEMENTS(gateway_faults)];
-    const uint32_t rarity = draw_scale(2, 12) * (run.has_gateways ? 3 : 1);
-    const uint32_t pause_max_ms = draw_scale(2000, 12000);
-    bool awaits_long_pause = run.has_gateways && run_has("long pause", 16);
-    uint32_t n = 0;
-
-    for (size_t i = 0; i < N_ELEMENTS(faults); i++)
-        if (run_has(faults[i].name, rarity) && !run.keeps_quorum)
-            chosen[n++] = &faults[i];
-    for (size_t i = 0; run.has_gateways && i < N_ELEMENTS(gateway_faults); i++)
-        if (run_has(gateway_faults[i].name, 2) &&
-            !(run.keeps_quorum && gateway_faults[i].strike == begin_outage))
-            chosen[n++] = &gateway_faults[i];
-    for (uint32_t i = 0; i < run.n_sites; i++)
-        if (run.sites[i].is_faulty && run.has_lasting_faults && !run.has_liars)
-            (void)job_start(this_job->process, kill_for_good, &run.sites[i]);
     if (run_has("long absence", 0))
         miss_many_blocks();
-    for (bool is_first = true; true_us < run.trouble_until_us; is_first = false) {
-        if (run.has_liars && (one_in(2) || is_first))
-            liars_draw();
-        job_wait(nullptr, least(true_us + draw(0, pause_max_ms) * MS, run.trouble_until_us));
-        if (n > 0 && true_us < run.trouble_until_us)
-            strike_with(chosen[draw(0, n - 1)]);
-        if (awaits_long_pause && true_us > run.trouble_until_us / 2) {
-            awaits_long_pause = false;
-            let_minutes_pass();
-        }
+    const uint64_t began_us = true_us;
+    EACH_LINE (line, run.script) {
+        if (line->kind < LINE_FAULT || line->kind == LINE_REACH)
+            continue;
+        job_wait(nullptr, least(began_us + line->at_ms * MS, run.trouble_until_us));
+        if (true_us >= run.trouble_until_us)
+            break;
+        if (line->kind == LINE_FAULT)
+            strike_with(line);
+        else
+            liars_begin(line);
     }
+    job_wait(nullptr, run.trouble_until_us);
+    chance_use("healing");
     for (uint32_t i = 0; i < run.n_sites; i++)
         heal(&run.sites[i]);
     if (!run.has_lasting_faults)
         liars_heal();
+}
+
+/* ---- the faults of a seed ---- */
+
+static struct phrase draw_victim(enum victim victim, uint64_t at_ms)
+{
+    const struct line *addition = script_find(run.script, LINE_CHANGE, "add a validator");
+    struct rng of_run = chance_named("fragile site");
+
+    if (victim == ANY_GATEWAY || (victim == ANY_HOST && run.has_gateways && one_in(2)))
+        return phrase("%s", DRAW_FROM(gateways).host->name);
+    if (victim == ANY_HOST && one_in(3))
+        return phrase("c%u", draw(1, run.n_users));
+    if (victim == FAULTY_SITE)
+        return phrase("%s", site_draw_faulty()->host->name);
+    if (victim == FRAGILE_SITE)
+        return phrase("n%u", draw_with(&of_run, 1, run.n_sites));
+    return phrase("n%u", draw(1, run.n_sites + (addition != nullptr && addition->at_ms < at_ms)));
+}
+
+static void add_fault(const char *name, const char *host, uint64_t at_ms, uint64_t for_ms)
+{
+    struct line line = line_of(LINE_FAULT, name, host, at_ms);
+
+    line.for_ms = for_ms;
+    script_add(run.script, line);
+}
+
+/* Clients and faults rest for minutes, so that a gateway which starts afterwards finds changes from
+ * both sides of its recent past. */
+static void add_long_pause(void)
+{
+    chance_use("long pause");
+    const uint64_t at_ms = run.script->until_ms / 2, pause_ms = draw(240, 400) * UINT64_C(1000);
+
+    script_move(run.script, at_ms, at_ms + pause_ms + 8000);
+    add_fault("idle clients", "c1", at_ms, pause_ms);
+    add_fault("kill a gateway", DRAW_FROM(gateways).host->name, at_ms + pause_ms + 4000, 0);
+}
+
+void faults_draw(void)
+{
+    const struct fault *chosen[N_ELEMENTS(faults) + N_ELEMENTS(gateway_faults)];
+    uint32_t n = 0;
+
+    chance_use("faults");
+    const uint32_t rarity = draw_scale(2, 12) * (run.has_gateways ? 3 : 1);
+    const uint32_t pause_max_ms = draw_scale(2000, 12000);
+    for (size_t i = 0; i < N_ELEMENTS(faults); i++)
+        if (run_draws(faults[i].name, rarity) && !run.keeps_quorum)
+            chosen[n++] = &faults[i];
+    for (size_t i = 0; run.has_gateways && i < N_ELEMENTS(gateway_faults); i++)
+        if (run_draws(gateway_faults[i].name, 2) &&
+            !(run.keeps_quorum && gateway_faults[i].strike == begin_outage))
+            chosen[n++] = &gateway_faults[i];
+    for (uint64_t at_ms = draw(0, pause_max_ms); n > 0 && at_ms < run.script->until_ms;
+         at_ms += draw(0, pause_max_ms)) {
+        const struct fault *fault = chosen[draw(0, n - 1)];
+        const struct phrase host = draw_victim(fault->victim, at_ms);
+        add_fault(fault->name, host.text, at_ms, draw_scale(100, 30000));
+    }
+    for (const struct site *site = run.sites; site < run.sites + run.n_sites; site++)
+        if (site->is_faulty && run.has_lasting_faults && !run.has_liars)
+            add_fault(death.name, site->host->name, draw(0, (uint32_t)run.script->until_ms), 0);
+    if (run.has_liars)
+        liars_draw(2 * pause_max_ms);
+    if (run.has_gateways && run_draws("long pause", 16))
+        add_long_pause();
 }

@@ -267,11 +267,9 @@ static void reinstate_liars(void)
 /* Only the keys come back, from a copy. The node observes until it is reinstated. */
 static void replace_disk(void)
 {
-    struct site *site = site_draw();
-
-    while (!site->is_faulty)
-        site = site_draw();
+    struct site *site = site_draw_faulty();
     const char *name = site->host->name;
+
     if (is_changing(site))
         return;
     trace("%s loses its whole disk", name);
@@ -305,7 +303,7 @@ static void add_validator(void)
 
     site_start(site);
     ask_to_join(elder, site);
-    if (run.only != nullptr && run_allows("removal during a join"))
+    if (run.removes_during_join)
         joining_start_removal(elder, site);
     enact(EVENT_ValidatorAdded, NAMESPACE_KERNEL, card_field(&site->card).text);
     while (history.n_applied[EVENT_EpochChanged] == 0)
@@ -347,7 +345,7 @@ static void connect_released_client(void)
     apm2_cluster_close(&cluster);
 }
 
-static const struct {
+static const struct change {
     const char *name;
     uint32_t one_in; /* of the runs */
     bool needs_all;  /* validators, so that lasting faults would prevent it */
@@ -362,34 +360,65 @@ static const struct {
     {"add a validator", 6, true, add_validator},
 };
 
+static const char hand_over[] = "hand observations over or back";
+
+void governance_draw(void)
+{
+    const uint64_t until_ms = run.script->until_ms;
+    uint64_t at_ms = 0;
+
+    chance_use("changes");
+    const size_t first = draw(0, N_ELEMENTS(changes) - 1);
+    for (size_t n = 0; n < N_ELEMENTS(changes); n++) {
+        const struct change *change = &changes[(first + n) % N_ELEMENTS(changes)];
+        if (!run_draws(change->name, change->one_in) ||
+            (change->needs_all && run.has_lasting_faults))
+            continue;
+        at_ms += draw(0, (uint32_t)until_ms / 2);
+        if (at_ms < until_ms)
+            script_add(run.script, line_of(LINE_CHANGE, change->name, "", at_ms));
+    }
+    while (run.observing.has_hand_overs && at_ms < until_ms && one_in(2)) {
+        at_ms += draw(0, 12000);
+        script_add(run.script, line_of(LINE_CHANGE, hand_over, "", at_ms));
+    }
+}
+
+static void make_change(const struct line *line)
+{
+    const struct change *change = changes;
+
+    chance_use("change %s", script_stream_of(run.script, line).text);
+    trace("CHANGE %s", line->name);
+    if (strcmp(line->name, hand_over) == 0) {
+        run_require(run.observing.has_hand_overs, line, "joint observations");
+        governance_hand_over(!run.observing.is_joint);
+        return;
+    }
+    while (change < changes + N_ELEMENTS(changes) && strcmp(change->name, line->name) != 0)
+        change++;
+    run_require(change < changes + N_ELEMENTS(changes), line, "the name of a change");
+    run_require(!change->needs_all || !run.has_lasting_faults, line, "faults that end");
+    trace_count("change", line->name);
+    admin.session = worker_open_session(KEY_PATH);
+    change->make();
+    apm2_session_close(&admin.session);
+}
+
 void *governance_main(void *unused)
 {
-    const size_t first = draw(0, N_ELEMENTS(changes) - 1);
-
+    chance_use("first changes");
     if (run.raises_revisions)
         raise_room_and_revisions();
     if (run.observing.has_hand_overs) {
         job_sleep(draw(1, 3) * SECOND);
         governance_hand_over(true);
     }
-    for (size_t n = 0; n < N_ELEMENTS(changes); n++) {
-        const size_t i = (first + n) % N_ELEMENTS(changes);
-        if (!run_has(changes[i].name, changes[i].one_in) ||
-            (changes[i].needs_all && run.has_lasting_faults))
+    EACH_LINE (line, run.script) {
+        if (line->kind != LINE_CHANGE || run.phase != PHASE_TROUBLE)
             continue;
-        job_wait(nullptr, least(true_us + draw(0, (uint32_t)run.trouble_until_us / 2),
-                                run.trouble_until_us));
-        if (true_us >= run.trouble_until_us)
-            continue;
-        trace("CHANGE %s", changes[i].name);
-        trace_count("change", changes[i].name);
-        admin.session = worker_open_session(KEY_PATH);
-        changes[i].make();
-        apm2_session_close(&admin.session);
-    }
-    while (run.observing.has_hand_overs && run.phase == PHASE_TROUBLE && one_in(2)) {
-        job_sleep(draw(0, 12) * SECOND);
-        governance_hand_over(!run.observing.is_joint);
+        job_wait(nullptr, line->at_ms * MS);
+        make_change(line);
     }
     return nullptr;
 }

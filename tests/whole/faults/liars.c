@@ -85,7 +85,7 @@ static struct sig sign_scratch(const struct letter *letter, size_t size)
 /* If the true statement is sent too, that is an equivocation. */
 static bool falsify(struct letter *letter)
 {
-    const struct falsifier falsifier = {&run_rng, any_block, nullptr};
+    const struct falsifier falsifier = {choices(), any_block, nullptr};
     const struct hash *chain = &run.genesis->chain;
     struct wire_message *message = &letter->message;
 
@@ -104,7 +104,7 @@ static bool falsify(struct letter *letter)
         message->checkpoint.signature =
             sign_scratch(letter, statement_checkpoint(chain, &message->checkpoint, scratch));
     } else if (message->id == WIRE_heartbeat) {
-        falsify_heartbeat(&run_rng, &message->heartbeat);
+        falsify_heartbeat(choices(), &message->heartbeat);
     }
     return send_message(letter) && one_in(2);
 }
@@ -114,7 +114,7 @@ static bool claim_pruned(struct letter *letter)
     if (letter->message.id != WIRE_range)
         return false;
     const struct wire_pruned pruned = {.request = letter->message.range.request,
-                                       .floor = liar_moves(&run_rng, history.height)};
+                                       .floor = liar_moves(choices(), history.height)};
 
     letter->message = (struct wire_message){.id = WIRE_pruned, .pruned = pruned};
     return send_message(letter);
@@ -154,45 +154,90 @@ void liar_send(struct net_connection *connection, struct span frame)
     if (this_job->process->is_anti_entropy && false_reports_send(connection, frame))
         return;
     for (size_t i = 0; i < N_ELEMENTS(lies); i++)
-        if ((letter.from->lies >> i & 1) != 0 && wire_decode(frame, &letter.message) == WIRE_OK &&
-            lies[i].tell(&letter))
+        if (true_us < letter.from->lies.to_peers_until_us[i] &&
+            wire_decode(frame, &letter.message) == WIRE_OK && lies[i].tell(&letter))
             return;
     net_send(connection, NET_LISTENER, frame);
 }
 
-static void draw_lies(struct site *site)
+/* ---- when they lie ---- */
+
+static_assert(N_ELEMENTS(lies) <= LIES_MAX);
+
+static const char *const to_clients[] = {"invent",   "hide",    "reorder", "details", "past",
+                                         "silent",   "refuse",  "old",     "body",    "digest",
+                                         "withhold", "abridge", "all",     "all",     "all"};
+
+static void draw_lies(const char *host, uint64_t at_ms, uint64_t for_ms)
 {
-    static const char *const to_clients[] = {"invent",   "hide",    "reorder", "details", "past",
-                                             "silent",   "refuse",  "old",     "body",    "digest",
-                                             "withhold", "abridge", "all",     "all",     "all"};
     const char *word = DRAW_FROM(to_clients);
 
     for (size_t i = 0; i < N_ELEMENTS(to_clients) && run.only != nullptr; i++)
         if (run_allows(to_clients[i]))
             word = to_clients[i];
-    site->has_lied = true;
-    site->host->variable = "FALSE_READS";
-    site->host->value = "/lies";
-    disk_put(site->host->disk, phrase("/lies/%s", site->host->name).text, word);
-    trace("FAULT %s lies to clients: %s", site->host->name, word);
-    trace_count("lie to clients", word);
-    if (run.has_observations)
-        false_reports_draw(site);
-    site->lies = 0;
+    struct line line = line_of(LINE_LIE_TO_CLIENTS, word, host, at_ms);
+    script_add(run.script, line);
     for (size_t i = 0; i < N_ELEMENTS(lies); i++) {
-        if (!one_in(4))
-            continue;
-        site->lies |= 1u << i;
-        trace("FAULT %s lies to peers: %s", site->host->name, lies[i].name);
-        trace_count("lie to peers", lies[i].name);
+        line = line_of(LINE_LIE_TO_PEERS, lies[i].name, host, at_ms);
+        line.for_ms = for_ms;
+        if (one_in(4))
+            script_add(run.script, line);
+    }
+    if (run.has_observations)
+        false_reports_draw(&line);
+}
+
+void liars_draw(uint32_t period_max_ms)
+{
+    const uint64_t until_ms = run.script->until_ms;
+
+    for (const struct site *site = run.sites; site < run.sites + run.n_sites; site++) {
+        chance_use("lies of %s", site->host->name);
+        for (uint64_t at_ms = 0, for_ms; site->is_faulty && at_ms < until_ms; at_ms += for_ms) {
+            for_ms = draw(1, period_max_ms);
+            draw_lies(site->host->name, at_ms, at_ms + for_ms < until_ms ? for_ms : 0);
+        }
     }
 }
 
-void liars_draw(void)
+static void begin_lie_to_clients(struct site *site, const struct line *line)
 {
-    for (uint32_t i = 0; i < run.n_sites; i++)
-        if (run.sites[i].is_faulty)
-            draw_lies(&run.sites[i]);
+    bool is_known = false;
+
+    for (size_t i = 0; i < N_ELEMENTS(to_clients); i++)
+        is_known |= strcmp(to_clients[i], line->name) == 0;
+    run_require(is_known, line, "the name of a lie");
+    site->host->variable = "FALSE_READS";
+    site->host->value = "/lies";
+    disk_put(site->host->disk, phrase("/lies/%s", site->host->name).text, line->name);
+}
+
+static void begin_lie_to_peers(struct site *site, const struct line *line, uint64_t until_us)
+{
+    size_t i = 0;
+
+    while (i < N_ELEMENTS(lies) && strcmp(lies[i].name, line->name) != 0)
+        i++;
+    run_require(i < N_ELEMENTS(lies), line, "the name of a lie");
+    site->lies.to_peers_until_us[i] = until_us;
+}
+
+void liars_begin(const struct line *line)
+{
+    struct site *site = site_of(host_named(line->host));
+    const uint64_t until_us = line->for_ms > 0 ? true_us + line->for_ms * MS : NEVER;
+
+    run_require(run.has_liars && site != nullptr && site->is_faulty, line,
+                "liars, and a faulty validator");
+    site->has_lied = true;
+    trace("FAULT %s: %s, on %s", line_kind_name(line->kind), line->name, line->host);
+    trace_count(line_kind_name(line->kind), line->name);
+    if (line->kind == LINE_LIE_TO_CLIENTS)
+        begin_lie_to_clients(site, line);
+    else if (line->kind == LINE_LIE_TO_PEERS)
+        begin_lie_to_peers(site, line, until_us);
+    else
+        false_reports_begin(site, line, until_us);
 }
 
 void liars_heal(void)
@@ -200,7 +245,7 @@ void liars_heal(void)
     const bool become_honest = one_in(2);
 
     for (uint32_t i = 0; i < run.n_sites; i++) {
-        run.sites[i].lies = run.sites[i].lies_about_reports = 0;
+        run.sites[i].lies = (struct lies){};
         if (become_honest)
             run.sites[i].host->variable = HONEST_VARIABLE;
     }

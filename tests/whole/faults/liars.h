@@ -7,9 +7,12 @@
 #define APM2_WHOLE_LIARS_H
 
 #include "tests/whole/net/net.h"
+#include "tests/whole/script/script.h"
 
-/* Gives each faulty validator new lies. */
-void liars_draw(void);
+/* Adds lies to the script. Each faulty validator gets new ones after at most that time. */
+void liars_draw(uint32_t period_max_ms);
+/* A lie to clients lasts until the next. Another lasts for its time, or else until liars_heal. */
+void liars_begin(const struct line *line);
 /* Ends the lies to peers. In half of the runs, those to clients go on. */
 void liars_heal(void);
 

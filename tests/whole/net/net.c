@@ -20,12 +20,27 @@ static const struct net_path *path_of(const struct host *from, const struct host
     return &net_paths[from->index][to->index];
 }
 
-static uint64_t draw_delay_us(const struct net_path *path)
+/* Each kind of message has its own delays on each path. 0 stands for what TCP itself sends. */
+static struct rng chance_on(const struct net_path *path, uint16_t kind)
+{
+    return chance_now("link",
+                      (uint64_t)((const char *)path - (const char *)net_paths) << 16 | kind);
+}
+
+/* A frame begins with the number of its fields and its id. */
+static uint16_t kind_of(struct span frame)
+{
+    return frame.size < 2 ? 0 : (uint16_t)(frame.data[0] << 8 | frame.data[1]);
+}
+
+static uint64_t draw_delay_us(const struct net_path *path, uint16_t kind)
 {
     const uint32_t usual_us = path->delay_us + (true_us < path->slow_until_us ? path->slow_us : 0);
-    uint64_t delay_us = usual_us + draw(0, usual_us / 4);
+    struct rng rng = chance_on(path, kind);
+    uint64_t delay_us = usual_us + draw_with(&rng, 0, usual_us / 4);
 
-    for (uint32_t n = 0; n < 4 && true_us < path->lossy_until_us && one_in(path->loss_one_in); n++)
+    for (uint32_t n = 0;
+         n < 4 && true_us < path->lossy_until_us && one_in_with(&rng, path->loss_one_in); n++)
         delay_us += (RETRANSMIT_US << n) + usual_us;
     return delay_us;
 }
@@ -62,9 +77,8 @@ static uint64_t draw_round_trip_us(const struct net_dialer *dialer)
 {
     if (dialer->host == nullptr)
         return 0;
-    uint64_t there_us = draw_delay_us(path_of(dialer->socket->host, dialer->host));
-
-    return there_us + draw_delay_us(path_of(dialer->host, dialer->socket->host));
+    return draw_delay_us(path_of(dialer->socket->host, dialer->host), 0) +
+           draw_delay_us(path_of(dialer->host, dialer->socket->host), 0);
 }
 
 static void try_again(struct net_dialer *dialer, enum connection_state state, uint64_t pause_us)
@@ -135,8 +149,11 @@ static void take_step(struct net_dialer *dialer)
 
 static void break_within(struct net_connection *connection, uint64_t longest_us)
 {
-    if (connection->noticed_us == NEVER)
-        connection->noticed_us = true_us + draw(0, (uint32_t)longest_us);
+    if (connection->noticed_us != NEVER)
+        return;
+    struct rng rng = chance_on(
+        path_of(connection->ends[NET_DIALER]->host, connection->ends[NET_LISTENER]->host), 0);
+    connection->noticed_us = true_us + draw_with(&rng, 0, (uint32_t)longest_us);
 }
 
 bool net_is_up(struct net_dialer *dialer)
@@ -198,13 +215,15 @@ void net_send(struct net_connection *connection, enum net_end to, struct span fr
 
     if (path->cut_until_us > true_us + GIVE_UP_US)
         break_within(connection, GIVE_UP_US);
-    if (true_us < path->lossy_until_us && one_in(20 * path->loss_one_in))
+    struct rng rng = chance_on(path, kind_of(frame));
+    if (true_us < path->lossy_until_us && rng_next(&rng) % (20 * (uint64_t)path->loss_one_in) == 0)
         break_within(connection, SECOND);
     if (trace_level == TRACE_MESSAGES)
         trace_frame(receiver->host, connection->noticed_us == NEVER ? "to" : "lost to", frame);
     if (connection->noticed_us != NEVER)
         return;
-    const uint64_t arrival_us = most(true_us, path->cut_until_us) + draw_delay_us(path);
+    const uint64_t arrival_us =
+        most(true_us, path->cut_until_us) + draw_delay_us(path, kind_of(frame));
     connection->arrival_us[to] =
         most(connection->arrival_us[to], arrival_us) + frame.size / BYTES_PER_US;
     descriptor_post(receiver->inbox, connection->arrival_us[to], connection, frame);

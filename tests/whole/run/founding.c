@@ -17,6 +17,7 @@ static void add_user(struct genesis *plan, struct user *user, struct host *host)
 {
     struct genesis_actor *actor = &plan->actors[plan->n_actors++];
 
+    chance_use("host %s", host->name);
     user->host = host;
     visit(host);
     MUST(key_new(KEY_PATH, nullptr, &user->key, nullptr) == APM_OK);
@@ -77,6 +78,7 @@ static void add_schemas(struct genesis *plan)
 
 static void draw_parameters(struct genesis_parameters *parameters)
 {
+    chance_use("parameters");
     parameters->reads_open = !run_has("closed reads", 3);
     if (!run.has_small_limits)
         return;
@@ -113,11 +115,13 @@ static void sign_genesis(struct genesis *plan)
 /* One client may be behind a satellite link, or worse, for the whole run. */
 static void draw_distances(void)
 {
+    chance_use("distances");
     const uint32_t longest_us = draw_scale(200, 60000);
     const uint32_t far = run.users[0].host->index,
                    far_us = run_has("far client", 6) ? draw(300000, 1200000) : 0;
 
     run.far_us = far_us;
+    chance_use("paths");
     trace("one-way delays up to %u us; %u us more for %s", longest_us, far_us,
           run.users[0].host->name);
     for (uint32_t a = 0; a < HOSTS_MAX; a++)
@@ -126,20 +130,62 @@ static void draw_distances(void)
                 draw(longest_us / 4, longest_us) + (a == far || b == far ? far_us : 0);
 }
 
+static void draw_faulty(uint32_t n_max)
+{
+    chance_use("faulty");
+    for (uint32_t i = 0; i < n_max; i++) {
+        const char *name = site_draw()->host->name;
+        if (script_find(run.script, LINE_FAULTY, name) == nullptr)
+            script_add(run.script, line_of(LINE_FAULTY, name, "", 0));
+    }
+}
+
 static void draw_sites(struct genesis *plan)
 {
+    uint32_t n_faulty = 0;
+
+    chance_use("validators");
     plan->n_validators = run_has("more validators", 8) ? draw(5, 7) : 4;
     for (uint32_t i = 0; i < plan->n_validators; i++)
         plan->cards[i] = site_new()->card;
-    for (uint32_t i = 0; i < (plan->n_validators - 1) / 3; i++)
-        site_draw()->is_faulty = true;
-    run.fragile = site_draw();
+    const uint32_t f = (plan->n_validators - 1) / 3;
+    if (!run.script->is_given)
+        draw_faulty(f);
+    EACH_LINE (line, run.script) {
+        if (line->kind != LINE_FAULTY)
+            continue;
+        struct site *site = site_of(host_named(line->name));
+        run_require(site != nullptr && ++n_faulty <= f, line, "one of at most f validators");
+        site->is_faulty = true;
+    }
+}
+
+/* A given script has the hosts up to the last one on which it has a client. */
+static uint32_t count_users(void)
+{
+    uint32_t n = 1;
+
+    chance_use("users");
+    if (!run.script->is_given)
+        return draw(1, run_has_more_services() ? 2 : USERS_MAX);
+    EACH_LINE (line, run.script)
+        for (uint32_t i = n + 1; line->kind == LINE_CLIENT && i <= USERS_MAX; i++)
+            if (strcmp(line->host, phrase("c%u", i).text) == 0)
+                n = i;
+    return n;
+}
+
+/* Unless --only is given, a seed that is a multiple of the number has the feature. */
+static bool has_by_turns(const char *feature, uint32_t every, bool may_have)
+{
+    return run_has(feature, may_have && run.script->seed % every == 0);
 }
 
 static void draw_observation_settings(void)
 {
     struct observation_settings *settings = &run.observing;
 
+    chance_use("observations");
     settings->anchor_interval_s = one_in(3) ? 600 : draw_scale(2, 16);
     settings->horizon_s = 7 * 86400;
     if (run_has("short horizon", 4)) {
@@ -152,6 +198,7 @@ static void draw_observation_settings(void)
 
 static uint64_t draw_rules(void)
 {
+    chance_use("rules");
     if (run.has_rival_gateways)
         return rules_known;
     if (run.has_gateways)
@@ -166,13 +213,9 @@ void found_cluster(void)
     struct genesis *plan = genesis_new();
 
     run.has_gateways = run_has("gateways", 0);
-    run.has_rival_gateways =
-        run_has("rival gateways", 0) ||
-        (run.has_gateways && run.only == nullptr && run.seed % RIVAL_SEEDS == 0);
+    run.has_rival_gateways = has_by_turns("rival gateways", RIVAL_SEEDS, run.has_gateways);
     run.has_gateways |= run.has_rival_gateways;
-    run.has_observations =
-        run_has("observations", 0) ||
-        (run.only == nullptr && !run.has_gateways && run.seed % OBSERVING_SEEDS == 0);
+    run.has_observations = has_by_turns("observations", OBSERVING_SEEDS, !run.has_gateways);
     if (run.has_observations)
         draw_observation_settings();
     run.rules = plan->rules_version = draw_rules();
@@ -182,12 +225,14 @@ void found_cluster(void)
     run.has_liars = run_has("liars", 3);
     run.has_released_readers = run_has("released readers", 3);
     run.lists_past_approvals = run_has("past approvals", 0);
+    run.removes_during_join = run_has("removal during a join", 0);
     run.has_lasting_faults = run_has("lasting faults", 4);
     run.keeps_quorum = run.has_gateways && run_has("only liars", 8);
     if (run.keeps_quorum)
         run.has_liars = run.has_lasting_faults = true;
+    chance_use("states");
     run.state_interval = run_has("states", 2) || run.prunes ? draw_scale(100, 1600) : 250000;
-    run.n_users = draw(1, run_has_more_services() ? 2 : USERS_MAX);
+    run.n_users = count_users();
     trace("rules %u", (unsigned)run.rules);
     draw_sites(plan);
     add_user(plan, &run.admin, this_host());

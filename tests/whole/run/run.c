@@ -23,6 +23,7 @@ struct run run;
 
 static uint32_t words_used; /* of --only, a bit each */
 static bool is_with_used;
+static bool is_asked[SCRIPT_LINES_MAX]; /* by run_has */
 
 bool run_allows(const char *name)
 {
@@ -39,14 +40,41 @@ bool run_allows(const char *name)
     return run.only == nullptr;
 }
 
-bool run_has(const char *feature, uint32_t rarity)
+bool run_draws(const char *name, uint32_t rarity)
 {
-    if (run.with != nullptr && strcmp(feature, run.with) == 0)
+    struct rng rng = chance_named("whether %s", name);
+
+    if (run.with != nullptr && strcmp(name, run.with) == 0)
         return is_with_used = true;
-    return run.only != nullptr ? run_allows(feature) : one_in(rarity);
+    return run.only != nullptr ? run_allows(name) : one_in_with(&rng, rarity);
 }
 
-/* A scenario with a mistyped word would pass without testing its subject. */
+bool run_has(const char *feature, uint32_t rarity)
+{
+    if (!run.script->is_given && script_find(run.script, LINE_FEATURE, feature) == nullptr &&
+        run_draws(feature, rarity))
+        script_add(run.script, line_of(LINE_FEATURE, feature, "", 0));
+    const struct line *line = script_find(run.script, LINE_FEATURE, feature);
+    if (line != nullptr)
+        is_asked[line - run.script->lines] = true;
+    return line != nullptr;
+}
+
+void run_require(bool is_met, const struct line *line, const char *need)
+{
+    if (!is_met)
+        violation("the script", "\"%s: %s\" needs %s", line_kind_name(line->kind), line->name,
+                  need);
+}
+
+static void expect_known_features(void)
+{
+    EACH_LINE (line, run.script)
+        run_require(line->kind != LINE_FEATURE || is_asked[line - run.script->lines], line,
+                    "the name of a feature that this run can have");
+}
+
+/* A search with a mistyped word would pass without testing its subject. */
 static void expect_known_words(void)
 {
     int n_words = run.only != nullptr;
@@ -146,20 +174,33 @@ static void enter_phase(enum run_phase phase, const char *name)
     trace("---- %s ----", name);
 }
 
+/* The founding has drawn the features that these lines depend on. */
+static void draw_script(void)
+{
+    const uint32_t longest_s = run.has_observations ? 32 : run.has_gateways ? 48 : 80;
+
+    chance_use("length");
+    run.script->until_ms = draw_scale(10, longest_s) * UINT64_C(1000);
+    workers_draw();
+    governance_draw();
+    faults_draw();
+}
+
 void *run_main(void *unused)
 {
     found_cluster();
     history_begin();
-    run.trouble_until_us = draw_scale(10, run.has_observations ? 32
-                                          : run.has_gateways   ? 48
-                                                               : 80) *
-                           SECOND;
+    if (!run.script->is_given)
+        draw_script();
+    run.trouble_until_us = run.script->until_ms * MS;
+    chance_use("start");
     for (uint32_t i = 0; i < run.n_sites; i++)
         site_start(&run.sites[i]);
     (void)job_start(this_job->process, look_after_nodes, nullptr);
     if (run.has_gateways)
         gateways_start();
     workers_start();
+    chance_use("audits");
     if (run.has_observations)
         audits_start();
     const struct job *governance = job_start(this_job->process, governance_main, nullptr);
@@ -175,6 +216,7 @@ void *run_main(void *unused)
 
     enter_phase(PHASE_CALM, "all nodes have caught up");
     workers_finish(true_us + PROGRESS_US + WORKER_TRIPS_MAX * run.far_us);
+    chance_use("trials");
     if (run.has_observations)
         try_tenants();
     if (run.has_gateways)
@@ -188,7 +230,10 @@ void *run_main(void *unused)
     if (run.has_gateways)
         writes_check();
     check_databases();
-    expect_known_words();
+    if (run.script->is_given)
+        expect_known_features();
+    else
+        expect_known_words();
     servers_save_recordings(run.recording);
     trace_pass();
 }

@@ -8,11 +8,12 @@
 
 #include "common/platform/keys/genesis.h"
 #include "common/platform/os/buf.h"
-#include "tests/whole/system/job.h"
+#include "tests/whole/script/script.h"
 
 #define SITES_MAX 8u
 #define USERS_MAX 4u
 #define T0_KEYS 3u
+constexpr uint32_t LIES_MAX = 12;
 #define GENESIS_PATH "/genesis.json"
 #define KEY_PATH "/actor.pem"
 
@@ -33,8 +34,9 @@ struct site {
     bool is_faulty;           /* one of at most f: it may lie, or have a wrong clock */
     bool is_observing;        /* its newest process has said that it does not sign */
     bool has_lied, has_stepped_clock, is_removed, is_dead;
-    uint32_t lies; /* to peers, a bit each */
-    uint32_t lies_about_reports;
+    struct lies {
+        uint64_t to_peers_until_us[LIES_MAX], about_reports_until_us[LIES_MAX];
+    } lies;
     bool needs_room; /* its settings keep as little as they can */
     struct kept_history kept;
     struct kept_history least_kept; /* of all settings that it has had */
@@ -65,15 +67,14 @@ struct observation_settings {
 extern struct run {
     int (*node_main)(int argc, char **argv);
     FILE *recording;
-    const char *only, *with; /* see run_has */
-    uint64_t seed;
+    const char *only, *with; /* see run_draws */
+    struct script *script;
 
     enum run_phase phase;
     uint64_t trouble_until_us, idle_until_us;
     uint32_t n_sites, n_users;
     struct site sites[SITES_MAX];
     struct user users[USERS_MAX], admin;
-    struct site *fragile; /* the one that may lose its database */
     struct sign_pair t0[T0_KEYS];
     struct genesis *genesis;
     char *genesis_text;
@@ -83,7 +84,7 @@ extern struct run {
     uint32_t state_interval;
     uint64_t far_us; /* the further one-way delay of the first user */
     bool prunes, has_small_limits, has_liars, has_lab, has_released_readers;
-    bool lists_past_approvals;
+    bool lists_past_approvals, removes_during_join;
     bool has_lasting_faults;  /* the faulty validators lie for ever, or else die for good */
     bool keeps_quorum;        /* those are the only faults of nodes and of the network */
     bool awaits_many_watches; /* on the stream of one client of a gateway */
@@ -102,11 +103,15 @@ static inline bool run_has_more_services(void)
 /* ---- run.c ---- */
 
 void *run_main(void *unused);
-/* Whether this run has the feature, as one in `rarity` has. With --only, it has those that are
- * named. It always has the one of --with. */
+/* Whether this run has the feature. Unless its script is given, run_draws decides. */
 bool run_has(const char *feature, uint32_t rarity);
-/* Whether a fault or a workload may be drawn. */
+/* Whether a seed draws this feature, fault or change, as one in `rarity` does. With --only, it
+ * draws those that are named. It always draws the one of --with. */
+bool run_draws(const char *name, uint32_t rarity);
+/* Whether --only lets a seed draw this workload or lie. */
 bool run_allows(const char *name);
+/* Ends a run whose script asks for something that would prove nothing about the product. */
+void run_require(bool is_met, const struct line *line, const char *need);
 
 /* ---- founding.c ---- */
 
@@ -125,6 +130,7 @@ void site_draw_settings(struct site *site);
 /* nullptr: this host has no node. */
 struct site *site_of(const struct host *host);
 struct site *site_draw(void);
+struct site *site_draw_faulty(void);
 struct phrase site_key_path(const struct site *site);
 /* From now on the running job uses that host's disk; with nullptr, its own again. */
 void visit(struct host *host);

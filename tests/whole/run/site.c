@@ -1,4 +1,5 @@
 /* A node's host: its keys and settings, its supervisor, and its operator's socket. */
+#include <inttypes.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -34,6 +35,16 @@ struct site *site_of(const struct host *host)
 struct site *site_draw(void)
 {
     return &run.sites[draw(0, run.n_sites - 1)];
+}
+
+struct site *site_draw_faulty(void)
+{
+    const uint32_t first = draw(0, run.n_sites - 1);
+
+    for (uint32_t i = 0; i < run.n_sites; i++)
+        if (run.sites[(first + i) % run.n_sites].is_faulty)
+            return &run.sites[(first + i) % run.n_sites];
+    violation("the script", "it names no faulty validator");
 }
 
 struct phrase site_key_path(const struct site *site)
@@ -98,14 +109,18 @@ static void draw_observing(struct buf *text)
 void site_draw_settings(struct site *site)
 {
     const char *name = site->host->name;
+    const uint64_t number = rng_next(choices());
     struct buf text;
 
     buf_init(&text, 4 * KIB);
     buf_printf(&text, "state_interval: %u\n", run.state_interval);
+    chance_use("limits %" PRIu64, number);
     if (run.has_small_limits)
         draw_limits(&text);
+    chance_use("observing %" PRIu64, number);
     if (run.has_observations)
         draw_observing(&text);
+    chance_use("retention %" PRIu64, number);
     site->kept = (struct kept_history){NEVER, UINT64_MAX, false};
     if (site->needs_room) {
         buf_text(&text, "ledger_retention: 1s\nledger_min_age: 0s\nledger_min_blocks: 0\n");
@@ -136,6 +151,7 @@ struct site *site_new(void)
     struct host *host = host_new(phrase("n%u", run.n_sites).text);
     const struct keygen_options options = {.id = host->name, .address = host->name};
 
+    chance_use("host %s", host->name);
     site->host = host;
     host->variable = host->value = HONEST_VARIABLE;
     host->disk->sync_us = draw_scale(200, 10000);
@@ -199,6 +215,7 @@ static void *supervise(void *argument)
 {
     struct site *site = argument;
 
+    chance_use("supervisor of %s", site->host->name);
     for (;;) {
         job_sleep(draw_scale(10, 1000) * MS);
         if (true_us >= site->down_until_us && !site->is_dead)
@@ -211,6 +228,7 @@ static void *supervise_anti_entropy(void *argument)
 {
     struct site *site = argument;
 
+    chance_use("supervisor of anti-entropy on %s", site->host->name);
     for (;;) {
         job_sleep(draw_scale(10, 1000) * MS);
         if (true_us < site->down_until_us || site->host->is_off)

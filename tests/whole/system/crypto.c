@@ -1,4 +1,4 @@
-/* Random bytes from the seed, and cheap signatures. Replaces sig_check.c. */
+/* Random bytes from the running job's stream, and cheap signatures. Replaces sig_check.c. */
 #include <sodium.h>
 
 #include "common/platform/signature/sig_check.h"
@@ -14,7 +14,7 @@ static const char *name_of_source(void)
 
 static uint32_t random_word(void)
 {
-    return (uint32_t)rng_next(&run_rng);
+    return (uint32_t)rng_next(&this_job->chance.bytes);
 }
 
 static void random_bytes(void *ret_bytes, size_t size)
@@ -23,7 +23,7 @@ static void random_bytes(void *ret_bytes, size_t size)
         ((uint8_t *)ret_bytes)[i] = (uint8_t)random_word();
 }
 
-void crypto_use_run_rng(void)
+void crypto_use_chance(void)
 {
     static randombytes_implementation source = {
         .implementation_name = name_of_source, .random = random_word, .buf = random_bytes};

@@ -96,7 +96,7 @@ void descriptor_post(struct descriptor *to, uint64_t arrival_us, void *tag, stru
         memcpy(packet->bytes, bytes.data, bytes.size);
     *place = packet;
     if (to->waiter != nullptr)
-        to->waiter->wake_us = least(to->waiter->wake_us, arrival_us + draw(1, 50));
+        job_wake_at(to->waiter, arrival_us);
     descriptor_tell_epoll(to);
 }
 

@@ -190,7 +190,7 @@ static void settle_pages(struct inode *inode, uint32_t lost_one_in)
     while (inode->old_pages != nullptr) {
         struct old_page *old = inode->old_pages;
         for (size_t at = 0; at < PAGE_BYTES; at += SECTOR_BYTES)
-            if (one_in(lost_one_in))
+            if (one_in_with(timing(), lost_one_in))
                 memcpy(inode->pages[old->number] + at, old->bytes + at, SECTOR_BYTES);
         inode->old_pages = old->next;
         free(old);
@@ -226,9 +226,10 @@ void disk_before_write(struct disk *disk)
 void disk_await_sync(struct disk *disk)
 {
     const uint32_t longest_us = true_us < disk->slow_until_us ? disk->slow_sync_us : disk->sync_us;
+    struct rng rng = chance_now("disk", this_host()->index);
 
     if (is_own(disk) && longest_us > 0)
-        job_sleep(draw(longest_us / 4, longest_us));
+        job_sleep(draw_with(&rng, longest_us / 4, longest_us));
     disk_before_write(disk);
 }
 
@@ -258,11 +259,11 @@ void disk_sync_all(struct disk *disk)
 
 void disk_cut_power(struct disk *disk)
 {
-    settle_names(disk, draw_scale(1, 32) - 1);
+    settle_names(disk, draw_scale_with(timing(), 1, 32) - 1);
     for (struct inode *inode = disk->inodes; inode != nullptr; inode = inode->older) {
         const size_t synced_size = inode->synced_size;
-        settle_pages(inode, draw(0, 2));
-        if (inode->size != synced_size && one_in(2))
+        settle_pages(inode, draw_with(timing(), 0, 2));
+        if (inode->size != synced_size && one_in_with(timing(), 2))
             inode_truncate(inode, synced_size);
     }
     disk_sync_all(disk);

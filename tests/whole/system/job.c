@@ -58,7 +58,9 @@ static struct job *add_job(struct process *process)
 
     MUST(n_jobs < JOBS_MAX);
     job->process = process;
-    job->wake_us = true_us + draw(1, WAKE_US);
+    job->chance = chance_of_child();
+    job->wake_us = NEVER;
+    job_wake_at(job, true_us);
     jobs[n_jobs++] = job;
     return job;
 }
@@ -108,11 +110,17 @@ void job_join(const struct job *job)
         job_wait(job, NEVER);
 }
 
+void job_wake_at(struct job *job, uint64_t time_us)
+{
+    if (time_us < job->wake_us)
+        job->wake_us = least(job->wake_us, time_us + draw_with(&job->chance.timing, 1, WAKE_US));
+}
+
 void jobs_wake(const void *channel)
 {
     for (uint32_t i = 0; i < n_jobs; i++)
         if (jobs[i]->channel == channel && !jobs[i]->is_over)
-            jobs[i]->wake_us = least(jobs[i]->wake_us, true_us + draw(1, WAKE_US));
+            job_wake_at(jobs[i], true_us);
 }
 
 void jobs_end(const struct process *process)
@@ -203,9 +211,10 @@ void jobs_run(void)
     for (;;) {
         struct job *job = earliest_job();
         MUST(job != nullptr && job->wake_us != NEVER);
-        true_us = most(true_us, job->wake_us) + draw(0, 1);
+        true_us = most(true_us, job->wake_us) + draw_with(&job->chance.timing, 0, 1);
         if (true_us < job->process->host->frozen_until_us)
-            job->wake_us = job->process->host->frozen_until_us + draw(0, WAKE_US);
+            job->wake_us =
+                job->process->host->frozen_until_us + draw_with(&job->chance.timing, 0, WAKE_US);
         else
             resume(job);
     }

@@ -1,7 +1,7 @@
 /*
  * job - simulated hosts, processes and threads, and the scheduler that runs them in virtual time.
  *
- * A job is a coroutine. It runs until it waits. Nothing here is freed, because each seed has a real
+ * A job is a coroutine. It runs until it waits. Nothing here is freed, because each run has a real
  * process of its own.
  */
 #ifndef APM2_WHOLE_JOB_H
@@ -10,7 +10,7 @@
 #include <setjmp.h>
 #include <ucontext.h>
 
-#include "tests/whole/system/trace.h"
+#include "tests/whole/system/chance.h"
 
 #define MS UINT64_C(1000)
 #define SECOND (1000 * MS)
@@ -20,7 +20,7 @@
 
 struct host {
     char name[16];
-    uint32_t index;
+    uint32_t index, n_boots;
     struct disk *disk;
     int64_t wall_error_us;
     uint64_t uptime_offset_us; /* from the true time to its monotonic clock */
@@ -49,6 +49,7 @@ struct job {
     const void *channel; /* what it waits for */
     bool is_over;
     struct process *process;
+    struct chance chance;
     struct host *visited; /* it uses this host's disk in place of its own; or nullptr */
     uint32_t n_busy_polls;
     int64_t wall_error_us; /* beside that of its host */
@@ -90,6 +91,8 @@ bool job_fork(struct process *child);
 void job_wait(const void *channel, uint64_t until_us);
 void job_sleep(uint64_t duration_us);
 void job_join(const struct job *job);
+/* The job runs soon after that time, unless it is due earlier. */
+void job_wake_at(struct job *job, uint64_t time_us);
 void jobs_wake(const void *channel);
 void jobs_end(const struct process *process);
 /* Does not return if the running job's process has ended. */
@@ -113,6 +116,6 @@ uint64_t true_wall_ms(void);
 /* The true time at which this host's monotonic clock shows `time`. */
 struct timespec;
 uint64_t true_time_of(const struct timespec *time);
-void crypto_use_run_rng(void);
+void crypto_use_chance(void);
 
 #endif

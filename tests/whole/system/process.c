@@ -35,10 +35,11 @@ struct host *host_named(const char *name)
 
 void host_boot(struct host *host)
 {
-    const struct phrase id = phrase("%036u", draw(0, INT32_MAX));
+    struct rng rng = chance_named("boot %u of %s", host->n_boots++, host->name);
+    const struct phrase id = phrase("%036u", draw_with(&rng, 0, INT32_MAX));
 
     host->is_off = false;
-    host->uptime_offset_us = draw_scale(5000, 100000000) * MS - true_us;
+    host->uptime_offset_us = draw_scale_with(&rng, 5000, 100000000) * MS - true_us;
     disk_put(host->disk, "/proc/sys/kernel/random/boot_id", id.text);
 }
 

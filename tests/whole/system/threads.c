@@ -54,8 +54,8 @@ WRAP(int, pthread_mutex_trylock, bool *is_locked)
 
 WRAP(int, pthread_mutex_lock, bool *is_locked)
 {
-    if (one_in(PREEMPT_ONE_IN))
-        job_sleep(draw_scale(1, 200));
+    if (one_in_with(timing(), PREEMPT_ONE_IN))
+        job_sleep(draw_scale_with(timing(), 1, 200));
     while (wrap_pthread_mutex_trylock(is_locked) != 0)
         job_wait(is_locked, NEVER);
     return 0;
@@ -100,7 +100,7 @@ WRAP(int, pthread_cond_signal, void *condition)
 
 WRAP(int, sched_yield, void)
 {
-    job_sleep(draw(1, 20));
+    job_sleep(draw_with(timing(), 1, 20));
     return 0;
 }
 

@@ -5,18 +5,9 @@
 #include "tests/whole/system/job.h"
 #include "tests/whole/system/trace.h"
 
-struct rng run_rng;
 enum trace_level trace_level;
 
-static uint64_t run_seed;
 static struct totals *run_totals;
-
-uint32_t draw_scale(uint32_t low, uint32_t high)
-{
-    uint32_t bottom = low << draw(0, 31u - (uint32_t)__builtin_clz(high / low));
-
-    return draw(bottom, bottom < high / 2 ? 2 * bottom : high);
-}
 
 struct phrase phrase(const char *format, ...)
 {
@@ -32,10 +23,8 @@ struct phrase phrase(const char *format, ...)
     return result;
 }
 
-void trace_begin(uint64_t seed, struct totals *totals)
+void trace_begin(struct totals *totals)
 {
-    run_seed = seed;
-    run_rng.state = fake_mix(seed, 1);
     run_totals = totals;
 }
 
@@ -62,7 +51,7 @@ uint64_t trace_count(const char *kind, const char *name)
     struct count key = {.n = 0}, *counts = run_totals->counts;
 
     (void)snprintf(key.name, sizeof(key.name), "%s: %s", kind, name);
-    uint64_t first = fake_digest(0, span_of(key.name, sizeof(key.name)));
+    uint64_t first = fake_digest(0, span_of(key.name, strlen(key.name)));
     for (uint32_t i = 0; i < COUNTS_MAX; i++) {
         struct count *count = &counts[(first + i) % COUNTS_MAX];
         if (count->n == 0)
@@ -70,6 +59,14 @@ uint64_t trace_count(const char *kind, const char *name)
         if (strcmp(count->name, key.name) == 0)
             return ++count->n;
     }
+    return 0;
+}
+
+uint64_t totals_count(const struct totals *totals, const char *name)
+{
+    for (uint32_t i = 0; i < COUNTS_MAX; i++)
+        if (strcmp(totals->counts[i].name, name) == 0)
+            return totals->counts[i].n;
     return 0;
 }
 
@@ -82,20 +79,20 @@ uint64_t trace_count(const char *kind, const char *name)
 
 void violation(const char *promise, const char *format, ...)
 {
+    struct failure *failure = &run_totals->failure;
     va_list args;
 
-    printf("FAILED seed %" PRIu64 " at %" PRIu64 " ms on %s: %s: ", run_seed, true_us / MS,
-           host_name(), promise);
+    (void)snprintf(failure->place, sizeof(failure->place), " at %" PRIu64 " ms on %s", true_us / MS,
+                   host_name());
+    (void)snprintf(failure->promise, sizeof(failure->promise), "%s", promise);
     va_start(args, format);
-    vprintf(format, args);
+    (void)vsnprintf(failure->text, sizeof(failure->text), format, args);
     va_end(args);
-    printf("\n");
     end_run(EXIT_FAILURE);
 }
 
-/* Every switch between jobs draws a number, so the last one depends on the whole run. */
 void trace_pass(void)
 {
-    trace("passed; the next random number is %016" PRIx64, rng_next(&run_rng));
+    trace("passed");
     end_run(EXIT_SUCCESS);
 }

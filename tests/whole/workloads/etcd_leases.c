@@ -50,7 +50,7 @@ static bool grant(struct etcd_client *client, int64_t ttl_s)
     Etcd__GrantRequest request = ETCD__GRANT_REQUEST__INIT;
 
     request.ttl = ttl_s;
-    request.id = one_in(2) ? (int64_t)(rng_next(&run_rng) >> 1) : 0;
+    request.id = one_in(2) ? (int64_t)(rng_next(choices()) >> 1) : 0;
     const struct etcd_call call = call_start(client, LEASE_SERVICE "LeaseGrant", &request);
     const Etcd__LeaseResponse *response = call_await(&call, TYPE_OF(lease_response));
     if (response == nullptr) {

@@ -301,7 +301,7 @@ static struct contest *begin(struct worker *worker)
     for (uint32_t i = 0; i <= VICTIMS; i++) {
         if (clients[i] == nullptr)
             clients[i] = client_new(worker, &gateway_callers[ACME_CALLER + i]);
-        clients[i]->lease = (int64_t)(rng_next(&run_rng) >> 1) | 1;
+        clients[i]->lease = (int64_t)(rng_next(choices()) >> 1) | 1;
     }
     for (uint32_t i = 0; i < VICTIMS; i++)
         contest->victims[i] = (struct victim){

@@ -67,12 +67,12 @@ static struct span encode(struct wire_event event, const struct bundle_draft *dr
 /* The first event chooses the signer. An empty result means that the event is left out. */
 static struct span draw_event(uint32_t space, struct bundle_draft *draft)
 {
-    const struct drawn_kind *kind = flavour_draw_kind(&flavour, &run_rng);
+    const struct drawn_kind *kind = flavour_draw_kind(&flavour, choices());
 
     if (kind->draw == draw_parameter || kind->draw == draw_namespace ||
         kind->draw == draw_choice_of_reads)
         return NO_NAME;
-    lab.rng.state = lab.seed = rng_next(&run_rng);
+    lab.rng.state = lab.seed = rng_next(choices());
     draw_begin(&lab, space);
     const struct wire_event event =
         one_in(2 + (uint32_t)history.of[space].n_records / 4) ? draw_grant(&lab) : kind->draw(&lab);
@@ -136,14 +136,14 @@ static struct apm2_bundle *sign(uint32_t space, struct bundle_draft draft)
 static struct bundle_draft begin_draft(uint32_t space, const struct span *events)
 {
     if (lab.flavour == nullptr) {
-        flavour = flavour_draw(&run_rng);
+        flavour = flavour_draw(choices());
         flavour.joint = run.joint_space != KERNEL ? JOINT_RIVALS : JOINT_NONE;
         lab = (struct draw){.flavour = &flavour, .last_resource = span_of_text("a/1")};
     }
     lab.model = history_model();
     lab.time_ms = true_wall_ms();
     return (struct bundle_draft){run.genesis->chain, lab.model->spaces.at[space].name,
-                                 .nonce = rng_next(&run_rng), .expiry_height = lab_expiry_height(),
+                                 .nonce = rng_next(choices()), .expiry_height = lab_expiry_height(),
                                  .events = events};
 }
 

@@ -214,7 +214,7 @@ void step_member(struct worker *worker)
     if (one_in(2))
         pry(worker, &rival);
     make_key(&employee);
-    employee.is_login = employee.key.b[0] % 4 == 0;
+    employee.is_login = one_in(4);
     if (!(employee.is_login ? log_in(worker, &employee) : enrol(worker, &employee)))
         return;
     work(worker, &employee);

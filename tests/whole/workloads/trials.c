@@ -304,7 +304,7 @@ void try_tenants(void)
     has_cleanup = run_has("clean-up", 6);
     has_slow_clock = run_has("write after a removal", 4);
     has_flood = run_has("greedy tenant", 6);
-    has_slow_nodes = run.only != nullptr && run_allows("slow answers");
+    has_slow_nodes = run_has("slow answers", 0);
     if (run.rules >= 4)
         job_join(job_start(process_new(run.admin.host), run_trials, nullptr));
 }

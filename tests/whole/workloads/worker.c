@@ -21,6 +21,19 @@ static const struct workload {
 } workloads[] = {WORKLOADS(WORKLOAD_ROW)};
 static const struct workload etcd_workloads[] = {ETCD_WORKLOADS(WORKLOAD_ROW)};
 
+/* These come with a feature, and are not drawn by weight. */
+static const struct workload special_workloads[] = {
+    {"random_events", 1, 0, step_random_events},
+    {"member", 5, 0, step_member},
+    {"greedy_neighbour", 4, 0, step_greedy_neighbour},
+};
+static const struct workload observers[] = {
+    {"observe_as_node", 1, 0, step_observe_as_node},
+    {"read_observations", 4, 0, step_read_observations},
+    {"report", 4, 0, step_report},
+};
+static const struct workload rivals = {"etcd_rivals", 6, 0, step_etcd_rivals};
+
 static struct worker workers[USERS_MAX * WORKERS_OF_USER + 3];
 static uint32_t n_workers;
 
@@ -152,20 +165,25 @@ json_t *worker_ask(struct worker *worker, const char *verb, const char *args, co
 
 /* ---- the workers ---- */
 
+/* How much a step draws depends on its answers, so each part of it has a new stream. */
 static void take_step(struct worker *worker)
 {
+    chance_use("step %u of %s", ++worker->n_steps, worker->stream.text);
     worker->has_failed = false;
     if (has_prefix(worker->workload->name, "etcd_")) { /* it needs no session */
         worker->workload->step(worker);
+        chance_use("pause %u of %s", worker->n_steps, worker->stream.text);
         return;
     }
     if (worker->session == nullptr)
         worker->session = worker_open_session(KEY_PATH);
+    chance_use("calls %u of %s", worker->n_steps, worker->stream.text);
     worker->space = KERNEL;
     MUST(apm2_session_set_namespace(worker->session, NAMESPACE_KERNEL, nullptr));
     if (run.rules >= worker->workload->rules)
         worker->workload->step(worker);
     apm2_call_close(&worker->call);
+    chance_use("pause %u of %s", worker->n_steps, worker->stream.text);
     if (one_in(20))
         apm2_session_close(&worker->session);
 }
@@ -190,95 +208,71 @@ static void *work(void *argument)
     return nullptr;
 }
 
-static const struct workload *draw_workload(const struct workload *list, size_t n)
+static const struct workload *find_workload(const struct workload *list, size_t n, const char *name)
 {
-    const struct workload *chosen = nullptr;
-    uint32_t total = 0;
-
-    for (size_t i = 0; i < n; i++) {
-        if (!run_allows(list[i].name))
-            continue;
-        total += list[i].weight;
-        if (draw(1, total) <= list[i].weight)
-            chosen = &list[i];
-    }
-    if (chosen == nullptr)
-        violation("the simulator", "--only names no workload");
-    return chosen;
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(list[i].name, name) == 0)
+            return &list[i];
+    return nullptr;
 }
 
-static void start_worker(struct process *program, const struct user *user,
-                         const struct workload *workload)
+/* The threads that use libapm2 on one host share a process, apart from the observers. */
+static const struct workload *workload_of(const struct line *line, bool *ret_has_own_process)
 {
+    const struct workload *found =
+        strcmp(line->name, rivals.name) == 0
+            ? &rivals
+            : find_workload(etcd_workloads, N_ELEMENTS(etcd_workloads), line->name);
+
+    *ret_has_own_process = true;
+    if (found != nullptr) {
+        run_require(found == &rivals ? run.has_rival_gateways : run.has_gateways, line, "gateways");
+        return found;
+    }
+    found = find_workload(observers, N_ELEMENTS(observers), line->name);
+    if (found != nullptr) {
+        run_require(run.has_observations, line, "observations");
+        return found;
+    }
+    *ret_has_own_process = false;
+    found = find_workload(workloads, N_ELEMENTS(workloads), line->name);
+    if (found == nullptr)
+        found = find_workload(special_workloads, N_ELEMENTS(special_workloads), line->name);
+    run_require(found != nullptr, line, "the name of a workload");
+    run_require(found->step != step_random_events || run.has_lab, line, "that feature");
+    run_require(found->step != step_member || (run.has_lab && run.joint_space != KERNEL), line,
+                "rivals");
+    return found;
+}
+
+static void start_worker(const struct line *line)
+{
+    static struct process *programs[USERS_MAX];
     struct worker *worker = &workers[n_workers];
+    bool has_own_process;
+    uint32_t i = 0;
 
-    worker->number = n_workers;
-    worker->user = user;
-    worker->workload = workload;
+    while (i < run.n_users && strcmp(run.users[i].host->name, line->host) != 0)
+        i++;
+    run_require(i < run.n_users && n_workers < N_ELEMENTS(workers), line, "room on c1 to c4");
+    struct host *host = run.users[i].host;
+    *worker = (struct worker){.workload = workload_of(line, &has_own_process),
+                              .user = &run.users[i],
+                              .stream = script_stream_of(run.script, line),
+                              .number = n_workers++};
+    if (programs[i] == nullptr)
+        programs[i] = process_new(host);
+    chance_use("client %s", worker->stream.text);
     worker->pause_ms = draw_scale(200, 3000);
-    worker->job = job_start(program, work, worker);
-    trace("#%u on %s: %s", n_workers++, user->host->name, workload->name);
-}
-
-static void start_observers(void)
-{
-    static const struct workload writer = {"report", 4, 0, step_report},
-                                 others[] = {{"observe_as_node", 1, 0, step_observe_as_node},
-                                             {"read_observations", 4, 0, step_read_observations}};
-
-    for (uint32_t i = 0, n = N_ELEMENTS(others) + draw(2, 4); i < n; i++) {
-        const struct user *user = &run.users[i % run.n_users];
-        start_worker(process_new(user->host), user, i < N_ELEMENTS(others) ? &others[i] : &writer);
-    }
-}
-
-/* The first one always writes. A client of libapm2 leaves gaps between their revisions. */
-static void start_etcd_clients(void)
-{
-    static const struct workload rivals = {"etcd_rivals", 6, 0, step_etcd_rivals};
-    const struct user *last = &run.users[run.n_users - 1];
-
-    for (uint32_t i = 0, n = draw(4, 7); i < n; i++) {
-        const struct user *user = &run.users[i % run.n_users];
-        start_worker(process_new(user->host), user,
-                     i == 0 ? &etcd_workloads[0]
-                            : draw_workload(etcd_workloads, N_ELEMENTS(etcd_workloads)));
-    }
-    for (uint32_t n = run.has_rival_gateways ? 2 : 0; n > 0; n--)
-        start_worker(process_new(last->host), last, &rivals);
-    if (run.only == nullptr && !run.raises_revisions && one_in(2))
-        start_worker(process_new(last->host), last,
-                     draw_workload(workloads, N_ELEMENTS(workloads)));
-}
-
-static void start_library_clients(void)
-{
-    static const struct workload in_lab = {"random_events", 1, 0, step_random_events};
-    static const struct workload member = {"member", 5, 0, step_member};
-    static const struct workload greedy = {"greedy_neighbour", 4, 0, step_greedy_neighbour};
-
-    for (const struct user *user = run.users; user < run.users + run.n_users; user++) {
-        struct process *program = process_new(user->host);
-        for (uint32_t n = draw(1, run.has_observations ? 1 : WORKERS_OF_USER); n > 0; n--)
-            start_worker(program, user, draw_workload(workloads, N_ELEMENTS(workloads)));
-        if (run.has_lab && user == &run.users[run.n_users - 1])
-            start_worker(program, user, &in_lab);
-        if (run.has_lab && run.joint_space != KERNEL && user == &run.users[run.n_users - 1])
-            start_worker(program, user, &member);
-        if (user == &run.users[run.n_users - 1] &&
-            run_has(greedy.name, run.has_observations ? 0 : 8))
-            start_worker(program, user, &greedy);
-    }
+    worker->job = job_start(has_own_process ? process_new(host) : programs[i], work, worker);
+    trace("#%u on %s: %s", worker->number, host->name, line->name);
 }
 
 void workers_start(void)
 {
-    if (run.has_gateways)
-        start_etcd_clients();
-    else
-        start_library_clients();
-    if (run.has_observations)
-        start_observers();
+    EACH_LINE (line, run.script)
+        if (line->kind == LINE_CLIENT)
+            start_worker(line);
 }
 
 void workers_finish(uint64_t until_us)
@@ -290,4 +284,70 @@ void workers_finish(uint64_t until_us)
             violation("progress", "#%u %s does not finish in a healthy cluster", i,
                       workers[i].workload->name);
     }
+}
+
+/* ---- the clients of a seed ---- */
+
+static const char *draw_workload(const struct workload *list, size_t n)
+{
+    const char *chosen = nullptr;
+    uint32_t total = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        if (!run_allows(list[i].name))
+            continue;
+        total += list[i].weight;
+        if (draw(1, total) <= list[i].weight)
+            chosen = list[i].name;
+    }
+    if (chosen == nullptr)
+        violation("the simulator", "--only names no workload");
+    return chosen;
+}
+
+static void add_client(const char *workload, uint32_t user)
+{
+    script_add(run.script,
+               line_of(LINE_CLIENT, workload, run.users[user % run.n_users].host->name, 0));
+}
+
+/* The first one always writes. A client of libapm2 leaves gaps between their revisions. */
+static void draw_etcd_clients(void)
+{
+    const uint32_t last = run.n_users - 1;
+
+    add_client(etcd_workloads[0].name, 0);
+    for (uint32_t i = 1, n = draw(4, 7); i < n; i++)
+        add_client(draw_workload(etcd_workloads, N_ELEMENTS(etcd_workloads)), i);
+    for (uint32_t n = run.has_rival_gateways ? 2 : 0; n > 0; n--)
+        add_client(rivals.name, last);
+    if (run.only == nullptr && !run.raises_revisions && one_in(2))
+        add_client(draw_workload(workloads, N_ELEMENTS(workloads)), last);
+}
+
+static void draw_library_clients(void)
+{
+    const uint32_t last = run.n_users - 1;
+
+    for (uint32_t user = 0; user <= last; user++)
+        for (uint32_t n = draw(1, run.has_observations ? 1 : WORKERS_OF_USER); n > 0; n--)
+            add_client(draw_workload(workloads, N_ELEMENTS(workloads)), user);
+    if (run.has_lab)
+        add_client("random_events", last);
+    if (run.has_lab && run.joint_space != KERNEL)
+        add_client("member", last);
+    if (run_draws("greedy_neighbour", run.has_observations ? 0 : 8))
+        add_client("greedy_neighbour", last);
+}
+
+void workers_draw(void)
+{
+    chance_use("clients");
+    if (run.has_gateways)
+        draw_etcd_clients();
+    else
+        draw_library_clients();
+    /* The last kind of observer comes two to four times. */
+    for (uint32_t i = 0, n = run.has_observations ? draw(4, 6) : 0; i < n; i++)
+        add_client(observers[least(i, N_ELEMENTS(observers) - 1)].name, i);
 }

@@ -20,7 +20,8 @@ struct worker {
     const struct user *user;
     struct apm2_session *session;
     struct job *job;
-    uint32_t number, pause_ms;
+    struct phrase stream; /* its name for chance_use */
+    uint32_t number, pause_ms, n_steps;
     uint32_t space;                  /* of the session in this step */
     void *memory;                    /* the workload's own */
     bool has_failed;                 /* a call of this step got no decision */
@@ -28,6 +29,8 @@ struct worker {
     struct apm2_call *call;          /* the last one */
 };
 
+/* Adds the clients that the seed draws to the script. */
+void workers_draw(void);
 void workers_start(void);
 void workers_finish(uint64_t until_us);
 
