@@ -2,7 +2,6 @@
 
 import json
 import os
-import re
 import shlex
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
@@ -15,7 +14,6 @@ ORACLE = "tests/oracle/differential"
 SIM = "tests/sim/sim"
 EXCHANGE = "tests/exchange/exchange_sim"
 WHOLE = "tests/whole/whole"
-SCENARIO = re.compile(r"^Scenario: (.*)", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -25,7 +23,7 @@ class Group:
     program: str = ""
     seeds: int = 0
     seeds_per_run: int = 1
-    scenarios: str = ""  # a folder of patches, whose `Scenario:` lines run as well
+    scripts: str = ""  # a folder of scripts that run as well
     options: str = ""
 
 
@@ -35,7 +33,7 @@ GROUPS = {
     "unit": Group(),
     "exchange": Group(EXCHANGE),
     "sim": Group(SIM, seeds=5000, seeds_per_run=500),
-    "whole": Group(WHOLE, seeds=60, scenarios="tests/whole/planted"),
+    "whole": Group(WHOLE, seeds=60, scripts="tests/whole/scripts"),
     "gateways": Group(WHOLE, seeds=60, options=" --with gateways"),
 }
 
@@ -72,9 +70,8 @@ def simulator_runs(build: Build, name: str, group: Group) -> Iterator[Test]:
         f"--seed {done + 1} --seeds {min(group.seeds_per_run, group.seeds - done)}{group.options}"
         for done in range(0, group.seeds, group.seeds_per_run)
     ]
-    if group.scenarios:
-        for patch in sorted((build.root / group.scenarios).glob("*.patch")):
-            lines += SCENARIO.findall(patch.read_text())
+    if group.scripts:
+        lines += [shlex.quote(str(path)) for path in sorted(build.root.glob(f"{group.scripts}/*"))]
     for line in lines:
         yield Test(name, line, [group.program, *shlex.split(line)], {group.program: group.program})
 

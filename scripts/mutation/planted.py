@@ -49,6 +49,10 @@ class Bug:
         found = re.search(rf"^{name}: *(.*)", self.patch.read_text(), re.MULTILINE)
         return found[1] if found else ""
 
+    def unplanted(self, program: str) -> Path:
+        base = self.variant.base
+        return base.link(program) if base else self.variant.build.folder / program
+
     def _memory(self, search: Search) -> Path:
         return self.variant.build.folder / "planted-seeds" / search.name / self.patch.stem
 
@@ -61,8 +65,8 @@ class Bug:
                 raise NotCaught(f"NAMES NO SEED, but ends with status {result.status}: {cause}")
             return None
         seed = int(found[1])
-        unpatched = self.variant.build.folder / search.program
-        if not run([unpatched, *search.arguments(range(seed, seed + 1))], Limits()).passed:
+        unplanted = self.unplanted(search.program)
+        if not run([unplanted, *search.arguments(range(seed, seed + 1))], Limits()).passed:
             raise NotCaught(f"SEED {seed} FAILS WITHOUT THE BUG")
         self._memory(search).parent.mkdir(parents=True, exist_ok=True)
         self._memory(search).write_text(f"{seed}\n")
@@ -89,14 +93,18 @@ def patches_named(parser: argparse.ArgumentParser, folder: Path, names: list[str
     return patches or sorted(folder.glob("*.patch"))
 
 
-def count_caught(build: Build, patches: Sequence[Path], judge: Callable[[Bug], str]) -> int:
-    """Prints a verdict on each bug. `judge` says what caught it, or raises NotCaught."""
+def count_caught(
+    build: Build, patches: Sequence[Path], judge: Callable[[Bug], str], beside: Path | None = None
+) -> int:
+    """Prints a verdict on each bug. `judge` says what caught it, or raises NotCaught.
+
+    The patch `beside` is in all programs, those with a bug and those without.
+    """
 
     def is_caught(patch: Path) -> bool:
         with tempfile.TemporaryDirectory(prefix="planted-") as folder:
             try:
-                variant = Variant(build, Path(folder), patched_files(build.root, patch))
-                say(f"{patch.stem:40} {judge(Bug(patch, variant))}")
+                say(f"{patch.stem:40} {judge(Bug(patch, base.with_patch(patch, Path(folder))))}")
                 return True
             except BuildError as error:
                 say(f"{patch.stem:40} DOES NOT APPLY OR BUILD: {error}")
@@ -104,7 +112,9 @@ def count_caught(build: Build, patches: Sequence[Path], judge: Callable[[Bug], s
                 say(f"{patch.stem:40} {verdict}")
         return False
 
-    return sum(in_parallel(is_caught, patches, PROCESSORS))
+    with tempfile.TemporaryDirectory(prefix="unplanted-") as folder:
+        base = Variant(build, Path(folder), patched_files(build.root, beside, {}) if beside else {})
+        return sum(in_parallel(is_caught, patches, PROCESSORS))
 
 
 def conclude(n_caught: int, n_bugs: int) -> int:

@@ -1,6 +1,6 @@
 """Builds programs with changed sources in another folder, and takes all else from build/.
 
-    variant = Variant(Build(ROOT / "build"), folder, patched_files(ROOT, patch))
+    variant = Variant(Build(ROOT / "build"), folder, patched_files(ROOT, patch, {}))
     program = variant.link("tests/sim/sim")
 
 Only the changed files and those that include them are compiled, with ninja's own commands. The
@@ -53,12 +53,13 @@ def write_files(folder: Path, texts: Mapping[str, str]) -> None:
         (folder / file).write_text(text)
 
 
-def patched_files(root: Path, patch: Path) -> dict[str, str]:
-    """Returns the new text of each file that the patch changes."""
+def patched_files(root: Path, patch: Path, changed: Mapping[str, str]) -> dict[str, str]:
+    """Returns the new text of each file that the patch changes. `changed` overrides the root."""
     files = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         write_files(folder, {f: (root / f).read_text() for f in files if (root / f).exists()})
+        write_files(folder, changed)
         # Inside a repository, git would take the patch's paths from that repository's root.
         output_of(["git", "--git-dir=none", "apply", "-C1", patch.resolve()], folder)
         return {file: (folder / file).read_text() for file in files}
@@ -128,13 +129,24 @@ class Variant:
     ) -> None:
         self.build = build
         self.folder = folder
+        self.texts = texts
+        self.base: Variant | None = None
         self.files = set(texts)
         self.objects = {name for file in texts for name in build.objects_of(file)}
         self.libraries: list[str] = []  # further inputs of the linker
         self._functions = set(functions)
+        self._inherited: set[str] = set()  # objects that are those of the base
         self._overlay = folder / "sources"
         self._lock = threading.Lock()
         write_files(self._overlay, texts)
+
+    def with_patch(self, patch: Path, folder: Path) -> Variant:
+        """Returns a further variant, which takes this one's objects where it can."""
+        texts = patched_files(self.build.root, patch, self.texts)
+        variant = Variant(self.build, folder, {**self.texts, **texts})
+        variant.base = self
+        variant._inherited = self.objects.difference(*map(self.build.objects_of, texts))
+        return variant
 
     def _place_of(self, target: str) -> Path:
         path = self.folder / target
@@ -142,6 +154,9 @@ class Variant:
         return path
 
     def _compile(self, name: str) -> Path:
+        if self.base and name in self._inherited:
+            with self.base._lock:
+                return self.base._compile(name)
         path = self._place_of(name)
         if path.exists():
             return path
@@ -213,7 +228,7 @@ def main() -> None:
     parser.add_argument("targets", nargs="+")
     options = parser.parse_args()
     try:
-        texts = patched_files(ROOT, options.patch)
+        texts = patched_files(ROOT, options.patch, {})
         options.folder.mkdir()
         variant = Variant(Build(options.build), options.folder.resolve(), texts)
         for target in options.targets:

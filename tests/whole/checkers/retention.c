@@ -50,6 +50,13 @@ void check_pruning(const struct site *site, uint64_t old_floor, uint64_t floor)
                   site->host->name, find_unarchived(site, floor));
 }
 
+void note_taken_state(struct site *site, uint64_t height)
+{
+    site->taken_height = height;
+    situation("only its archive needs the blocks below the state that a node takes",
+              site->kept.has_archive && !is_kept(&site->kept, height));
+}
+
 static bool takes_part(const struct site *site)
 {
     return !site->is_removed && !(site->is_faulty && run.has_lasting_faults);
@@ -64,6 +71,9 @@ uint64_t find_missing_block(const struct site *site)
 {
     uint64_t height = floor_of(site);
 
+    for (const struct site *peer = run.sites; peer < run.sites + run.n_sites; peer++)
+        situation("a peer still has a block below the state that a node took",
+                  peer != site && floor_of(peer) < site->taken_height);
     if (!is_kept(&site->kept, height))
         height = site->kept.has_archive ? find_unarchived(site, height) : 0;
     for (const struct site *peer = run.sites; peer < run.sites + run.n_sites; peer++)

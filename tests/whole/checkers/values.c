@@ -212,6 +212,56 @@ static bool has_added_all(const struct obs_value *value, const char *author)
     return true;
 }
 
+static bool is_only_from_liar(const struct obs_model *model, const struct obs_item *item)
+{
+    for (const struct obs_item *copy = model->items; copy < model->items + model->n_items; copy++)
+        if (hash_eq(&copy->source, &item->source) && !run.sites[copy->carrier].has_lied)
+            return false;
+    return true;
+}
+
+/* For the scripts: says what makes this value a telling one to compare. */
+static void note_situations(const struct scene *scene, const struct obs_value *value,
+                            struct span kind)
+{
+    const struct obs_model *model = &scene->model;
+    const struct obs_item *first = value->parts[0].item;
+    const struct site *site = scene->view.site;
+    bool is_uncovered = false, has_later = false;
+
+    for (const struct obs_item *item = model->items; item < model->items + model->n_items; item++) {
+        if (item->name.kind.size > 0 && !span_eq(item->name.kind, kind))
+            continue;
+        const bool is_lone = is_only_from_liar(model, item);
+        has_later |= item->op == OBS_PUT && item->stamp > first->stamp;
+        is_uncovered |= item->op == OBS_PUT && item->stamp < first->stamp;
+        situation("a value outlasts a liar's removal",
+                  is_lone && item->op == OBS_REMOVE && item->stamp > first->stamp);
+        situation("a value ignores a liar's write without a key",
+                  is_lone && run.observing.is_joint && item->op != OBS_REMOVE &&
+                      key_is_zero(&item->key) && !item->is_below_node);
+    }
+    situation("a removal has uncovered the first of several losers",
+              value->rule == OBS_ONCE && is_uncovered && has_later);
+    for (uint32_t i = 0; i < value->n_parts; i++) {
+        const struct obs_item *item = value->parts[i].item;
+        situation("a node shows its own record before an anchor has it",
+                  item->is_record && item->anchor == OBS_UNANCHORED &&
+                      site == &run.sites[item->carrier]);
+        if (value->rule != OBS_COUNTER)
+            continue;
+        situation("an anchor has a sum of several keys",
+                  site == nullptr && !key_eq(&item->key, &first->key));
+        for (const struct obs_claim *claim = model->claims; claim < model->claims + model->n_claims;
+             claim++)
+            if (key_eq(&claim->key, &item->key) && !key_eq(&claim->origin, &claim->key))
+                situation(run.sites[claim->carrier].has_lied
+                              ? "a liar claims another origin for a key that counts"
+                              : "a counter has the total of a rotated key",
+                          item->op == OBS_PUT);
+    }
+}
+
 static const char *compare_kind(const struct scene *scene, const char *id, const char *kind,
                                 const json_t *shown)
 {
@@ -228,6 +278,8 @@ static const char *compare_kind(const struct scene *scene, const char *id, const
         trace_count("shared value", value.is_open                 ? "open"
                                     : scene->view.site != nullptr ? "compared live"
                                                                   : "compared in an anchor");
+    if (value.exists && !value.is_open && run.script->is_given)
+        note_situations(scene, &value, name.kind);
     if (!value.is_open && !json_equal(shown, due)) {
         trace_items(&scene->model, name.kind);
         difference = mem_printf("%s of %s is %.300s, and in the model %.300s", kind, id,

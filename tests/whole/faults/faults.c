@@ -319,6 +319,11 @@ static void prune_now(const struct strike *strike)
     (void)site_tell(strike->site, "prune", "{}");
 }
 
+static void rebase_now(const struct strike *strike)
+{
+    (void)site_tell(strike->site, "rebase", "{\"start\":true}");
+}
+
 static const struct fault {
     const char *name;
     enum victim { ANY_HOST, ANY_SITE, FAULTY_SITE, FRAGILE_SITE, ANY_GATEWAY } victim;
@@ -354,6 +359,7 @@ static const struct fault {
     {"reset connections", ANY_HOST, reset_connections},
     {"idle clients", ANY_HOST, pause_clients},
     {"prune now", ANY_SITE, prune_now},
+    {"rebase now", ANY_SITE, rebase_now},
 };
 
 static const struct fault gateway_faults[] = {

@@ -311,6 +311,7 @@ static void add_validator(void)
     if (one_in(2))
         return;
     trace("%s is to leave", elder->host->name);
+    trace_count("change", "remove a validator");
     elder->is_removed = true;
     change_seat(EVENT_ValidatorRemoved, elder, phrase("'id':'%s'", elder->host->name).text);
 }

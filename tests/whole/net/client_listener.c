@@ -5,6 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "tests/whole/net/read_forms.h"
+#include "tests/whole/run/run.h"
 
 struct client_listener {
     struct net_socket *socket;
@@ -86,12 +87,15 @@ void client_listener_message_release(struct client_listener_message *message)
 enum apm_err client_listener_send(struct client_listener *listener,
                                   const struct client_listener_route *route, struct span body)
 {
+    struct wire_message message;
     uint64_t id;
 
     memcpy(&id, route->bytes, sizeof(id));
     struct net_connection *connection = net_connection_of(id);
     if (connection == nullptr)
         return APM_ERR_NOT_FOUND;
+    if (site_of(this_host())->has_lied && wire_decode(body, &message) == WIRE_OK)
+        trace_count("a liar sends", wire_name(message.id));
     net_send(connection, NET_DIALER, body);
     return APM_OK;
 }

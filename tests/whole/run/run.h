@@ -31,6 +31,7 @@ struct site {
     struct process *anti_entropy; /* likewise, in a run with observations */
     uint64_t down_until_us;
     uint64_t stored_at_start; /* the newest block in its database when that process began */
+    uint64_t taken_height;    /* of the last state that it has taken from its peers */
     bool is_faulty;           /* one of at most f: it may lie, or have a wrong clock */
     bool is_observing;        /* its newest process has said that it does not sign */
     bool has_lied, has_stepped_clock, is_removed, is_dead;

@@ -4,6 +4,7 @@
 #include "common/platform/os/buf.h"
 #include "common/platform/os/log.h"
 #include "tests/whole/checkers/nodes.h"
+#include "tests/whole/checkers/retention.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
 
@@ -47,6 +48,8 @@ WRAP(void, log_write, enum log_level level, const char *event, const struct log_
     trace_count("log", event);
     if (strcmp(event, "observing") == 0)
         site_of(this_host())->is_observing = true;
+    if (strcmp(event, "state_installed") == 0)
+        note_taken_state(site_of(this_host()), fields[0].u64);
     if (strcmp(event, "peer_struck") == 0)
         check_strike(fields);
     if (trace_level == TRACE_NOTHING)

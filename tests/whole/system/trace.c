@@ -62,6 +62,14 @@ uint64_t trace_count(const char *kind, const char *name)
     return 0;
 }
 
+void situation(const char *name, bool is_now)
+{
+    if (!is_now)
+        return;
+    trace("situation: %s", name);
+    (void)trace_count("situation", name);
+}
+
 uint64_t totals_count(const struct totals *totals, const char *name)
 {
     for (uint32_t i = 0; i < COUNTS_MAX; i++)

@@ -43,6 +43,8 @@ void trace_begin(struct totals *totals);
 PRINTF_LIKE(1) void trace(const char *format, ...);
 /* For --counts, and for the lines "reach" of scripts. Returns the new count. */
 uint64_t trace_count(const char *kind, const char *name);
+/* Counts a moment that a script may have to reach, as "situation: NAME". */
+void situation(const char *name, bool is_now);
 /* `name` is "KIND: NAME". */
 uint64_t totals_count(const struct totals *totals, const char *name);
 

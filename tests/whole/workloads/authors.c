@@ -118,6 +118,8 @@ static void check_stored(const struct author *author, const struct apm2_report *
         }
         for (uint32_t i = 0; i < run.n_sites; i++)
             nodes |= (uint64_t)run.sites[i].has_lied << i;
+        situation("a report is on no more nodes than its answer says",
+                  (uint64_t)__builtin_popcountll(nodes) == number_at(answer, "nodes"));
         if ((uint64_t)__builtin_popcountll(nodes) <
             most(number_at(answer, "nodes"), report->copies))
             violation("true answers", "a write to %s is not on %" PRIu64 " nodes",

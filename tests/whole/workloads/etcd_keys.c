@@ -64,6 +64,25 @@ void step_etcd_pages(struct worker *worker)
     }
 }
 
+/* The gateway that gets the transaction may not have heard of the compaction yet. */
+static void read_in_a_write(struct etcd_client *client, int64_t revision,
+                            const struct gateway *compactor)
+{
+    Etcd__TxnRequest *txn = NEW_MESSAGE(txn_request);
+    Etcd__RequestOp *read = NEW_MESSAGE(request_op), *write = NEW_MESSAGE(request_op);
+
+    read->request_range = NEW_MESSAGE(range_request);
+    read->request_range->key = bytes_of("k/a");
+    read->request_range->revision = revision;
+    write->request_put = put_of("k/a", 0);
+    PUSH(txn, success, read);
+    PUSH(txn, success, write);
+    const struct etcd_call call = kv_start(client, txn);
+    const bool is_refused = kv_finish(&call) == nullptr && call_got(&call, ERROR_COMPACTED);
+    situation("a write reads below the compaction of another gateway",
+              is_refused && call.gateway != compactor);
+}
+
 void step_etcd_compact(struct worker *worker)
 {
     struct etcd_client *client = client_or_guest_of(worker);
@@ -71,7 +90,9 @@ void step_etcd_compact(struct worker *worker)
     Etcd__RangeRequest *range = draw_range(client);
 
     compaction->revision = draw_revision(client);
-    (void)kv_call(client, compaction);
+    const struct etcd_call call = kv_start(client, compaction);
+    if (kv_finish(&call) != nullptr && compaction->revision > 1 && one_in(2))
+        read_in_a_write(client, compaction->revision - 1, call.gateway);
     range->revision = compaction->revision - draw(0, 1);
     (void)kv_call(client, range);
     job_sleep(draw(0, 3000) * MS);

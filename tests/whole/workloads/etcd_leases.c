@@ -219,6 +219,19 @@ static void check_holder(const struct etcd_call *call, const void *response,
                   message_text(response).text, message_text(holder).text);
 }
 
+/* Whether the entry that holds the lock now was not the first in the queue when it was written. */
+static bool has_waited(const struct etcd_call *call, const void *response)
+{
+    const int64_t entered = find_holder(call, response)->create_revision;
+    const struct keys *keys = &keyspace_at(call->client->space, entered)->keys;
+
+    for (size_t i = 0; i < keys->n_kvs; i++)
+        if (span_begins(span_of_bytes(keys->kvs[i]->key), span_of_text("l/")) &&
+            keys->kvs[i]->create_revision < entered)
+            return true;
+    return false;
+}
+
 static const void *await_turn(const struct etcd_call *call, const ProtobufCMessageDescriptor *type,
                               const Etcd__PutRequest *entry)
 {
@@ -227,6 +240,7 @@ static const void *await_turn(const struct etcd_call *call, const ProtobufCMessa
     writes_allow(call, entry, NEVER);
     if (response != nullptr) {
         check_holder(call, response, entry);
+        situation("a client gets a lock that another has held", has_waited(call, response));
         return response;
     }
     writes_allow(call, delete_of(entry->key), NEVER); /* the gateway withdraws the waiter */

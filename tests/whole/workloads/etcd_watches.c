@@ -156,6 +156,9 @@ static void take_end(struct stream *stream, struct watch *watch,
         may_be_pruned(stream->client->space, watch->next - 1, watch->asked.prev_kv);
 
     trace_count("etcd watch ends", is_compacted ? "compacted" : "cancelled");
+    situation("a gateway without a mirror refuses a watch of compacted revisions",
+              is_compacted && stream->call.gateway->mirror_bytes == 0 &&
+                  watch->next < keyspace_at(stream->client->space, watch->asked_at)->compacted);
     if (is_compacted ? !may_be_compacted : watch->state != CLOSING)
         reject(stream, watch, response, "for no reason");
     watch->state = UNUSED;

@@ -71,6 +71,7 @@ static void *remove_in_time(void *unused)
     for (const struct site *site = run.sites; site <= newcomer; site++)
         if (!site->is_removed)
             expect_removed(site);
+    trace_count("trial", "a removal during a join");
     return nullptr;
 }
 

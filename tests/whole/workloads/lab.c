@@ -45,7 +45,8 @@ static struct wire_event add_proof(struct wire_event event, const struct bundle_
         joint_consent_statement(&(struct joint_consent){draft->chain, draft->space, asked->member},
                                 statement);
         asked->consent = fake_sign(&asked->subject, span_of(statement, JOINT_CONSENT_BYTES));
-        if (one_in(8)) /* nodes have to notice that the consent is for another member */
+        /* Nodes have to notice that the consent is for another member. */
+        if (one_in(8) || !key_is_numbered(&asked->subject))
             asked->member = company_of_key(&draft->actor);
     }
     return draw_encode(&lab, type, &payload);

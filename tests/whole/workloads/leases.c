@@ -105,6 +105,28 @@ void step_hold_lease(struct worker *worker)
         give_back(worker, held, grant);
 }
 
+/* The program stands still from just after the ledger has its release until that call's deadline.
+ */
+void step_frozen_release(struct worker *worker)
+{
+    const struct phrase resource = phrase("own/%s", unique_name().text);
+    const struct apm2_wish wish = {.resource = resource.text, .holder = "frozen"};
+    struct apm2_held *held = nullptr;
+
+    if (!worker_note(worker, "take",
+                     apm2_lease_take(worker->session, &wish, &held, &worker->detail), NOT_TAKEN))
+        return;
+    const bool has_started =
+        apm2_call_release(&held, 1000, worker_next_call(worker), &worker->detail);
+    for (const uint64_t until_us = true_us + 500 * MS;
+         true_us < until_us &&
+         model_lease(history_model(), KERNEL, span_of_text(resource.text)) != nullptr;)
+        job_sleep(100);
+    job_sleep(draw_scale(100, 8000));
+    this_host()->frozen_until_us = least(true_us + 1200 * MS, run.trouble_until_us);
+    (void)worker_await(worker, "release", has_started, "LEASE_LOST");
+}
+
 /* A request with an id is not signed again. It is valid for half of the longest expiry, counted
  * from a height that may be a little old. */
 static void check_expiry(const struct worker *worker, uint64_t first_height)

@@ -76,6 +76,24 @@ static void get_ahead(const struct key *seen, const struct key *rotating)
     lab_send(space, bundles, n);
 }
 
+/* The rival has seen the key's consent to the member, and presents it as one to its own company. */
+static void misuse_consent(const struct key *seen)
+{
+    const struct key rival = draw_rival();
+    const union event_payload enrolment = {
+        .KeyEnrolled = {text_of("@%s/%s", company_of_key(&rival).data, unique_name().text),
+                        *seen,
+                        {1, {span_of_text("*/*")}},
+                        .resource_prefix = span_of_text(SHARED_PREFIX),
+                        .member = span_of_text(MEMBER),
+                        .consent = {{1}}}};
+    const struct model_need need = {rival, run.joint_space, span_of_text("*/*"),
+                                    span_of_text(SHARED_PREFIX)};
+
+    situation("a rival with all rights misuses a consent", model_may(history_model(), need));
+    lab_send_one(run.joint_space, &rival, EVENT_KeyEnrolled, &enrolment);
+}
+
 /* ---- the member ---- */
 
 struct employee {
@@ -97,6 +115,8 @@ static bool enrol(struct worker *worker, const struct employee *employee)
     MUST(keyfile_read_sign(employee->path.text, &pair, nullptr) == APM_OK);
     const struct consent consent =
         consent_sign(&pair, &run.genesis->chain, JOINT_NAME, &(struct joint_name){MEMBER});
+    if (run.phase == PHASE_TROUBLE && one_in(2))
+        misuse_consent(&employee->key);
     get_ahead(&employee->key, nullptr);
     return worker_apply(
         worker, "KeyEnrolled",

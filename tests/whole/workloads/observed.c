@@ -65,6 +65,9 @@ static void continue_watch(struct worker *worker, uint64_t wait_ms)
     for (size_t i = 0; i < json_array_size(values); i++) {
         json_t *value = json_array_get(values, i);
         const struct phrase name = phrase("%s %s", text_at(value, "id"), text_at(value, "kind"));
+        situation("a watch gets a counter's change",
+                  has_prefix(text_at(value, "kind"), "counter:") &&
+                      !json_is_true(json_object_get(answer, "reset")));
         if (json_object_get(value, "removed") != nullptr)
             (void)json_object_del(watch.values, name.text);
         else

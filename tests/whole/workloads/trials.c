@@ -66,6 +66,8 @@ static void try_slow_clock(const struct author *remover)
     json_t *answer =
         read_observed(&tester, slow.session,
                       (struct apm2_observe_query){.what = APM2_OBSERVE_LATE, .id = "s/0"}, "");
+    if (is_stored)
+        trace_count("trial", "a write after a removal");
     if (is_stored && json_array_size(json_object_get(answer, "late")) == 0)
         violation("no silent loss", "a write from a slow clock after a removal is not listed");
     json_decref(answer);
@@ -128,6 +130,7 @@ static void try_slow_nodes(const struct author *author)
     delay_answers(&run.sites[1], 5500);
     expect_copies(author, run.n_sites - 1);
     expect_copies(author, run.n_sites);
+    trace_count("trial", "slow answers");
     delay_answers(&run.sites[0], 0);
     delay_answers(&run.sites[1], 0);
 }
@@ -152,6 +155,7 @@ static void try_cleanup(const struct author *author)
     json_t *answer =
         read_observed(&tester, author->session, (struct apm2_observe_query){.prefix = "c/"}, "");
     const json_t *values = json_object_get(answer, "values");
+    trace_count("trial", "a clean-up");
     if (json_array_size(values) != 1 ||
         json_array_size(json_object_get(json_array_get(values, 0), "value")) != 2)
         violation("right values", "a clean-up by age leaves %.400s",
@@ -184,15 +188,16 @@ static void try_quota(const struct author *other)
     while (n < 7)
         (void)hoard(&author, n++, "");
     settle();
-    for (uint32_t n_changes = 0; n_changes < 3; n_changes++) {
+    const uint32_t n_kinds = AUTHOR_DELEGATES + 1, first = draw(0, n_kinds - 1);
+    for (uint32_t n_changes = 0; n_changes <= n_kinds; n_changes++) {
         if (n_changes > 0 &&
-            author_change(&tester, &author,
-                          (enum author_change)draw(AUTHOR_ROTATES, AUTHOR_DELEGATES)))
+            author_change(&tester, &author, (enum author_change)((first + n_changes) % n_kinds)))
             job_sleep(SECOND);
         if (hoard(&author, n, "QUOTA"))
             violation("quotas", "a tenant exceeds its quota after %u changes of its key",
                       n_changes);
     }
+    trace_count("trial", "a full quota");
     (void)hoard(other, n, "");
     (void)write_one(&author, (struct apm2_observation){APM2_OBSERVE_REMOVE, .id = "q/0"}, "");
     settle();
@@ -270,6 +275,7 @@ static void try_flood(const struct author *victim)
                           (struct apm2_observe_query){.what = APM2_OBSERVE_GET, .id = "v/0"}, ""));
         expect_in_time("a read", began_us);
     }
+    trace_count("trial", "a greedy tenant");
     apm2_session_close(&author.session);
 }
 

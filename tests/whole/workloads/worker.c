@@ -21,11 +21,12 @@ static const struct workload {
 } workloads[] = {WORKLOADS(WORKLOAD_ROW)};
 static const struct workload etcd_workloads[] = {ETCD_WORKLOADS(WORKLOAD_ROW)};
 
-/* These come with a feature, and are not drawn by weight. */
+/* These come with a feature or from a script, and are not drawn by weight. */
 static const struct workload special_workloads[] = {
     {"random_events", 1, 0, step_random_events},
     {"member", 5, 0, step_member},
     {"greedy_neighbour", 4, 0, step_greedy_neighbour},
+    {"frozen_release", 1, 0, step_frozen_release},
 };
 static const struct workload observers[] = {
     {"observe_as_node", 1, 0, step_observe_as_node},
@@ -265,7 +266,8 @@ static void start_worker(const struct line *line)
     chance_use("client %s", worker->stream.text);
     worker->pause_ms = draw_scale(200, 3000);
     worker->job = job_start(has_own_process ? process_new(host) : programs[i], work, worker);
-    trace("#%u on %s: %s", worker->number, host->name, line->name);
+    trace("#%u on %s: %s, with pauses up to %u ms", worker->number, host->name, line->name,
+          worker->pause_ms);
 }
 
 void workers_start(void)

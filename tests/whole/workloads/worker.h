@@ -134,7 +134,9 @@ void step_random_events(struct worker *worker);
 void step_greedy_neighbour(struct worker *worker);
 /* So has a run with both the lab and a joint namespace. */
 void step_member(struct worker *worker);
-/* So has a run with rival gateways. */
+/* Only a script asks for this one. */
+void step_frozen_release(struct worker *worker);
+/* A run with rival gateways has two more workers for this. */
 void step_etcd_rivals(struct worker *worker);
 /* Has T0 give the key all rights below the prefix in the joint namespace, unless it has them. False
  * if that has not taken effect yet. */
