@@ -196,6 +196,7 @@ static void note_block(const struct replica *replica, const struct replica_block
         job_sleep(draw_with(&rng, 0, 400) * MS);
     else if (this_host()->block_us > 0)
         job_sleep(draw_with(&rng, 0, this_host()->block_us));
+    this_host()->executed_height = header->height;
 }
 
 WRAP(void, replica_begin, struct replica *replica, const struct replica_block *block)

@@ -65,6 +65,13 @@ WRAP(uint64_t, reads_now_ms, const struct reads *reads)
     return now_ms;
 }
 
+WRAP(uint64_t, steady_clock_agreed, const struct steady_clock *clock, uint64_t boot_ms)
+{
+    situation("a read needs the time before its node knows the validators",
+              clock->n_validators == 0);
+    return real_steady_clock_agreed(clock, boot_ms);
+}
+
 WRAP(uint64_t, driver_certain_ms, const struct driver *driver)
 {
     situation("a node whose clock is an hour ahead looks for blocks to prune",

@@ -206,6 +206,8 @@ static void run_once(struct site *site)
     if (site->host->is_off)
         host_boot(site->host);
     site->stored_at_start = tables != nullptr ? tables_last(tables, T_COMMITTED) : 0;
+    situation("a node starts with blocks that its database lacks",
+              site->stored_at_start < site->host->executed_height);
     site->is_observing = false;
     site->process = process_new(site->host);
     run_to_its_end(site->process, run_node);

@@ -25,6 +25,7 @@ struct host {
     int64_t wall_error_us;
     uint64_t uptime_offset_us; /* from the true time to its monotonic clock */
     uint64_t frozen_until_us;
+    uint64_t executed_height;        /* of the last block that its node has executed */
     uint64_t holds_results_until_us; /* of executed blocks */
     uint32_t block_us;               /* the longest time that it takes to execute a block */
     uint64_t executes_slowly_until_us;

@@ -1,5 +1,6 @@
 /* Clients compete for a few leases, with and without queues. */
 #include "common/pure/governance/rules.h"
+#include "tests/whole/net/net.h"
 #include "tests/whole/workloads/worker.h"
 
 #define NOT_TAKEN "LEASE_CONFLICT LEASE_LOST" NO_ROOM
@@ -55,6 +56,8 @@ static void hold(struct worker *worker, struct apm2_held *held, struct past_chan
         else if (apm2_call_wait(worker->call, draw(1, 500)))
             break;
     }
+    situation("a holder's term ends because it cannot renew",
+              true_us < until_us && true_us < net_paths[this_host()->index][0].cut_until_us);
     apm2_call_close(&worker->call);
 }
 
@@ -86,6 +89,8 @@ void step_hold_lease(struct worker *worker)
     options.ttl_ms = run.phase != PHASE_TROUBLE ? 20000 : one_in(2) ? 0 : draw_scale(1000, 16000);
     options.wait_ms = one_in(3) ? 0 : draw_scale(500, 16000);
     options.timeout_ms = options.wait_ms + draw_timeout_ms();
+    const bool was_held =
+        model_lease(history_model(), KERNEL, span_of_text(resource.text)) != nullptr;
     const bool has_started =
         apm2_call_take(worker->session, &options, worker_next_call(worker), &worker->detail);
     if (run.phase == PHASE_TROUBLE && one_in(8)) {
@@ -98,6 +103,7 @@ void step_hold_lease(struct worker *worker)
     struct apm2_held *held = apm2_call_held(worker->call);
     struct past_change *grant =
         check_grant(resource.text, holder.text, apm2_held_token(held), n_records);
+    situation("a waiter gets a lease that another has held", was_held && options.wait_ms > 0);
     hold(worker, held, grant);
     if (options.is_standalone && one_in(6))
         apm2_held_leave(&held);

@@ -7,11 +7,13 @@ static void read_leases_at(const struct site *site, bool is_stale)
 {
     const struct process *process = site->process;
     const uint64_t newest = history.height;
+    const bool lags = site->host->executed_height < newest;
     json_t *answer = site_ask(site, "leases", is_stale ? "{\"stale\":true}" : "{}");
     const uint64_t height = number_at(answer, "height");
 
     if (answer == nullptr)
         return;
+    situation("a node that lags answers a current read", lags && !is_stale);
     if (height == 0 && site->process == process && site->stored_at_start > 0)
         violation("true answers", "%s has blocks, but answers from genesis", site->host->name);
     if (!is_stale && height < newest)
