@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Anti-entropy restarts for some changes, as for a new namespace. That does not degrade the status.
-# It does if the new process does not become ready, if it crashes, and after any other restart.
+# It does if the new process does not come, stays unready or crashes, and after any other restart.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 
@@ -48,4 +48,11 @@ wait_until 4 "a crash degrades the status" is_blamed
 hold_next_start
 kill "$old"
 wait_until 6 "a restart that nobody planned degrades the status" is_blamed
+
+# With this setting, no new process gets far enough to note that it has started.
+kill -CONT "$postmaster"
+settle
+echo 'nonsense: 1' >>"$DIR/n1/apm2.yaml"
+must apm2 namespace create third --approve-with "$DIR"/t0/t0-{1,2,3}.pem
+wait_until 30 "a service that does not come back degrades the status" is_blamed
 pass
