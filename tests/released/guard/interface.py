@@ -101,7 +101,7 @@ def table_facts(build):
             facts.add(f"event {name} has {field} {kind} {number(low)}..{number(high)}")
         required = [row[2] for row in fields if row[5] == "REQUIRED"]
         if fields:
-            facts.add(f"event {name} requires {' '.join(required)}")
+            facts.add(" ".join(["event", name, "requires", *required]))
 
     for path in (build.source / "schemas/sql").glob("[0-9]*.sql"):
         digest = hashlib.blake2b(path.read_bytes(), digest_size=32).hexdigest()
