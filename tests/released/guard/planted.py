@@ -33,16 +33,12 @@ class Plant:
     is_entry_released: bool = False  # the line goes into the last release's section
 
 
-ENTRY = "`--active-only` is now `--only-active`."
-FLAG = "flag consensus validators: --active-only"
-RENAMED_FLAG = Plant(
-    "renamed-flag",
-    "*",
-    r"(?<=[(_])active_only\b",
-    "only_active",
-    {"lists": f"no longer true: {FLAG}"},
+ENTRY = "The operation `getLease` has a new name."
+FACT = "api GET /v1/lease is getLease"
+UNNAMED_BREAK = Plant(
+    "unnamed-break", "openapi.json", '"getLease"', '"planted"', {"lists": f"no longer true: {FACT}"}
 )
-NAMED_BREAK = replace(RENAMED_FLAG, breaks=f"> {ENTRY}\n{FLAG}", entry=ENTRY)
+NAMED_BREAK = replace(UNNAMED_BREAK, breaks=f"> {ENTRY}\n{FACT}", entry=ENTRY)
 NOT_IN_CHANGELOG = {"lists": "not in the next release's changelog"}
 
 
@@ -52,15 +48,22 @@ def naming(name, fact, entry, reasons):
 
 
 PLANTS = [
-    naming("break-that-is-none", FLAG, ENTRY, {"lists": f"but still true: {FLAG}"}),
-    naming("break-of-no-promise", f"{FLAG}-x", ENTRY, {"lists": "but never promised"}),
-    naming("break-in-other-words", FLAG, "`--x` is gone.", {"lists": "words do not name it"}),
+    naming("break-that-is-none", FACT, ENTRY, {"lists": f"but still true: {FACT}"}),
+    naming("break-of-no-promise", f"{FACT}-x", ENTRY, {"lists": "but never promised"}),
+    naming("break-in-other-words", FACT, "`--x` is gone.", {"lists": "words do not name it"}),
     naming("break-of-stored-data", "migration 0002_*", "Edited.", {"lists": "stored data or"}),
-    RENAMED_FLAG,
+    UNNAMED_BREAK,
     replace(NAMED_BREAK, name="named-break", reasons={"lists": None}),
     replace(NAMED_BREAK, name="break-not-in-changelog", reasons=NOT_IN_CHANGELOG, entry=""),
     replace(
         NAMED_BREAK, name="break-in-old-section", reasons=NOT_IN_CHANGELOG, is_entry_released=True
+    ),
+    Plant(
+        "renamed-flag",
+        "*",
+        r"(?<=[(_])active_only\b",
+        "only_active",
+        {"lists": r"no longer true: flag consensus validators: --active-only"},
     ),
     Plant(
         "field-in-struct",
@@ -116,11 +119,10 @@ def edited_sources(plant):
     """{path: its text with the plant}"""
     if plant.files is None:
         return {}
-    folders = (COPY.source / folder for folder in ("common", "schemas", "services"))
+    folders = (COPY.source / folder for folder in ("common", "docs", "schemas", "services"))
     paths = [path for folder in folders for path in folder.rglob(plant.files)]
-    texts = {
-        path: path.read_text() for path in paths if path.suffix in (".c", ".h", ".def", ".sql")
-    }
+    suffixes = ".c", ".h", ".def", ".sql", ".json"
+    texts = {path: path.read_text() for path in paths if path.suffix in suffixes}
     matches = {path: text for path, text in texts.items() if re.search(plant.old, text)}
     expect(matches, f"no file {plant.files} holds {plant.old}")
     return {path: re.sub(plant.old, plant.new, text) for path, text in matches.items()}
