@@ -54,7 +54,8 @@ class CampaignTest(TreeTest):
             for name, text in stages.items()
         ]
         tail = rest[rest.index("# ---- running") :]
-        self.write("scripts/campaign", "\n".join([head, "ci=() gate=() by_hand=()", *parts, *lines, tail]))
+        lists = "ci=() gate=() by_hand=()"
+        self.write("scripts/campaign", "\n".join([head, lists, *parts, *lines, tail]))
         self.script("scripts/packages", "")
         self.script("scripts/build", '[[ ! -e build/build.ninja ]] || ninja -C build "$@"')
 
