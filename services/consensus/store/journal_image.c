@@ -1,7 +1,7 @@
 #include "services/consensus/store/journal_image.h"
 
-#include <sodium.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/platform/os/mem.h"
 
@@ -11,6 +11,12 @@ struct scan {
     bool is_damaged;
     uint64_t newest_unproven; /* of intact entries that may as well be a client's bytes */
 };
+
+/* sodium_is_zero() takes constant time, and so reads the file's megabytes one byte at a time. */
+static bool is_zero(const uint8_t *bytes, size_t size)
+{
+    return size == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0);
+}
 
 /* Within a half. */
 struct walk {
@@ -67,7 +73,7 @@ static void scan_half(struct scan *scan, size_t start)
 
     /* Not even a write that was cut off leaves anything else here. */
     if (!journal_head_read(image->bytes, start, &entry.head) &&
-        !sodium_is_zero(image->bytes + start, sizeof(entry.head)))
+        !is_zero(image->bytes + start, sizeof(entry.head)))
         scan->is_damaged = true;
     while (entry.at < start + JOURNAL_HALF_BYTES) {
         if (!journal_head_read(image->bytes, entry.at, &entry.head) ||
@@ -105,7 +111,7 @@ static enum journal_finding judge(const struct scan *scan)
 
     if (image->n_entries == 0) {
         size_t n_bytes = image->has_label ? JOURNAL_LABELS_AT : JOURNAL_FILE_BYTES;
-        if (!sodium_is_zero(image->bytes, n_bytes))
+        if (!is_zero(image->bytes, n_bytes))
             return JOURNAL_UNREADABLE;
     } else if (scan->newest_unproven > image->entries[image->n_entries - 1].head.number ||
                lacks_a_pending_entry(image)) {
@@ -132,7 +138,7 @@ void journal_image_scan(struct journal_image *image, const struct journal_owner 
 
 bool journal_image_is_blank(const struct journal_image *image)
 {
-    return image->file_size <= JOURNAL_FILE_BYTES && sodium_is_zero(image->bytes, image->file_size);
+    return image->file_size <= JOURNAL_FILE_BYTES && is_zero(image->bytes, image->file_size);
 }
 
 uint32_t journal_image_first_pending(const struct journal_image *image)
