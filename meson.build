@@ -14,7 +14,7 @@ cc = meson.get_compiler('c')
 # The fuzzers and the coverage of the core need clang.
 if cc.version().version_compare(cc.get_id() == 'clang' ? '<22' : '<16')
   error('APM2 needs GCC 16 or later, but the C compiler is @0@ @1@. '.format(cc.get_id(), cc.version())
-    + 'Set CC to a newer one; docs/install.md says how to get it, under "Toolchain".')
+    + 'See docs/install.md, under "Toolchain" and "Python with pip".')
 endif
 
 # OpenSSF compiler hardening, and the warnings we care about (STYLE).
