@@ -29,6 +29,12 @@ class Toolchain(TreeTest):
             self.assertIn(f"{needed} or later, but the PATH has version {found}", output)
             self.assertIn("micromamba", output)
 
+    def test_a_failure_leaves_the_callers_path_as_it_was(self):
+        self.script("bin/micromamba", "exit 3")
+        for tool in ("gcc", "rust"):
+            line = f'PATH=$(scripts/toolchain {tool} 2>/dev/null); echo "$PATH"'
+            self.assertEqual(self.call(0, "bash", "-c", line), f"{self.dir}/bin\n")
+
     def test_the_build_stops_before_it_installs_any_package(self):
         self.script("scripts/packages", ": >installed")
         self.assertIn("the PATH has none", self.call(69, "scripts/build"))
