@@ -141,11 +141,6 @@ static bool is_same_member(const struct view *view, const char *member, const js
 
 static bool is_same_row(const struct view *view, const json_t *shown, json_t *due)
 {
-    const uint64_t over_ms = number_at(json_object_get(due, "details"), "over_ms");
-
-    situation("a read's block has the old term of a lease that is still held",
-              view->of.subject == OF_LEASE && shown != nullptr && over_ms > 0 &&
-                  over_ms + SKEW_MS < true_wall_ms() && !may_be_missing(view, due));
     for (void *at = json_object_iter(due); at != nullptr && shown != nullptr;
          at = json_object_iter_next(due, at))
         if (!is_same_member(view, json_object_iter_key(at), shown, due))

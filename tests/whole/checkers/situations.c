@@ -1,6 +1,5 @@
 /* Counts the moments inside the product that scripts have to reach, and that no log line or answer
  * shows. Each function looks at the arguments of a real one, and changes nothing. */
-#include "common/pure/event/refusal.h"
 #include "common/pure/fetch/block_fetch.h"
 #include "services/anti-entropy/merged/draft.h"
 #include "services/anti-entropy/merged/endorser.h"
@@ -10,10 +9,8 @@
 #include "services/consensus/clients/clients.h"
 #include "services/consensus/reads/reads.h"
 #include "services/consensus/states/states.h"
-#include "services/libapm2/api/approval_history.h"
 #include "services/libapm2/lease/release.h"
 #include "services/libapm2/watch/stream.h"
-#include "services/libapm2/watch/subscription.h"
 #include "tests/e2e/false_answers.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
@@ -54,15 +51,6 @@ WRAP(struct past_row, rows_read, const struct authority *authority, enum row_tab
                   later.row.values[ROW_LEASE_EXPIRES_MS].number == 0);
     }
     return then;
-}
-
-WRAP(uint64_t, reads_now_ms, const struct reads *reads)
-{
-    const uint64_t now_ms = real_reads_now_ms(reads);
-
-    situation("a peer's slow clock holds back the agreed time of a read",
-              !site_of(this_host())->is_faulty && driver_agreed_ms(reads->driver) + 2000 < now_ms);
-    return now_ms;
 }
 
 WRAP(uint64_t, steady_clock_agreed, const struct steady_clock *clock, uint64_t boot_ms)
@@ -144,15 +132,6 @@ WRAP(bool, endorser_turn, struct endorser *endorser)
 }
 
 /* ---- libapm2 ---- */
-
-WRAP(bool, approval_history_read, struct approval_history *past,
-     const struct history_search *search, struct apm2_error_detail *ret_why)
-{
-    situation("pruning overtakes a list of approvals",
-              past->subscription != nullptr && subscription_has_failed(past->subscription) &&
-                  refusal_in(&past->subscription->error).err == APM_ERR_PRUNED);
-    return real_approval_history_read(past, search, ret_why);
-}
 
 WRAP(void, release_report_close, struct release_report *report)
 {

@@ -53,11 +53,16 @@ static void continue_watch(struct worker *worker, uint64_t wait_ms)
                                              .after = watch.values != nullptr ? watch.cursor.text
                                                                               : nullptr,
                                              .wait_ms = wait_ms};
+    const struct site *watched = site_of(
+        host_named(phrase("%.*s", (int)strcspn(watch.cursor.text, ":"), watch.cursor.text).text));
     json_t *answer = read_observed(worker, worker->session, query, "");
     const json_t *values = json_object_get(answer, "values");
 
     if (answer == nullptr)
         return;
+    situation("a watch has to leave a removed validator",
+              watched != nullptr && watched->is_removed &&
+                  json_is_true(json_object_get(answer, "reset")));
     if (json_is_true(json_object_get(answer, "reset"))) {
         json_decref(watch.values);
         watch.values = json_object();
