@@ -152,7 +152,11 @@ static void try_variants(const char *text, const struct tuple *params)
         const uint64_t number = cell_number(params->at[i]);
         const uint64_t numbers[] = {number - 1, number + 1, 1};
         struct tuple changed = *params;
-        for (size_t j = 0; j < N_ELEMENTS(numbers) && params->at[i].size == sizeof(number); j++) {
+        char as_text[24];
+        (void)snprintf(as_text, sizeof(as_text), "$%u::text", i + 1);
+        const bool is_number =
+            params->at[i].size == sizeof(number) && strstr(text, as_text) == nullptr;
+        for (size_t j = 0; j < N_ELEMENTS(numbers) && is_number; j++) {
             changed.at[i] = cell_of(numbers[j] <= INT64_MAX ? numbers[j] : number);
             try_and_undo(text, &changed);
         }
