@@ -292,17 +292,23 @@ static void mark_anchored(struct sql_call *call)
         sql_put(call, TUPLE(p[1], p[2], old[H_ROOT], old[H_HEAD], p[5], p[6]));
 }
 
-/* The head to which this feed's floor may rise, or NULL. Of telemetry, a run has only `kernel`. */
+static bool is_telemetry(const struct span *f)
+{
+    return !span_eq(f[FEED_SPACE], TEXT_CELL("evidence")) &&
+           !span_eq(f[FEED_SPACE], TEXT_CELL("kernel/governance"));
+}
+
+/* The head to which this feed's floor may rise, or nullptr. */
 static const struct tuple *next_floor(const struct sql_call *call, const struct span *f)
 {
     const struct tuples heads =
         tables_range(call->tables, T_HEAD, f[FEED_ID], cell_number(f[FEED_FLOOR]), LAST);
     uint64_t used = 0;
 
-    if (!span_eq(f[FEED_SPACE], TEXT_CELL("kernel")))
+    if (!is_telemetry(f))
         return nullptr;
     EACH_ROW (other, call->tables->of[T_FEED])
-        used += cells_cmp(&(*other)->at[FEED_SPACE], &f[FEED_SPACE], 2) == 0
+        used += is_telemetry((*other)->at) && span_eq((*other)->at[FEED_AUTHOR], f[FEED_AUTHOR])
                     ? number_in(*other, FEED_BYTES)
                     : 0;
     EACH_ROW (head, heads) {
