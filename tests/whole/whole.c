@@ -283,8 +283,11 @@ static void print_speed(const struct totals *totals)
 /* The original is the main function of apm2-consensus. */
 WRAP(int, main, int argc, char **argv)
 {
-    if (!read_options(argv + 1) || (options.recording != nullptr &&
-                                    (run.recording = fopen(options.recording, "ae")) == nullptr)) {
+    const bool are_good = read_options(argv + 1);
+
+    if (are_good && options.recording != nullptr)
+        run.recording = fopen(options.recording, "ae");
+    if (!are_good || (options.recording != nullptr && run.recording == nullptr)) {
         (void)fputs(usage, stderr);
         return 64;
     }

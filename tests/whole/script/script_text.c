@@ -116,7 +116,7 @@ bool script_read(const char *path, struct script *script)
     }
     *script = (struct script){.is_given = true, .seed = 1, .n_schedules = 1};
     for (uint32_t number = 1; is_good && fgets(text, sizeof(text), file) != nullptr; number++) {
-        text[strcspn(text, "\n")] = 0;
+        (void)split(text, "\n");
         is_good = text[0] == 0 || text[0] == '#' || read_line(text, script);
         if (!is_good)
             printf("FAILED %s: line %u is not as tests/whole/README.md describes\n", path, number);

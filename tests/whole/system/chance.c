@@ -5,6 +5,7 @@
 
 /* chance_now gives one stream for so long, so a message that is a little later keeps its delay. */
 constexpr uint64_t WINDOW_US = 64 * MS;
+constexpr size_t NAME_BYTES = 256;
 
 static uint64_t of_seed, of_schedule;
 
@@ -39,31 +40,26 @@ struct chance chance_of_child(void)
     return chance_of(mix(this_job->chance.name, ++this_job->chance.n_children));
 }
 
-[[gnu::format(printf, 1, 0)]] static struct chance chance_of_text(const char *format, va_list args)
-{
-    char name[256];
-
-    MUST((size_t)vsnprintf(name, sizeof(name), format, args) < sizeof(name));
-    return chance_of(digest_of(name));
-}
-
 void chance_use(const char *format, ...)
 {
+    char name[NAME_BYTES];
     va_list args;
 
     va_start(args, format);
-    this_job->chance = chance_of_text(format, args);
+    MUST((size_t)vsnprintf(name, sizeof(name), format, args) < sizeof(name));
     va_end(args);
+    this_job->chance = chance_of(digest_of(name));
 }
 
 struct rng chance_named(const char *format, ...)
 {
+    char name[NAME_BYTES];
     va_list args;
 
     va_start(args, format);
-    const struct chance chance = chance_of_text(format, args);
+    MUST((size_t)vsnprintf(name, sizeof(name), format, args) < sizeof(name));
     va_end(args);
-    return chance.choices;
+    return chance_of(digest_of(name)).choices;
 }
 
 struct rng chance_now(const char *kind, uint64_t subject)
