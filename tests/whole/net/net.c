@@ -216,7 +216,9 @@ void net_send(struct net_connection *connection, enum net_end to, struct span fr
     if (path->cut_until_us > true_us + GIVE_UP_US)
         break_within(connection, GIVE_UP_US);
     struct rng rng = chance_on(path, kind_of(frame));
-    if (true_us < path->lossy_until_us && rng_next(&rng) % (20 * (uint64_t)path->loss_one_in) == 0)
+    /* A host loses nothing on the way to itself. */
+    if (true_us < path->lossy_until_us && path->loss_one_in != 0 &&
+        rng_next(&rng) % (20 * (uint64_t)path->loss_one_in) == 0)
         break_within(connection, SECOND);
     if (trace_level == TRACE_MESSAGES)
         trace_frame(receiver->host, connection->noticed_us == NEVER ? "to" : "lost to", frame);
