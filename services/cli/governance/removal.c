@@ -190,7 +190,7 @@ static bool may_be_starting(const json_t *row)
            (seen_ms == 0 || clock_wall_ms() < seen_ms + START_MS);
 }
 
-/* Who has got another key and does not work yet; nullptr: nobody else. */
+/* Another validator that has a new key and does not work yet, or nullptr if there is none. */
 static const char *find_newcomer(const json_t *rows, const char *id)
 {
     for (size_t i = 0; i < json_array_size(rows); i++) {
