@@ -1,7 +1,10 @@
 # For the tests' own code, which takes longer to optimise than to run. The product stays optimised.
 unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
+if get_option('b_sanitize') != 'none'
+  unoptimised += '-fno-sanitize=undefined' # it would double the time to compile a test
+endif
 # Where it is installed, gold links the many test programs in half the time.
-quick_linker = get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-fuse-ld=gold') : []
+quick_linker = cc.get_supported_link_arguments('-fuse-ld=gold')
 
 # It only catches a hang. Check's own limit comes first, and names the test.
 hang_s = 4 * cc.get_define('PATIENCE_S', prefix: '#include "tests/support/patience.h"',
