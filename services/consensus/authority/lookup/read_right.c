@@ -78,6 +78,22 @@ struct read_scope read_scope_of(const struct authority *authority, const struct 
                          time_ms);
 }
 
+bool read_scope_next_prefix(const struct read_scope *scope, struct span *prefix)
+{
+    const struct span last = *prefix;
+    bool is_found = false;
+
+    for (uint32_t at = scope->first; at != SLOT_NONE; at = next_live(scope, at)) {
+        const struct span own = prefix_at(scope, at);
+        if (last.size > 0 && (span_cmp(own, last) < 0 || span_begins_with(own, last)))
+            continue;
+        if (!is_found || span_cmp(own, *prefix) < 0)
+            *prefix = own;
+        is_found = true;
+    }
+    return is_found;
+}
+
 bool read_scope_has_filter_key(const struct read_scope *scope, uint32_t filter_key)
 {
     for (uint32_t at = scope->first; at != SLOT_NONE; at = next_live(scope, at))

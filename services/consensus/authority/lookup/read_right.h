@@ -65,6 +65,10 @@ static inline bool read_right_allows_name(const struct read_scope *scope, struct
     return read_right_allows(scope, &(struct read_item){SUBJECT_NAME, .name = name});
 }
 
+/* Steps through the prefixes of a reader with EXTENT_PREFIXES in the order of names, leaving out
+ * those that lie within another. `*prefix` is empty at first. False: there is no further one. */
+bool read_scope_next_prefix(const struct read_scope *scope, struct span *prefix);
+
 /* Is this the key, in a stream's filter, of one of the reader's own prefixes? */
 bool read_scope_has_filter_key(const struct read_scope *scope, uint32_t filter_key);
 
