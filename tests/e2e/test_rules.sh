@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# New rules without a meeting (EPOCH 8): n1 to n3 run a program that knows version 7, n4 does not.
-# They work side by side until a quorum has approved version 7. From then on n4 votes on nothing and
+# New rules without a meeting (EPOCH 8): n1 to n3 run a program that knows version 8, n4 does not.
+# They work side by side until a quorum has approved version 8. From then on n4 votes on nothing and
 # says why, until it gets the newer program, too. It comes back at another address.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
@@ -13,7 +13,7 @@ start_with_programs apm2-consensus apm2-consensus-later
 
 submit before 500 --bundle 10
 awaits_n4() {
-    apm2 --node "$1" consensus status | grep -q '6; 7 is known to all but n4'
+    apm2 --node "$1" consensus status | grep -q '7; 8 is known to all but n4'
 }
 for node in n1 n4; do
     wait_until 30 "$node names who does not know the next rules" awaits_n4 "$node"
@@ -21,7 +21,7 @@ done
 
 # ---- approved by those who know them ----
 
-apm2 governance set-parameter rules_version=7 --approve-with "$DIR"/t0/t0-{1,2,3}.pem \
+apm2 governance set-parameter rules_version=8 --approve-with "$DIR"/t0/t0-{1,2,3}.pem \
     >"$WORK/set" 2>&1
 id=$(proposal_in "$WORK/set")
 [[ -n $id ]] || fail "set-parameter: $(<"$WORK/set")"
@@ -30,12 +30,12 @@ apm2 --node n4 governance approve "$id" >"$WORK/approve.n4" 2>&1 && fail "n4 app
 grep -q 'does not know these rules' "$WORK/approve.n4" || fail "n4: $(<"$WORK/approve.n4")"
 submit between 100
 for node in n1 n2 n3; do
-    [[ $(field n1 rules_version) == 6 ]] || fail "version 7 is in force before $node approved it"
+    [[ $(field n1 rules_version) == 7 ]] || fail "version 8 is in force before $node approved it"
     wait_until 20 "$node knows the proposal" knows_proposal "$node" "$id"
     apm2 --node "$node" governance approve "$id" >"$WORK/approve.$node" 2>&1 ||
         fail "$node does not approve: $(<"$WORK/approve.$node")"
 done
-wait_until 20 "version 7 is in force" status_has n1 rules_version 7
+wait_until 20 "version 8 is in force" status_has n1 rules_version 8
 
 # ---- n4 stays behind and says so, also after a restart ----
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A program that does not know the rules in force says so (EPOCH 8). It never calls the ledger
 # corrupt, never advises a repair, and changes nothing. n1 to n3 run a consensus that knows version
-# 7; n4 and the command know version 6, and apm2-later is the command that knows version 7.
+# 8; n4 and the command know version 7, and apm2-later is the command that knows version 8.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
@@ -16,7 +16,7 @@ later() {
 
 # says_too_old WHAT FILE
 says_too_old() {
-    grep -q 'knows the rules up to version 6, and the ledger follows version 7' "$2" ||
+    grep -q 'knows the rules up to version 7, and the ledger follows version 8' "$2" ||
         fail "$1 does not name both versions: $(<"$2")"
     grep -q 'install the newer version' "$2" || fail "$1 does not say what to do: $(<"$2")"
     lacks -iE 'corrupt|damaged|repair' "$2" || fail "$1 blames the ledger: $(<"$2")"
@@ -37,17 +37,17 @@ rows() {
         WHERE height <= $2"
 }
 
-# ---- version 7 comes into force ----
+# ---- version 8 comes into force ----
 
 must_submit before 20
-apm2 governance set-parameter rules_version=7 >"$WORK/set" 2>&1
+apm2 governance set-parameter rules_version=8 >"$WORK/set" 2>&1
 id=$(proposal_in "$WORK/set")
 [[ -n $id ]] || fail "set-parameter: $(<"$WORK/set")"
 for node in n1 n2 n3; do
     wait_until 20 "$node knows the proposal" knows_proposal "$node" "$id"
     must apm2 --node "$node" governance approve "$id" --yes
 done
-wait_until 20 "version 7 is in force" status_has n1 rules_version 7
+wait_until 20 "version 8 is in force" status_has n1 rules_version 8
 must_submit after 20 --node n1
 height=$(field n1 height)
 wait_until 30 "n1 has stored its blocks" has_rows_up_to "$height" n1
@@ -73,7 +73,7 @@ refuses 78 --node n1 ledger repair --yes
 later --node n1 ledger verify-chain >"$WORK/verify" 2>&1 && fail "the damage is not found"
 must query n1 "$flip"
 
-# ---- n4 stays where version 7 begins, so it can judge all of its own ledger ----
+# ---- n4 stays where version 8 begins, so it can judge all of its own ledger ----
 
 has_proof() {
     [[ $(query n4 "SELECT count(*) FROM epoch_v1") == 1 ]]

@@ -127,7 +127,7 @@ static void draw_consortium(struct rng *rng, struct script *script)
 
 static uint64_t draw_pause_ms(struct rng *rng)
 {
-    static const uint64_t long_ms[] = {40000, 40000, 598000, 7 * 86400000 - 2000};
+    static const uint64_t long_ms[] = {40000, 40000, 598000, 3540000, 7 * 86400000 - 2000};
 
     if (rng_chance(rng, 8))
         return long_ms[rng_below(rng, N_ELEMENTS(long_ms))];

@@ -26,7 +26,7 @@
 #define GENESIS_SCHEMAS_MAX 128u
 #define GENESIS_VALIDATORS_MIN 4u
 #define GENESIS_BYTES_MAX (4u * MIB)
-#define GENESIS_RULES_VERSION RULES_AMENDMENTS /* the default, and the highest */
+#define GENESIS_RULES_VERSION RULES_CLOSED_READS /* the default, and the highest */
 
 /* What the chain's outcome depends on. X(name, highest value, default, lowest value): genesis may
  * set lower than limits.h has, never higher. After its expiry a lease keeps others away for another
@@ -46,7 +46,7 @@
     X(leases_max, LEASES_HIGHEST, LEASES_DEFAULT, 16)                                              \
     X(objects_max, OBJECTS_HIGHEST, OBJECTS_DEFAULT, OBJECTS_DEFAULT)                              \
     X(object_cells_max, OBJECT_CELLS_HIGHEST, OBJECT_CELLS_DEFAULT, OBJECT_CELLS_DEFAULT)          \
-    X(reads_open, 1, 1, 0) /* 0: a namespace is read only by who holds a capability in it */
+    X(reads_open, 1, 1, 0) /* whether keys read other namespaces; only before rules 7 */
 
 #define GENESIS_PARAMETER_FIELD(name, max, fallback, min) uint64_t name;
 struct genesis_parameters {

@@ -126,6 +126,13 @@
 /* From these rules on a login can have several prefixes, and can be extended. */
 #define RULES_WIDER_LOGINS 6u
 
+/* From these rules on a key reads only below its prefixes, in every namespace. */
+#define RULES_CLOSED_READS 7u
+/* From these rules on no policy has a veto, whatever its definition says. */
+#define RULES_VETOES_ENDED 7u
+/* From these rules on a request id lasts for an hour after its bundle (authority/base/nonce.h). */
+#define RULES_LASTING_REQUESTS 7u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -141,9 +141,8 @@ void request_sign_again(struct request *request, uint64_t pause_ms)
 
 static enum refusal_rule refusal_rule_of(const struct request *request)
 {
-    if (request->confirms_refusal)
-        return REFUSAL_CONFIRMED;
-    return request->task.engine->is_only_node ? REFUSAL_OF_FIRST : REFUSAL_CONFIRMED_IF_POSSIBLE;
+    return request->task.engine->is_only_node && !request->confirms_refusal ? REFUSAL_OF_FIRST
+                                                                            : REFUSAL_CONFIRMED;
 }
 
 /* ---- signing ---- */
@@ -154,6 +153,20 @@ static bool needs_window(const struct request *request)
     return !request_is_priority(request) && !has_flag(request, REQUEST_BULK);
 }
 
+static uint64_t choose_expiry(const struct request *request)
+{
+    const struct engine *engine = request->task.engine;
+    const uint64_t stride =
+        bundle_request_stride(apm2_cluster_limits(engine->cluster).expiry_heights_max);
+    const uint64_t height = engine->height.newest + engine->expiry_heights;
+
+    /* The request id then lasts, unless the user's own expiry is too short to choose from. A bundle
+     * that is signed again needs other bytes (request_settle). */
+    if (!has_flag(request, REQUEST_NAMED) || engine->expiry_heights < 8 * stride)
+        return height;
+    return (height / stride - request->n_signatures % 4) * stride;
+}
+
 void request_sign(struct request *request, uint64_t now_ms)
 {
     struct engine *engine = request->task.engine;
@@ -162,8 +175,8 @@ void request_sign(struct request *request, uint64_t now_ms)
     while (request->own_event != nullptr && !has_flag(request, REQUEST_NAMED) &&
            request->nonce == 0)
         request->nonce = apm2_nonce();
-    const struct apm2_draft draft = {request->nonce, engine->height.newest + engine->expiry_heights,
-                                     request->events, request->n_events};
+    const struct apm2_draft draft = {request->nonce, choose_expiry(request), request->events,
+                                     request->n_events};
     if (!apm2_bundle_new(engine->cluster, &engine->key.key, &draft, &request->bundle, &why)) {
         request_refuse(request, &why);
         return;

@@ -406,12 +406,8 @@ static bool is_refusal_final(const struct apm2_panel *panel, const struct pendin
     const struct seats *seats = &panel->seats;
     bool is_taken =
         has_outcome || seats_have(pending->acceptors & ~pending->refusers, pending->first);
-    if ((n_alike >= seats->n_needed && !is_taken) ||
-        (pending->n_rounds > 1 && is_cause_credible(pending, seat, seats->n_needed)))
-        return true;
-    return pending->refusal_rule == REFUSAL_CONFIRMED_IF_POSSIBLE && seat == pending->first &&
-           !has_outcome && !seats_have(seats_doubted(seats), seat) &&
-           seats->n - seats_count(seats_where(seats, link_is_out_of_reach)) < seats->n_needed;
+    return (n_alike >= seats->n_needed && !is_taken) ||
+           (pending->n_rounds > 1 && is_cause_credible(pending, seat, seats->n_needed));
 }
 
 /* That the first node is busy is its own word. Others are asked again if their word is needed. */

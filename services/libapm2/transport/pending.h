@@ -12,8 +12,7 @@
 
 /* When a lasting refusal of a bundle counts. */
 enum refusal_rule {
-    REFUSAL_CONFIRMED_IF_POSSIBLE, /* the first node's word will do if too few are within reach */
-    REFUSAL_CONFIRMED,             /* f + 1 validators have refused */
+    REFUSAL_CONFIRMED, /* f + 1 validators have refused */
     REFUSAL_OF_FIRST,
 };
 

@@ -67,13 +67,39 @@ struct model_nonce {
     uint64_t nonce, expiry_height;
 };
 
+/* When each block was made, in minutes of block time; the newest first. */
+struct model_minute {
+    const struct model_minute *older;
+    uint64_t height, number;
+};
+
+/* Under rules 7, a request id lasts for an hour after its expiry. If block time goes back
+ * meanwhile, the hour counts from there. */
+static bool still_lasts(const struct model *model, uint64_t expiry_height)
+{
+    uint64_t latest = 0;
+
+    if (model->lasting_from == 0 || expiry_height < model->lasting_from ||
+        expiry_height % (model->parameters.expiry_heights_max / 32 + 2) != 0)
+        return false;
+    for (const struct model_minute *at = model->minutes;
+         at != nullptr && at->height > expiry_height; at = at->older) {
+        if (at->number + 60 < latest)
+            return false;
+        latest = larger(latest, at->number);
+    }
+    return true;
+}
+
+/* Of several bundles with one nonce, the one that expires last counts. */
 static bool is_replayed(const struct model *model, const struct wire_bundle_body *body)
 {
+    uint64_t last = 0;
+
     for (const struct model_nonce *used = model->nonces; used != nullptr; used = used->older)
-        if (used->nonce == body->nonce && key_eq(&used->key, &body->actor) &&
-            used->expiry_height >= model->height)
-            return true;
-    return false;
+        if (used->nonce == body->nonce && key_eq(&used->key, &body->actor))
+            last = larger(last, used->expiry_height);
+    return last >= model->height || still_lasts(model, last);
 }
 
 bool model_has_signed(const struct model *model, const struct key *key)
@@ -254,6 +280,12 @@ static void begin_block(struct attempt *attempt)
     model->height++;
     model->time_ms = time_ms;
     model->rules = model->parameters.rules_version;
+    if (model->rules >= 7 && model->lasting_from == 0)
+        model->lasting_from =
+            model->height + (model->height > 1 ? model->parameters.expiry_heights_max : 0);
+    struct model_minute *minute = mem_new(1, sizeof(*minute));
+    *minute = (struct model_minute){model->minutes, model->height, time_ms / 60000};
+    model->minutes = minute;
     if (model->raises_revisions && model->token_offset < (old_rules < 5 ? 1 : REVISIONS_END))
         model->token_offset = larger(model->token_offset, time_ms * 1000);
     model->token_offset = larger(model->token_offset, model->chosen_revisions);

@@ -230,6 +230,8 @@ struct model {
 #undef MODEL_TABLE
     struct model_parameters parameters;
     const struct model_nonce *nonces;
+    const struct model_minute *minutes;
+    uint64_t lasting_from; /* the first expiry height at which request ids last; 0: none yet */
     const struct model_signing *signings; /* the newest first */
     uint64_t height, time_ms, rules;      /* of the newest block */
     uint64_t rewound_ms;                  /* in all */

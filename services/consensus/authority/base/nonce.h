@@ -6,6 +6,11 @@
  * the bundle again, so there is nothing left to remember. A repeat that expires later
  * keeps the pair used for as long.
  *
+ * From RULES_LASTING_REQUESTS on, a pair whose expiry height is a multiple of bundle_request_stride
+ * *lasts*: it stays used for another hour of block time, because a busy cluster passes an expiry
+ * within a minute. Clients give such an expiry to bundles with a request id. If more than
+ * nonces_lasting_max pairs would last, the oldest end early.
+ *
  * Never full: a block uses BLOCK_BUNDLES_MAX pairs at most, and expiry heights are at
  * most heights_max ahead, so there is room for every pair that can be in use. Nobody
  * can take room from others. However many pairs expire at one height, each block frees
@@ -15,6 +20,7 @@
 #define APM2_AUTHORITY_NONCE_H
 
 #include "common/pure/base/limits.h"
+#include "common/pure/event/bundle.h"
 #include "services/consensus/authority/base/codec.h"
 
 /* A number that an actor has chosen. The actor stands here by the first bytes of its key, so that
@@ -45,6 +51,17 @@ struct nonce_use {
 struct nonce_list {
     uint32_t n;
     uint32_t first, last; /* meaningless when n is 0 */
+    uint32_t weight;      /* the lasting uses that it has ever got; a saved state may hold fewer */
+};
+
+constexpr unsigned NONCE_MINUTE_MS = 60000;
+constexpr unsigned NONCE_LASTING_MINUTES = 60;
+
+/* The lasting uses that have expired within one minute of block time. */
+struct nonce_minute {
+    struct nonce_list list;
+    uint64_t number;
+    uint64_t last_height;
 };
 
 struct nonces {
@@ -56,11 +73,20 @@ struct nonces {
     struct nonce_list expired; /* to be freed */
     struct nonce_list free;
     uint32_t n_touched; /* uses beyond were never needed */
+
+    uint64_t lasting_from; /* pairs with a lower expiry height do not last, or no longer; 0: none */
+    struct nonce_minute minutes[NONCE_LASTING_MINUTES + 1]; /* the oldest first */
+    uint32_t n_minutes;
 };
+
+static inline uint32_t nonces_lasting_max(uint32_t heights_max)
+{
+    return heights_max * (BLOCK_BUNDLES_MAX / 8);
+}
 
 static inline uint32_t nonces_capacity(uint32_t heights_max)
 {
-    return (heights_max + 1) * BLOCK_BUNDLES_MAX;
+    return (heights_max + 1) * BLOCK_BUNDLES_MAX + nonces_lasting_max(heights_max);
 }
 
 /* Would a bundle in the block at `height`, the newest one or a later one, be a repeat? */
@@ -70,7 +96,9 @@ bool nonce_is_used(const struct nonces *nonces, struct nonce_pair pair, uint64_t
 uint64_t nonce_first_height(const struct nonces *nonces, struct nonce_pair pair);
 
 /* The next block begins: what expired with the last one goes. */
-void nonces_advance(struct nonces *nonces);
+void nonces_advance(struct nonces *nonces, uint64_t time_ms);
+/* Before the first block of RULES_LASTING_REQUESTS. */
+void nonces_begin_lasting(struct nonces *nonces);
 
 struct nonce_bundle {
     struct key actor;
@@ -82,6 +110,6 @@ struct nonce_bundle {
 void nonce_use(struct nonces *nonces, const struct nonce_bundle *bundle);
 
 /* The pairs in use, by expiry height and then by arrival. Their slots decide nothing. */
-void nonces_codec(struct codec *codec, struct nonces *nonces);
+void nonces_codec(struct codec *codec, struct nonces *nonces, bool has_lasting);
 
 #endif

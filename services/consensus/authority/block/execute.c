@@ -422,7 +422,7 @@ static void do_upkeep(struct run *run)
     struct authority *authority = &run->execution->authority;
     uint32_t left = BLOCK_EXPIRIES_MAX;
 
-    nonces_advance(&authority->nonces);
+    nonces_advance(&authority->nonces, run->derived.time_ms);
     left -= capability_sweep(authority, run->derived.time_ms, left);
     left -= lease_clean_up(authority, &run->derived, left);
     run->ends_left = left - lease_sweep(authority, &run->derived, left);

@@ -49,6 +49,8 @@ void authority_follow_rules(struct authority *authority, uint64_t rules)
         authority->types->spaces_to_walk = UINT64_MAX;
     if (authority->rules < RULES_PARTIES_OF_ACTS && rules >= RULES_PARTIES_OF_ACTS)
         tenure_begin(authority);
+    if (authority->rules < RULES_LASTING_REQUESTS && rules >= RULES_LASTING_REQUESTS)
+        nonces_begin_lasting(&authority->nonces);
     const bool brings_promises =
         authority->rules < RULES_PROMISED_QUOTAS && rules >= RULES_PROMISED_QUOTAS;
     authority->rules = rules;

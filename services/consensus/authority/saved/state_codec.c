@@ -5,7 +5,7 @@
 #include "services/consensus/authority/governance/observations.h"
 #include "services/consensus/authority/state/token.h"
 
-CODEC_COVERS(struct authority, 20624);
+CODEC_COVERS(struct authority, 22600);
 CODEC_COVERS(struct tokens, 33320);
 CODEC_COVERS(struct ledger_head, 2176);
 
@@ -145,7 +145,7 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
     objects_codec(codec, authority);
     types_codec(codec, authority);
     observations_codec(codec, authority);
-    nonces_codec(codec, &authority->nonces);
+    nonces_codec(codec, &authority->nonces, authority->rules >= RULES_LASTING_REQUESTS);
     (void)codec_expect(codec, authority->nonces.height == authority->validators->height,
                        "its parts are of different heights");
 }
