@@ -266,7 +266,7 @@ const char *compare_state(const struct model *model, const void *context)
         EXPECT_EQUAL(space->name, authority_has_wall_clock(authority, space->name),
                      space->has_wall_clock);
         EXPECT_EQUAL(space->name, authority_reads_by_prefix(authority, space->name),
-                     space->reads_by_prefix);
+                     space->reads_by_prefix || model->parameters.rules_version >= 7);
         EXPECT_SAME(compare_rows(model, authority, (struct row_question){ROWS_LEASES, .space = i}));
         EXPECT_SAME(
             compare_rows(model, authority, (struct row_question){ROWS_CAPABILITIES, .space = i}));

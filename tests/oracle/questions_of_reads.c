@@ -194,7 +194,7 @@ static bool has_private_names(const struct draw *draw)
     const struct model_companies *companies = draw->model->parameters.companies;
 
     return companies != nullptr && span_eq(draw->space_name, span_of_text(companies->space)) &&
-           draw->model->spaces.at[draw->space].reads_by_prefix;
+           model_limits_reads(draw->model, draw->space);
 }
 
 const char *trial_try_reads(const struct authority *authority, struct draw *draw)

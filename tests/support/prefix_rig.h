@@ -18,11 +18,12 @@ enum { THIRD = OTHER + 1, STRANGER };
     EVENT(KeyEnrolled, text(id), actor_key(key), ALL_RIGHTS, .resource_prefix = text(prefix),      \
           .member = text(name), .consent = {{1}})
 
-static inline struct world *world_of_prefixes(void)
+static inline struct world *world_of_prefixes_under(uint64_t rules)
 {
     n_validators = 4;
     struct world *world = world_new();
 
+    world->rules = rules;
     hand_over(world, "root-a");
     hand_over(world, "root-b");
     EXPECT(root_does(world, GRANT_BELOW("@acme:own", ACME, "acme/")), APPLIED);
@@ -33,6 +34,11 @@ static inline struct world *world_of_prefixes(void)
     EXPECT(world_do(world, BOLT, ENROL_BELOW("@bolt/w", OTHER, "bolt", "bolt/jobs/")), APPLIED);
     EXPECT(root_does(world, EVENT(ReadsChosen, 1)), APPLIED);
     return world;
+}
+
+static inline struct world *world_of_prefixes(void)
+{
+    return world_of_prefixes_under(rules_known);
 }
 
 static inline struct read_scope scope_of(const struct world *world, unsigned int actor)

@@ -71,6 +71,16 @@ bool parameter_reads(struct span assignment, struct reads_choice *ret_choice)
            is_of_space(assignment, "reads.", "=" READS_OF_ALL, &ret_choice->space);
 }
 
+bool parameter_opens_reads(struct span assignment)
+{
+    struct changeable_parameters parameters = {.reads_open = 0};
+    struct reads_choice choice;
+
+    if (parameter_reads(assignment, &choice))
+        return !choice.is_by_prefix;
+    return parameter_assign(&parameters, assignment) && parameters.reads_open != 0;
+}
+
 bool parameter_is_rewind(struct span assignment)
 {
     return span_eq(assignment, span_of(PARAMETER_REWIND, sizeof(PARAMETER_REWIND) - 1));

@@ -53,6 +53,11 @@ struct reads_choice {
 /* "reads.NAMESPACE=prefix" or "=all". False: neither. */
 bool parameter_reads(struct span assignment, struct reads_choice *ret_choice);
 
+/* Is it "reads.NAMESPACE=all" or "reads_open=1"? From RULES_CLOSED_READS on both are refused. */
+bool parameter_opens_reads(struct span assignment);
+#define PARAMETER_CLOSED_TEXT                                                                      \
+    "a key reads only what it was granted; to let one read more, grant it the right gateway/read"
+
 /* The assignment that brings block time back to the validators' clocks (CLOCK 6). */
 #define PARAMETER_REWIND "clock=resume"
 bool parameter_is_rewind(struct span assignment);

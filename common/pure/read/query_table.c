@@ -3,7 +3,6 @@
 /* The rule of an audience matters only to a node. */
 #define AUDIENCE_ACTOR(rule) AUDIENCE_ACTOR
 #define AUDIENCE_READER(rule) AUDIENCE_READER
-#define AUDIENCE_READER_OF_ALL(rule) AUDIENCE_READER_OF_ALL
 #define ROW(verb, audience, ...) {#verb, sizeof(#verb) - 1, AUDIENCE_##audience},
 static const struct {
     const char *verb;

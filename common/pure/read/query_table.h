@@ -17,7 +17,6 @@ enum query_audience {
     AUDIENCE_PROVER,
     AUDIENCE_ACTOR,
     AUDIENCE_READER,
-    AUDIENCE_READER_OF_ALL,
 };
 
 enum query_id query_named(struct span verb);

@@ -28,6 +28,7 @@
 #include "services/consensus/reads/forms/read_request.h"
 #include "services/consensus/reads/waiting/read_rounds.h"
 #include "services/consensus/reads/asker/reader_proofs.h"
+#include "services/consensus/reads/asker/wide_reads.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/statements.h"
@@ -74,6 +75,8 @@ struct reads {
     uint64_t waited_ms;      /* of the read that is being answered */
     struct read_scope scope; /* its asker's, in its namespace; otherwise it allows nothing */
     struct reader_proofs proofs;
+    struct wide_reads *wide;
+    uint64_t wide_save_ms; /* they are not saved before this time */
     struct parked *parked; /* of lease_await, which stands in no line */
     void *page_room; /* kept for pages.c, because allocating megabytes for each page is slow */
 };

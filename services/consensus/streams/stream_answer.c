@@ -84,6 +84,10 @@ static bool add_readable(struct stream_answer *answer, const struct stream_quest
     struct stream_entry copy = *entry;
     struct buf room;
 
+    if (answer->scope->extent == EXTENT_EVERYTHING) { /* only the scope's witness learns of it */
+        (void)stream_reader_event(answer->scope, entry, nullptr);
+        return add_item(answer, question, segment, entry);
+    }
     if (question->kind == STREAM_CHANGES)
         return !shows_name(answer->scope, entry->topic.resource) ||
                add_item(answer, question, segment, entry);

@@ -22,7 +22,7 @@ struct stream_answer {
     bool shows_tokens;       /* in place of record numbers (token_view.h) */
     const struct eras *eras; /* of the namespace; borrowed, and needed for objects */
     const struct read_scope
-        *scope; /* borrowed; nullptr: the reader may read all of the namespace */
+        *scope; /* borrowed; nullptr: the reader was granted all of the namespace */
 };
 
 /* An empty page that begins, and so far ends, at this position. */

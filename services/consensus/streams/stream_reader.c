@@ -7,12 +7,14 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/approval.h"
 
-/* Is this the key, in a filter, of a type that needs approval, and may the reader see those? */
-static bool asks_for_approved(const struct read_scope *scope, uint32_t filter_key)
+/* Is this the key, in a filter, of a type? Of T0's changes a key sees all or none, and an empty
+ * list would tell it that there are none. */
+static bool asks_for_type(const struct read_scope *scope, uint32_t filter_key)
 {
-    for (enum event_type type = 0; type < EVENT_NONE; type++)
-        if (approval_is_needed(type) && stream_key_of_type(type) == filter_key)
-            return read_right_allows(scope, &(struct read_item){.subject = SUBJECT_CONSORTIUM});
+    for (enum event_type type = 0; type <= EVENT_NONE; type++)
+        if (stream_key_of_type(type) == filter_key)
+            return type == EVENT_NONE || !approval_is_needed(type) ||
+                   read_right_allows(scope, &(struct read_item){.subject = SUBJECT_CONSORTIUM});
     return false;
 }
 
@@ -20,14 +22,16 @@ bool stream_reader_may_ask(const struct read_scope *scope, const struct stream_q
 {
     const struct stream_filter *filter = &question->filter;
 
+    if (scope->extent != EXTENT_PREFIXES)
+        return scope->extent == EXTENT_EVERYTHING;
     if (read_right_allows_name(scope, log_text(question->within)))
         return true;
-    /* Released clients name no prefix, but the hashes of the key's own prefixes are known. */
+    /* A client names its prefix only after a refusal, but the hashes of the key's own are known. */
     for (uint32_t i = 0; i < filter->n; i++)
         if (!read_scope_has_filter_key(scope, filter->keys[i]) &&
-            !asks_for_approved(scope, filter->keys[i]))
+            !asks_for_type(scope, filter->keys[i]))
             return false;
-    return filter->n > 0;
+    return true;
 }
 
 static void keep_writes(const struct read_scope *scope, struct span changes, struct writer *kept)

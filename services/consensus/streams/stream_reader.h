@@ -2,8 +2,8 @@
  * stream_reader - what a stream gives a key that reads only below its prefixes.
  *
  * A filter has only hashes, so it proves nothing about the names that it selects. Each item is
- * therefore checked by its own names. The question has to name a readable prefix besides, so that a
- * watch of other names ends with a refusal instead of staying silent.
+ * therefore checked by its own names. A question that selects names has to give a readable prefix
+ * besides, so that a watch of other names ends with a refusal instead of staying silent.
  */
 #ifndef APM2_STREAM_READER_H
 #define APM2_STREAM_READER_H

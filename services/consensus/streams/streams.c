@@ -234,7 +234,7 @@ static bool tell_news(struct streams *streams, struct follower *follower,
     stream_answer_init(&answer, follower->next);
     answer.shows_tokens = shows_tokens;
     answer.eras = &eras;
-    answer.scope = scope->extent != EXTENT_EVERYTHING ? scope : nullptr;
+    answer.scope = read_scope_minds_names(scope) ? scope : nullptr;
     answer.page.n_records = n_records;
     answer.page.first_seq = follower->next < first_seq ? first_seq : 0;
     bool is_missing = answer.page.first_seq == 0 && !fill(streams, question, &answer, until_ms);
@@ -281,10 +281,7 @@ static void refuse_reader(struct reads *reads, const struct follower *follower,
     if (scope->extent == EXTENT_PREFIXES && question->within[0] == 0 && question->filter.n > 0 &&
         !question->filter.has_types)
         reads_refuse(reads, &follower->asker, APM_ERR_DENIED,
-                     REFUSAL_BY_PREFIX_TEXT
-                     "; watch below a prefix of the key's "
-                     "capabilities, or with a client up to 0.4.0 exactly such a prefix",
-                     nullptr);
+                     REFUSAL_BY_PREFIX_TEXT "; watch below one of the key's prefixes", nullptr);
     else
         reads_refuse_scope(reads, &follower->asker, scope);
 }

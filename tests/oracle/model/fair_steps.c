@@ -82,12 +82,13 @@ static void expect_fair_vote(struct attempt *attempt, const struct model_step *s
     const struct model *model = attempt->model;
     const struct definition_approvers policy = definition_approvers(step->type->definition);
 
-    if (policy.bars_veto)
+    if (model_bars_veto(model, step->type->definition))
         expect_yes_is_heard(attempt, step, before, outcome);
     if (outcome != OUTCOME_APPLIED)
         return;
     /* Those who ask under a member's type have accepted that its owner can cancel. */
-    if (policy.bars_veto && promise_is_foreign(attempt, &step->type->registrant))
+    if (model_bars_veto(model, step->type->definition) &&
+        promise_is_foreign(attempt, &step->type->registrant))
         expect_no_veto(attempt, step, before,
                        model_object(model, attempt->space, step->asked.resource));
     /* T0 can give a company's key rights outside all members, and it then counts as a stranger. */

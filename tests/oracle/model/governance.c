@@ -102,7 +102,7 @@ static enum outcome assign_number(struct model *next, const char *name, const ch
         next->parameters.limits[limit] = value;
         return OUTCOME_APPLIED;
     }
-    if (strcmp(name, "reads_open") == 0 && value <= 1)
+    if (strcmp(name, "reads_open") == 0 && value <= (next->rules < 7 ? 1 : 0))
         next->parameters.reads_open = value;
     else if (strcmp(name, "rules_version") == 0 && value >= next->rules)
         next->parameters.rules_version = value;
@@ -133,10 +133,11 @@ enum outcome model_change_parameter(struct attempt *attempt)
                                ? model_space(&next, span_of_text(name + 6))
                                : MODEL_NONE;
     const bool is_by_prefix = strcmp(value, "prefix") == 0;
-    const uint32_t reads = strncmp(name, "reads.", 6) == 0 &&
-                                   (is_by_prefix || strcmp(value, "all") == 0) && next.rules >= 6
-                               ? model_space(&next, span_of_text(name + 6))
-                               : MODEL_NONE;
+    const uint32_t reads =
+        strncmp(name, "reads.", 6) == 0 &&
+                (is_by_prefix || (strcmp(value, "all") == 0 && next.rules < 7)) && next.rules >= 6
+            ? model_space(&next, span_of_text(name + 6))
+            : MODEL_NONE;
     if (!rewinds && !next.raises_revisions && clock == MODEL_NONE && reads == MODEL_NONE)
         REQUIRE(assign_number(&next, name, value));
     if (asked->number != ++next.n_parameter_changes)

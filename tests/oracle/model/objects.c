@@ -39,7 +39,7 @@ enum outcome model_bind_object(const struct attempt *attempt, struct span resour
     if (model_may_release(attempt, lease))
         return OUTCOME_APPLIED;
     const struct model_read read = {READS_NAME, attempt->signer, attempt->space, .name = resource};
-    return !attempt->model->spaces.at[attempt->space].reads_by_prefix ||
+    return !model_limits_reads(attempt->model, attempt->space) ||
                    model_may_read(attempt->model, read)
                ? OUTCOME_LEASE_NOT_HOLDER
                : OUTCOME_LEASE_LOST;

@@ -151,6 +151,12 @@ static bool may_read_by_prefix(const struct model *model, const struct model_rea
     return false;
 }
 
+bool model_limits_reads(const struct model *model, uint32_t space)
+{
+    return model->parameters.rules_version >= 7 ||
+           (space != MODEL_NONE && model->spaces.at[space].reads_by_prefix);
+}
+
 bool model_may_read(const struct model *model, struct model_read read)
 {
     const bool holds_here = model_may(model, (struct model_need){read.reader, .space = read.space});
@@ -158,9 +164,9 @@ bool model_may_read(const struct model *model, struct model_read read)
 
     for (uint32_t space = 0; space < model->spaces.n; space++)
         holds_any |= model_may(model, (struct model_need){read.reader, .space = space});
-    if (read.kind == READS_CLUSTER || read.space == MODEL_NONE ||
-        !model->spaces.at[read.space].reads_by_prefix)
-        return model->parameters.reads_open ? holds_any : holds_here;
+    if (read.kind == READS_CLUSTER || !model_limits_reads(model, read.space))
+        return model->parameters.reads_open && model->parameters.rules_version < 7 ? holds_any
+                                                                                   : holds_here;
     return holds_here && (has_prefix_for(model, &read, (struct model_read){.kind = READS_NAME}) ||
                           may_read_by_prefix(model, &read));
 }
@@ -169,6 +175,8 @@ enum outcome model_choose_reads(struct attempt *attempt)
 {
     if (!model_is_t0(&attempt->signer))
         return OUTCOME_NO_RIGHT;
+    if (attempt->model->rules >= 7 && !attempt->payload.ReadsChosen.by_prefix)
+        return OUTCOME_BAD_PAYLOAD;
     attempt->model->spaces.at[attempt->space].reads_by_prefix =
         attempt->payload.ReadsChosen.by_prefix != 0;
     return OUTCOME_APPLIED;

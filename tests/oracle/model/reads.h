@@ -32,6 +32,7 @@ struct model_read {
     uint32_t n_parts;
 };
 
+bool model_limits_reads(const struct model *model, uint32_t space);
 bool model_may_read(const struct model *model, struct model_read read);
 
 #endif

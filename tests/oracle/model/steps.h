@@ -53,6 +53,7 @@ void model_expect_votes_kept(struct attempt *attempt, const struct model_version
 
 bool model_is_pending(const struct definition *definition, uint32_t state);
 /* For the state of an unused approval, the state in which it was pending. Otherwise MODEL_NONE. */
+bool model_bars_veto(const struct model *model, const struct definition *definition);
 uint32_t model_pending_state(const struct definition *definition, uint32_t state);
 /* The stored yeses, without those that a revocation has taken from an unused request. */
 uint64_t model_remaining_yeses(const struct model *model, const struct model_object *object);

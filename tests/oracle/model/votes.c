@@ -183,11 +183,16 @@ static bool is_cancel_of_owner(const struct attempt *attempt, const struct model
            model_may(attempt->model, signer_needs(attempt, "schema/register", step->type->prefix));
 }
 
-/* With `veto: false`, an approver's cancel is its no. */
+bool model_bars_veto(const struct model *model, const struct definition *definition)
+{
+    return model->rules >= 7 || definition_approvers(definition).bars_veto;
+}
+
+/* Without vetoes, an approver's cancel is its no. */
 static enum step_vote meaning_of(const struct attempt *attempt, const struct model_step *step)
 {
     return step->asked.vote == STEP_VOTE_CANCEL && !is_cancel_of_owner(attempt, step) &&
-                   definition_approvers(step->type->definition).bars_veto
+                   model_bars_veto(attempt->model, step->type->definition)
                ? STEP_VOTE_NO
                : step->asked.vote;
 }
@@ -237,8 +242,7 @@ static enum outcome check_vote(const struct attempt *attempt, const struct model
     if (pending == MODEL_NONE || !(step->rule.from >> pending & 1) || model->rules < 4)
         return OUTCOME_VOTE_TOO_LATE;
     if (vote == STEP_VOTE_YES)
-        return definition_approvers(step->type->definition).bars_veto &&
-                       has_present_votes(model, object)
+        return model_bars_veto(model, step->type->definition) && has_present_votes(model, object)
                    ? check_on_pending(attempt, step, object)
                    : OUTCOME_VOTE_TOO_LATE;
     if (is_owner || (voters_of(model, object) != nullptr &&

@@ -137,7 +137,8 @@ static void add_objects(json_t *rows, const struct model *model, const struct se
 
 static json_t *parameters_row(const struct model_parameters *parameters)
 {
-    json_t *row = json_pack("{s:o, s:o}", "reads_open", number(parameters->reads_open),
+    json_t *row = json_pack("{s:o, s:o}", "reads_open",
+                            number(parameters->rules_version < 7 && parameters->reads_open),
                             "rules_version", number(parameters->rules_version));
 
     for (enum limit limit = 0;

@@ -120,7 +120,7 @@ static void raise_rules(void)
 /* The next change of a parameter has the same number, and has to stay possible. */
 static void void_a_proposal(void)
 {
-    const struct phrase fields = phrase("'assignment':'reads_open=1','number':%" PRIu64,
+    const struct phrase fields = phrase("'assignment':'reads_open=0','number':%" PRIu64,
                                         history.n_applied[EVENT_ParameterChanged] + 1);
     struct hash id;
     char *json = approved_event(EVENT_ParameterChanged, NAMESPACE_KERNEL, fields.text, &id);
@@ -141,7 +141,7 @@ static void change_parameter(void)
     if (run.rules >= RULES_LIMITS && one_in(2))
         assign("leases_max", 2 * history_model()->parameters.limits[LIMIT_leases_max]);
     else
-        assign("reads_open", !run.genesis->parameters.reads_open);
+        assign("reads_open", run.rules < RULES_CLOSED_READS && !run.genesis->parameters.reads_open);
 }
 
 static void create_namespace(void)

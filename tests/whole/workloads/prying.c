@@ -5,6 +5,7 @@
 #include "common/pure/governance/rules.h"
 #include "common/pure/object/object_edit.h"
 #include "tests/oracle/draw/draw.h"
+#include "tests/oracle/model/reads.h"
 #include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/worker.h"
 
@@ -24,10 +25,10 @@ bool limit_reads(void)
 {
     if (history_model()->rules < RULES_PREFIX_READS)
         return false;
-    if (!history_model()->spaces.at[run.joint_space].reads_by_prefix)
+    if (!model_limits_reads(history_model(), run.joint_space))
         lab_send_one(run.joint_space, &joint_root_key, EVENT_ReadsChosen,
                      &(union event_payload){.ReadsChosen = {1}});
-    return history_model()->spaces.at[run.joint_space].reads_by_prefix;
+    return model_limits_reads(history_model(), run.joint_space);
 }
 
 /* One transaction writes the private name and a shared one, whose history others may read. */

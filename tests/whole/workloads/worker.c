@@ -47,9 +47,8 @@ struct apm2_session *worker_open_session(const char *key_path)
 
     if (!apm2_session_open(GENESIS_PATH, key_path, &session, &detail))
         violation("true answers", "no session: %s", detail.text);
-    /* By default, a read falls back on the word of one node. */
-    if (run.has_liars || one_in(2))
-        apm2_session_set_reads(session, APM2_READS_CONFIRMED);
+    if (!run.has_liars && one_in(2))
+        apm2_session_set_reads(session, APM2_READS_CONFIRMED); /* it spells out the default */
     if (one_in(2))
         apm2_session_prefer(session, draw(0, run.genesis->n_validators - 1));
     return session;

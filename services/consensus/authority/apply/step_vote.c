@@ -220,7 +220,8 @@ enum outcome vote_judge(const struct act *act, const struct step_envelope *envel
     if (type == nullptr) /* it is retired, and its last object has just lapsed */
         return OUTCOME_VOTE_TOO_LATE;
     const struct voter voter = voter_of(act, type->newest);
-    const bool bars_veto = definition_approvers(type->newest->definition).bars_veto;
+    const bool bars_veto = authority->rules >= RULES_VETOES_ENDED ||
+                           definition_approvers(type->newest->definition).bars_veto;
     const bool cancels = envelope->vote == STEP_VOTE_CANCEL;
     const bool is_owner = cancels && type_owner_may_register(act, type_prefix(type)) &&
                           type_owner_may_govern(act, type);

@@ -73,7 +73,9 @@ static enum outcome judge_value(const struct authority *authority, struct span a
     if (limit_parse(assignment, &choice))
         return limit_judge(authority, &choice);
     if (!assign(authority, assignment, &next) ||
-        next.parameters.rules_version < authority->parameters.rules_version)
+        next.parameters.rules_version < authority->parameters.rules_version ||
+        (parameter_opens_reads(assignment) &&
+         authority_next_rules(authority) >= RULES_CLOSED_READS))
         return OUTCOME_BAD_PAYLOAD;
     return OUTCOME_APPLIED;
 }

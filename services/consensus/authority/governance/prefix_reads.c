@@ -20,6 +20,10 @@ void prefix_reads_set(struct authority *authority, uint32_t space, bool is_by_pr
 
 enum outcome namespace_choose_reads(const struct act *act)
 {
-    prefix_reads_set(act->authority, act->space, act->payload->ReadsChosen.by_prefix != 0);
+    const bool is_by_prefix = act->payload->ReadsChosen.by_prefix != 0;
+
+    if (!is_by_prefix && act->authority->rules >= RULES_CLOSED_READS)
+        return OUTCOME_BAD_PAYLOAD;
+    prefix_reads_set(act->authority, act->space, is_by_prefix);
     return OUTCOME_APPLIED;
 }

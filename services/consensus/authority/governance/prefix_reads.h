@@ -2,7 +2,8 @@
  * prefix_reads - T0 chooses whether a namespace limits reads by prefix (lookup/read_right.h).
  *
  * Pure; private to the authority. A ParameterChanged does it for any namespace. In a joint one, a
- * ReadsChosen does it together with the other acts of a plan.
+ * ReadsChosen does it together with the other acts of a plan. From RULES_CLOSED_READS on every
+ * namespace limits reads, so the opposite choice is refused.
  */
 #ifndef APM2_AUTHORITY_PREFIX_READS_H
 #define APM2_AUTHORITY_PREFIX_READS_H

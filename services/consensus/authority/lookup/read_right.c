@@ -53,22 +53,30 @@ static bool holds_anywhere(const struct read_scope *scope)
 struct read_scope read_scope_at(const struct authority *authority, uint32_t actor, uint32_t space,
                                 uint64_t time_ms)
 {
+    const bool are_others_open = authority->parameters.reads_open != 0 &&
+                                 authority_next_rules(authority) < RULES_CLOSED_READS;
     struct read_scope scope = {
         .authority = authority, .actor = actor, .space = space, .time_ms = time_ms};
 
     scope.first = first_live(&scope, actor, space);
-    scope.knows_cluster = scope.first != SLOT_NONE ||
-                          (authority->parameters.reads_open != 0 && holds_anywhere(&scope));
-    if (!authority_limits_reads(authority, space)) {
-        scope.extent = scope.knows_cluster ? EXTENT_EVERYTHING : EXTENT_NOTHING;
-        return scope;
-    }
+    scope.knows_cluster = scope.first != SLOT_NONE || (are_others_open && holds_anywhere(&scope));
     for (uint32_t at = scope.first; at != SLOT_NONE; at = next_live(&scope, at)) {
         scope.is_named_by_t0 |= is_grant_of_t0(&scope, at);
-        if (scope.extent != EXTENT_EVERYTHING)
-            scope.extent = prefix_at(&scope, at).size == 0 ? EXTENT_EVERYTHING : EXTENT_PREFIXES;
+        if (scope.granted != EXTENT_EVERYTHING)
+            scope.granted = prefix_at(&scope, at).size == 0 ? EXTENT_EVERYTHING : EXTENT_PREFIXES;
     }
+    scope.extent = scope.knows_cluster && !authority_limits_reads(authority, space)
+                       ? EXTENT_EVERYTHING
+                       : scope.granted;
     return scope;
+}
+
+struct read_scope read_scope_in(const struct read_scope *scope, struct span space)
+{
+    return scope->authority == nullptr
+               ? *scope
+               : read_scope_at(scope->authority, scope->actor,
+                               authority_space(scope->authority, space), scope->time_ms);
 }
 
 struct read_scope read_scope_of(const struct authority *authority, const struct key *key,
@@ -139,39 +147,48 @@ static bool covers_range(const struct read_scope *scope, struct span from, struc
 enum event_names { NAMES_NONE, NAMES_READABLE, NAMES_HIDDEN };
 
 /* A compare counts like a write, because its outcome tells about the object. */
-static bool covers_edits(const struct read_scope *scope, struct span bytes)
+static bool covers_edits(const struct read_scope *scope, struct span bytes, struct span *ret_hidden)
 {
     UNCLEARED struct object_edits edits;
 
     object_edits_reopen(bytes, &edits);
-    for (const struct object_edit *edit = edits.list; edit < edits.list + edits.n; edit++)
+    for (const struct object_edit *edit = edits.list; edit < edits.list + edits.n; edit++) {
+        *ret_hidden = edit->name;
         if (edit->action != OBJECT_SKIP &&
             !(object_edit_has_range(edit) ? covers_range(scope, edit->name, edit->to)
                                           : covers_name(scope, edit->name)))
             return false;
+    }
     return true;
 }
 
-static bool covers_removed(const struct read_scope *scope, struct span text)
+static bool covers_removed(const struct read_scope *scope, struct span text,
+                           struct span *ret_hidden)
 {
     struct span names[SMALL_WRITES_MAX];
 
-    for (uint32_t n = object_names_split(text, names); n > 0; n--)
+    for (uint32_t n = object_names_split(text, names); n > 0; n--) {
+        *ret_hidden = names[n - 1];
         if (!covers_name(scope, names[n - 1]))
             return false;
+    }
     return true;
 }
 
-static enum event_names judge_names(const struct read_scope *scope, struct span event)
+/* With NAMES_HIDDEN, `ret_hidden` is one such name. */
+static enum event_names judge_names(const struct read_scope *scope, struct span event,
+                                    struct span *ret_hidden)
 {
     const struct stream_topic topic = stream_topic_of(event);
     const struct span names = topic.objects.size > 0 ? topic.objects : topic.resource;
 
     if (names.size == 0)
         return NAMES_NONE;
-    const bool is_readable = event_has_edits(topic.type)          ? covers_edits(scope, names)
-                             : topic.type == EVENT_ObjectsRemoved ? covers_removed(scope, names)
-                                                                  : covers_name(scope, names);
+    *ret_hidden = names;
+    const bool is_readable = event_has_edits(topic.type) ? covers_edits(scope, names, ret_hidden)
+                             : topic.type == EVENT_ObjectsRemoved
+                                 ? covers_removed(scope, names, ret_hidden)
+                                 : covers_name(scope, names);
     return is_readable ? NAMES_READABLE : NAMES_HIDDEN;
 }
 
@@ -235,12 +252,11 @@ static bool sees_key(const struct read_scope *scope, const struct key *key)
 
 /* ---- the decision ---- */
 
-bool read_right_allows(const struct read_scope *scope, const struct read_item *item)
+static bool is_granted(const struct read_scope *scope, const struct read_item *item)
 {
-    if (item->subject == SUBJECT_CLUSTER)
-        return scope->knows_cluster;
-    if (scope->extent != EXTENT_PREFIXES)
-        return scope->extent == EXTENT_EVERYTHING;
+    if (scope->granted != EXTENT_PREFIXES)
+        return scope->granted == EXTENT_EVERYTHING;
+    struct span hidden;
     const bool is_in_file = item->is_of_t0 && scope->is_named_by_t0;
 
     switch (item->subject) {
@@ -266,10 +282,35 @@ bool read_right_allows(const struct read_scope *scope, const struct read_item *i
     case SUBJECT_OWN_KEY:
         return is_own_key(scope, &item->key);
     case SUBJECT_REFUSAL:
-        return judge_names(scope, item->event) != NAMES_HIDDEN;
+        return judge_names(scope, item->event, &hidden) != NAMES_HIDDEN;
     case SUBJECT_RECORD:
-        return is_in_file || judge_names(scope, item->event) == NAMES_READABLE ||
+        return is_in_file || judge_names(scope, item->event, &hidden) == NAMES_READABLE ||
                is_own_key(scope, &item->key);
     }
     return false;
+}
+
+/* Other subjects are details of an answer, or checks that precede those of its names. */
+static void tell_excess(const struct read_scope *scope, const struct read_item *item)
+{
+    struct span name = item->name;
+    const bool has_name = item->subject == SUBJECT_RECORD
+                              ? judge_names(scope, item->event, &name) == NAMES_HIDDEN
+                              : item->subject == SUBJECT_NAME || item->subject == SUBJECT_RANGE ||
+                                    item->subject == SUBJECT_LEASE;
+
+    if (has_name && !is_granted(scope, item))
+        scope->witness.tell(&scope->witness, name_span(&scope->authority->spaces[scope->space]),
+                            name);
+}
+
+bool read_right_allows(const struct read_scope *scope, const struct read_item *item)
+{
+    if (item->subject == SUBJECT_CLUSTER)
+        return scope->knows_cluster;
+    if (scope->extent == scope->granted)
+        return is_granted(scope, item);
+    if (scope->witness.tell != nullptr && scope->space != SLOT_NONE)
+        tell_excess(scope, item);
+    return true;
 }

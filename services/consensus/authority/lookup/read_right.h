@@ -1,8 +1,8 @@
 /*
  * read_right - decides what a key may read (docs/reference/capability-rules.md, "Reads by prefix").
  *
- * Pure. Every answer to an actor, and every detail of a refusal, passes read_right_allows. In a
- * namespace that does not limit reads by prefix, a key reads all of it or nothing.
+ * Pure. Every answer to an actor, and every detail of a refusal, passes read_right_allows. Before
+ * RULES_CLOSED_READS a namespace may be open, and a key then reads more than it was granted.
  */
 #ifndef APM2_AUTHORITY_READ_RIGHT_H
 #define APM2_AUTHORITY_READ_RIGHT_H
@@ -14,18 +14,26 @@ enum read_extent { EXTENT_NOTHING, EXTENT_PREFIXES, EXTENT_EVERYTHING };
 /* One key in one namespace. It borrows from the state, and is valid until the next block. */
 struct read_scope {
     enum read_extent extent;
-    bool knows_cluster; /* the parameter reads_open lets the key into the namespace */
+    enum read_extent granted; /* by its capabilities; less than `extent` in an open namespace */
+    bool knows_cluster;       /* it may learn that the namespace exists */
 
-    /* For EXTENT_PREFIXES: */
-    const struct authority *authority;
+    const struct authority *authority; /* nullptr for operators, and so is the rest */
     uint32_t actor, space;
     uint32_t first; /* of the actor's capabilities there */
     uint64_t time_ms;
     bool is_named_by_t0; /* it holds a child of a joint root, so the consortium's file lists it */
+
+    /* If it is set, read_right_allows tells it each name that it allows beyond the grants. */
+    struct excess_witness {
+        void (*tell)(const struct excess_witness *witness, struct span space, struct span name);
+        void *context;
+        struct key key;
+    } witness;
 };
 
 /* That of a node's operators. */
-#define READ_SCOPE_ALL ((struct read_scope){.extent = EXTENT_EVERYTHING, .knows_cluster = true})
+#define READ_SCOPE_ALL                                                                             \
+    ((struct read_scope){EXTENT_EVERYTHING, EXTENT_EVERYTHING, .knows_cluster = true})
 
 /* What a read is about, and the fields of read_item that say so. */
 enum read_subject {
@@ -57,6 +65,15 @@ struct read_scope read_scope_of(const struct authority *authority, const struct 
 /* The same by the slots of an actor and a namespace; either may be SLOT_NONE. */
 struct read_scope read_scope_at(const struct authority *authority, uint32_t actor, uint32_t space,
                                 uint64_t time_ms);
+
+/* The same reader in another namespace. */
+struct read_scope read_scope_in(const struct read_scope *scope, struct span space);
+
+/* Can read_right_allows give different answers, or tell the witness, for different names? */
+static inline bool read_scope_minds_names(const struct read_scope *scope)
+{
+    return scope->extent == EXTENT_PREFIXES || scope->extent != scope->granted;
+}
 
 bool read_right_allows(const struct read_scope *scope, const struct read_item *item);
 

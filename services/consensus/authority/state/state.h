@@ -8,6 +8,7 @@
 #ifndef APM2_AUTHORITY_STATE_H
 #define APM2_AUTHORITY_STATE_H
 
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/base/arena.h"
 #include "services/consensus/authority/authority.h"
 #include "services/consensus/authority/base/derived.h"
@@ -434,7 +435,8 @@ bool authority_add_space(struct authority *authority, struct span space);
 
 static inline bool authority_limits_reads(const struct authority *authority, uint32_t space)
 {
-    return space != SLOT_NONE && (authority->prefix_reads >> space & 1) != 0;
+    return authority_next_rules(authority) >= RULES_CLOSED_READS ||
+           (space != SLOT_NONE && (authority->prefix_reads >> space & 1) != 0);
 }
 
 static inline struct span name_span(const struct name *name)

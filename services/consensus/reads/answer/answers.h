@@ -31,7 +31,8 @@ bool objects_shows_row(const struct read_scope *scope, const struct row *row);
 /* NOT_FOUND: there is no such namespace, and the body says so. */
 enum apm_err objects_check_space(const struct reads *reads, const char *name, struct buf *ret_body);
 
-/* definitions.c, members.c, namespaces.c, parameters.c, and room.c for a key's member. */
+/* definitions.c, members.c, namespaces.c, parameters.c, wide_readers.c, and room.c for a key's
+ * member. */
 enum apm_err query_creator(const struct reads *reads, struct query_args *args,
                            struct buf *ret_body);
 enum apm_err query_members(const struct reads *reads, struct query_args *args,
@@ -46,6 +47,8 @@ enum apm_err query_key_names(const struct reads *reads, struct query_args *args,
 enum apm_err query_definition_summary(const struct reads *reads, struct query_args *args,
                                       struct buf *ret_body);
 enum apm_err query_namespaces(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body);
+enum apm_err query_wide_reads(const struct reads *reads, struct query_args *args,
                               struct buf *ret_body);
 enum apm_err query_parameters(const struct reads *reads, struct query_args *args,
                               struct buf *ret_body);

@@ -5,6 +5,7 @@
 #include "services/consensus/reads/answer/answers.h"
 
 #include "common/platform/os/log.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/query/object_query.h"
 #include "services/consensus/authority/query/type_query.h"
 #include "services/consensus/query/query.h"
@@ -50,8 +51,10 @@ static json_t *approver_json(const struct approver_view *approver)
     return json;
 }
 
-static json_t *standing_json(const struct standing_view *standing)
+static json_t *standing_json(const struct authority *authority,
+                             const struct standing_view *standing)
 {
+    const bool bars_veto = authority_parameters(authority)->rules_version >= RULES_VETOES_ENDED;
     json_t *approvers = json_array(), *proposal = nullptr;
 
     for (uint32_t i = 0; i < standing->n; i++)
@@ -61,8 +64,9 @@ static json_t *standing_json(const struct standing_view *standing)
             "{s:o,s:o,s:I,s:I}", "digest", json_of_span_hex(hash_span(&standing->proposed)),
             "proposer", key_json(&standing->proposer), "seq", (json_int_t)standing->proposal_seq,
             "expires_ms", (json_int_t)standing->proposal_ends_ms);
-    return json_pack("{s:o,s:I,s:o*}", "approvers", approvers, "votes_since",
-                     (json_int_t)standing->votes_since, "proposal", proposal);
+    return json_pack("{s:o,s:I,s:o*,s:o*}", "approvers", approvers, "votes_since",
+                     (json_int_t)standing->votes_since, "proposal", proposal, "veto",
+                     bars_veto ? json_false() : nullptr);
 }
 
 static bool shows_version(const struct reads *reads, const struct version_view *version)
@@ -103,7 +107,7 @@ static json_t *list_one(const struct reads *reads, const struct version_choice *
     json_t *json = version_json(&version);
     json_object_set_new(json, "definition", json_of_span_hex(version.bytes));
     if (wants_standing && authority_standing(authority, choice->space, version.place, &standing))
-        json_object_set_new(json, "standing", standing_json(&standing));
+        json_object_set_new(json, "standing", standing_json(authority, &standing));
     return json_pack("[o]", json);
 }
 

@@ -16,6 +16,19 @@ static json_t *root_keys_json(const struct authority *authority, struct span spa
     return keys;
 }
 
+static json_t *namespace_json(const struct authority *authority, const struct ledger_head *head)
+{
+    const struct span space = log_text(head->space);
+
+    return json_pack("{s:s,s:I,s:I,s:I,s:s,s:b,s:o,s:s}", "name", head->space, "root_changes",
+                     (json_int_t)authority_root_changes(authority, space), "records",
+                     (json_int_t)head->n_records, "made_at", (json_int_t)head->made_at, "clock",
+                     authority_has_wall_clock(authority, space) ? "wall" : "hlc", "joint",
+                     authority_is_joint(authority, space), "root_keys",
+                     root_keys_json(authority, space), "reads",
+                     authority_reads_by_prefix(authority, space) ? READS_BY_PREFIX : READS_OF_ALL);
+}
+
 enum apm_err query_namespaces(const struct reads *reads, struct query_args *, struct buf *ret_body)
 {
     const struct ledger *ledger = replica_ledger(reads->replica);
@@ -26,18 +39,8 @@ enum apm_err query_namespaces(const struct reads *reads, struct query_args *, st
     json_t *list = json_array();
     for (uint32_t i = 0; i < ledger->n; i++) {
         const struct ledger_head *head = &ledger->heads[i];
-        bool is_wall = authority_has_wall_clock(authority, log_text(head->space));
-        json_array_append_new(
-            list, json_pack("{s:s,s:I,s:I,s:I,s:s,s:b,s:o}", "name", head->space, "root_changes",
-                            (json_int_t)authority_root_changes(authority, log_text(head->space)),
-                            "records", (json_int_t)head->n_records, "made_at",
-                            (json_int_t)head->made_at, "clock", is_wall ? "wall" : "hlc", "joint",
-                            authority_is_joint(authority, log_text(head->space)), "root_keys",
-                            root_keys_json(authority, log_text(head->space))));
-        json_object_set_new(json_array_get(list, i), "reads",
-                            json_string(authority_reads_by_prefix(authority, log_text(head->space))
-                                            ? READS_BY_PREFIX
-                                            : READS_OF_ALL));
+        if (read_scope_in(&reads->scope, log_text(head->space)).knows_cluster)
+            json_array_append_new(list, namespace_json(authority, head));
     }
     const struct t0_set *t0 = authority_t0(authority);
     return admin_body(json_pack("{s:o,s:I,s:I}", "namespaces", list, "t0_keys", (json_int_t)t0->n,

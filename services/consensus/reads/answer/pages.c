@@ -94,13 +94,13 @@ static struct wire_page fill(const struct replica *replica, const struct page_qu
 
 static struct wire_page fill_objects(const struct replica *replica,
                                      const struct page_question *question,
-                                     struct object_page_room *room)
+                                     const struct read_scope *scope, struct object_page_room *room)
 {
     const struct object_search place = {.space = log_text(question->space),
                                         .height = question->height,
                                         .n_records = records_at(replica, question)};
 
-    return object_page_fill(replica_authority(replica), &question->objects, &place, room);
+    return object_page_fill(replica_authority(replica), &question->objects, &place, scope, room);
 }
 
 /* The client then starts its list again, at a newer height. */
@@ -124,7 +124,7 @@ static void send_page(struct reads *reads, const struct asker *asker,
         room = reads->page_room = mem_resize(nullptr, sizeof(*room));
     const struct read_scope scope = reads_scope(reads, asker, log_text(question->space));
     struct wire_page page = question->is_of_objects
-                                ? fill_objects(reads->replica, question, &room->objects)
+                                ? fill_objects(reads->replica, question, &scope, &room->objects)
                                 : fill(reads->replica, question, &scope, &room->rows);
 
     if (question->is_witness) {
@@ -151,11 +151,11 @@ static void tell_position(struct reads *reads, const struct asker *asker,
     read_reply_send(reads->clients, &asker->client, &reply, question->wants_typed_reply);
 }
 
-/* A list of all leases or of capabilities leaves out the rows that the asker may not read. A list
- * of names that it has chosen is complete, or refused. */
+/* A list without a prefix or an end leaves out what the asker may not read. A list of names that it
+ * has chosen is complete, or refused. */
 static struct read_item item_of(const struct page_question *question)
 {
-    if (question->is_of_objects && !question->wants_position)
+    if (question->is_of_objects && !question->wants_position && question->objects.to[0] != 0)
         return (struct read_item){SUBJECT_RANGE, .name = log_text(question->objects.from),
                                   .to = log_text(question->objects.to)};
     if (question->is_of_objects || question->table != ROWS_LEASES || question->name[0] == 0 ||

@@ -79,6 +79,8 @@ enum apm_err query_parameters(const struct reads *reads, struct query_args *, st
     CHANGEABLE_PARAMETERS(REPLACE)
     RULES_PARAMETER(REPLACE)
 #undef REPLACE
+    if (now->rules_version >= RULES_CLOSED_READS)
+        json_object_set_new(values, "reads_open", json_integer(0));
     add_limits(authority, values, changeable);
     return admin_body(json_pack("{s:o, s:o, s:o, s:o, s:I, s:I}", "parameters", values, "used",
                                 used_json(authority), "promised", promised_json(authority),

@@ -96,10 +96,18 @@ uint64_t reads_state_ms(const struct reads *reads)
     return arrived_ms > executed_ms || is_rewinding ? arrived_ms : executed_ms + 1;
 }
 
+static void note_excess(const struct excess_witness *witness, struct span space, struct span name)
+{
+    wide_reads_note(witness->context, &witness->key, space, name);
+}
+
 struct read_scope reads_scope(const struct reads *reads, const struct asker *asker,
                               struct span space)
 {
-    return asker_is_operator(asker) ? READ_SCOPE_ALL
-                                    : read_scope_of(replica_authority(reads->replica),
-                                                    &asker->actor, space, reads_now_ms(reads));
+    if (asker_is_operator(asker))
+        return READ_SCOPE_ALL;
+    struct read_scope scope =
+        read_scope_of(replica_authority(reads->replica), &asker->actor, space, reads_now_ms(reads));
+    scope.witness = (struct excess_witness){note_excess, reads->wide, asker->actor};
+    return scope;
 }

@@ -75,29 +75,53 @@ const char *object_question_read(const struct wire_page_request *request,
     return nullptr;
 }
 
+/* Adds the range's objects while there is room, and counts those that are left for later pages. */
+static void add_range(const struct authority *authority, const struct object_question *question,
+                      const struct object_search *search, const struct read_scope *scope,
+                      struct object_page_room *room, struct writer *facts, struct wire_page *page)
+{
+    const bool tells_names = scope->extent != scope->granted && question->to[0] == 0;
+    struct object_fact fact;
+    uint64_t n = 0;
+
+    object_walk_begin(&room->walk, authority, search);
+    for (; page->next == 0 && page->n_rows < question->limit && facts->size < OBJECT_PAGE_BYTES &&
+           object_walk_next(&room->walk, &fact);
+         page->n_rows++, n++) {
+        MUST(!tells_names || read_right_allows_name(scope, fact.name));
+        object_fact_write(&fact, facts);
+        room->has_large |= object_fact_is_large(&fact);
+    }
+    MUST(!facts->overflow && n <= room->walk.count);
+    page->n_records = room->walk.revision;
+    page->next += room->walk.count - n;
+}
+
 struct wire_page object_page_fill(const struct authority *authority,
                                   const struct object_question *question,
-                                  const struct object_search *place, struct object_page_room *room)
+                                  const struct object_search *place, const struct read_scope *scope,
+                                  struct object_page_room *room)
 {
+    const struct span from = log_text(question->from);
     struct writer facts = writer_of(room->facts, sizeof(room->facts));
     struct object_search search = *place;
     struct wire_page page = {.n_rows = 0};
-    struct object_fact fact;
+    uint8_t end[OBJECT_NAME_MAX];
 
-    search.range = (struct name_range){log_text(question->from), log_text(question->to)};
+    search.range = (struct name_range){from, log_text(question->to)};
     search.lease = log_text(question->lease);
     search.omits_values = question->omits_values;
     room->has_large = false;
-    object_walk_begin(&room->walk, authority, &search);
-    for (; page.n_rows < question->limit && facts.size < OBJECT_PAGE_BYTES &&
-           object_walk_next(&room->walk, &fact);
-         page.n_rows++) {
-        object_fact_write(&fact, &facts);
-        room->has_large |= object_fact_is_large(&fact);
-    }
-    MUST(!facts.overflow && page.n_rows <= room->walk.count);
-    page.n_records = room->walk.revision;
-    page.next = room->walk.count - page.n_rows;
+    if (scope->extent != EXTENT_PREFIXES || question->to[0] != 0)
+        add_range(authority, question, &search, scope, room, &facts, &page);
+    else
+        for (struct span prefix = {}; read_scope_next_prefix(scope, &prefix);) {
+            search.range.to = object_prefix_end(prefix, end);
+            search.range.from = span_cmp(from, prefix) > 0 ? from : prefix;
+            if (search.range.to.size > 0 && span_cmp(from, search.range.to) > 0)
+                search.range.from = search.range.to; /* earlier pages have had all of it */
+            add_range(authority, question, &search, scope, room, &facts, &page);
+        }
     page.facts = span_of(facts.out, facts.size);
     return page;
 }

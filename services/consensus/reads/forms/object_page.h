@@ -5,6 +5,7 @@
 #define APM2_OBJECT_PAGE_H
 
 #include "common/pure/read/typed_read.h"
+#include "services/consensus/authority/lookup/read_right.h"
 #include "services/consensus/authority/query/object_query.h"
 
 /* With one more row, a page still fits its message. All versions end a page at the same row. */
@@ -27,9 +28,11 @@ struct object_page_room {
     uint8_t facts[OBJECT_PAGE_BYTES + OBJECT_FACT_BYTES_MAX];
 };
 
-/* `place` gives the namespace, the height and its records. The page borrows from the room. */
+/* `place` gives the namespace, the height and its records. The page borrows from the room. A range
+ * with an end lies within the scope; of one without, the page has only what the scope allows. */
 struct wire_page object_page_fill(const struct authority *authority,
                                   const struct object_question *question,
-                                  const struct object_search *place, struct object_page_room *room);
+                                  const struct object_search *place, const struct read_scope *scope,
+                                  struct object_page_room *room);
 
 #endif

@@ -19,7 +19,7 @@ bool record_right_to_bundle(const struct read_scope *scope, const struct bundle_
 {
     struct read_item item = item_of(bundle, span_of(nullptr, 0));
 
-    if (scope->extent != EXTENT_PREFIXES)
+    if (!read_scope_minds_names(scope))
         return read_right_allows(scope, &item);
     for (size_t cursor = 0; blobs_next(&bundle->events, &cursor, &item.event);)
         if (!read_right_allows(scope, &item))
@@ -44,7 +44,7 @@ bool record_right_to_record(const struct read_scope *scope, const struct records
     struct record record;
 
     for (uint64_t n = 0;
-         scope->extent == EXTENT_PREFIXES && n <= index && records_next(&walk, &record);) {
+         read_scope_minds_names(scope) && n <= index && records_next(&walk, &record);) {
         if (!span_eq(record.space, space))
             continue;
         n++;

@@ -11,25 +11,12 @@ static bool may_enter(const struct reads *reads, const struct asker *asker, stru
     return read_right_allows(&scope, &(struct read_item){.subject = SUBJECT_CLUSTER});
 }
 
-static bool may_read_all(const struct reads *reads, const struct asker *asker)
-{
-    const struct ledger *ledger = replica_ledger(reads->replica);
-
-    for (uint32_t i = 0; i < ledger->n; i++)
-        if (!may_enter(reads, asker,
-                       span_of(ledger->heads[i].space, strlen(ledger->heads[i].space))))
-            return false;
-    return true;
-}
-
 /* lookup.c and pages.c ask again, once they know the namespace. */
 static bool may_ask(const struct reads *reads, const struct asker *asker,
                     struct read_request *request)
 {
     struct span space = log_text(NAMESPACE_KERNEL);
 
-    if (query_audience(request->id) == AUDIENCE_READER_OF_ALL)
-        return may_read_all(reads, asker);
     if (query_audience(request->id) != AUDIENCE_READER)
         return true;
     (void)read_request_space(request, &space);
@@ -44,8 +31,6 @@ bool reads_may_lack_right(const struct reads *reads, struct read_request *reques
 
     if (!authority_holds_any(authority, &request->actor, reads_now_ms(reads)))
         return true;
-    if (authority_parameters(authority)->reads_open != 0)
-        return false;
     /* Other reads that name no namespace ask for the right only once they are current. */
     if (read_request_space(request, &space))
         return !may_enter(reads, &asker, space);
@@ -89,12 +74,7 @@ void reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
 
     if (!reads_admit_actor(reads, &asker, connection, &request->proof))
         return;
-    const bool is_allowed = may_ask(reads, &asker, request);
-    if (!is_allowed && query_audience(request->id) == AUDIENCE_READER_OF_ALL)
-        reads_deny(
-            reads, &asker, true, "this actor may not read every namespace",
-            "with reads_open=0 that takes a capability in each, so ask on a validator's host");
-    else if (!is_allowed)
+    if (!may_ask(reads, &asker, request))
         reads_refuse_scope(reads, &asker, &(struct read_scope){.extent = EXTENT_NOTHING});
     else if (request->id == QUERY_page)
         reads_ask_page(reads, &asker, request);

@@ -22,7 +22,6 @@ struct query_rule {
 #define RULE_OF_READER(rule) RULE_##rule
 /* The arguments of these need not name a namespace, so only their handlers can check a name. */
 #define RULE_OF_ACTOR(rule) RULE_WITHOUT_NAMESPACE_##rule
-#define RULE_OF_READER_OF_ALL(rule) RULE_WITHOUT_NAMESPACE_##rule
 #define RULE_WITHOUT_NAMESPACE_ITEMS RULE_ITEMS
 #define RULE_WITHOUT_NAMESPACE_CLUSTER RULE_CLUSTER
 #define ROW(verb, audience, ...) {RULE_OF_##audience},
@@ -46,11 +45,11 @@ bool query_rule_permits(struct reads *reads, const struct asker *asker, enum que
 {
     char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
 
-    if (query_audience(id) == AUDIENCE_ACTOR || query_audience(id) == AUDIENCE_READER_OF_ALL)
-        return true;
     (void)query_text(args, "namespace", space); /* exactly as the handlers read it */
-    const struct read_item item = item_of(&rules[id], args);
     reads->scope = reads_scope(reads, asker, log_text(space));
+    if (query_audience(id) == AUDIENCE_ACTOR)
+        return true;
+    const struct read_item item = item_of(&rules[id], args);
     if (read_right_allows(&reads->scope, &item))
         return true;
     reads_refuse_scope(reads, asker, &reads->scope);

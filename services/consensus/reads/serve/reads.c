@@ -18,6 +18,7 @@ constexpr unsigned LOOKUPS_MAX = 2;
 /* READ 5: without an answer from a quorum; and in all, within what clients wait for one node. */
 constexpr unsigned QUORUM_PATIENCE_MS = 2000;
 constexpr unsigned READ_PATIENCE_MS = 4000;
+constexpr unsigned WIDE_SAVE_EVERY_MS = 10000;
 
 struct read {
     struct asker asker;
@@ -37,8 +38,15 @@ static void free_read(struct read *read)
     free(read);
 }
 
+static const char *data_dir(const struct reads *reads)
+{
+    return conf_str(reads->env->conf, SETTING_data_dir);
+}
+
 void reads_start(struct reads *reads)
 {
+    reads->wide = mem_new(1, sizeof(*reads->wide));
+    wide_reads_load(reads->wide, data_dir(reads));
     randombytes_buf(&reads->proofs.seed, sizeof(reads->proofs.seed));
     reads->proofs.chain = reads->roster->genesis->chain;
     read_rounds_init(&reads->rounds, reads->roster->members->n, reads->roster->self);
@@ -64,6 +72,12 @@ void reads_stop(struct reads *reads)
     release_line(&reads->from_store);
     release_line(&reads->to_sign);
     lease_await_stop(reads);
+    if (reads->wide != nullptr) {
+        wide_reads_save(reads->wide, data_dir(reads));
+        wide_reads_release(reads->wide);
+    }
+    free(reads->wide);
+    reads->wide = nullptr;
     free(reads->page_room);
     reads->page_room = nullptr;
 }
@@ -368,6 +382,10 @@ void reads_turn(struct reads *reads, uint64_t now_ms)
     }
     serve(reads, now_ms);
     lease_await_turn(reads, now_ms);
+    if (reads->wide->is_changed && now_ms >= reads->wide_save_ms) {
+        wide_reads_save(reads->wide, data_dir(reads));
+        reads->wide_save_ms = now_ms + WIDE_SAVE_EVERY_MS;
+    }
 }
 
 static uint64_t line_deadline(const struct reads *reads, const struct fair_line *line,

@@ -163,7 +163,7 @@ static struct wire_page ask(const struct world *world, const char *args, uint64_
 
     ck_assert_ptr_null(read_selection(args, &question));
     ck_assert(authority_remembers_objects(world->authority, &place, world->height));
-    return object_page_fill(world->authority, &question, &place, &room);
+    return object_page_fill(world->authority, &question, &place, &READ_SCOPE_ALL, &room);
 }
 
 /* Draws a question. Returns the names that it selects, a bit each. */

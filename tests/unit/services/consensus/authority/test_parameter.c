@@ -18,6 +18,7 @@ START_TEST(t0_sets_it_and_no_approval_works_twice)
     struct world *world = world_of_validators(4);
     const struct changeable_parameters *now = authority_parameters(world->authority);
 
+    world->rules = 6;
     ck_assert_uint_eq(now->reads_open, 0);
     ck_assert_int_eq(set(world, "reads_open=1", 1, approved_by_t0(1)), OUTCOME_NOT_APPROVED);
     ck_assert_int_eq(set(world, "reads_open=1", 1, approved_by_validators(4)),
@@ -61,7 +62,7 @@ START_TEST(new_rules_need_those_who_know_them_and_only_rise)
     ck_assert_uint_eq(members.rules, 3);
     ck_assert_int_eq(set(world, "rules_version=2", 2, approved_by_validators(4)),
                      OUTCOME_BAD_PAYLOAD);
-    ck_assert_int_eq(set(world, "reads_open=1", 2, approved_by_t0(2)), OUTCOME_APPLIED);
+    ck_assert_int_eq(set(world, "clock.kernel=wall", 2, approved_by_t0(2)), OUTCOME_APPLIED);
     authority_members(world->authority, &members);
     ck_assert_uint_eq(members.rules, 3);
 }

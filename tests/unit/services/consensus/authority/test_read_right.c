@@ -1,6 +1,8 @@
 /* Who may read what: "Reads by prefix" in docs/reference/capability-rules.md. */
 #include "common/pure/event/login.h"
 #include "common/pure/stream/stream_filter.h"
+#include "services/consensus/reads/asker/wide_reads.h"
+#include "services/consensus/reads/forms/object_page.h"
 #include "tests/support/prefix_rig.h"
 
 static bool allows(const struct world *world, unsigned int actor, struct read_item item)
@@ -32,7 +34,7 @@ static bool is_limited(const struct world *world, const char *space)
 
 START_TEST(only_t0_chooses)
 {
-    struct world *world = world_of_prefixes();
+    struct world *world = world_of_prefixes_under(6);
 
     ck_assert(is_limited(world, "kernel") && !is_limited(world, "payments"));
     ck_assert(!is_limited(world, "absent"));
@@ -61,6 +63,7 @@ START_TEST(the_choice_needs_rules_6_and_stands_in_the_root)
     EXPECT(set(old, "reads.kernel=prefix", 1), BAD_PAYLOAD);
 
     struct world *a = world_of_validators(4), *b = world_of_validators(4);
+    a->rules = b->rules = 6;
     EXPECT(set(a, "reads.kernel=prefix", 1), APPLIED);
     EXPECT(set(b, "reads.kernel=all", 1), APPLIED);
     ck_assert(!hash_eq(&a->executed.authority_root, &b->executed.authority_root));
@@ -69,7 +72,7 @@ END_TEST
 
 START_TEST(a_key_of_another_namespace_reads_nothing)
 {
-    struct world *world = world_of_prefixes();
+    struct world *world = world_of_prefixes_under(6);
     const struct key worker = actor_key(WORKER);
 
     EXPECT(world_do_in(world, "payments", BOLT, GRANT("all", THIRD)), APPLIED);
@@ -83,6 +86,96 @@ START_TEST(a_key_of_another_namespace_reads_nothing)
     ck_assert(read_scope_of(world->authority, &worker, text("absent"), 0).knows_cluster);
     EXPECT(do_revoke(world, ACME, "@acme/w"), APPLIED);
     ck_assert(!READS(WORKER, CLUSTER) && !READS(WORKER, ACTIVITY));
+}
+END_TEST
+
+static struct world *open_world(void)
+{
+    struct world *world = world_of_prefixes_under(6);
+
+    EXPECT(root_does(world, EVENT(ReadsChosen, 0)), APPLIED);
+    EXPECT(set(world, "reads_open=1", 1), APPLIED);
+    EXPECT(world_do_in(world, "payments", BOLT, GRANT("all", THIRD)), APPLIED);
+    return world;
+}
+
+START_TEST(rules_7_close_every_namespace_for_good)
+{
+    struct world *world = open_world();
+
+    ck_assert(READS_NAMED(WORKER, NAME, "bolt/x") && READS_NAMED(THIRD, NAME, "bolt/x"));
+    world->rules = 7;
+    EXPECT(set(world, "reads_open=1", 2), BAD_PAYLOAD);
+    EXPECT(set(world, "reads.kernel=all", 2), BAD_PAYLOAD);
+    EXPECT(root_does(world, EVENT(ReadsChosen, 0)), BAD_PAYLOAD);
+    ck_assert(is_limited(world, "kernel") && is_limited(world, "payments"));
+    ck_assert(!READS_NAMED(WORKER, NAME, "bolt/x") && READS_NAMED(WORKER, NAME, "locks/a/x"));
+    ck_assert(!READS(THIRD, CLUSTER) && !READS(THIRD, ACTIVITY));
+    EXPECT(set(world, "reads_open=0", 2), APPLIED);
+    EXPECT(set(world, "reads.kernel=prefix", 3), APPLIED);
+    EXPECT(root_does(world, EVENT(ReadsChosen, 1)), APPLIED);
+}
+END_TEST
+
+static void note(const struct excess_witness *witness, struct span space, struct span name)
+{
+    wide_reads_note(witness->context, &witness->key, space, name);
+}
+
+START_TEST(an_open_namespace_tells_what_is_read_beyond_the_grants)
+{
+    static const struct {
+        const char *name, *noted;
+    } reads[] = {
+        {"locks/a/own", ""},
+        {"bolt/db/password", " bolt/db/password"},
+        {"bolt/db/user", " bolt/db/"},
+        {"flag", " bolt/db/ flag"},
+        {"bolt/price", " bolt/ flag"},
+        {"", " "},
+        {"acme/x", " "},
+    };
+    struct read_scope scope = scope_of(open_world(), WORKER);
+    struct wide_reads notes = {};
+
+    scope.witness = (struct excess_witness){note, &notes, actor_key(WORKER)};
+    ck_assert(read_right_allows(&scope, &(struct read_item){.subject = SUBJECT_ACTIVITY}));
+    for (size_t i = 0; i < N_ELEMENTS(reads); i++) {
+        char noted[128] = "";
+        ck_assert(read_right_allows_name(&scope, text(reads[i].name)));
+        for (uint32_t k = 0, size = 0; k < notes.n; k++)
+            size += (uint32_t)snprintf(noted + size, 32, " %.30s", notes.list[k].prefix);
+        ck_assert_str_eq(noted, reads[i].noted);
+    }
+    wide_reads_release(&notes);
+}
+END_TEST
+
+START_TEST(a_list_without_a_prefix_has_what_the_key_may_read)
+{
+    static const char *const readable[] = {"acme/1", "acme/2", "locks/1", "locks/a/1"};
+    static struct object_page_room room;
+    struct world *world = world_of_prefixes();
+    struct object_question question = {.limit = (uint64_t)_i};
+    uint32_t n = 0;
+
+    EXPECT(root_does(world, GRANT_BELOW("@acme:inner", ACME, "locks/a/")), APPLIED);
+    EXPECT(EDIT(world, BOLT, put_of("bolt/1", 1)), APPLIED);
+    for (size_t i = 0; i < N_ELEMENTS(readable); i++)
+        EXPECT(EDIT(world, ACME, put_of(readable[i], 1)), APPLIED);
+    const struct read_scope scope = scope_of(world, ACME);
+    const struct object_search place = {text("kernel"), .height = world->height, .n_records = 9999};
+    while (n < N_ELEMENTS(readable)) {
+        const struct wire_page page =
+            object_page_fill(world->authority, &question, &place, &scope, &room);
+        struct reader reader = reader_of(page.facts);
+        struct object_fact fact;
+        ck_assert_uint_eq(page.n_rows, min_u64(question.limit, N_ELEMENTS(readable) - n));
+        for (uint64_t i = 0; i < page.n_rows; i++, n++)
+            ck_assert(object_fact_read(&reader, &fact) && span_eq(fact.name, text(readable[n])));
+        ck_assert_uint_eq(page.next, N_ELEMENTS(readable) - n);
+        (void)snprintf(question.from, sizeof(question.from), "%s!", readable[n - 1]);
+    }
 }
 END_TEST
 
@@ -258,7 +351,7 @@ END_TEST
 
 START_TEST(an_outcome_does_not_tell_whether_a_hidden_lease_exists)
 {
-    struct world *world = world_of_prefixes();
+    struct world *world = world_of_prefixes_under(6);
 
     EXPECT(do_issue(world, BOLT, "bolt/job", LONG_MS), APPLIED);
     EXPECT(do_issue(world, BOLT, "locks/job", LONG_MS), APPLIED);
@@ -287,6 +380,9 @@ UNIT_MAIN("read_right", nullptr, worlds_end, {
     tcase_add_test(tc, only_t0_chooses);
     tcase_add_test(tc, the_choice_needs_rules_6_and_stands_in_the_root);
     tcase_add_test(tc, a_key_of_another_namespace_reads_nothing);
+    tcase_add_test(tc, rules_7_close_every_namespace_for_good);
+    tcase_add_test(tc, an_open_namespace_tells_what_is_read_beyond_the_grants);
+    tcase_add_loop_test(tc, a_list_without_a_prefix_has_what_the_key_may_read, 1, 6);
     tcase_add_test(tc, names_and_ranges_lie_within_one_prefix);
     tcase_add_test(tc, a_capability_without_a_prefix_reads_all_while_it_lasts);
     tcase_add_test(tc, a_holder_reads_its_lease_after_losing_the_prefix);

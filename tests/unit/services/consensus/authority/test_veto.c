@@ -1,4 +1,5 @@
-/* Rules 6: policies that rule out vetoes, or the votes of the requester's own member. */
+/* Vetoes, which a policy can rule out under rules 6 and none has under rules 7; and the votes of
+ * the requester's own member. */
 #include "tests/support/joint_rig.h"
 
 #define NO_VETO "'veto':false,"
@@ -36,6 +37,7 @@ static struct world *world_with_policy(const char *bars, bool has_groups)
     n_validators = 4;
     struct world *world = world_new();
 
+    world->rules = RULES_NO_VETO;
     EXPECT(do_register(world, OLD_ROOT, "r/", policy(bars, has_groups)), APPLIED);
     return world;
 }
@@ -66,7 +68,7 @@ static enum outcome vote(struct world *world, unsigned int actor, enum step_vote
     return STEP(world, actor, "a.Vote", "r/1", .with = {.vote = how, .request = request});
 }
 
-START_TEST(by_default_one_approver_can_veto)
+START_TEST(under_rules_6_one_approver_can_veto)
 {
     struct world *world = four_companies(_i == 0 ? "" : "'veto':true,", true);
 
@@ -75,6 +77,20 @@ START_TEST(by_default_one_approver_can_veto)
     VOTE(CY, YES, VOTE_TOO_LATE);
     VOTE(DAN, CANCEL, APPLIED);
     STATE("denied");
+}
+END_TEST
+
+START_TEST(rules_7_end_the_veto_even_for_an_open_request)
+{
+    struct world *world = four_companies(_i == 0 ? "" : "'veto':true,", true);
+
+    VOTE(DAN, YES, APPLIED);
+    VOTE(BOB, YES, APPLIED);
+    world->rules = RULES_VETOES_ENDED;
+    VOTE(CY, YES, APPLIED);
+    VOTE(DAN, CANCEL, APPLIED);
+    STATE("approved");
+    EXPECT(STEP(world, ACME, "a.Used", "r/1"), APPLIED);
 }
 END_TEST
 
@@ -209,7 +225,8 @@ START_TEST(older_rules_refuse_both_members_with_any_value)
 END_TEST
 
 UNIT_MAIN("veto", nullptr, worlds_end, {
-    tcase_add_loop_test(tc, by_default_one_approver_can_veto, 0, 2);
+    tcase_add_loop_test(tc, under_rules_6_one_approver_can_veto, 0, 2);
+    tcase_add_loop_test(tc, rules_7_end_the_veto_even_for_an_open_request, 0, 2);
     tcase_add_test(tc, a_cancel_is_a_no_and_the_others_approve_again);
     tcase_add_test(tc, enough_cancels_deny_a_request);
     tcase_add_loop_test(tc, a_further_yes_keeps_the_approval_however_one_approver_leaves, 0, 3);

@@ -56,8 +56,8 @@ START_TEST(a_question_names_a_readable_prefix_or_has_its_hash)
     const struct read_scope scope = scope_of(world_of_prefixes(), ACME);
     static struct stream_question question;
 
-    ck_assert(!stream_reader_may_ask(&scope, &question));
-    ck_assert(stream_reader_may_ask(&READ_SCOPE_ALL, &question));
+    ck_assert(stream_reader_may_ask(&scope, &question)); /* it gets what it may read */
+    ck_assert(!stream_reader_may_ask(&(struct read_scope){.extent = EXTENT_NOTHING}, &question));
     stream_filter_add_prefix(&question.filter, text("acme/"));
     stream_filter_add_prefix(&question.filter, text("locks/"));
     ck_assert(stream_reader_may_ask(&scope, &question));
@@ -81,7 +81,8 @@ START_TEST(only_a_key_in_the_file_asks_for_what_t0_has_approved)
     ck_assert(stream_reader_may_ask(&member, &question));
     ck_assert(!stream_reader_may_ask(&worker, &question));
     stream_filter_add(&question.filter, stream_key_of_type(EVENT_LeaseIssued));
-    ck_assert(!stream_reader_may_ask(&member, &question));
+    ck_assert(stream_reader_may_ask(&member, &question));
+    ck_assert(!stream_reader_may_ask(&worker, &question));
 }
 END_TEST
 
