@@ -278,15 +278,15 @@ APM2_API bool apm2_session_set_namespace(struct apm2_session *session, const cha
 /* Whose word the session's questions and records are. Their JSON says "confirmed": true if f + 1
  * validators agree on it, and "contradicted_by" names the nodes that were caught lying so far. */
 enum apm2_reads {
-    APM2_READS_DEFAULT,   /* confirmed, unless fewer than f + 1 can be reached or are new enough */
-    APM2_READS_CONFIRMED, /* confirmed, or the call fails */
+    APM2_READS_DEFAULT,   /* confirmed, or the call fails */
+    APM2_READS_CONFIRMED, /* the same */
     APM2_READS_TRUST_NODE,
 };
 APM2_API void apm2_session_set_reads(struct apm2_session *session, enum apm2_reads reads);
 
 /* A question as in apm2_client_query; waits for the answer. Free *ret_json with free(). With
  * "confirmed": true or "trust_node": true among its arguments it overrides the session's choice;
- * "stale" and "cursor" ask one node, too. A confirmed list comes whole, and the timeout counts anew
+ * "stale" asks one node, too. A confirmed list comes whole, and the timeout counts anew
  * for each thousand rows. */
 struct apm2_question {
     const char *verb;

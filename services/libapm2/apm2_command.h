@@ -159,7 +159,7 @@ enum apm2_read_end {
     APM2_READ_NOT_CURRENT, /* more may be */
 };
 
-/* As apm2_call_ask with APM2_READS_CONFIRMED, but it asks all validators, to find a liar, and fails
+/* As apm2_call_ask, but it asks all validators, to find a liar, and fails
  * as soon as waiting is of no use. A list takes the argument "prefix". With the argument
  * "confirmed", it also confirms a query whose rule is WHOLE. */
 bool apm2_call_confirm(struct apm2_session *session, const struct apm2_question *question,

@@ -321,8 +321,9 @@ enum apm_err ask_service(const struct invocation *invocation, const struct reque
     return ask_page(invocation, request, &(uint32_t){0}, ret_body, ret_error);
 }
 
-enum apm_err ask_page(const struct invocation *invocation, const struct request *request,
-                      uint32_t *at, json_t **ret_body, struct command_error *ret_error)
+static enum apm_err ask_as(const struct invocation *invocation, const struct request *request,
+                           bool is_actor, uint32_t *at, json_t **ret_body,
+                           struct command_error *ret_error)
 {
     struct cluster cluster;
     uint64_t timeout_ms = 0;
@@ -332,6 +333,8 @@ enum apm_err ask_page(const struct invocation *invocation, const struct request 
     if (err != APM_OK)
         return err;
 
+    if (is_actor)
+        cluster_leave_host(&cluster);
     struct question question = {request->verb, request->args, timeout_ms, request->service,
                                 &cluster};
     const char *name = invocation->option[OPTION_node];
@@ -346,6 +349,18 @@ enum apm_err ask_page(const struct invocation *invocation, const struct request 
     return (err == APM_ERR_NOT_CURRENT || err == APM_ERR_PRUNED) && cluster.n == 1
                ? pass_on(invocation, &question, ret_body, ret_error)
                : err;
+}
+
+enum apm_err ask_page(const struct invocation *invocation, const struct request *request,
+                      uint32_t *at, json_t **ret_body, struct command_error *ret_error)
+{
+    return ask_as(invocation, request, false, at, ret_body, ret_error);
+}
+
+enum apm_err ask_page_as_actor(const struct invocation *invocation, const struct request *request,
+                               uint32_t *at, json_t **ret_body, struct command_error *ret_error)
+{
+    return ask_as(invocation, request, true, at, ret_body, ret_error);
 }
 
 int ask_and_print(const struct invocation *invocation, const struct request *request,

@@ -60,6 +60,11 @@ struct request {
                                     const struct request *request, uint32_t *at, json_t **ret_body,
                                     struct command_error *ret_error);
 
+/* The same, but even a node on this host is asked as the actor, over its client port. */
+[[nodiscard]] enum apm_err ask_page_as_actor(const struct invocation *invocation,
+                                             const struct request *request, uint32_t *at,
+                                             json_t **ret_body, struct command_error *ret_error);
+
 /* A whole command: asks, and prints the answer as JSON or by `print_text`. Returns the exit code.
  */
 typedef void answer_printer(const json_t *body);

@@ -175,6 +175,14 @@ static enum apm_err open_genesis(const char *path, struct cluster *ret_cluster,
     return open_known(&here, ret_cluster, error);
 }
 
+void cluster_leave_host(struct cluster *cluster)
+{
+    if (cluster->nodes[0].run_dir[0] != 0)
+        memcpy(cluster->members_dir, cluster->nodes[0].run_dir, sizeof(cluster->members_dir));
+    for (uint32_t i = 0; i < cluster->n; i++)
+        cluster->nodes[i].run_dir[0] = 0;
+}
+
 enum apm_err cluster_others(const struct cluster *cluster, struct cluster *ret_others,
                             struct command_error *ret_error)
 {

@@ -35,6 +35,9 @@
 [[nodiscard]] enum apm_err cluster_others(const struct cluster *cluster, struct cluster *ret_others,
                                           struct command_error *ret_error);
 
+/* From now on its nodes are asked as from another host. */
+void cluster_leave_host(struct cluster *cluster);
+
 /* The directory that `apm2 dev up` means: --dir, --cluster, APM2_CLUSTER or the default. */
 [[nodiscard]] enum apm_err cluster_dev_dir(const struct invocation *invocation,
                                            char ret_dir[CLUSTER_PATH_MAX],

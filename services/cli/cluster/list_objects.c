@@ -334,8 +334,8 @@ int list_objects(const struct invocation *invocation, const struct object_list *
     struct key_namer namer = {.invocation = invocation};
     struct rows rows = {.list = list, .namer = &namer, .is_json = say_is_json(invocation)};
     json_t *args = args_of(invocation, list), *body = nullptr;
-    struct reading reading = {.invocation = invocation,
-                              .request = {list->service, list->verb, args}};
+    struct reading reading = {
+        .invocation = invocation, .request = {list->service, list->verb, args}, .is_shown = true};
 
     if (ask_all(&reading, &rows, args, &body, &error) == APM_OK) {
         error.err = APM_OK;

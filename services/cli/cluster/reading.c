@@ -8,6 +8,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/service/admin.h"
 #include "services/cli/line/key_file.h"
+#include "services/cli/line/key_source.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -15,8 +16,6 @@
 constexpr unsigned READ_TIMEOUT_MS = 5000;
 constexpr unsigned PROGRESS_MS = 500;
 
-#define TOO_FEW "too few validators can be reached"
-#define TOO_OLD "too few validators run a version that can confirm it"
 #define NO_QUORUM "the validators reach no quorum"
 #define NO_KEY "the other validators answer only to an actor's key that may read this (--key)"
 
@@ -25,19 +24,31 @@ static bool is_strict(const struct reading *reading)
     return has_option(reading->invocation, OPTION_confirmed);
 }
 
+/* Then the command shows what this key may read, and never what the host's operator may. */
+static bool names_key(const struct reading *reading)
+{
+    const char *variable = getenv("APM2_KEY");
+
+    return has_option(reading->invocation, OPTION_key) || key_source_has_variable() ||
+           (variable != nullptr && variable[0] != 0);
+}
+
 static enum apm_err ask_one_node(struct reading *reading, json_t **ret_page,
                                  struct command_error *error)
 {
+    const bool is_actor = reading->is_shown && reading->request.service == nullptr &&
+                          has_option(reading->invocation, OPTION_key);
+
     *error = (struct command_error){0};
-    enum apm_err err =
-        ask_page(reading->invocation, &reading->request, &reading->at, ret_page, error);
+    enum apm_err err = (is_actor ? ask_page_as_actor : ask_page)(
+        reading->invocation, &reading->request, &reading->at, ret_page, error);
     if (err == APM_OK && reading->request.service == nullptr)
         (void)json_object_set_new(*ret_page, "confirmed", json_false());
     return err;
 }
 
-static enum apm_err fall_back(struct reading *reading, const char *shortfall, json_t **ret_page,
-                              struct command_error *error)
+static enum apm_err ask_own_node(struct reading *reading, const char *shortfall, json_t **ret_page,
+                                 struct command_error *error)
 {
     reading->shortfall = shortfall;
     return ask_one_node(reading, ret_page, error);
@@ -111,15 +122,15 @@ static bool is_unanswered(enum apm2_read_end end)
     return end == APM2_READ_UNREACHABLE || end == APM2_READ_NOT_CURRENT;
 }
 
-/* A node answers these from its memory, with or without a quorum. */
+/* A node answers these from its memory, and its operator needs them in an outage. */
 static bool needs_no_quorum(const struct reading *reading)
 {
     return strcmp(reading->request.verb, "namespaces") == 0 ||
            strcmp(reading->request.verb, "parameters") == 0;
 }
 
-/* The nodes are asked one by one, because they say best what is wrong. If one answers after all,
- * the cluster may just have come back, and its word must not take the place of a confirmation. */
+/* This host's node says best what is wrong. If it answers after all, the cluster may just have come
+ * back, and its word must not take the place of a confirmation. */
 static enum apm_err read_unanswered(struct reading *reading, uint64_t timeout_ms, json_t **ret_page,
                                     struct command_error *error)
 {
@@ -127,14 +138,8 @@ static enum apm_err read_unanswered(struct reading *reading, uint64_t timeout_ms
 
     if (ask_one_node(reading, &page, error) != APM_OK)
         return error->err;
-    enum apm2_read_end end = confirm(reading, timeout_ms, error);
-    if (end == APM2_READ_UNREACHABLE || end == APM2_READ_TOO_FEW)
-        reading->shortfall = TOO_FEW;
-    else if (end == APM2_READ_TOO_OLD)
-        reading->shortfall = TOO_OLD;
-    else if (end == APM2_READ_NOT_CURRENT && needs_no_quorum(reading))
+    if (is_unanswered(confirm(reading, timeout_ms, error)) && needs_no_quorum(reading)) {
         reading->shortfall = NO_QUORUM;
-    if (reading->shortfall != nullptr) {
         *error = (struct command_error){0};
         *ret_page = page;
         return APM_OK;
@@ -168,16 +173,14 @@ static enum apm_err read_confirmed(struct reading *reading, const struct cluster
     enum apm2_read_end end = confirm(reading, timeout_ms, error);
     if (reading->call != nullptr)
         return take_page(reading, ret_page, error);
+    if (!is_node_here)
+        return is_unanswered(end) ? end_unanswered(reading, cluster, error) : error->err;
     if (is_strict(reading))
         return error->err;
-    if (end == APM2_READ_TOO_FEW || end == APM2_READ_TOO_OLD)
-        return fall_back(reading, end == APM2_READ_TOO_FEW ? TOO_FEW : TOO_OLD, ret_page, error);
-    if (is_unanswered(end) && !is_node_here && !needs_no_quorum(reading))
-        return end_unanswered(reading, cluster, error);
     if (is_unanswered(end))
         return read_unanswered(reading, timeout_ms, ret_page, error);
-    if (is_node_here && error->err == APM_ERR_DENIED)
-        return fall_back(reading, NO_KEY, ret_page, error);
+    if (error->err == APM_ERR_DENIED && !names_key(reading))
+        return ask_own_node(reading, NO_KEY, ret_page, error);
     return error->err;
 }
 
@@ -208,12 +211,13 @@ static enum apm_err begin(struct reading *reading, json_t **ret_page, struct com
     bool is_node_here = cluster.nodes[0].run_dir[0] != 0;
     if (!has_key(reading, &cluster, is_node_here)) {
         (void)command_fail(error, APM_ERR_DENIED, "--confirmed: " NO_KEY);
-        return is_strict(reading) ? error->err : fall_back(reading, NO_KEY, ret_page, error);
+        return is_strict(reading) ? error->err : ask_own_node(reading, NO_KEY, ret_page, error);
     }
     if (read_session_open(invocation, &cluster, reading->key, &reading->session, error) == APM_OK)
         return read_confirmed(reading, &cluster, ret_page, error);
-    return is_node_here && !is_strict(reading) ? fall_back(reading, NO_KEY, ret_page, error)
-                                               : error->err;
+    return is_node_here && !is_strict(reading) && !names_key(reading)
+               ? ask_own_node(reading, NO_KEY, ret_page, error)
+               : error->err;
 }
 
 enum apm_err reading_next(struct reading *reading, json_t **ret_page,
@@ -256,7 +260,7 @@ enum apm_err read_quietly(struct reading reading, json_t **ret_body,
 int read_and_print(const struct invocation *invocation, const struct request *request,
                    answer_printer *print_text)
 {
-    struct reading reading = {.invocation = invocation, .request = *request};
+    struct reading reading = {.invocation = invocation, .request = *request, .is_shown = true};
     struct command_error error = {0};
     json_t *body = nullptr;
 

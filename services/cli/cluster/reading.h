@@ -1,9 +1,8 @@
 /*
- * reading - a read of the executed state, which f + 1 validators confirm where that is possible.
+ * reading - a read of the executed state, which f + 1 validators confirm, or it fails.
  *
- * --node, --stale and --trust-node ask one node (ask.h). So does a read for which too few
- * validators can be reached, unless it has --confirmed. Each answer says which it was, in
- * `confirmed`.
+ * --node, --stale and --trust-node ask one node (ask.h). On a node's host, an operator who has no
+ * key for the answer asks that node too. Each answer says which it was, in `confirmed`.
  */
 #ifndef APM2_CLI_READING_H
 #define APM2_CLI_READING_H
@@ -11,17 +10,18 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/read_session.h"
 
-/* The caller sets the first three, and zeroes the rest. All three are borrowed. */
+/* The caller sets the first four, and zeroes the rest. Pointers are borrowed. */
 struct reading {
     const struct invocation *invocation;
     struct request request;     /* a question to another service is always one node's word */
     const struct apm2_key *key; /* nullptr: the cluster's actor key is read */
+    bool is_shown; /* it is the command's output, so --key decides what it has, also with --node */
 
     bool has_begun;
     struct read_session session;
     struct apm2_call *call; /* has the confirmed answer; nullptr: one node is asked */
     uint32_t at;            /* as for ask_page */
-    const char *shortfall;  /* why one node is asked against the user's wish; nullptr: it is not */
+    const char *shortfall;  /* why this host's node is asked unbidden; nullptr: it is not */
 };
 
 /* The answer, or the next page of it. While a page has `next`, put that into the request's

@@ -124,7 +124,8 @@ static int print_from_archive(const struct invocation *invocation)
 
 static int print_from_cluster(const struct invocation *invocation, const json_t *args)
 {
-    struct reading reading = {.invocation = invocation, .request = {nullptr, "event_get", args}};
+    struct reading reading = {
+        .invocation = invocation, .request = {nullptr, "event_get", args}, .is_shown = true};
     struct command_error error = {0};
     json_t *body = nullptr;
 

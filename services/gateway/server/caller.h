@@ -27,7 +27,7 @@ uint64_t caller_login_max_ms(const struct caller *caller);
 /* Only the gateway enforces these. */
 const struct key_rights *caller_key_rights(const struct caller *caller);
 
-/* Its namespace is the caller's, and its reads are APM2_READS_CONFIRMED. Start calls on it and give
+/* Its namespace is the caller's, and its reads are confirmed. Start calls on it and give
  * each to pending_start. Never call a function that waits. */
 struct apm2_session *caller_session(const struct caller *caller);
 

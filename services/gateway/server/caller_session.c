@@ -163,7 +163,6 @@ bool caller_connect(struct caller *caller, struct apm2_error_detail *ret_detail)
         apm2_session_close(&session);
         return false;
     }
-    apm2_session_set_reads(session, APM2_READS_CONFIRMED);
     prefer_own_node(server, session);
     caller->session = session;
     caller->stretches = false;

@@ -67,6 +67,12 @@ static void add_content(const struct policy_version *version, json_t *change)
     free(bytes);
 }
 
+bool policy_version_bars_veto(const struct policy_version *version)
+{
+    return definition_approvers(version->definition).bars_veto ||
+           json_is_false(json_object_get(version->standing, "veto"));
+}
+
 json_t *policy_version_json(const struct policy_version *version, const json_t *names,
                             uint64_t wall_ms)
 {
@@ -75,6 +81,8 @@ json_t *policy_version_json(const struct policy_version *version, const json_t *
     json_t *keys = json_object_get(json, "approvers"), *voters = json_array(),
            *pending = json_array();
 
+    if (policy_version_bars_veto(version))
+        (void)json_object_set_new(json, "veto", json_false());
     if (is_open(proposal, wall_ms)) {
         json_t *change = change_for(pending, proposal);
         (void)json_object_set_new(change, "proposer",

@@ -315,9 +315,8 @@ static json_t *approver_json(const struct approval_view *view, const struct poli
     const json_t *ballot =
         ballot_of(view, version, i, json_string_value(json_object_get(json, "key")));
     const bool has_retracted = vote == nullptr && is_ballot(ballot, "retract");
-    const bool is_cancel_as_no = vote != nullptr && strcmp(vote, "no") == 0 &&
-                                 is_ballot(ballot, "cancel") &&
-                                 definition_approvers(version->definition).bars_veto;
+    const bool is_cancel_as_no =
+        vote != nullptr && strcmp(vote, "no") == 0 && is_ballot(ballot, "cancel");
     const bool is_its_ballot =
         has_retracted || is_cancel_as_no || (vote != nullptr && is_ballot(ballot, vote));
     const bool is_revoked = json_is_true(json_object_get(seat_of(version, i), "revoked"));
@@ -368,7 +367,6 @@ static void add_people(const struct approval_view *view, json_t *json)
     const json_t *last = json_object_get(view->ballots, "last");
     const char *key = json_string_value(json_object_get(last, "key"));
     const char *requester = json_string_value(json_object_get(json, "requester"));
-    const bool bars_veto = definition_approvers(view->newest->definition).bars_veto;
 
     if (json_object_get(view->names, requester) == nullptr)
         requester = json_string_value(json_object_get(view->creators, requester));
@@ -378,9 +376,9 @@ static void add_people(const struct approval_view *view, json_t *json)
         has_parties_of(view, "created", view->object->created_revision))
         (void)json_object_set_new(json, "requester_gone", json_true());
     (void)json_object_set(json, "reasons_missing", json_object_get(view->ballots, "missing"));
-    /* Without vetoes, a request can outlast a cancel and end in another way. */
+    /* A request can outlast a cancel and end in another way. */
     if (!is_ballot(last, "cancel") || !approval_view_has_ended(view) ||
-        (bars_veto && strcmp(end_of(view), "denied") != 0))
+        strcmp(end_of(view), "denied") != 0)
         return;
     json_t *canceller =
         json_pack("{s:s, s:O*, s:O*}", "key", key, "party", json_object_get(last, "party"),
@@ -440,7 +438,7 @@ json_t *approval_view_json(const struct approval_view *view)
     add_votes(view, json);
     add_unlisted_votes(view, json);
     add_people(view, json);
-    if (definition_approvers(view->newest->definition).bars_veto)
+    if (policy_version_bars_veto(view->newest))
         (void)json_object_set_new(json, "veto", json_false());
     if (view->past != nullptr) {
         (void)json_object_del(json, "lapses_ms");

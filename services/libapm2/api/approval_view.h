@@ -38,6 +38,8 @@ bool policy_version_governs(const struct policy_version *version, const char *na
 bool policy_version_is_named(const struct policy_version *version, const char *policy);
 /* Do its seats follow rotations, as they do from rules 5 on? Its definition has been read. */
 bool policy_version_follows_rotations(const struct policy_version *version);
+/* By its definition, or because the rules in force have ended all vetoes. It has been read. */
+bool policy_version_bars_veto(const struct policy_version *version);
 /* Another version of the same type. nullptr: it is not in the list. */
 struct policy_version *policy_versions_find(const struct policy_versions *versions,
                                             const struct policy_version *newest, uint64_t number);

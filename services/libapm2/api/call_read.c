@@ -20,8 +20,7 @@ constexpr unsigned OBJECTS_TIMEOUT_MS = 30000;
 struct call_read {
     char verb[ID_BYTES_MAX + 1];
     char *args;
-    enum apm2_reads trust;
-    bool is_list, is_for_command;
+    bool asks_one, is_list, is_for_command;
     uint64_t timeout_ms;              /* for one answer, or one page */
     uint64_t again_ms, wait_until_ms; /* for a record */
 
@@ -110,8 +109,6 @@ static void end_read(struct apm2_call *call, char *json, const struct apm2_error
 
 static void ask_one_node(struct apm2_call *call)
 {
-    stop(call);
-    read_of(call)->end = APM2_READ_OPEN;
     call->request = request_question(&call->task, read_of(call)->verb, read_of(call)->args);
 }
 
@@ -144,16 +141,13 @@ static void end_with_agreed(struct apm2_call *call, struct agreed_answer *agreed
 static void await_quorum_read(struct apm2_call *call, uint64_t now_ms)
 {
     struct call_read *read = read_of(call);
-    bool may_fall_back = read->trust == APM2_READS_DEFAULT;
     struct apm2_error_detail why;
 
     if (call_is_late(call, now_ms))
         quorum_read_hurry(read->quorum);
     read->end = quorum_read_end(read->quorum);
-    if (read->end == APM2_READ_CONFIRMED || (may_fall_back && read->end == APM2_READ_TOO_FEW)) {
+    if (read->end == APM2_READ_CONFIRMED) {
         end_with_agreed(call, quorum_read_answer(read->quorum), now_ms);
-    } else if (may_fall_back && read->end == APM2_READ_TOO_OLD) {
-        ask_one_node(call);
     } else if (read->end != APM2_READ_OPEN || call_is_late(call, now_ms)) {
         quorum_read_explain(read->quorum, &why);
         call_end(call, &why);
@@ -220,9 +214,6 @@ static void await_listing(struct apm2_call *call, uint64_t now_ms)
     } else if (state == LISTING_REFUSED && last != nullptr &&
                quorum_read_answer(last)->refusal.error[0] != 0) {
         end_with_agreed(call, quorum_read_answer(last), now_ms);
-    } else if (state == LISTING_TOO_FEW && read->trust == APM2_READS_DEFAULT) {
-        ask_one_node(call);
-        call->deadline_ms = after_ms(now_ms, read->timeout_ms);
     } else if (state != LISTING_OPEN || call_is_late(call, now_ms)) {
         listing_explain(read->listing, &why);
         call_end(call, &why);
@@ -237,7 +228,7 @@ static void start_quorum_read(struct apm2_call *call)
     const struct quorum_read_plan plan = {
         .verb = read->verb,
         .args = read_of(call)->args,
-        .may_fall_short = read->trust == APM2_READS_DEFAULT || read->is_for_command,
+        .may_give_up = read->is_for_command,
         .may_end_unanswered = read->is_for_command,
         .asks_all = read->is_for_command,
     };
@@ -249,7 +240,7 @@ static void begin(struct apm2_call *call)
 {
     enum row_table table;
 
-    if (read_of(call)->trust == APM2_READS_TRUST_NODE)
+    if (read_of(call)->asks_one)
         ask_one_node(call);
     else if (read_of(call)->is_list && row_table_named(read_of(call)->verb, &table))
         start_listing(call, table);
@@ -312,17 +303,22 @@ static bool choose_trust(const char *text, struct call_read *read,
     bool is_strict = json_flag(args, "confirmed");
 
     read->is_list = asks_for_list(read->verb, text, args);
-    bool is_for_one =
+    const bool is_for_one =
         json_flag(args, "stale") || json_flag(args, "trust_node") ||
-        (read_rule_find(read->verb) == nullptr && !(is_strict && read->is_for_command)) ||
-        (read->is_list && json_integer_value(json_object_get(args, "cursor")) != 0);
+        (read_rule_find(read->verb) == nullptr && !(is_strict && read->is_for_command));
+    const bool has_cursor =
+        read->is_list && json_integer_value(json_object_get(args, "cursor")) != 0;
     json_decref(args);
     if (is_strict || is_for_one)
-        read->trust = is_strict ? APM2_READS_CONFIRMED : APM2_READS_TRUST_NODE;
-    return !is_strict || !is_for_one ||
+        read->asks_one = !is_strict;
+    if (is_strict && is_for_one)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "confirmed: only leases, capabilities, actors, event_get, namespaces and "
+                         "parameters can be confirmed, and not with stale or trust_node");
+    return read->asks_one || !has_cursor ||
            apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
-                     "confirmed: only leases, capabilities, actors, event_get, namespaces and "
-                     "parameters can be confirmed, and not with stale, trust_node or a cursor");
+                     "cursor: a confirmed list comes whole; to go on with one node's list, also "
+                     "give trust_node or stale");
 }
 
 /* What can never be sent would block all later requests. */
@@ -348,7 +344,7 @@ struct apm2_call *call_ask(struct apm2_session *session, const struct apm2_quest
     char *args = session_with_namespace(session, question->args);
     if (args == nullptr && question->args != nullptr)
         args = mem_strdup(question->args);
-    read.trust = read.is_for_command ? APM2_READS_CONFIRMED : session->reads;
+    read.asks_one = !read.is_for_command && session->reads == APM2_READS_TRUST_NODE;
     if (can_be_sent(question->verb, args, ret_detail) &&
         span_to_text(log_text(question->verb), read.verb, sizeof(read.verb)) &&
         (purpose == READ_FOR_LOOK || choose_trust(args, &read, ret_detail)))
@@ -376,7 +372,7 @@ struct apm2_call *call_record(struct apm2_session *session, const struct apm2_pl
         return nullptr;
     const char *space = place->space != nullptr ? place->space : session->space;
     const struct call_read read = {.verb = "event_get",
-                                   .trust = session->reads,
+                                   .asks_one = session->reads == APM2_READS_TRUST_NODE,
                                    .timeout_ms = RECORD_TIMEOUT_MS,
                                    .wait_until_ms = after_ms(io_now_ms(), place->wait_ms)};
     json_t *json =
@@ -407,8 +403,7 @@ bool apm2_call_window(struct apm2_session *session, const struct apm2_window *wi
     if (!session_enter(session, ret_detail))
         return false;
     struct apm2_call *call = call_new(session, CALL_PUBLIC, &kind, window->timeout_ms);
-    *read_of(call) =
-        (struct call_read){.trust = APM2_READS_CONFIRMED, .timeout_ms = window->timeout_ms};
+    *read_of(call) = (struct call_read){.timeout_ms = window->timeout_ms};
     (void)span_to_text(log_text(window->verb), read_of(call)->verb, sizeof(read_of(call)->verb));
     read_of(call)->listing = listing_start(&call->task, &plan);
     engine_unlock(session->engine);
@@ -433,8 +428,7 @@ struct apm2_call *call_list(struct apm2_session *session, const struct apm2_sele
     uint64_t timeout_ms = selection->timeout_ms != 0 ? selection->timeout_ms : OBJECTS_TIMEOUT_MS;
     if (selection_check(selection, plan.space, ret_detail)) {
         call = call_new(session, mode, &kind, timeout_ms);
-        *read_of(call) = (struct call_read){.trust = APM2_READS_CONFIRMED,
-                                            .timeout_ms = timeout_ms,
+        *read_of(call) = (struct call_read){.timeout_ms = timeout_ms,
                                             .listing = listing_start(&call->task, &plan)};
     }
     engine_unlock(session->engine);

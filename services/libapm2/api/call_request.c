@@ -51,9 +51,7 @@ struct apm2_call *call_apply(struct apm2_session *session, const char *json, uin
         return nullptr;
     if (session_event_new(session, json, &event, ret_detail)) {
         call = call_new(session, mode, &apply_kind, timeout_ms);
-        call->request =
-            request_event(&call->task, event, nullptr,
-                          session->reads == APM2_READS_CONFIRMED ? REQUEST_CONFIRMED : 0);
+        call->request = request_event(&call->task, event, nullptr, REQUEST_CONFIRMED);
         call_await_request(call);
     }
     engine_unlock(session->engine);

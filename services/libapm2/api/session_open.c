@@ -105,8 +105,7 @@ void apm2_session_set_reads(struct apm2_session *session, enum apm2_reads reads)
 {
     if (!session_enter(session, nullptr))
         return;
-    /* A value of a later version must not weaken a read. */
-    session->reads = (unsigned)reads <= APM2_READS_TRUST_NODE ? reads : APM2_READS_CONFIRMED;
+    session->reads = reads;
     engine_unlock(session->engine);
 }
 

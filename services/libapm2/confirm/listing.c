@@ -130,7 +130,7 @@ static void ask(struct listing *listing)
         .form = listing->has_position ? listing->form : position,
         .page = &request,
         .table = listing->plan.table,
-        .may_fall_short = true,
+        .may_give_up = true,
         .may_end_unanswered = listing->plan.is_for_command,
         .asks_all = listing->plan.is_for_command && listing->has_position && listing->cursor == 0,
     };

@@ -184,8 +184,7 @@ static void settle(struct quorum_read *quorum, uint64_t seats, uint64_t now_ms)
 
 /* ---- gathering ---- */
 
-/* A seat that has said anything at all is not absent: a liar that answers at once must not make its
- * word count while the others are busy. */
+/* A seat that has said anything at all is not absent, but only busy. */
 static uint64_t find_absent(const struct quorum_read *quorum, uint64_t now_ms)
 {
     uint64_t silent_ms = SILENT_MS + allowance_ms(quorum);
@@ -202,19 +201,18 @@ static uint64_t find_absent(const struct quorum_read *quorum, uint64_t now_ms)
 }
 
 /* True: it has ended. */
-static bool fall_short(struct quorum_read *quorum, uint64_t absent)
+static bool give_up(struct quorum_read *quorum, uint64_t absent)
 {
     const struct witnesses *witnesses = &quorum->witnesses;
     uint64_t told = witnesses_told(witnesses), able = all_seats(quorum) & ~(absent & ~told);
     uint64_t believed = told & ~seats_doubted(engine_seats(quorum->task.engine));
     bool are_too_few = seats_count(able) < witnesses->fanout.n_needed;
 
-    if (!quorum->plan.may_fall_short || quorum->was_split || told != believed)
+    if (!quorum->plan.may_give_up || quorum->was_split || told != believed)
         return false;
     if (are_too_few && witnesses->ignorant != 0) {
         finish(quorum, APM2_READ_TOO_OLD);
     } else if (are_too_few && told != 0) {
-        quorum->agreed = witnesses_agreed(witnesses, seat_bit(seats_first(told)), 1);
         finish(quorum, APM2_READ_TOO_FEW);
     } else if (quorum->plan.may_end_unanswered && told == 0 &&
                (able & ~witnesses->not_current) == 0) {
@@ -313,7 +311,7 @@ static bool judge(struct quorum_read *quorum, uint64_t hopeless, uint64_t now_ms
     if (seats != 0)
         settle(quorum, seats, now_ms);
     *ret_tally = tally;
-    return seats != 0 || fall_short(quorum, tally.absent);
+    return seats != 0 || give_up(quorum, tally.absent);
 }
 
 /* The usual read needs no answer to be parsed: f + 1 were asked, and send the same bytes. */

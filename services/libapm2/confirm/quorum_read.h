@@ -22,7 +22,7 @@ struct quorum_read_plan {
     enum answer_form form;
     const struct wire_page_request *page; /* replaces `args`, unless the form is ANSWER_IN_JSON */
     enum row_table table;
-    bool may_fall_short;     /* else it only ends with APM2_READ_CONFIRMED */
+    bool may_give_up;        /* else it only ends with APM2_READ_CONFIRMED */
     bool may_end_unanswered; /* else it waits until some validator answers */
     bool asks_all;           /* from the start, and waits a moment for the last: to find a liar */
 };
@@ -38,8 +38,7 @@ void quorum_read_free(struct quorum_read **quorum);
 void quorum_read_hurry(struct quorum_read *quorum);
 
 enum apm2_read_end quorum_read_end(const struct quorum_read *quorum);
-/* Of APM2_READ_CONFIRMED; of APM2_READ_TOO_FEW it is one node's word. The caller may take its text.
- */
+/* Of APM2_READ_CONFIRMED. The caller may take its text. */
 struct agreed_answer *quorum_read_answer(struct quorum_read *quorum);
 /* Why nothing is confirmed. */
 void quorum_read_explain(const struct quorum_read *quorum, struct apm2_error_detail *ret_detail);

@@ -4,7 +4,6 @@ import contextlib
 import ctypes
 import json
 import operator
-import warnings
 from collections.abc import Iterator
 from typing import Any, NoReturn
 
@@ -18,7 +17,7 @@ from ._values import Duration, Path
 # How long a call that has failed waits for its own session to close, before it raises.
 CLOSE_AFTER_FAILURE_S = 1.0
 
-# What the library and the nodes read of each question. They ignore any other argument.
+# What the library and the nodes read of each question.
 _TRUST = ("stale", "confirmed", "trust_node")
 _ARGUMENTS = {
     "leases": ("namespace", "resource", "cursor", "queue", *_TRUST),
@@ -129,12 +128,9 @@ class BaseSession:
     ) -> None:
         known = _ARGUMENTS.get(verb)
         for name in args:
-            # Only a warning, because programs that pass such an argument have to keep working.
             if known is not None and name not in known:
-                warnings.warn(
-                    f"ask({verb!r}) ignores the unknown argument {name!r}; "
-                    f"it takes {', '.join(known)}",
-                    stacklevel=3,
+                raise TypeError(
+                    f"ask({verb!r}) has no argument {name!r}; it takes {', '.join(known)}"
                 )
         if self.namespace != "kernel" and "namespace" in (known or ()) and "bundle" not in args:
             args = {"namespace": self.namespace, **args}
@@ -143,9 +139,9 @@ class BaseSession:
         )
         call.start(self._handle, library.apm2_call_ask, question)
 
-    def _answer(self, call: Call, verb: str, args: dict[str, object]) -> dict[str, Any]:
+    def _answer(self, call: Call, verb: str) -> dict[str, Any]:
         try:
-            return self._trust.review(call.answer(), args)
+            return self._trust.review(call.answer())
         except Error as error:
             if Code.of(error.name) is not Code.DENIED or verb in _ARGUMENTS:
                 raise
@@ -159,7 +155,7 @@ class BaseSession:
     def _record(self, call: Call) -> dict[str, Any] | None:
         """None: it does not exist yet."""
         try:
-            return self._trust.review(call.answer(), {})
+            return self._trust.review(call.answer())
         except Error as error:
             if Code.of(error.name) is not Code.NOT_FOUND:
                 raise

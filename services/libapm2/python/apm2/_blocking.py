@@ -221,31 +221,28 @@ class Session(BaseSession):
 
     def ask(self, verb: str, timeout: Duration | None = 30, **args: object) -> dict[str, Any]:
         """What is current now: "leases", "capabilities", "actors", "event_get", "namespaces" or
-        "parameters". The answer's "confirmed" says whether f + 1 validators agree on it;
-        `confirmed=True` and `trust_node=True` override the session's choice. An argument that the
-        question does not take is ignored, with a warning."""
+        "parameters". It fails unless f + 1 validators agree on the answer. With
+        `trust_node=True` or `stale=True` it asks one node, and the answer's "confirmed" is false."""
         with Call(self._link) as call:
             self._start_ask(call, verb, timeout, args)
             wait_for(call)
-            return self._answer(call, verb, args)
+            return self._answer(call, verb)
 
     def follow(
         self, seq: int = 0, namespace: str | None = SESSION_NAMESPACE
     ) -> Iterator[dict[str, Any]]:
-        """The records of the ledger from this number on, for ever; waits for those to come.
-        Like a read, it takes one node's word if too few can be reached; `records` never does."""
-        following = _watch.Following(seq, self._namespace(namespace), self._trust.asks_one)
-        while True:
-            while following.falls_back():
-                with Call(self._link) as call:
-                    self._start_record(call, following.seq, namespace)
-                    wait_for(call)
-                    record = self._record(call)
-                if record is not None:
-                    yield following.passed(record)
-            with following.attempt(), Watch(self._link, following.plan()) as watch:
-                for confirmed in watch:
-                    yield following.passed(confirmed)
+        """The records of the ledger from this number on, for ever; waits for those to come."""
+        while self._trust.asks_one:
+            with Call(self._link) as call:
+                self._start_record(call, seq, namespace)
+                wait_for(call)
+                record = self._record(call)
+            if record is not None:
+                seq = record["seq"] + 1
+                yield record
+        plan = _watch.of_records(self._namespace(namespace), None, None, seq, True)
+        with Watch(self._link, plan) as watch:
+            yield from watch
 
     def watch(
         self,

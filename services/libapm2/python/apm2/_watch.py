@@ -1,24 +1,20 @@
 """What the blocking watches and those for asyncio share: everything but the waiting."""
 
-import contextlib
 import ctypes
 import json
-import math
 import operator
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple, NoReturn
 
 from . import _values
-from ._errors import Closed, Code, Error
+from ._errors import Closed
 from ._handles import Call, Link
 from ._library import Detail, Item, WatchOptions, library
 from ._values import Duration
 
 # follow() waits this long for confirmation, and then asks one node for a while.
-_FOLLOW_PATIENCE_S = 3
-_FOLLOW_FALLBACK_S = 5
 
 
 class Plan(NamedTuple):
@@ -142,37 +138,3 @@ class BaseWatch:
     def __del__(self, is_exiting: Callable[[], bool] = sys.is_finalizing) -> None:
         if not is_exiting() and getattr(self, "_pointer", None):
             self.close()
-
-
-class Following:
-    """Where follow() is, and whether it reads a confirmed stream or asks one node."""
-
-    def __init__(self, seq: int, namespace: str, asks_one: bool) -> None:
-        self.seq = seq
-        self._namespace = namespace
-        self._cursor: str | None = None
-        self._fallback_end = math.inf if asks_one else 0.0
-
-    def plan(self) -> Plan:
-        plan = of_records(self._namespace, None, None, self._cursor or self.seq, True)
-        return limited(plan, _FOLLOW_PATIENCE_S, None)
-
-    def passed(self, record: dict[str, Any]) -> dict[str, Any]:
-        self.seq = record["seq"] + 1
-        self._cursor = record.get("cursor")
-        return record
-
-    @contextlib.contextmanager
-    def attempt(self) -> Iterator[None]:
-        """Around the reading of a watch. Validators that disagree are waited for. In other
-        trouble, the question to one node waits or fails as follow() always has."""
-        try:
-            yield
-        except Error as error:
-            if Code.of(error.name) in (Code.CLOSED, Code.HISTORY_CUT, Code.PRUNED):
-                raise
-            if Code.of(error.name) is not Code.NOT_CURRENT:
-                self._fallback_end = time.monotonic() + _FOLLOW_FALLBACK_S
-
-    def falls_back(self) -> bool:
-        return time.monotonic() < self._fallback_end

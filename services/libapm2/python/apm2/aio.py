@@ -307,25 +307,24 @@ class Session(BaseSession, _AsyncOnly):
         with Call(self._link) as call:
             self._start_ask(call, verb, timeout, args)
             await _wait_for(call)
-            return self._answer(call, verb, args)
+            return self._answer(call, verb)
 
     async def follow(
         self, seq: int = 0, namespace: str | None = None
     ) -> AsyncIterator[dict[str, Any]]:
         """See apm2.Session.follow."""
-        following = _watch.Following(seq, self._namespace(namespace), self._trust.asks_one)
-        while True:
-            while following.falls_back():
-                with Call(self._link) as call:
-                    self._start_record(call, following.seq, namespace)
-                    await _wait_for(call)
-                    record = self._record(call)
-                if record is not None:
-                    yield following.passed(record)
-            with following.attempt():
-                async with Watch(self._link, following.plan()) as watch:
-                    async for confirmed in watch:
-                        yield following.passed(confirmed)
+        while self._trust.asks_one:
+            with Call(self._link) as call:
+                self._start_record(call, seq, namespace)
+                await _wait_for(call)
+                record = self._record(call)
+            if record is not None:
+                seq = record["seq"] + 1
+                yield record
+        plan = _watch.of_records(self._namespace(namespace), None, None, seq, True)
+        async with Watch(self._link, plan) as watch:
+            async for confirmed in watch:
+                yield confirmed
 
     def watch(
         self,
