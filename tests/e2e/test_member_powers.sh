@@ -102,25 +102,25 @@ shows '.leases[0] | .holder == "acme" and .member == "bolt"'
 expect 0 as core lease get locks/deploy
 grep -q bolt out || fail "the lease's member is not shown: $(<out)"
 
-# Power of a member: "Veto a request"
+# No approver can stop a request that enough others approve.
 cat >>kernel.yaml <<'END'
 policies:
-  old: {need: 2, groups: {acme: ann.pub, bolt: bob.pub, core: cat.pub}}
-  new: {need: 2, groups: {acme: ann.pub, bolt: bob.pub, core: cat.pub}, veto: false}
+  plain: {need: 2, groups: {acme: ann.pub, bolt: bob.pub, core: cat.pub}}
+  spelt: {need: 2, groups: {acme: ann.pub, bolt: bob.pub, core: cat.pub}, veto: false}
 END
 new_keys ann bob cat
-expect 0 as acme namespace plan kernel.yaml --json
-shows '[.warnings[] | tostring | select(test("veto"))] | length == 1 and (.[0] | test("old"))'
 joint_apply kernel
-for policy in old new; do
+for policy in plain spelt; do
     must as acme object step $policy/1 AdjudicationRequested '{"action": {}}'
     for voter in ann bob; do must as $voter approval approve $policy/1 --yes; done
     must as bob approval cancel $policy/1 --yes
+    must as cat approval approve $policy/1 --yes
+    expect 0 as acme approval show $policy/1 --json
+    shows '.state == "approved" and .veto == false'
 done
-expect 1 as cat approval approve old/1 --yes
-must as cat approval approve new/1 --yes
-expect 0 as acme object get new/1 --json
-shows '.state == "approved"'
+sed 's/, veto: false//' kernel.yaml >shorter.yaml
+expect 0 as acme namespace plan shorter.yaml --json
+shows '.changes == []'
 
 # Power of a member: "Act or vote for the callers of its gateway"
 must as acme gateway add guest --callers bolts-gateway --prefix acme/guest/

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# With `reads: prefix`, members, workers, approvers and gateways do their work, and learn nothing
+# Members, workers, approvers and gateways do their work, and learn nothing
 # about other members' private names: "Reads by prefix" in docs/reference/capability-rules.md.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
@@ -47,11 +47,8 @@ policies: {deploy: {need: 2, groups: {acme: [ann.pub], bolt: [bob.pub]}}}
 END
 sed -i 's|key/rotate\]}\]|key/rotate]}, {prefix: board/, rights: [object/write]}]|' port.yaml
 sed -i 's|{prefix: board/|{prefix: pub/, rights: [object/write, capability/*]}, &|' port.yaml
-expect 0 apm2 namespace plan port.yaml --json
-shows '.warnings | any(test("add .reads: prefix."))'
 cat >>port.yaml <<END
-reads: prefix
-readers: [{prefix: "", keys: [audit.pub]}, {prefix: locks/, keys: [viewer.pub]}]
+readers: [{all: true, keys: [audit.pub]}, {prefix: locks/, keys: [viewer.pub]}]
 END
 joint_apply port
 
@@ -118,8 +115,6 @@ denied acme object get bolt/absent
 denied acme object get bolt/price --trust-node
 denied acme lease get bolt/job --trust-node
 denied acme object list bolt/
-denied acme object list ''
-denied acme object list
 says 'prefixes with --prefix'
 denied worker governance list --past
 says 'what T0 has approved'
@@ -139,9 +134,11 @@ denied acme proof get --seq "$price" --content
 denied acme proof get --observation bolt/7 --kind Progress
 expect 1 inside acme schema show bolt/cargo/
 is_discreet schema show
-expect 77 as acme ledger tail --namespace port --follow
-is_discreet ledger tail
-# The operator's key holds the root of kernel, and reads_open is 1.
+# On a node's host, a key that is named gets no more than elsewhere.
+for one_node in --trust-node --node=n2 --json; do
+    expect 77 apm2 lease get bolt/job --namespace port --key acme.pem "$one_node"
+done
+# The operator's key holds the root of kernel.
 cp "$DIR/operator.pem" . || fail "no operator's key"
 denied operator object get bolt/price
 denied operator capability list
@@ -173,6 +170,12 @@ done
 
 sees_only 99 acme object get acme/price
 sees_only acme/price acme object list acme/
+for name in acme/price board/1; do
+    sees_only $name acme object list
+    sees_only $name acme object list --trust-node
+    sees_only $name acme ledger tail --from 0
+done
+sees_only locks/crane acme ledger tail --from 0 --type LeaseIssued
 sees_only 99 acme object history acme/price
 sees_only half acme observe get acme/7
 sees_only acme/7 acme observe list --prefix acme/
@@ -230,6 +233,15 @@ with apm2.connect("client/genesis.json", "acme.pem", namespace="port") as sessio
     for watch, name in zip(watches, ("acme/w/1", "board/w/1")):
         session.objects.put(name, b"1")
         assert next(item["object"] for item in watch if item.get("object")).name == name
+
+    everything = session.objects.watch(prefix="")
+    with apm2.connect("client/genesis.json", "bolt.pem", namespace="port") as bolt:
+        bolt.objects.put("bolt/w/1", b"1")
+        bolt.objects.put("board/w/2", b"1")
+    for name in (item["object"].name for item in everything if item.get("object")):
+        assert not name.startswith("bolt/"), name
+        if name == "board/w/2":
+            break
 END
 must timeout 120 python3 watches.py
 
@@ -313,9 +325,11 @@ expect 77 as acme namespace plan port.yaml --release-objects
 says "an auditor's key"
 expect 0 as audit namespace plan port.yaml --release-objects
 
-sed -i 's/^reads: prefix/reads: all/' port.yaml
-joint_apply port
-sees secret worker object get bolt/price
+echo 'reads: prefix' >>port.yaml
+expect 0 as audit namespace plan port.yaml
+sed 's/^reads: prefix/reads: all/' port.yaml >open.yaml
+expect 64 as audit namespace plan open.yaml
+says readers
 
 # A node holds a watch's question for seconds. What is written after the node has learnt of the end
 # of the right is not delivered.
@@ -335,8 +349,6 @@ watch_ends_with() { # NAME COMMAND...
     ((code == 77)) || fail "the watch ended with $code: $(<watch.err)"
     ! grep -q "bolt/late-$1" observed || fail "$1 gets a value after the end of its right"
 }
-watch_ends_with worker apm2 namespace set port --reads prefix --wait --approve-with "${T0_KEYS[@]}"
-denied worker object get bolt/price
 enrol bolt bolt-worker @bolt/pub2 --prefix pub/ --right object/write
 watch_ends_with bolt-worker inside bolt capability revoke @bolt/secret
 pass

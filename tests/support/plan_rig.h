@@ -81,7 +81,8 @@ static inline struct snapshot snapshot_of(const struct row *row)
     struct snapshot snapshot = {
         .space = "kernel",
         .is_joint = true,
-        .rules = row->has_rules_5 ? 5 : 6,
+        .rules = row->has_rules_5 ? 5 : 7,
+        .reads_by_prefix = !row->has_rules_5,
         .block_cost_max = 240000,
         .n_free_places = row->is_full ? 0 : 100,
         .electors = {.t0 = {.n = 4,

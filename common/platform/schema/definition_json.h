@@ -14,6 +14,10 @@
 #include "common/pure/event/joint.h"
 #include "common/pure/schema/definition.h"
 
+#define DEFINITION_NO_VETO_TEXT                                                                    \
+    "no approver can stop what enough others approve; if each has to agree, let `need` be their "  \
+    "number"
+
 enum definition_choice { CHOICE_KEPT, CHOICE_ALLOWED, CHOICE_BARRED };
 
 /* What a command line fills in. Zero leaves the file as it is. */

@@ -189,7 +189,8 @@ static enum apm_err vote(const struct object_writer *writer, enum apm2_approval_
         output_json(after);
     else if (err == APM_OK)
         (void)printf("\nyou %s; the request is %s\n",
-                     was_a_no ? "voted no, because this policy has no veto" : deeds[verb],
+                     was_a_no ? "voted no, because only the policy's owner cancels a request"
+                              : deeds[verb],
                      approval_standing(after).text);
     json_decref(shown);
     json_decref(after);

@@ -79,17 +79,16 @@ void policy_print(const json_t *policy)
 
     while (ms % unit->factor != 0)
         unit++;
-    (void)printf("%s in %s, version %llu: %llu of %zu %s, within %llu%s%s%s%s\n",
-                 json_text(policy, "policy"), json_text(policy, "namespace"),
-                 (unsigned long long)json_u64(policy, "version"),
-                 (unsigned long long)json_u64(policy, "need"),
-                 n_groups > 0 ? n_groups : json_array_size(keys),
-                 n_groups > 0 ? "groups" : "approvers", (unsigned long long)(ms / unit->factor),
-                 unit->name, json_is_false(json_object_get(policy, "veto")) ? "; no veto" : "",
-                 json_is_false(json_object_get(policy, "own_member"))
-                     ? "; no vote for the requester's member"
-                     : "",
-                 json_flag(policy, "retired") ? "; retired" : "");
+    (void)printf(
+        "%s in %s, version %llu: %llu of %zu %s, within %llu%s%s%s\n", json_text(policy, "policy"),
+        json_text(policy, "namespace"), (unsigned long long)json_u64(policy, "version"),
+        (unsigned long long)json_u64(policy, "need"),
+        n_groups > 0 ? n_groups : json_array_size(keys), n_groups > 0 ? "groups" : "approvers",
+        (unsigned long long)(ms / unit->factor), unit->name,
+        json_is_false(json_object_get(policy, "own_member"))
+            ? "; no vote for the requester's member"
+            : "",
+        json_flag(policy, "retired") ? "; retired" : "");
     for (size_t i = 0; i < json_array_size(keys); i++)
         print_voter(json_string_value(json_array_get(keys, i)),
                     json_array_get(json_object_get(policy, "voters"), i));

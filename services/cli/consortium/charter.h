@@ -49,7 +49,6 @@ struct charter_type {
 
 struct charter {
     const char *path, *space;
-    const char *reads; /* READS_BY_PREFIX or READS_OF_ALL; nullptr: as the namespace has it now */
     const char *private_key_place; /* one that names a private key's file; nullptr: none does */
     uint32_t n_members, n_grants, n_types;
     struct charter_member members[CHARTER_MEMBERS_MAX];

@@ -169,8 +169,7 @@ static void add_type(const struct draft *draft, const struct held_type *type)
     }
     (void)json_object_set_new(
         draft->policies, type->prefix,
-        json_pack("{s:I, s:o*, s:o*, s:s, s:o, s:[]}", "need", (json_int_t)form.need, "veto",
-                  form.bars_veto ? json_false() : nullptr, "own_member",
+        json_pack("{s:I, s:o*, s:s, s:o, s:[]}", "need", (json_int_t)form.need, "own_member",
                   form.bars_own_member ? json_false() : nullptr, "expires",
                   policy_form_expiry(&form).text,
                   policy_form_has_groups(&form) ? "groups" : "approvers",
@@ -235,6 +234,15 @@ static json_t *export_prefix(const struct listed *entry)
     return json_string(prefix);
 }
 
+/* Takes the prefix. */
+static json_t *row_for(json_t *prefix)
+{
+    if (json_string_length(prefix) > 0)
+        return json_pack("{s:o}", "prefix", prefix);
+    json_decref(prefix);
+    return json_pack("{s:b}", "all", true);
+}
+
 static json_t *export_terms(const struct listed *entry)
 {
     const struct terms *terms = &entry->branch->terms;
@@ -244,8 +252,9 @@ static json_t *export_terms(const struct listed *entry)
     for (size_t cursor = 0; rights_next(log_text(terms->rights), &cursor, &right);)
         (void)json_array_append_new(rights, json_stringn((const char *)right.family.data,
                                                          right.family.size + 1 + right.verb.size));
-    json_t *row = with_quotas(
-        json_pack("{s:o, s:o}", "prefix", export_prefix(entry), "rights", rights), terms);
+    json_t *row = row_for(export_prefix(entry));
+    json_set(row, "rights", rights);
+    row = with_quotas(row, terms);
     if (terms->lease_ttl_max_ms != 0)
         json_set(row, "lease_ttl_max", json_string(duration_exactly(terms->lease_ttl_max_ms).text));
     return row;
@@ -286,7 +295,7 @@ static json_t *export_readers(const struct draft *draft)
             continue;
         const char *prefix = entry->branch->terms.prefix;
         if (json_object_get(by_prefix, prefix) == nullptr) {
-            (void)json_object_set_new(by_prefix, prefix, json_pack("{s:s}", "prefix", prefix));
+            (void)json_object_set_new(by_prefix, prefix, row_for(json_string(prefix)));
             (void)json_array_append(rows, json_object_get(by_prefix, prefix));
         }
         json_t *row = json_object_get(by_prefix, prefix);
@@ -299,13 +308,10 @@ static json_t *export_readers(const struct draft *draft)
     return rows;
 }
 
-/* Older programs can read the export of a namespace that uses neither. */
-static void add_reads(const struct draft *draft, json_t *document)
+static void add_readers(const struct draft *draft, json_t *document)
 {
     json_t *readers = export_readers(draft);
 
-    if (draft->snapshot->reads_by_prefix)
-        (void)json_object_set_new(document, "reads", json_string(READS_BY_PREFIX));
     if (json_array_size(readers) > 0)
         (void)json_object_set(document, "readers", readers);
     json_decref(readers);
@@ -346,7 +352,7 @@ json_t *charter_export(const struct snapshot *snapshot)
         "{s:s, s:o, s:o, s:o, s:o, s:o}", "namespace", snapshot->space, "members", draft.members,
         "private", export_grants(&draft, GRANT_PRIVATE), "shared",
         export_grants(&draft, GRANT_SHARED), "policies", draft.policies, "types", draft.types);
-    add_reads(&draft, document);
+    add_readers(&draft, document);
     free(draft.entries);
     return document;
 }

@@ -133,14 +133,30 @@ static bool read_quotas(struct entry row, struct terms *terms)
            entry_read_number(entry_field(row, "actors_max"), EVENT_ROOM_MAX, &terms->actors_max);
 }
 
+/* An empty prefix may come from a variable that is not set, so all names are asked for by name. */
+static bool read_prefix(struct entry row, const char **ret_prefix)
+{
+    const struct entry prefix = entry_field(row, "prefix");
+    bool is_all = false;
+
+    if (!entry_read_flag(entry_field(row, "all"), &is_all))
+        return false;
+    *ret_prefix = "";
+    if (is_all)
+        return prefix.json == nullptr || REFUSE(row, "has both `prefix` and `all`; remove one");
+    return entry_read_text(prefix, ret_prefix) &&
+           ((*ret_prefix)[0] != 0 ||
+            REFUSE(prefix, "is empty; for all names, write `all: true` in its place"));
+}
+
 static bool read_grants(struct entry list, enum grant_kind kind)
 {
     for (size_t i = 0; i < entry_n_items(list); i++) {
         const struct entry row = entry_item(list, i);
         struct charter_grant grant = {.kind = kind};
-        if (!entry_has_only(row, NAMES("prefix", "rights", "members", "leases_max", "actors_max",
-                                       "lease_ttl_max")) ||
-            !entry_read_text(entry_field(row, "prefix"), &grant.terms.prefix) ||
+        if (!entry_has_only(row, NAMES("prefix", "all", "rights", "members", "leases_max",
+                                       "actors_max", "lease_ttl_max")) ||
+            !read_prefix(row, &grant.terms.prefix) ||
             !entry_read_rights(entry_field(row, "rights"), &grant.terms.rights) ||
             !read_quotas(row, &grant.terms) ||
             !read_duration(entry_field(row, "lease_ttl_max"), &grant.terms.lease_ttl_max_ms) ||
@@ -191,8 +207,8 @@ static bool read_readers(struct entry list)
         const struct entry row = entry_item(list, i), keys = entry_field(row, "keys"),
                            members = entry_field(row, "members");
         struct charter_grant grant = {.kind = GRANT_READER, .terms = {.rights = RIGHT_TO_READ}};
-        if (!entry_has_only(row, NAMES("prefix", "keys", "members")) ||
-            !entry_read_text(entry_field(row, "prefix"), &grant.terms.prefix))
+        if (!entry_has_only(row, NAMES("prefix", "all", "keys", "members")) ||
+            !read_prefix(row, &grant.terms.prefix))
             return false;
         if (entry_is_empty(keys) && members.json == nullptr)
             return REFUSE(row, "needs `keys: [audit.pub, ...]` or `members: [acme, ...]`");
@@ -207,12 +223,9 @@ static bool read_reads(struct entry node)
 {
     const char *word = value_json_word(node.json);
 
-    if (node.json != nullptr &&
-        (word == nullptr || (!text_eq(word, READS_BY_PREFIX) && !text_eq(word, READS_OF_ALL))))
-        return REFUSE(node, "must be " READS_BY_PREFIX " or " READS_OF_ALL
-                            "; keys that only read are listed under `readers`");
-    node.charter->reads = word;
-    return true;
+    return node.json == nullptr || (word != nullptr && text_eq(word, READS_BY_PREFIX)) ||
+           REFUSE(node, "a key reads only below its prefixes; remove this line, and list the keys "
+                        "that read more under `readers`");
 }
 
 /* ---- policies and types ---- */
@@ -298,7 +311,7 @@ static bool read_policy(struct entry node)
         .kind = GRANT_REQUESTER, .terms = {.prefix = prefix, .rights = TERMS_REQUESTER_RIGHTS}};
     struct charter_type *type;
     uint64_t need = 0;
-    bool veto = true, own_member = true;
+    bool veto = false, own_member = true;
 
     if (!entry_has_only(node, NAMES("need", "approvers", "groups", "veto", "own_member",
                                     "requesters", "leases_max", "actors_max", "expires")) ||
@@ -312,8 +325,10 @@ static bool read_policy(struct entry node)
         return false;
     if (need == 0)
         return REFUSE(node, "`need` is missing, which says how many must approve");
+    if (veto)
+        return REFUSE(entry_field(node, "veto"), DEFINITION_NO_VETO_TEXT);
     type->policy.need = (uint32_t)need;
-    type->policy.bars_veto = !veto;
+    type->policy.bars_veto = entry_field(node, "veto").json != nullptr;
     type->policy.bars_own_member = !own_member;
     return grant_to_each(node, entry_field(node, "requesters"), requester);
 }

@@ -45,6 +45,14 @@ bool plan_distrusts(const struct plan *plan, const char *member)
     return plan_expels(plan, member) || plan_list_has(&plan->options->stolen, member);
 }
 
+static bool is_reinstated(const struct plan *plan, const struct key *key)
+{
+    for (uint32_t i = 0; i < plan->options->n_reinstated; i++)
+        if (key_eq(&plan->options->reinstated[i], key))
+            return true;
+    return false;
+}
+
 bool plan_keeps_revoked(const struct plan *plan, const struct charter_grant *grant,
                         const struct key *holder)
 {
@@ -54,13 +62,51 @@ bool plan_keeps_revoked(const struct plan *plan, const struct charter_grant *gra
         definition_is_retired(policy->definition) ||
         definition_find_approver(policy->definition, &grant->key) == DEFINITION_UNKNOWN)
         return false;
-    for (uint32_t i = 0; i < plan->options->n_reinstated; i++)
-        if (key_eq(&plan->options->reinstated[i], &grant->key))
-            return false;
+    if (is_reinstated(plan, &grant->key))
+        return false;
     const struct held *seat = snapshot_seat(plan->snapshot, grant->terms.prefix, holder);
     if (seat == nullptr) /* its holder has rotated again since it ended, or is no actor any more */
         seat = snapshot_seat(plan->snapshot, grant->terms.prefix, &grant->key);
     return seat != nullptr && !seat->is_live;
+}
+
+/* The ended grant of a key that this one would bring back. nullptr: there is none. */
+static const struct held *find_return(const struct plan *plan, const struct charter_grant *grant,
+                                      const struct key *holder)
+{
+    const struct held *ended = nullptr;
+
+    for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
+        const struct held *branch = &plan->snapshot->branches[i];
+        if (!key_eq(&branch->subject, holder) ||
+            (grant->kind == GRANT_SEAT && !terms_eq(&branch->terms, &grant->terms)))
+            continue;
+        if (branch->is_live)
+            return nullptr;
+        ended = branch;
+    }
+    return plan_keeps_revoked(plan, grant, holder) ? nullptr : ended;
+}
+
+/* An outdated file would undo an expulsion, or the replacement of an approver. */
+static bool check_returns(struct plan *plan)
+{
+    for (uint32_t i = 0; i < plan->charter->n_grants; i++) {
+        const struct charter_grant *grant = &plan->charter->grants[i];
+        const struct held *ended = find_return(plan, grant, &plan->holders[i]);
+        if (ended == nullptr || is_reinstated(plan, &grant->key) ||
+            is_reinstated(plan, &plan->holders[i]))
+            continue;
+        (void)PLAN_REFUSE(plan, grant->place,
+                          "the key %s was revoked (%s), and would get rights again",
+                          key_hex(&grant->key).text, ended->id);
+        command_hint(&plan->error,
+                     "if the file is out of date, get the present one with `apm2 namespace "
+                     "export`; otherwise add --reinstate %s",
+                     key_hex(&grant->key).text);
+        return false;
+    }
+    return true;
 }
 
 /* ---- leases that end one by one ---- */
@@ -133,8 +179,9 @@ bool plan_make(struct plan *plan)
     plan->next_steps = json_object();
     /* Grants come before types, so that a new policy finds its approvers' capabilities. */
     if (!plan_keys(plan) || !plan_grants(plan) || !plan_objects(plan) || !plan_types(plan) ||
-        !plan_type_room(plan) || !plan_leases(plan) || !plan_reads(plan))
+        !plan_type_room(plan) || !plan_leases(plan) || !check_returns(plan))
         return false;
+    plan_reads(plan);
     plan_warnings(plan);
     plan_promises(plan);
     return true;

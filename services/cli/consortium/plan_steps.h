@@ -16,7 +16,7 @@ bool plan_objects(struct plan *plan);
 bool plan_types(struct plan *plan);
 bool plan_type_room(struct plan *plan);
 void plan_warn_of_vetoes(struct plan *plan);
-bool plan_reads(struct plan *plan);
+void plan_reads(struct plan *plan);
 void plan_warnings(struct plan *plan);
 void plan_promises(struct plan *plan);
 

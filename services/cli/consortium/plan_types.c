@@ -4,6 +4,7 @@
 #include "services/cli/consortium/plan_steps.h"
 
 #include "common/platform/schema/definition_retire.h"
+#include "common/pure/governance/rules.h"
 
 /* A retirement takes a tenth of what a proposal may cost. */
 constexpr unsigned TYPES_RELEASED_MAX = 6;
@@ -139,10 +140,13 @@ static bool put_policy_in_force(struct plan *plan, const struct charter_type *ty
     struct policy_form form = type->policy;
     struct error_detail detail = {""};
     struct definition *wanted = nullptr;
+    const struct held_type *present = snapshot_type(plan->snapshot, type->prefix);
 
+    /* A new version would drop the open requests' votes, for a word that makes no difference. */
+    if (present != nullptr && (!form.bars_veto || plan->snapshot->rules >= RULES_VETOES_ENDED))
+        form.bars_veto = definition_approvers(present->definition).bars_veto;
     for (uint32_t i = 0; i < form.n; i++)
-        form.keys[i] =
-            key_to_list(plan, snapshot_type(plan->snapshot, type->prefix), &type->policy.keys[i]);
+        form.keys[i] = key_to_list(plan, present, &type->policy.keys[i]);
     if (policy_form_build(&form, &wanted, &detail) != APM_OK)
         return PLAN_REFUSE(plan, type->place, "%s", detail.text);
     const bool is_good = put_in_force(plan, type, wanted);

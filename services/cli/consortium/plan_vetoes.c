@@ -1,4 +1,4 @@
-/* Warns about the policies of a file in which one member can stop a request alone. */
+/* Warns about the policies of a file in which no request passes without one member. */
 #include "services/cli/consortium/plan_steps.h"
 
 static bool is_of_policy(const struct charter_grant *grant, enum grant_kind kind,
@@ -88,31 +88,13 @@ static void warn_of_policy(struct plan *plan, const struct charter_type *type)
                  "%s: every request needs the yes of %s, which therefore has a veto; unless that "
                  "is intended, lower `need` or add approvers",
                  type->place, needed);
-    else if (!type->policy.bars_veto && type->policy.n > type->policy.need)
-        plan_say(plan->warnings,
-                 "%s: one approver can veto a request, by voting yes and then cancelling it; "
-                 "`veto: false` rules that out",
-                 type->place);
     if (type->policy.bars_own_member)
         warn_of_exclusions(plan, type);
 }
 
-/* A type of the file brings its approvers in its own definition. */
-static void warn_of_type(struct plan *plan, const struct charter_type *type)
-{
-    const struct definition_approvers approvers = definition_approvers(type->definition);
-
-    if (approvers.n_keys > 1 && !approvers.bars_veto)
-        plan_say(plan->warnings,
-                 "%s: one approver can veto a request, by voting yes and then cancelling it; "
-                 "`veto: false` under the definition's `approvers` rules that out",
-                 type->place);
-}
-
 void plan_warn_of_vetoes(struct plan *plan)
 {
-    for (uint32_t i = 0; i < plan->charter->n_types; i++) {
-        const struct charter_type *type = &plan->charter->types[i];
-        (type->definition == nullptr ? warn_of_policy : warn_of_type)(plan, type);
-    }
+    for (uint32_t i = 0; i < plan->charter->n_types; i++)
+        if (plan->charter->types[i].definition == nullptr)
+            warn_of_policy(plan, &plan->charter->types[i]);
 }

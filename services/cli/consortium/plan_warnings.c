@@ -221,37 +221,13 @@ static void note_admission(struct plan *plan, const struct charter_grant *grant)
             grant->member);
 }
 
-/* An outdated file would undo an expulsion, or the replacement of an approver. */
-static void warn_of_return(struct plan *plan, const struct charter_grant *grant,
-                           const struct key *holder)
-{
-    const struct held *ended = nullptr;
-
-    for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
-        const struct held *branch = &plan->snapshot->branches[i];
-        if (!key_eq(&branch->subject, holder) ||
-            (grant->kind == GRANT_SEAT && !terms_eq(&branch->terms, &grant->terms)))
-            continue;
-        if (branch->is_live)
-            return;
-        ended = branch;
-    }
-    if (ended != nullptr && !plan_keeps_revoked(plan, grant, holder))
-        plan_say(
-            plan->warnings,
-            "the key %s was REVOKED before (%s), and gets rights again; is the file out of date?",
-            key_hex(holder).text, ended->id);
-}
-
 static void warn_of_members(struct plan *plan)
 {
     const struct charter *charter = plan->charter;
 
-    for (uint32_t i = 0; i < charter->n_grants; i++) {
+    for (uint32_t i = 0; i < charter->n_grants; i++)
         if (charter->grants[i].member[0] != 0)
             note_admission(plan, &charter->grants[i]);
-        warn_of_return(plan, &charter->grants[i], &plan->holders[i]);
-    }
     if (charter->private_key_place != nullptr)
         plan_say(plan->warnings,
                  "%s names a private key, which only its owner should have; `apm2 key public` "

@@ -152,8 +152,6 @@ static void describe_policy(const struct policy_form *policy, struct buf *text)
     buf_printf(text, "\nneed      %u %s\nexpires   %s", policy->need,
                policy_form_has_groups(policy) ? "of the groups" : "of the approvers",
                policy_form_expiry(policy).text);
-    if (policy->bars_veto)
-        buf_text(text, "\nveto      none: an approver's cancel is only its no");
     if (policy->bars_own_member)
         buf_text(text, "\nexcluded  the requester's own member");
     for (uint32_t i = 0; i < policy->n; i++) {

@@ -141,6 +141,8 @@ enum apm_err definition_flags_read(const struct invocation *invocation,
         return command_fail(ret_error, APM_ERR_USAGE, "--expires: must be from 1ms to 365d");
     if (err == APM_OK)
         err = read_choice("--veto", invocation->option[OPTION_veto], &options->veto, ret_error);
+    if (err == APM_OK && options->veto == CHOICE_ALLOWED)
+        return command_fail(ret_error, APM_ERR_USAGE, "--veto: " DEFINITION_NO_VETO_TEXT);
     if (err == APM_OK)
         err = read_choice("--own-member", invocation->option[OPTION_own_member],
                           &options->own_member, ret_error);

@@ -90,7 +90,7 @@ def describe(s: Scenario, members: list[str], leases_max: int) -> Path:
         "members": {name: f"{name}.pem" for name in members},
         "reads": "prefix",
         "readers": [
-            {"prefix": "", "keys": ["operator.pem"]},
+            {"all": True, "keys": ["operator.pem"]},
             {"prefix": "east/", "keys": ["Audit=auditor.pem"]},
         ],
         "private": [{"prefix": "{member}/", "rights": ["*/*"]}],

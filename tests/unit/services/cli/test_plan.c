@@ -27,7 +27,7 @@ static const char *const bad_files[][2] = {
     {"members: {a: $1, ab: $2}\nprivate: {prefix: '{member}', rights: a/b}", "overlaps \"ab\""},
     {"members: {node: $1}\n" HOME, "private[1]: the private prefix \"node/\""},
     {ONE HOME "shared: [{prefix: a/x, rights: a/b}]", "in shared[1]"},
-    {ONE HOME "shared: [{prefix: '', rights: a/b}]", "in shared[1]"},
+    {ONE HOME "shared: [{all: true, rights: a/b}]", "in shared[1]"},
     {ONE HOME "policies: {a/p: {need: 1, approvers: $3}}", "policies.a/p"},
     {ONE HOME "types: {a: work}", "overlaps types.a"},
     {ONE "types: {w/: work, w/x: work}", "types.w/x: its prefix overlaps"},
@@ -47,6 +47,9 @@ static const char *const bad_files[][2] = {
     {ONE "policies: {p: {need: 1, groups: {b: $3}}}", "groups.b: b is not among"},
     {TWO "policies: {p: {need: 1, groups: {a: $2}}}", "used twice, here and in members.b"},
     {ONE "policies: {p: {need: 1, approvers: $3, expires: 90}}", "policies.p.expires"},
+    {ONE "policies: {p: {need: 1, approvers: $3, veto: true}}", "policies.p.veto: no approver"},
+    {ONE "shared: {prefix: '', rights: lease/*}", "is empty; for all names, write `all: true`"},
+    {ONE "reads: all", "reads: a key reads only below its prefixes"},
     {ONE "policies: {p: {need: 1, approvers: $3, veto: maybe}}", "policies.p.veto: must be true"},
 };
 
@@ -85,7 +88,7 @@ static const struct row rows[] = {
     {ONE LOCKS,
      {{A, .terms = {"l/", "lease/issue", 5, 6, 0}}},
      .acts = "~A{'reset':['leases_max','actors_max']} "},
-    {ONE "shared: {prefix: '', rights: lease/*}",
+    {ONE "shared: {all: true, rights: lease/*}",
      {{A}},
      .acts = "~A{'rights':['lease/*'],'reset':['resource_prefix'],'descendants_max':4000} ",
      .said = "ALL NAMES, those"},
@@ -123,7 +126,7 @@ static const struct row rows[] = {
      .said = "\"used\": 3, \"limit\": 2"},
     {ONE "shared: {prefix: m/, rights: lease/issue}", {{A}}, .acts = "-A +@a:m=1 "},
     {ONE "shared: {prefix: l/, rights: object/write}", {{A}}, .acts = "-A +@a:l=1 "},
-    {ONE "shared: [{prefix: '', rights: lease/issue}, {prefix: l/, rights: lease/issue, "
+    {ONE "shared: [{all: true, rights: lease/issue}, {prefix: l/, rights: lease/issue, "
          "leases_max: 5}]",
      {{A}},
      .acts = "~A{'leases_max':5} +@a:all=1 "},
@@ -195,7 +198,7 @@ static const struct row rows[] = {
     {"members: {a: {key: $1, validators: [n1, n2, n4]}}", {{B}}, .acts = "-B! ", .said = "--id ID"},
     {ONE "policies: {p: {need: 1, approvers: $2}}", {{B, .has_ended = true}}, .said = "member b"},
     {TWO LOCKS, {{A}}, .acts = "+@b:l=2 ", .said = "\"admitted\": [\"b\"]"},
-    {TWO LOCKS, {{A}, {B, .has_ended = true}}, .acts = "+@b:l=2 ", .said = "REVOKED before (B)"},
+    {TWO LOCKS, {{A}, {B, .has_ended = true}}, .said = "was revoked (B), and would get"},
     /* Hand-overs */
     {ONE LOCKS, {{BRANCH("A", "", 0, 1)}, {BRANCH("X", "", 0, 3)}}, .acts = "-X A>a=0 "},
     {ONE LOCKS, {{A}, {BELOW("A", "w", 3)}, {BRANCH("X", "", 0, 3)}}, .acts = "X>a=0 -X "},
@@ -205,7 +208,7 @@ static const struct row rows[] = {
      .acts = "",
      .said = "shared by a"},
     {"members: {member-11: $1}\n" LOCKS, .acts = "+@member-11:l=1 ", .said = "made up"},
-    {ONE "shared: {prefix: '', rights: '*/*'}", .acts = "+@a:all=1 ", .said = "*/* on ALL NAMES"},
+    {ONE "shared: {all: true, rights: '*/*'}", .acts = "+@a:all=1 ", .said = "*/* on ALL NAMES"},
     /* Warnings. There are four validators, and three of the T0 keys 4, 7, 8 and 9 must agree. */
     {"members: {a: {key: $1, validators: [n1, n2]}}", .acts = "",
      .said = "a has 2 of 4 validators"},
@@ -224,7 +227,7 @@ static const struct row rows[] = {
      .said = "mean lease/issue"},
     {ONE "policies: {p: {need: 2, approvers: [$1, {a: $3}], requesters: []}}",
      .acts = "+@a:p.vote=1 +@a:p.vote.2=3 SchemaRegistered ", .said = "of a suffice alone"},
-    {POLICY("need: 2"), .acts = SEATS, .said = "`veto: false` rules that out"},
+    {POLICY("need: 2"), .acts = SEATS},
     {POLICY("need: 3, veto: false"), .acts = SEATS, .said = "every request needs the yes of a,"},
     {ASKED("need: 2, veto: no, own_member: no"), .acts = SEATS_AND_ASKER,
      .said = "a request of a needs the yes of b,"},
