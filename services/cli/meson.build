@@ -19,7 +19,7 @@ cli_sources = files(
   'login/id_token.c', 'login/login_exchange.c', 'login/login_folder.c', 'login/login_run.c',
   'login/login_out.c', 'login/login_plan.c', 'login/login_upkeep.c', 'login/signal_witness.c',
   'commands/cmd_login.c', 'gateway/caller_votes.c', 'doctor/doctor_gateway.c',
-  'governance/ask_inviter.c', 'governance/finder.c', 'governance/board_client.c', 'governance/decide.c',
+  'governance/ask_inviter.c', 'governance/finder.c', 'governance/board_client.c', 'governance/closing.c', 'governance/decide.c',
   'governance/move.c', 'governance/new_card.c', 'governance/new_root.c',
   'governance/card_signer.c', 'governance/proposal_report.c', 'governance/signer_run.c',
   'governance/pausing.c', 'governance/recovery.c', 'governance/recovery_file.c', 'governance/replacement.c',

@@ -1,6 +1,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/governance/closing.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/replacement.h"
@@ -63,6 +64,8 @@ int cmd_governance_approve(const struct invocation *invocation)
                            notice->author);
     if (err == APM_OK && !say_is_json(invocation))
         proposal_report_author(notice);
+    if (err == APM_OK)
+        err = closing_review(invocation, notice->proposal, &error);
     const bool is_by_t0 = has_option(invocation, OPTION_approve_with) || invocation->n_args > 1;
     if (err == APM_OK && is_by_t0)
         err = proposal_review(invocation, notice->proposal, &error);

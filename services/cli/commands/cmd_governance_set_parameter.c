@@ -29,7 +29,7 @@ static enum apm_err check(const char *assignment, struct command_error *error)
 #define LIMIT(name, fallback, highest, what) " " #name "=N"
     (void)command_fail(
         error, APM_ERR_USAGE, "%s: what may change while the cluster runs is%s", assignment,
-        CHANGEABLE_PARAMETERS(NAME) RULES_PARAMETER(NAME)
+        RULES_PARAMETER(NAME)
             RAISABLE_LIMITS(LIMIT) " room=SIZE revisions=N " PARAMETER_RAISE_REVISIONS);
 #undef LIMIT
 #undef NAME

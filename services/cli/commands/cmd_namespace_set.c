@@ -18,8 +18,7 @@ static enum apm_err check(const struct invocation *invocation, const char *name,
     if (clock != nullptr && reads != nullptr)
         return command_fail(error, APM_ERR_USAGE, "give --clock or --reads, not both");
     if (!is_either(clock, "hlc", "wall") && !is_either(reads, READS_BY_PREFIX, READS_OF_ALL))
-        return command_fail(error, APM_ERR_USAGE,
-                            "say --clock hlc or --clock wall, or --reads prefix or --reads all");
+        return command_fail(error, APM_ERR_USAGE, "say --clock hlc or --clock wall");
     enum apm_err err = board_open(invocation, &board, error);
     if (err == APM_OK && !board_has_space(board, log_text(name))) {
         err = command_fail(error, APM_ERR_NOT_FOUND, "there is no namespace %s", name);

@@ -11,6 +11,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/base/quantity.h"
 #include "common/pure/event/joint.h"
+#include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
@@ -66,6 +67,8 @@ static enum apm_err set_parameter(struct genesis_choices *parameters, const char
         return command_fail(error, APM_ERR_USAGE,
                             "--parameter: \"%s\" needs a number from %llu to %llu", text,
                             (unsigned long long)bounds.min, (unsigned long long)bounds.max);
+    if (parameter_opens_reads(log_text(text)))
+        return command_fail(error, APM_ERR_USAGE, "--parameter %s: " PARAMETER_CLOSED_TEXT, text);
     *value = number;
     parameters->names_rules |= value == &parameters->rules_version;
     return APM_OK;

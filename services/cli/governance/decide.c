@@ -11,6 +11,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/acts_submit.h"
+#include "services/cli/governance/closing.h"
 #include "services/cli/governance/new_root.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/raise_limit.h"
@@ -237,6 +238,8 @@ int decide_propose(const struct invocation *invocation, const char *type, json_t
     board_destroy(&board);
     json_decref(event);
     if (err == APM_OK)
+        closing_print(invocation, proposal);
+    if (err == APM_OK)
         err = decide_approve_with(invocation, invocation->command->min, proposal, &error);
     const int code = err == APM_OK ? decide_finish(invocation, proposal, ret_is_made)
                                    : say_error(invocation, &error);
@@ -331,7 +334,8 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
     char kept[RAISE_ASSIGNMENT_BYTES];
     bool is_made;
 
-    if (ask_when_loaded(invocation, "parameters", &body, &error) != APM_OK)
+    if (closing_refuse_opening(assignment, &error) != APM_OK ||
+        ask_when_loaded(invocation, "parameters", &body, &error) != APM_OK)
         return say_error(invocation, &error);
     assignment = raise_limit_keep_default(body, assignment, kept);
     json_int_t number = (json_int_t)json_u64(body, "changes") + 1;

@@ -15,7 +15,7 @@
 int decide_propose(const struct invocation *invocation, const char *type, json_t *payload,
                    bool *ret_is_made);
 
-/* The same for an assignment, as in "reads_open=0": the next change of the parameters. */
+/* The same for an assignment, as in "room=512MiB": the next change of the parameters. */
 int decide_parameter(const struct invocation *invocation, const char *assignment);
 
 /* The board's open proposal of this change with its approvals, or else a new one that stays open

@@ -6,6 +6,7 @@
 #include "common/pure/event/outcome.h"
 #include "common/pure/governance/rules.h"
 #include "services/cli/governance/acts_text.h"
+#include "services/cli/governance/closing.h"
 #include "services/cli/governance/replacement.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/output/output_json.h"
@@ -234,6 +235,8 @@ void proposal_report(const struct invocation *invocation, const struct proposal 
 {
     if (say_is_json(invocation)) {
         json_t *json = report_json(proposal);
+        if (file == nullptr)
+            closing_add_json(invocation, proposal, json);
         output_json(json);
         json_decref(json);
         return;
@@ -271,6 +274,7 @@ void proposal_report_notice(const struct invocation *invocation, const struct bo
 {
     if (say_is_json(invocation)) {
         json_t *json = report_json(notice->proposal);
+        closing_add_json(invocation, notice->proposal, json);
         (void)json_object_set_new(json, "state", json_string(proposal_state_text(board, notice)));
         (void)json_object_set_new(json, "proposed_by", json_string(notice->author));
         output_json(json);
@@ -294,6 +298,7 @@ void proposal_report_notice(const struct invocation *invocation, const struct bo
         return;
     }
     proposal_report_author(notice);
+    closing_print(invocation, notice->proposal);
     proposal_report_next(notice->proposal, file);
     if (file == nullptr && board_is_stuck(board, notice) &&
         notice->proposal->void_cause == OUTCOME_APPLIED)

@@ -53,9 +53,8 @@ bool say_has_progress(void)
     return isatty(STDERR_FILENO) == 1 && term != nullptr && strcmp(term, "dumb") != 0;
 }
 
-static void say_json(const struct invocation *invocation, const struct command_error *error)
+static void say_json(const struct command_error *error)
 {
-    const struct override_warning warning = command_find_overrides(invocation);
     json_t *object =
         json_pack("{s:s, s:s}", "code", apm_err_name(error->err), "message", error->message);
     if (object == nullptr)
@@ -64,8 +63,6 @@ static void say_json(const struct invocation *invocation, const struct command_e
         (void)json_object_set_new(object, "hint", json_string(error->hint));
     if (json_array_size(error->causes) > 0)
         (void)json_object_set(object, "causes", error->causes);
-    if (warning.text[0] != 0)
-        (void)json_object_set_new(object, "warning", json_string(warning.text));
     (void)json_dumpf(object, stderr, JSON_COMPACT);
     (void)fputc('\n', stderr);
     json_decref(object);
@@ -101,15 +98,15 @@ static const char *usual_hint(enum apm_err err)
     return "";
 }
 
-/* WORD as a shell has to read it. */
-static void quote_word(const char *word, struct next_command *ret_quoted)
+struct next_command say_quoted(const char *word)
 {
-    char *out = ret_quoted->text;
-    const char *end = out + sizeof(ret_quoted->text) - sizeof("'\\''") - 1;
+    struct next_command quoted;
+    char *out = quoted.text;
+    const char *end = out + sizeof(quoted.text) - sizeof("'\\''") - 1;
 
     if (strpbrk(word, " '\"\\$&;|<>()*?[]{}#!~`%") == nullptr) {
-        (void)snprintf(out, sizeof(ret_quoted->text), "%s", word);
-        return;
+        (void)snprintf(out, sizeof(quoted.text), "%s", word);
+        return quoted;
     }
     *out++ = '\'';
     for (; *word != 0 && out < end; word++)
@@ -119,6 +116,7 @@ static void quote_word(const char *word, struct next_command *ret_quoted)
             *out++ = *word;
     *out++ = '\'';
     *out = 0;
+    return quoted;
 }
 
 /* As the user's name in `createdb --owner apm2`. An option that ends a command has punctuation or a
@@ -170,7 +168,7 @@ struct next_command say_next(const struct invocation *invocation, const char *co
     const char *node = node_named(invocation, command);
     if ((cluster == nullptr && node == nullptr) || strstr(command, "--dir") != nullptr)
         return next;
-    quote_word(cluster != nullptr ? cluster : "", &quoted);
+    quoted = say_quoted(cluster != nullptr ? cluster : "");
     size_t used = 0;
     for (const char *at = command; *at != 0 && used + 1 < sizeof(next.text);) {
         bool is_named = is_about_cluster(command, at);
@@ -228,7 +226,7 @@ int say_error(const struct invocation *invocation, const struct command_error *e
     keep_namespace(invocation, &said);
     (void)fflush(stdout);
     if (say_is_json(invocation)) {
-        say_json(invocation, &said);
+        say_json(&said);
         json_decref(said.causes);
         return apm_err_exit(said.err);
     }

@@ -37,6 +37,8 @@ struct next_command {
     char text[768];
 };
 struct next_command say_next(const struct invocation *invocation, const char *command);
+/* One word of such a command, as a shell has to read it. */
+struct next_command say_quoted(const char *word);
 
 /* Prints it and returns the exit code of its err; prints nothing for APM_OK. */
 int say_error(const struct invocation *invocation, const struct command_error *error);

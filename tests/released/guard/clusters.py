@@ -95,6 +95,7 @@ class Cluster:
 
     def run(self, *args, is_patient=True, **options):
         """A patient command does not give up when the machine is slow."""
+        is_patient &= not any(str(word).startswith("--timeout") for word in args)
         patience = [f"--timeout={PATIENCE_S}s"] if is_patient and self.is_patient else []
         return self.work.run([self.build.apm2, *patience, *args], self.env, **options)
 

@@ -12,6 +12,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import open_consortium
 from amended import work_through_amendments
 from clusters import Cluster, DevCluster, RestoredCluster, psql
 from fixtures import releases
@@ -226,6 +227,8 @@ def check_upgrade(report, release, promise):
             load = Load(remote(cluster, release), f"{cluster.net}.1")
             work.callback(load.stop)
             load.await_turns()
+            old = Cluster(work, release)
+            open_consortium.found(old)
         first, second, third, last = cluster.nodes
         with report.step("one new node works among three old ones"):
             replace_node(cluster, first, TODAY)
@@ -247,12 +250,19 @@ def check_upgrade(report, release, promise):
                 replace_node(cluster, node, TODAY)
                 expect_states(cluster, [first, node])
                 load.await_turns()
+        with report.check("the command lists who reads beyond its grants, also after restarts"):
+            open_consortium.read_beyond(old)
+            for node in cluster.nodes:
+                replace_node(cluster, node, TODAY)
+            open_consortium.prepare_the_move(cluster)
         with report.step(f"the cluster moves to rules {newest_rules(TODAY)}, if it lacks them"):
             move_to_rules(cluster, newest_rules(TODAY))
             load.await_turns()
         with report.check("no call of the old clients has failed, and they keep their leases"):
             load.await_ttl()
             load.finish()
+        with report.check("the old consortium's private prefixes are private, and it has no veto"):
+            open_consortium.expect_closed(old, cluster)
         use_old_programs(report, "after the upgrade", cluster, release, promise)
         with report.check("after the upgrade: the old command meets a queue"):
             meet_a_queue(Cluster(work, release), cluster)

@@ -1,0 +1,220 @@
+#include "services/cli/governance/closing.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/keys/card.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/event/rights.h"
+#include "common/pure/governance/parameter.h"
+#include "common/pure/governance/rules.h"
+#include "common/pure/object/object_fact.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/line/confirm.h"
+
+constexpr unsigned NODE_WAIT_MS = 3000;
+
+struct survey {
+    const struct invocation *invocation;
+    json_t *spaces;  /* as `namespace list` has them */
+    json_t *readers; /* {"key", "namespace", "prefix"} */
+    json_t *unheard; /* the names of the nodes whose notes are missing or incomplete */
+};
+
+/* ---- the nodes' notes ---- */
+
+static bool covers(const json_t *wider, const json_t *reader)
+{
+    return json_equal(json_object_get(wider, "key"), json_object_get(reader, "key")) &&
+           json_equal(json_object_get(wider, "namespace"), json_object_get(reader, "namespace")) &&
+           span_begins_with(log_text(json_text(reader, "prefix")),
+                            log_text(json_text(wider, "prefix")));
+}
+
+/* Another organisation's node may send anything, and the result becomes a command. */
+static bool is_well_formed(const json_t *reader)
+{
+    struct key key;
+
+    return json_field_hex(reader, "key", sizeof(key), key.b) &&
+           card_id_is_valid(json_text(reader, "namespace")) &&
+           json_is_string(json_object_get(reader, "prefix")) &&
+           (json_text(reader, "prefix")[0] == 0 ||
+            object_name_is_valid(log_text(json_text(reader, "prefix")), EVENT_RESOURCE_MAX));
+}
+
+static void add_reader(json_t *readers, const json_t *reader)
+{
+    for (size_t i = json_array_size(readers); i-- > 0;) {
+        if (covers(json_array_get(readers, i), reader))
+            return;
+        if (covers(reader, json_array_get(readers, i)))
+            (void)json_array_remove(readers, i);
+    }
+    (void)json_array_append_new(
+        readers, json_pack("{s:s, s:s, s:s}", "key", json_text(reader, "key"), "namespace",
+                           json_text(reader, "namespace"), "prefix", json_text(reader, "prefix")));
+}
+
+static void hear_nodes(struct survey *survey, const struct cluster *cluster)
+{
+    const struct question question = {"wide_reads", .timeout_ms = NODE_WAIT_MS, .cluster = cluster};
+
+    for (const struct cluster_node *node = cluster->nodes; node < cluster->nodes + cluster->n;
+         node++) {
+        json_t *body = nullptr;
+        if ((node->run_dir[0] == 0 && cluster->actor_key[0] == 0) ||
+            ask_one(node, &question, &body, &(struct command_error){0}) != APM_OK ||
+            json_flag(body, "incomplete"))
+            (void)json_array_append_new(survey->unheard, json_string(node->name));
+        const json_t *readers = json_object_get(body, "wide_reads");
+        for (size_t i = 0; i < json_array_size(readers); i++)
+            if (is_well_formed(json_array_get(readers, i)))
+                add_reader(survey->readers, json_array_get(readers, i));
+        json_decref(body);
+    }
+}
+
+/* ---- what each key needs ---- */
+
+static bool is_joint(const struct survey *survey, const char *space)
+{
+    for (size_t i = 0; i < json_array_size(survey->spaces); i++)
+        if (strcmp(json_text(json_array_get(survey->spaces, i), "name"), space) == 0)
+            return json_flag(json_array_get(survey->spaces, i), "joint");
+    return false;
+}
+
+static char *grant_for(const struct survey *survey, const json_t *reader)
+{
+    const char *key = json_text(reader, "key"), *prefix = json_text(reader, "prefix");
+    const char *space = json_text(reader, "namespace");
+    const struct hash digest = hash_bytes(log_text(prefix));
+
+    if (!is_joint(survey, space))
+        return mem_printf("apm2 capability grant read-%.8s-%.6s --grantee %s --right " RIGHT_TO_READ
+                          "%s%s --namespace %s",
+                          key, hash_to_text(&digest).text, key, prefix[0] != 0 ? " --prefix " : "",
+                          prefix[0] != 0 ? say_quoted(prefix).text : "", space);
+    char *quoted = json_dumps(json_object_get(reader, "prefix"), JSON_ENCODE_ANY);
+    char *text =
+        mem_printf("in the consortium's file, under `readers`: {%s%s, keys: [%s]}, or with "
+                   "`members` for a member's own key",
+                   prefix[0] != 0 ? "prefix: " : "all: true", prefix[0] != 0 ? quoted : "", key);
+    free(quoted);
+    return text;
+}
+
+static void describe_readers(const struct survey *survey)
+{
+    for (size_t i = 0; i < json_array_size(survey->readers); i++) {
+        json_t *reader = json_array_get(survey->readers, i);
+        char *grant = grant_for(survey, reader);
+        (void)json_object_set_new(reader, "needs", json_string(grant));
+        free(grant);
+    }
+}
+
+/* A new reference. nullptr: the proposal does not close reads. */
+static json_t *survey_for(const struct invocation *invocation, const struct proposal *proposal)
+{
+    struct command_error ignored = {0};
+    struct cluster cluster, others;
+    json_t *body = nullptr;
+
+    if (proposal_rules(proposal) < RULES_CLOSED_READS ||
+        cluster_open(invocation, &cluster, &ignored) != APM_OK ||
+        ask_when_loaded(invocation, "parameters", &body, &ignored) != APM_OK)
+        return nullptr;
+    const uint64_t rules = json_u64(json_object_get(body, "parameters"), "rules_version");
+    json_decref(body);
+    body = nullptr;
+    if (rules >= RULES_CLOSED_READS ||
+        ask_when_loaded(invocation, "namespaces", &body, &ignored) != APM_OK)
+        return nullptr;
+
+    struct survey survey = {invocation, json_object_get(body, "namespaces"), json_array(),
+                            json_array()};
+    hear_nodes(&survey, &cluster);
+    if (cluster.n == 1 && cluster.nodes[0].run_dir[0] != 0 &&
+        cluster_others(&cluster, &others, &ignored) == APM_OK)
+        hear_nodes(&survey, &others);
+    describe_readers(&survey);
+    json_decref(body);
+    return json_pack("{s:o, s:o}", "readers", survey.readers, "nodes_not_heard", survey.unheard);
+}
+
+/* ---- showing it ---- */
+
+static void print_readers(const json_t *readers)
+{
+    if (json_array_size(readers) > 0)
+        (void)fputs(
+            "These keys have read beyond their prefixes, which the new rules refuse. If a key "
+            "is to go on, give it its grant first:\n",
+            stderr);
+    for (size_t i = 0; i < json_array_size(readers); i++) {
+        const json_t *reader = json_array_get(readers, i);
+        const char *prefix = json_text(reader, "prefix");
+        (void)fprintf(stderr, "  %.12s has read %s in %s\n      %s\n", json_text(reader, "key"),
+                      prefix[0] != 0 ? prefix : "names of all kinds",
+                      json_text(reader, "namespace"), json_text(reader, "needs"));
+    }
+}
+
+/* Returns how many keys it has listed. */
+static size_t print(const struct invocation *invocation, const struct proposal *proposal)
+{
+    json_t *survey = say_is_json(invocation) ? nullptr : survey_for(invocation, proposal);
+
+    if (survey == nullptr)
+        return 0;
+    const json_t *unheard = json_object_get(survey, "nodes_not_heard");
+    const size_t n = json_array_size(json_object_get(survey, "readers"));
+    (void)fflush(stdout);
+    print_readers(json_object_get(survey, "readers"));
+    if (n == 0)
+        (void)fputs("No key is known to have read beyond its prefixes since the nodes' upgrade.\n",
+                    stderr);
+    for (size_t i = 0; i < json_array_size(unheard); i++)
+        (void)fprintf(stderr, "%s%s", i == 0 ? "This lacks reads at " : ", ",
+                      json_string_value(json_array_get(unheard, i)));
+    if (json_array_size(unheard) > 0)
+        (void)fputs(". Each operator sees those of its own node when it approves.\n", stderr);
+    json_decref(survey);
+    return n;
+}
+
+void closing_print(const struct invocation *invocation, const struct proposal *proposal)
+{
+    (void)print(invocation, proposal);
+}
+
+enum apm_err closing_review(const struct invocation *invocation, const struct proposal *proposal,
+                            struct command_error *ret_error)
+{
+    return print(invocation, proposal) > 0 && confirm_has_person(invocation)
+               ? confirm(invocation, "you approve the move without these changes", ret_error)
+               : APM_OK;
+}
+
+void closing_add_json(const struct invocation *invocation, const struct proposal *proposal,
+                      json_t *report)
+{
+    json_t *survey = survey_for(invocation, proposal);
+
+    if (survey != nullptr)
+        (void)json_object_set_new(report, "before_the_move", survey);
+}
+
+enum apm_err closing_refuse_opening(const char *assignment, struct command_error *ret_error)
+{
+    if (!parameter_opens_reads(log_text(assignment)))
+        return APM_OK;
+    (void)command_fail(ret_error, APM_ERR_USAGE, "%s: " PARAMETER_CLOSED_TEXT, assignment);
+    command_hint(ret_error, "apm2 capability grant ID --grantee KEY --right " RIGHT_TO_READ
+                            " --prefix PREFIX");
+    return APM_ERR_USAGE;
+}
