@@ -53,10 +53,11 @@ PATIENT=(${E2E_PATIENCE_S:+--timeout "${E2E_PATIENCE_S}s"})
 
 # A crash fails the test even where the command is expected to fail.
 apm2() {
-    local status=0
+    local status=0 words=$*
     [[ " $*" == *' --timeout'* ]] || set -- "${PATIENT[@]}" "$@"
+    [[ " ${words%% -- *}" == *' --cluster'* ]] || set -- --cluster "$DIR" "$@"
     timeout -k 5 "${APM2_LIMIT_S:-$((120 + ${E2E_PATIENCE_S:-0}))}" \
-        "$APM2_BIN" --cluster "$DIR" --no-color "$@" || status=$?
+        "$APM2_BIN" --no-color "$@" || status=$?
     case $status in
     132 | 134 | 135 | 136 | 139) fail "apm2 $* was ended by signal $((status - 128))" ;;
     esac

@@ -37,7 +37,7 @@ declare -A arguments=(
     ["consensus rotate-key"]="--id n9 --key-file key.pem"
     ["consensus reinstate"]="--id n9"
     ["governance replace-t0"]="--t0-key key.pem --threshold 1"
-    ["governance set-parameter"]="reads_open=1"
+    ["governance set-parameter"]="reads_open=0"
     ["governance show"]="0123abcd"
     ["governance approve"]="0123abcd"
     ["governance sign"]="genesis.json --key key.pem"

@@ -16,10 +16,11 @@ is_logged() { # NAME PATTERN
 }
 
 for name in noisy quiet stranger; do must apm2 key new --output $name.pem; done
-expect 0 apm2 capability grant noisy --grantee noisy.pem --right '*/*' --prefix a/ --prefix mine/
-says '--prefix is given more than once'
-expect 1 apm2 capability grant noisy --grantee noisy.pem --right '*/*' --ttl 1h --ttl 2h --json
-[[ $(jq -r .warning said) == --ttl* ]] || fail "the error is no single object: $(<said)"
+grant=(capability grant noisy --grantee noisy.pem --right '*/*')
+expect 64 apm2 "${grant[@]}" --ttl 1h --ttl 2h --json
+[[ $(jq -r .message said) == --ttl* ]] || fail "the error is no single object: $(<said)"
+expect 64 apm2 "${grant[@]}" --ttl 0s
+must apm2 "${grant[@]}" --prefix mine/
 must apm2 capability grant quiet --grantee quiet.pem --right '*/*' --prefix mine/
 
 for i in {1..1000}; do

@@ -6,7 +6,7 @@
 . "$E2E_HERE/gateway.sh"
 . "$E2E_HERE/python.sh"
 
-must apm2 gateway add all --prefix ''
+must apm2 gateway add all --all
 export GATEWAYS='' GATEWAY_PIDS=''
 for i in 11 12 13 14; do
     gateway_start "gateway$i" "$E2E_NET.$i" --gateway-listen "http://all@$E2E_NET.$i:2379"

@@ -7,7 +7,7 @@
 
 gateways_up
 must apm2 governance set-parameter reads_open=0
-auth=(-H "Authorization: Bearer $(caller_add reader --prefix '')")
+auth=(-H "Authorization: Bearer $(caller_add reader --all)")
 
 # The context "silent" has one node, which accepts connections and says nothing. "mixed" has the
 # real nodes behind it.

@@ -18,7 +18,7 @@ if ! cmp -s "$pins" "$venv/installed.txt"; then
 fi
 
 # Without a prefix, so that random names reach the cluster.
-token=$(caller_add tester --prefix '' --right '*/*')
+token=$(caller_add tester --all --right '*/*')
 must apm2 schema register "$root/docs/examples/order.json" --prefix orders/
 # What the file's examples name.
 must apm2 lease issue jobs/report --holder worker-1 --ttl 1h

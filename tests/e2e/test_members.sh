@@ -116,22 +116,18 @@ has_equal_ledgers() {
 wait_until 20 "n1 and n2 compare the new namespace" has_equal_ledgers "${new[@]}"
 wait_until 20 "and the kernel's as before" has_equal_ledgers
 
-# ---- a parameter: who has no right in a namespace reads nothing there ----
+# ---- who has no right in a namespace reads nothing there, and no parameter changes that ----
 
-may_read() {
-    apm2 --cluster "$DIR/genesis.json" --node n3 lease list --key "$WORK/clerk.pem" \
-        >"$WORK/read" 2>&1
-}
-may_read || fail "the clerk cannot read the kernel: $(<"$WORK/read")"
+clerk=(--node n3 --key "$WORK/clerk.pem")
+apm2 lease list "${clerk[@]}" >"$WORK/read" 2>&1 && fail "the clerk reads the kernel"
+grep -q 'may not read' "$WORK/read" || fail "the clerk is told: $(<"$WORK/read")"
+[[ $(apm2 namespace list "${clerk[@]}" --json | jq -c '[.namespaces[].name]') == '["payments"]' ]] ||
+    fail "the clerk lists: $(apm2 namespace list "${clerk[@]}")"
 apm2 governance set-parameter reads_open=0 --approve-with "${t0[@]}" >"$WORK/parameter" 2>&1 ||
     fail "set-parameter: $(<"$WORK/parameter")"
-has_closed_reads() {
-    ! may_read && grep -q 'may not read' "$WORK/read"
-}
-wait_until 30 "the clerk may not read the kernel" has_closed_reads
-apm2 governance set-parameter reads_open=1 --approve-with "${t0[@]}" >"$WORK/parameter" 2>&1 ||
-    fail "set-parameter back: $(<"$WORK/parameter")"
-wait_until 30 "the clerk may read again" may_read
+apm2 governance set-parameter reads_open=1 --approve-with "${t0[@]}" >"$WORK/parameter" 2>&1 &&
+    fail "reads can be opened"
+grep -q gateway/read "$WORK/parameter" || fail "set-parameter: $(<"$WORK/parameter")"
 
 # ---- the clock of a namespace ----
 

@@ -33,10 +33,6 @@ static enum apm_err read_scope(const struct invocation *invocation, struct calle
     (void)snprintf(file->space, sizeof(file->space), "%s",
                    space != nullptr ? space : NAMESPACE_KERNEL);
     (void)snprintf(own_prefix, sizeof(own_prefix), "%s/", name);
-    for (uint32_t i = 0; i < invocation->n_repeats; i++)
-        if (invocation->repeats[i].option == OPTION_prefix ||
-            invocation->repeats[i].option == OPTION_and_prefix)
-            warn_of_star_in_prefix(invocation->repeats[i].value);
     if (grant_plan_read(invocation, &defaults, ret_plan, error) != APM_OK)
         return error->err;
     file->grants = ret_plan->grants;

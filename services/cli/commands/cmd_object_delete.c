@@ -106,14 +106,16 @@ static int delete_prefix(const struct invocation *invocation)
 
 int cmd_object_delete(const struct invocation *invocation)
 {
-    if ((invocation->n_args == 1) == has_option(invocation, OPTION_prefix))
-        return say_usage(invocation, "name either an object, or a prefix with --prefix");
+    if (invocation->n_args + has_option(invocation, OPTION_prefix) +
+            has_option(invocation, OPTION_all) !=
+        1)
+        return say_usage(invocation, "name either an object, or a prefix with --prefix, or --all");
     note_name_like_prefix(invocation);
     if (invocation->n_args == 1)
         return object_write_one(
             invocation, (struct apm2_change){.name = invocation->args[0], .is_delete = true});
     if (has_option(invocation, OPTION_if_revision) || has_option(invocation, OPTION_request_id))
         return say_usage(invocation, "--if-revision and --request-id go with one object, not with "
-                                     "--prefix");
+                                     "--prefix or --all");
     return delete_prefix(invocation);
 }

@@ -97,6 +97,8 @@ int cmd_object_list(const struct invocation *invocation)
 
     if (invocation->n_args == 1 && has_option(invocation, OPTION_prefix))
         return say_usage(invocation, "give the prefix once: as PREFIX, or with --prefix");
+    if (invocation->n_args == 1 && strchr(invocation->args[0], '*') != nullptr)
+        return say_usage(invocation, "PREFIX " PARSE_NO_PATTERN);
     if (read_limit(invocation, &selection.limit, &error) != APM_OK)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_state)) /* validators have no index of states */

@@ -40,51 +40,6 @@ bool has_option(const struct invocation *invocation, enum option option)
     return invocation->option[option] != nullptr;
 }
 
-static bool overrides(enum option option, const char *earlier, const char *later)
-{
-    if (strcmp(earlier, later) == 0)
-        return false;
-    if (option == OPTION_parameter)
-        return strncmp(earlier, later, strcspn(earlier, "=") + 1) == 0;
-    return !option_is_repeated(option);
-}
-
-static bool takes_several_prefixes(const struct command *command)
-{
-    return command == command_find("etcd import") || command == command_find("etcd export");
-}
-
-static bool is_overridden(const struct invocation *invocation, enum option option)
-{
-    if (option == OPTION_prefix && takes_several_prefixes(invocation->command))
-        return false;
-    for (uint32_t later = 0; later < invocation->n_repeats; later++)
-        for (uint32_t i = 0; i < later && invocation->repeats[later].option == option; i++)
-            if (invocation->repeats[i].option == option &&
-                overrides(option, invocation->repeats[i].value, invocation->repeats[later].value))
-                return true;
-    return false;
-}
-
-struct override_warning command_find_overrides(const struct invocation *invocation)
-{
-    struct override_warning warning = {""};
-    char name[OPTION_NAME_BYTES];
-
-    for (uint32_t i = 0; i < OPTION_END; i++) {
-        if (!is_overridden(invocation, (enum option)i))
-            continue;
-        const size_t size = strlen(warning.text);
-        option_spell((enum option)i, name);
-        (void)snprintf(warning.text + size, sizeof(warning.text) - size,
-                       "%s--%s is given more than once%s, and only the last value is used%s",
-                       size > 0 ? "; " : "", name, i == OPTION_parameter ? " for one name" : "",
-                       i == OPTION_actor_key ? " (for several organisations, use --actor-key t0)"
-                                             : "");
-    }
-    return warning;
-}
-
 /* After an unquoted connection string, any stray word may be a piece of its password. */
 static struct quote quote_stray(const struct parse *parse, const char *word)
 {
@@ -317,6 +272,83 @@ static enum parse_verdict check_options(struct parse *parse)
     return PARSE_OK;
 }
 
+static bool is_one_of(const struct command *command, const char *words, const char *other_words)
+{
+    return strcmp(command->words, words) == 0 || strcmp(command->words, other_words) == 0;
+}
+
+static bool conflict(const struct command *command, enum option option, const char *earlier,
+                     const char *later)
+{
+    if (strcmp(earlier, later) == 0)
+        return false;
+    if (option == OPTION_parameter)
+        return strncmp(earlier, later, strcspn(earlier, "=") + 1) == 0;
+    return !option_is_repeated(option) &&
+           !(option == OPTION_prefix && is_one_of(command, "etcd import", "etcd export"));
+}
+
+static const char *advice_on_repeat(const struct command *command, enum option option)
+{
+    if (option == OPTION_actor_key)
+        return "; for several organisations, use --actor-key t0";
+    if (option == OPTION_prefix && command->options(OPTION_and_prefix))
+        return "; give further prefixes with --and-prefix";
+    return option == OPTION_parameter ? " for one name" : "; give it once";
+}
+
+/* An empty value usually comes from a variable that is not set. It may stand where it can only
+ * leave out a text, or show more of what the user may read anyway. */
+static bool may_be_empty(const struct invocation *invocation, enum option option)
+{
+    if (option == OPTION_prefix)
+        return invocation->command->only_reads;
+    return option == OPTION_reason || option == OPTION_etcd_read;
+}
+
+static const char *advice_on_empty(const struct command *command, enum option option)
+{
+    if (option != OPTION_prefix)
+        return "";
+    if (command->options(OPTION_all))
+        return "; for all names, give --all";
+    return command->options(OPTION_reset) ? "; for the parent's prefix, give --reset prefix"
+                                          : "; give one, or leave the option out";
+}
+
+/* A type that has a star in its prefix can still be looked at and changed. */
+static bool takes_no_star(const struct command *command, enum option option)
+{
+    if (option == OPTION_prefix)
+        return strncmp(command->words, "schema ", 7) != 0 ||
+               strcmp(command->words, "schema register") == 0;
+    return option == OPTION_and_prefix || option == OPTION_etcd_read || option == OPTION_etcd_write;
+}
+
+/* No message shows a value, which may be secret. */
+static enum parse_verdict check_values(struct parse *parse)
+{
+    const struct invocation *invocation = parse->invocation;
+    const struct command *command = invocation->command;
+    char name[OPTION_NAME_BYTES];
+
+    for (uint32_t later = 0; later < invocation->n_repeats; later++) {
+        const enum option option = invocation->repeats[later].option;
+        const char *value = invocation->repeats[later].value;
+        option_spell(option, name);
+        if (value[0] == 0 && !may_be_empty(invocation, option))
+            return bad(parse, "--%s is empty%s", name, advice_on_empty(command, option));
+        if (strchr(value, '*') != nullptr && takes_no_star(command, option))
+            return bad(parse, "--%s " PARSE_NO_PATTERN, name);
+        for (uint32_t i = 0; i < later; i++)
+            if (invocation->repeats[i].option == option &&
+                conflict(command, option, invocation->repeats[i].value, value))
+                return bad(parse, "--%s is given with different values%s", name,
+                           advice_on_repeat(command, option));
+    }
+    return PARSE_OK;
+}
+
 static enum parse_verdict take_positionals(struct parse *parse, uint32_t n_words)
 {
     struct invocation *invocation = parse->invocation;
@@ -362,6 +394,8 @@ enum parse_verdict command_parse(int n, char *const *argv, struct invocation *re
         verdict = check_options(&parse);
     if (verdict == PARSE_OK)
         verdict = take_positionals(&parse, n_words);
+    if (verdict == PARSE_OK && !has_option(ret_invocation, OPTION_help))
+        verdict = check_values(&parse);
     return verdict;
 }
 

@@ -49,6 +49,7 @@ struct command {
     const char *positionals;
     uint32_t min, max;
     option_set options;
+    bool only_reads; /* its effect is READS */
     const char *summary;
     const char *details;
     int (*run)(const struct invocation *invocation); /* returns the exit code */
@@ -70,6 +71,8 @@ struct invocation {
 };
 
 #define PARSE_MESSAGE_BYTES 512u
+#define PARSE_NO_PATTERN                                                                           \
+    "is not a pattern; for all names that begin with jobs/, write jobs/ without *"
 
 enum parse_verdict {
     PARSE_OK,
@@ -86,13 +89,6 @@ enum parse_verdict command_parse(int n, char *const *argv, struct invocation *re
 bool has_option(const struct invocation *invocation, enum option option);
 /* Is this one of the values that were given for the option? */
 bool has_value(const struct invocation *invocation, enum option option, const char *value);
-
-/* Names the options of which a later value has replaced a different one; empty if there is none.
- * It shows no value, because values may be secret. */
-struct override_warning {
-    char text[PARSE_MESSAGE_BYTES];
-};
-struct override_warning command_find_overrides(const struct invocation *invocation);
 
 /* Whether it does not work without the option. */
 bool command_requires(const struct command *command, enum option option);

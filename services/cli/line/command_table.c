@@ -14,8 +14,10 @@ OPTION_SET(option_is_repeated, REPEATED_OPTIONS)
 COMMANDS(COMMAND_OPTIONS)
 #undef COMMAND_OPTIONS
 
+enum { READS, WORKS, CHANGES };
 #define COMMAND_ROW(name, effect, words, positionals, min, max, options, summary, details)         \
-    {words, positionals, min, max, options_of_##name, summary, details, cmd_##name},
+    {words,           positionals, min,     max,       options_of_##name,                          \
+     effect == READS, summary,     details, cmd_##name},
 const struct command command_table[] = {COMMANDS(COMMAND_ROW)};
 #undef COMMAND_ROW
 

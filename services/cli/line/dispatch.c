@@ -63,21 +63,6 @@ static int run_command(const struct invocation *invocation)
     return exit_code;
 }
 
-/* A repeated option is no error, because scripts override their own defaults in this way. With
- * --json they read a failure's standard error as one object, which then holds the warning. */
-static int run_and_warn(const struct invocation *invocation)
-{
-    const struct override_warning warning = command_find_overrides(invocation);
-    const bool warns_first = !say_is_json(invocation) || invocation->program != nullptr;
-
-    if (warning.text[0] != 0 && warns_first)
-        (void)fprintf(stderr, "apm2: warning: %s\n", warning.text);
-    const int exit_code = run_command(invocation);
-    if (warning.text[0] != 0 && !warns_first && exit_code == 0)
-        (void)fprintf(stderr, "apm2: warning: %s\n", warning.text);
-    return exit_code;
-}
-
 /* A login's key has rights in one namespace, so that is the default of what it signs. */
 static void default_to_login(struct invocation *invocation)
 {
@@ -108,7 +93,7 @@ static int run(int argc, char **argv, struct invocation *invocation)
     if (is_help)
         return help_print(stdout, invocation->command);
     default_to_login(invocation);
-    return run_and_warn(invocation);
+    return run_command(invocation);
 }
 
 /* A result that never left the process is no success, whatever the command did. */

@@ -112,28 +112,9 @@ enum apm_err parse_check_names(const struct invocation *invocation, struct comma
     return APM_OK;
 }
 
-void warn_of_star_in_prefix(const char *prefix)
-{
-    const char *star = strchr(prefix, '*');
-
-    if (star == nullptr)
-        return;
-    (void)fprintf(stderr,
-                  "apm2: warning: --prefix is not a pattern, so its * matches only a star; ");
-    if (star == prefix)
-        (void)fprintf(stderr, "for all resources, leave --prefix out\n");
-    else
-        (void)fprintf(stderr, "for all names that begin with %.*s, use --prefix %.*s\n",
-                      (int)(star - prefix), prefix, (int)(star - prefix), prefix);
-}
-
 const char *parse_prefix(const struct invocation *invocation)
 {
-    const char *prefix = invocation->option[OPTION_prefix];
-
-    if (prefix != nullptr)
-        warn_of_star_in_prefix(prefix);
-    return prefix;
+    return invocation->option[OPTION_prefix];
 }
 
 enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,

@@ -34,9 +34,7 @@ struct bounds {
 [[nodiscard]] enum apm_err parse_check_names(const struct invocation *invocation,
                                              struct command_error *ret_error);
 
-/* --prefix, or nullptr. A star is legal in the name of a resource, so it only draws a warning. */
 const char *parse_prefix(const struct invocation *invocation);
-void warn_of_star_in_prefix(const char *prefix);
 
 /* --timeout, else `default_ms`; a malformed one is a usage error. */
 [[nodiscard]] enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,

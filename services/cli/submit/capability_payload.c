@@ -65,7 +65,10 @@ enum apm_err capability_terms(const struct invocation *invocation, json_t **ret_
     if (err != APM_OK)
         return err;
     if (ttl_ms == 0 && has_option(invocation, OPTION_ttl))
-        (void)fprintf(stderr, "apm2: note: a --ttl of zero sets no expiry of its own\n");
+        return command_fail(ret_error, APM_ERR_USAGE, "--ttl: must be above zero; %s",
+                            invocation->command->options(OPTION_reset)
+                                ? "to end it now, revoke it; for its parent's end, give --reset ttl"
+                                : "without --ttl, a capability lasts as long as its parent");
 
     json_t *payload = json_pack("{s:o}", "rights", rights_of(invocation));
     if (ttl_ms > 0)
@@ -130,11 +133,7 @@ enum apm_err capability_amendment(const struct invocation *invocation, const cha
     (void)json_object_set_new(payload, "capability_id", json_string(id));
     if (!has_option(invocation, OPTION_right))
         (void)json_object_del(payload, "rights");
-    if (has_option(invocation, OPTION_ttl) && json_object_get(payload, "ttl_ms") == nullptr)
-        capability_reset(payload, "expires_at_ms");
-    if (prefix != nullptr && prefix[0] == 0)
-        capability_reset(payload, "resource_prefix");
-    else if (prefix != nullptr)
+    if (prefix != nullptr)
         (void)json_object_set_new(payload, "resource_prefix", json_string(prefix));
     *ret_payload = payload;
     return APM_OK;

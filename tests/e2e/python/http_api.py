@@ -443,7 +443,7 @@ class Callers(Case):
         self.assertEqual(sum("team/a" in json.dumps(item) for item in seen[3:]), 4)
 
     def test_rights_come_from_capabilities(self):
-        reader = self.caller("reader", "--read-only", "--prefix", "")
+        reader = self.caller("reader", "--read-only", "--all")
         wish = {"resource": f"{self.name}/a"}
         self.refused(403, "NO_RIGHT", reader.post, "leases/acquire", **wish)
         gift = {"subject": reader.get("caller")["key"], "rights": ["lease/*"]}

@@ -15,7 +15,6 @@ import apm2
 CLUSTER, WORK = Path(os.environ["APM2_CLUSTER"]), Path(os.environ["SLOW"])
 GENESIS = CLUSTER / "genesis.json"
 GATEWAY = (os.environ["E2E_NET"] + ".1", 2379)
-MANUAL = Path(__file__).resolve().parents[3] / "docs/capabilities.md"
 T0 = ["--approve-with", *(CLUSTER / f"t0/t0-{i}.pem" for i in (1, 2, 3)), "--wait"]
 SECRET = "classified"
 TYPE = {
@@ -23,7 +22,7 @@ TYPE = {
     "states": {"s": {}},
     "steps": {"t.Put": {"to": "s", "payload": {"type": "object"}}},
 }
-# The columns of the table: a namespace and a prefix.
+# A namespace and a prefix.
 PLACES = [("kernel", "own/"), ("kernel", "other/"), ("far", "far/")]
 tokens = {}
 
@@ -57,11 +56,6 @@ def n_records():
     return sum(space["records"] for space in spaces)
 
 
-def set_reads_open(value):
-    if json.loads(command("governance", "parameters").stdout)["parameters"]["reads_open"] != value:
-        command("governance", "set-parameter", f"reads_open={value}", *T0)
-
-
 def setUpModule():
     command("namespace", "create", "far", *T0)
     for space, prefix in PLACES:
@@ -83,14 +77,15 @@ def setUpModule():
 def by_command(key, space, prefix):
     name, proof = f"{prefix}x", WORK / "proof.json"
     lines = [f"{kind} {verb} {name}" for kind in ("lease", "object") for verb in ("get", "history")]
-    lines += [f"lease list --prefix {prefix}", f"object list {prefix}", "ledger tail --lines 99"]
-    lines += ["schema list --all", "capability list", f"proof get --seq 1 --output {proof}"]
-    for line in lines:
+    lines += [f"lease list --prefix {prefix}", f"object list {prefix}"]
+    lines += [f"proof get --object {name} --output {proof}"]
+    lists = ["lease list", "object list", "ledger tail --lines 99", "schema list --all"]
+    for line in lines + lists:
         words = [*line.split(), "--namespace", space, *(["--key", key] if key else [])]
         done = command(*words, cluster=GENESIS if key else CLUSTER, code=None)
         assert done.returncode == 77 or (done.returncode == 0 and done.stdout), done
         assert done.returncode == 0 or SECRET not in done.stdout + done.stderr, done
-        yield line, done.returncode == 0
+        yield line, done.returncode == 0 and (line in lines or prefix in done.stdout)
 
 
 def by_library(key, space, prefix):
@@ -101,7 +96,7 @@ def by_library(key, space, prefix):
             "get": lambda: session.objects.get(name),
             "list": lambda: session.objects.list(prefix),
             "watch": lambda: session.watch(name).next(30),
-            "records": lambda: session.records(0).next(30),
+            "records": lambda: session.records(0, resource=name).next(30),
             "proof": lambda: session.prove_lease(name),
         }
         for what, read in reads.items():
@@ -128,29 +123,20 @@ def by_gateway(_, space, prefix):
     yield "etcd", name.removeprefix("own/") in keys
 
 
+# Each with the key, the interfaces, and whether it reads each of the places.
 READERS = {
-    "An operator": (None, [by_command]),
-    "A key with a live": (WORK / "tenant.pem", [by_command, by_library]),
-    "A gateway's caller": (None, [by_gateway]),
-    "Any other key": (WORK / "revoked.pem", [by_command, by_library]),
+    "an operator": (None, [by_command], (True, True, True)),
+    "a key": (WORK / "tenant.pem", [by_command, by_library], (True, False, False)),
+    "a gateway's caller": (None, [by_gateway], (True, False, False)),
+    "a revoked key": (WORK / "revoked.pem", [by_command, by_library], (False, False, False)),
 }
 
 
 class Tenants(unittest.TestCase):
-    def test_the_table_of_the_manual(self):
-        section = MANUAL.read_text().split("## Who can read what")[1].split("\n## ")[0]
-        rows = [line.strip("| ").split(" | ") for line in section.splitlines() if line[:2] == "| "]
-        self.assertEqual(len(rows) - 1, len(READERS))
-        for is_open in (1, 0):
-            set_reads_open(is_open)
-            # test_prefix_reads.sh has the namespaces that limit reads.
-            unless = "unless reads there are by prefix"
-            meanings = {"yes": True, "no": False, unless: True}
-            meanings[f"with `reads_open=1`, {unless}"] = bool(is_open)
-            for (title, *cells), (name, reader) in zip(rows[1:], READERS.items(), strict=True):
-                self.assertTrue(title.startswith(name), title)
-                for cell, place in zip(cells, PLACES, strict=True):
-                    self.check_cell(*reader, place, meanings[cell])
+    def test_who_can_read_what(self):
+        for key, interfaces, cells in READERS.values():
+            for place, expected in zip(PLACES, cells, strict=True):
+                self.check_cell(key, interfaces, place, expected)
 
     def check_cell(self, key, interfaces, place, expected):
         for interface in interfaces:
@@ -159,7 +145,6 @@ class Tenants(unittest.TestCase):
                 self.assertEqual(told, dict.fromkeys(told, expected))
 
     def test_a_refusal_stores_and_tells_nothing(self):
-        set_reads_open(0)
         before, key = n_records(), WORK / "tenant.pem"
         with apm2.connect(GENESIS, key, namespace="far") as session:
             for attempt in (
@@ -188,7 +173,6 @@ class Tenants(unittest.TestCase):
         command(*put)
 
     def test_a_revocation_ends_a_watch(self):
-        set_reads_open(1)
         with apm2.connect(GENESIS, new_key("watcher", "--right", "lease/issue")) as session:
             watch = session.records("now")
             command("object", "put", "seen", "value")

@@ -54,12 +54,6 @@ def raise_limits(drill):
     drill.site.decide("governance set-parameter", raised(drill.site, "objects_max"))
 
 
-def close_reads(drill):
-    for value in 0, 1:
-        drill.site.decide("governance set-parameter", f"reads_open={value}")
-        drill.settle()
-
-
 def raise_revisions(drill):
     """After a recovery they are higher already, and stay as they are."""
     drill.site.decide("governance set-parameter", "revisions=1000000")

@@ -71,7 +71,6 @@ OPERATIONS = [
         parameter=validators.previous_rules,
     ),
     Operation(validators.raise_limits, PARAMETER),
-    Operation(validators.close_reads, PARAMETER),
     Operation(validators.raise_revisions, PARAMETER),
     Operation(validators.withdraw_proposal, ["governance withdraw"]),
     Operation(validators.void_proposal, ["governance withdraw"]),

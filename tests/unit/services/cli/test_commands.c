@@ -42,8 +42,8 @@ static const struct good {
     {"event submit -", "event submit", 1, OPTION_END, nullptr},
     {"observe put -7 --id x", "observe put", 1, OPTION_id, "x"},
     {"event submit -- --odd-name", "event submit", 1, OPTION_END, nullptr},
-    {"event submit f --bundle 10 --bundle 20", "event submit", 1, OPTION_bundle, "20"},
-    {"lease issue db/primary --holder= --ttl 1s", "lease issue", 1, OPTION_holder, ""},
+    {"event submit f --bundle 20 --bundle 20", "event submit", 1, OPTION_bundle, "20"},
+    {"approval deny d/1 --reason=", "approval deny", 1, OPTION_reason, ""},
     {"lease issue --help", "lease issue", 0, OPTION_help, ""},
     {"help consensus status", "help", 2, OPTION_END, nullptr},
 };
@@ -460,27 +460,38 @@ START_TEST(what_is_suggested_is_about_the_same_node)
 }
 END_TEST
 
-START_TEST(a_value_that_is_dropped_is_named)
+START_TEST(no_value_is_dropped_or_taken_for_everything)
 {
     static const char *const rows[][2] = {
-        {"capability grant x --prefix a/ --prefix=b/", "--prefix is given more than once"},
-        {"gateway add x --prefix a/ --prefix b/", "--prefix is given more than once"},
+        {"capability grant x --prefix a/ --prefix=b/", "--prefix is given with different values"},
+        {"gateway add x --prefix a/ --prefix b/", "with --and-prefix"},
         {"gateway add x --prefix a/ --and-prefix b/ --and-prefix c/", nullptr},
+        {"etcd export x URL --prefix a/ --prefix b/", nullptr},
         {"key new -o a --output b", "--output is given"},
-        {"lease issue r --ttl 1s --holder a --ttl 2s --holder b", "is used; --ttl is given"},
         {"dev up --parameter leases_max=1 --parameter leases_max=2", "for one name"},
         {"dev up --parameter leases_max=1 --parameter actors_max=1", nullptr},
         {"capability grant x --right a/b --right c/d --prefix a --prefix a --json --json", nullptr},
+        {"object delete --prefix=", "--prefix is empty; for all names, give --all"},
+        {"capability amend x --prefix=", "--reset prefix"},
+        {"gateway add x --and-prefix=", "--and-prefix is empty"},
+        {"gateway add x --etcd-write=", "--etcd-write is empty"},
+        {"object put a b --request-id=", "--request-id is empty"},
+        {"object get a --namespace=", "--namespace is empty"},
+        {"object watch --prefix=", nullptr},
+        {"object delete --prefix x/*", "--prefix is not a pattern"},
+        {"lease list --prefix x/*", "--prefix is not a pattern"},
+        {"schema register f --prefix x/*", "--prefix is not a pattern"},
+        {"schema history --prefix x/*", nullptr},
     };
     char message[PARSE_MESSAGE_BYTES];
     struct invocation invocation;
 
     for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
-        ck_assert_int_eq(parse(rows[i][0], &invocation, message), PARSE_OK);
-        const struct override_warning warning = command_find_overrides(&invocation);
-        ck_assert_msg(rows[i][1] != nullptr ? strstr(warning.text, rows[i][1]) != nullptr
-                                            : warning.text[0] == 0,
-                      "%s: %s", rows[i][0], warning.text);
+        const enum parse_verdict verdict = parse(rows[i][0], &invocation, message);
+        ck_assert_msg(rows[i][1] != nullptr
+                          ? verdict == PARSE_BAD && strstr(message, rows[i][1]) != nullptr
+                          : verdict == PARSE_OK,
+                      "%s: %s", rows[i][0], message);
     }
 }
 END_TEST
@@ -506,5 +517,5 @@ UNIT_MAIN("commands", nullptr, nullptr, {
     tcase_add_test(tc, a_refusal_knows_its_command);
     tcase_add_loop_test(tc, edits_are_counted, 0, N_ELEMENTS(distances));
     tcase_add_loop_test(tc, durations_need_units, 0, N_ELEMENTS(durations));
-    tcase_add_test(tc, a_value_that_is_dropped_is_named);
+    tcase_add_test(tc, no_value_is_dropped_or_taken_for_everything);
 })
