@@ -164,6 +164,8 @@ bool model_may_read(const struct model *model, struct model_read read)
 
     for (uint32_t space = 0; space < model->spaces.n; space++)
         holds_any |= model_may(model, (struct model_need){read.reader, .space = space});
+    if (read.space == MODEL_NONE)
+        return holds_any;
     if (read.kind == READS_CLUSTER || !model_limits_reads(model, read.space))
         return model->parameters.reads_open && model->parameters.rules_version < 7 ? holds_any
                                                                                    : holds_here;

@@ -53,21 +53,24 @@ static bool holds_anywhere(const struct read_scope *scope)
 struct read_scope read_scope_at(const struct authority *authority, uint32_t actor, uint32_t space,
                                 uint64_t time_ms)
 {
-    const bool are_others_open = authority->parameters.reads_open != 0 &&
-                                 authority_next_rules(authority) < RULES_CLOSED_READS;
+    /* A namespace that does not exist has no secrets, and its asker should learn of the mistake. */
+    const bool is_open_to_others =
+        space == SLOT_NONE || (authority->parameters.reads_open != 0 &&
+                               authority_next_rules(authority) < RULES_CLOSED_READS);
     struct read_scope scope = {
         .authority = authority, .actor = actor, .space = space, .time_ms = time_ms};
 
     scope.first = first_live(&scope, actor, space);
-    scope.knows_cluster = scope.first != SLOT_NONE || (are_others_open && holds_anywhere(&scope));
+    scope.knows_cluster = scope.first != SLOT_NONE || (is_open_to_others && holds_anywhere(&scope));
     for (uint32_t at = scope.first; at != SLOT_NONE; at = next_live(&scope, at)) {
         scope.is_named_by_t0 |= is_grant_of_t0(&scope, at);
         if (scope.granted != EXTENT_EVERYTHING)
             scope.granted = prefix_at(&scope, at).size == 0 ? EXTENT_EVERYTHING : EXTENT_PREFIXES;
     }
-    scope.extent = scope.knows_cluster && !authority_limits_reads(authority, space)
-                       ? EXTENT_EVERYTHING
-                       : scope.granted;
+    scope.extent =
+        scope.knows_cluster && (space == SLOT_NONE || !authority_limits_reads(authority, space))
+            ? EXTENT_EVERYTHING
+            : scope.granted;
     return scope;
 }
 
