@@ -50,6 +50,9 @@ new_policy deploy
 vote 0 approve ship alice
 is_in_state ship pending
 vote 1 approve ship bob
+says 'that this key may read'
+must apm2 capability grant bob-reads --grantee bob.pem --right gateway/read --prefix deploy/
+vote 1 approve ship bob
 says VOTE_REVOKED
 expect 1 apm2 approval check --json
 shows '[.approvers[].prefix] == ["deploy/"]'

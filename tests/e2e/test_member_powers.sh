@@ -75,7 +75,7 @@ must as bolt schema register work --prefix open/work/
 refused OBJECT_TYPED acme object put open/work/1 mine
 expect 77 as bolt observe put --id acme/job --kind Progress 2
 expect 77 as bolt observe remove acme/job
-refused NO_RIGHT bolt schema register work --prefix acme/work/
+expect 77 as bolt schema register work --prefix acme/work/
 
 # Power of a member: "Renew and release a lease"
 bolt=$(apm2 key public bolt.pub --json | jq -r .public_key)

@@ -24,13 +24,15 @@ static bool is_strict(const struct reading *reading)
     return has_option(reading->invocation, OPTION_confirmed);
 }
 
-/* Then the command shows what this key may read, and never what the host's operator may. */
-static bool names_key(const struct reading *reading)
+/* A command whose key is named shows what that key may read, and not what the host's operator may.
+ */
+static bool is_for_named_key(const struct reading *reading)
 {
     const char *variable = getenv("APM2_KEY");
 
-    return has_option(reading->invocation, OPTION_key) || key_source_has_variable() ||
-           (variable != nullptr && variable[0] != 0);
+    return reading->is_shown &&
+           (has_option(reading->invocation, OPTION_key) || key_source_has_variable() ||
+            (variable != nullptr && variable[0] != 0));
 }
 
 static enum apm_err ask_one_node(struct reading *reading, json_t **ret_page,
@@ -179,8 +181,10 @@ static enum apm_err read_confirmed(struct reading *reading, const struct cluster
         return error->err;
     if (is_unanswered(end))
         return read_unanswered(reading, timeout_ms, ret_page, error);
-    if (error->err == APM_ERR_DENIED && !names_key(reading))
+    if (error->err == APM_ERR_DENIED && !is_for_named_key(reading))
         return ask_own_node(reading, NO_KEY, ret_page, error);
+    if (error->err == APM_ERR_DENIED)
+        read_session_hint_denial(reading->invocation, error);
     return error->err;
 }
 
@@ -215,7 +219,7 @@ static enum apm_err begin(struct reading *reading, json_t **ret_page, struct com
     }
     if (read_session_open(invocation, &cluster, reading->key, &reading->session, error) == APM_OK)
         return read_confirmed(reading, &cluster, ret_page, error);
-    return is_node_here && !is_strict(reading) && !names_key(reading)
+    return is_node_here && !is_strict(reading) && !is_for_named_key(reading)
                ? ask_own_node(reading, NO_KEY, ret_page, error)
                : error->err;
 }

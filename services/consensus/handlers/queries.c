@@ -4,8 +4,8 @@
 #include "services/consensus/reads/answer/answers.h"
 
 /* Each kind of handler becomes a form, a part and a function. */
-#define FORM_NOW(part) AT_ONCE, part, _
-#define FORM_MEMORY AT_ONCE, reads, _
+#define FORM_NOW(part) AT_ONCE, part, CALL_DIRECTLY
+#define FORM_MEMORY AT_ONCE, reads, reads_answer_operator
 #define FORM_LATER(part, function) BY_TICKET, part, function
 #define FORM_READ(selector) AS_READ, reads, _
 #define FORM_LOOKUP AS_READ, reads, _
@@ -13,11 +13,12 @@
 #define WITH_FORM(prefix, verb, summary, form, ...) prefix##form(verb, summary, __VA_ARGS__)
 #define EXPAND(...) WITH_FORM(__VA_ARGS__)
 
+#define CALL_DIRECTLY(part, handler, args, ret_body) handler(part, args, ret_body)
 #define DEFINE_AT_ONCE(verb, summary, part, function)                                              \
     static enum apm_err call_##verb(struct node *node, struct query_args *args,                    \
                                     struct buf *ret_body)                                          \
     {                                                                                              \
-        return query_##verb(&node->part, args, ret_body);                                          \
+        return function(&node->part, query_##verb, args, ret_body);                                \
     }                                                                                              \
     static enum apm_err answer_##verb(void *state, struct span text, struct buf *ret_body)         \
     {                                                                                              \

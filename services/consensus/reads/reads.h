@@ -88,7 +88,12 @@ void reads_stop(struct reads *reads);
 
 void reads_ask(struct reads *reads, const struct asker *asker, enum query_id subject,
                struct query_args *args);
-/* The same for the query `page`, in either form. */
+/* Calls the handler of a MEMORY query at once, with an operator's right to read. */
+enum apm_err reads_answer_operator(struct reads *reads,
+                                   enum apm_err (*handler)(const struct reads *,
+                                                           struct query_args *, struct buf *),
+                                   struct query_args *args, struct buf *ret_body);
+/* The same as reads_ask for the query `page`, in either form. */
 void reads_ask_page(struct reads *reads, const struct asker *asker, struct read_request *request);
 /* Counts an actor's request for a page of a list or stream in the metrics. */
 void reads_count_page(const struct reads *reads, const struct read_request *request);

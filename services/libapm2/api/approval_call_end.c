@@ -86,7 +86,7 @@ void approval_fail_absent(struct apm2_call *call)
     struct apm2_error_detail why;
     char text[sizeof(why.text)];
 
-    (void)snprintf(text, sizeof(text), "there is no %s %.170s in %.64s%s",
+    (void)snprintf(text, sizeof(text), "there is no %s %.140s in %.64s that this key may read%s",
                    task->id != nullptr ? "request" : "policy",
                    task->id != nullptr ? task->id : task->policy, task->space,
                    approval_of(call)->is_pruned

@@ -145,6 +145,17 @@ static void answer_now(struct reads *reads, struct read *read)
     reads->scope = (struct read_scope){.extent = EXTENT_NOTHING};
 }
 
+enum apm_err reads_answer_operator(struct reads *reads,
+                                   enum apm_err (*handler)(const struct reads *,
+                                                           struct query_args *, struct buf *),
+                                   struct query_args *args, struct buf *ret_body)
+{
+    reads->scope = READ_SCOPE_ALL;
+    const enum apm_err err = handler(reads, args, ret_body);
+    reads->scope = (struct read_scope){.extent = EXTENT_NOTHING};
+    return err;
+}
+
 /* ---- when ---- */
 
 bool reads_may_vouch(const struct reads *reads)
