@@ -91,6 +91,7 @@ subdir('services')
 install_data('deploy/systemd/apm2d.service', 'deploy/systemd/apm2@.service',
   'deploy/systemd/apm2-backup.service', 'deploy/systemd/apm2-backup.timer',
   'deploy/systemd/apm2-backup-copy.service',
+  'deploy/systemd/apm2-restore.service', 'deploy/systemd/apm2-restore.path',
   'deploy/systemd/apm2-verify.service', 'deploy/systemd/apm2-verify.timer',
   'deploy/systemd/apm2-gateway.service', install_dir: 'lib/systemd/system')
 if get_option('tests')

@@ -30,7 +30,7 @@ platform_sources = files(
 )
 # What the client library does not use.
 node_platform_sources = files(
-  'os/heap_pool.c',
+  'os/heap_pool.c', 'os/landlock.c', 'os/yaml_tag.c',
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_group.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/db_checkup.c', 'db/db_fence.c', 'db/db_inspect.c', 'db/db_probe.c', 'db/db_waits.c',
   'os/disk_probe.c', 'os/disk_watch.c', 'service/storage_report.c',
@@ -41,6 +41,7 @@ node_platform_sources = files(
   'ledger/query/ledger_write.c', 'ledger/query/range_answer.c',
   'ledger/scan/ledger_measure.c', 'ledger/scan/ledger_pages.c', 'ledger/scan/ledger_scan.c',
   'ledger/file/archive_list.c', 'ledger/file/archive_scan.c', 'ledger/file/ledger_dump.c',
+  'ledger/file/ledger_modes.c',
   'ledger/file/ledger_reader.c', 'ledger/file/ledger_watch.c', 'ledger/file/ledger_writer.c',
   'ledger/verify/verify_ahead.c', 'ledger/verify/verify_archive.c', 'ledger/verify/verify_block.c',
   'ledger/verify/verify_chain.c', 'ledger/verify/verify_epoch.c', 'ledger/verify/verify_floor.c',
@@ -66,6 +67,7 @@ node_platform_sources = files(
   'service/admin.c', 'service/admin_ask.c', 'service/admin_json.c', 'service/confinement.c', 'service/crash_count.c', 'service/observation_client.c',
   'service/pause_file.c', 'service/port_plan.c', 'service/probe.c', 'service/sibling.c',
   'service/program.c', 'service/service.c', 'service/service_flags.c', 'service/service_health.c', 'service/health_report.c', 'service/verdict_json.c',
+  'service/admin_view.c', 'service/node_note.c',
   'service/cluster_files.c', 'service/copy_note.c', 'service/observation_json.c',
   'governance/board.c', 'governance/board_load.c', 'governance/change.c', 'governance/notices.c',
   'governance/acts.c', 'governance/proposal.c', 'governance/void_list.c',

@@ -618,7 +618,7 @@ groups:
         annotations:
           summary: "{{ $labels.node_id }} was left out when T0 recovered the cluster. Its later blocks may be the only copy: export its ledger, then join again with new keys"
           description: *witnesses
-          command: "apm2 ledger export FILE  # on {{ $labels.node_id }}"
+          command: "apm2 ledger export --stale FILE  # on {{ $labels.node_id }}"
           runbook: a-pause-or-a-recovery
       - alert: Apm2Restored
         expr: |
@@ -676,7 +676,7 @@ groups:
         for: 20s
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node_id }} may not read the backup in its data directory, so it does not import it"
+          summary: "{{ $labels.node_id }} may not read the backup ledger.db in its data directory, so it does not import it"
           description: *witnesses
           command: "apm2 consensus status  # on {{ $labels.node_id }}"
           runbook: a-disk-that-fails

@@ -10,6 +10,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/os/supervisor.h"
 #include "common/platform/os/socket_loan.h"
+#include "common/platform/service/node_note.h"
 
 static enum apm_err read_settings(const char *config, struct conf **ret_conf)
 {
@@ -54,6 +55,10 @@ int host_run(const char *config, const char *service)
     if (err != APM_OK)
         LOG_ERROR("run_dir_unusable", F_STR("run_dir", run_dir), F_ERR(err),
                   F_STR("hint", "create it, or set run_dir"));
+    /* The node works without it, and a container has no other users. */
+    if (err == APM_OK && service == nullptr && node_note_write(conf) != APM_OK)
+        LOG_WARN("node_note_unwritten", F_STR("run_dir", run_dir),
+                 F_STR("hint", "only root can ask for the status until the next start"));
     int code = err == APM_OK ? watcher_run(run_dir, &source) : apm_err_exit(err);
     free(run_dir);
     conf_destroy(&conf);

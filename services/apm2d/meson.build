@@ -1,6 +1,6 @@
 apm2d_sources = []
 foreach name : ['child.c', 'options.c', 'control.c', 'host.c', 'restart_policy.c', 'notify.c', 'process_table.c', 'process_table_read.c', 'spawn.c',
-    'landlock.c', 'sandbox.c', 'watcher.c']
+    'sandbox.c', 'watcher.c']
   apm2d_sources += files(name)
 endforeach
 apm2d_core = static_library('apm2d_core', apm2d_sources,

@@ -27,11 +27,12 @@ bool apm2d_options_read(int argc, char **argv, struct apm2d_options *options)
         const char **value = find(options, argv[i]);
         if (value == nullptr || i + 1 == argc)
             return false;
-        if (*value != nullptr && strcmp(*value, argv[i + 1]) != 0)
-            (void)fprintf(
-                stderr,
-                "apm2d: warning: %s is given more than once, and only the last value is used\n",
-                argv[i]);
+        if (*value != nullptr && strcmp(*value, argv[i + 1]) != 0) {
+            (void)fprintf(stderr,
+                          "apm2d: %s is given more than once, with different values; keep one\n",
+                          argv[i]);
+            return false;
+        }
         *value = argv[i + 1];
     }
     return true;

@@ -12,7 +12,7 @@ struct apm2d_options {
     struct process_table_source source;
 };
 
-/* False if an option is unknown or lacks its value. Warns if one replaces an earlier value. */
+/* False if an option is unknown, lacks its value, or is given twice with different values. */
 bool apm2d_options_read(int argc, char **argv, struct apm2d_options *options);
 
 #endif

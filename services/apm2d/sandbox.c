@@ -1,6 +1,5 @@
 #include "services/apm2d/sandbox.h"
 
-#include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,10 +9,10 @@
 #include "common/platform/conf/conf.h"
 #include "common/platform/db/conninfo.h"
 #include "common/platform/keys/keygen.h"
+#include "common/platform/os/landlock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/copy_note.h"
 #include "common/pure/base/must.h"
-#include "services/apm2d/landlock.h"
 
 constexpr unsigned LOOK_MS = 1000;
 
@@ -146,7 +145,7 @@ static const char *find_obstacle(const struct conf *conf, const char *key)
     if (contains(conf_str(conf, SETTING_data_dir), key) ||
         contains(conf_str(conf, SETTING_run_dir), key))
         return "key_file lies in data_dir or run_dir";
-    if (!landlock_begin(&rules))
+    if (!landlock_begin(LANDLOCK_SCOPE_ALL, &rules))
         return "Landlock is not available";
     (void)close(rules.fd);
     return nullptr;
@@ -179,25 +178,6 @@ void sandbox_release(struct sandbox *sandbox)
 
 /* ---- the rules ---- */
 
-/* Of the folder that the key's first `size` bytes name, with their last slash. */
-static void allow_branches(const struct landlock *rules, const char *key, size_t size)
-{
-    char *folder = mem_printf("%.*s", (int)size, key);
-    DIR *entries = opendir(folder);
-    const struct dirent *entry = nullptr;
-
-    while (entries != nullptr && (entry = readdir(entries)) != nullptr) {
-        char *path = mem_printf("%s%s", folder, entry->d_name);
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-            !leads_to(path, strlen(path), key))
-            landlock_allow(rules, path);
-        free(path);
-    }
-    if (entries != nullptr)
-        (void)closedir(entries);
-    free(folder);
-}
-
 /* A service could replace its backup by a link to the next key. So a file among the keys is allowed
  * only if its path names it directly. */
 static void allow_need(const struct landlock *rules, const char *key, const char *path)
@@ -211,13 +191,12 @@ static void allow_need(const struct landlock *rules, const char *key, const char
 
 static bool restrict_self(const struct sandbox *sandbox)
 {
-    const char *key = sandbox->key, *last_slash = strrchr(key, '/');
+    const char *key = sandbox->key;
     struct landlock rules;
 
-    if (!landlock_begin(&rules))
+    if (!landlock_begin(LANDLOCK_SCOPE_ALL, &rules))
         return false;
-    for (const char *slash = key; slash != last_slash; slash = strchr(slash + 1, '/'))
-        allow_branches(&rules, key, (size_t)(slash + 1 - key));
+    landlock_allow_around(&rules, key);
     for (uint32_t i = 0; i < sandbox->n_needs; i++)
         allow_need(&rules, key, sandbox->needs[i].path);
     return landlock_enforce(&rules);

@@ -9,6 +9,8 @@
 
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/keys/keygen.h"
+#include "common/platform/ledger/backup/ledger_import.h"
+#include "common/platform/ledger/file/ledger_modes.h"
 #include "common/platform/net/greeting.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
@@ -306,6 +308,16 @@ static enum apm_err open_journal(const struct node *node, struct journal **ret_j
     return APM_OK;
 }
 
+static void close_backups(const struct conf *conf)
+{
+    char *arrival = mem_printf("%s/" LEDGER_FILE_NAME, conf_str(conf, SETTING_data_dir));
+
+    ledger_modes_mend(&(struct ledger_places){.backup = conf_str(conf, SETTING_backup),
+                                              .arrival = arrival,
+                                              .archive = conf_str(conf, SETTING_ledger_archive)});
+    free(arrival);
+}
+
 enum apm_err node_start(void *state, struct service_env *env)
 {
     struct node *node = state;
@@ -313,6 +325,7 @@ enum apm_err node_start(void *state, struct service_env *env)
     struct error_detail detail = {""};
 
     node->env = env;
+    close_backups(conf);
     enum apm_err err = replica_host_open(&node->replica_host, node->roster.genesis,
                                          conf_bytes(conf, SETTING_ledger_per_actor), &detail);
     node->replica = node->replica_host.replica;

@@ -221,7 +221,7 @@ stop_and_back_up() {
     for each in $(printf '%s\n' "${NODES[@]}" | grep -vx "$last") "$last"; do
         must apm2 --node "$each" service stop consensus
     done
-    must apm2 --node n1 ledger export "$backup" --json
+    must apm2 --node n1 ledger export --stale "$backup" --json
     height=$(jq .height "$WORK/said")
     for each in "${NODES[@]}"; do
         (($(query "$each" "SELECT max(height) FROM block") == height)) || return 1

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Daily backups go on after a recovery, and one of the cut history is refused. Pruning does not cost
-# the last complete backup, nor unbounded room. The backup of a node that is behind is not fresh.
+# the last complete backup, nor unbounded room. A node that is behind exports only with --stale.
+# Only their owner can read backups and archives, also those of earlier versions.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/pruning.sh"
+. "$(dirname "$0")/expect.sh"
 
 outlast_the_test
 mkdir "$WORK/backup"
@@ -16,7 +18,11 @@ doctor_says() { # NODE PATTERN
 }
 
 is_current() { # NODE
-    [[ $(apm2 --node "$1" ledger export "$daily" --json 2>"$WORK/said" | jq .is_current) == true ]]
+    [[ $(apm2 --node "$1" ledger export --stale "$daily" --json | jq .is_current) == true ]]
+}
+
+are_private() { # FILE...
+    [[ $(stat -c %a "$@" | sort -u) == 600 ]]
 }
 
 # ---- after a recovery ----
@@ -56,32 +62,47 @@ configure n4 "backup=$daily"
 stop_nodes n4
 NODES=(n1 n2 n3)
 cp "$daily" "$WORK/whole.db"
+echo earlier >"$daily.whole"
 for day in 1 2 3; do
     grow "day-$day" 40
     keep_little n2 ledger_min_blocks=5
     prune n2
     must apm2 --node n2 ledger export "$daily"
-    if ((day == 1)); then said 'kept as .*whole'; else said 'the replaced backup had the blocks'; fi
+    ((day > 1)) || said 'kept as .*whole.2'
 done
-cmp "$daily.whole" "$WORK/whole.db" || fail "the complete backup is gone"
-[[ $(find "$WORK/backup" -type f | wc -l) == 3 ]] || fail "files: $(ls "$WORK/backup")"
+cmp "$daily.whole.2" "$WORK/whole.db" || fail "the complete backup is gone"
+[[ $(<"$daily.whole") == earlier ]] || fail "a kept file was replaced"
+[[ $(find "$WORK/backup" -type f | wc -l) == 4 ]] || fail "files: $(ls "$WORK/backup")"
+
+# ---- modes ----
+
+are_private "$daily" "$daily.whole.2" || fail "others can read a backup: $(ls -l "$WORK/backup")"
+mkdir "$WORK/archive"
+old=("$daily"* "$WORK/archive/blocks-1-2.apm2")
+touch "${old[-1]}" "$WORK/backup/other"
+chmod 644 "${old[@]}" "$WORK/backup/other"
+echo "ledger_archive: $WORK/archive" >>"$DIR/n4/apm2.yaml"
 
 # ---- a node that is behind ----
 
-rm "$daily"
-! is_current n4 || fail "the backup of a stopped node is current"
-must apm2 --node n4 ledger export "$daily"
-said 'may be behind'
+expect 3 apm2 --node n4 ledger export "$WORK/stale.db" --json
+[[ ! -e $WORK/stale.db ]] || fail "a refused export has left a file"
+expect 0 apm2 --node n4 ledger export --stale "$WORK/stale.db" --json
+shows '.is_current == false'
 for node in n1 n3; do
     keep_little $node
     prune $node
 done
 must apm2 service start consensus --node n4
+wait_until 60 "a start closes the old files" are_private "${old[@]}"
+! are_private "$WORK/backup/other" || fail "a start has changed a file that is no backup"
+rm "$daily" "${old[-1]}"
 wait_until 90 "n4 asks for its operator" status_has n4 state_fetch.step consent
 # The peers' refusals can arrive before their heartbeats, which alone tell their heights.
 wait_until 30 "n4 knows its peers' heights" status_has n4 'peers | all(.height > 0)' true
-! is_current n4 || fail "the backup of a node that is behind is current"
+expect 3 apm2 --node n4 ledger export "$daily"
 said 'behind the cluster'
+! is_current n4 || fail "the backup of a node that is behind is current"
 must apm2 --node n4 ledger verify-chain "$daily" --json
 [[ $(jq .time_ms "$WORK/said") == "$(field n4 last_committed_ms)" ]] || fail "$(<"$WORK/said")"
 doctor_says n4 'was behind'

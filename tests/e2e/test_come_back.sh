@@ -42,7 +42,7 @@ must apm2 --node n4 sync status --json
 [[ $(jq -r .state_fetch.step "$WORK/said") == consent ]] || fail "sync status: $(<"$WORK/said")"
 apm2 --node n4 doctor >"$WORK/said" 2>&1
 said 'next: .*sync from-state'
-must apm2 --node n4 ledger export "$WORK/n4.backup"
+must apm2 --node n4 ledger export --stale "$WORK/n4.backup"
 ! apm2 --node n4 sync from-state >"$WORK/unconfirmed" 2>&1 </dev/null ||
     fail "its blocks go without a confirmation"
 [[ $(floor_of n4) == 0 ]] || fail "n4 has not waited"

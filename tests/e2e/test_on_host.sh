@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Commands work where the cluster is not the first thing that they look for: on a host with a node
 # in /etc/apm2, and in the default directory while the current context names a removed cluster.
+# The node's group sees the status and the proposals, and nothing else.
 # shellcheck disable=SC2317 # functions are called by expect
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/expect.sh"
@@ -40,6 +41,32 @@ use_commands() { # PREFIX
 must apm2 key new --output "$WORK/alice.pem"
 ln -s "$DIR/n1" "$WORK/etc/apm2"
 use_commands host
+
+# ---- a member of the node's group, with the package's modes ----
+
+member() {
+    inside env -u APM2_KEY HOME=/nonexistent APM2_RUN_DIR="$DIR/n1/run" \
+        setpriv --reuid=65534 --regid="$(stat -c %g "$DIR/n1/run")" --clear-groups \
+        "$WORK/apm2" --cluster host "$@"
+}
+cp "$APM2_BIN" "$WORK/apm2"
+chmod a+x "$WORK" "$WORK/etc"
+chmod 750 "$DIR/n1/run"
+# As apm2d writes it on an installed host.
+grep -E '^(node|address|genesis):' "$DIR/n1/apm2.yaml" | install -m 640 /dev/stdin "$DIR/n1/run/node.yaml"
+must apm2 object put host/secret 4711
+expect 0 apm2 --node n1 governance set-parameter leases_max=2000000 --json
+id=$(jq -r .id "$WORK/out")
+for words in 'consensus validators' 'consensus metrics' 'sync status' "governance show $id"; do
+    read -ra words <<<"$words"
+    expect 0 member "${words[@]}"
+done
+wait_until 60 "the member sees a healthy node" member consensus status
+for words in 'object get host/secret' 'object get host/secret --stale' 'lease list' 'observe list' \
+    'config show' 'ledger tail' 'consensus transfer-leadership' "governance approve $id --yes"; do
+    read -ra words <<<"$words"
+    expect 77 member "${words[@]}"
+done
 
 rm "$WORK/etc/apm2"
 ln -s "$DIR" "$WORK/lib/apm2-dev"

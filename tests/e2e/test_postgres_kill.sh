@@ -26,9 +26,9 @@ must_submit recorded 1
 assert_agreement
 hold_rows
 must apm2 lease issue "unrecorded/$$" --holder h --ttl 60s --timeout 10s
-must apm2 --node "$(leader)" ledger export "$WORK/early.db"
-grep -q 'warning: the backup ends at block' "$WORK/said" ||
-    fail "a backup without the acknowledged block is not reported: $(<"$WORK/said")"
+apm2 --node "$(leader)" ledger export "$WORK/early.db" >"$WORK/said" 2>&1 &&
+    fail "a backup without the acknowledged block is a success: $(<"$WORK/said")"
+grep -q 'is behind the cluster' "$WORK/said" || fail "another cause is named: $(<"$WORK/said")"
 release_rows
 
 wait_until 20 "all four healthy" all_healthy

@@ -22,7 +22,11 @@ has_logged() { # TIMES PATTERN
 
 doctor_finds warn '4 of the services' || fail "no warning without a sandbox: $(<"$WORK/doctor")"
 must apm2 service stop --node n4
-printf '%s\n' "backup: $home/backup.db" 'backup_command: exit 0' >>"$home/apm2.yaml"
+# The command can read the backup, and not the signing key.
+cat >>"$home/apm2.yaml" <<END
+backup: $home/backup.db
+backup_command: test -e $home/keys/n4.pem && cat $home/backup.db >/dev/null && ! cat $home/keys/n4.pem
+END
 "$apm2d" --config "$home/apm2.yaml" >"$log" 2>&1 &
 pid=$!
 at_exit kill "$pid"

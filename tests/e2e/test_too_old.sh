@@ -80,7 +80,7 @@ has_proof() {
 }
 wait_until 30 "n4 has the proof of the new epoch" has_proof
 must apm2 --node n4 ledger verify-chain
-must apm2 --node n4 ledger export "$WORK/n4.db"
+must apm2 --node n4 ledger export --stale "$WORK/n4.db"
 must apm2 --node n4 ledger verify-chain "$WORK/n4.db"
 
 # It does not take in a newer backup, and leaves the file for the newer program.

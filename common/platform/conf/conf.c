@@ -6,6 +6,8 @@
 #include "common/pure/base/must.h"
 #include "common/pure/base/quote.h"
 
+#include <errno.h>
+#include <fnmatch.h>
 #include <glob.h>
 #include <libgen.h>
 #include <stdlib.h>
@@ -194,17 +196,53 @@ static enum apm_err read_file(struct reading *reading, const char *path)
     return conf_yaml_read(path, &sink, reading->message);
 }
 
+/* A file of conf.d that is meant as settings, but is not named *.yaml. */
+static bool is_misnamed(const char *path)
+{
+    static const char *const patterns[] = {"*.yaml", "*.yml", "*.yaml.txt", "*.yml.txt", "*.conf"};
+
+    for (size_t i = 0; i < N_ELEMENTS(patterns); i++) {
+        if (fnmatch(patterns[i], path, FNM_CASEFOLD) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum apm_err read_entry(struct reading *reading, const char *path)
+{
+    if (fnmatch("*.yaml", path, 0) == 0) {
+        return read_file(reading, path);
+    }
+    if (!is_misnamed(path)) {
+        return APM_OK;
+    }
+    buf_printf(reading->message,
+               "%s: only files that end in .yaml are read here; rename it, or move it away", path);
+    return APM_ERR_CONFIG;
+}
+
+/* The folder may be missing. */
+static int stops_listing(const char *, int error)
+{
+    return error != ENOENT && error != ENOTDIR;
+}
+
 /* conf.d beside the file, in the order of names. */
 static enum apm_err read_dir(struct reading *reading, const char *file)
 {
     char *copy = mem_strdup(file);
-    char *pattern = mem_printf("%s/conf.d/*.yaml", dirname(copy));
+    char *pattern = mem_printf("%s/conf.d/*", dirname(copy));
     glob_t found = {0};
-    int none = glob(pattern, 0, nullptr, &found);
+    int none = glob(pattern, 0, stops_listing, &found);
 
     enum apm_err err = APM_OK;
+    if (none == GLOB_ABORTED) {
+        err = errno == EACCES ? APM_ERR_DENIED : APM_ERR_IO;
+        buf_printf(reading->message, "%s: %s", pattern, apm_err_text(err));
+    }
     for (size_t i = 0; none == 0 && err == APM_OK && i < found.gl_pathc; i++) {
-        err = read_file(reading, found.gl_pathv[i]);
+        err = read_entry(reading, found.gl_pathv[i]);
     }
     globfree(&found);
     free(pattern);

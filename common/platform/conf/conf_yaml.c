@@ -2,6 +2,7 @@
 #include "common/platform/conf/conf.h"
 #include "common/platform/os/text_file.h"
 #include "common/platform/os/text_flaw.h"
+#include "common/platform/os/yaml_tag.h"
 
 #include <yaml.h>
 
@@ -37,12 +38,15 @@ static enum apm_err on_key(struct place *place, const yaml_event_t *event)
     return APM_OK;
 }
 
-/* Without quotes or a tag, as YAML 1.2 spells it. An empty value stays an empty text, so that a
+/* As YAML 1.2 spells it. An empty value stays an empty text, so that a
  * template with an unset variable does not silently give the default. */
 static bool is_null(const yaml_event_t *event)
 {
     const char *value = (const char *)event->data.scalar.value;
+    const char *tag = (const char *)event->data.scalar.tag;
 
+    if (tag != nullptr)
+        return strcmp(tag, YAML_NULL_TAG) == 0;
     return event->data.scalar.plain_implicit &&
            (strcmp(value, "~") == 0 || strcmp(value, "null") == 0 || strcmp(value, "Null") == 0 ||
             strcmp(value, "NULL") == 0);
@@ -85,6 +89,11 @@ static enum apm_err on_mapping(struct place *place, const yaml_event_t *event)
 
 static enum apm_err on_event(struct place *place, const yaml_event_t *event)
 {
+    struct error_detail why;
+
+    if (!yaml_tag_is_known(event, &why)) {
+        return refuse(place, event->start_mark.line, why.text);
+    }
     switch ((int)event->type) {
     case YAML_SCALAR_EVENT:
         return on_scalar(place, event);

@@ -1,7 +1,7 @@
 /*
  * conf_yaml - a YAML file as a list of keys and values: nested mappings of scalars.
  *
- * The inner half of conf. Nested keys are joined by '.'; lists, aliases and tags
+ * The inner half of conf. Nested keys are joined by '.'; lists, aliases and unknown tags
  * are refused, and so is what is deeper than CONF_DEPTH_MAX.
  */
 #ifndef APM2_CONF_YAML_H

@@ -7,6 +7,7 @@
 #include <yaml.h>
 
 #include "common/platform/os/text_flaw.h"
+#include "common/platform/os/yaml_tag.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/base/must.h"
 
@@ -61,9 +62,13 @@ static void refuse_syntax(struct input *input)
 
 static bool advance(struct input *input)
 {
+    struct error_detail why;
+
     yaml_event_delete(&input->event);
     if (input->err == APM_OK && yaml_parser_parse(&input->parser, &input->event) == 0)
         refuse_syntax(input);
+    if (input->err == APM_OK && !yaml_tag_is_known(&input->event, &why))
+        (void)refuse(input, APM_ERR_BAD_INPUT, why.text);
     return input->err == APM_OK;
 }
 
@@ -141,9 +146,6 @@ static json_t *read_scalar(struct input *input)
     json_t *number = nullptr;
 
     input->n_bytes += input->event.data.scalar.length;
-    if (tag != nullptr && tag[0] == '!')
-        return refuse(input, APM_ERR_BAD_INPUT,
-                      "tags such as !include are not supported; use $ref");
     if (tag != nullptr ? strcmp(tag, YAML_STR_TAG) != 0
                        : input->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE) {
         if (text[0] == 0 || strcmp(text, "~") == 0 || is_one_of(text, "null", "Null", "NULL"))

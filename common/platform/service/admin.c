@@ -3,6 +3,7 @@
 #include "common/platform/os/explain.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/service/admin_view.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/refusal.h"
 #include "common/pure/wire/wire.h"
@@ -19,6 +20,10 @@ constexpr unsigned IDENTITY_BYTES_MAX = 255;
 constexpr int QUEUE_MESSAGES_MAX = 1000;
 constexpr int LINGER_MS = 500;
 
+/* Before the identity of a client of the view, so that a reply finds the socket that it belongs to.
+ * The identities that libzmq gives out begin with a zero. */
+constexpr uint8_t VIEW_MARK = 0xff;
+
 /* A query whose answer is owed. */
 struct ticket {
     uint64_t number; /* 0: free */
@@ -28,11 +33,17 @@ struct ticket {
     size_t from_size;
 };
 
-struct admin {
-    struct admin_config config;
+struct listener {
+    struct admin *admin;
+    bool is_view;
     void *socket;
     bool is_socket_used; /* for the loop */
     char path[ADMIN_PATH_MAX + 1];
+};
+
+struct admin {
+    struct admin_config config;
+    struct listener full, view;
     uint32_t n_owed; /* tickets that are out */
     struct ticket tickets[ADMIN_TICKETS_MAX];
     uint64_t last_ticket;
@@ -68,13 +79,22 @@ void admin_error_body(struct buf *body, const char *message, const char *hint)
     buf_char(body, '}');
 }
 
+static bool is_of_view(struct span identity)
+{
+    return identity.size > 0 && identity.data[0] == VIEW_MARK;
+}
+
 bool admin_send(struct admin *admin, struct span to, struct span frame)
 {
+    struct listener *listener = is_of_view(to) ? &admin->view : &admin->full;
+    const size_t skip = listener->is_view ? sizeof(VIEW_MARK) : 0;
+
     /* The socket is ROUTER_MANDATORY: a client that is gone or full fails here, with
      * its first part, and the second is never left over. */
-    admin->is_socket_used = true;
-    return zmq_send(admin->socket, to.data, to.size, ZMQ_DONTWAIT | ZMQ_SNDMORE) >= 0 &&
-           zmq_send(admin->socket, frame.data, frame.size, ZMQ_DONTWAIT) >= 0;
+    listener->is_socket_used = true;
+    return zmq_send(listener->socket, to.data + skip, to.size - skip, ZMQ_DONTWAIT | ZMQ_SNDMORE) >=
+               0 &&
+           zmq_send(listener->socket, frame.data, frame.size, ZMQ_DONTWAIT) >= 0;
 }
 
 /* False when the answer is no message: not UTF-8, or over its limit. */
@@ -237,7 +257,9 @@ static void on_frame(struct admin *admin, struct span from, struct span frame)
                  F_U64("bytes", frame.size));
         return;
     }
-    if (message.id == WIRE_query) {
+    if (is_of_view(from) && !admin_view_allows(admin->config.service, &message)) {
+        LOG_WARN("admin_denied", F_STR("message", wire_name(message.id)));
+    } else if (message.id == WIRE_query) {
         answer_query(admin, (struct asker){from, message.query.request}, &message.query);
     } else if (admin->config.client != nullptr) {
         admin->config.client(admin->config.state, from, frame);
@@ -263,24 +285,36 @@ static void skip_parts(void *socket)
     }
 }
 
+static void take(const struct listener *listener, struct span identity, struct span frame)
+{
+    uint8_t marked[IDENTITY_BYTES_MAX] = {VIEW_MARK};
+
+    if (listener->is_view && identity.size < sizeof(marked)) {
+        memcpy(marked + 1, identity.data, identity.size);
+        on_frame(listener->admin, span_of(marked, identity.size + 1), frame);
+    } else if (!listener->is_view && identity.size <= IDENTITY_BYTES_MAX && !is_of_view(identity)) {
+        on_frame(listener->admin, identity, frame);
+    }
+}
+
 /* One message: identity, frame. False when there is none. */
-static bool receive(struct admin *admin)
+static bool receive(const struct listener *listener)
 {
     zmq_msg_t from;
     zmq_msg_init(&from);
-    if (zmq_msg_recv(&from, admin->socket, ZMQ_DONTWAIT) < 0) {
+    if (zmq_msg_recv(&from, listener->socket, ZMQ_DONTWAIT) < 0) {
         zmq_msg_close(&from);
         return false;
     }
     zmq_msg_t frame;
     zmq_msg_init(&frame);
     bool has_frame =
-        has_more_parts(&from) && zmq_msg_recv(&frame, admin->socket, ZMQ_DONTWAIT) >= 0;
+        has_more_parts(&from) && zmq_msg_recv(&frame, listener->socket, ZMQ_DONTWAIT) >= 0;
     if (has_frame && has_more_parts(&frame)) {
-        skip_parts(admin->socket);
-    } else if (has_frame && zmq_msg_size(&from) <= IDENTITY_BYTES_MAX) {
-        on_frame(admin, span_of(zmq_msg_data(&from), zmq_msg_size(&from)),
-                 span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)));
+        skip_parts(listener->socket);
+    } else if (has_frame) {
+        take(listener, span_of(zmq_msg_data(&from), zmq_msg_size(&from)),
+             span_of(zmq_msg_data(&frame), zmq_msg_size(&frame)));
     }
     zmq_msg_close(&frame);
     zmq_msg_close(&from);
@@ -289,9 +323,8 @@ static bool receive(struct admin *admin)
 
 static bool on_readable(void *arg, short)
 {
-    struct admin *admin = arg;
     for (unsigned i = 0; i < MESSAGES_PER_TURN; i++) {
-        if (!receive(admin)) {
+        if (!receive(arg)) {
             return false;
         }
     }
@@ -326,14 +359,14 @@ static void set_option(void *socket, int option, int value)
     MUST(failed == 0);
 }
 
-static enum apm_err bind_socket(struct admin *admin)
+static enum apm_err bind_socket(const struct listener *listener)
 {
     char endpoint[ADMIN_PATH_MAX + 8];
 
-    (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", admin->path);
-    /* 0660 from its first moment: chmod afterwards would leave a gap. */
-    mode_t old = umask(0117);
-    int bound = zmq_bind(admin->socket, endpoint);
+    (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", listener->path);
+    /* 0660 or 0600 from its first moment: chmod afterwards would leave a gap. */
+    mode_t old = umask(listener->is_view ? 0117 : 0177);
+    int bound = zmq_bind(listener->socket, endpoint);
     int why = errno;
     umask(old);
     if (bound != 0)
@@ -341,64 +374,88 @@ static enum apm_err bind_socket(struct admin *admin)
     return APM_OK;
 }
 
-static enum apm_err open_socket(struct admin *admin)
+static enum apm_err open_listener(struct listener *listener)
 {
-    set_option(admin->socket, ZMQ_ROUTER_MANDATORY, 1);
-    set_option(admin->socket, ZMQ_SNDHWM, QUEUE_MESSAGES_MAX);
-    set_option(admin->socket, ZMQ_RCVHWM, QUEUE_MESSAGES_MAX);
-    set_option(admin->socket, ZMQ_LINGER, LINGER_MS);
+    const struct admin_config *config = &listener->admin->config;
+    enum apm_err err = admin_path(config->run_dir, config->service, listener->path);
+
+    if (err != APM_OK)
+        return err;
+    if (listener->is_view)
+        admin_view_path(listener->path);
+    listener->socket = zmq_socket(config->zmq, ZMQ_ROUTER);
+    if (listener->socket == nullptr)
+        return APM_ERR_IO;
+    set_option(listener->socket, ZMQ_ROUTER_MANDATORY, 1);
+    set_option(listener->socket, ZMQ_SNDHWM, QUEUE_MESSAGES_MAX);
+    set_option(listener->socket, ZMQ_RCVHWM, QUEUE_MESSAGES_MAX);
+    set_option(listener->socket, ZMQ_LINGER, LINGER_MS);
     const int64_t frame_max = ADMIN_FRAME_BYTES_MAX;
-    int failed = zmq_setsockopt(admin->socket, ZMQ_MAXMSGSIZE, &frame_max, sizeof(frame_max));
+    int failed = zmq_setsockopt(listener->socket, ZMQ_MAXMSGSIZE, &frame_max, sizeof(frame_max));
     MUST(failed == 0);
-    return bind_socket(admin);
+    err = bind_socket(listener);
+    if (err != APM_OK) {
+        zmq_close(listener->socket);
+        return err;
+    }
+    loop_add_socket(config->loop, listener->socket, &listener->is_socket_used,
+                    (struct loop_fn){on_readable, listener});
+    return APM_OK;
+}
+
+static void close_listener(const struct listener *listener)
+{
+    loop_remove_socket(listener->admin->config.loop, listener->socket);
+    zmq_close(listener->socket);
+    (void)unlink(listener->path);
 }
 
 enum apm_err admin_start(const struct admin_config *config, struct admin **ret_admin)
 {
-    char path[ADMIN_PATH_MAX + 1];
-    enum apm_err err = admin_path(config->run_dir, config->service, path);
-    if (err != APM_OK)
-        return err;
     struct admin *admin = mem_new(1, sizeof(*admin));
+
     admin->config = *config;
-    memcpy(admin->path, path, sizeof(path));
-    admin->socket = zmq_socket(config->zmq, ZMQ_ROUTER);
-    err = admin->socket == nullptr ? APM_ERR_IO : open_socket(admin);
+    admin->full = (struct listener){.admin = admin};
+    admin->view = (struct listener){.admin = admin, .is_view = true};
+    enum apm_err err = open_listener(&admin->full);
+    if (err == APM_OK && (err = open_listener(&admin->view)) != APM_OK)
+        close_listener(&admin->full);
     if (err != APM_OK) {
-        if (admin->socket != nullptr)
-            zmq_close(admin->socket);
         free(admin);
         return err;
     }
-    loop_add_socket(config->loop, admin->socket, &admin->is_socket_used,
-                    (struct loop_fn){on_readable, admin});
     loop_add_hook(config->loop, (struct loop_hook){turn, deadline_ms, admin});
     *ret_admin = admin;
     return APM_OK;
 }
 
-void admin_keep_path(struct admin *admin)
+static void keep_path(struct listener *listener)
 {
     char endpoint[ADMIN_PATH_MAX + 8];
 
-    if (access(admin->path, F_OK) == 0 || errno != ENOENT)
+    if (access(listener->path, F_OK) == 0 || errno != ENOENT)
         return;
-    (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", admin->path);
-    (void)zmq_unbind(admin->socket, endpoint);
-    enum apm_err err = bind_socket(admin);
-    admin->is_socket_used = true; /* questions may have come meanwhile */
-    LOG_WARN("socket_was_removed", F_STR("path", admin->path), F_STR("done", "bound again"),
+    (void)snprintf(endpoint, sizeof(endpoint), "ipc://%s", listener->path);
+    (void)zmq_unbind(listener->socket, endpoint);
+    enum apm_err err = bind_socket(listener);
+    listener->is_socket_used = true; /* questions may have come meanwhile */
+    LOG_WARN("socket_was_removed", F_STR("path", listener->path), F_STR("done", "bound again"),
              F_ERR(err));
+}
+
+void admin_keep_path(struct admin *admin)
+{
+    keep_path(&admin->full);
+    keep_path(&admin->view);
 }
 
 void admin_destroy(struct admin **admin)
 {
     if (*admin == nullptr)
         return;
-    loop_remove_socket((*admin)->config.loop, (*admin)->socket);
     loop_remove_hook((*admin)->config.loop, *admin);
-    zmq_close((*admin)->socket);
-    (void)unlink((*admin)->path);
+    close_listener(&(*admin)->view);
+    close_listener(&(*admin)->full);
     free(*admin);
     *admin = nullptr;
 }

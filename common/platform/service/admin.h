@@ -1,5 +1,6 @@
 /*
- * admin - the operators' local socket, ipc://<run_dir>/<service>.sock, mode 0660.
+ * admin - the operators' local socket, ipc://<run_dir>/<service>.sock, mode 0600.
+ * The node's group has a second one, which answers less (admin_view.h).
  *
  * A ROUTER; clients are DEALERs. Each message is one frame: a wire message of
  * CLIENT_MESSAGES. `query` is answered from a table of verbs; every other message goes to the

@@ -2,6 +2,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/quote.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
@@ -47,16 +48,32 @@ static const char *keep_key(struct scan *scan, const char *text, size_t size)
     return kept;
 }
 
-static void note_repeat(struct scan *scan, const char *key, const char *earlier, const char *later)
+static enum apm_err refuse_repeat(struct scan *scan, const char *key)
 {
-    if (earlier != nullptr && strcmp(earlier, later) != 0)
-        scan->flags->overridden = key;
+    buf_printf(scan->message, "--%s is given more than once, with different values; keep one",
+               quote_typed(key).text);
+    return APM_ERR_USAGE;
 }
 
-static void set_file(struct scan *scan, const char *file)
+static enum apm_err set_file(struct scan *scan, const char *file)
 {
-    note_repeat(scan, "config", scan->named_file, file);
+    if (scan->named_file != nullptr && strcmp(scan->named_file, file) != 0)
+        return refuse_repeat(scan, "config");
     scan->flags->sources.file = scan->named_file = file;
+    return APM_OK;
+}
+
+static int fold(char letter)
+{
+    return letter == '-' || letter == '.' ? '_' : tolower((unsigned char)letter);
+}
+
+/* run_dir, run-dir and RUN.DIR name the same setting. */
+static bool is_same_key(const char *a, const char *b)
+{
+    for (; *a != 0 && fold(*a) == fold(*b); a++)
+        b++;
+    return *a == *b;
 }
 
 static enum apm_err add_flag(struct scan *scan, const char *key, const char *value)
@@ -66,8 +83,8 @@ static enum apm_err add_flag(struct scan *scan, const char *key, const char *val
         return refuse(scan, key, "too many settings on the command line");
     }
     for (size_t i = 0; i < sources->n_flags; i++)
-        if (strcasecmp(sources->flags[i].key, key) == 0)
-            note_repeat(scan, key, sources->flags[i].value, value);
+        if (is_same_key(sources->flags[i].key, key) && strcmp(sources->flags[i].value, value) != 0)
+            return refuse_repeat(scan, key);
     sources->flags[sources->n_flags] = (struct conf_flag){key, value};
     sources->n_flags++;
     return APM_OK;
@@ -91,8 +108,7 @@ static enum apm_err read_valued(struct scan *scan, const char *argument)
         return err;
     }
     if (strcmp(argument, "--config") == 0 || strcmp(argument, "-c") == 0) {
-        set_file(scan, value);
-        return APM_OK;
+        return set_file(scan, value);
     }
     if (strcmp(argument, "--set") == 0) {
         return add_pair(scan, value);
@@ -125,8 +141,7 @@ static enum apm_err read_argument(struct scan *scan)
         return APM_OK;
     }
     if (strncmp(argument, config, sizeof(config) - 1) == 0) {
-        set_file(scan, argument + sizeof(config) - 1);
-        return APM_OK;
+        return set_file(scan, argument + sizeof(config) - 1);
     }
     bool is_long = strncmp(argument, "--", 2) == 0 && argument[2] != 0;
     if (!is_long && strcmp(argument, "-c") != 0) {

@@ -12,7 +12,6 @@
 struct service_flags {
     struct conf_sources sources; /* borrows from argv and the environment */
     char *storage;               /* keys cut out of key=value; service_flags_release */
-    const char *overridden;      /* an option that was given with two values; nullptr: none */
     bool wants_help;
     bool wants_version;
 };

@@ -1,4 +1,5 @@
 #include "common/platform/service/sibling.h"
+#include "common/platform/service/admin_view.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -244,14 +245,27 @@ static enum apm_err exchange_over(void *socket, void *monitor, const char *path,
     return receive(socket, monitor, deadline_ms, exchange->reply, ret_frame);
 }
 
+/* A user who may not open the service's socket may still be in its group. */
+static enum apm_err choose_path(const struct admin_exchange *exchange,
+                                char ret_path[ADMIN_PATH_MAX + 1])
+{
+    struct wire_message message;
+    enum apm_err err = admin_path(exchange->run_dir, exchange->service, ret_path);
+
+    if (err == APM_OK)
+        err = sibling_probe(ret_path);
+    if (err != APM_ERR_DENIED || wire_decode(exchange->frame, &message) != WIRE_OK ||
+        !admin_view_allows(exchange->service, &message))
+        return err;
+    admin_view_path(ret_path);
+    return sibling_probe(ret_path);
+}
+
 enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_once,
                               struct buf *ret_frame)
 {
     char path[ADMIN_PATH_MAX + 1];
-    enum apm_err err = admin_path(exchange->run_dir, exchange->service, path);
-    if (err == APM_OK) {
-        err = sibling_probe(path);
-    }
+    enum apm_err err = choose_path(exchange, path);
     if (err != APM_OK) {
         return err;
     }

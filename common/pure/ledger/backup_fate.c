@@ -8,11 +8,9 @@ enum backup_fate backup_fate_of(const struct backup_facts *facts)
         return BACKUP_KEPT_CUT;
     if (facts->old_height > facts->height && !facts->may_replace)
         return BACKUP_STAYS;
-    if (last <= facts->old_floor || last <= facts->archived)
+    if (last <= facts->old_floor || last <= facts->archived || facts->may_replace)
         return BACKUP_REPLACED;
-    if (facts->may_replace)
-        return BACKUP_DROPPED;
     if (facts->old_floor == 0)
         return BACKUP_KEPT_WHOLE;
-    return facts->is_floor_unwanted ? BACKUP_KEPT_OLDER : BACKUP_DROPPED;
+    return facts->is_floor_unwanted ? BACKUP_KEPT_OLDER : BACKUP_REPLACED;
 }

@@ -19,8 +19,7 @@ struct backup_facts {
 };
 
 enum backup_fate {
-    BACKUP_REPLACED, /* nothing is lost */
-    BACKUP_DROPPED,  /* it is replaced, and its oldest blocks go with it */
+    BACKUP_REPLACED, /* only blocks that the operator does not keep go with it */
     BACKUP_STAYS,    /* it is newer, so there is no export */
     /* It gets another name, because: */
     BACKUP_KEPT_CUT,

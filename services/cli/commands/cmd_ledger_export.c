@@ -12,6 +12,9 @@
 #include "services/cli/ledger/verify_height.h"
 
 constexpr unsigned PROGRESS_BLOCKS = 500;
+/* A node that has just started, or whose validators have changed, hears a quorum by then. */
+constexpr unsigned QUORUM_MS = 5000;
+constexpr unsigned PAUSE_MS = 200;
 
 static void show(uint64_t height, uint64_t tip)
 {
@@ -54,24 +57,12 @@ static int report(const struct invocation *invocation, const struct ledger_expor
                      height, floor, bytes, seconds);
     else
         (void)printf("blocks 1 to %llu, %llu bytes, in %.2f s\n", height, bytes, seconds);
+    if (!totals->is_current && !say_is_json(invocation)) {
+        char when[LEASE_TIME_BYTES];
+        lease_time_text(totals->time_ms, when);
+        (void)printf("stale: it is dated %s, like its last block\n", when);
+    }
     return 0;
-}
-
-static void warn_behind(const struct ledger_export *plan, const struct ledger_export_totals *totals)
-{
-    char when[LEASE_TIME_BYTES];
-
-    lease_time_text(totals->time_ms, when);
-    if (plan->cluster_height == UINT64_MAX)
-        (void)fprintf(stderr, "warning: the backup may be behind the cluster, because the node is "
-                              "stopped or hears no quorum.");
-    else
-        (void)fprintf(stderr, "warning: the backup is behind the cluster, at block %llu of %llu.",
-                      (unsigned long long)totals->height, (unsigned long long)plan->cluster_height);
-    (void)fprintf(stderr,
-                  " It is dated %s, like its last block. See `apm2 consensus status`, or export on "
-                  "another node.\n",
-                  when);
 }
 
 static void tell_fate(const struct ledger_export_totals *totals)
@@ -80,13 +71,7 @@ static void tell_fate(const struct ledger_export_totals *totals)
     const unsigned long long last =
         totals->old_height < totals->floor ? totals->old_height : totals->floor;
 
-    if (totals->fate == BACKUP_DROPPED)
-        (void)fprintf(
-            stderr,
-            "warning: the replaced backup had the blocks %llu to %llu, which this node has neither "
-            "in its database nor in an archive. Set ledger_archive to keep such blocks.\n",
-            first, last);
-    else if (totals->fate == BACKUP_KEPT_CUT)
+    if (totals->fate == BACKUP_KEPT_CUT)
         (void)fprintf(
             stderr, "the earlier backup has blocks that a recovery has cut, so it is kept as %s\n",
             totals->kept_as);
@@ -95,8 +80,6 @@ static void tell_fate(const struct ledger_export_totals *totals)
                       "the earlier backup has the blocks %llu to %llu, which this one lacks, so it "
                       "is kept as %s\n",
                       first, last, totals->kept_as);
-    if (totals->is_kept_replaced)
-        (void)fprintf(stderr, "warning: it replaces an older file of that name\n");
 }
 
 /* If the database fails, the export says so. */
@@ -105,6 +88,19 @@ static bool is_floor_unwanted(struct local_refill look)
     struct ledger_error ignored = {0};
 
     return local_refill_run(&look, nullptr, &ignored) == APM_OK && look.is_floor_unwanted;
+}
+
+/* UINT64_MAX: it is not known. */
+static uint64_t await_cluster(const struct cluster_node *node,
+                              const struct db_console_setup *database, uint64_t patience_ms)
+{
+    const uint64_t end_ms = clock_mono_ms() + patience_ms;
+    uint64_t height;
+
+    while ((height = verify_height_await_cluster(node, database)) == UINT64_MAX &&
+           clock_mono_ms() < end_ms)
+        clock_sleep_ms(PAUSE_MS);
+    return height;
 }
 
 static enum apm_err write_file(const struct cluster_node *node, const struct local_refill *own,
@@ -117,7 +113,8 @@ static enum apm_err write_file(const struct cluster_node *node, const struct loc
     enum apm_err err = verify_height_await_executed(node, database, &executed, error);
     if (err == APM_OK) {
         plan->is_floor_unwanted = is_floor_unwanted(*own);
-        plan->cluster_height = verify_height_await_cluster(node, database);
+        const uint64_t height = await_cluster(node, database, plan->may_be_stale ? 0 : QUORUM_MS);
+        plan->cluster_height = height > executed ? height : executed;
         err = ledger_scan_open(database, &plan->scan, &why);
     }
     if (err == APM_OK)
@@ -125,12 +122,6 @@ static enum apm_err write_file(const struct cluster_node *node, const struct loc
     ledger_scan_close(&plan->scan);
     if (say_has_progress())
         say_progress("%s", "");
-    if (err == APM_OK && ret_totals->height < executed)
-        (void)fprintf(stderr,
-                      "warning: the backup ends at block %llu, but consensus has executed %llu "
-                      "blocks; the database lacks the rest. Run `apm2 doctor`, or export on "
-                      "another node.\n",
-                      (unsigned long long)ret_totals->height, (unsigned long long)executed);
     if (err == APM_OK)
         tell_fate(ret_totals);
     return ledger_advise(err, &why, error);
@@ -168,19 +159,20 @@ int cmd_ledger_export(const struct invocation *invocation)
             .card = &card,
             .feed_key = &feed_key,
             .may_replace = has_option(invocation, OPTION_yes),
+            .may_be_stale = has_option(invocation, OPTION_stale),
+            .owned_by = conf_str(conf, SETTING_data_dir),
             .archive = conf_str(conf, SETTING_ledger_archive),
             .progress = show,
         };
         const struct local_refill own = {.conf = conf, .genesis = genesis, .database = &database};
         err = write_file(&node, &own, &plan, &totals, &error);
-        /* Programs export stopped nodes on purpose, and read `is_current`. */
-        if (err == APM_OK && !totals.is_current &&
-            (plan.cluster_height != UINT64_MAX || !say_is_json(invocation)))
-            warn_behind(&plan, &totals);
     }
     sign_pair_wipe(&feed_key);
     genesis_destroy(&genesis);
     conf_destroy(&conf);
+    if (err == APM_ERR_NOT_CURRENT)
+        command_hint(&error,
+                     "export on another node, or add --stale for the blocks that this one has");
     if (err == APM_ERR_CORRUPT)
         command_hint(&error, "apm2 ledger verify-chain says what is damaged; another node's backup "
                              "serves, too");

@@ -266,8 +266,9 @@ static enum apm_err look_at_branch(struct job *job, struct command_error *error)
                        "nothing was removed: T0 recovered the cluster without %s, so it cannot "
                        "fetch another ledger, and its own may be the only copy of the lost blocks",
                        job->node.name);
-    command_hint(error, "save them with `apm2 ledger export FILE`, then join again with new keys: "
-                        "apm2 help node join");
+    command_hint(error,
+                 "save them with `apm2 ledger export --stale FILE`, then join again with new keys: "
+                 "apm2 help node join");
     return APM_ERR_REJECTED;
 }
 

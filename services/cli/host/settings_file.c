@@ -9,7 +9,7 @@
 #include "common/platform/os/text_file.h"
 
 #define FILE_BYTES_MAX (256u * KIB)
-constexpr int NEW_FILE_MODE = 0640;
+constexpr int NEW_FILE_MODE = 0600;
 
 /* Where a comment begins in a line, outside of quotes; its size: there is none. */
 static size_t comment_at(struct span line)
@@ -79,7 +79,7 @@ static bool edit(struct span text, const struct settings_line *lines, size_t n_l
     return fits;
 }
 
-/* The services read it as a member of its group. */
+/* It keeps its owner, as whom the services read it. */
 static enum apm_err replace(const char *path, struct span text, const struct stat *old)
 {
     char target[PATH_MAX];

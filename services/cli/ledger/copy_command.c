@@ -1,6 +1,7 @@
 #include "services/cli/ledger/copy_command.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,11 +10,30 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/landlock.h"
 
 /* Between TERM and KILL, to cancel an upload. */
 constexpr unsigned GRACE_MS = 5000;
 constexpr int EXIT_CANNOT_RUN = 126;
 constexpr int EXIT_NOT_FOUND = 127;
+
+/* Closes the folder of the node's keys for this process and its children. systemd and the container
+ * files hide it anyway, but not from a command that is typed, nor if key_file names another place.
+ */
+static bool hide_keys(const struct conf *conf)
+{
+    char key[PATH_MAX];
+    struct landlock rules;
+
+    if (realpath(conf_str(conf, SETTING_key_file), key) == nullptr || access(key, R_OK) != 0)
+        return true;
+    if (!landlock_begin(LANDLOCK_SCOPE_READING, &rules))
+        return false;
+    landlock_allow_around(&rules, key);
+    landlock_allow(&rules, conf_str(conf, SETTING_backup));
+    landlock_allow(&rules, conf_str(conf, SETTING_genesis));
+    return landlock_enforce(&rules);
+}
 
 [[noreturn]] static void become_command(const struct conf *conf, const char *name)
 {
@@ -21,6 +41,13 @@ constexpr int EXIT_NOT_FOUND = 127;
 
     (void)sigemptyset(&none);
     (void)signal(SIGPIPE, SIG_DFL);
+    if (!hide_keys(conf)) {
+        (void)dprintf(STDERR_FILENO,
+                      "backup_command could read the signing key, and Landlock is not available to "
+                      "prevent that: run it with `systemctl restart apm2-backup-copy`, or in the "
+                      "container backup-copy\n");
+        _exit(EXIT_CANNOT_RUN);
+    }
     /* It needs no key, so it is not told where the passphrase is. */
     if (setsid() >= 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
         freopen("/dev/null", "r", stdin) != nullptr && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&

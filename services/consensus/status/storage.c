@@ -84,8 +84,7 @@ static void report_lost_files(const struct status *status, struct health_reports
     if (data->last.measured == DATA_IS_GONE)
         (void)health_report(reports, HEALTH_file_lost, nullptr, "%s", data->folder);
     if (data->last.measured == DATA_HAS_UNREADABLE_BACKUP)
-        (void)health_report(reports, HEALTH_backup_unreadable, nullptr, "%s/" LEDGER_FILE_NAME,
-                            data->folder);
+        (void)health_report(reports, HEALTH_backup_unreadable, nullptr, "%s", data->folder);
 }
 
 void storage_start(struct status *status)

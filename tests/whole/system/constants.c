@@ -17,6 +17,7 @@
 /* clang-format off */
 WRAP_AS(0, chdir)
 WRAP_AS(0, fcntl64)
+WRAP_AS(0, ledger_modes_mend)
 WRAP_AS(0, listen)
 WRAP_AS(0, nice)
 WRAP_AS(0, posix_fadvise64)

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/platform/ledger/file/archive_list.h"
@@ -100,16 +101,47 @@ static enum apm_err judge_old(struct exporter *exporter, struct ledger_export_to
     return err;
 }
 
+/* Appends a number while another file has the name. Returns true if the name is a link to `path`
+ * already, as after an export that was interrupted. */
+static bool find_free_name(const char *path, struct ledger_export_totals *totals)
+{
+    const size_t size = strlen(totals->kept_as);
+    struct stat own, other;
+
+    for (unsigned number = 2; lstat(totals->kept_as, &other) == 0; number++) {
+        if (stat(path, &own) == 0 && own.st_dev == other.st_dev && own.st_ino == other.st_ino)
+            return true;
+        (void)snprintf(totals->kept_as + size, sizeof(totals->kept_as) - size, ".%u", number);
+    }
+    return false;
+}
+
 /* With a link, the usual name has a backup at every moment. Some file systems have no links. */
 static enum apm_err keep_old(struct exporter *exporter, struct ledger_export_totals *totals)
 {
     const char *path = ledger_writer_path(exporter->writer), *name = totals->kept_as;
 
-    totals->is_kept_replaced = unlink(name) == 0;
-    enum apm_err err = link(path, name) == 0 ? APM_OK : new_file_move(path, name);
+    (void)chmod(path, 0600); /* an earlier version may have written it */
+    enum apm_err err =
+        find_free_name(path, totals) || link(path, name) == 0 ? APM_OK : new_file_move(path, name);
     return err == APM_OK
                ? err
                : ledger_fail(exporter->error, err, "%s: %s", name, file_write_err_text(err));
+}
+
+static enum apm_err refuse_stale(const struct exporter *exporter)
+{
+    const unsigned long long tip = exporter->tip, wanted = exporter->plan->cluster_height;
+
+    if (wanted == UINT64_MAX)
+        return ledger_fail(exporter->error, APM_ERR_NOT_CURRENT,
+                           "no backup was written: the node is stopped or hears no quorum, so its "
+                           "%llu blocks may be behind the cluster",
+                           tip);
+    return ledger_fail(exporter->error, APM_ERR_NOT_CURRENT,
+                       "no backup was written: the node's database is behind the cluster, at block "
+                       "%llu of %llu",
+                       tip, wanted);
 }
 
 /* Readers tell from the date alone that a backup was behind, so the format stays the released one.
@@ -219,6 +251,8 @@ enum apm_err ledger_export(const struct ledger_export *plan,
     *ret_totals = (struct ledger_export_totals){.height = exporter.tip};
     if (err == APM_OK)
         err = choose_date(&exporter, ret_totals);
+    if (err == APM_OK && !ret_totals->is_current && !plan->may_be_stale)
+        err = refuse_stale(&exporter);
     if (err != APM_OK)
         return err;
     const struct wire_backup_head head = {
@@ -228,8 +262,10 @@ enum apm_err ledger_export(const struct ledger_export *plan,
         .card = span_of(card, card_to_record(plan->card, card)),
     };
     err = ledger_writer_open(plan->path, &head, &exporter.writer, ret_error);
-    if (err == APM_OK)
+    if (err == APM_OK) {
+        ledger_writer_give(exporter.writer, plan->owned_by);
         err = ledger_dump_epochs(exporter.writer, plan->genesis, plan->scan, UINT64_MAX, ret_error);
+    }
     if (err == APM_OK)
         err = put_floor(&exporter, &ret_totals->floor);
     /* While the writer is open, no other export can replace what is there. */

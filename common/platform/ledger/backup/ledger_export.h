@@ -19,8 +19,10 @@ struct ledger_export {
     bool may_replace; /* also a backup that has more than this one */
     /* The cluster's height when the export began, or UINT64_MAX if it is not known. */
     uint64_t cluster_height;
-    const char *archive;                             /* the node's, or "" */
-    bool is_floor_unwanted;                          /* as in backup_fate.h */
+    bool may_be_stale;      /* it may end below that height */
+    const char *owned_by;   /* a path whose owner gets a file that root writes */
+    const char *archive;    /* the node's, or "" */
+    bool is_floor_unwanted; /* as in backup_fate.h */
     void (*progress)(uint64_t height, uint64_t tip); /* nullptr = none */
 };
 
@@ -31,11 +33,11 @@ struct ledger_export_totals {
     /* The backup that was there before. */
     enum backup_fate fate;
     uint64_t old_floor, old_height;
-    char kept_as[PATH_MAX + 32]; /* or "" */
-    bool is_kept_replaced;       /* an earlier file had that name */
+    char kept_as[PATH_MAX + 48]; /* or "" */
 };
 
-/* CORRUPT: the node's own ledger is damaged; REJECTED: a better backup is there. PROGRAM_TOO_OLD.
+/* CORRUPT: the node's own ledger is damaged; REJECTED: a better backup is there.
+ * NOT_CURRENT: the node lacks blocks, or cannot tell. PROGRAM_TOO_OLD.
  * Then what stands at `path` stays. */
 [[nodiscard]] enum apm_err ledger_export(const struct ledger_export *plan,
                                          struct ledger_export_totals *ret_totals,

@@ -39,6 +39,8 @@ struct ledger_writer;
                                                       struct ledger_error *ret_error);
 /* Where the file will stand, after links are followed. */
 const char *ledger_writer_path(const struct ledger_writer *writer);
+/* If root writes the file, it goes to the owner of the path `owned_by`. */
+void ledger_writer_give(const struct ledger_writer *writer, const char *owned_by);
 /* `record`: the struct of that id. */
 [[nodiscard]] enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id,
                                              const void *record, struct ledger_error *ret_error);

@@ -80,7 +80,7 @@ enum apm_err ledger_writer_put(struct ledger_writer *writer, enum wire_id id, co
     return err == APM_OK ? put_bytes(writer, hash_span(&writer->chain), ret_error) : err;
 }
 
-/* Readable for all, so that a copy that root made serves the node, which is no root. */
+/* Only for its owner, because it has every value that was ever stored. */
 static enum apm_err create(struct ledger_writer *writer, const char *draft,
                            struct ledger_error *error)
 {
@@ -92,7 +92,7 @@ static enum apm_err create(struct ledger_writer *writer, const char *draft,
         return ledger_fail(error, APM_ERR_USAGE, "the file's name is too long");
     }
     int fd = -1;
-    enum apm_err err = draft_file_open(writer->next, 0644, 0, &fd);
+    enum apm_err err = draft_file_open(writer->next, 0600, 0, &fd);
     if (err != APM_OK) {
         writer->next[0] = 0;
         if (err == APM_ERR_BUSY) {
@@ -105,7 +105,7 @@ static enum apm_err create(struct ledger_writer *writer, const char *draft,
     writer->file = fdopen(fd, "w");
     MUST(writer->file != nullptr);
     (void)setvbuf(writer->file, nullptr, _IOFBF, WRITE_BYTES);
-    return fchmod(fd, 0644) == 0 ? APM_OK : refuse(writer, errno, error);
+    return APM_OK;
 }
 
 /* `draft`: nullptr for the file's own name with .next. */
@@ -139,6 +139,18 @@ enum apm_err ledger_writer_open_archive(const char *path, const char *draft,
 {
     enum apm_err err = begin(path, draft, LEDGER_ARCHIVE_MARK, ret_writer, ret_error);
     return err == APM_OK ? ledger_writer_put(*ret_writer, WIRE_archive_head, head, ret_error) : err;
+}
+
+void ledger_writer_give(const struct ledger_writer *writer, const char *owned_by)
+{
+    struct stat owner;
+
+    /* Some file systems have no owners. The file then stays root's, and the status says so if the
+     * node needs it. */
+    if (geteuid() == 0 && stat(owned_by, &owner) == 0) {
+        [[maybe_unused]] const int ignored =
+            fchown(fileno(writer->file), owner.st_uid, owner.st_gid);
+    }
 }
 
 const char *ledger_writer_path(const struct ledger_writer *writer)

@@ -1,5 +1,6 @@
 #include "common/platform/conf/conf.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/service/service_flags.h"
 #include "tests/support/unit.h"
 
 #include <jansson.h>
@@ -127,6 +128,39 @@ START_TEST(later_sources_win)
 }
 END_TEST
 
+START_TEST(a_misnamed_file_is_refused)
+{
+    char *drop_in = mem_printf("%s/conf.d", dir), *path = mem_printf("%s/x.yml", drop_in);
+    ck_assert_int_eq(mkdir(drop_in, 0700), 0);
+    write_text(path, "port: 2\n");
+    enum apm_err err = read_yaml("port: !!int 1\n");
+    unlink(path);
+    rmdir(drop_in);
+    rmdir(dir);
+    ck_assert_int_eq(err, APM_ERR_CONFIG);
+    ck_assert_ptr_nonnull(strstr(buf_str(&message), "x.yml: only files that end in .yaml"));
+    free(path);
+    free(drop_in);
+}
+END_TEST
+
+START_TEST(a_repeated_option_is_refused)
+{
+    char *same[] = {"x", "--run-dir", "/a", "--set", "run_dir=/a"};
+    char *setting[] = {"x", "--run-dir", "/a", "--set", "RUN_DIR=/b"};
+    char *config[] = {"x", "-c", "/a", "--config=/b"};
+    struct service_flags flags;
+
+    rmdir(dir);
+    ck_assert_int_eq(service_flags_parse(N_ELEMENTS(same), same, &flags, &message), APM_OK);
+    service_flags_release(&flags);
+    ck_assert_int_eq(service_flags_parse(N_ELEMENTS(setting), setting, &flags, &message),
+                     APM_ERR_USAGE);
+    ck_assert_int_eq(service_flags_parse(N_ELEMENTS(config), config, &flags, &message),
+                     APM_ERR_USAGE);
+}
+END_TEST
+
 START_TEST(nesting_equals_underscores)
 {
     enum apm_err err = read_yaml("round:\n  timeout: 3s\nquota:\n  per:\n    actor: 5\n"
@@ -206,6 +240,11 @@ static const struct bad_row {
     {"port: &a 1\nclient_port: *a\n", {"apm2.yaml:2", "alias", ""}},
     {"a: {b: {c: {d: {e: 1}}}}\n", {"apm2.yaml:1", "nested too deeply", ""}},
     {"port: 1\n  bad\n\tx\n", {"apm2.yaml:", "", ""}},
+    {"address: !ENV POD_IP\n", {"apm2.yaml:1", "tag !ENV", ""}},
+    {"backup_command: !copy\n", {"apm2.yaml:1", "tag !copy", ""}},
+    {"!secret port: 1\n", {"apm2.yaml:1", "tag !secret", ""}},
+    {"round: !include {timeout: 3s}\n", {"apm2.yaml:1", "tag !include", ""}},
+    {"node: !!binary bjE=\n", {"apm2.yaml:1", "tag !!binary", ""}},
     {"just text\n", {"apm2.yaml:1", "key: value", ""}},
     {"heartbeat: 600ms\n", {"apm2.yaml:1", "heartbeat", "half of round_timeout"}},
     {"client_port: 9090\n", {"apm2.yaml:1", "client_port", "differ from port"}},
@@ -373,6 +412,8 @@ UNIT_MAIN("conf", scratch, clean, {
     tcase_add_test(tc, defaults);
     tcase_add_loop_test(tc, a_retention_is_all_a_time_or_a_size, 0, N_ELEMENTS(retentions));
     tcase_add_test(tc, later_sources_win);
+    tcase_add_test(tc, a_misnamed_file_is_refused);
+    tcase_add_test(tc, a_repeated_option_is_refused);
     tcase_add_test(tc, nesting_equals_underscores);
     tcase_add_test(tc, values_are_read_as_people_type_them);
     tcase_add_test(tc, null_means_unset);

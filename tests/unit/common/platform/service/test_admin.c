@@ -1,6 +1,6 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/service/admin.h"
+#include "common/platform/service/admin_view.h"
 #include "common/pure/wire/wire.h"
 #include "tests/support/unit.h"
 
@@ -49,9 +49,10 @@ static void query_late(void *, uint64_t ticket, struct span)
 }
 
 static const struct admin_query queries[] = {
-    {"echo", "", query_echo, nullptr},   {"deny", "", query_deny, nullptr},
-    {"flood", "", query_flood, nullptr}, {"garble", "", query_garble, nullptr},
-    {"late", "", nullptr, query_late},   {nullptr, nullptr, nullptr, nullptr},
+    {"echo", "", query_echo, nullptr},    {"deny", "", query_deny, nullptr},
+    {"flood", "", query_flood, nullptr},  {"garble", "", query_garble, nullptr},
+    {"late", "", nullptr, query_late},    {"metrics", "", query_echo, nullptr},
+    {nullptr, nullptr, nullptr, nullptr},
 };
 
 /* The service's handler for other messages: sends the same frame back. */
@@ -135,7 +136,8 @@ static const struct row {
     {"flood", "TOO_LARGE", "{\"message\":\"the reply is too large\",\"hint\":\"ask for less\"}"},
     {"garble", "FAILED", "{\"message\":\"the reply cannot be sent\"}"},
     {"ech", "USAGE",
-     "{\"message\":\"unknown query \\\"ech\\\"\",\"hint\":\"known: echo deny flood garble late\"}"},
+     "{\"message\":\"unknown query \\\"ech\\\"\",\"hint\":\"known: echo deny flood garble late "
+     "metrics\"}"},
 };
 
 START_TEST(answers)
@@ -198,6 +200,56 @@ START_TEST(other_messages_go_to_the_client_door)
 }
 END_TEST
 
+static unsigned mode_of(const char *name)
+{
+    char *path = mem_printf("%s/%s", dir, name);
+    struct stat status;
+    ck_assert_int_eq(stat(path, &status), 0);
+    free(path);
+    return status.st_mode & 0777;
+}
+
+START_TEST(the_group_has_only_the_view)
+{
+    ck_assert_uint_eq(mode_of("x.sock"), 0600);
+    ck_assert_uint_eq(mode_of("x.view"), 0660);
+
+    char *endpoint = mem_printf("ipc://%s/x.view", dir);
+    zmq_close(client);
+    client = zmq_socket(context, ZMQ_DEALER);
+    ck_assert_int_eq(zmq_connect(client, endpoint), 0);
+    free(endpoint);
+
+    /* Answers come in order, so the first one shows that the others were dropped. */
+    uint8_t out[64];
+    size_t size =
+        wire_encode(WIRE_submit, &(struct wire_submit){3, log_text("b")}, out, sizeof(out));
+    ck_assert_int_eq(zmq_send(client, out, size, 0), (int)size);
+    send_query(1, "echo", "private");
+    send_query(2, "metrics", "open");
+    expect_answer(2, "OK", "open");
+    ended();
+}
+END_TEST
+
+static bool may_list(const char *space, const char *kind)
+{
+    const struct wire_message message = {
+        .id = WIRE_observe_list,
+        .observe_list = {.space = log_text(space), .kind = log_text(kind)}};
+    return admin_view_allows("apm2-anti-entropy", &message);
+}
+
+START_TEST(the_view_lists_only_proposals)
+{
+    ck_assert(may_list("kernel", "GovernanceProposal"));
+    ck_assert(!may_list("kernel", ""));
+    ck_assert(!may_list("kernel", "Note"));
+    ck_assert(!may_list("", "GovernanceProposal"));
+    ended();
+}
+END_TEST
+
 START_TEST(a_path_too_long_is_refused)
 {
     char run_dir[ADMIN_PATH_MAX + 2];
@@ -232,6 +284,8 @@ UNIT_MAIN("admin", served, nullptr, {
     tcase_add_test(tc, more_owed_answers_than_tickets_is_busy);
     tcase_add_test(tc, garbage_costs_its_sender_only);
     tcase_add_test(tc, other_messages_go_to_the_client_door);
+    tcase_add_test(tc, the_group_has_only_the_view);
+    tcase_add_test(tc, the_view_lists_only_proposals);
     tcase_add_test(tc, a_path_too_long_is_refused);
     tcase_add_test(tc, a_silent_service_is_a_timeout);
 })
