@@ -83,11 +83,22 @@ services:
       ["n1-run:/run/apm2", "n1-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
        "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n1-keys:/etc/apm2/keys:ro",
-       "${APM2_BACKUPS:-backups}-n1:/backup",
-       "${APM2_BACKUP_CREDENTIALS:-backup-credentials}:/etc/apm2/backup:ro"]
-    tmpfs: ["/tmp:size=64m"] # for backup_command
+       "${APM2_BACKUPS:-backups}-n1:/backup"]
+    tmpfs: ["/tmp:size=64m"]
     depends_on:
       n1-prepare: {condition: service_completed_successfully}
+      genesis: {condition: service_completed_successfully}
+  n1-backup-copy: # runs backup_command, without the node's keys, sockets and data
+    <<: *service
+    command: [keep-backup, copy]
+    environment: *n1
+    volumes:
+      ["cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "${APM2_BACKUPS:-backups}-n1:/backup",
+       "${APM2_BACKUP_CREDENTIALS:-backup-credentials}:/etc/apm2/backup:ro"]
+    tmpfs: ["/tmp:size=64m"]
+    depends_on:
       genesis: {condition: service_completed_successfully}
   n1-consensus:
     <<: *service
@@ -218,11 +229,22 @@ services:
       ["n2-run:/run/apm2", "n2-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
        "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n2-keys:/etc/apm2/keys:ro",
-       "${APM2_BACKUPS:-backups}-n2:/backup",
-       "${APM2_BACKUP_CREDENTIALS:-backup-credentials}:/etc/apm2/backup:ro"]
-    tmpfs: ["/tmp:size=64m"] # for backup_command
+       "${APM2_BACKUPS:-backups}-n2:/backup"]
+    tmpfs: ["/tmp:size=64m"]
     depends_on:
       n2-prepare: {condition: service_completed_successfully}
+      genesis: {condition: service_completed_successfully}
+  n2-backup-copy: # runs backup_command, without the node's keys, sockets and data
+    <<: *service
+    command: [keep-backup, copy]
+    environment: *n2
+    volumes:
+      ["cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "${APM2_BACKUPS:-backups}-n2:/backup",
+       "${APM2_BACKUP_CREDENTIALS:-backup-credentials}:/etc/apm2/backup:ro"]
+    tmpfs: ["/tmp:size=64m"]
+    depends_on:
       genesis: {condition: service_completed_successfully}
   n2-consensus:
     <<: *service
@@ -353,11 +375,22 @@ services:
       ["n3-run:/run/apm2", "n3-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
        "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n3-keys:/etc/apm2/keys:ro",
-       "${APM2_BACKUPS:-backups}-n3:/backup",
-       "${APM2_BACKUP_CREDENTIALS:-backup-credentials}:/etc/apm2/backup:ro"]
-    tmpfs: ["/tmp:size=64m"] # for backup_command
+       "${APM2_BACKUPS:-backups}-n3:/backup"]
+    tmpfs: ["/tmp:size=64m"]
     depends_on:
       n3-prepare: {condition: service_completed_successfully}
+      genesis: {condition: service_completed_successfully}
+  n3-backup-copy: # runs backup_command, without the node's keys, sockets and data
+    <<: *service
+    command: [keep-backup, copy]
+    environment: *n3
+    volumes:
+      ["cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "${APM2_BACKUPS:-backups}-n3:/backup",
+       "${APM2_BACKUP_CREDENTIALS:-backup-credentials}:/etc/apm2/backup:ro"]
+    tmpfs: ["/tmp:size=64m"]
+    depends_on:
       genesis: {condition: service_completed_successfully}
   n3-consensus:
     <<: *service
@@ -488,11 +521,22 @@ services:
       ["n4-run:/run/apm2", "n4-data:/var/lib/apm2", "cluster:/etc/apm2/cluster:ro",
        "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
        "n4-keys:/etc/apm2/keys:ro",
-       "${APM2_BACKUPS:-backups}-n4:/backup",
-       "${APM2_BACKUP_CREDENTIALS:-backup-credentials}:/etc/apm2/backup:ro"]
-    tmpfs: ["/tmp:size=64m"] # for backup_command
+       "${APM2_BACKUPS:-backups}-n4:/backup"]
+    tmpfs: ["/tmp:size=64m"]
     depends_on:
       n4-prepare: {condition: service_completed_successfully}
+      genesis: {condition: service_completed_successfully}
+  n4-backup-copy: # runs backup_command, without the node's keys, sockets and data
+    <<: *service
+    command: [keep-backup, copy]
+    environment: *n4
+    volumes:
+      ["cluster:/etc/apm2/cluster:ro",
+       "${APM2_SETTINGS:-settings}:/etc/apm2/conf.d:ro",
+       "${APM2_BACKUPS:-backups}-n4:/backup",
+       "${APM2_BACKUP_CREDENTIALS:-backup-credentials}:/etc/apm2/backup:ro"]
+    tmpfs: ["/tmp:size=64m"]
+    depends_on:
       genesis: {condition: service_completed_successfully}
   n4-consensus:
     <<: *service

@@ -11,8 +11,8 @@ validators: 4
 # cluster, and keeps its T0 keys in a Secret.
 genesisConfigMap: ""
 
-# How much one tenant can store in objects, as in 1GiB; empty: 64MiB. It counts only when the chart
-# founds the cluster; later, use `apm2 governance set-parameter room=1GiB`.
+# How much one tenant can store in objects, as in 1GiB; empty: 64MiB. The chart refuses to change
+# it after the founding; use `apm2 governance set-parameter room=1GiB`.
 room: ""
 
 # With an id, the release is a single validator whose peers run elsewhere.
@@ -77,9 +77,9 @@ backup:
   className: ""
   # A shell command that copies each verified backup away; see docs/backup.md. The image has rclone.
   command: ""
-  secret: ""                 # its credentials, which only the container `backup` sees, in /etc/apm2/backup
+  secret: ""                 # its credentials, which only the container `backup-copy` sees, in /etc/apm2/backup
   egressPorts: [443]         # that the command connects to, for the NetworkPolicy
-  extraEnvVars: []           # for this container only
+  extraEnvVars: []           # for that container only
 
 postgresql:
   # Of each pod's own server, as in {shared_buffers: 512MB}.
@@ -100,7 +100,7 @@ resources:
   consensus: {requests: {cpu: 100m, memory: 256Mi}}
   postgres: {requests: {cpu: 50m, memory: 128Mi}}
   others: {requests: {cpu: 10m, memory: 32Mi}}     # each of the remaining containers
-  backup: {}                 # with backup.command; empty: as `others`
+  backup: {}                 # each of `backup` and `backup-copy`; empty: as `others`
   gateway: {requests: {cpu: 50m, memory: 128Mi}}
 
 placement:

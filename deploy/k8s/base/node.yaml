@@ -179,7 +179,21 @@ spec:
           resources: *small
           securityContext: *limits
           volumeMounts: *mounts
+        # It runs backup_command, without the node's keys, sockets and data.
+        - name: backup-copy
+          image: apm2
+          imagePullPolicy: IfNotPresent
+          command: [tini, --, keep-backup, copy]
+          envFrom: *who
+          env: *settings
+          resources: *small
+          securityContext: *limits
+          volumeMounts:
+            - {name: backup, mountPath: /backup}
+            - {name: cluster, mountPath: /etc/apm2/cluster, readOnly: true}
+            - {name: copy-tmp, mountPath: /tmp}
       volumes:
+        - {name: copy-tmp, emptyDir: {sizeLimit: 256Mi}}
         - {name: run, emptyDir: {medium: Memory, sizeLimit: 64Mi}}
         - {name: feed-keys, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
         - {name: postgres-tmp, emptyDir: {sizeLimit: 256Mi}}

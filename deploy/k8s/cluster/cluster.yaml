@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: d0693fe542a16bae
+# Made from the chart by deploy/helm/generate. Digest: 14e742be6d7975ff
 ---
 # Source: apm2/templates/network.yaml
 # Peers and clients may be anywhere: their keys are checked.
@@ -448,12 +448,33 @@ spec:
             - {name: cluster, mountPath: /etc/apm2/cluster}
             - {name: settings, mountPath: /etc/apm2/conf.d}
             - {name: tmp, mountPath: /tmp}
+        - name: backup-copy # runs backup.command, without the node's keys, sockets and data
+          image: apm2:0.5.0
+          imagePullPolicy: IfNotPresent
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
+          command: [tini, --, keep-backup, copy]
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_SERVICE, value: $(POD).$(POD_NAMESPACE).svc}
+            - {name: APM2_PLATFORM, value: kubernetes}
+            - {name: APM2_NODE, value: "$(POD)"}
+            - {name: APM2_ADDRESS, value: "$(POD_SERVICE)"}
+            - {name: APM2_KEY_FILE, value: /var/lib/apm2/$(APM2_NODE).pem}
+            - {name: APM2_BACKUP, value: /backup/ledger.db}
+          volumeMounts:
+            - {name: backup, mountPath: /backup}
+            - {name: cluster, mountPath: /etc/apm2/cluster, readOnly: true}
+            - {name: settings, mountPath: /etc/apm2/conf.d, readOnly: true}
+            - {name: copy-tmp, mountPath: /tmp}
       volumes:
         - {name: run, emptyDir: {medium: Memory, sizeLimit: 64Mi}}
         - {name: feed-keys, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
         - {name: settings, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
         - {name: cluster, emptyDir: {}}
         - {name: tmp, emptyDir: {}}
+        - {name: copy-tmp, emptyDir: {}}
         - {name: genesis, configMap: {name: "apm2-genesis", optional: true}}
         - {name: postgres-tmp, emptyDir: {}}
   volumeClaimTemplates:

@@ -623,7 +623,7 @@ spec:
           annotations:
             summary: "{{ $labels.node_id }} was left out when T0 recovered the cluster. Its later blocks may be the only copy: export its ledger, then join again with new keys"
             description: *witnesses
-            command: "apm2 ledger export FILE  # on {{ $labels.node_id }}"
+            command: "apm2 ledger export --stale FILE  # on {{ $labels.node_id }}"
             runbook: a-pause-or-a-recovery
         - alert: Apm2Restored
           expr: |
@@ -681,7 +681,7 @@ spec:
           for: 20s
           labels: {severity: warning}
           annotations:
-            summary: "{{ $labels.node_id }} may not read the backup in its data directory, so it does not import it"
+            summary: "{{ $labels.node_id }} may not read the backup ledger.db in its data directory, so it does not import it"
             description: *witnesses
             command: "apm2 consensus status  # on {{ $labels.node_id }}"
             runbook: a-disk-that-fails

@@ -87,7 +87,7 @@ def encrypted() -> None:
     sh("".join(blocks("Production")).replace(INSTALL, VALUES) + "helm test apm2")
     expect_encrypted("kubectl exec apm2-0 --")
     for file, wanted in {"passphrase": {"consensus", "anti-entropy", "backup"},
-                         "rclone.conf": {"backup"}}.items():
+                         "rclone.conf": {"backup-copy"}}.items():
         secret = sh(f"tail -n 2 {file} | head -n 1")
         search = "sh -c 'grep -rlsFf - /etc/apm2 /run /var/lib/apm2 /backup /passphrase; :'"
         readers = {it["name"] for it in get("pod apm2-0")["spec"]["containers"]
@@ -126,7 +126,7 @@ def recovery_from_store() -> None:
     sh(f"{TOOLBOX} apm2 object put saved in-the-store")
     wait_until("the object at apm2-0", "kubectl exec apm2-0 -- apm2 object get saved --trust-node")
     sh(blocks("Backups")[0].splitlines()[0])
-    sh("kubectl exec apm2-0 -c backup -- apm2 ledger copy-backup")
+    sh("kubectl exec apm2-0 -c backup-copy -- apm2 ledger copy-backup")
     volumes = "kubectl get pvc -A -o jsonpath={..volumeName}"
     lost = set(sh(volumes).split())
     remove()

@@ -13,6 +13,14 @@
 {{- fail "room counts only for a cluster that the chart founds: give `apm2 consensus genesis create` the option --parameter room=SIZE instead" }}
 {{- end }}
 
+{{- /* Genesis states the room as object_cells_max, which room_limit in room.c computes so. */}}
+{{- with and .Values.room (lookup "v1" "ConfigMap" .Release.Namespace (include "apm2.genesis" .)) }}
+{{- $cells := include "apm2.amount" $.Values.room | float64 | ceil | int64 | mul 16384 }}
+{{- if not (contains (printf "\"start:object_cells_max=%d\"" (add $cells (min $cells 2097152))) (dig "data" "genesis.json" "" .)) }}
+{{- fail (printf "the cluster was founded with another room, and the chart cannot change it: set room=\"\", and run `apm2 governance set-parameter room=%s`" $.Values.room) }}
+{{- end }}
+{{- end }}
+
 {{- /* Settings, also as variables. */}}
 {{- $ours := list "node" "address" "listen" "health_address" "run_dir" "data_dir" "key_file" "genesis" "database" "backup" "backup_command" "port" "ledger_retention" "ledger_archive" "gateway_listen" "gateway_callers" "gateway_tls_certificate" "gateway_tls_key" }}
 {{- range keys .Values.settings .Values.gateway.settings }}
@@ -35,9 +43,9 @@
 
 {{- /* Additions to the pods. Kubernetes finds some of these mistakes only when it replaces a pod. */}}
 {{- $validator := dict "values" .Values "prefix" ""
-      "volumes" (list "data" "backup" "run" "feed-keys" "settings" "cluster" "tmp" "genesis" "databases" "postgres-tmp" "passphrase" "passphrase-secret" "backup-secret")
+      "volumes" (list "data" "backup" "run" "feed-keys" "settings" "cluster" "tmp" "copy-tmp" "genesis" "databases" "postgres-tmp" "passphrase" "passphrase-secret" "backup-secret")
       "paths" (list "/var/lib/apm2" "/backup" "/run/apm2" "/etc/apm2" "/etc/apm2/cluster" "/etc/apm2/conf.d" "/etc/apm2/feed-keys" "/etc/apm2/backup" "/tmp" "/databases" "/passphrase" "/run/passphrase")
-      "containers" (list "create-database" "postgres" "prepare" "genesis" "consensus" "anti-entropy" "schema-registry" "byzantine-monitor" "metrics-exporter" "backup") }}
+      "containers" (list "create-database" "postgres" "prepare" "genesis" "consensus" "anti-entropy" "schema-registry" "byzantine-monitor" "metrics-exporter" "backup" "backup-copy") }}
 {{- $gateway := dict "values" .Values.gateway "prefix" "gateway."
       "volumes" (list "run" "genesis" "callers" "tls" "settings")
       "paths" (list "/run/apm2" "/callers" "/settings" "/tls")

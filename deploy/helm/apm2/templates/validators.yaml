@@ -165,10 +165,23 @@ spec:
             - {name: APM2_BACKUP, value: /backup/ledger.db}
             - {name: BACKUP_HOURS, value: {{ quote .Values.backup.intervalHours }}}
             {{- include "apm2.passphraseEnv" . | indent 12 }}
-            {{- include "apm2.items" .Values.backup.extraEnvVars | indent 12 }}
           {{- include "apm2.extraEnv" .Values | indent 10 }}
           volumeMounts:
             {{- include "apm2.allMounts" . | nindent 12 }}
+        - name: backup-copy # runs backup.command, without the node's keys, sockets and data
+          {{- include "apm2.container" (list . "apm2" "backup") | nindent 10 }}
+          command: [tini, --, keep-backup, copy]
+          env:
+            {{- include "apm2.nodeEnv" . | nindent 12 }}
+            - {name: APM2_BACKUP, value: /backup/ledger.db}
+            {{- include "apm2.items" .Values.backup.extraEnvVars | indent 12 }}
+          {{- include "apm2.extraEnv" .Values | indent 10 }}
+          volumeMounts:
+            - {name: backup, mountPath: /backup}
+            - {name: cluster, mountPath: /etc/apm2/cluster, readOnly: true}
+            - {name: settings, mountPath: /etc/apm2/conf.d, readOnly: true}
+            - {name: copy-tmp, mountPath: /tmp}
+            {{- include "apm2.items" .Values.extraVolumeMounts | indent 12 }}
             {{- if .Values.backup.secret }}
             - {name: backup-secret, mountPath: /etc/apm2/backup}
             {{- end }}
@@ -179,6 +192,7 @@ spec:
         - {name: settings, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
         - {name: cluster, emptyDir: {}}
         - {name: tmp, emptyDir: {}}
+        - {name: copy-tmp, emptyDir: {}}
         - {name: genesis, configMap: {name: {{ include "apm2.genesis" . | quote }}, optional: true}}
         {{- if $external }}
         - {name: databases, secret: {secretName: {{ quote $external }}, defaultMode: 0440}}
