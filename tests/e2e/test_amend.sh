@@ -100,7 +100,7 @@ must as bolt object put bolt/conf 1
 ending=(apm2 namespace plan kernel.yaml --end-object bolt/conf --json --approve-with)
 expect 0 "${ending[@]}" "${T0_KEYS[0]}"
 withdrawn=$(jq -r .id out)
-must apm2 governance withdraw "$withdrawn"
+must apm2 governance withdraw --unlist "$withdrawn"
 expect 0 "${ending[@]}" "${T0_KEYS[0]}"
 shows ".id != \"$withdrawn\""
 must "${ending[@]}" "${T0_KEYS[@]}"

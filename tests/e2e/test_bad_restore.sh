@@ -38,7 +38,7 @@ refused 'another cluster' on n1 node restore ledger.db --genesis other.json --id
 
 must restore_host n1 ledger.db
 must restore_host n1 ledger.db
-must restore_host n2 older.db # it gets the rest from n1
+APM2_PASSPHRASE_FILE='' must restore_host n2 older.db # it gets the rest from n1
 must on n2 consensus resume
 grep -q 'resuming is no recovery' "$WORK/said" || fail "resume does not warn: $(<"$WORK/said")"
 must restore_host n2 older.db
@@ -109,7 +109,7 @@ says() {
 }
 wait_until 60 "n4 says that the cluster was recovered without it" says n4 'n4 was left out'
 refused 'nothing was removed' apm2 --node n4 ledger repair --yes
-must apm2 --node n4 ledger export lost.db
+must apm2 --node n4 ledger export --stale lost.db
 apm2 --node n4 lease issue other --holder c --ttl 1h --timeout 2s >said 2>&1 && fail "n4 grants"
 (($(field n4 height) >= old_height)) || fail "n4 has lost blocks" # stopping may have added one
 must apm2 --node n4 ledger verify-chain

@@ -55,7 +55,7 @@ shown_has() { # NODE FILTER VALUE
     [[ $(apm2 --node "$1" governance show "$id" --json 2>/dev/null | jq -r "$2") == "$3" ]]
 }
 propose --ttl 1h
-must apm2 --node n2 governance withdraw "$id"
+must apm2 --node n2 governance withdraw --unlist "$id"
 wait_until 30 "n1 knows of the withdrawal" shown_has n1 .state withdrawn
 propose
 must apm2 --node n3 governance approve "$id"

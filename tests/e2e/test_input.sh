@@ -54,7 +54,7 @@ for save in notepad powershell; do
 done
 sed 's/reads_open=0/reads_open=1/' proposal.json >changed.json
 says 64 'was changed' apm2 governance show changed.json
-must apm2 governance withdraw " ${id^^}" --yes
+must apm2 governance withdraw --unlist " ${id^^}" --yes
 
 # ---- events ----
 
@@ -147,9 +147,10 @@ for words in 'lease issue a --holder h --ttl 1m --namespace kernal' 'event submi
 done
 says 77 '^next: apm2 .*capability list' apm2 lease hold in/other --key team.pem -- true
 says 1 '^next: apm2 .*capability list' apm2 event submit events --key team.pem
-APM2_KEY=team.pem says 0 'APM2_KEY is ignored' apm2 lease hold in/other -- true
+APM2_KEY=team.pem says 77 '^next: apm2 .*capability list' apm2 lease hold in/other -- true
 APM2_KEY=$DIR/operator.pem says 0 applied apm2 lease issue in/same --holder h --ttl 1m
-lacks APM2_KEY out || fail "a note about the key that is used: $(<out)"
+says 64 'founded without --parameter room=1GiB' apm2 dev up --parameter room=1GiB
+says 64 'founded without --domain' apm2 dev up --domain other.test
 says 0 'did you mean lease/issue\?' apm2 capability grant typo --grantee team.pub --right lease/isue
 must apm2 capability revoke typo
 says 1 'no leases left to release' apm2 capability revoke typo --release-leases

@@ -35,8 +35,11 @@ says 'is empty; check the command'
 APM2_KEY_PEM=$pem APM2_KEY=bob.pem expect 64 apm2 object put no 1
 APM2_KEY_PEM=${pem:0:80} expect 78 apm2 object put no 1
 says 'APM2_KEY_PEM: the key is cut off'
-APM2_KEY_PEM='' expect 0 apm2 version
+APM2_KEY_PEM='' expect 64 apm2 object put no 1
 says 'APM2_KEY_PEM is empty'
+APM2_KEY_PEM='' APM2_KEY=robot.pem expect 64 apm2 object put no 1
+APM2_KEY='' expect 64 apm2 object put no 1
+says 'APM2_KEY is empty'
 
 # ---- child commands ----
 

@@ -8,7 +8,7 @@
 apm2 --node n2 consensus remove-validator --id n4 --yes >"$WORK/proposed" 2>&1
 id=$(awk '$1 == "proposal" { print $2 }' "$WORK/proposed")
 must apm2 --node n2 governance show "$id" --output "$WORK/removal.json"
-must apm2 --node n2 governance withdraw "$id"
+must apm2 --node n2 governance withdraw --unlist "$id"
 for key in "${T0[@]}"; do
     must apm2 governance sign "$WORK/removal.json" --key "$key"
 done

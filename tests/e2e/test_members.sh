@@ -88,7 +88,6 @@ wait_until 30 "the candidate is listed" has_candidates n4 ghost
 wait_until 30 "n1, which is asked next, lists it too" has_candidates n1 ghost
 apm2 --node n4 governance replace-t0 --t0-key "${t0[0]}" >"$WORK/t0" 2>&1 || fail "$(<"$WORK/t0")"
 grep -q 'remove-validator --id ghost' "$WORK/t0" || fail "no word of the candidate: $(<"$WORK/t0")"
-grep -q 'threshold of 1' "$WORK/t0" || fail "no word of the threshold: $(<"$WORK/t0")"
 apm2 consensus remove-validator "${ghost[@]}" >"$WORK/ghost" 2>&1 ||
     fail "remove ghost: $(<"$WORK/ghost")"
 wait_until 30 "no candidate waits" has_candidates n4 ""

@@ -31,6 +31,12 @@ expect 64 "${create[@]}" --parameter rules_version=4
 says 'needs version 5'
 expect 64 "${create[@]}" --actor-key acme.pub
 says 'either t0 or a key'
+cp acme.pub t0
+expect 64 "${create[@]}"
+says 'is also a file here'
+expect 64 apm2 namespace create joint --grantee t0
+says 'is also a file here'
+rm t0
 must "${create[@]}" --threshold 3
 says 'one holder can block'
 rm g.json
@@ -46,8 +52,10 @@ says '^operator  *t0$'
 says 'reads_open=0 (the default is 1)'
 grep caution said && fail "a complete file is doubted"
 must apm2 consensus genesis sign g.json --t0-key next2.pem
+expect 78 apm2 consensus genesis verify g.json "${cards[@]/#/--card=}"
+says '1 of 3 T0 keys have not signed'
+must apm2 consensus genesis sign g.json --t0-key next3.pem
 must apm2 consensus genesis verify g.json "${cards[@]/#/--card=}"
-says '1 of the T0 keys did not sign'
 expect 1 apm2 consensus genesis verify g.json --card "${cards[1]}" --card own.card.json
 jq 'del(.schemas[] | select(.type == "CapabilityRevoked"))' unsigned.json >crippled.json
 expect 78 apm2 consensus genesis verify crippled.json

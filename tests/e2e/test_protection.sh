@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A key that replaces an encrypted key is encrypted too. Where that is impossible, the command
-# refuses, and where it cannot know, it warns.
+# refuses, and where it cannot know, it takes the passphrase that is given.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
@@ -42,7 +42,7 @@ encrypted a4.pem
 must apm2 key rotate --actor "$(public a4.pem)" --output a5.pem --encrypt
 encrypted a5.pem
 must apm2 key rotate --actor "$(public a5.pem)" --output a6.pem
-said 'a6.pem is not encrypted'
+encrypted a6.pem
 actor b
 must apm2 key rotate --key b.pem --output b2.pem --plain
 grep -q 'BEGIN PRIVATE' b2.pem || fail "--plain has no effect"
@@ -53,11 +53,12 @@ uses() { # FILE: n3 works with this key
     cmp -s "$1" "$DIR/n3/keys/n3.pem" && all_healthy
 }
 rotate=(apm2 --node n1 consensus rotate-key --id n3 --approve-with "${t0[@]}" --key-file)
-must apm2 consensus keygen --encrypt --output v1.pem
+must apm2 consensus keygen --output v1.pem
+encrypted v1{,.feed,.consensus,.anti-entropy}.pem
 must "${rotate[@]}" v1.pem
 wait_until 60 "n3 works with encrypted keys" uses v1.pem
 
-must apm2 consensus keygen --output v2.pem
+must apm2 consensus keygen --plain --output v2.pem
 for file in '' "$WORK/other-passphrase"; do
     APM2_PASSPHRASE_FILE=$file refused "${rotate[@]}" v2.pem
     said 'must be encrypted like the old one'
@@ -81,8 +82,4 @@ must apm2 governance replace-t0 --t0-key t1.pem --approve-with "${t0[@]}" t1.pem
 must apm2 key new --output t2.pem
 refused apm2 governance replace-t0 --t0-key t2.pem --approve-with t1.pem t2.pem
 said 't1.pem is encrypted, but the new key t2.pem is not'
-must apm2 governance replace-t0 --t0-key "$(public t2.pem)"
-must apm2 governance show "$(awk '$1 == "proposal" { print $2 }' said)" --output proposal.json
-must apm2 governance sign proposal.json --key t2.pem
-said 't2.pem is not encrypted'
 pass

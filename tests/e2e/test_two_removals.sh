@@ -18,7 +18,7 @@ for node in n4 n5; do
     must apm2 --node n2 consensus remove-validator --id "$node"
     id=$(proposal_in said)
     must apm2 --node n2 governance show "$id" --output "$node.json"
-    must apm2 --node n2 governance withdraw "$id"
+    must apm2 --node n2 governance withdraw --unlist "$id"
     for key in "${t0[@]}"; do
         must apm2 governance sign "$node.json" --key "$key"
     done

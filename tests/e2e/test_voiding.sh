@@ -82,6 +82,9 @@ id=$(awk '$1 == "proposal" { print $2 }' waiter)
 wait_until 30 "n2 knows the proposal" knows_proposal n2 "$id"
 must apm2 --node n2 governance show "$id" --output parameter.json
 sign parameter.json "${T0_KEYS[2]}"
+expect 64 apm2 --node n1 governance withdraw "$id"
+says 'only T0 can withdraw'
+expect 64 apm2 --node n1 governance withdraw "$id" --unlist --approve-with "${T0_KEYS[0]}"
 expect 0 apm2 --node n2 governance withdraw "${id:0:12}" --approve-with "${T0_KEYS[0]}" --json
 void=$(jq -r .id out)
 wait_until 30 "n3 knows the void" knows_proposal n3 "$void"

@@ -285,11 +285,6 @@ static bool is_listed(const struct t0_set *t0, const struct key *key)
     return false;
 }
 
-bool proposal_brings_t0_key(const struct proposal *proposal, const struct key *key)
-{
-    return is_listed(&proposal->next, key) && !is_listed(&proposal->electors.t0, key);
-}
-
 static bool is_elector(const struct electors *electors, const struct key *key)
 {
     if (is_listed(&electors->t0, key))

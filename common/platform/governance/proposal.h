@@ -91,8 +91,6 @@ uint64_t proposal_rules(const struct proposal *proposal);
 bool proposal_is_bound(const struct proposal *proposal);
 /* Does it bring block time back? */
 bool proposal_is_rewind(const struct proposal *proposal);
-/* Does it make this key a T0 key, which it is not now? */
-bool proposal_brings_t0_key(const struct proposal *proposal, const struct key *key);
 bool proposal_is_signed_by(const struct proposal *proposal, const struct key *key);
 
 #endif

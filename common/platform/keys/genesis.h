@@ -127,6 +127,13 @@ bool genesis_is_signed_by(const json_t *json, const struct key *key);
 /* How many good T0 signatures it still lacks; UINT32_MAX: no T0 set to be read. */
 uint32_t genesis_signatures_missing(const json_t *json);
 
+/* Kernel's root is T0's. Such a file needs the signatures of all its T0 keys. */
+bool genesis_is_joint(const struct genesis *genesis);
+/* How many of those it lacks; 0 for a file that is not joint. */
+uint32_t genesis_founders_missing(const json_t *json, const struct genesis *genesis);
+[[nodiscard]] enum apm_err genesis_check_founders(const json_t *json, const struct genesis *genesis,
+                                                  struct error_detail *ret_detail);
+
 [[nodiscard]] enum apm_err genesis_chain(const json_t *json, struct hash *ret_chain);
 
 [[nodiscard]] enum apm_err genesis_from_json(const json_t *json, struct genesis **ret_genesis,

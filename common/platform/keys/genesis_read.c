@@ -3,6 +3,10 @@
 
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/keys/genesis_parse.h"
+#include "common/pure/event/joint.h"
+
+/* Clusters that were founded under earlier rules may run on a file that only a threshold signed. */
+constexpr uint64_t RULES_OF_ALL_FOUNDERS = 7;
 
 static enum apm_err check_signatures(const json_t *json, const struct genesis *genesis,
                                      struct error_detail *ret_detail)
@@ -17,6 +21,33 @@ static enum apm_err check_signatures(const json_t *json, const struct genesis *g
         missing, genesis->t0_threshold);
 }
 
+bool genesis_is_joint(const struct genesis *genesis)
+{
+    return genesis->n_actors > 0 && key_eq(&genesis->actors[0].key, &joint_root_key);
+}
+
+uint32_t genesis_founders_missing(const json_t *json, const struct genesis *genesis)
+{
+    uint32_t missing = 0;
+
+    for (uint32_t i = 0; genesis_is_joint(genesis) && i < genesis->n_t0; i++)
+        missing += !genesis_is_signed_by(json, &genesis->t0[i]);
+    return missing;
+}
+
+enum apm_err genesis_check_founders(const json_t *json, const struct genesis *genesis,
+                                    struct error_detail *ret_detail)
+{
+    const uint32_t missing = genesis_founders_missing(json, genesis);
+
+    if (missing == 0)
+        return APM_OK;
+    return explain(ret_detail, APM_ERR_GENESIS,
+                   "genesis: %u of %u T0 keys have not signed, and a joint genesis needs all: each "
+                   "founder vouches for its own keys",
+                   missing, genesis->n_t0);
+}
+
 static enum apm_err from_json(const json_t *json, bool is_client, struct genesis **ret_genesis,
                               struct error_detail *ret_detail)
 {
@@ -25,6 +56,8 @@ static enum apm_err from_json(const json_t *json, bool is_client, struct genesis
                                  : genesis_parse(json, genesis, ret_detail);
     if (err == APM_OK)
         err = check_signatures(json, genesis, ret_detail);
+    if (err == APM_OK && !is_client && genesis->rules_version >= RULES_OF_ALL_FOUNDERS)
+        err = genesis_check_founders(json, genesis, ret_detail);
     if (err != APM_OK) {
         genesis_destroy(&genesis);
         return err;

@@ -359,21 +359,36 @@ static enum apm_err find_cluster(const struct invocation *invocation, struct clu
     return APM_ERR_NOT_FOUND;
 }
 
+/* The key that the environment names, or nullptr. An empty variable is what a missing secret leaves
+ * behind, so no other key may sign in its place. */
+static enum apm_err find_named_key(const struct cluster *cluster, const char **ret_key,
+                                   struct command_error *error)
+{
+    const char *named = getenv("APM2_KEY");
+    const bool has_name = named != nullptr && named[0] != 0;
+
+    if (key_source_has_empty_variable())
+        return command_fail(error, APM_ERR_USAGE,
+                            KEY_SOURCE_VARIABLE " is empty; set it to the key's text, or unset it");
+    if (key_source_has_variable() && has_name)
+        return command_fail(error, APM_ERR_USAGE,
+                            "both APM2_KEY and " KEY_SOURCE_VARIABLE
+                            " are set; unset one of them, or choose with --key");
+    *ret_key = key_source_has_variable() ? KEY_SOURCE_VARIABLE_NAME : has_name ? named : nullptr;
+    if (*ret_key == nullptr && named != nullptr && cluster->actor_key[0] != 0)
+        return command_fail(error, APM_ERR_USAGE,
+                            "APM2_KEY is empty; name a key, or unset it to sign as the operator");
+    return APM_OK;
+}
+
 enum apm_err cluster_open(const struct invocation *invocation, struct cluster *ret_cluster,
                           struct command_error *ret_error)
 {
-    const char *key = invocation->option[OPTION_key], *named = getenv("APM2_KEY");
+    const char *key = invocation->option[OPTION_key];
     enum apm_err err = find_cluster(invocation, ret_cluster, ret_error);
 
-    if (err == APM_OK && key == nullptr && key_source_has_variable()) {
-        if (named != nullptr && named[0] != 0)
-            return command_fail(ret_error, APM_ERR_USAGE,
-                                "both APM2_KEY and " KEY_SOURCE_VARIABLE
-                                " are set; unset one of them, or choose with --key");
-        key = KEY_SOURCE_VARIABLE_NAME;
-    }
-    if (err == APM_OK && key == nullptr && ret_cluster->actor_key[0] == 0)
-        key = named;
+    if (err == APM_OK && key == nullptr)
+        err = find_named_key(ret_cluster, &key, ret_error);
     if (err == APM_OK && key != nullptr &&
         !copy_text(ret_cluster->actor_key, sizeof(ret_cluster->actor_key), key))
         return command_fail(ret_error, APM_ERR_USAGE, "%s: the key's path is too long",

@@ -2,13 +2,29 @@
 #include "common/platform/keys/kernel_schema.h"
 #include "services/cli/dev/genesis_report.h"
 
+/* Whatever rules the file names, because its maker chooses them. */
+static enum apm_err check_founders(const char *path, struct error_detail *detail)
+{
+    struct genesis *genesis = nullptr;
+    json_t *json = nullptr;
+    enum apm_err err = genesis_read_unsigned(path, &json, &genesis, detail);
+
+    if (err == APM_OK)
+        err = genesis_check_founders(json, genesis, detail);
+    genesis_destroy(&genesis);
+    json_decref(json);
+    return err;
+}
+
 /* What a node checks at its start, and the cards that the user expects. */
 static enum apm_err check(const struct invocation *invocation, const char *path,
                           struct command_error *error)
 {
     struct error_detail detail = {""};
     struct genesis *genesis = nullptr;
-    enum apm_err err = genesis_read(path, &genesis, &detail);
+    enum apm_err err = check_founders(path, &detail);
+    if (err == APM_OK)
+        err = genesis_read(path, &genesis, &detail);
     if (err == APM_OK)
         err = kernel_schema_check(genesis, &detail);
     err = err == APM_OK ? genesis_check_cards(invocation, genesis, error)

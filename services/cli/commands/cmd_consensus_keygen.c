@@ -46,7 +46,8 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
     name_of(output, name);
     struct keygen_options options = describe(invocation, conf, name);
     options.signer = has_option(invocation, OPTION_signer) ? &signer.for_keygen : nullptr;
-    enum apm_err err = key_file_choose(invocation, &room, &options.passphrase, error);
+    enum apm_err err = key_file_choose(invocation, KEY_DEFAULT_GIVEN_PASSPHRASE, &room,
+                                       &options.passphrase, error);
     if (err != APM_OK)
         return err;
     err = keygen_write(output, &options, ret_card, &detail);

@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <strings.h>
 
 #include "common/platform/keys/genesis.h"
 #include "common/platform/os/clock.h"
@@ -65,6 +66,37 @@ static enum apm_err read_options(const struct invocation *invocation, struct dev
     return APM_OK;
 }
 
+static bool has_domain(const struct genesis *genesis, const char *domain)
+{
+    const char *dot = strchr(genesis->cards[0].address, '.');
+
+    return dot != nullptr && strcasecmp(dot + 1, domain) == 0;
+}
+
+static enum apm_err check_founding(const struct invocation *invocation, const struct dev_up *up,
+                                   struct command_error *error)
+{
+    struct error_detail detail = {""};
+    struct genesis *genesis = nullptr;
+
+    if (!has_option(invocation, OPTION_parameter) && up->plan.domain == nullptr)
+        return APM_OK;
+    const enum apm_err err = genesis_read(up->cluster.genesis, &genesis, &detail);
+    if (err != APM_OK)
+        return command_fail(error, err, "%s", detail.text);
+    const char *parameter = genesis_parameters_differ(invocation, up->plan.parameters, genesis);
+    const bool other_domain = up->plan.domain != nullptr && !has_domain(genesis, up->plan.domain);
+    genesis_destroy(&genesis);
+    if (parameter == nullptr && !other_domain)
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_USAGE, "%s holds a cluster that was founded without --%s %s",
+                       up->dir, other_domain ? "domain" : "parameter",
+                       other_domain ? up->plan.domain : parameter);
+    command_hint(error, "%sreplace the cluster with --fresh, or name another --dir",
+                 other_domain ? "" : "change it with `apm2 governance set-parameter`, ");
+    return APM_ERR_USAGE;
+}
+
 /* The requested cluster has to match the existing one. */
 static enum apm_err check_shape(const struct invocation *invocation, const struct dev_up *up,
                                 struct command_error *error)
@@ -74,7 +106,7 @@ static enum apm_err check_shape(const struct invocation *invocation, const struc
     bool other_net = has_option(invocation, OPTION_net) && strcmp(cluster->net, up->plan.net) != 0;
     bool other_root = up->plan.is_joint && cluster->actor_key[0] != 0;
     if (!other_n && !other_net && !other_root)
-        return APM_OK;
+        return check_founding(invocation, up, error);
     (void)command_fail(error, APM_ERR_USAGE, "%s holds a cluster of %u nodes on %s%s", up->dir,
                        cluster->n, cluster->net,
                        other_root ? ", which was founded with an operator" : "");

@@ -3,7 +3,7 @@
 #include "common/pure/cert/epoch_proof.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/line/successor_key.h"
+#include "services/cli/line/key_file.h"
 #include "services/cli/submit/actor_key.h"
 
 static enum apm_err read_keys(const struct invocation *invocation, struct t0_set *t0,
@@ -62,7 +62,6 @@ static enum apm_err check_protection(const struct invocation *invocation,
                                 "--plain to use unencrypted keys");
             return APM_ERR_USAGE;
         }
-        successor_key_warn(invocation, file, "T0 key");
     }
     return APM_OK;
 }
@@ -93,9 +92,6 @@ int cmd_governance_replace_t0(const struct invocation *invocation)
     if (err == APM_OK)
         payload = payload_of(&next, &board->electors.t0);
     board_destroy(&board);
-    if (err == APM_OK && next.threshold == 1)
-        (void)fprintf(stderr, "warning: with a threshold of 1, whoever steals one T0 key decides "
-                              "everything. Better name three keys or more, and --threshold 2\n");
     return err == APM_OK ? decide_propose(invocation, "RootSetChanged", payload, &is_made)
                          : say_error(invocation, &error);
 }

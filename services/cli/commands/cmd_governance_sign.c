@@ -4,7 +4,7 @@
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery.h"
 #include "services/cli/line/confirm.h"
-#include "services/cli/line/successor_key.h"
+#include "services/cli/line/key_file.h"
 
 /* A file may say that its cluster's block time is ahead of the clocks. Nobody can check that here,
  * so the signer has to agree to an approval that lasts longer than any other. */
@@ -48,8 +48,6 @@ static enum apm_err sign(const struct invocation *invocation, struct proposal *p
             command_hint(error, "`apm2 governance show FILE` says what it is about");
         return err;
     }
-    if (proposal_brings_t0_key(proposal, &pair.public_key))
-        successor_key_warn(invocation, file, "T0 key");
     if (is_known)
         (void)fprintf(stderr, "%s has signed this before: nothing changes\n", file);
     return APM_OK;

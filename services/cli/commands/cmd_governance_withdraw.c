@@ -5,7 +5,7 @@
 #include "services/cli/governance/removal.h"
 #include "services/cli/governance/voiding.h"
 
-#define VOID_HINT "T0 can void it: repeat this with --approve-with PEM..., or with --output FILE"
+#define VOID_HINT "T0 can void it: use --approve-with PEM... or --output FILE, in place of --unlist"
 
 static enum apm_err find(const struct board *board, const char *what,
                          const struct notice **ret_notice, struct command_error *error)
@@ -27,9 +27,9 @@ static enum apm_err find(const struct board *board, const char *what,
     return err;
 }
 
-/* Only the node that proposed it can withdraw it. */
-static enum apm_err withdraw(const struct invocation *given, const struct notice *notice,
-                             struct command_error *error)
+/* Only the node that proposed it can take it off the list. */
+static enum apm_err unlist(const struct invocation *given, const struct notice *notice,
+                           struct command_error *error)
 {
     struct invocation invocation = *given;
 
@@ -38,20 +38,33 @@ static enum apm_err withdraw(const struct invocation *given, const struct notice
     return board_withdraw(&invocation, notice->proposal, error);
 }
 
+static int refuse_without_t0(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+
+    (void)command_fail(&error, APM_ERR_USAGE,
+                       "only T0 can withdraw a proposal so that no signed copy takes effect");
+    command_hint(&error, "add --approve-with PEM..., or --output FILE for offline keys; --unlist "
+                         "only takes it off the nodes' list");
+    return say_error(invocation, &error);
+}
+
 int cmd_governance_withdraw(const struct invocation *invocation)
 {
+    const bool has_t0 =
+        has_option(invocation, OPTION_approve_with) || has_option(invocation, OPTION_output);
     struct command_error error = {0};
     struct board *board = nullptr;
     const struct notice *notice = nullptr;
 
-    if (has_option(invocation, OPTION_approve_with) || has_option(invocation, OPTION_output))
-        return voiding_propose(invocation);
-    if (invocation->n_args > 1)
-        return say_usage(invocation, "%s: unexpected; T0 keys follow --approve-with",
-                         invocation->args[1]);
-    if (has_option(invocation, OPTION_ttl) || has_option(invocation, OPTION_wait))
+    if (!has_option(invocation, OPTION_unlist))
+        return has_t0 ? voiding_propose(invocation) : refuse_without_t0(invocation);
+    if (has_t0 || has_option(invocation, OPTION_ttl) || has_option(invocation, OPTION_wait))
         return say_usage(invocation,
-                         "--ttl and --wait are for a void, which needs --approve-with or --output");
+                         "--approve-with, --output, --ttl and --wait are for a void, not --unlist");
+    if (invocation->n_args > 1)
+        return say_usage(invocation, "%s: unexpected; --unlist takes one proposal",
+                         invocation->args[1]);
     enum apm_err err = board_read(invocation, &board, &error);
     if (err == APM_OK)
         err = find(board, invocation->args[0], &notice, &error);
@@ -64,10 +77,9 @@ int cmd_governance_withdraw(const struct invocation *invocation)
         command_hint(&error, VOID_HINT);
     }
     if (err == APM_OK)
-        err = withdraw(invocation, notice, &error);
+        err = unlist(invocation, notice, &error);
     if (err == APM_OK && !say_is_json(invocation))
-        (void)printf("withdrawn. Whoever has a copy can still approve and submit it until it "
-                     "expires.\n" VOID_HINT "\n");
+        (void)printf("taken off the list; a signed copy can take effect until it expires\n");
     board_destroy(&board);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }

@@ -3,7 +3,6 @@
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_root.h"
 #include "services/cli/line/confirm.h"
-#include "services/cli/line/successor_key.h"
 #include "services/cli/submit/actor_key.h"
 
 static enum apm_err read_number(const struct invocation *invocation, const char *name,
@@ -70,7 +69,6 @@ int cmd_namespace_replace_root(const struct invocation *invocation)
         err = show_effect(invocation, &root, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
-    successor_key_warn(invocation, invocation->option[OPTION_grantee], "key");
     actor_key_text(&key, owner);
     json_t *payload = json_pack("{s:s, s:s, s:s, s:I}", "name", name, "capability_id", root.id,
                                 "owner", owner, "number", (json_int_t)number);

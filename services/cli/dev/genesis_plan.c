@@ -118,6 +118,23 @@ enum apm_err genesis_parameters_read(const struct invocation *invocation,
     return err;
 }
 
+const char *genesis_parameters_differ(const struct invocation *invocation,
+                                      struct genesis_choices wanted, const struct genesis *genesis)
+{
+    struct genesis_choices founded = {genesis->parameters, genesis->rules_version, false};
+    struct bounds ignored;
+
+    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
+        const char *text = invocation->repeats[i].value;
+        if (invocation->repeats[i].option != OPTION_parameter)
+            continue;
+        const char *name = parse_names_room(text) ? "object_cells_max" : text;
+        if (*find_parameter(&wanted, name, &ignored) != *find_parameter(&founded, name, &ignored))
+            return text;
+    }
+    return nullptr;
+}
+
 /* Only those of its rules: an older program refuses a genesis that names a type it lacks. */
 static enum apm_err add_schemas(struct genesis *plan, struct error_detail *detail)
 {
@@ -172,7 +189,9 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
     plan->n_t0 = files->n_t0;
 
     struct sign_pair actor = {.public_key = joint_root_key};
-    const bool is_joint = files->actor_key == nullptr || key_file_means_t0(files->actor_key);
+    bool is_joint = files->actor_key == nullptr;
+    if (!is_joint && key_file_means_t0(files->actor_key, &is_joint, detail) != APM_OK)
+        return APM_ERR_USAGE;
     if (is_joint && plan->rules_version < RULES_JOINT)
         return explain(detail, APM_ERR_USAGE,
                        "a joint namespace needs version %u of the rules; leave out "

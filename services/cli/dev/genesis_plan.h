@@ -32,6 +32,11 @@ struct genesis_files {
                                                    struct genesis_choices *ret_parameters,
                                                    struct command_error *ret_error);
 
+/* The first --parameter that has another value in `genesis`, or nullptr. `wanted` is the result of
+ * genesis_parameters_read. */
+const char *genesis_parameters_differ(const struct invocation *invocation,
+                                      struct genesis_choices wanted, const struct genesis *genesis);
+
 /* Creates, signs with every T0 key whose PEM file is here, and writes. Refuses to replace a file.
  */
 [[nodiscard]] enum apm_err genesis_from_files(const struct genesis_files *files,

@@ -109,29 +109,15 @@ static void print_missing_types(const struct genesis *genesis)
                         event_info(type)->name);
 }
 
-static bool is_joint(const struct genesis *genesis)
+static const char *power_of_one(const struct genesis *genesis)
 {
-    return genesis->n_actors > 0 && key_eq(&genesis->actors[0].key, &joint_root_key);
-}
-
-static void warn_founders(const struct report *report)
-{
-    const struct genesis *genesis = report->genesis;
-    uint32_t n_unsigned = 0;
-
-    (void)fflush(stdout);
-    if (genesis->t0_threshold == 1 || genesis->t0_threshold == genesis->n_t0)
-        (void)fprintf(stderr, "apm2: warning: %u of %u T0 keys must agree, so one holder can %s\n",
-                      genesis->t0_threshold, genesis->n_t0,
-                      genesis->t0_threshold == 1 ? "decide for all members"
-                                                 : "block every change, even its own expulsion");
-    for (uint32_t i = 0; i < genesis->n_t0; i++)
-        n_unsigned += !genesis_is_signed_by(report->json, &genesis->t0[i]);
-    if (report->missing == 0 && n_unsigned > 0)
-        (void)fprintf(stderr,
-                      "apm2: warning: %u of the T0 keys did not sign, so a founder's keys may have "
-                      "been swapped; start only when all have signed\n",
-                      n_unsigned);
+    if (!genesis_is_joint(genesis))
+        return "";
+    if (genesis->t0_threshold == 1)
+        return ", so one holder can decide for all members";
+    return genesis->t0_threshold == genesis->n_t0
+               ? ", so one holder can block every change, even its own expulsion"
+               : "";
 }
 
 static void print_text(const struct report *report)
@@ -147,15 +133,18 @@ static void print_text(const struct report *report)
 #undef PRINT
     print_missing_types(genesis);
     print_people(report);
-    print_field("threshold", "%u of %u T0 keys", genesis->t0_threshold, genesis->n_t0);
+    print_field("threshold", "%u of %u T0 keys%s", genesis->t0_threshold, genesis->n_t0,
+                power_of_one(genesis));
+    const uint32_t needed = genesis_is_joint(genesis) ? genesis->n_t0 : genesis->t0_threshold;
     if (report->missing == 0) {
-        print_field("signatures", "complete: %u were needed", genesis->t0_threshold);
+        print_field("signatures", "complete: %u were needed", needed);
         return;
     }
-    print_field("signatures", "%u of %u are missing", report->missing, genesis->t0_threshold);
+    print_field("signatures", "%u of %u are missing", report->missing, needed);
     (void)printf("next: take the file to the holder of another T0 key, and type there\n"
                  "    apm2 consensus genesis sign %s --t0-key PEM%s\n",
-                 report->path, is_joint(genesis) ? " --card FILE  # one for each founder" : "");
+                 report->path,
+                 genesis_is_joint(genesis) ? " --card FILE  # one for each founder" : "");
 }
 
 static enum apm_err check_card(const struct genesis *genesis, const char *path,
@@ -203,13 +192,14 @@ enum apm_err genesis_report(const struct invocation *invocation, const char *pat
     if (err != APM_OK)
         return command_fail(ret_error, err, "%s", detail.text);
 
-    const struct report report = {path, json, genesis, genesis_signatures_missing(json)};
+    const struct report report = {path, json, genesis,
+                                  genesis_is_joint(genesis)
+                                      ? genesis_founders_missing(json, genesis)
+                                      : genesis_signatures_missing(json)};
     if (say_is_json(invocation))
         print_json(&report);
     else
         print_text(&report);
-    if (is_joint(genesis) && !say_is_json(invocation))
-        warn_founders(&report);
     genesis_destroy(&genesis);
     json_decref(json);
     return APM_OK;

@@ -93,6 +93,7 @@ int dev_gateway_add_caller(const struct invocation *invocation, const struct clu
 
     as_operator.option[OPTION_cluster] = cluster->dir;
     as_operator.option[OPTION_node] = nullptr;
+    as_operator.option[OPTION_key] = cluster->actor_key;
     (void)snprintf(folder.dir, sizeof(folder.dir), "%s/" DEV_CALLERS, cluster->dir);
     if (caller_folder_has(&folder, file.name, CALLER_IN_FORCE))
         return 0;

@@ -19,7 +19,7 @@
 #include "services/cli/governance/replacement.h"
 #include "services/cli/governance/validator_rows.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/line/successor_key.h"
+#include "services/cli/line/key_file.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submit_session.h"
 
@@ -34,8 +34,8 @@ constexpr unsigned MEET_MS = 2000;
 constexpr unsigned BRING_MS = 10000;
 
 /* --approve-with takes one file; a shell's pattern gives the others as arguments. */
-static enum apm_err sign_with(const struct invocation *invocation, const char *file,
-                              struct proposal *proposal, struct command_error *error)
+static enum apm_err sign_with(const char *file, struct proposal *proposal,
+                              struct command_error *error)
 {
     struct error_detail detail = {""};
     struct sign_pair pair;
@@ -44,10 +44,6 @@ static enum apm_err sign_with(const struct invocation *invocation, const char *f
         return command_fail(error, err, "%s", detail.text);
     err = proposal_sign(proposal, &pair, electors_now_ms(&proposal->electors), &detail);
     sign_pair_wipe(&pair);
-    /* `governance replace-t0` has warned of the files that --t0-key names. */
-    if (err == APM_OK && proposal_brings_t0_key(proposal, &pair.public_key) &&
-        !has_value(invocation, OPTION_t0_key, file))
-        successor_key_warn(invocation, file, "T0 key");
     if (err == APM_OK)
         return APM_OK;
     (void)command_fail(error, err, "%s: %s", file, detail.text);
@@ -72,9 +68,9 @@ enum apm_err decide_approve_with(const struct invocation *invocation, uint32_t f
                             "can still approve it. For T0's approval, propose it again");
     for (uint32_t i = 0; i < invocation->n_repeats && err == APM_OK; i++)
         if (invocation->repeats[i].option == OPTION_approve_with)
-            err = sign_with(invocation, invocation->repeats[i].value, proposal, ret_error);
+            err = sign_with(invocation->repeats[i].value, proposal, ret_error);
     for (uint32_t i = first; i < invocation->n_args && err == APM_OK; i++)
-        err = sign_with(invocation, invocation->args[i], proposal, ret_error);
+        err = sign_with(invocation->args[i], proposal, ret_error);
     return err;
 }
 
@@ -447,7 +443,7 @@ static enum apm_err check_room(const struct invocation *invocation, const struct
                            "%s has %u open proposals, and a node may have no more: withdraw one, "
                            "or propose this on another node",
                            board->asked, BOARD_SHARE);
-        command_hint(error, "apm2 governance list; apm2 governance withdraw ID");
+        command_hint(error, "apm2 governance list; apm2 governance withdraw ID --unlist");
     }
     board_destroy(&board);
     return err;

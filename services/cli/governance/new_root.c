@@ -45,10 +45,14 @@ enum apm_err new_root_read_grantee(const struct invocation *invocation, struct k
                                    struct command_error *ret_error)
 {
     const char *text = invocation->option[OPTION_grantee];
+    struct error_detail detail = {""};
+    bool is_t0 = false;
 
     if (key_file_check_root(invocation, OPTION_grantee, ret_error) != APM_OK)
         return ret_error->err;
-    if (!key_file_means_t0(text))
+    if (key_file_means_t0(text, &is_t0, &detail) != APM_OK)
+        return command_fail(ret_error, APM_ERR_USAGE, "--grantee: %s", detail.text);
+    if (!is_t0)
         return actor_key_read(text, "--grantee", ret_key, ret_error);
     *ret_key = joint_root_key;
     return check_rules(invocation, "a joint namespace", event_rules(EVENT_RootActsApproved),

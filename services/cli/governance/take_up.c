@@ -71,7 +71,7 @@ static enum apm_err refuse_second(const struct invocation *invocation, const cha
                          "never may be, delete the node's *.next.* files and repeat this",
                          id);
         else
-            command_hint(error, "apm2 governance withdraw %s", id);
+            command_hint(error, "apm2 governance withdraw %s --unlist", id);
     }
     board_destroy(&board);
     return err;

@@ -18,17 +18,13 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
         .address = conf_str(conf, SETTING_address),
         .ports = port_plan_advertised(conf),
     };
-    enum apm_err err = key_file_choose(invocation, &room, &options.passphrase, error);
+    enum apm_err err = key_file_choose(invocation, KEY_DEFAULT_GIVEN_PASSPHRASE, &room,
+                                       &options.passphrase, error);
 
     if (err != APM_OK)
         return err;
     err = keygen_write(conf_str(conf, SETTING_key_file), &options, nullptr, &detail);
     passphrase_wipe(&room);
-    /* A host that has a passphrase has probably had encrypted keys before. */
-    if (err == APM_OK && options.passphrase == nullptr && passphrase_is_given())
-        (void)fprintf(stderr,
-                      "warning: the new keys are not encrypted, although a passphrase is given. To "
-                      "encrypt them, move them away and repeat the command with --encrypt\n");
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
 }
 

@@ -142,19 +142,18 @@ enum apm_err key_file_read_grantee(const char *text, struct sign_pair *ret_pair,
     return read_key(text, use, ret_pair, ret_detail);
 }
 
-bool key_file_means_t0(const char *text)
+enum apm_err key_file_means_t0(const char *text, bool *ret_is_t0, struct error_detail *ret_detail)
 {
     struct stat status;
 
-    if (strcasecmp(text, JOINT_ROOT_TEXT) != 0)
-        return false;
-    if (stat(text, &status) != 0 || S_ISDIR(status.st_mode))
-        return true;
-    (void)fprintf(stderr,
-                  "apm2: warning: %s is a file here, so its key gets the root; for a joint root, "
-                  "run this in another directory\n",
-                  text);
-    return false;
+    *ret_is_t0 = strcasecmp(text, JOINT_ROOT_TEXT) == 0;
+    if (!*ret_is_t0 || stat(text, &status) != 0 || S_ISDIR(status.st_mode))
+        return APM_OK;
+    return explain(
+        ret_detail, APM_ERR_USAGE,
+        "%s means a joint root, but is also a file here; write ./%s for that file's key, "
+        "or run this in another directory",
+        text, text);
 }
 
 enum apm_err key_file_check_root(const struct invocation *invocation, enum option option,
@@ -176,14 +175,18 @@ enum apm_err key_file_check_root(const struct invocation *invocation, enum optio
                         name);
 }
 
-enum apm_err key_file_choose(const struct invocation *invocation, struct passphrase *room,
-                             const struct passphrase **ret_passphrase,
+enum apm_err key_file_choose(const struct invocation *invocation, enum key_default otherwise,
+                             struct passphrase *room, const struct passphrase **ret_passphrase,
                              struct command_error *ret_error)
 {
+    const bool encrypts = has_option(invocation, OPTION_encrypt);
+    const bool is_plain = has_option(invocation, OPTION_plain);
     struct error_detail detail = {""};
     enum apm_err err = APM_OK;
 
-    if (!has_option(invocation, OPTION_encrypt)) {
+    if (encrypts && is_plain)
+        return command_fail(ret_error, APM_ERR_USAGE, "give --encrypt or --plain, not both");
+    if (!encrypts && (is_plain || otherwise == KEY_DEFAULT_PLAIN || !passphrase_is_given())) {
         *ret_passphrase = nullptr;
         return APM_OK;
     }
@@ -192,7 +195,7 @@ enum apm_err key_file_choose(const struct invocation *invocation, struct passphr
     else if (!type("New passphrase: ", true, room))
         err = explain(&detail, APM_ERR_BAD_INPUT, "no passphrase, or two that differ: no key made");
     if (err != APM_OK)
-        return command_fail(ret_error, err, "--encrypt: %s", detail.text);
+        return command_fail(ret_error, err, "cannot encrypt the new key: %s", detail.text);
     *ret_passphrase = room;
     return APM_OK;
 }

@@ -37,17 +37,21 @@ bool key_file_is_ssh(const char *path);
 /* What was typed for this file, in `room`, which the caller wipes. nullptr: nobody was asked. */
 const struct passphrase *key_file_ask(const char *path, struct passphrase *room);
 
-/* Does the text name a joint root? A key's file of that name keeps its meaning. */
-bool key_file_means_t0(const char *text);
+/* Does the text name a joint root? USAGE if it also names a file. */
+[[nodiscard]] enum apm_err key_file_means_t0(const char *text, bool *ret_is_t0,
+                                             struct error_detail *ret_detail);
 
 /* USAGE if the option names a joint root and also a key, of which only the last would count. */
 [[nodiscard]] enum apm_err key_file_check_root(const struct invocation *invocation,
                                                enum option option, struct command_error *ret_error);
 
-/* For keys that are to be made: with --encrypt one that is given, or typed twice. Else
- * *ret_passphrase is nullptr. */
+/* What new keys get without --encrypt and --plain. */
+enum key_default { KEY_DEFAULT_PLAIN, KEY_DEFAULT_GIVEN_PASSPHRASE };
+
+/* The passphrase of keys that are to be made: one that is given, or with --encrypt one that is
+ * typed twice. *ret_passphrase is nullptr if they stay plain. */
 [[nodiscard]] enum apm_err key_file_choose(const struct invocation *invocation,
-                                           struct passphrase *room,
+                                           enum key_default otherwise, struct passphrase *room,
                                            const struct passphrase **ret_passphrase,
                                            struct command_error *ret_error);
 

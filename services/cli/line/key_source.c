@@ -18,6 +18,7 @@ struct remembered {
 };
 
 static struct remembered *sources;
+static bool is_variable_empty;
 
 static struct private_file *remember(const char *name)
 {
@@ -47,8 +48,7 @@ void key_source_begin(void)
 {
     char *text = getenv(KEY_SOURCE_VARIABLE);
 
-    if (text != nullptr && text[0] == 0) /* that is how a missing secret of a CI job looks */
-        (void)fputs("apm2: warning: " KEY_SOURCE_VARIABLE " is empty, and is ignored\n", stderr);
+    is_variable_empty = text != nullptr && text[0] == 0;
     if (text != nullptr && text[0] != 0) {
         fill(remember(KEY_SOURCE_VARIABLE_NAME), text);
         sodium_memzero(text, strlen(text)); /* or /proc/PID/environ would still show it */
@@ -70,6 +70,11 @@ void key_source_end(void)
 bool key_source_has_variable(void)
 {
     return recall(KEY_SOURCE_VARIABLE_NAME) != nullptr;
+}
+
+bool key_source_has_empty_variable(void)
+{
+    return is_variable_empty;
 }
 
 static bool names_stdin(const char *name)

@@ -21,6 +21,8 @@ void key_source_begin(void);
 void key_source_end(void);
 
 bool key_source_has_variable(void);
+/* That is how a missing secret of a CI job looks. */
+bool key_source_has_empty_variable(void);
 
 /* USAGE if standard input would have to supply both the key and the command's data. */
 [[nodiscard]] enum apm_err key_source_check_stdin(const struct invocation *invocation,

@@ -7,16 +7,6 @@
 #include "common/platform/keys/keygen.h"
 #include "services/cli/line/key_source.h"
 
-void successor_key_warn(const struct invocation *invocation, const char *path, const char *role)
-{
-    if (has_option(invocation, OPTION_plain) || keyfile_protection_of(path) != KEYFILE_PLAIN)
-        return;
-    (void)fprintf(stderr,
-                  "warning: the new %s %s is not encrypted. If the old one was, encrypt this one "
-                  "too:\n    openssl pkcs8 -topk8 -v2 aes-256-cbc -in %s -out NEW\n",
-                  role, path, path);
-}
-
 /* The file holds a signing key or a transport key. */
 static enum apm_err try_passphrase(const char *path, const struct passphrase *typed,
                                    struct error_detail *ret_detail)
@@ -93,8 +83,11 @@ enum apm_err successor_key_of_actor(const struct invocation *invocation, const c
 
     if (has_option(invocation, OPTION_encrypt) && has_option(invocation, OPTION_plain))
         return command_fail(ret_error, APM_ERR_USAGE, "give --encrypt or --plain, not both");
+    const bool has_no_model = before == KEYFILE_UNKNOWN && found == KEYFILE_UNKNOWN;
     if (!is_protected)
-        err = key_file_choose(invocation, &room, &passphrase, ret_error);
+        err = key_file_choose(invocation,
+                              has_no_model ? KEY_DEFAULT_GIVEN_PASSPHRASE : KEY_DEFAULT_PLAIN,
+                              &room, &passphrase, ret_error);
     bool inherits = before == KEYFILE_ENCRYPTED && !is_protected && passphrase == nullptr &&
                     !has_option(invocation, OPTION_plain);
     if (err == APM_OK && inherits) {
@@ -109,8 +102,6 @@ enum apm_err successor_key_of_actor(const struct invocation *invocation, const c
     passphrase_wipe(&room);
     if (err == APM_OK && inherits && found == KEYFILE_PLAIN)
         say_encrypted(output);
-    if (err == APM_OK && before == KEYFILE_UNKNOWN)
-        successor_key_warn(invocation, output, "key");
     return err;
 }
 

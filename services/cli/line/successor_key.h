@@ -2,8 +2,8 @@
  * successor_key - a key that replaces an encrypted key is encrypted too.
  *
  * The successor gets the old key's passphrase, because whatever used the old key has that one.
- * --plain drops the protection on purpose. If the old key's file is not at hand, a successor that
- * is not encrypted causes a warning.
+ * --plain drops the protection on purpose. If the old key's file is not at hand, a new key gets
+ * the passphrase that is given, if there is one.
  */
 #ifndef APM2_CLI_SUCCESSOR_KEY_H
 #define APM2_CLI_SUCCESSOR_KEY_H
@@ -22,8 +22,5 @@
 [[nodiscard]] enum apm_err successor_key_stage(const struct invocation *invocation,
                                                const char *from, const char *own, bool has_signer,
                                                struct command_error *ret_error);
-
-/* Warns if the file holds a private key that is not encrypted. `role` is as in "T0 key". */
-void successor_key_warn(const struct invocation *invocation, const char *path, const char *role);
 
 #endif

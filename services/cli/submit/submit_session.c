@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
@@ -88,7 +87,7 @@ static enum apm_err open_chain(struct submit_session *session, struct command_er
     return fit_expiry(&session->plan, error);
 }
 
-static enum apm_err open_quietly(const struct invocation *invocation,
+enum apm_err submit_session_open(const struct invocation *invocation,
                                  struct submit_session *ret_session,
                                  struct command_error *ret_error)
 {
@@ -115,37 +114,6 @@ static enum apm_err open_quietly(const struct invocation *invocation,
     err = open_chain(ret_session, ret_error);
     if (err != APM_OK)
         submit_session_close(ret_session);
-    return err;
-}
-
-static bool is_same_file(const char *a, const char *b)
-{
-    struct stat first, second;
-
-    return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
-           first.st_ino == second.st_ino;
-}
-
-/* Whoever sets APM2_KEY expects that key's rights, and would get the operator's unawares. */
-static void note_ignored_key(const struct invocation *invocation, const struct cluster *cluster)
-{
-    const char *key = getenv("APM2_KEY");
-
-    if (key == nullptr || key[0] == 0 || has_option(invocation, OPTION_key) ||
-        say_is_json(invocation) || is_same_file(key, cluster->actor_key))
-        return;
-    (void)fprintf(stderr, "apm2: note: APM2_KEY is ignored, because this cluster has a default "
-                          "operator; to sign with that key, add --key \"$APM2_KEY\"\n");
-}
-
-enum apm_err submit_session_open(const struct invocation *invocation,
-                                 struct submit_session *ret_session,
-                                 struct command_error *ret_error)
-{
-    enum apm_err err = open_quietly(invocation, ret_session, ret_error);
-
-    if (err == APM_OK)
-        note_ignored_key(invocation, &ret_session->cluster);
     return err;
 }
 

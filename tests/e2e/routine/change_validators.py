@@ -63,7 +63,7 @@ def withdraw_proposal(drill):
     site = drill.site
     node = site.any_node()
     proposal = propose_parameter(site, node, raised(site, "actors_max"))
-    site.on_node(node, "governance withdraw", proposal)
+    site.on_node(node, "governance withdraw", proposal, "--unlist")
 
 
 def void_proposal(drill):

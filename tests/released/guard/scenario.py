@@ -223,7 +223,7 @@ class Scenario:
         self.type("lease issue", *lease)
         self.type("namespace set --wait", "payments", "--clock", "wall", *approve)
         withdrawn = self.type("governance set-parameter", "reads_open=0", "--node", "n1")
-        self.type("governance withdraw", withdrawn["id"], "--node", "n1")
+        self.type("governance withdraw", withdrawn["id"], "--unlist", "--node", "n1")
         proposal = self.type("namespace create", "audit", "--node", "n1")
         self.type("governance approve", proposal["id"], "--node", "n1", *approve[:2])
         file = self.path("proposal.json")

@@ -55,9 +55,12 @@ def _read_pipe(descriptor: int, label: str) -> str:
 
 
 def _find(given: str | None) -> str | None:
-    text = os.environb.pop(VARIABLE.encode(), None)
+    text = os.environb.get(VARIABLE.encode())
     if text:
+        del os.environb[VARIABLE.encode()]
         _paths[VARIABLE] = _store(text, VARIABLE)
+    elif text is not None and not given:
+        raise Error("USAGE", f"{VARIABLE} is empty; set it to the key's text, or unset it")
     path = given or os.environ.get("APM2_KEY")
     if not path:
         return _paths.get(VARIABLE)
