@@ -53,7 +53,8 @@ cp "$APM2_BIN" "$WORK/apm2"
 chmod a+x "$WORK" "$WORK/etc"
 chmod 750 "$DIR/n1/run"
 # As apm2d writes it on an installed host.
-grep -E '^(node|address|genesis):' "$DIR/n1/apm2.yaml" | install -m 640 /dev/stdin "$DIR/n1/run/node.yaml"
+grep -E '^(node|address|genesis):' "$DIR/n1/apm2.yaml" |
+    install -m 640 /dev/stdin "$DIR/n1/run/node.yaml"
 must apm2 object put host/secret 4711
 expect 0 apm2 --node n1 governance set-parameter leases_max=2000000 --json
 id=$(jq -r .id "$WORK/out")

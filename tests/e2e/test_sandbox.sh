@@ -25,7 +25,10 @@ must apm2 service stop --node n4
 # The command can read the backup, and not the signing key.
 cat >>"$home/apm2.yaml" <<END
 backup: $home/backup.db
-backup_command: test -e $home/keys/n4.pem && cat $home/backup.db >/dev/null && ! cat $home/keys/n4.pem
+backup_command: |
+  test -e $home/keys/n4.pem
+  cat $home/backup.db >/dev/null
+  ! cat $home/keys/n4.pem
 END
 "$apm2d" --config "$home/apm2.yaml" >"$log" 2>&1 &
 pid=$!

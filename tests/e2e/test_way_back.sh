@@ -86,8 +86,8 @@ wait_until 20 "n3 misses n1" works_again n3 3
 refused 'first get n1 to work' apm2 --node n3 governance submit "$WORK/removal.json"
 apm2 --node n2 lease issue needs/n4 --holder h --ttl 5s --timeout 30s >"$WORK/lease" 2>&1 ||
     fail "n2 ignores n4 although the quorum needs it: $(<"$WORK/lease")"
-apm2 --node n2 governance withdraw --unlist "$(proposal_in "$WORK/remove")" >"$WORK/withdraw" 2>&1 ||
-    fail "$(<"$WORK/withdraw")"
+apm2 --node n2 governance withdraw --unlist "$(proposal_in "$WORK/remove")" \
+    >"$WORK/withdraw" 2>&1 || fail "$(<"$WORK/withdraw")"
 wait_until 20 "n2 knows the foreign key" knows_proposal n2 "$foreign"
 refused 'gives the seat of n2' apm2 --node n2 governance approve "$foreign"
 grep -q 'n4 proposed this, not n2' "$WORK/refused" || fail "no warning: $(<"$WORK/refused")"
