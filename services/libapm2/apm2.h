@@ -271,7 +271,8 @@ APM2_API void apm2_session_prefer(struct apm2_session *session, uint32_t node);
  * call. It does not block, and sends nothing. */
 APM2_API bool apm2_session_is_in_touch(struct apm2_session *session,
                                        struct apm2_error_detail *ret_detail);
-/* The namespace of leases, questions, records and events that name none; "kernel" at first. */
+/* The namespace of leases, questions, records and events that name none. At first it is "kernel",
+ * or APM2_LOGIN_NAMESPACE for the key that `apm2 login` has put into APM2_KEY. */
 APM2_API bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
                                          struct apm2_error_detail *ret_detail);
 

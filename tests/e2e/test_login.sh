@@ -16,6 +16,9 @@ awk '/^```/ { if (is_inside) exit; is_inside = /yaml/; next } is_inside' \
     "$E2E_HERE/../../docs/login.md" >>release.yaml
 joint_apply release
 
+source=$E2E_HERE/../../services/libapm2 built=${APM2_LIBRARY%/*}
+must cc -I "$source" -o lease "$source/examples/lease.c" -L "$built" -lapm2 -Wl,-rpath,"$built"
+
 gateway_start doomed "$E2E_NET.11"
 disown "$GATEWAY_PID"
 GATEWAYS="$(gateway_url n1) $(gateway_url n2)"

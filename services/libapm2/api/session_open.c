@@ -1,5 +1,7 @@
 /* Opens and closes sessions, and changes their settings. */
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/platform/os/mem.h"
@@ -25,6 +27,19 @@ static struct apm2_session *new_session(struct engine *engine)
     return session;
 }
 
+/* `apm2 login` gives its key rights in one namespace. nullptr: this is no login's key. */
+static const char *namespace_of_login(const char *key_path)
+{
+    const char *space = getenv("APM2_LOGIN_NAMESPACE"), *login_key = getenv("APM2_KEY");
+    struct stat own, login;
+
+    return space != nullptr && space[0] != 0 && login_key != nullptr && stat(key_path, &own) == 0 &&
+                   stat(login_key, &login) == 0 && own.st_dev == login.st_dev &&
+                   own.st_ino == login.st_ino
+               ? space
+               : nullptr;
+}
+
 bool apm2_session_open(const char *genesis_path, const char *key_path,
                        struct apm2_session **ret_session, struct apm2_error_detail *ret_detail)
 {
@@ -32,7 +47,13 @@ bool apm2_session_open(const char *genesis_path, const char *key_path,
 
     if (!engine_pool_join(genesis_path, key_path, &engine, ret_detail))
         return false;
-    *ret_session = new_session(engine);
+    struct apm2_session *session = new_session(engine);
+    const char *space = namespace_of_login(key_path);
+    if (space != nullptr && !apm2_session_set_namespace(session, space, ret_detail)) {
+        apm2_session_close(&session);
+        return false;
+    }
+    *ret_session = session;
     return true;
 }
 

@@ -109,8 +109,9 @@ class BaseSession:
     ) -> None:
         _values.optional_text(namespace, "namespace")
         self._trust = Trust(confirmed, trust_node)
-        self.namespace = "kernel" if namespace is None else namespace
-        self._link = Link(_values.settings(genesis, key, ttl))
+        settings = _values.settings(genesis, key, ttl)
+        self.namespace = _values.default_namespace(settings) if namespace is None else namespace
+        self._link = Link(settings)
         self._handle = self._link.pointer
         library.apm2_session_set_reads(self._handle, self._trust.reads)
 

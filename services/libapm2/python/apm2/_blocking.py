@@ -444,5 +444,7 @@ def lease(
     timeout: Duration | None = None,
 ) -> Lease:
     """Takes a lease as Session.lease does, in a session that ends with the last such lease."""
-    options = _base.lease_options(resource, holder, namespace, wait, timeout)
-    return Lease._take(Held.in_shared_session(_values.settings(None, None, ttl)), options, on_lost)
+    settings = _values.settings(None, None, ttl)
+    space = _values.default_namespace(settings) if namespace is None else namespace
+    options = _base.lease_options(resource, holder, space, wait, timeout)
+    return Lease._take(Held.in_shared_session(settings), options, on_lost)

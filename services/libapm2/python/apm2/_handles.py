@@ -133,6 +133,8 @@ class Link:
         is_open = library.apm2_session_open(genesis, key, self.pointer, detail)
         detail.text = name_source(detail.text, settings.key)
         detail.raise_unless(is_open)
+        # Each call names its namespace unless that is the kernel, also under a login.
+        library.apm2_session_set_namespace(self.pointer, b"kernel", detail)
         if settings.ttl_ms is not None:
             library.apm2_session_set_ttl(self.pointer, settings.ttl_ms)
 

@@ -242,6 +242,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_duration_read": (c_bool, [c_char_p, POINTER(c_uint64), POINTER(Detail)]),
     "apm2_session_open": (c_bool, [c_char_p, c_char_p, *_RESULTS]),
     "apm2_session_close": (None, [_SLOT]),
+    "apm2_session_set_namespace": (c_bool, [c_void_p, c_char_p, POINTER(Detail)]),
     "apm2_session_set_ttl": (None, [c_void_p, c_uint64]),
     "apm2_session_set_reads": (None, [c_void_p, c_int]),
     "apm2_session_is_in_touch": (c_bool, [c_void_p, POINTER(Detail)]),

@@ -80,6 +80,15 @@ def settings(genesis: Path | None, key: Path | None, ttl: Duration | None) -> Se
     return Settings(_absolute(genesis), _absolute(key), ttl_ms)
 
 
+def default_namespace(opened: Settings) -> str:
+    """`apm2 login` gives its key rights in one namespace."""
+    try:
+        is_login = os.path.samefile(opened.key, os.environ.get("APM2_KEY", ""))
+    except OSError:
+        is_login = False
+    return (is_login and os.environ.get("APM2_LOGIN_NAMESPACE")) or "kernel"
+
+
 def _absolute(path: Path) -> str:
     """The library reads the files again later, perhaps after the program has changed directory."""
     name = os.fsdecode(path)

@@ -533,6 +533,7 @@ def lease(
     timeout: Duration | None = None,
 ) -> LeaseRequest:
     """See apm2.lease."""
-    options = _base.lease_options(resource, holder, namespace, wait, timeout)
     settings = _values.settings(None, None, ttl)
+    space = _values.default_namespace(settings) if namespace is None else namespace
+    options = _base.lease_options(resource, holder, space, wait, timeout)
     return LeaseRequest(Lease._take(lambda: Held.in_shared_session(settings), options, on_lost))
