@@ -155,6 +155,15 @@ static uint32_t state_of(const struct approval_view *view)
     return definition_reopened(view->newest->definition, state);
 }
 
+uint64_t approval_view_counting_yes(const struct approval_view *view, struct span *ret_state)
+{
+    const uint64_t yes = counting_yes(view);
+
+    if (yes != view->object->yes_votes)
+        *ret_state = definition_state(view->newest->definition, state_of(view)).name;
+    return yes;
+}
+
 static bool is_pending(const struct approval_view *view)
 {
     const uint32_t state = state_of(view);

@@ -70,6 +70,9 @@ struct approval_view {
     const json_t *parties;
 };
 
+/* The yes votes that still count. If these are not all, `ret_state` is the state that the object
+ * has by them. It needs only `object`, `newest` and `voted`. */
+uint64_t approval_view_counting_yes(const struct approval_view *view, struct span *ret_state);
 struct hash approval_view_digest(const struct apm2_object *object);
 /* Is the reader the requester, or its successor? */
 bool approval_view_is_own(const struct approval_view *view);

@@ -7,6 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/api/call.h"
+#include "services/libapm2/api/object_standing.h"
 #include "services/libapm2/confirm/quorum_read.h"
 #include "services/libapm2/confirm/listing.h"
 #include "services/libapm2/confirm/object_pages.h"
@@ -33,6 +34,9 @@ struct call_read {
     char *refusal;
     struct listing *listed; /* done, for the command */
     size_t cursor;          /* in it */
+
+    bool is_stale; /* a list of objects that needs no quorum shows them as they are stored */
+    struct object_standing standing;
 };
 
 static struct call_read *read_of(const struct apm2_call *call)
@@ -43,6 +47,7 @@ static struct call_read *read_of(const struct apm2_call *call)
 static void release(struct apm2_call *call)
 {
     listing_free(&read_of(call)->listed);
+    object_standing_release(&read_of(call)->standing);
     free(read_of(call)->args);
     free(read_of(call)->refusal);
 }
@@ -177,9 +182,11 @@ static void end_listed(struct apm2_call *call, uint64_t now_ms)
 {
     struct call_read *read = read_of(call);
 
-    call->objects = listing_take_objects(read->listing);
-    if (call->objects != nullptr) {
-        call_end(call, nullptr);
+    read->standing.objects = listing_take_objects(read->listing);
+    if (read->standing.objects != nullptr) {
+        listing_free(&read->listing);
+        read->standing.n_judged = read->is_stale ? read->standing.objects->n : 0;
+        object_standing_step(&read->standing, call);
         return;
     }
     if (!read->is_for_command) {
@@ -256,6 +263,8 @@ static void step(struct apm2_call *call, uint64_t now_ms)
         await_quorum_read(call, now_ms);
     } else if (read->listing != nullptr) {
         await_listing(call, now_ms);
+    } else if (read->standing.objects != nullptr) {
+        object_standing_step(&read->standing, call);
     } else if (call->request != nullptr) {
         await_one_node(call, now_ms);
     } else if (now_ms >= read->again_ms) {
@@ -430,6 +439,7 @@ struct apm2_call *call_list(struct apm2_session *session, const struct apm2_sele
         call = call_new(session, mode, &kind, timeout_ms);
         *read_of(call) = (struct call_read){.timeout_ms = timeout_ms,
                                             .listing = listing_start(&call->task, &plan)};
+        read_of(call)->is_stale = selection->is_stale;
     }
     engine_unlock(session->engine);
     return call;

@@ -211,6 +211,32 @@ struct apm2_object *objects_take_only(struct apm2_objects *objects)
     return objects->n > 0 ? found->list[--objects->n] : nullptr;
 }
 
+const char *objects_namespace(const struct apm2_objects *objects)
+{
+    return ((const struct found *)objects)->space;
+}
+
+void objects_restate(struct apm2_objects *objects, size_t i, struct span state, uint64_t yes)
+{
+    struct apm2_object **place = &((struct found *)objects)->list[i], *old = *place;
+    const struct object_fact texts = {.name = log_text(old->name),
+                                      .value = span_of(old->value, old->value_size),
+                                      .omits_value = old->value == nullptr,
+                                      .lease = log_text(old->lease),
+                                      .typed = {.type = log_text(old->type), .state = state}};
+    struct apm2_object *fresh = object_copy(&texts), copy = *old;
+
+    copy.name = fresh->name;
+    copy.value = fresh->value;
+    copy.lease = fresh->lease;
+    copy.type = fresh->type;
+    copy.state = fresh->state;
+    copy.yes_votes = yes;
+    *fresh = copy;
+    *place = fresh;
+    free(old);
+}
+
 char *objects_json(const struct apm2_objects *objects)
 {
     const struct found *found = (const struct found *)objects;

@@ -42,4 +42,8 @@ struct apm2_object *objects_take_only(struct apm2_objects *objects);
 /* What apm2_call_json gives for such a result. Free it with free(). */
 char *objects_json(const struct apm2_objects *objects);
 
+const char *objects_namespace(const struct apm2_objects *objects);
+/* Replaces a typed object with a copy that has this state and these yes votes. */
+void objects_restate(struct apm2_objects *objects, size_t i, struct span state, uint64_t yes);
+
 #endif
