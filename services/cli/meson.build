@@ -107,7 +107,7 @@ cli_sources = files(
   'commands/cmd_gateway_rotate.c', 'commands/cmd_gateway_renew.c', 'commands/cmd_etcd_import.c',
   'commands/cmd_etcd_export.c',
   'etcd/caller_read.c', 'etcd/caller_write.c', 'etcd/etcd_link.c', 'etcd/etcd_read.c',
-  'etcd/etcd_write.c', 'etcd/import_check.c', 'etcd/import_room.c', 'etcd/move.c',
+  'etcd/etcd_leases.c', 'etcd/etcd_write.c', 'etcd/import_check.c', 'etcd/import_room.c', 'etcd/move.c',
   'etcd/move_plan.c', 'etcd/move_progress.c', 'etcd/move_scope.c', 'etcd/move_snapshot.c',
   'etcd/move_spool.c', 'etcd/etcd_answer.c', 'etcd/move_pages.c',
   'commands/cmd_fence_run.c', 'commands/cmd_help.c',

@@ -20,44 +20,37 @@ static const struct move_way way = {.read_source = caller_read,
                                     .write = etcd_write,
                                     .hint_to_empty = hint_to_empty};
 
-/* What etcd needs so that no client takes one of its revisions for one of ours. */
-enum advice { ADVICE_NONE, ADVICE_COMPACT, ADVICE_BUMP };
+#define RAISING                                                                                    \
+    "save a snapshot of etcd, and restore it with `etcdutl snapshot restore --bump-revision %llu " \
+    "--mark-compacted`"
 
-/* A watcher resumes at most at the revision after ours, which etcd must report as compacted. */
-static enum advice find_advice(struct move *move, struct command_error *error)
+struct export_result {
+    uint64_t bump;      /* by which etcd's revisions have to be raised first; 0: they are above */
+    uint64_t compacted; /* as etcd_write_find_compaction */
+    uint64_t left_ms;   /* of the leases */
+};
+
+static void advise_raise(const struct export_result *result)
 {
-    const uint64_t next = move->source.revision + 1;
-
-    if (move->target.revision <= next)
-        return ADVICE_BUMP;
-    json_decref(etcd_link_call(&move->link, "kv/range",
-                               json_pack("{s:o, s:o}", "key", etcd_read_mark_key(move), "revision",
-                                         etcd_link_of_number((int64_t)next)),
-                               error));
-    return etcd_link_excuse(&move->link, ETCD_REFUSAL_COMPACTED, error) ? ADVICE_NONE
-                                                                        : ADVICE_COMPACT;
+    if (result->bump != 0)
+        (void)printf("etcd's revisions have to be raised above ours first: " RAISING "\n",
+                     (unsigned long long)result->bump);
 }
 
-static unsigned long long bump_of(const struct move *move)
+/* A dry run tells it as the next step, as that of an import does. */
+static void check_revisions(struct move *move, const struct export_result *result)
 {
-    return move->source.revision + MOVE_REVISIONS_AHEAD;
-}
+    struct command_error found = {0};
 
-static void advise(const struct move *move, enum advice advice)
-{
-    if (advice == ADVICE_BUMP)
-        (void)printf("warning: etcd's revisions are not above ours, and clients fail when "
-                     "revisions go back; "
-                     "before %s, save a snapshot of etcd, and restore it with `etcdutl snapshot "
-                     "restore --bump-revision %llu --mark-compacted`\n",
-                     move->is_dry ? "the export" : "you start the clients", bump_of(move));
-    else if (advice == ADVICE_COMPACT)
-        (void)printf("a watcher that resumes in etcd would miss changes; before you start the "
-                     "clients, run `etcdctl compact %llu`\n",
-                     (unsigned long long)move->target.revision);
-    if (advice == ADVICE_BUMP && !move->is_dry)
-        (void)puts("each key then still has a lower revision than it had here; if clients use them "
-                   "as fencing tokens, raise a new etcd first, and export again");
+    if (result->bump == 0 || move->is_dry)
+        return;
+    (void)command_fail(&found, APM_ERR_REJECTED,
+                       "the caller is at revision %llu and etcd at %llu; clients fail when "
+                       "revisions go back",
+                       (unsigned long long)move->source.revision,
+                       (unsigned long long)move->target.revision);
+    command_hint(&found, RAISING, (unsigned long long)result->bump);
+    move_add_obstacle(move, &found);
 }
 
 static int64_t shortest_ttl_s(const struct move_snapshot *source)
@@ -70,14 +63,15 @@ static int64_t shortest_ttl_s(const struct move_snapshot *source)
     return ttl_s;
 }
 
-static void report(const struct move *move, enum advice advice)
+static void report(const struct move *move, const struct export_result *result)
 {
     json_t *json = move_report(move);
 
     if (json != nullptr) {
-        json_set_u64(json, "bump_revision", advice == ADVICE_BUMP ? bump_of(move) : 0);
-        json_set_u64(json, "compact_revision",
-                     advice == ADVICE_COMPACT ? move->target.revision : 0);
+        json_set_u64(json, "bump_revision", result->bump);
+        json_set_u64(json, "compact_revision", result->compacted);
+        if (!move->is_dry && move->source.n_leases > 0)
+            json_set_u64(json, "leases_left_ms", result->left_ms);
         output_json(json);
         json_decref(json);
         return;
@@ -85,11 +79,17 @@ static void report(const struct move *move, enum advice advice)
     if (!move->is_dry)
         (void)printf("both sides are equal, and etcd is at revision %llu\n",
                      (unsigned long long)move->target.revision);
-    if (move->source.n_leases > 0)
-        (void)printf("each lease %s its full TTL in etcd; the shortest has %lld s\n",
-                     move->is_dry ? "will begin" : "has just begun",
+    if (result->compacted != 0)
+        (void)printf(
+            "etcd's history %s compacted up to our revision, so that watchers list again\n",
+            move->is_dry ? "will be" : "is");
+    if (move->source.n_leases > 0 && move->is_dry)
+        (void)printf("the shortest lease has a TTL of %lld s\n",
                      (long long)shortest_ttl_s(&move->source));
-    advise(move, advice);
+    else if (move->source.n_leases > 0)
+        (void)printf("start the clients within %llu s, before the first lease ends in etcd\n",
+                     (unsigned long long)result->left_ms / 1000);
+    advise_raise(result);
 }
 
 /* With prefixes, the caller's mark may be that of other keys. */
@@ -107,18 +107,23 @@ static void check_is_finished(struct move *move)
 
 static void carry_out(struct move *move, struct command_error *error)
 {
+    struct export_result result = {.bump = move->target.revision < move->source.revision
+                                               ? move->source.revision + MOVE_REVISIONS_AHEAD
+                                               : 0};
+
     check_is_finished(move);
     etcd_write_check(move);
-    const enum advice advice = find_advice(move, error);
-    if (error->err != APM_OK)
-        return;
+    check_revisions(move, &result);
+    if (result.bump == 0 && move->obstacles.err == APM_OK)
+        result.compacted = etcd_write_find_compaction(move, error);
     if (move->obstacles.err != APM_OK) {
         move_progress_clear();
         if (move->is_dry && !say_is_json(move->invocation))
-            advise(move, advice);
-    } else if (move->is_dry ||
-               (move_copy(move, error) == APM_OK && etcd_write_finish(move, error) == APM_OK)) {
-        report(move, advice);
+            advise_raise(&result);
+    } else if (error->err == APM_OK &&
+               (move->is_dry || (move_copy(move, error) == APM_OK &&
+                                 etcd_write_finish(move, &result.left_ms, error) == APM_OK))) {
+        report(move, &result);
     }
     move_hint_to_continue(error);
 }

@@ -6,6 +6,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/etcd/etcd_limit.h"
 #include "common/pure/etcd/etcd_name.h"
+#include "services/cli/etcd/etcd_leases.h"
 #include "services/cli/etcd/etcd_read.h"
 
 /* A transaction takes no further key beyond this. */
@@ -14,6 +15,8 @@
 constexpr unsigned STORED_KEY_BYTES = 50;
 /* Its pages are seldom full, and each transaction leaves a revision of the mark. */
 constexpr unsigned ADVISED_SPACE_FACTOR = 4;
+/* So many are granted before their keys are attached. */
+constexpr unsigned LEASES_AT_ONCE = 100;
 
 /* ---- operations ---- */
 
@@ -107,10 +110,10 @@ enum apm_err etcd_write(struct move *move, struct command_error *ret_error)
 
 struct attachment {
     const struct move_lease *lease;
-    const struct move_key *key; /* nullptr: it stands for the lease's grant */
+    const struct move_key *key;
 };
 
-/* The shortest leases come last, so that they lose least of their time. */
+/* In the order of struct etcd_leases. */
 static int compare_attachments(const void *one, const void *other)
 {
     const struct attachment *a = one, *b = other;
@@ -119,18 +122,15 @@ static int compare_attachments(const void *one, const void *other)
         return u64_cmp((uint64_t)b->lease->ttl_s, (uint64_t)a->lease->ttl_s);
     if (a->lease != b->lease)
         return u64_cmp((uint64_t)a->lease->id, (uint64_t)b->lease->id);
-    return u64_cmp(a->key != nullptr ? a->key->created : 0,
-                   b->key != nullptr ? b->key->created : 0);
+    return u64_cmp(a->key->created, b->key->created);
 }
 
-/* Each lease, followed by its keys. Free the list with free(). */
+/* The keys that have a lease. Free the list with free(). */
 static struct attachment *list_attachments(const struct move_snapshot *source, size_t *ret_n)
 {
-    struct attachment *list = mem_new(source->n_leases + source->n_keys + 1, sizeof(*list));
+    struct attachment *list = mem_new(source->n_keys + 1, sizeof(*list));
     size_t n = 0;
 
-    for (size_t i = 0; i < source->n_leases; i++)
-        list[n++].lease = &source->leases[i];
     for (size_t i = 0; i < source->n_keys; i++)
         if (source->keys[i].lease != 0)
             list[n++] = (struct attachment){move_snapshot_lease(source, source->keys[i].lease),
@@ -140,50 +140,115 @@ static struct attachment *list_attachments(const struct move_snapshot *source, s
     return list;
 }
 
-static void renew(struct move *move, const struct move_lease *lease, struct command_error *error)
-{
-    json_decref(etcd_link_call(&move->link, "lease/keepalive",
-                               json_pack("{s:o}", "ID", etcd_link_of_number(lease->id)), error));
-}
-
-static void grant(struct move *move, const struct move_lease *lease, struct command_error *error)
-{
-    json_decref(etcd_link_call(&move->link, "lease/grant",
-                               json_pack("{s:o, s:o}", "ID", etcd_link_of_number(lease->id), "TTL",
-                                         etcd_link_of_number(lease->ttl_s)),
-                               error));
-    if (etcd_link_excuse(&move->link, ETCD_REFUSAL_LEASE_EXISTS, error))
-        renew(move, lease, error);
-}
-
 static json_t *put_of_attachment(const struct move *move, const struct attachment *attachment)
 {
     return json_pack("{s:{s:o, s:o, s:b}}", "request_put", "key", key_of(move, attachment->key),
                      "lease", etcd_link_of_number(attachment->lease->id), "ignore_value", true);
 }
 
-enum apm_err etcd_write_finish(struct move *move, struct command_error *ret_error)
+static void attach_all(struct move *move, struct etcd_leases *leases, struct command_error *error)
 {
     struct batch batch = {.move = move};
-    size_t n = 0, n_leases = 0;
+    size_t n = 0, next = 0;
     struct attachment *list = list_attachments(&move->source, &n);
 
-    for (size_t i = 0; i < n && ret_error->err == APM_OK; i++) {
-        if (list[i].key == nullptr) {
-            flush(&batch, ret_error);
-            grant(move, list[i].lease, ret_error);
-            move_progress_show(&move->progress, ++n_leases, move->source.n_leases,
-                               "leases granted");
-            continue;
+    for (size_t i = 0; i < leases->n && error->err == APM_OK; i++) {
+        if (i == leases->n_granted) {
+            flush(&batch, error);
+            etcd_leases_keep(leases, error);
+            etcd_leases_grant(leases, min_u64(i + LEASES_AT_ONCE, leases->n), error);
+            move_progress_show(&move->progress, leases->n_granted, leases->n, "leases granted");
         }
-        const uint64_t revision = move->target.revision;
-        add(&batch, put_of_attachment(move, &list[i]), strlen(list[i].key->name), ret_error);
-        if (move->target.revision != revision) /* the lease needs more than one transaction */
-            renew(move, list[i].lease, ret_error);
+        for (; next < n && list[next].lease->id == leases->list[i].id; next++) {
+            const uint64_t revision = move->target.revision;
+            add(&batch, put_of_attachment(move, &list[next]), strlen(list[next].key->name), error);
+            if (move->target.revision != revision)
+                etcd_leases_keep(leases, error);
+        }
     }
-    flush(&batch, ret_error);
-    transact(move, json_pack("{s:[o]}", "success", delete_of(etcd_read_mark_key(move))), ret_error);
+    flush(&batch, error);
     free(list);
+}
+
+/* ---- the end ---- */
+
+/* Our watchers resume at most at the revision after ours, and would miss what they have not seen.
+ */
+static uint64_t revision_to_compact(const struct move *move)
+{
+    return move->source.revision + 2;
+}
+
+uint64_t etcd_write_find_compaction(struct move *move, struct command_error *ret_error)
+{
+    const uint64_t revision = revision_to_compact(move);
+
+    if (move->target.revision < revision)
+        return revision;
+    json_decref(etcd_link_call(&move->link, "kv/range",
+                               json_pack("{s:o, s:o}", "key", etcd_read_mark_key(move), "revision",
+                                         etcd_link_of_number((int64_t)revision - 1)),
+                               ret_error));
+    return etcd_link_excuse(&move->link, ETCD_REFUSAL_COMPACTED, ret_error) ? 0 : revision;
+}
+
+static void compact(struct move *move, struct command_error *error)
+{
+    if (error->err != APM_OK || etcd_write_find_compaction(move, error) == 0)
+        return;
+    const uint64_t revision = min_u64(revision_to_compact(move), move->target.revision);
+    json_decref(etcd_link_call(
+        &move->link, "kv/compaction",
+        json_pack("{s:o}", "revision", etcd_link_of_number((int64_t)revision)), error));
+    if (!etcd_link_excuse(&move->link, ETCD_REFUSAL_COMPACTED, error) &&
+        move->link.refusal == ETCD_REFUSAL_PERMISSION)
+        command_hint(error, "run `etcdctl compact %llu` as etcd's root, and repeat the command",
+                     (unsigned long long)revision);
+}
+
+/* All values were compared before. Since then, only a lease's end or a client can have taken keys.
+ */
+static void check_count(struct move *move, struct command_error *error)
+{
+    unsigned long long n = 0;
+
+    for (size_t i = 0; i < move->scope.n; i++) {
+        const struct move_range *range = &move->scope.ranges[i];
+        json_t *answer = etcd_link_call(
+            &move->link, "kv/range",
+            json_pack("{s:o, s:o, s:b}", "key",
+                      etcd_link_of_bytes(span_of(range->from, range->size)), "range_end",
+                      etcd_link_of_bytes(span_of(range->end, range->size)), "count_only", true),
+            error);
+        n += (uint64_t)etcd_link_number(answer, "count");
+        json_decref(answer);
+    }
+    if (error->err == APM_OK && n != move->source.n_keys + 1) /* with the mark */
+        (void)command_fail(error, APM_ERR_FAILED,
+                           "etcd has %llu keys in place of %zu: a lease has ended there, or "
+                           "something else writes to it",
+                           (unsigned long long)minus_u64(n, 1), move->source.n_keys);
+}
+
+enum apm_err etcd_write_finish(struct move *move, uint64_t *ret_left_ms,
+                               struct command_error *ret_error)
+{
+    struct etcd_leases leases = etcd_leases_of(move);
+
+    transact(move, json_pack("{s:[o]}", "success", put_of_mark(move)), ret_error);
+    compact(move, ret_error);
+    attach_all(move, &leases, ret_error);
+    etcd_leases_top_up(&leases, ret_error);
+    check_count(move, ret_error);
+    transact(move, json_pack("{s:[o]}", "success", delete_of(etcd_read_mark_key(move))), ret_error);
+    const bool is_unmarked = ret_error->err == APM_OK;
+    const uint64_t left_ms = etcd_leases_left_ms(&leases, ret_error);
+    if (is_unmarked && ret_error->err != APM_OK) /* so that a repeat continues */
+        transact(move, json_pack("{s:[o]}", "success", put_of_mark(move)),
+                 &(struct command_error){0});
+    if (ret_error->err == APM_OK)
+        *ret_left_ms = left_ms;
+    free(leases.list);
     return ret_error->err;
 }
 

@@ -14,7 +14,11 @@
 void etcd_write_check(struct move *move);
 /* Keys share a revision only if their originals do. */
 [[nodiscard]] enum apm_err etcd_write(struct move *move, struct command_error *ret_error);
-/* Grants and attaches the leases, and removes the mark. */
-[[nodiscard]] enum apm_err etcd_write_finish(struct move *move, struct command_error *ret_error);
+/* The revision up to which etcd's history has to be compacted, or 0 if it is already. */
+uint64_t etcd_write_find_compaction(struct move *move, struct command_error *ret_error);
+/* Compacts, grants and attaches the leases, checks that etcd has all keys, and removes the mark.
+ * The result is the time that each lease has left at least. */
+[[nodiscard]] enum apm_err etcd_write_finish(struct move *move, uint64_t *ret_left_ms,
+                                             struct command_error *ret_error);
 
 #endif

@@ -120,6 +120,32 @@ static void check_lease_ids(const struct move *move, struct command_error *error
     }
 }
 
+static bool has_key_in(const struct move *move, const struct move_range *range)
+{
+    struct etcd_name room[2];
+    const struct etcd_range names = etcd_range_of(move->prefix, span_of(range->from, range->size),
+                                                  span_of(range->end, range->size), room);
+
+    for (size_t i = 0; i < move->source.n_keys; i++)
+        if (etcd_range_has(&names, move->source.keys[i].name))
+            return true;
+    return false;
+}
+
+/* After a mistyped prefix, a program would start without its data. */
+static void check_prefixes(struct move *move)
+{
+    for (size_t i = 0; i < move->scope.n && !move->scope.is_whole; i++) {
+        struct command_error found = {0};
+        if (has_key_in(move, &move->scope.ranges[i]))
+            continue;
+        (void)command_fail(&found, APM_ERR_REJECTED, "no key in %s begins with '%.200s'",
+                           source_name(move), move->scope.ranges[i].prefix);
+        command_hint(&found, "correct that --prefix, or leave it out");
+        move_add_obstacle(move, &found);
+    }
+}
+
 /* ---- the survey ---- */
 
 static enum apm_err open_caller(struct move *move, struct command_error *error)
@@ -172,7 +198,6 @@ static enum apm_err make_plan(struct move *move, struct command_error *error)
         return error->err;
     move->mark = mark_of(move);
     const struct move_rules rules = {.mark = hash_bytes(log_text(move->mark.text)),
-                                     .is_above = move->way->is_import,
                                      .attaches_leases = !move->way->is_import};
     move->plan = move_plan_of(&move->source, &move->target, &rules);
     return APM_OK;
@@ -202,6 +227,7 @@ enum apm_err move_survey(struct move *move, struct command_error *ret_error)
         check_flaw(move, flaw);
     check_lease_ids(move, &found);
     move_add_obstacle(move, &found);
+    check_prefixes(move);
     return APM_OK;
 }
 
@@ -263,18 +289,6 @@ void move_hint_to_continue(struct command_error *error)
 
 /* ---- the end ---- */
 
-static bool has_key_in(const struct move *move, const struct move_range *range)
-{
-    struct etcd_name room[2];
-    const struct etcd_range names = etcd_range_of(move->prefix, span_of(range->from, range->size),
-                                                  span_of(range->end, range->size), room);
-
-    for (size_t i = 0; i < move->source.n_keys; i++)
-        if (etcd_range_has(&names, move->source.keys[i].name))
-            return true;
-    return false;
-}
-
 json_t *move_report(const struct move *move)
 {
     const struct move_snapshot *source = &move->source;
@@ -303,9 +317,6 @@ json_t *move_report(const struct move *move)
             "%zu of the leases also hold keys outside the prefixes; those keys stay in %s, "
             "and end when nobody renews the lease there\n",
             n_shared, source_name(move));
-    for (size_t i = 0; i < move->scope.n && !move->scope.is_whole; i++)
-        if (!has_key_in(move, &move->scope.ranges[i]))
-            (void)printf("warning: no key begins with '%s'\n", move->scope.ranges[i].prefix);
     return nullptr;
 }
 

@@ -1,6 +1,6 @@
 /*
  * move_pages - reads the values of a list of keys with several requests under way, so that the
- * server prepares one page while the command takes in another.
+ * server prepares one page while the command takes in another. An export renews its leases so too.
  *
  * Each reader has a thread, but only one runs at a time: it holds a common lock, except between
  * move_pages_pause and move_pages_resume. The readers therefore share the move without other locks.

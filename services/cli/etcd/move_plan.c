@@ -69,11 +69,11 @@ static int compare_ages(const void *one, const void *other)
 }
 
 /* Copies may share a revision only if their originals do. */
-static bool is_in_order(const struct move_step *pairs, size_t i, const struct move_rules *rules)
+static bool is_in_order(const struct move_step *pairs, size_t i)
 {
     const struct move_key *key = pairs[i].key, *copy = pairs[i].copy;
 
-    if (copy == nullptr || (rules->is_above && copy->created <= key->created))
+    if (copy == nullptr || copy->created <= key->created)
         return false;
     return i == 0 || copy->created > pairs[i - 1].copy->created ||
            (copy->created == pairs[i - 1].copy->created &&
@@ -82,8 +82,7 @@ static bool is_in_order(const struct move_step *pairs, size_t i, const struct mo
 
 static bool is_current(struct move_step pair, const struct move_rules *rules)
 {
-    return has_same_contents(pair, rules) &&
-           (!rules->is_above || pair.copy->modified > pair.key->modified);
+    return has_same_contents(pair, rules) && pair.copy->modified > pair.key->modified;
 }
 
 struct move_plan move_plan_of(const struct move_snapshot *source,
@@ -96,7 +95,7 @@ struct move_plan move_plan_of(const struct move_snapshot *source,
     size_t n_ordered = 0;
 
     qsort(pairs, source->n_keys, sizeof(*pairs), compare_ages);
-    while (n_ordered < source->n_keys && is_in_order(pairs, n_ordered, rules))
+    while (n_ordered < source->n_keys && is_in_order(pairs, n_ordered))
         n_ordered++;
     /* Behind the first gap, every key has to be created again. */
     for (size_t i = n_ordered; i < source->n_keys; i++) {

@@ -2,7 +2,8 @@
  * move_plan - the writes that make a target a copy of its source.
  *
  * It only computes. A copy has the source's keys, values and leases, and its keys were created in
- * the same order. One comparison plans a move, continues an interrupted one, and checks the result.
+ * the same order and have higher revisions. One comparison plans a move, continues an interrupted
+ * one, and checks the result.
  */
 #ifndef APM2_MOVE_PLAN_H
 #define APM2_MOVE_PLAN_H
@@ -11,7 +12,6 @@
 
 struct move_rules {
     struct hash mark;     /* the digest of this move's mark */
-    bool is_above;        /* a copy needs higher revisions than its original */
     bool attaches_leases; /* the keys get their leases afterwards, so a copy may still lack its */
 };
 

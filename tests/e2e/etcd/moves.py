@@ -14,6 +14,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -83,6 +84,9 @@ class Store:
     def count(self, prefix=b""):
         return int(self.call("kv/range", count_only=True, **below(prefix)).get("count", 0))
 
+    def revision(self):
+        return int(self.call("kv/range", key=encode(b"any"))["header"]["revision"])
+
     def contents(self, *prefixes):
         """In the order of creation."""
         found = []
@@ -113,6 +117,12 @@ class Caller(Store):
         until("the gateway knows the caller", lambda: self.ask("lease/leases")[0] == 200)
 
 
+def shift(message, by):
+    """Moves all revisions in a request or an answer."""
+    pattern = rb'(revision": ?")([0-9]+)'
+    return re.sub(pattern, lambda it: b"%s%d" % (it[1], max(1, int(it[2]) + by)), message)
+
+
 class Relay(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         etcd = self.server.etcd
@@ -120,7 +130,9 @@ class Relay(http.server.BaseHTTPRequestHandler):
         etcd.before(self.path, json.loads(body or "{}"))
         headers = {name: self.headers[name] for name in ["Authorization"] if name in self.headers}
         with contextlib.suppress(OSError):
+            body = shift(body, -etcd.bump)
             status, text = send(etcd.address, self.command, self.path, body, headers)
+            text = shift(text, etcd.bump)
             self.send_response(status)
             self.send_header("Content-Length", len(text))
             self.end_headers()
@@ -142,6 +154,7 @@ class Etcd(Store, contextlib.AbstractContextManager):
         self.line += [f"--initial-advertise-peer-urls={peer}"]
         self.line += [f"--{it}-client-urls=http://{self.address}" for it in ("listen", "advertise")]
         self.before = lambda path, request: None
+        self.bump = 0
         self.relay = http.server.ThreadingHTTPServer((f"{NET}.{host}", 0), Relay)
         self.relay.etcd = self
         self.url = "http://{}:{}".format(*self.relay.server_address)
@@ -165,6 +178,10 @@ class Etcd(Store, contextlib.AbstractContextManager):
         self.stop()
         self.relay.shutdown()
         shutil.rmtree(self.data)
+
+    def raise_above(self, caller):
+        """Debian's etcd has no --bump-revision, so the relay adds it."""
+        self.bump = caller.revision() + 1000000
 
     def once(self, condition, action):
         """Runs the action before the first request that meets the condition."""
@@ -233,6 +250,27 @@ def is_write(nth):
 # ---- scenarios ----
 
 
+def incomplete_export():
+    """It comes before any import, while puts can still lift etcd above our revisions."""
+    caller = Caller()
+    for lease in range(1, 41):
+        caller.grant(lease, 3000)
+        caller.put(b"k%d" % lease, lease=lease)
+    seen = caller.revision()
+    with Etcd() as etcd:
+        refused(["revisions go back", "--bump-revision"], "export", caller, etcd)
+        assert etcd.count() == 0
+        while etcd.revision() < caller.revision() + 10:
+            etcd.put(b"other")
+        etcd.delete(b"other")
+        etcd.once(lambda _, body: "count_only" in body, lambda: etcd.call("lease/revoke", ID=7))
+        refused(["39 keys in place of 40", "lease"], "export", caller, etcd)
+        assert move("export", caller, etcd)["leases_left_ms"] > 1500000
+        assert etcd.contents() == caller.contents()
+        assert etcd.leases() == caller.leases()
+        assert "compacted" in str(etcd.ask("kv/range", key=encode(b"k1"), revision=seen + 1))
+
+
 def shared_etcd():
     """A user of two prefixes moves, while another program writes and compacts all the time."""
     with Etcd() as etcd:
@@ -258,10 +296,12 @@ def shared_etcd():
         left = [int(store.call("lease/timetolive", ID=5)["TTL"]) for store in (caller, etcd)]
         assert left[0] >= left[1] + 4, f"the lease did not get its whole TTL: {left}"
         refused(["not empty"], "import", caller, etcd, "--prefix=/a/", user="reader")
+        refused(["begins with '/d'"], "import", caller, etcd, "--prefix=/d", user="root")
         move("import", caller, etcd, "--prefix=/c", user="root")
         assert caller.count() == 104
 
         etcd.before = lambda path, request: None
+        etcd.raise_above(caller)
         refused(["not empty", "may not write"], "export", caller, etcd, prefixes[0], user="reader")
         etcd.call("kv/deleterange", **below(b"/b/"))
         etcd.add_user("writer", "READWRITE", b"/b/")
@@ -294,6 +334,7 @@ def tokens_end():
             etcd.before = before
             move("import", caller, etcd, "--ttl=10m", user="root")
             etcd.call("lease/revoke", ID=7)
+            etcd.raise_above(caller)
             move("export", caller, etcd, user="root")
             assert seen.count("/v3/auth/authenticate") >= 4, seen
             assert etcd.contents() == caller.contents() == [(b"key", "dg==", "7")]
@@ -340,6 +381,7 @@ def interrupted_export():
     caller.fill(b"t", 256, together=128)
     with Etcd() as etcd:
         commands = []
+        etcd.raise_above(caller)
         etcd.once(is_write(20), lambda: commands[0].kill())
         commands.append(start("export", caller, etcd))
         commands[0].communicate()
@@ -380,6 +422,7 @@ def large_values():
     with Etcd() as etcd:
         assert move("export", caller, etcd, "--dry-run")["bump_revision"] > 1000000
         assert etcd.count() == 0
+        etcd.raise_above(caller)
         move("export", caller, etcd)
         etcd.has_large = True
         assert etcd.contents() == contents
@@ -402,6 +445,7 @@ def all_obstacles():
 
 
 SCENARIOS = [
+    incomplete_export,
     shared_etcd,
     tokens_end,
     interrupted_import,

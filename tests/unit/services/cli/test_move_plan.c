@@ -25,7 +25,7 @@ static struct move_snapshot side_of(const char *keys)
     return side;
 }
 
-enum { OTHER_MARK = 1, ABOVE = 2, LATE_LEASES = 4 };
+enum { OTHER_MARK = 1, LATE_LEASES = 2 };
 
 static const struct row {
     const char *source, *target;
@@ -48,8 +48,8 @@ static const struct row {
     {"ax211", "ax055", 5, 0, "=a", nullptr},
     {"ax211", "ax055", 5, LATE_LEASES, "", nullptr},
     {"ax011 bx022", "ax955 bx066", 6, 0, "-b+a+b", nullptr},
-    {"ax016", "ax055", 5, ABOVE, "=a", nullptr},
-    {"ax066", "ax055", 5, ABOVE, "-a+a", nullptr},
+    {"ax016", "ax055", 5, 0, "=a", nullptr},
+    {"ax066", "ax055", 5, 0, "-a+a", nullptr},
     /* Somebody else has written. */
     {"ax011", "ax055", 0, 0, nullptr, "a"},
     {"ax011", "ax055", 5, OTHER_MARK, nullptr, "a"},
@@ -63,7 +63,6 @@ START_TEST(the_plan_has_just_the_missing_steps)
     const struct row *row = &rows[_i];
     struct move_snapshot source = side_of(row->source), target = side_of(row->target);
     const struct move_rules rules = {.mark = hash_bytes(log_text("mine")),
-                                     .is_above = row->flags & ABOVE,
                                      .attaches_leases = row->flags & LATE_LEASES};
     char steps[40] = "";
 
