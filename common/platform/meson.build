@@ -7,7 +7,7 @@ platform_sources = files(
   'json/canonical_json.c', 'json/edits_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
   'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c', 'json/row_json.c',
   'keys/caller_file.c', 'keys/client_name.c', 'keys/issuer_key.c', 'keys/jwt.c', 'keys/token_json.c',
-  'keys/oidc_rule.c',
+  'keys/oidc_rule.c', 'keys/rule_risks.c',
   'keys/caller_grants.c', 'keys/token_match.c',
   'keys/client_authorities.c',
   'keys/card.c', 'keys/card_record.c', 'keys/genesis.c', 'keys/genesis_create.c', 'keys/genesis_parse.c',

@@ -130,6 +130,8 @@ gets one 401 "no caller has"
 gets deep 200 '"branch"'
 must apm2 gateway rotate firm --authority next.crt
 gets renamed 200 '"firm"'
-must apm2 gateway rotate app
+! apm2 gateway rotate app --overlap 1h >said 2>&1 || fail "a token has replaced an authority"
+grep -q 'give its new --authority' said || fail "the refusal names no cure: $(<said)"
+must apm2 gateway rotate app --authority ca.crt
 gets renewed 401 "no caller has"
 pass

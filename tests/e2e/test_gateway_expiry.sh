@@ -11,4 +11,6 @@ brief=$(caller_add brief --ttl 10s)
 gateway_watch brief "$two" -u "brief:$brief"
 wait_until 40 "an expired caller is refused" gateway_answers 403 "$two/v1/leases" -u "brief:$brief"
 wait_until 30 "an expired caller's watch ends" test -e "$WORK/brief.ended"
+state=$(apm2 gateway list --json | jq -r '.callers[] | select(.name == "brief").state')
+[[ $state == expired ]] || fail "the list shows an expired caller as $state"
 pass

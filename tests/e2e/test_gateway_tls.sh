@@ -65,8 +65,9 @@ grep -q run_dir_unusable said || fail "a lock that cannot be opened: $(<said)"
 cp server.crt tls.crt
 cp server.key tls.key
 chmod 644 tls.key
+refuses_to_start "mode 0644 opens" --gateway-listen "$url" "${files[@]}"
+chmod 640 tls.key
 gateway_start tls "$host" --gateway-listen "$url, http://alice@$host:2381" "${files[@]}" --node n9
-grep -q tls_key_exposed tls.log || fail "no warning about a key that everybody can read"
 grep -q node_unknown tls.log || fail "no warning about a mistyped node"
 refuses_to_start "Address already in use" --gateway-listen "http://$host:2381"
 
@@ -143,6 +144,6 @@ gateway_watch last "$url" "${trust[@]}" --cert stranger.crt --key stranger.key
 kill "$GATEWAY_PID"
 wait "$GATEWAY_PID" || fail "the gateway stops with exit code $?"
 gateway_expect_cut last
-apm2 gateway rotate tooz 2>said >/dev/null || fail "cannot change to a token: $(<said)"
-grep -q "certificate no longer works" said || fail "a certificate was dropped silently"
+! apm2 gateway rotate tooz >said 2>&1 || fail "a token has replaced a certificate"
+grep -q "give its new --certificate" said || fail "the refusal names no cure: $(<said)"
 pass

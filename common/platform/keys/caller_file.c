@@ -166,6 +166,21 @@ uint64_t caller_file_accepts_until(const struct caller_file *file,
                : 0;
 }
 
+bool caller_file_screen(struct caller_file *file, struct rule_risk *ret_risk)
+{
+    struct caller_grant *first = &file->grants.list[0];
+
+    if (rule_admits_strangers(&file->previous_oidc, file->is_voter, &(struct rule_risk){0})) {
+        file->previous_oidc.issuer[0] = 0;
+        file->previous_until_ms = 0;
+    }
+    if (file->is_voter && first->prefix[0] == 0 && strcmp(first->rights, RIGHT_TO_READ) == 0)
+        (void)snprintf(first->prefix, sizeof(first->prefix), "%.*s" CALLER_VOTER_PREFIX,
+                       (int)(sizeof(first->prefix) - sizeof(CALLER_VOTER_PREFIX)),
+                       first->inherited_prefix);
+    return !rule_admits_strangers(&file->oidc, file->is_voter, ret_risk);
+}
+
 static bool read_authorities(const json_t *list, struct client_authorities *authorities)
 {
     uint8_t der[CLIENT_AUTHORITIES_BYTES_MAX];
@@ -245,6 +260,8 @@ static const char *read_fields(const json_t *json, struct caller_file *file)
         return wrong;
     if (!read_optional_ms(json, "added_ms", &file->added_ms))
         return "added_ms";
+    if (!read_optional_ms(json, "ends_ms", &file->ends_ms))
+        return "ends_ms";
     if (!read_optional_ms(json, "login_max_ms", &file->login_max_ms))
         return "login_max_ms";
     const json_t *oidc = json_object_get(json, "oidc");
@@ -327,6 +344,8 @@ char *caller_file_text(const struct caller_file *file)
     caller_file_describe_key_rights(file, json);
     if (file->added_ms != 0)
         json_set_u64(json, "added_ms", file->added_ms);
+    if (file->ends_ms != 0)
+        json_set_u64(json, "ends_ms", file->ends_ms);
     if (file->login_max_ms != 0)
         json_set_u64(json, "login_max_ms", file->login_max_ms);
     if (file->is_voter)

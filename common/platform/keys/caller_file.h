@@ -17,7 +17,7 @@
 #include "common/platform/keys/client_authorities.h"
 #include "common/platform/os/explain.h"
 #include "common/pure/etcd/key_rights.h"
-#include "common/platform/keys/oidc_rule.h"
+#include "common/platform/keys/rule_risks.h"
 
 #define CALLER_NAME_MAX 40u
 /* Each has a thread and connections of its own while it is in use. */
@@ -41,6 +41,7 @@ struct caller_file {
     struct key_rights key_rights;
     struct oidc_rule oidc; /* if it has one, `credential` is oidc_rule_hash */
     uint64_t added_ms;     /* Unix time; 0: it is not known. See token_match.h. */
+    uint64_t ends_ms;      /* when its capabilities were last known to expire; 0: never */
     bool is_voter;         /* it was added as one; files of 0.4.0 do not say */
     bool allows_login;
     uint64_t login_max_ms; /* how long a login may last with its extensions; 0: it gets none */
@@ -59,6 +60,10 @@ struct caller_file {
 /* The Unix time from which the caller no longer takes the credential. 0: it never did. */
 uint64_t caller_file_accepts_until(const struct caller_file *file,
                                    const struct caller_credential *credential);
+
+/* Leaves what a gateway serves of the file. It drops an earlier rule that admits strangers, and
+ * confines a voter that was added without a prefix. False: its present rule admits strangers. */
+bool caller_file_screen(struct caller_file *file, struct rule_risk *ret_risk);
 
 /* False: it is no UTF-8, is too long, or is one too many. */
 bool caller_file_add_key_right(struct caller_file *file, const char *beginning, bool may_write);

@@ -12,10 +12,28 @@ const char *caller_grant_prefix(const struct caller_grant *grant)
     return grant->prefix[0] != 0 ? grant->prefix : grant->inherited_prefix;
 }
 
+size_t caller_grants_count(const struct caller_grants *grants)
+{
+    return grants->n + json_array_size(grants->policies);
+}
+
+const char *caller_grants_prefix_at(const struct caller_grants *grants, size_t i)
+{
+    return i < grants->n ? grants->list[i].prefix
+                         : json_string_value(json_array_get(grants->policies, i - grants->n));
+}
+
+bool caller_grant_is_voters_place(const struct caller_grant *grant)
+{
+    const size_t size = strlen(grant->prefix), ending = strlen(CALLER_VOTER_PREFIX);
+
+    return size >= ending && strcmp(grant->prefix + size - ending, CALLER_VOTER_PREFIX) == 0;
+}
+
 bool caller_grants_cover(const struct caller_grants *grants, const char *name)
 {
-    for (uint32_t i = 0; i < grants->n; i++)
-        if (begins_with(name, grants->list[i].prefix))
+    for (size_t i = 0; i < caller_grants_count(grants); i++)
+        if (begins_with(name, caller_grants_prefix_at(grants, i)))
             return true;
     return false;
 }
@@ -32,8 +50,8 @@ static const char *shortest_below(const struct caller_grants *grants, const char
 {
     const char *shortest = nullptr;
 
-    for (uint32_t i = 0; i < grants->n; i++) {
-        const char *own = grants->list[i].prefix;
+    for (size_t i = 0; i < caller_grants_count(grants); i++) {
+        const char *own = caller_grants_prefix_at(grants, i);
         if (begins_with(own, asked) && (shortest == nullptr || strlen(own) < strlen(shortest)))
             shortest = own;
     }
@@ -47,9 +65,9 @@ enum prefix_fit caller_grants_narrow(const struct caller_grants *grants, const c
 
     if (found == nullptr)
         return PREFIX_FOREIGN;
-    for (uint32_t i = 0; i < grants->n; i++)
-        if (begins_with(grants->list[i].prefix, asked) &&
-            !begins_with(grants->list[i].prefix, found))
+    for (size_t i = 0; i < caller_grants_count(grants); i++)
+        if (begins_with(caller_grants_prefix_at(grants, i), asked) &&
+            !begins_with(caller_grants_prefix_at(grants, i), found))
             return PREFIX_SPANS;
     *ret_prefix = found;
     return PREFIX_FITS;
@@ -78,11 +96,11 @@ struct prefix_words caller_grants_words(const struct caller_grants *grants)
 {
     struct prefix_words words = {""};
 
-    for (uint32_t i = 0; i < grants->n; i++) {
+    for (size_t i = 0; i < caller_grants_count(grants); i++) {
         const size_t size = strlen(words.text);
-        const char *between = i + 1 < grants->n ? ", " : " or ";
+        const char *between = i + 1 < caller_grants_count(grants) ? ", " : " or ";
         (void)snprintf(words.text + size, sizeof(words.text) - size, "%s\"%s\"",
-                       i > 0 ? between : "", grants->list[i].prefix);
+                       i > 0 ? between : "", caller_grants_prefix_at(grants, i));
     }
     return words;
 }

@@ -13,6 +13,9 @@
 
 #define CALLER_GRANTS_MAX 8u
 
+/* The prefix of a voter's own capability, below its parent's. Nothing is stored there. */
+#define CALLER_VOTER_PREFIX ".voter/"
+
 struct caller_grant {
     char prefix[EVENT_RESOURCE_MAX + 1]; /* empty: all names */
     /* A capability that is granted without a prefix gets its parent's. Otherwise this is empty. */
@@ -25,7 +28,17 @@ struct caller_grant {
 struct caller_grants {
     struct caller_grant list[CALLER_GRANTS_MAX];
     uint32_t n;
+    /* The prefixes of a voter's policies, as a borrowed array, or nullptr. They count like those of
+     * the list wherever names are judged, and the list may then be empty. */
+    const json_t *policies;
 };
+
+/* Of the list and the policies together. */
+size_t caller_grants_count(const struct caller_grants *grants);
+const char *caller_grants_prefix_at(const struct caller_grants *grants, size_t i);
+
+/* Is it that of a voter who was given no prefix? */
+bool caller_grant_is_voters_place(const struct caller_grant *grant);
 
 /* The prefix of the grant's capability, below which its rights apply. */
 const char *caller_grant_prefix(const struct caller_grant *grant);

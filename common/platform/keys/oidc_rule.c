@@ -167,16 +167,103 @@ static bool meets(const struct oidc_rule *rule, struct span name, const json_t *
     return false;
 }
 
-/* The claim by which the issuer declines to vouch for the address, or nullptr. Entra has its own.
- */
-static const char *find_doubt(const json_t *claims)
+/* The rule then rests on no address. */
+static bool names_account(const struct oidc_rule *rule)
+{
+    for (uint32_t i = 0; i < rule->n_claims; i++) {
+        const char *claim = rule->claims[i];
+        if ((oidc_claim_is_named(claim, "sub") || oidc_claim_is_named(claim, "oid")) &&
+            binds_exactly(rule, name_of(claim)))
+            return true;
+    }
+    return false;
+}
+
+bool oidc_rule_needs_verified_address(const struct oidc_rule *rule)
+{
+    bool has_address = oidc_claim_is_named(rule->subject_claim, "email");
+
+    for (uint32_t i = 0; i < rule->n_claims; i++)
+        has_address |= oidc_claim_is_named(rule->claims[i], "email");
+    return has_address && !names_account(rule);
+}
+
+/* The claim by which the issuer fails to vouch for the address, or nullptr. Entra has its own. */
+static const char *find_doubt(const struct oidc_rule *rule, const json_t *claims)
 {
     static const char *const names[] = {"email_verified", "xms_edov"};
+    bool is_verified = false;
 
     for (size_t i = 0; i < N_ELEMENTS(names); i++) {
         const json_t *flag = json_object_get(claims, names[i]);
         if (flag != nullptr && !is_value(flag, "true", IGNORES_CASE) && !is_value(flag, "1", 0))
             return names[i];
+        is_verified |= flag != nullptr;
+    }
+    return is_verified || names_account(rule) ? nullptr : names[0];
+}
+
+/* The claims by which issuers name the application that has got a token. */
+static const char *const application_claims[] = {"azp", "client_id", "appid", "cid"};
+
+static bool is_about_application(const char *claim)
+{
+    for (size_t i = 0; i < N_ELEMENTS(application_claims); i++)
+        if (oidc_claim_is_named(claim, application_claims[i]))
+            return true;
+    return false;
+}
+
+/* A lone star names none. With `claims`, only the token's own application counts. */
+static bool names_application(const struct oidc_rule *rule, const json_t *claims)
+{
+    for (uint32_t i = 0; i < rule->n_claims; i++) {
+        const char *claim = rule->claims[i], *wanted = claim + name_of(claim).size + 1;
+        if (is_about_application(claim) && strcmp(wanted, "*") != 0 &&
+            (claims == nullptr || has_value(find_claim(claims, claim), wanted, ALLOWS_STAR)))
+            return true;
+    }
+    return false;
+}
+
+bool oidc_rule_names_application(const struct oidc_rule *rule)
+{
+    return names_application(rule, nullptr);
+}
+
+static bool is_joined(const char *text, const char *first, const char *second)
+{
+    return strncmp(text, first, strlen(first)) == 0 && strcmp(text + strlen(first), second) == 0;
+}
+
+/* Such a token stands for the application itself, and for nobody who has signed in to it. The forms
+ * are those of RFC 9068 and Okta, Auth0, Keycloak, Google, and Entra. */
+static bool is_of_application_itself(const json_t *claims, const char *application)
+{
+    const char *subject = json_text(claims, "sub"), *address = json_text(claims, "email");
+
+    return strcmp(subject, application) == 0 || is_joined(subject, application, "@clients") ||
+           is_joined(json_text(claims, "preferred_username"), "service-account-", application) ||
+           (strcmp(address, application) == 0 &&
+            strstr(address, ".gserviceaccount.com") != nullptr) ||
+           (json_object_get(claims, "tid") != nullptr &&
+            json_object_get(claims, "scp") == nullptr &&
+            strcmp(subject, json_text(claims, "oid")) == 0);
+}
+
+/* An issuer may list our audience in the tokens that it gives to another application, which could
+ * then act as everybody who signs in there. Returns the claim that names it, or nullptr. */
+static const char *find_other_application(const struct oidc_rule *rule, const json_t *claims)
+{
+    for (size_t i = 0; i < N_ELEMENTS(application_claims); i++) {
+        if (json_object_get(claims, application_claims[i]) == nullptr)
+            continue;
+        const char *name = json_text(claims, application_claims[i]);
+        const bool is_ours = strcmp(name, rule->audience) == 0 ||
+                             is_joined(rule->audience, "api://", name) ||
+                             names_application(rule, claims) ||
+                             (name[0] != 0 && is_of_application_itself(claims, name));
+        return is_ours ? nullptr : application_claims[i];
     }
     return nullptr;
 }
@@ -197,8 +284,8 @@ static struct span find_unmet_subject(const struct oidc_rule *rule, const json_t
 {
     if (oidc_rule_subject(rule, claims) == nullptr)
         return log_text(rule->subject_claim);
-    if (oidc_claim_is_named(rule->subject_claim, "email") && find_doubt(claims) != nullptr)
-        return log_text(find_doubt(claims));
+    if (oidc_claim_is_named(rule->subject_claim, "email") && find_doubt(rule, claims) != nullptr)
+        return log_text(find_doubt(rule, claims));
     return log_text("");
 }
 
@@ -208,10 +295,11 @@ struct span oidc_rule_find_unmet(const struct oidc_rule *rule, const json_t *cla
         const struct span name = name_of(rule->claims[i]);
         if (!meets(rule, name, claims))
             return name;
-        if (oidc_claim_is_named(rule->claims[i], "email") && find_doubt(claims) != nullptr)
-            return log_text(find_doubt(claims));
+        if (oidc_claim_is_named(rule->claims[i], "email") && find_doubt(rule, claims) != nullptr)
+            return log_text(find_doubt(rule, claims));
     }
-    return find_unmet_subject(rule, claims);
+    const char *application = find_other_application(rule, claims);
+    return application != nullptr ? log_text(application) : find_unmet_subject(rule, claims);
 }
 
 /* ---- explaining ---- */

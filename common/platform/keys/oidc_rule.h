@@ -44,7 +44,11 @@ struct hash oidc_rule_hash(const struct oidc_rule *rule);
 /* Whether one of a rule's `claims` is about the top-level claim of this name. */
 bool oidc_claim_is_named(const char *claim, const char *name);
 bool oidc_rule_has_audience(const struct oidc_rule *rule, const json_t *claims);
-/* The name of the first claim that the token lacks, or has with another value. Empty: none. */
+/* Otherwise a person's token counts only if it was issued to the application of the audience. */
+bool oidc_rule_names_application(const struct oidc_rule *rule);
+bool oidc_rule_needs_verified_address(const struct oidc_rule *rule);
+/* The name of the first claim that the token lacks, or has with another value. Empty: none. The
+ * rule implies some that it does not list: see the two functions above. */
 struct span oidc_rule_find_unmet(const struct oidc_rule *rule, const json_t *claims);
 /* The name under which people and the log see the token's holder. nullptr: the claim is no text of
  * 1 to OIDC_SUBJECT_BYTES_MAX bytes, and then it also counts as unmet. */

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/pure/event/rights.h"
 #include "common/pure/governance/rules.h"
+#include "common/pure/schema/policy_capability.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/policy_text.h"
 #include "services/cli/cluster/capability_row.h"
@@ -19,6 +21,7 @@ struct revocation {
     const char *id;
     json_t *rows;          /* of the capabilities that were read, by id */
     const json_t *amended; /* as policy_warn_of_amendment gets it; nullptr for a revocation */
+    struct command_error *still_votes; /* of a revocation */
 };
 
 static const json_t *row_of(const struct revocation *revocation, const char *id)
@@ -56,20 +59,54 @@ static bool is_of_root(const struct revocation *revocation)
     return row != nullptr && json_u64(row, "depth") == 0;
 }
 
-/* Where a vote rests on no single capability, this revocation need not end it. */
-static void warn_if_unbound(const struct revocation *revocation, const json_t *policy,
-                            const json_t *voter)
+static bool has_other_capability(const struct revocation *revocation, const json_t *row)
 {
-    if (revocation->amended == nullptr && json_object_get(voter, "capability") == nullptr &&
-        strcmp(json_text(row_of(revocation, revocation->id), "subject"),
-               policy_current_key(voter)) == 0)
-        (void)fprintf(stderr,
-                      "apm2: warning: %s can vote in the policy %s while it has any other "
-                      "capability%s; remove it from the approvers\n",
-                      key_label_of(voter).text, json_text(policy, "policy"),
-                      json_object_get(voter, "revoked") == nullptr
-                          ? ", since version 4 of the rules is not in force"
-                          : "");
+    json_t *args =
+               json_pack("{s:s*}", "namespace", revocation->invocation->option[OPTION_namespace]),
+           *page = nullptr;
+    struct reading reading = {.invocation = revocation->invocation,
+                              .request = {nullptr, "capabilities", args}};
+    bool has_other = false;
+
+    for (bool has_more = true;
+         has_more && reading_next(&reading, &page, &(struct command_error){0}) == APM_OK;) {
+        const json_t *rows = json_object_get(page, "capabilities");
+        for (size_t i = 0; i < json_array_size(rows); i++) {
+            const json_t *other = json_array_get(rows, i);
+            has_other |= strcmp(json_text(other, "subject"), json_text(row, "subject")) == 0 &&
+                         strcmp(json_text(other, "id"), json_text(row, "id")) != 0 &&
+                         strcmp(json_text(other, "state"), "live") == 0;
+        }
+        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
+        json_decref(page);
+    }
+    reading_end(&reading, nullptr);
+    json_decref(args);
+    return has_other;
+}
+
+/* A vote that rests on no single capability lasts while its key has any. Whoever revokes one that
+ * allows votes there means to end it. */
+static void check_unbound(const struct revocation *revocation, const json_t *policy,
+                          const json_t *voter)
+{
+    if (revocation->amended != nullptr || json_object_get(voter, "capability") != nullptr)
+        return;
+    const json_t *row = row_of(revocation, revocation->id);
+    if (strcmp(json_text(row, "subject"), policy_current_key(voter)) != 0 ||
+        !rights_text_covers(span_of_text(json_text(row, "rights")),
+                            span_of_text(POLICY_APPROVER_RIGHT)) ||
+        !span_begins_with(span_of_text(json_text(policy, "prefix")),
+                          span_of_text(json_text(row, "resource_prefix"))) ||
+        !has_other_capability(revocation, row))
+        return;
+    (void)command_fail(revocation->still_votes, APM_ERR_REJECTED,
+                       "%s is revoked, but %s still votes in the policy %s by another capability",
+                       revocation->id, key_label_of(voter).text, json_text(policy, "policy"));
+    command_hint(revocation->still_votes,
+                 "remove it from the approvers, or end all its rights: apm2 capability revoke "
+                 "--actor %s",
+                 policy_current_key(voter));
 }
 
 static bool leaves_too_few(const struct revocation *revocation, const json_t *policy)
@@ -86,7 +123,7 @@ static bool leaves_too_few(const struct revocation *revocation, const json_t *po
         n_ending += is_ending;
         if (!is_ending)
             (void)json_array_append(left, voter);
-        warn_if_unbound(revocation, policy, voter);
+        check_unbound(revocation, policy, voter);
         if (is_ending && !say_is_json(revocation->invocation))
             (void)fprintf(stderr, "apm2: note: this ends the vote of %s in the policy %s\n",
                           key_label_of(voter).text, json_text(policy, "policy"));
@@ -130,13 +167,15 @@ void policy_warn_of_amendment(const struct invocation *invocation, const json_t 
 {
     if (json_object_size(voting) > 0)
         (void)warn_of_ending_votes(
-            (struct revocation){invocation, invocation->args[0], json_object(), voting});
+            (struct revocation){invocation, invocation->args[0], json_object(), voting, nullptr});
 }
 
 enum apm_err policy_warn_of_revocation(const struct invocation *invocation, const char *id,
+                                       struct command_error *ret_still_votes,
                                        struct command_error *ret_error)
 {
-    return warn_of_ending_votes((struct revocation){invocation, id, json_object(), nullptr}) &&
+    return warn_of_ending_votes(
+               (struct revocation){invocation, id, json_object(), nullptr, ret_still_votes}) &&
                    confirm_has_person(invocation)
                ? confirm(invocation, "It is safer to change the policy's approvers first",
                          ret_error)

@@ -8,9 +8,12 @@
 #include "services/cli/object/object_write.h"
 
 /* Says whose votes end, and warns if fewer than k approvers remain. It fails only if somebody at a
- * terminal then declines: nothing else may keep a capability from being revoked. */
+ * terminal then declines: nothing else may keep a capability from being revoked. If a vote will
+ * outlast the revocation against its purpose, `ret_still_votes` is the error to report afterwards.
+ */
 [[nodiscard]] enum apm_err policy_warn_of_revocation(const struct invocation *invocation,
                                                      const char *id,
+                                                     struct command_error *ret_still_votes,
                                                      struct command_error *ret_error);
 
 /* Gives the same warnings for an amendment, without asking. `voting` has the capabilities for

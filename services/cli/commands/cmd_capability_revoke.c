@@ -1,6 +1,9 @@
 #include "common/platform/json/json_field.h"
+#include "common/pure/event/event.h"
 #include "services/cli/cluster/capability_row.h"
-#include "services/cli/submit/submit_session.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/submit/actor_key.h"
+#include "services/cli/submit/key_rights.h"
 #include "services/cli/approval/policy_warning.h"
 
 /* Whoever revokes to get room back would otherwise look for it in vain. */
@@ -16,19 +19,99 @@ static void say_leases_left(const struct invocation *invocation)
     json_decref(row);
 }
 
-int cmd_capability_revoke(const struct invocation *invocation)
+static int revoke_by_id(const struct invocation *invocation, const char *id)
 {
-    struct command_error error = {0};
+    const bool is_releasing = has_option(invocation, OPTION_release_leases);
+    struct command_error error = {0}, still_votes = {0};
 
-    if (policy_warn_of_revocation(invocation, invocation->args[0], &error) != APM_OK)
+    if (policy_warn_of_revocation(invocation, id, &still_votes, &error) != APM_OK)
         return say_error(invocation, &error);
-    json_t *payload = json_pack("{s:s}", "capability_id", invocation->args[0]);
-    bool is_releasing = has_option(invocation, OPTION_release_leases);
-
+    json_t *payload = json_pack("{s:s}", "capability_id", id);
     if (is_releasing)
         (void)json_object_set_new(payload, "release_leases", json_integer(1));
-    int code = submit_one_event(invocation, "CapabilityRevoked", payload);
+    const int code = submit_one_event(invocation, "CapabilityRevoked", payload);
     if (code == 0 && !is_releasing && !say_is_json(invocation))
         say_leases_left(invocation);
-    return code;
+    return code != 0 ? code : say_error(invocation, &still_votes);
+}
+
+static enum apm_err warn_of_votes(const struct invocation *invocation, const json_t *held,
+                                  struct command_error *error)
+{
+    struct invocation there = *invocation;
+
+    for (size_t i = 0; i < json_array_size(held) && error->err == APM_OK; i++) {
+        there.option[OPTION_namespace] = json_text(json_array_get(held, i), "namespace");
+        (void)policy_warn_of_revocation(&there, json_text(json_array_get(held, i), "id"),
+                                        &(struct command_error){0}, error);
+    }
+    return error->err;
+}
+
+static void report_ended(const struct invocation *invocation, const struct key_holdings *holdings)
+{
+    char key[ACTOR_KEY_TEXT];
+
+    actor_key_text(&holdings->key, key);
+    if (say_is_json(invocation)) {
+        json_t *json = json_pack("{s:s, s:O}", "key", key, "revoked", holdings->revocable);
+        output_json(json);
+        json_decref(json);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(holdings->revocable); i++) {
+        const json_t *ended = json_array_get(holdings->revocable, i);
+        (void)printf("revoked %s in %s\n", json_text(ended, "id"), json_text(ended, "namespace"));
+    }
+    (void)printf("the key %s has no capability left\n", key);
+}
+
+static enum apm_err end_rights(const struct invocation *invocation,
+                               const struct submit_session *session, struct key_holdings *holdings,
+                               struct command_error *error)
+{
+    if (key_rights_find(invocation, session, NAMESPACE_KERNEL, holdings, error) != APM_OK)
+        return error->err;
+    if (memcmp(holdings->key.b, apm2_key_public(session->plan.key), sizeof(struct key)) == 0)
+        return command_fail(error, APM_ERR_USAGE,
+                            "--actor names the key that signs; sign with that of its grantor");
+    if (warn_of_votes(invocation, holdings->revocable, error) != APM_OK ||
+        key_rights_end(invocation, session, holdings, error) != APM_OK)
+        return error->err;
+    if (json_array_size(holdings->revocable) > 0) {
+        report_ended(invocation, holdings);
+        return APM_OK;
+    }
+    (void)command_fail(error, APM_ERR_NOT_FOUND,
+                       "this key holds no capability: it is revoked already, or is the wrong key");
+    command_hint(error, "apm2 capability list");
+    return error->err;
+}
+
+static int revoke_actor(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct key_holdings holdings = {.revocable = nullptr};
+    struct submit_session session;
+
+    if (has_option(invocation, OPTION_namespace) || has_option(invocation, OPTION_request_id))
+        return say_usage(invocation,
+                         "--actor revokes several capabilities, in all namespaces, so it "
+                         "takes neither --namespace nor --request-id");
+    if (actor_key_read(invocation->option[OPTION_actor], "--actor", &holdings.key, &error) !=
+            APM_OK ||
+        submit_session_open(invocation, &session, &error) != APM_OK)
+        return say_error(invocation, &error);
+    (void)end_rights(invocation, &session, &holdings, &error);
+    json_decref(holdings.revocable);
+    submit_session_close(&session);
+    return say_error(invocation, &error);
+}
+
+int cmd_capability_revoke(const struct invocation *invocation)
+{
+    if (has_option(invocation, OPTION_actor) == (invocation->n_args > 0))
+        return say_usage(invocation, "give either a capability's ID or --actor KEY");
+    return invocation->n_args > 0 ? revoke_by_id(invocation, invocation->args[0])
+                                  : revoke_actor(invocation);
 }

@@ -17,12 +17,14 @@ static enum apm_err read_scope(const struct invocation *invocation, struct calle
                                struct grant_plan *ret_plan, struct command_error *error)
 {
     const char *name = invocation->args[0], *space = invocation->option[OPTION_namespace];
-    const bool is_voter = has_option(invocation, OPTION_voter);
+    const bool only_votes = file->is_voter && !has_option(invocation, OPTION_right);
     char own_prefix[CALLER_NAME_MAX + 2];
-    /* The policy grants a voter the right to vote. */
-    const struct grant_defaults defaults = {
-        is_voter ? "" : own_prefix,
-        is_voter || has_option(invocation, OPTION_read_only) ? RIGHT_TO_READ : "lease/* object/*"};
+    const char *usual_prefix = only_votes ? CALLER_VOTER_PREFIX : own_prefix;
+    /* Each policy grants a voter the right to vote, and with it to read its requests. */
+    const struct grant_defaults defaults = {has_option(invocation, OPTION_all) ? "" : usual_prefix,
+                                            only_votes || has_option(invocation, OPTION_read_only)
+                                                ? RIGHT_TO_READ
+                                                : "lease/* object/*"};
 
     if (caller_check_name(name, error) != APM_OK)
         return error->err;
@@ -51,7 +53,9 @@ static enum apm_err read_key_rights(const struct invocation *invocation, struct 
                                 "UTF-8 and of at most %u bytes",
                                 KEY_RIGHTS_MAX, KEY_RIGHT_BYTES_MAX);
     }
-    if (file->key_rights.n > 0 && (!has_option(invocation, OPTION_prefix) || file->grants.n > 1))
+    if (file->key_rights.n > 0 &&
+        (!(has_option(invocation, OPTION_prefix) || has_option(invocation, OPTION_all)) ||
+         file->grants.n > 1))
         return command_fail(error, APM_ERR_USAGE,
                             "--etcd-read and --etcd-write need one --prefix, which is the same for "
                             "all callers that share the keys");
@@ -67,6 +71,10 @@ static enum apm_err check_voter(const struct invocation *invocation, struct comm
 
     if (path == nullptr)
         return APM_OK;
+    if (has_option(invocation, OPTION_all))
+        return command_fail(error, APM_ERR_USAGE,
+                            "a voter reads the requests of its policies; for all names, add a "
+                            "second caller with --read-only --all");
     if (has_option(invocation, OPTION_login))
         return command_fail(error, APM_ERR_USAGE,
                             "give --voter or --login, not both: with a second key, a voter could "
@@ -139,6 +147,8 @@ int cmd_gateway_add(const struct invocation *invocation)
 
     if (has_option(invocation, OPTION_read_only) && has_option(invocation, OPTION_right))
         return say_usage(invocation, "give --read-only or --right, not both");
+    if (has_option(invocation, OPTION_all) && has_option(invocation, OPTION_prefix))
+        return say_usage(invocation, "give --all or --prefix, not both");
     if (has_option(invocation, OPTION_login) &&
         (has_option(invocation, OPTION_etcd_read) || has_option(invocation, OPTION_etcd_write)))
         return say_usage(invocation, "a login's key would bypass --etcd-read and --etcd-write");
@@ -148,16 +158,12 @@ int cmd_gateway_add(const struct invocation *invocation)
         read_key_rights(invocation, &file, &error) != APM_OK ||
         caller_folder_find(invocation, &folder, &error) != APM_OK ||
         credential_new(invocation, &file, token, &error) != APM_OK ||
+        credential_check_rule(&file, file.is_voter, &error) != APM_OK ||
         capability_terms(invocation, &terms, &error) != APM_OK)
         return say_error(invocation, &error);
     const int code = add(&folder, &file, &plan, terms);
     if (code == 0)
         credential_report(invocation, &file, token);
-    if (code == 0 && file.allows_login)
-        (void)fprintf(stderr,
-                      "apm2: warning: a login's key reads beyond its prefix: all of the namespace "
-                      "%s, and with reads_open=1 all others, except where reads are by prefix\n",
-                      file.space);
     return code == 0 && has_option(invocation, OPTION_voter) ? write_voter(&folder, file.name)
                                                              : code;
 }

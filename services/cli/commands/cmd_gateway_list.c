@@ -6,6 +6,7 @@
 #include "common/platform/os/file.h"
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/gateway/caller_rivals.h"
+#include "services/cli/gateway/caller_standing.h"
 #include "services/cli/gateway/caller_votes.h"
 #include "services/cli/gateway/credential.h"
 #include "services/cli/output/output_json.h"
@@ -24,7 +25,8 @@ static void add_public_key(const struct caller_folder *folder, const char *name,
     free(path);
 }
 
-static json_t *describe(const struct caller_folder *folder, const char *name, const char *ending)
+static json_t *describe(const struct caller_folder *folder, const char *name, const char *ending,
+                        bool *is_silent)
 {
     struct command_error error = {0};
     struct caller_file file;
@@ -36,8 +38,10 @@ static json_t *describe(const struct caller_folder *folder, const char *name, co
     }
     json_t *row = credential_describe(&file);
     add_public_key(folder, name, row);
-    (void)json_object_set_new(
-        row, "state", json_string(strcmp(ending, CALLER_OFF) == 0 ? "unfinished" : "active"));
+    (void)json_object_set_new(row, "state",
+                              json_string(strcmp(ending, CALLER_OFF) == 0
+                                              ? "unfinished"
+                                              : caller_standing_of(folder, &file, is_silent)));
     return row;
 }
 
@@ -55,11 +59,12 @@ static void collect(const struct caller_folder *folder, DIR *dir, json_t *rows)
 {
     static const char *const endings[] = {CALLER_IN_FORCE, CALLER_OFF};
     char name[CALLER_NAME_MAX + 1];
+    bool is_silent = false;
 
     for (size_t i = 0; i < N_ELEMENTS(endings); i++) {
         rewinddir(dir);
         while (caller_next_name(dir, endings[i], name))
-            insert_by_name(rows, describe(folder, name, endings[i]));
+            insert_by_name(rows, describe(folder, name, endings[i], &is_silent));
     }
 }
 

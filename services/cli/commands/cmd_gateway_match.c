@@ -17,6 +17,7 @@ struct trial {
     struct jwt jwt;
     struct token_fits fits;
     struct token_choice choice;
+    json_t *unserved; /* a sentence for each caller that gateways refuse */
 
     const struct key_source *source; /* that was asked last */
     enum jwt_verdict signature;
@@ -47,8 +48,15 @@ static void judge(struct trial *trial, const char *token, const struct oidc_call
 
     trial->choice.verdict = jwt_read(span_of_text(token), now_ms, &trial->jwt);
     trial->fits.claims = trial->jwt.claims;
-    for (uint32_t i = 0; i < callers->n && json_is_object(trial->jwt.claims); i++)
-        token_fits_add(&trial->fits, callers->list[i], nullptr, now_ms);
+    for (uint32_t i = 0; i < callers->n && json_is_object(trial->jwt.claims); i++) {
+        struct rule_risk risk;
+        if (caller_file_screen(callers->list[i], &risk))
+            token_fits_add(&trial->fits, callers->list[i], nullptr, now_ms);
+        else
+            (void)json_array_append_new(trial->unserved,
+                                        json_sprintf("%s takes no token, because its rule %s",
+                                                     callers->list[i]->name, risk.what));
+    }
     if (trial->choice.verdict == JWT_GOOD)
         trial->choice =
             token_choose(&trial->fits, trial->named, (struct token_prover){prove, trial});
@@ -67,12 +75,14 @@ static json_t *report_of(const struct trial *trial)
         json_set(seen, name, json_true());
     }
     json_decref(seen);
-    return json_pack(
-        "{s:O*, s:O*, s:s?, s:s*, s:o, s:o}", "subject", json_object_get(fits->claims, "sub"),
-        "issuer", json_object_get(fits->claims, "iss"), "caller",
-        is_good ? trial->choice.fit->file->name : nullptr, "refusal",
-        is_good ? nullptr : jwt_verdict_text(trial->choice.verdict), "matches", matches,
-        "explanation", fits->n > 0 ? token_fits_explain(fits, trial->named) : json_array());
+    json_t *sentences = fits->n > 0 ? token_fits_explain(fits, trial->named) : json_array();
+    (void)json_array_extend(sentences, trial->unserved);
+    return json_pack("{s:O*, s:O*, s:s?, s:s*, s:o, s:o}", "subject",
+                     json_object_get(fits->claims, "sub"), "issuer",
+                     json_object_get(fits->claims, "iss"), "caller",
+                     is_good ? trial->choice.fit->file->name : nullptr, "refusal",
+                     is_good ? nullptr : jwt_verdict_text(trial->choice.verdict), "matches",
+                     matches, "explanation", sentences);
 }
 
 static void print_claim(const json_t *report, const char *name)
@@ -136,7 +146,7 @@ int cmd_gateway_match(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct oidc_callers callers = {.n = 0};
-    struct trial trial = {.named = nullptr};
+    struct trial trial = {.unserved = json_array()};
     struct caller_folder folder;
     bool is_passing = false;
     char *token = nullptr;
@@ -151,6 +161,7 @@ int cmd_gateway_match(const struct invocation *invocation)
         judge(&trial, token, &callers);
     const int code = is_read ? tell(invocation, &trial) : say_error(invocation, &error);
     jwt_release(&trial.jwt);
+    json_decref(trial.unserved);
     oidc_callers_release(&callers);
     free(token);
     return code;

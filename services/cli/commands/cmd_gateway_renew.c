@@ -181,7 +181,6 @@ static int renew_all(const struct caller_folder *folder, struct caller_file *fil
 {
     json_t *rows[CALLER_GRANTS_MAX] = {nullptr};
     struct command_error error = {0};
-    uint64_t end_ms = 0;
 
     for (uint32_t i = 0; i < file->grants.n && error.err == APM_OK; i++)
         (void)read_capability(folder, file, &file->grants.list[i], &rows[i], &error);
@@ -190,7 +189,7 @@ static int renew_all(const struct caller_folder *folder, struct caller_file *fil
         code = code != 0 ? code : renew(folder, file, i, rows[i]);
         json_decref(rows[i]);
     }
-    if (code == 0 && caller_folder_learn(folder, file, &end_ms, &error) != APM_OK)
+    if (code == 0 && caller_folder_learn(folder, file, &error) != APM_OK)
         (void)fprintf(stderr, "apm2: note: %s\n", error.message);
     return code;
 }

@@ -1,7 +1,6 @@
 #include <stdio.h>
 
 #include "services/cli/gateway/caller_folder.h"
-#include "services/cli/gateway/caller_votes.h"
 
 int cmd_gateway_revoke(const struct invocation *invocation)
 {
@@ -11,8 +10,6 @@ int cmd_gateway_revoke(const struct invocation *invocation)
 
     if (caller_folder_find(invocation, &folder, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (!say_is_json(invocation))
-        caller_votes_warn_of_revocation(&folder, name);
     int code = caller_folder_revoke(&folder, name);
     if (code == 0 && say_is_json(invocation))
         (void)printf("{\"revoked\": \"%s\"}\n", name);

@@ -1,9 +1,11 @@
-/* Whether this host's gateway can approve alone, and whom its callers' rules admit. */
+/* Whether this host's gateway can approve alone, whom its callers' rules admit, and what its
+ * voters read. */
 #include "services/cli/doctor/doctor.h"
 
 #include "common/platform/json/json_field.h"
+#include "services/cli/gateway/caller_standing.h"
 #include "services/cli/gateway/caller_votes.h"
-#include "services/cli/gateway/credential.h"
+#include "services/cli/gateway/wide_voter.h"
 
 static void examine_votes(struct doctor *doctor, const struct caller_folder *folder)
 {
@@ -17,21 +19,54 @@ static void examine_votes(struct doctor *doctor, const struct caller_folder *fol
     json_decref(sentences);
 }
 
-static void report_risks(struct doctor *doctor, const struct caller_file *file, bool is_voter)
+/* Only the issuer knows whether its tokens meet what a rule implies, so this is no warning. */
+static void report_implied(struct doctor *doctor, const struct caller_file *file)
 {
-    json_t *risks = credential_risks(file, is_voter);
-
-    for (size_t i = 0; i < json_array_size(risks); i++) {
-        const json_t *risk = json_array_get(risks, i);
-        doctor_report(doctor, FINDING_WARN, "gateway", "the caller %s %s", file->name,
-                      json_text(risk, "risk"));
-        doctor_next(doctor, "%s, with `apm2 gateway rotate %s`", json_text(risk, "cure"),
-                    file->name);
-    }
-    json_decref(risks);
+    if (rule_may_be_for_people(&file->oidc) && !oidc_rule_names_application(&file->oidc))
+        doctor_report(doctor, FINDING_OK, "gateway",
+                      "the caller %s refuses people's tokens that were issued to another "
+                      "application than %s",
+                      file->name, file->oidc.audience);
+    if (oidc_rule_needs_verified_address(&file->oidc))
+        doctor_report(doctor, FINDING_OK, "gateway",
+                      "the caller %s refuses tokens that do not mark the email address as verified",
+                      file->name);
 }
 
-static void examine_rules(struct doctor *doctor, const struct caller_folder *folder)
+static void report_risks(struct doctor *doctor, const struct caller_file *file, bool is_voter)
+{
+    struct rule_risk risk;
+    const bool is_refused = rule_admits_strangers(&file->oidc, file->is_voter, &risk);
+
+    if (is_refused || rule_admits_strangers(&file->oidc, is_voter, &risk) ||
+        rule_has_slip(&file->oidc, &risk)) {
+        doctor_report(doctor, FINDING_WARN, "gateway", "the caller %s %s%s", file->name, risk.what,
+                      is_refused ? ", so the gateway refuses it" : "");
+        doctor_next(doctor, "%s, with `apm2 gateway rotate %s`", risk.cure, file->name);
+    }
+    if (!is_refused)
+        report_implied(doctor, file);
+}
+
+/* The gateway confines such a voter, but a copy of its key would read everything. */
+static void examine_reads(struct doctor *doctor, const struct caller_folder *folder,
+                          const struct caller_file *file)
+{
+    const struct caller_grant *own = &file->grants.list[0];
+
+    if (!file->is_voter || own->prefix[0] != 0 || strcmp(own->rights, RIGHT_TO_READ) != 0)
+        return;
+    json_t *row = caller_standing_row(folder, file, 0, &(struct command_error){0});
+    if (strcmp(json_text(row, "state"), "live") == 0 &&
+        strstr(json_text(row, "resource_prefix"), CALLER_VOTER_PREFIX) == nullptr) {
+        doctor_report(doctor, FINDING_WARN, "gateway",
+                      "the key of the voter %s may read more than its policies", file->name);
+        doctor_next(doctor, "%s", wide_voter_narrowing(row, file->space).text);
+    }
+    json_decref(row);
+}
+
+static void examine_callers(struct doctor *doctor, const struct caller_folder *folder)
 {
     DIR *dir = opendir(folder->dir);
     char name[CALLER_NAME_MAX + 1];
@@ -40,8 +75,11 @@ static void examine_rules(struct doctor *doctor, const struct caller_folder *fol
     while (dir != nullptr && caller_next_name(dir, CALLER_IN_FORCE, name)) {
         struct command_error ignored = {0};
         struct caller_file file;
-        if (caller_folder_read(folder, name, CALLER_IN_FORCE, &file, &ignored) != APM_OK ||
-            file.oidc.issuer[0] == 0)
+        if (caller_folder_read(folder, name, CALLER_IN_FORCE, &file, &ignored) != APM_OK)
+            continue;
+        if (doctor->is_running)
+            examine_reads(doctor, folder, &file);
+        if (file.oidc.issuer[0] == 0)
             continue;
         if (approvers == nullptr && doctor->is_running)
             approvers = caller_votes_approvers(folder);
@@ -60,5 +98,5 @@ void doctor_gateway(struct doctor *doctor, const struct invocation *invocation)
         return;
     if (doctor->is_running)
         examine_votes(doctor, &folder);
-    examine_rules(doctor, &folder);
+    examine_callers(doctor, &folder);
 }

@@ -12,12 +12,11 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/new_file.h"
-#include "common/pure/event/outcome.h"
 #include "services/cli/cluster/capability_row.h"
 #include "services/cli/cluster/programs.h"
 #include "services/cli/gateway/grant_plan.h"
+#include "services/cli/submit/key_rights.h"
 #include "services/cli/submit/submit_input.h"
-#include "services/cli/submit/submit_report.h"
 #include "services/cli/submit/submit_session.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/submit/submitter.h"
@@ -225,13 +224,6 @@ static void remove_file(const struct caller_folder *folder, const char *name, co
 
 enum verdict { VERDICT_DONE, VERDICT_NOT_DONE, VERDICT_UNKNOWN };
 
-static bool is_ended_already(const struct batch *batch)
-{
-    return batch_has_outcome(batch, OUTCOME_CAPABILITY_NOT_FOUND) ||
-           batch_has_outcome(batch, OUTCOME_CAPABILITY_REVOKED) ||
-           batch_has_outcome(batch, OUTCOME_CAPABILITY_EXPIRED);
-}
-
 struct submission {
     const char *type, *space;
     json_t *payload;    /* consumed */
@@ -283,7 +275,8 @@ static enum verdict submit(const struct caller_folder *folder, struct submission
     if (err != APM_OK) {
         submission->exit_code = say_error(invocation, &error);
     } else if ((batch->state == BATCH_FINAL && batch->codes[0] == 0) ||
-               (strcmp(submission->type, "CapabilityRevoked") == 0 && is_ended_already(batch))) {
+               (strcmp(submission->type, "CapabilityRevoked") == 0 &&
+                key_rights_were_ended(batch))) {
         verdict = VERDICT_DONE;
     } else {
         submission->exit_code = submit_report_event(invocation, submission->type, &session, batch);
@@ -358,6 +351,13 @@ static void draw_id(const struct joint_name *member, const char *name,
                        randombytes_random());
     else
         (void)snprintf(ret_id, ID_BYTES_MAX + 1, "gateway-%s-%08x", name, randombytes_random());
+}
+
+bool caller_id_is_drawn(const char *id)
+{
+    const char *mark = strstr(id, "gateway-");
+
+    return mark != nullptr && (mark == id || mark[-1] == '/');
 }
 
 static enum apm_err write_new(const struct caller_folder *folder, const struct caller_file *file,
@@ -451,7 +451,7 @@ int caller_folder_add(const struct caller_folder *folder, struct caller_file *fi
 }
 
 enum apm_err caller_folder_learn(const struct caller_folder *folder, struct caller_file *file,
-                                 uint64_t *ret_end_ms, struct command_error *ret_error)
+                                 struct command_error *ret_error)
 {
     uint64_t first_end_ms = 0;
     bool has_news = false;
@@ -469,11 +469,11 @@ enum apm_err caller_folder_learn(const struct caller_folder *folder, struct call
             first_end_ms = end_ms;
         json_decref(row);
     }
-    if (ret_error->err != APM_OK ||
-        (has_news && caller_folder_replace(folder, file, ret_error) != APM_OK))
+    if (ret_error->err != APM_OK)
         return ret_error->err;
-    *ret_end_ms = first_end_ms;
-    return APM_OK;
+    has_news |= file->ends_ms != first_end_ms;
+    file->ends_ms = first_end_ms;
+    return has_news ? caller_folder_replace(folder, file, ret_error) : APM_OK;
 }
 
 /* ---- renewing ---- */
@@ -537,6 +537,30 @@ static enum apm_err turn_off(const struct caller_folder *folder, const char *nam
     return caller_folder_read(folder, name, CALLER_OFF, ret_file, error);
 }
 
+/* The key's file is missing if adding the caller was interrupted before any grant. Returns the exit
+ * code. */
+static int end_other_rights(const struct caller_folder *folder, const struct caller_file *file)
+{
+    struct command_error error = {0};
+    struct key_holdings holdings = {.revocable = nullptr};
+    struct submit_session session;
+    struct apm2_key *key = nullptr;
+
+    if (!caller_folder_has(folder, file->name, CALLER_KEY))
+        return 0;
+    if (caller_folder_read_key(folder, file->name, &key, &error) != APM_OK)
+        return say_error(folder->invocation, &error);
+    memcpy(holdings.key.b, apm2_key_public(key), sizeof(holdings.key.b));
+    apm2_key_close(&key);
+    if (submit_session_open(folder->invocation, &session, &error) != APM_OK)
+        return say_error(folder->invocation, &error);
+    if (key_rights_find(folder->invocation, &session, file->space, &holdings, &error) == APM_OK)
+        (void)key_rights_end(folder->invocation, &session, &holdings, &error);
+    json_decref(holdings.revocable);
+    submit_session_close(&session);
+    return say_error(folder->invocation, &error);
+}
+
 int caller_folder_revoke(const struct caller_folder *folder, const char *name)
 {
     struct command_error error = {0};
@@ -549,9 +573,9 @@ int caller_folder_revoke(const struct caller_folder *folder, const char *name)
         code = revoke_capability(folder, file.space, file.grants.list[i].capability);
     for (uint32_t i = 0; i < file.n_former && code == 0; i++)
         code = revoke_capability(folder, file.space, file.former[i]);
+    code = code != 0 ? code : end_other_rights(folder, &file);
     if (code != 0) {
-        note(folder, "the gateway refuses the caller now; to revoke its capability too, repeat",
-             name);
+        note(folder, "the gateway refuses the caller now; to end all its rights, repeat", name);
         return code;
     }
     remove_file(folder, name, CALLER_KEY);

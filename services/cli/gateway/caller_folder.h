@@ -28,6 +28,9 @@ struct caller_folder {
 /* USAGE: no caller can have this name. */
 [[nodiscard]] enum apm_err caller_check_name(const char *name, struct command_error *ret_error);
 
+/* Does a capability's id look like those that `gateway add` chooses? */
+bool caller_id_is_drawn(const char *id);
+
 bool caller_folder_has(const struct caller_folder *folder, const char *name, const char *ending);
 
 /* NOT_FOUND with what to type. */
@@ -56,13 +59,13 @@ int caller_folder_amend(const struct caller_folder *folder, const struct caller_
  * file has room for another former capability. */
 int caller_folder_renew(const struct caller_folder *folder, struct caller_file *file,
                         uint32_t index, json_t *grant);
-/* Likewise. */
+/* Likewise. It also ends whatever else the caller's key was granted, such as a policy's vote. */
 int caller_folder_revoke(const struct caller_folder *folder, const char *name);
 
-/* Asks the cluster what the caller's capabilities have inherited, and notes their prefixes in its
- * file. The result is when the first of them expires, or 0. */
+/* Asks the cluster what the caller's capabilities have inherited, and notes in its file their
+ * prefixes, and when the first of them expires. */
 [[nodiscard]] enum apm_err caller_folder_learn(const struct caller_folder *folder,
-                                               struct caller_file *file, uint64_t *ret_end_ms,
+                                               struct caller_file *file,
                                                struct command_error *ret_error);
 
 #endif

@@ -46,31 +46,50 @@ static json_t *find_parents(const struct invocation *invocation, const struct ca
     return held;
 }
 
+/* A member of a consortium can grant only below its own prefixes. */
+static void place_voter(struct caller_grant *grant, const json_t *held)
+{
+    const char *shortest = nullptr;
+
+    for (size_t i = 0; i < json_array_size(held); i++) {
+        const char *prefix = json_text(json_array_get(held, i), "resource_prefix");
+        if (shortest == nullptr || strlen(prefix) < strlen(shortest))
+            shortest = prefix;
+    }
+    if (shortest != nullptr &&
+        strlen(shortest) + sizeof(CALLER_VOTER_PREFIX) <= sizeof(grant->prefix))
+        (void)snprintf(grant->prefix, sizeof(grant->prefix), "%s" CALLER_VOTER_PREFIX, shortest);
+}
+
 void caller_scope_fit(const struct invocation *invocation, const struct caller_file *file,
                       struct grant_plan *plan)
 {
+    const bool needs_place = file->is_voter && !has_option(invocation, OPTION_prefix) &&
+                             caller_grant_is_voters_place(&plan->grants.list[0]);
     struct submit_session session;
 
-    if (plan->grants.n == 1 ||
+    if ((plan->grants.n == 1 && !needs_place) ||
         submit_session_open(invocation, &session, &(struct command_error){0}) != APM_OK)
         return;
     json_t *held = find_parents(invocation, file, session.plan.key);
-    grant_plan_narrow(plan, held);
+    if (needs_place)
+        place_voter(&plan->grants.list[0], held);
+    else
+        grant_plan_narrow(plan, held);
     json_decref(held);
     submit_session_close(&session);
 }
 
-static void note_differences(const struct invocation *invocation, const struct caller_grant *grant,
-                             const char *left_out)
+static void note_differences(const struct caller_grant *grant, const char *left_out)
 {
     if (left_out[0] != 0)
         (void)fprintf(stderr,
                       "apm2: note: the prefix \"%s\" does not get %s, which your key cannot grant "
                       "there\n",
                       grant->prefix, left_out);
-    if (grant->inherited_prefix[0] != 0 && has_option(invocation, OPTION_prefix))
+    if (grant->inherited_prefix[0] != 0)
         (void)fprintf(stderr,
-                      "apm2: note: --prefix '' has given rights only below \"%s\", the prefix of "
+                      "apm2: note: --all has given rights only below \"%s\", the prefix of "
                       "the parent capability; for several prefixes, use --and-prefix\n",
                       grant->inherited_prefix);
 }
@@ -80,9 +99,8 @@ void caller_scope_review(const struct caller_folder *folder, struct caller_file 
 {
     const struct invocation *invocation = folder->invocation;
     struct command_error error = {0};
-    uint64_t end_ms = 0;
 
-    if (caller_folder_learn(folder, file, &end_ms, &error) != APM_OK)
+    if (caller_folder_learn(folder, file, &error) != APM_OK)
         (void)fprintf(stderr,
                       "apm2: warning: the caller may have inherited a prefix or an expiry, which "
                       "`apm2 capability list` shows: %s\n",
@@ -90,9 +108,9 @@ void caller_scope_review(const struct caller_folder *folder, struct caller_file 
     if (say_is_json(invocation))
         return;
     for (uint32_t i = 0; i < file->grants.n; i++)
-        note_differences(invocation, &file->grants.list[i], plan->left_out[i]);
-    if (end_ms != 0 && !has_option(invocation, OPTION_ttl))
-        (void)fprintf(stderr,
-                      "apm2: note: the caller expires with its parent capability, in %llu h\n",
-                      (unsigned long long)(minus_u64(end_ms, clock_wall_ms()) + 1800000) / 3600000);
+        note_differences(&file->grants.list[i], plan->left_out[i]);
+    if (file->ends_ms != 0 && !has_option(invocation, OPTION_ttl))
+        (void)fprintf(
+            stderr, "apm2: note: the caller expires with its parent capability, in %llu h\n",
+            (unsigned long long)(minus_u64(file->ends_ms, clock_wall_ms()) + 1800000) / 3600000);
 }

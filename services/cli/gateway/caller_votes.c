@@ -11,10 +11,9 @@
 #include "services/cli/submit/actor_key.h"
 
 #define PATIENCE "2s"
-#define CAPABILITY_MARK "gateway-"
 
-/* {"name", "namespace"} of each caller in force, or only of the one with this name, by key. */
-static json_t *read_callers(const struct caller_folder *folder, const char *only)
+/* {"name", "namespace"} of each caller in force, by key. */
+static json_t *read_callers(const struct caller_folder *folder)
 {
     json_t *callers = json_object();
     DIR *dir = opendir(folder->dir);
@@ -24,8 +23,7 @@ static json_t *read_callers(const struct caller_folder *folder, const char *only
         struct command_error ignored = {0};
         struct apm2_key *key = nullptr;
         struct caller_file file;
-        if ((only != nullptr && strcmp(name, only) != 0) ||
-            caller_folder_read(folder, name, CALLER_IN_FORCE, &file, &ignored) != APM_OK ||
+        if (caller_folder_read(folder, name, CALLER_IN_FORCE, &file, &ignored) != APM_OK ||
             caller_folder_read_key(folder, name, &key, &ignored) != APM_OK)
             continue;
         hex_encode(apm2_key_public(key), sizeof(struct key), hex);
@@ -109,7 +107,7 @@ static json_t *describe_power(const json_t *policy, const json_t *callers, const
 
 json_t *caller_votes_survey(const struct caller_folder *folder)
 {
-    json_t *callers = read_callers(folder, nullptr), *policies = read_policies(folder, callers);
+    json_t *callers = read_callers(folder), *policies = read_policies(folder, callers);
     json_t *sentences = json_array();
 
     for (size_t i = 0; i < json_array_size(policies); i++)
@@ -122,7 +120,7 @@ json_t *caller_votes_survey(const struct caller_folder *folder)
 
 json_t *caller_votes_approvers(const struct caller_folder *folder)
 {
-    json_t *callers = read_callers(folder, nullptr), *policies = read_policies(folder, callers);
+    json_t *callers = read_callers(folder), *policies = read_policies(folder, callers);
     json_t *names = json_object();
 
     for (size_t i = 0; i < json_array_size(policies); i++) {
@@ -163,9 +161,8 @@ static void add_foreign_callers(const json_t *rows, const json_t *local, json_t 
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *id = json_text(row, "id"), *key = json_text(row, "subject");
-        const char *mark = strstr(id, CAPABILITY_MARK);
-        if (mark != nullptr && (mark == id || mark[-1] == '/') &&
-            strcmp(json_text(row, "state"), "live") == 0 && json_object_get(local, key) == nullptr)
+        if (caller_id_is_drawn(id) && strcmp(json_text(row, "state"), "live") == 0 &&
+            json_object_get(local, key) == nullptr)
             (void)json_object_set_new(callers, key, json_pack("{s:s}", "name", id));
     }
 }
@@ -200,30 +197,10 @@ void caller_votes_warn_of_policy(const struct invocation *invocation, const json
         return;
     const bool has_folder =
         caller_folder_find(invocation, &folder, &(struct command_error){0}) == APM_OK;
-    json_t *local = has_folder ? read_callers(&folder, nullptr) : nullptr;
+    json_t *local = has_folder ? read_callers(&folder) : nullptr;
     json_t *foreign = read_foreign_callers(invocation, json_text(policy, "namespace"), local);
     warn(describe_power(policy, local, "one gateway"));
     warn(describe_power(policy, foreign, "if these callers share a gateway, it"));
     json_decref(foreign);
     json_decref(local);
-}
-
-void caller_votes_warn_of_revocation(const struct caller_folder *folder, const char *name)
-{
-    json_t *callers = read_callers(folder, name), *policies = read_policies(folder, callers);
-
-    for (size_t i = 0; i < json_array_size(policies); i++) {
-        const json_t *policy = json_array_get(policies, i);
-        json_t *voters = voters_among(policy, callers);
-        const char *seat = json_text(json_array_get(voters, 0), "capability");
-        if (seat[0] != 0)
-            (void)fprintf(stderr,
-                          "apm2: warning: the votes of %s in the policy %s go on counting, also "
-                          "those cast through a copy of this folder, until you run: apm2 "
-                          "capability revoke %s --namespace %s\n",
-                          name, json_text(policy, "policy"), seat, json_text(policy, "namespace"));
-        json_decref(voters);
-    }
-    json_decref(policies);
-    json_decref(callers);
 }

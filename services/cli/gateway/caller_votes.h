@@ -19,7 +19,5 @@ json_t *caller_votes_approvers(const struct caller_folder *folder);
 /* For one policy with its "voters". Away from their gateway's host, callers are recognised by the
  * ids of their capabilities. */
 void caller_votes_warn_of_policy(const struct invocation *invocation, const json_t *policy);
-/* Says which votes will outlast the revocation of this caller. */
-void caller_votes_warn_of_revocation(const struct caller_folder *folder, const char *name);
 
 #endif

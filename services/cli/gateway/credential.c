@@ -11,7 +11,6 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "services/cli/gateway/authority_option.h"
-#include "services/cli/gateway/rule_risks.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/gateway/issuer_options.h"
@@ -149,9 +148,9 @@ static void print_grant(const struct caller_grant *grant)
 {
     const char *prefix = caller_grant_prefix(grant);
 
+    if (caller_grant_is_voters_place(grant))
+        prefix = "(those of the policies that list it)";
     print_field("prefix", "%s", prefix[0] != 0 ? prefix : "(all names)");
-    if (grant->inherited_prefix[0] != 0)
-        print_field("reads", "whatever the validators let its key read, also beyond that prefix");
     print_field("rights", "%s", grant->rights);
     print_field("capability", "%s", grant->capability);
 }
@@ -200,28 +199,25 @@ static void print_report(const struct invocation *invocation, const struct calle
     (void)fprintf(stderr, "apm2: note: keep the token now; only its hash is stored\n");
 }
 
-json_t *credential_risks(const struct caller_file *file, bool is_voter)
+enum apm_err credential_check_rule(const struct caller_file *file, bool is_voter,
+                                   struct command_error *ret_error)
 {
-    bool only_reads = true;
+    struct rule_risk risk;
 
-    for (uint32_t i = 0; i < file->grants.n; i++)
-        only_reads &= strcmp(file->grants.list[i].rights, RIGHT_TO_READ) == 0;
-
-    if (is_voter || file->is_voter)
-        return rule_risks_of(&file->oidc, RULE_FOR_VOTER);
-    return rule_risks_of(&file->oidc, only_reads ? RULE_FOR_READER : RULE_FOR_WRITER);
+    if (!rule_has_slip(&file->oidc, &risk) && !rule_admits_strangers(&file->oidc, is_voter, &risk))
+        return APM_OK;
+    (void)command_fail(ret_error, APM_ERR_USAGE, "this rule %s", risk.what);
+    command_hint(ret_error, "%s", risk.cure);
+    return ret_error->err;
 }
 
 void credential_report(const struct invocation *invocation, const struct caller_file *file,
                        const char *token)
 {
-    json_t *risks = credential_risks(file, false);
+    struct rule_risk risk;
 
     print_report(invocation, file, token);
     (void)fflush(stdout);
-    for (size_t i = 0; i < json_array_size(risks); i++)
-        (void)fprintf(stderr, "apm2: warning: %s %s; %s, with `apm2 gateway rotate %s`\n",
-                      file->name, json_text(json_array_get(risks, i), "risk"),
-                      json_text(json_array_get(risks, i), "cure"), file->name);
-    json_decref(risks);
+    if (rule_admits_any_branch(&file->oidc, &risk))
+        (void)fprintf(stderr, "apm2: note: %s %s; %s\n", file->name, risk.what, risk.cure);
 }

@@ -16,10 +16,11 @@
 /* Never with a token's hash. A new reference. */
 json_t *credential_describe(const struct caller_file *file);
 
-/* As rule_risks_of. `is_voter` is for a voter whose file does not say so. */
-json_t *credential_risks(const struct caller_file *file, bool is_voter);
+/* USAGE: the file's rule admits strangers, or has a claim that is mistyped. */
+[[nodiscard]] enum apm_err credential_check_rule(const struct caller_file *file, bool is_voter,
+                                                 struct command_error *ret_error);
 
-/* Prints the caller with its new token, and warns of the risks of its rule. */
+/* Prints the caller with its new token. */
 void credential_report(const struct invocation *invocation, const struct caller_file *file,
                        const char *token);
 

@@ -83,11 +83,11 @@ static void request(struct job *job)
     const char *policy = job_text(job, "policy");
     json_t *prefix = json_pack("s+", policy, policy[strlen(policy) - 1] == '/' ? "" : "/");
 
-    if (caller_covers(job->caller, json_string_value(prefix)))
+    if (caller_grants_cover(job->grants, json_string_value(prefix)))
         start(job, APM2_APPROVAL_REQUEST, job_pass_json);
     else
         job_refuse(job, APM_ERR_DENIED, "policy: this caller may only use names that begin with %s",
-                   caller_grants_words(caller_grants(job->caller)).text);
+                   caller_grants_words(job->grants).text);
     json_decref(prefix);
 }
 
@@ -264,11 +264,12 @@ static void on_listed(struct job *job, struct apm2_call *call)
         return;
     const json_t *all = json_object_get(answer, "approvals");
     json_t **selected = mem_new(json_array_size(all) + 1, sizeof(*selected));
-    const char *prefix = job_prefix(job);
+    const char *prefix = job_wide_prefix(job);
     size_t n = 0;
 
     for (size_t i = 0; i < json_array_size(all); i++)
         if (strncmp(id_of(json_array_get(all, i)), prefix, strlen(prefix)) == 0 &&
+            caller_grants_cover(job->grants, id_of(json_array_get(all, i))) &&
             (!job_has(job, "state") ||
              json_equal(json_object_get(job->input, "state"),
                         json_object_get(json_array_get(all, i), "state"))))
@@ -283,7 +284,7 @@ static void on_listed(struct job *job, struct apm2_call *call)
 
 static void list(struct job *job)
 {
-    if (job_prefix(job) != nullptr)
+    if (job_wide_prefix(job) != nullptr)
         start(job, APM2_APPROVAL_LIST, on_listed);
 }
 

@@ -13,4 +13,10 @@ bool confine_allows_events(const struct caller_grants *grants, const json_t *eve
 /* Removes the changes of other objects from the record of a transaction. */
 void confine_record(const struct caller_grants *grants, json_t *record);
 
+/* Of the policies that APM2_APPROVAL_POLICIES lists, the prefixes of those in which the key has a
+ * vote, as a new array. */
+json_t *confine_policies_of(const json_t *policies, const struct key *key);
+/* What a voter may use. It borrows the array. */
+struct caller_grants confine_voter(const struct caller_grants *own, const json_t *prefixes);
+
 #endif

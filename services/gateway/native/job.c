@@ -8,7 +8,13 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
+#include "services/gateway/native/confine.h"
 #include "services/gateway/native/failure.h"
+
+#define ENDED_TEXT                                                                                 \
+    "the capability of the caller %s has ended; if it has expired, the gateway's operator can "    \
+    "run "                                                                                         \
+    "`apm2 gateway renew %s --ttl TIME`"
 
 const struct shape shape_written = OBJECT_OF(
     "Written", MUST_HAVE("revision", shape_number,
@@ -45,9 +51,7 @@ static json_t *failure_of(const struct job *job, const char *error, const char *
         return failure_json(error, not_owner);
     if (!failure_is_of_ended_key(error, text))
         return failure_json(error, text);
-    char *ended = mem_printf("the capability of the caller %s has ended; if it has expired, the "
-                             "gateway's operator can run `apm2 gateway renew %s --ttl TIME`",
-                             name, name);
+    char *ended = mem_printf(ENDED_TEXT, name, name);
     json_t *body = failure_json(error, ended);
     free(ended);
     return body;
@@ -212,7 +216,7 @@ bool job_has(const struct job *job, const char *name)
 
 const char *job_prefix(struct job *job)
 {
-    const struct caller_grants *grants = caller_grants(job->caller);
+    const struct caller_grants *grants = job->grants;
     const char *asked = job_text(job, "prefix"), *narrowed = nullptr;
 
     switch (caller_grants_narrow(grants, asked != nullptr ? asked : "", &narrowed)) {
@@ -231,6 +235,13 @@ const char *job_prefix(struct job *job)
     return narrowed;
 }
 
+const char *job_wide_prefix(struct job *job)
+{
+    const char *asked = job_has(job, "prefix") ? job_text(job, "prefix") : "";
+
+    return caller_grants_touch(job->grants, asked) ? asked : job_prefix(job);
+}
+
 /* ---- life ---- */
 
 static void release(void *state)
@@ -242,6 +253,8 @@ static void release(void *state)
         job->operation->release(job);
     free(job->state);
     json_decref(job->input);
+    json_decref(job->policies);
+    free(job->of_voter);
 }
 
 /* False: the job has been refused. `where` begins the message. */
@@ -249,7 +262,7 @@ static bool check(struct job *job, const struct shape *shape, const json_t *valu
                   const char *where)
 {
     struct error_detail detail;
-    enum shape_verdict verdict = shape_check(shape, value, caller_grants(job->caller), &detail);
+    enum shape_verdict verdict = shape_check(shape, value, job->grants, &detail);
 
     if (verdict != SHAPE_FITS)
         job_refuse(job, verdict == SHAPE_FOREIGN ? APM_ERR_DENIED : APM_ERR_BAD_INPUT, "%s%s",
@@ -305,6 +318,50 @@ static bool read_query(struct job *job)
     return check(job, job->operation->input, job->input, "query parameter ");
 }
 
+static void run(struct job *job)
+{
+    if (strcmp(exchange_route(job->exchange)->method, "POST") == 0 ? read_write(job)
+                                                                   : read_query(job))
+        job->operation->run(job);
+}
+
+/* ---- voters ---- */
+
+/* Policies are made and changed without the gateway, so each request of a voter asks for them. */
+static void on_policies_of_voter(struct job *job, struct apm2_call *call)
+{
+    json_t *answer = job_json_of(job, call);
+    struct key key;
+
+    if (answer == nullptr)
+        return;
+    apm2_session_actor(job->session, key.b);
+    job->policies = confine_policies_of(json_object_get(answer, "policies"), &key);
+    job->grants = job->of_voter = mem_new(1, sizeof(*job->of_voter));
+    *job->of_voter = confine_voter(caller_grants(job->caller), job->policies);
+    json_decref(answer);
+    run(job);
+}
+
+/* A policy's capability keeps the key alive after the caller has expired. */
+static void on_capability_of_voter(struct job *job, struct apm2_call *call)
+{
+    const struct apm2_approval_task task = {.verb = APM2_APPROVAL_POLICIES,
+                                            .timeout_ms = job->timeout_ms};
+    json_t *answer = job_json_of(job, call);
+
+    if (answer == nullptr)
+        return;
+    const json_t *row = json_array_get(json_object_get(answer, "capabilities"), 0);
+    if (strcmp(json_text(row, "state"), "live") == 0)
+        job_await(job, apm2_call_approval(job->session, &task, &job->call, &job->why),
+                  on_policies_of_voter);
+    else
+        job_refuse(job, APM_ERR_DENIED, ENDED_TEXT, caller_name(job->caller),
+                   caller_name(job->caller));
+    json_decref(answer);
+}
+
 void job_begin(struct exchange *exchange)
 {
     const struct route *route = exchange_route(exchange);
@@ -312,6 +369,7 @@ void job_begin(struct exchange *exchange)
 
     job->exchange = exchange;
     job->caller = exchange_caller(exchange);
+    job->grants = caller_grants(job->caller);
     job->session = caller_session(job->caller);
     job->operation = route->data;
     job->timeout_ms = exchange_timeout_ms(exchange);
@@ -321,6 +379,9 @@ void job_begin(struct exchange *exchange)
         job_refuse(job, APM_ERR_DENIED,
                    "a caller that allows logins can neither grant, revoke nor vote; use a separate "
                    "caller");
-    else if (strcmp(route->method, "POST") == 0 ? read_write(job) : read_query(job))
-        job->operation->run(job);
+    else if (caller_is_voter(job->caller))
+        job_ask(job, "capabilities", json_pack("{s:s}", "id", job->grants->list[0].capability),
+                on_capability_of_voter);
+    else
+        run(job);
 }

@@ -41,6 +41,9 @@ typedef void job_fn(struct job *job, struct apm2_call *call);
 struct job {
     struct exchange *exchange;
     struct caller *caller;
+    const struct caller_grants *grants; /* the names that this job may use */
+    struct caller_grants *of_voter;     /* what `grants` points to, if the caller is a voter */
+    json_t *policies;                   /* owned for `of_voter` */
     struct apm2_session *session;
     const struct operation *operation;
     json_t *input;
@@ -70,6 +73,10 @@ bool job_has(const struct job *job, const char *name);
 /* The member "prefix", narrowed to the caller's. nullptr: it fits none of the caller's prefixes or
  * several, and the job has been refused. */
 const char *job_prefix(struct job *job);
+
+/* For a list that can span several of the caller's prefixes: the member "prefix", or "". nullptr:
+ * it fits none of them, and the job has been refused. */
+const char *job_wide_prefix(struct job *job);
 
 /* ---- calls ---- */
 

@@ -20,8 +20,8 @@ static json_t *prefixes_of(const struct caller_grants *grants)
 {
     json_t *prefixes = json_array();
 
-    for (uint32_t i = 0; i < grants->n; i++)
-        (void)json_array_append_new(prefixes, json_string(grants->list[i].prefix));
+    for (size_t i = 0; i < caller_grants_count(grants); i++)
+        (void)json_array_append_new(prefixes, json_string(caller_grants_prefix_at(grants, i)));
     return prefixes;
 }
 
@@ -35,9 +35,9 @@ static void describe_caller(struct job *job)
                json_pack("{s:s, s:o, s:s, s:s, s:o, s:o, s:o, s:I, s:s*, s:s*, s:o*}", "name",
                          caller_name(job->caller), "key", json_of_hex(key, sizeof(key)),
                          "namespace", caller_namespace(job->caller), "prefix",
-                         caller_prefix(job->caller), "prefixes",
-                         prefixes_of(caller_grants(job->caller)), "grants", job_grants_json(job),
-                         "chain_id", json_of_hex(chain, APM2_HASH_BYTES), "time_ms",
+                         caller_grants_prefix_at(job->grants, 0), "prefixes",
+                         prefixes_of(job->grants), "grants", job_grants_json(job), "chain_id",
+                         json_of_hex(chain, APM2_HASH_BYTES), "time_ms",
                          (json_int_t)clock_wall_ms(), "subject", exchange_subject(job->exchange),
                          "sign_out_url", exchange_sign_out_url(job->exchange), "basic_auth",
                          exchange_scheme(job->exchange) == SCHEME_BASIC ? json_true() : nullptr));

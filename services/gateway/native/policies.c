@@ -60,8 +60,8 @@ static void on_policies(struct job *job, struct apm2_call *call)
         return;
     json_t *policies = json_object_get(answer, "policies");
     for (size_t i = json_array_size(policies); i-- > 0;)
-        if (!caller_covers(job->caller, json_string_value(json_object_get(
-                                            json_array_get(policies, i), "prefix"))))
+        if (!caller_grants_cover(job->grants, json_string_value(json_object_get(
+                                                  json_array_get(policies, i), "prefix"))))
             (void)json_array_remove(policies, i);
     job_answer(job, answer);
 }

@@ -79,7 +79,7 @@ static bool is_content_covered(const struct job *job, const char *proof)
     (void)apm2_proof_verify(exchange_cluster(job->exchange), &check, &text, nullptr);
     json_t *report = text != nullptr ? json_loads(text, JSON_ALLOW_NUL, nullptr) : nullptr;
     const json_t *events = json_object_get(json_object_get(report, "content"), "events");
-    const bool is_covered = confine_allows_events(caller_grants(job->caller), events);
+    const bool is_covered = confine_allows_events(job->grants, events);
     json_decref(report);
     free(text);
     return is_covered;
@@ -87,14 +87,14 @@ static bool is_content_covered(const struct job *job, const char *proof)
 
 static void on_record_proved(struct job *job, struct apm2_call *call)
 {
-    if (!job_flag(job, "content") || caller_covers(job->caller, "") ||
+    if (!job_flag(job, "content") || caller_grants_cover(job->grants, "") ||
         is_content_covered(job, apm2_call_json(call)))
         job_pass_json(job, call);
     else
         job_refuse(job, APM_ERR_DENIED,
                    "content: the record's bundle has events that are not below %s; ask for a "
                    "proof without content",
-                   caller_grants_words(caller_grants(job->caller)).text);
+                   caller_grants_words(job->grants).text);
 }
 
 static void prove_record(struct job *job)

@@ -120,7 +120,7 @@ static void list(struct job *job)
     struct proposal_reader *reader = &native_caller_of(job)->proposals;
     const char *cluster = conf_str(exchange_conf(job->exchange), SETTING_gateway_proposals);
 
-    if (!caller_covers(job->caller, "")) {
+    if (!caller_grants_cover(job->grants, "")) {
         job_refuse(job, APM_ERR_DENIED,
                    "proposals concern the whole cluster, so only a caller without a prefix sees "
                    "them");

@@ -156,8 +156,7 @@ static void on_got(struct job *job, struct apm2_call *call)
         return;
     json_t *version = json_array_get(json_object_get(answer, "definitions"), 0);
 
-    if (version != nullptr &&
-        caller_grants_touch(caller_grants(job->caller), json_text(version, "prefix")))
+    if (version != nullptr && caller_grants_touch(job->grants, json_text(version, "prefix")))
         answer_version(job, version);
     else
         job_refuse(job, APM_ERR_NOT_FOUND, "no %s governs %s",

@@ -64,7 +64,7 @@ static void send_own_part(struct job *job, const struct apm2_item *item)
 {
     json_t *record = json_loads(item->json, JSON_ALLOW_NUL, nullptr);
 
-    confine_record(caller_grants(job->caller), record);
+    confine_record(job->grants, record);
     if (record != nullptr)
         (void)exchange_send_json(job->exchange, record);
 }
@@ -73,7 +73,7 @@ static void send_item(struct job *job, const struct apm2_item *item)
 {
     struct buf line;
 
-    if (item->kind == APM2_ITEM_RECORD && !caller_covers(job->caller, "")) {
+    if (item->kind == APM2_ITEM_RECORD && !caller_grants_cover(job->grants, "")) {
         send_own_part(job, item);
         return;
     }

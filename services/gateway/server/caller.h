@@ -20,7 +20,7 @@ const char *caller_namespace(const struct caller *caller);
  * It may grant reads by namespace, so an API has to confine reads and watches itself. */
 const struct caller_grants *caller_grants(const struct caller *caller);
 const char *caller_prefix(const struct caller *caller); /* the first one */
-bool caller_covers(const struct caller *caller, const char *name);
+bool caller_is_voter(const struct caller *caller);
 bool caller_allows_login(const struct caller *caller);
 /* How long a login may last with its extensions. 0: it gets none. */
 uint64_t caller_login_max_ms(const struct caller *caller);

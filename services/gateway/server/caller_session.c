@@ -58,9 +58,9 @@ bool caller_allows_login(const struct caller *caller)
     return caller->file.allows_login;
 }
 
-bool caller_covers(const struct caller *caller, const char *name)
+bool caller_is_voter(const struct caller *caller)
 {
-    return caller_grants_cover(&caller->file.grants, name);
+    return caller->file.is_voter;
 }
 
 struct apm2_session *caller_session(const struct caller *caller)

@@ -63,9 +63,15 @@ static bool read_files(const char *dir, const char *name, struct caller_file *re
     struct error_detail detail = {""};
     struct apm2_error_detail key_detail = {"", ""};
     struct apm2_key *key = nullptr;
+    struct rule_risk risk;
 
     bool is_usable = apm2_key_read(key_path, &key, &key_detail) &&
                      caller_file_read(path, name, ret_file, &detail) == APM_OK;
+    if (is_usable && !caller_file_screen(ret_file, &risk)) {
+        (void)explain(&detail, APM_ERR_CONFIG, "its rule %.100s; %s, with `apm2 gateway rotate %s`",
+                      risk.what, risk.cure, name);
+        is_usable = false;
+    }
     if (!is_usable)
         LOG_ERROR("caller_unusable", F_STR("caller", name),
                   F_STR("detail", key == nullptr ? key_detail.text : detail.text));

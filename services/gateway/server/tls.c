@@ -3,8 +3,11 @@
 #include <errno.h>
 #include <gnutls/abstract.h>
 #include <gnutls/x509.h>
+#include <linux/magic.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
@@ -80,13 +83,30 @@ static enum apm_err explain_pair(const char *certificate_path, const char *key_p
                    key_path, certificate_path, gnutls_strerror(result));
 }
 
-static void warn_if_exposed(const char *key_path)
+/* Kubernetes and Docker mount a secret like this, and only its container sees it. A read-only mount
+ * alone proves nothing, because systemd makes one of /etc. */
+static bool is_mounted_secret(const char *path, const struct stat *status)
+{
+    struct statfs mount;
+
+    return status->st_uid == 0 && statfs(path, &mount) == 0 && mount.f_type == TMPFS_MAGIC &&
+           (mount.f_flags & ST_RDONLY) != 0;
+}
+
+/* A group may read the key of another owner, as Debian's ssl-cert does: that is our access. */
+static enum apm_err check_private(const char *path, struct error_detail *ret_detail)
 {
     struct stat status;
 
-    if (stat(key_path, &status) == 0 && (status.st_mode & S_IROTH) != 0)
-        LOG_WARN("tls_key_exposed", F_STR("path", key_path),
-                 F_STR("hint", "its mode lets every user read it: chmod o-r"));
+    if (stat(path, &status) != 0 || is_mounted_secret(path, &status))
+        return APM_OK;
+    const bool needs_no_group =
+        status.st_uid == geteuid() && status.st_uid != 0 && status.st_gid != getegid();
+    if ((status.st_mode & (S_IROTH | S_IWOTH | (needs_no_group ? S_IRGRP | S_IWGRP : 0))) == 0)
+        return APM_OK;
+    return explain(ret_detail, APM_ERR_CONFIG,
+                   "gateway_tls_key: mode %04o opens %s to others; type: chmod %s %s",
+                   (unsigned)status.st_mode & 07777, path, needs_no_group ? "600" : "o-rw", path);
 }
 
 /* Callers also check the certificate that signed ours. Later ones in the chain may be expired
@@ -129,7 +149,10 @@ enum apm_err tls_read(const char *certificate_path, const char *key_path, struct
         tls_unref(&tls);
         return explain_pair(certificate_path, key_path, result, ret_detail);
     }
-    warn_if_exposed(key_path);
+    if (check_private(key_path, ret_detail) != APM_OK) {
+        tls_unref(&tls);
+        return APM_ERR_CONFIG;
+    }
     read_period(tls);
     *ret_tls = tls;
     return APM_OK;

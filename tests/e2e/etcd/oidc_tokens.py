@@ -6,7 +6,6 @@ import hmac
 import json
 import os
 import pathlib
-import re
 import ssl
 import subprocess
 import time
@@ -132,30 +131,38 @@ class Tokens(unittest.TestCase):
             self.issuer.keys.append(Key())
             kind(URL).call("auth/authenticate", name=self.name, password=self.issuer.token())
 
-    def test_warnings(self):
+    def test_rules_and_tokens_of_strangers(self):
         def said(*words):
             words = [os.environ["APM2_BIN"], *words]
             return subprocess.run(words, capture_output=True, text=True, check=False)
 
-        added = said(*self.words("--claim", "email=bob@x", "--voter", WORK / "bob.pub"))
+        self.add("--claim", "email=bob@x", "--voter", WORK / "bob.pub")
         found = said("doctor").stdout
-        for risk in "admits tokens of other applications", "rests on an email address":
-            self.assertIn(f"warning: {self.name} {risk}", added.stderr)
-            self.assertIn(f"the caller {self.name} {risk}", found)
-        self.accepts(self.issuer.token(sub="bob", email="Bob@x"))
-        self.refuses("match no caller", self.issuer.token(sub="eve", email="bob@x", xms_edov=False))
-        safe = self.words("--claim", "sub=bob", "--claim", "azp=apm2", verb="rotate")
+        for implied in "refuses people's tokens", "refuses tokens that do not mark":
+            self.assertIn(f"the caller {self.name} {implied}", found)
+        bob = {"sub": "bob", "email": "Bob@x", "email_verified": True}
+        self.accepts(self.issuer.token(**bob, azp="apm2"))
+        self.refuses("match no caller", self.issuer.token(**bob, azp="wiki"))
+        self.refuses("match no caller", self.issuer.token(sub="eve", email="bob@x"))
+        self.refuses("match no caller", self.issuer.token(**bob, xms_edov=False))
+        safe = self.words("--claim", "sub=bob", "--claim", "azp=wiki", verb="rotate")
         self.assertEqual(said(*safe).stderr, "")
         self.assertNotIn(f"the caller {self.name}", said("doctor").stdout)
-        self.refuses("match no caller", self.issuer.token(sub="bob", azp="wiki"))
+        self.accepts(self.issuer.token(**bob, azp="wiki"))
         crowd = said(*self.words("--claim", "azp=apm2", verb="rotate"))
-        self.assertIn(f"warning: {self.name} admits every account", crowd.stderr)
+        self.assertEqual(crowd.returncode, 64)
+        self.assertIn("admits every account", crowd.stderr)
+        self.cannot_add("admits every account", "--claim", "ref=refs/heads/main")
+        self.cannot_add("another account", "--claim", "preferred_username=bob")
+        for slip in "project_id = 4", "ref!=main", "project_id=5,ref=main", 'project_id="6"':
+            self.cannot_add(f"requires `{slip}` literally", "--claim", slip)
+
+        stored = CLUSTER / f"callers/{self.name}.json"
+        stored.write_text(stored.read_text().replace("sub=bob", "ref=main"))
+        wait_for(lambda: "admits every account" in LOG.read_text())
+        self.assertEqual(ask(self.issuer.token(azp="wiki", ref="main"))[0], 401)
         self.assertIn(f"the caller {self.name} admits every account", said("doctor").stdout)
-        slips = ["project_id = 4", "ref!=main", "project_id=5,ref=main", 'project_id="6"']
-        claims = [f"--claim={each}" for each in [*slips, "groups=cn=a,ou=b", "name=Ann Lee"]]
-        warned = said(*self.words(*claims, verb="rotate"))
-        self.assertEqual(warned.returncode, 0)
-        self.assertEqual(re.findall("requires `(.*?)` literally", warned.stderr), slips)
+        self.assertIn("leave out --overlap", said(*safe, "--overlap=1h").stderr)
 
         said(*safe, "--subject-claim", "email")
         self.assertRegex(said(*safe).stdout, "named by +email")

@@ -92,7 +92,7 @@ class Votes(ConsoleCase):
 
     def test_1_two_people_approve_and_the_command_runs(self):
         oauth2_proxy.start(self, PROXY, ISSUER.url, GUARDED, "--skip-provider-button")
-        add_issuer(self, ISSUER, "ci", "--login", "--prefix=", "--right=*/*")
+        add_issuer(self, ISSUER, "ci", "--login", "--all", "--right=*/*")
         job = self.start(
             *(APM2, "login", GATEWAYS[0], "--", APM2, "lease", "hold", "prod", "--", APM2),
             *("approval", "run", "--policy=deploy", "--reason=Release 1.4", "--", "echo", "v1.4"),
@@ -100,7 +100,7 @@ class Votes(ConsoleCase):
             stdout=subprocess.PIPE,
         )
         for view in "leases", "capabilities", "approvals":
-            self.open(view, GUARDED)
+            self.open(view, GUARDED if view == "approvals" else GATEWAYS[0])  # a voter sees no more
             self.contains("#content", f"{SUBJECT} (via gateway-ci-")
             self.look(f"login-{view}")
         self.browser.press("td .button")

@@ -98,7 +98,7 @@ class Prefixes(Operator):
         self.assertEqual(self.logins_below("half/"), [])
 
     def test_the_report_has_what_was_granted(self):
-        said = self.operate(f"gateway add all --prefix '' --right 'object/*' {AS_ACME}")
+        said = self.operate(f"gateway add all --all --right 'object/*' {AS_ACME}")
         self.assertRegex(said, r"prefix +acme/\n")
         self.assertNotIn("all names", said)
         self.assertRegex(command("gateway", "list"), r"all .* acme/ +object/")

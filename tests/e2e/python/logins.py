@@ -6,10 +6,18 @@ import os
 import pathlib
 import re
 import signal
+import sys
 
 from gateway_client import GATEWAYS, PATIENCE_S, ROOT, Client, Refused, command
 from job_case import GITHUB, ISSUER, MAIN, MAIN_CLAIMS, JobCase, read
 from login_client import add_issuer, await_token, consent_to
+
+T0_KEYS = sorted(pathlib.Path(os.environ["APM2_CLUSTER"]).glob("t0/t0-[123].pem"))
+PROGRAM = """
+import apm2
+with apm2.lease("jobs/report", "job") as lease, apm2.connect() as session:
+    print(lease.namespace, session.namespace, session.holder("jobs/report"))
+"""
 
 
 class Logins(JobCase):
@@ -20,7 +28,7 @@ class Logins(JobCase):
         as_bob = ["--namespace", "release", "--key", "bob.pem"]
         pathlib.Path("deploy.sh").write_text('#!/bin/sh\necho "deployed $1"\n')
         os.chmod("deploy.sh", 0o755)
-        self.assertIn("reads beyond its prefix", self.job(trust, ISSUER=ISSUER.url, **cluster))
+        self.assertNotIn("warning", self.job(trust, ISSUER=ISSUER.url, **cluster))
         await_token(self, ISSUER.token(aud=GATEWAYS[0], **MAIN_CLAIMS))
 
         job = self.start(wait, COMMIT="c0ffee", **GITHUB)
@@ -35,6 +43,15 @@ class Logins(JobCase):
         self.assertNotIn("@login=", command("capability", "list", "--json", *as_bob))
         self.assertRegex(command("approval", "show", asked["id"], *as_bob), shown)
         self.assertEqual(os.listdir(self.folder), [])
+
+    def test_the_libraries_use_the_namespace_of_the_login(self):
+        command("namespace", "create", "jobs", "--wait", "--approve-with", *T0_KEYS)
+        self.trust("library", "--namespace=jobs", "--prefix=jobs/")
+        pathlib.Path("job.py").write_text(PROGRAM)
+        paths = {name: os.environ[name] for name in ("PYTHONPATH", "APM2_LIBRARY")}
+        self.assertIn("jobs jobs job", self.job(f"apm2 login -- {sys.executable} job.py", **paths))
+        in_c = """apm2 login -- sh -c './lease "$APM2_CLUSTER" "$APM2_KEY"'"""
+        self.assertIn("step 3", self.job(in_c))
 
     def test_a_lock_names_its_job_and_is_safe_from_others(self):
         same_token = self.trust("locks")

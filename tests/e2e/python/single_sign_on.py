@@ -99,7 +99,7 @@ class SingleSignOn(ConsoleCase):
             text=True,
         )
         warnings = [line for line in done.stderr.splitlines() if "warning" in line]
-        assert done.returncode == 0 and all("reads beyond" in w for w in warnings), done.stderr
+        assert done.returncode == 0 and not warnings, done.stderr
         command("approval", "policy", "deploy/prod", "--need=1", "--approver=Bob Roy=bob.pub")
 
     def setUp(self) -> None:

@@ -1,6 +1,6 @@
 // What waits for a decision: requests under approval policies, and proposals to change the cluster.
 
-import { get } from "./api.js";
+import { caller, get } from "./api.js";
 import { actions, command, quote } from "./command.js";
 import { el } from "./dom.js";
 import * as parts from "./parts.js";
@@ -12,10 +12,22 @@ const TONES = { pending: "warn", approved: "good", ended: "quiet" };
 const SUMMARY_LENGTH = 120;
 // Revocations, names and consents change no object, so the pages are also loaded this often.
 const STANDING_MS = 10000;
+const SPANNING_MS = 2000;
 
 // Read before the requests, so that a watch from there misses no change of them.
 async function nextRevision(query, signal) {
   return (await get("objects", { ...query, limit: 1, names_only: true }, signal)).revision + 1;
+}
+
+// No watch covers several of the caller's prefixes, as a voter of several policies has them. A
+// policy may also be newer than what the page knows of its caller.
+async function startOfWatch(prefix = "", signal) {
+  const { prefixes } = caller;
+  const isCovered = prefixes.some((own) => prefix.startsWith(own));
+  if (!isCovered && prefixes.filter((own) => own.startsWith(prefix)).length > 1) return undefined;
+  return nextRevision({ prefix }, signal).catch((failure) => {
+    if (failure.code !== "BAD_INPUT") throw failure;
+  });
 }
 
 function toneOf({ stage, requester_gone: isGone }) {
@@ -126,10 +138,11 @@ export const approvals = {
     "A request waits until enough of its policy's approvers agree. Its requester can then use " +
     "it once.",
   isSearchable: true,
+  spansPrefixes: true,
 
   async load({ params, signal }) {
     const { prefix, after, all, state } = params;
-    const from = await nextRevision({ prefix }, signal);
+    const from = await startOfWatch(prefix, signal);
     const history = all === "history" || undefined;
     const query = { prefix, after, state, all: all && true, history, limit: parts.PAGE_ROWS };
     const [page, policies] = await Promise.all([
@@ -178,7 +191,8 @@ export const approvals = {
           ),
         ),
       ],
-      watch: ["watch/objects", { prefix, from, for_ms: STANDING_MS }],
+      watch: from && ["watch/objects", { prefix, from, for_ms: STANDING_MS }],
+      pollMs: SPANNING_MS,
     };
   },
 };

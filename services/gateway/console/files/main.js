@@ -2,7 +2,8 @@
 //
 // A view has a `tab`, a `title(params)` and `load({ params, signal, state })`, which returns its
 // `content`, and either a `watch` [path, query] whose first item means that it has changed, or
-// `pollMs`. With neither, it is loaded again at once.
+// `pollMs`. With neither, it is loaded again at once. A list is given one of the caller's prefixes,
+// unless it has `spansPrefixes`.
 
 import { showAccount } from "./account.js";
 import { address, readAddress } from "./address.js";
@@ -126,7 +127,7 @@ function ignoreCut(failure) {
 async function loadOnce(view, context) {
   const { signal } = context;
   if (caller.name === undefined) await learnCaller(signal);
-  if (view.isSearchable && hasSeveralPrefixes()) {
+  if (view.isSearchable && !view.spansPrefixes && hasSeveralPrefixes()) {
     context.params.prefix = chosenPrefix(context.params.prefix);
     if (searchField !== document.activeElement) searchField.value = context.params.prefix;
   }

@@ -3,7 +3,7 @@
 #include "services/gateway/native/operations.h"
 #include "tests/support/unit.h"
 
-static const struct caller_grants grants = {{{.prefix = "a/"}, {.prefix = "b/"}}, 2};
+static const struct caller_grants grants = {.list = {{.prefix = "a/"}, {.prefix = "b/"}}, 2};
 
 /* With ' for ". */
 static json_t *parse(const char *text)

@@ -86,7 +86,7 @@ static const struct {
 
 START_TEST(a_refusal_names_the_member)
 {
-    const struct caller_grants below_a = {{{.prefix = "a/"}}, 1};
+    const struct caller_grants below_a = {.list = {{.prefix = "a/"}}, 1};
     json_t *input = parse(inputs[_i].input);
     struct error_detail detail = {""};
 

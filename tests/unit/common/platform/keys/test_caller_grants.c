@@ -62,9 +62,9 @@ END_TEST
 
 START_TEST(a_session_lies_where_leases_are_allowed)
 {
-    struct caller_grants grants = {{{"a/", "", "object/*", "one"},
-                                    {"", "b/", "lease/issue", "two"},
-                                    {"c/", "", "*/*", "three"}},
+    struct caller_grants grants = {.list = {{"a/", "", "object/*", "one"},
+                                            {"", "b/", "lease/issue", "two"},
+                                            {"c/", "", "*/*", "three"}},
                                    3};
     json_t *list = caller_grants_json(&grants);
     char *json = json_dumps(json_array_get(list, 1), JSON_COMPACT);

@@ -1,6 +1,9 @@
-#include "services/cli/gateway/rule_risks.h"
+#include "common/platform/keys/rule_risks.h"
+
+#include <stdio.h>
 
 #define NAMES(...) ((const char *const[]){__VA_ARGS__, nullptr})
+#define GITHUB "https://token.actions.githubusercontent.com"
 
 /* Anybody can get a token from these, with an audience of their choice. */
 static const struct public_issuer {
@@ -8,8 +11,7 @@ static const struct public_issuer {
     const char *const *owners; /* the claims that say whose token it is */
     bool is_for_jobs;
 } public_issuers[] = {
-    {"https://token.actions.githubusercontent.com", "other people's repositories on GitHub",
-     "repository_id or repository_owner_id",
+    {GITHUB, "other people's repositories on GitHub", "repository_id or repository_owner_id",
      NAMES("sub", "repository_id", "repository", "repository_owner_id", "repository_owner",
            "workflow_ref", "enterprise_id", "enterprise"),
      true},
@@ -26,6 +28,8 @@ static const struct public_issuer {
            "terraform_project_id", "terraform_workspace_id", "terraform_full_workspace"),
      true},
     {"https://accounts.google.com", "strangers' accounts at Google", "sub or hd",
+     NAMES("sub", "hd", "email"), false},
+    {"accounts.google.com", "strangers' accounts at Google", "sub or hd",
      NAMES("sub", "hd", "email"), false},
     {"https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0",
      "strangers' personal accounts at Microsoft", "oid", NAMES("sub", "oid", "email"), false},
@@ -58,17 +62,40 @@ static bool is_exact(const char *value)
     return strchr(value, '*') == nullptr;
 }
 
-static bool is_true(const char *value)
-{
-    return strcmp(value, "true") == 0 || strcmp(value, "True") == 0 || strcmp(value, "1") == 0;
-}
-
 /* repo:acme/ and acme/ end an owner's name, whereas repo:acme also begins that of acme-fans. */
 static bool names_owner(const char *value)
 {
     const char *colon = strchr(value, ':');
 
     return is_exact(value) || strpbrk(colon != nullptr ? colon + 1 : value, "/:") != nullptr;
+}
+
+/* A repository chooses the parts of its subjects itself, so only these say whose it is. Newer
+ * subjects have ids, as in repo:acme@12/shop@34, where the @ ends the owner's name too. */
+static bool names_owner_at_github(const char *subject)
+{
+    const char *const *parts =
+        NAMES("repo:", "repository:", "repository_id:", "repository_owner:", "repository_owner_id:",
+              "workflow_ref:", "enterprise:", "enterprise_id:");
+
+    for (; *parts != nullptr; parts++)
+        for (const char *at = subject; (at = strstr(at, *parts)) != nullptr; at++)
+            if ((at == subject || at[-1] == ':') &&
+                (is_exact(at) || strpbrk(at + strlen(*parts), "/:@") != nullptr))
+                return true;
+    return false;
+}
+
+/* These beginnings are common to all subjects of their issuers. */
+static bool excludes_somebody(const char *value)
+{
+    const char *const *common =
+        NAMES("repo:", "project_path:", "organization:", "system:serviceaccount:", "spiffe://");
+
+    for (; !is_exact(value) && *common != nullptr; common++)
+        if (strncmp(*common, value, strlen(value) - 1) == 0)
+            return false;
+    return true;
 }
 
 /* Whether the rule has one of these claims, and all of that claim's values pass the test. */
@@ -130,89 +157,85 @@ static bool is_for_jobs(const struct oidc_rule *rule)
                                      "repository", "project_", "namespace_"));
 }
 
-static bool is_for_people(const struct oidc_rule *rule, enum rule_use use)
+bool rule_may_be_for_people(const struct oidc_rule *rule)
 {
-    return use != RULE_FOR_WRITER || strstr(rule->issuer, "/realms/") != nullptr ||
-           has_beginning(rule, NAMES("/realm_access/", "/resource_access/")) ||
-           mentions(rule, NAMES("email", "preferred_username", "upn", "groups", "roles"));
+    return rule->issuer[0] != 0 && !is_for_jobs(rule);
 }
 
-/* ---- the risks; each returns nullptr if the rule does not run it ---- */
+/* ---- the risks ---- */
 
-/* It takes both references. */
-static json_t *risk_of(json_t *risk, json_t *cure)
+static bool found(struct rule_risk *ret_risk, const char *what, const char *cure)
 {
-    return json_pack("{s:o, s:o}", "risk", risk, "cure", cure);
+    (void)snprintf(ret_risk->what, sizeof(ret_risk->what), "%s", what);
+    (void)snprintf(ret_risk->cure, sizeof(ret_risk->cure), "%s", cure);
+    return true;
 }
 
-static bool says_whose(const struct oidc_rule *rule, enum rule_use use)
+static bool says_whose(const struct oidc_rule *rule, bool is_voter)
 {
     const char *const *circumstances = NAMES(
-        "iss", "aud", "typ", "ver", "acr", "amr", "scope", "email_verified", "xms_edov", "ref",
-        "ref_type", "ref_path", "ref_protected", "environment", "environment_protected",
-        "event_name", "pipeline_source", "workflow", "repository_visibility", "runner_environment");
+        "iss", "aud", "typ", "ver", "acr", "amr", "scope", "scp", "email_verified", "xms_edov",
+        "ref", "ref_type", "ref_path", "ref_protected", "head_ref", "base_ref", "environment",
+        "environment_protected", "deployment_tier", "event_name", "pipeline_source", "workflow",
+        "repository_visibility", "project_visibility", "runner_environment");
     /* A program can be known by its client, but everybody who signs in there has that client. */
     const char *const *crowds = NAMES("azp", "client_id", "appid", "cid", "tid", "hd");
 
     for (uint32_t i = 0; i < rule->n_claims; i++) {
-        const char *claim = rule->claims[i];
-        if (!is_named_any(claim, circumstances) && strcmp(value_of(claim), "*") != 0 &&
-            (use != RULE_FOR_VOTER || !is_named_any(claim, crowds)))
+        const char *claim = rule->claims[i], *name = claim + (claim[0] == '/');
+        char own[OIDC_TEXT_BYTES];
+        (void)snprintf(own, sizeof(own), "%.*s", (int)strcspn(name, "="), name);
+        if (!is_named_any(claim, circumstances) && (!is_voter || !is_named_any(claim, crowds)) &&
+            demands(rule, NAMES(own), excludes_somebody))
             return true;
     }
     return false;
 }
 
-static json_t *find_strangers(const struct oidc_rule *rule, enum rule_use use)
+static bool names_public_owner(const struct oidc_rule *rule, const struct public_issuer *issuer)
+{
+    for (const char *const *claim = issuer->owners; *claim != nullptr; claim++) {
+        const bool is_template = strcmp(issuer->url, GITHUB) == 0 && strcmp(*claim, "sub") == 0;
+        if (demands(rule, NAMES(*claim), is_template ? names_owner_at_github : names_owner))
+            return true;
+    }
+    return false;
+}
+
+/* No issuer says whether it has verified one of these. */
+static bool rests_on_name(const struct oidc_rule *rule)
+{
+    return !is_for_jobs(rule) && !demands(rule, NAMES("sub", "oid", "email"), is_exact) &&
+           mentions(rule, NAMES("preferred_username", "upn", "unique_name", "name", "nickname",
+                                "mail", "emails"));
+}
+
+bool rule_admits_strangers(const struct oidc_rule *rule, bool is_voter, struct rule_risk *ret_risk)
 {
     const struct public_issuer *issuer = public_issuer_of(rule);
 
-    if (issuer != nullptr && !demands(rule, issuer->owners, names_owner))
-        return risk_of(json_sprintf("admits %s", issuer->strangers),
-                       json_sprintf("require the claim %s", issuer->advice));
-    if (!says_whose(rule, use))
-        return risk_of(
-            json_string("admits every account, project or repository of its issuer"),
-            json_string("require a claim that says whose token it is, such as sub or project_id"));
-    return nullptr;
+    if (rule->issuer[0] == 0)
+        return false;
+    if (issuer != nullptr && !names_public_owner(rule, issuer)) {
+        (void)snprintf(ret_risk->what, sizeof(ret_risk->what), "admits %s", issuer->strangers);
+        (void)snprintf(ret_risk->cure, sizeof(ret_risk->cure), "require the claim %s",
+                       issuer->advice);
+        return true;
+    }
+    if (!says_whose(rule, is_voter))
+        return found(ret_risk, "admits every account, project or repository of its issuer",
+                     "require a claim that says whose token it is, such as sub or project_id");
+    return rests_on_name(rule) &&
+           found(ret_risk, "rests on a name or address that can pass to another account",
+                 is_entra(rule) ? "require the claim oid" : "require the claim sub");
 }
 
-static json_t *find_other_branches(const struct oidc_rule *rule)
+bool rule_admits_any_branch(const struct oidc_rule *rule, struct rule_risk *ret_risk)
 {
-    if (!mentions(rule, NAMES("environment")) || !is_for_jobs(rule) ||
-        mentions(rule, NAMES("ref", "ref_path", "ref_protected", "environment_protected")))
-        return nullptr;
-    return risk_of(json_string("admits a job on any branch, unless its environment is protected"),
-                   json_string("require the claim ref too"));
-}
-
-/* Entra's ID tokens have no azp, and never a second audience. */
-static json_t *find_other_applications(const struct oidc_rule *rule, enum rule_use use)
-{
-    if (is_for_jobs(rule) || !is_for_people(rule, use) || is_entra(rule) ||
-        demands(rule, NAMES("azp", "client_id", "appid", "cid"), is_exact))
-        return nullptr;
-    return risk_of(
-        json_string("admits tokens of other applications, if the issuer adds its audience to them"),
-        json_sprintf("require --claim azp=CLIENT, where the client is usually %s", rule->audience));
-}
-
-static json_t *find_loose_address(const struct oidc_rule *rule)
-{
-    const char *id = is_entra(rule) ? "oid" : "sub";
-
-    if (demands(rule, NAMES("sub", "oid"), is_exact))
-        return nullptr;
-    if (mentions(rule, NAMES("email")) &&
-        !demands(rule, NAMES("email_verified", "xms_edov"), is_true))
-        return risk_of(
-            json_string("rests on an email address that the issuer may not have verified"),
-            json_sprintf("require the claim %s instead, or also --claim %s=true", id,
-                         is_entra(rule) ? "xms_edov" : "email_verified"));
-    if (mentions(rule, NAMES("preferred_username", "upn", "unique_name", "name", "nickname")))
-        return risk_of(json_string("rests on a name or address that can pass to another account"),
-                       json_sprintf("require the claim %s instead", id));
-    return nullptr;
+    return mentions(rule, NAMES("environment")) && is_for_jobs(rule) &&
+           !mentions(rule, NAMES("ref", "ref_path", "ref_protected", "environment_protected")) &&
+           found(ret_risk, "admits a job on any branch, unless its environment is protected",
+                 "require the claim ref too, or ref=* for any branch");
 }
 
 /* nullptr: it looks as intended. A value such as cn=ann,ou=staff has an = before its first comma.
@@ -234,28 +257,17 @@ static const char *cure_of_slip(const char *claim)
     return nullptr;
 }
 
-static json_t *find_slip(const char *claim)
+bool rule_has_slip(const struct oidc_rule *rule, struct rule_risk *ret_risk)
 {
-    const char *cure = cure_of_slip(claim);
-
-    return cure == nullptr
-               ? nullptr
-               : risk_of(json_sprintf("requires `%s` literally, which a token will hardly match",
-                                      claim),
-                         json_string(cure));
-}
-
-json_t *rule_risks_of(const struct oidc_rule *rule, enum rule_use use)
-{
-    json_t *risks = json_array();
-
-    if (rule->issuer[0] == 0)
-        return risks;
-    json_t *found[] = {find_strangers(rule, use), find_other_branches(rule),
-                       find_other_applications(rule, use), find_loose_address(rule)};
-    for (size_t i = 0; i < N_ELEMENTS(found); i++)
-        (void)json_array_append_new(risks, found[i]); /* which skips nullptr */
-    for (uint32_t i = 0; i < rule->n_claims; i++)
-        (void)json_array_append_new(risks, find_slip(rule->claims[i]));
-    return risks;
+    for (uint32_t i = 0; i < rule->n_claims; i++) {
+        const char *cure = cure_of_slip(rule->claims[i]);
+        if (cure == nullptr)
+            continue;
+        (void)snprintf(ret_risk->what, sizeof(ret_risk->what),
+                       "requires `%.511s` literally, which a token will hardly match",
+                       rule->claims[i]);
+        (void)snprintf(ret_risk->cure, sizeof(ret_risk->cure), "%s", cure);
+        return true;
+    }
+    return false;
 }

@@ -1,0 +1,51 @@
+#include "services/cli/gateway/caller_standing.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
+#include "services/cli/cluster/capability_row.h"
+
+#define PATIENCE "2s"
+
+json_t *caller_standing_row(const struct caller_folder *folder, const struct caller_file *file,
+                            uint32_t index, struct command_error *ret_error)
+{
+    const struct invocation *typed = folder->invocation;
+    char *path = caller_path(folder->dir, file->name, CALLER_KEY);
+    const struct invocation as_caller = {
+        .command = typed->command,
+        .option = {[OPTION_cluster] = typed->option[OPTION_cluster],
+                   [OPTION_key] = path,
+                   [OPTION_timeout] =
+                       has_option(typed, OPTION_timeout) ? typed->option[OPTION_timeout] : PATIENCE,
+                   [OPTION_json] = ""}};
+    json_t *row =
+        capability_row(&as_caller, file->space, file->grants.list[index].capability, ret_error);
+
+    free(path);
+    return row;
+}
+
+const char *caller_standing_of(const struct caller_folder *folder, const struct caller_file *file,
+                               bool *is_silent)
+{
+    bool is_live = false, has_expired = file->ends_ms != 0 && file->ends_ms <= clock_wall_ms();
+
+    if (rule_admits_strangers(&file->oidc, file->is_voter, &(struct rule_risk){0}))
+        return "refused";
+    for (uint32_t i = 0; i < file->grants.n && !is_live && !*is_silent; i++) {
+        struct command_error error = {0};
+        json_t *row = caller_standing_row(folder, file, i, &error);
+        is_live = strcmp(json_text(row, "state"), "live") == 0;
+        has_expired |= strcmp(json_text(row, "state"), "expired") == 0;
+        /* Validators tell nothing to a key that has no capability left. */
+        *is_silent = error.err != APM_OK && error.err != APM_ERR_DENIED;
+        json_decref(row);
+    }
+    if (is_live)
+        return "active";
+    if (has_expired)
+        return "expired";
+    return *is_silent ? "unconfirmed" : "ended";
+}
