@@ -9,6 +9,7 @@
 #include "common/pure/schema/policy_capability.h"
 #include "services/cli/approval/policy_command.h"
 #include "services/cli/line/definition_flags.h"
+#include "services/cli/cluster/capability_row.h"
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/grantee.h"
@@ -257,6 +258,50 @@ static enum apm_err with_voters(struct schema_change *change, const struct role 
     return err;
 }
 
+/* An approver's new key votes with the capability that its old one got. */
+static bool is_seat(const json_t *voters, const char *id)
+{
+    for (size_t i = 0; i < json_array_size(voters); i++)
+        if (strcmp(json_text(json_array_get(voters, i), "capability"), id) == 0)
+            return true;
+    return false;
+}
+
+/* A key that the policy no longer lists would otherwise go on reading its requests. */
+static enum apm_err revoke_unlisted(struct schema_change *change, struct command_error *error)
+{
+    struct object_writer *writer = &change->writer;
+    const char *space = writer->invocation->option[OPTION_namespace];
+    const struct grantor grantor = {writer->invocation, &writer->submit,
+                                    .space = space != nullptr ? space : NAMESPACE_KERNEL};
+    const struct definition_approvers before = definition_approvers(change->present);
+    json_t *policy = nullptr;
+    enum apm_err err = policy_standing(change, &policy, error);
+
+    for (const struct key *key = before.keys; err == APM_OK && key < before.keys + before.n_keys;
+         key++) {
+        struct policy_capability_id id =
+            policy_capability_id(POLICY_APPROVER_ROLE, key, log_text(change->prefix));
+        reserve_id(&grantor, &id);
+        if (definition_find_approver(change->wanted, key) != DEFINITION_UNKNOWN ||
+            is_seat(json_object_get(policy, "voters"), id.text))
+            continue;
+        json_t *row = capability_row(writer->invocation, space, id.text, error);
+        const bool is_live = strcmp(json_text(row, "state"), "live") == 0;
+        json_decref(row);
+        err = is_live ? object_writer_event(writer, "CapabilityRevoked",
+                                            json_pack("{s:s}", "capability_id", id.text), error)
+                      : error->err;
+        if (err != APM_OK)
+            command_hint(error,
+                         "the policy is in force, but a former approver still reads its requests: "
+                         "apm2 capability revoke %s",
+                         id.text);
+    }
+    json_decref(policy);
+    return err;
+}
+
 enum apm_err policy_grant(struct schema_change *change, const struct policy_requesters *requesters,
                           json_t *granted, struct command_error *ret_error)
 {
@@ -271,6 +316,9 @@ enum apm_err policy_grant(struct schema_change *change, const struct policy_requ
         err = with_voters(change, &approver, grant_approvers, ret_error);
     for (uint32_t i = 0; err == APM_OK && i < requesters->n; i++)
         err = grant(change, &requester, &requesters->keys[i], ret_error);
+    if (err == APM_OK && change->present != nullptr &&
+        has_option(change->writer.invocation, OPTION_approver))
+        err = revoke_unlisted(change, ret_error);
     json_decref(approver.rights);
     json_decref(requester.rights);
     return err;
