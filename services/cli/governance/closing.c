@@ -12,6 +12,7 @@
 #include "common/pure/governance/rules.h"
 #include "common/pure/object/object_fact.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/gateway/wide_voter.h"
 #include "services/cli/line/confirm.h"
 
 constexpr unsigned NODE_WAIT_MS = 3000;
@@ -20,6 +21,7 @@ struct survey {
     const struct invocation *invocation;
     json_t *spaces;  /* as `namespace list` has them */
     json_t *readers; /* {"key", "namespace", "prefix"} */
+    json_t *voters;  /* {"key", "namespace", "capability", "needs"} */
     json_t *unheard; /* the names of the nodes whose notes are missing or incomplete */
 };
 
@@ -117,6 +119,42 @@ static void describe_readers(const struct survey *survey)
     }
 }
 
+/* ---- voters that read all names ---- */
+
+/* A new reference. It is one node's list, like the other facts of a proposal. */
+static json_t *read_capabilities(const struct invocation *invocation, const char *space)
+{
+    json_t *args = json_pack("{s:s}", "namespace", space), *rows = json_array(), *page = nullptr;
+    const struct request request = {nullptr, "capabilities", args};
+    uint32_t at = 0;
+
+    for (bool has_more = true; has_more && ask_page(invocation, &request, &at, &page,
+                                                    &(struct command_error){0}) == APM_OK;) {
+        (void)json_array_extend(rows, json_object_get(page, "capabilities"));
+        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
+        json_decref(page);
+    }
+    json_decref(args);
+    return rows;
+}
+
+static void find_voters(const struct survey *survey, const char *space)
+{
+    json_t *rows = read_capabilities(survey->invocation, space);
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (wide_voter_is(rows, row))
+            (void)json_array_append_new(
+                survey->voters, json_pack("{s:s, s:s, s:s, s:s}", "key", json_text(row, "subject"),
+                                          "namespace", space, "capability", json_text(row, "id"),
+                                          "needs", wide_voter_narrowing(row, space).text));
+    }
+    json_decref(rows);
+}
+
+/* ---- showing it ---- */
+
 /* A new reference. nullptr: the proposal does not close reads. */
 static json_t *survey_for(const struct invocation *invocation, const struct proposal *proposal)
 {
@@ -136,17 +174,18 @@ static json_t *survey_for(const struct invocation *invocation, const struct prop
         return nullptr;
 
     struct survey survey = {invocation, json_object_get(body, "namespaces"), json_array(),
-                            json_array()};
+                            json_array(), json_array()};
     hear_nodes(&survey, &cluster);
     if (cluster.n == 1 && cluster.nodes[0].run_dir[0] != 0 &&
         cluster_others(&cluster, &others, &ignored) == APM_OK)
         hear_nodes(&survey, &others);
     describe_readers(&survey);
+    for (size_t i = 0; i < json_array_size(survey.spaces); i++)
+        find_voters(&survey, json_text(json_array_get(survey.spaces, i), "name"));
     json_decref(body);
-    return json_pack("{s:o, s:o}", "readers", survey.readers, "nodes_not_heard", survey.unheard);
+    return json_pack("{s:o, s:o, s:o}", "readers", survey.readers, "voters", survey.voters,
+                     "nodes_not_heard", survey.unheard);
 }
-
-/* ---- showing it ---- */
 
 static void print_readers(const json_t *readers)
 {
@@ -162,6 +201,17 @@ static void print_readers(const json_t *readers)
                       prefix[0] != 0 ? prefix : "names of all kinds",
                       json_text(reader, "namespace"), json_text(reader, "needs"));
     }
+}
+
+static void print_voters(const json_t *voters)
+{
+    if (json_array_size(voters) > 0)
+        (void)fputs(
+            "These voters' keys can read more than their policies, also under the new rules. "
+            "Narrow each:\n",
+            stderr);
+    for (size_t i = 0; i < json_array_size(voters); i++)
+        (void)fprintf(stderr, "      %s\n", json_text(json_array_get(voters, i), "needs"));
 }
 
 /* Returns how many keys it has listed. */
@@ -183,8 +233,10 @@ static size_t print(const struct invocation *invocation, const struct proposal *
                       json_string_value(json_array_get(unheard, i)));
     if (json_array_size(unheard) > 0)
         (void)fputs(". Each operator sees those of its own node when it approves.\n", stderr);
+    print_voters(json_object_get(survey, "voters"));
+    const size_t n_voters = json_array_size(json_object_get(survey, "voters"));
     json_decref(survey);
-    return n;
+    return n + n_voters;
 }
 
 void closing_print(const struct invocation *invocation, const struct proposal *proposal)

@@ -2,7 +2,8 @@
  * closing - what has to be done before the move to RULES_CLOSED_READS.
  *
  * The move refuses reads that older rules allow. The nodes have noted which keys make such reads,
- * and each of those keys needs a grant. The functions do nothing for a proposal of another change.
+ * and each of those keys needs a grant. A voter with an empty prefix needs a narrower one. The
+ * functions do nothing for a proposal of another change.
  */
 #ifndef APM2_CLI_CLOSING_H
 #define APM2_CLI_CLOSING_H

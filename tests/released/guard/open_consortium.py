@@ -33,6 +33,9 @@ def found(old):
     grant = "capability", "grant", "harbour-worker", "--grantee", keys["worker"]
     old.run(*grant, "--right", "lease/*", "--prefix", "jobs/")
     old.run("object", "put", "settings/db", "dsn")
+    voter = old.work.dir / "harbour-voter.pub"
+    old.run("gateway", "add", "harbour-voter", "--voter", voter, "--callers", old.dir / "callers")
+    old.run("approval", "policy", "harbour-vote", "--need", "1", "--approver", voter)
     request = "object", "step", "ship/1", "AdjudicationRequested", '{"action": {}}'
     old.run(*request, *SPACE, *as_key(old, "acme"))
     for name in "cy", "ann":
@@ -45,7 +48,7 @@ def read_beyond(old):
 
 
 def prepare_the_move(cluster):
-    """The command lists both readers, and the worker gets the grant that it prints."""
+    """The command lists both readers, and the worker and the voter get what it prints."""
     proposal = cluster.ask("governance", "set-parameter", "rules_version=7")
     readers = proposal["before_the_move"]["readers"]
     found = {(row["namespace"], row["prefix"]): row["needs"] for row in readers}
@@ -53,10 +56,14 @@ def prepare_the_move(cluster):
     expect(set(found) == expected, f"it lists {readers}")
     expect("readers" in found[SPACE[1], "acme/price"], f"it lists {readers}")
     cluster.run(*shlex.split(found["kernel", "settings/db"])[1:])
+    voters = proposal["before_the_move"]["voters"]
+    (voter,) = [row for row in voters if "harbour-voter" in row["capability"]]
+    cluster.run(*shlex.split(voter["needs"])[1:], "--yes")
 
     def lists_only_bolt():
         shown = cluster.run("governance", "show", proposal["id"]).stderr
         expect("acme/price" in shown and "settings/db" not in shown, shown)
+        expect("harbour-voter" not in shown, shown)
 
     wait_until(lists_only_bolt)
 
