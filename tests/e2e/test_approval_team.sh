@@ -107,11 +107,7 @@ must apm2 schema show other/@1
 
 # The freed prefix takes a bare schema in YAML, and then an incompatible version of it.
 echo 'properties: {v: {anyOf: [{type: string, pattern: "^(a|b)+$"}, {type: integer}]}}' >v1.yaml
-expect 64 script -qec "$(printf '%q ' "$APM2_BIN" --cluster "$DIR" schema register v1.yaml \
-    --prefix 'other/*')" /dev/null <<<y # to the question about the open schema
-expect 0 apm2 schema register v1.yaml --prefix 'other/*'
-says 'schema retire'
-must apm2 schema retire 'other/*' --yes
+expect 64 apm2 schema register v1.yaml --prefix 'other/*'
 expect 0 apm2 schema register v1.yaml --prefix other/
 says additionalProperties
 must apm2 object step other/1 record.Put '{"v": "ab"}'

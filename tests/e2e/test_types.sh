@@ -20,10 +20,10 @@ must apm2 schema register "$WORK/brief.json" --prefix brief/ --node n1
 must apm2 object step brief/1 shop.Placed "$(order_of 5)" --node n4
 wait_until 30 "the order lapses although nobody writes" is_expired
 
-# A script that registered this with 0.3.0 keeps working, and is told of the dropped bound.
+# A script is refused what a person is refused, also with --yes.
 echo '{"properties": {"n": {"maxValue": 9}}}' >"$WORK/slip.json"
-apm2 schema register "$WORK/slip.json" --prefix slip/ --json </dev/null |
-    jq -e '.changed and any(.notes[]; .what | contains("looks like a constraint"))' >/dev/null ||
-    fail "a script cannot register a schema with an unknown keyword, or gets no note"
+expect 64 apm2 schema register "$WORK/slip.json" --prefix slip/ --yes </dev/null
+says 'looks like a constraint'
+expect 64 apm2 schema register "$ORDER" --prefix 'slip/*' --yes </dev/null
 assert_agreement
 pass

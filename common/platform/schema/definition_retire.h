@@ -11,11 +11,11 @@
 
 #define RETIREMENT_LOOSENS                                                                         \
     "the definition is too large to be retired with all its schemas, so some payloads for its "    \
-    "remaining objects are no longer checked; `apm2 schema diff` then shows which"
+    "remaining objects would no longer be checked; add --breaking to accept that"
 
 struct retirement {
     struct definition *definition; /* compatible with the present one; the caller frees it */
-    bool is_looser;                /* tell the user RETIREMENT_LOOSENS */
+    bool is_looser;                /* it needs --breaking: see RETIREMENT_LOOSENS */
 };
 
 [[nodiscard]] enum apm_err definition_retire(const struct definition *present,

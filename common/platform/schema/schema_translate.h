@@ -15,7 +15,7 @@
 struct schema_report {
     json_t *notes, *refusals;
     /* A likely mistake, such as a constraint that would be dropped, becomes a note instead of a
-     * refusal. Scripts written for 0.3.0 register such files. */
+     * refusal. That is for files which are only compared, and never for one that is registered. */
     bool is_lenient;
 };
 struct schema_report schema_report_new(void);

@@ -7,9 +7,11 @@ int cmd_schema_approve(const struct invocation *invocation)
     struct command_error error = {0};
     struct definition *wanted = nullptr;
     struct schema_change change;
+    json_t *notes = nullptr;
 
-    if (definition_flags_load(invocation, invocation->args[0], &wanted, &error) != APM_OK)
+    if (definition_flags_import(invocation, invocation->args[0], &wanted, &notes, &error) != APM_OK)
         return say_error(invocation, &error);
+    json_decref(notes);
     enum apm_err err = schema_change_open(invocation, parse_prefix(invocation), &change, &error);
     change.wanted = wanted;
     if (err == APM_OK)

@@ -214,8 +214,7 @@ static void report(const struct check *check)
 int cmd_schema_check(const struct invocation *invocation)
 {
     struct check check = {.invocation = invocation};
-    const struct definition_argument argument = {invocation->args[0], .is_lenient = false};
-    enum apm_err err = definition_flags_import(invocation, argument, &check.definition,
+    enum apm_err err = definition_flags_import(invocation, invocation->args[0], &check.definition,
                                                &check.notes, &check.error);
 
     if (err == APM_OK && has_option(invocation, OPTION_against))

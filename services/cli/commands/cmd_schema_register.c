@@ -40,14 +40,12 @@ static bool has_open_schema(const json_t *notes)
 
 int cmd_schema_register(const struct invocation *invocation)
 {
-    const bool is_script = !confirm_has_person(invocation) || has_option(invocation, OPTION_yes);
-    const struct definition_argument argument = {invocation->args[0], .is_lenient = is_script};
     struct command_error error = {0};
     struct definition *wanted = nullptr;
     struct schema_change change;
     json_t *notes = nullptr;
 
-    if (definition_flags_import(invocation, argument, &wanted, &notes, &error) != APM_OK)
+    if (definition_flags_import(invocation, invocation->args[0], &wanted, &notes, &error) != APM_OK)
         return say_error(invocation, &error);
     enum apm_err err = schema_change_open(invocation, parse_prefix(invocation), &change, &error);
     change.wanted = wanted;

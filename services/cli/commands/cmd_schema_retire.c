@@ -5,8 +5,7 @@
 #include "services/cli/line/confirm.h"
 #include "services/cli/output/output_json.h"
 
-static enum apm_err make_retired(struct schema_change *change, bool *ret_is_looser,
-                                 struct command_error *error)
+static enum apm_err make_retired(struct schema_change *change, struct command_error *error)
 {
     struct error_detail detail = {""};
     struct retirement retirement;
@@ -14,14 +13,13 @@ static enum apm_err make_retired(struct schema_change *change, bool *ret_is_loos
 
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
-    if (retirement.is_looser && !say_is_json(change->writer.invocation))
-        (void)fprintf(stderr, "apm2: warning: " RETIREMENT_LOOSENS "\n");
     change->wanted = retirement.definition;
-    *ret_is_looser = retirement.is_looser;
+    if (retirement.is_looser && !has_option(change->writer.invocation, OPTION_breaking))
+        return command_fail(error, APM_ERR_REJECTED, RETIREMENT_LOOSENS);
     return APM_OK;
 }
 
-static void print(const struct schema_change *change, bool is_looser)
+static void print(const struct schema_change *change)
 {
     const struct invocation *invocation = change->writer.invocation;
     const bool is_free = change->present == nullptr;
@@ -30,8 +28,6 @@ static void print(const struct schema_change *change, bool is_looser)
                              (json_int_t)change->row.version, "changed", !change->is_unchanged,
                              "free", is_free);
 
-    if (is_looser && !is_free)
-        (void)json_object_set_new(json, "warning", json_string(RETIREMENT_LOOSENS));
     if (say_is_json(invocation))
         output_json(json);
     else if (is_free)
@@ -49,14 +45,13 @@ int cmd_schema_retire(const struct invocation *invocation)
     struct command_error error = {0};
     struct policy_change policy;
     struct schema_change *change = &policy.change;
-    bool is_looser = false;
 
     if (policy_change_open_existing(invocation, &policy, &error) == APM_OK &&
-        make_retired(change, &is_looser, &error) == APM_OK &&
+        make_retired(change, &error) == APM_OK &&
         confirm(invocation, "The type will get no new objects, and its objects can then be deleted",
                 &error) == APM_OK &&
         schema_change_register(change, &error) == APM_OK)
-        print(change, is_looser);
+        print(change);
     if (change->is_proposed) {
         schema_change_ask_approvers(change, &error);
         const struct command_error usual = error;

@@ -60,8 +60,10 @@ static bool retire(struct plan *plan, const struct held_type *type)
 
     if (definition_retire(type->definition, &retirement, &detail) != APM_OK)
         return plan_refuse_option(plan, "--retire", type->prefix, detail.text);
-    if (retirement.is_looser)
-        plan_say(plan->warnings, "%s: " RETIREMENT_LOOSENS, type->prefix);
+    if (retirement.is_looser && !plan->options->allows_breaking) {
+        definition_free(retirement.definition);
+        return plan_refuse_option(plan, "--retire", type->prefix, RETIREMENT_LOOSENS);
+    }
     add_version(plan, type->prefix, retirement.definition, false);
     definition_free(retirement.definition);
     return true;

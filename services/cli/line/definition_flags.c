@@ -183,10 +183,14 @@ static void list_refusals(const char *source, json_t *refusals, struct command_e
     error->causes = causes;
 }
 
-enum apm_err definition_flags_import(const struct invocation *invocation,
-                                     struct definition_argument argument,
-                                     struct definition **ret_definition, json_t **ret_notes,
-                                     struct command_error *ret_error)
+struct definition_argument {
+    const char *source;
+    bool is_lenient;
+};
+
+static enum apm_err import(const struct invocation *invocation, struct definition_argument argument,
+                           struct definition **ret_definition, json_t **ret_notes,
+                           struct command_error *ret_error)
 {
     struct error_detail detail = {""};
     struct definition_flags flags;
@@ -217,14 +221,22 @@ enum apm_err definition_flags_import(const struct invocation *invocation,
     return err;
 }
 
+enum apm_err definition_flags_import(const struct invocation *invocation, const char *source,
+                                     struct definition **ret_definition, json_t **ret_notes,
+                                     struct command_error *ret_error)
+{
+    return import(invocation, (struct definition_argument){source, .is_lenient = false},
+                  ret_definition, ret_notes, ret_error);
+}
+
 enum apm_err definition_flags_load(const struct invocation *invocation, const char *source,
                                    struct definition **ret_definition,
                                    struct command_error *ret_error)
 {
     json_t *notes = nullptr;
-    const enum apm_err err = definition_flags_import(
-        invocation, (struct definition_argument){source, .is_lenient = true}, ret_definition,
-        &notes, ret_error);
+    const enum apm_err err =
+        import(invocation, (struct definition_argument){source, .is_lenient = true}, ret_definition,
+               &notes, ret_error);
 
     json_decref(notes);
     return err;

@@ -19,8 +19,8 @@ bool definition_flags_are_given(const struct invocation *invocation);
                                                  struct definition_flags *ret_flags,
                                                  struct command_error *ret_error);
 
-/* definition_load with these options, but lenient (schema_translate.h). Release the result with
- * definition_free. */
+/* For a file that is only compared, and may have been registered by a release that took likely
+ * mistakes (schema_translate.h). Release the result with definition_free. */
 [[nodiscard]] enum apm_err definition_flags_load(const struct invocation *invocation,
                                                  const char *source,
                                                  struct definition **ret_definition,
@@ -31,14 +31,10 @@ const char *named_key_text(const char *value);
 /* USAGE unless people can read the name beside a key. */
 [[nodiscard]] enum apm_err named_key_check(struct span name, struct command_error *ret_error);
 
-struct definition_argument {
-    const char *source;
-    bool is_lenient;
-};
-
-/* definition_flags_load, which also gives the notes as a new array. With --json it prints none. */
+/* definition_load with these options, which also gives the notes as a new array. With --json it
+ * prints none. */
 [[nodiscard]] enum apm_err definition_flags_import(const struct invocation *invocation,
-                                                   struct definition_argument argument,
+                                                   const char *source,
                                                    struct definition **ret_definition,
                                                    json_t **ret_notes,
                                                    struct command_error *ret_error);

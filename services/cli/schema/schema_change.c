@@ -159,29 +159,22 @@ static enum apm_err check_compatible(struct schema_change *change, struct comman
 }
 
 /* A new type with such a prefix would govern no name that anybody uses, and block those that were
- * meant. A script only gets a warning, because release 0.2.0 accepts such a prefix. */
+ * meant. */
 static enum apm_err check_prefix(const struct schema_change *change, struct command_error *error)
 {
     const struct invocation *invocation = change->writer.invocation;
     const char *prefix = change->prefix;
-    const size_t plain = strcspn(prefix, "*");
 
     if (change->present != nullptr)
         return APM_OK;
-    if (prefix[plain] != 0 && !has_option(invocation, OPTION_yes) &&
-        confirm_has_person(invocation)) {
+    if (strchr(prefix, '*') != nullptr) {
         (void)command_fail(error, APM_ERR_USAGE,
                            "nothing was registered: the star in %s would match only a star",
                            prefix);
-        command_hint(
-            error,
-            "a prefix is the beginning of names, as in orders/; if the star is meant, add --yes");
+        command_hint(error, "a prefix is the beginning of names, as in orders/");
         return error->err;
     }
-    if (prefix[plain] != 0 && !has_option(invocation, OPTION_yes) && !say_is_json(invocation))
-        (void)fprintf(stderr,
-                      "apm2: note: if the star is a mistake, `apm2 schema retire` undoes this\n");
-    if (strchr("/*.:-_", prefix[strlen(prefix) - 1]) == nullptr && !say_is_json(invocation))
+    if (strchr("/.:-_", prefix[strlen(prefix) - 1]) == nullptr && !say_is_json(invocation))
         (void)fprintf(
             stderr,
             "apm2: note: without a final slash, the type also governs names such as %s2/a\n",
