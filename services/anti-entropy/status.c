@@ -1,8 +1,10 @@
 /* What operators ask over the local socket. */
 #include "services/anti-entropy/anti_entropy.h"
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "common/platform/service/admin_json.h"
 #include "common/pure/base/hash.h"
 
 /* An author who lies can fork all its feeds. The others are only counted. */
@@ -175,6 +177,25 @@ static enum apm_err query_namespaces(void *state, struct span, struct buf *ret_b
     return APM_OK;
 }
 
+/* Peers do not acknowledge records, so the question also makes the node compare feeds soon. */
+static enum apm_err query_copies(void *state, struct span text, struct buf *ret_body)
+{
+    struct anti_entropy *entropy = state;
+    struct exchange *exchange = &entropy->replicator.exchange;
+    json_t *args = admin_args(text);
+    struct hash id = {{0}};
+    uint32_t n_nodes = 1;
+
+    (void)json_field_hex(args, "feed", sizeof(id), &id);
+    const struct feed *feed = feeds_find(&exchange->feeds, &id);
+    for (uint32_t i = 0; feed != nullptr && i < exchange->config.n; i++)
+        n_nodes += i != exchange->config.self && feed->peer_sizes[i] >= json_u64(args, "seq");
+    json_decref(args);
+    buf_printf(ret_body, "{\"nodes\":%u,\"validators\":%u}", n_nodes, exchange->config.n);
+    replicator_take(&entropy->replicator, &(struct exchange_input){.kind = EXCHANGE_HURRY});
+    return APM_OK;
+}
+
 static void query_observations(void *state, uint64_t ticket, struct span args)
 {
     relayed_query(&((struct anti_entropy *)state)->relayed, ticket, args);
@@ -199,6 +220,7 @@ const struct admin_query anti_entropy_queries[] = {
     {"status", "feeds, records and peers", query_status, nullptr},
     {"observations", "values, conflicts and proofs of the merged state", nullptr,
      query_observations},
+    {"copies", "how many nodes store a record of this node", query_copies, nullptr},
     {"diff", "compares the ledger with a peer's", nullptr, query_diff},
     {"copy", "whether a peer has a range of blocks intact", nullptr, query_copy},
     {"namespaces", "the names of the ledgers that `diff` compares", query_namespaces, nullptr},

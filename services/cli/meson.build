@@ -50,7 +50,7 @@ cli_sources = files(
   'schema/schema_change.c', 'schema/schema_choice.c', 'schema/schema_copy.c', 'schema/schema_source.c',
   'approval/approval_call.c', 'approval/approval_text.c', 'approval/approval_wait.c',
   'approval/policy_command.c', 'approval/policy_grant.c', 'approval/policy_text.c', 'approval/policy_warning.c',
-  'observe/cleanup.c',
+  'observe/cleanup.c', 'observe/node_write.c',
   'cluster/key_names.c', 'line/definition_doubts.c', 'object/key_naming.c', 'watch/watch_signers.c',
   'commands/cmd_approval_retract.c', 'commands/cmd_approval_cancel.c', 'commands/cmd_approval_watch.c',
   'commands/cmd_approval_check.c', 'commands/cmd_key_name.c', 'commands/cmd_schema_retire.c',

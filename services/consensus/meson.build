@@ -142,7 +142,7 @@ consensus_parts = files(
   'status/status.c', 'status/trace.c', 'status/vote_strip.c', 'status/votes.c', 'status/why.c',
   'status/clocks.c', 'status/ports.c', 'status/disk_use.c', 'status/storage.c',
   'invitations/invitations.c', 'invitations/inviting.c',
-  'relay/anchoring.c', 'relay/relay.c',
+  'relay/anchoring.c', 'relay/own_prefixes.c', 'relay/relay.c',
 )
 consensus_node = static_library('consensus_node', consensus_parts,
   c_pch: precompiled,

@@ -534,11 +534,14 @@ struct apm2_proof_options {
     uint64_t timeout_ms; /* 0: 10 s */
     const char *object;
     bool without_voters; /* of an approval: the form that verifiers of 0.2.0 accept */
-    uint64_t flags;      /* 0 or APM2_PROOF_PARTY */
+    uint64_t flags;      /* APM2_PROOF_PARTY, APM2_PROOF_WHOLE_BUNDLE */
 };
 /* The proof also names who acted: the key, and its member in a joint namespace. For a resource the
  * verifier has to be newer than 0.3.0, and otherwise newer than 0.4.0. */
 #define APM2_PROOF_PARTY 1u
+/* A record's content is its whole bundle, in which the library may have batched other calls.
+ * Without this flag, the proof of such a record with content fails with REJECTED. */
+#define APM2_PROOF_WHOLE_BUNDLE 2u
 /* apm2_call_json gives the file's text, which has been verified. Besides a node's refusals, the
  * errors are NOT_CURRENT (too few validators signed) and UNDECIDED (they did not sign the same). */
 APM2_API bool apm2_call_proof(struct apm2_session *session,

@@ -173,9 +173,15 @@ struct apm2_read_state {
 void apm2_call_read_state(const struct apm2_call *call, struct apm2_read_state *ret_state);
 /* The answer of such a call that has succeeded; a list comes in parts. Free each with free(). */
 char *apm2_call_next_page(struct apm2_call *call, bool *ret_is_last);
-/* For a call of APM2_OBSERVE_PROOF that has succeeded. True if the node had newer writes, and has
- * given up waiting for their anchor. */
-bool apm2_call_proof_is_outdated(const struct apm2_call *call);
+
+struct apm2_observe_query;
+struct json_t;
+/* A list or a watch of observations below several prefixes, in place of the query's `prefix`. They
+ * are a JSON array, in order, and none lies within another. */
+bool apm2_call_observations_within(struct apm2_session *session,
+                                   const struct apm2_observe_query *query,
+                                   const struct json_t *prefixes, struct apm2_call **ret_call,
+                                   struct apm2_error_detail *ret_detail);
 
 /* One page of a confirmed list, in the order of the names. Each call reads the whole list. */
 struct apm2_window {

@@ -52,7 +52,7 @@ struct apm2_report {
     size_t n_items;
     const char *instance;   /* whose running total a PUT to a counter is; NULL: the key's */
     const char *request_id; /* additions that are repeated under it within 5 minutes count once */
-    uint32_t copies;        /* nodes that must store it; 0: f + 1, or as many as can be reached */
+    uint32_t copies;        /* nodes that must store it; 0: f + 1, and n - f with removals */
     const char *space;      /* NULL: the session's */
     uint64_t timeout_ms;    /* 0: 30 s. Nodes that answer BUSY are asked again for so long. */
     /* Only with removals: spare what was stamped from this Unix time on. It may be up to 5 minutes
@@ -62,8 +62,8 @@ struct apm2_report {
 
 /* The result is {"nodes", "time_ms", "feed", "seq", "late", "newer"}. "late" counts this key's
  * earlier writes that came too late. "newer" counts the removals, of the first 16, that leave a
- * value with a later timestamp, as when this host's clock is behind. Refusals are DENIED, QUOTA,
- * ALREADY_SET, CLOCK_AHEAD, TOO_LATE and REJECTED. */
+ * value: one that `before_ms` spares, or that was written during the call. Refusals are DENIED,
+ * QUOTA, ALREADY_SET, CLOCK_AHEAD, TOO_LATE and REJECTED. */
 APM2_API bool apm2_call_report(struct apm2_session *session, const struct apm2_report *report,
                                struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
 APM2_API bool apm2_observe_report(struct apm2_session *session, const struct apm2_report *report,
@@ -97,7 +97,7 @@ struct apm2_cleanup {
  * "next". The result also has "values", the {"id", "kind"} that were removed; "listed", the number
  * that were looked at; and "undated", the number that stay because nodes of 0.3.0 do not tell their
  * last write. A write that is stamped after the listing survives, and "newer" counts the values
- * that had one already, as when this host's clock is behind. A failed call is safe to repeat. */
+ * for which a node had such a write already. A failed call is safe to repeat. */
 APM2_API bool apm2_call_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
                                 struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
 APM2_API bool apm2_observe_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
@@ -128,16 +128,18 @@ struct apm2_observe_query {
     const char *id, *prefix, *kind; /* NULL: any */
     const char *after;              /* the last answer's "next" or "cursor" */
     uint32_t limit;                 /* of a page; 0: 1000 */
-    uint32_t copies;     /* nodes that must agree; 0: f + 1 if they do, and otherwise fewer */
-    uint64_t since_ms;   /* CONFLICTS: from this Unix time on */
-    uint64_t wait_ms;    /* WATCH: for a change, up to 10 s */
-    const char *space;   /* NULL: the session's */
-    uint64_t timeout_ms; /* beside `wait_ms`; 0: 30 s */
-    const char *member;  /* PROOF: only this member of the set `kind`, as JSON */
-    /* PROOF: also that the set or counter `kind` has no other entries. It needs version 5 of the
-     * rules, and a verifier newer than 0.3.0. */
-    bool complete;
+    uint32_t copies;                /* nodes that must agree; 0: f + 1 */
+    uint64_t since_ms;              /* CONFLICTS: from this Unix time on */
+    uint64_t wait_ms;               /* WATCH: for a change, up to 10 s */
+    const char *space;              /* NULL: the session's */
+    uint64_t timeout_ms;            /* beside `wait_ms`; 0: 30 s */
+    const char *member;             /* PROOF: only this member of the set `kind`, as JSON */
+    bool complete;                  /* PROOF: spells out that a set or a counter is proven whole */
+    uint64_t flags;                 /* PROOF: 0 or APM2_OBSERVE_STALE */
 };
+/* Prove the newest anchor's values although later writes wait for an anchor, as without a quorum.
+ * Otherwise the call then fails with NOT_CURRENT. */
+#define APM2_OBSERVE_STALE 1u
 
 APM2_API bool apm2_call_observations(struct apm2_session *session,
                                      const struct apm2_observe_query *query,

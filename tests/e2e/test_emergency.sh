@@ -20,7 +20,8 @@ fill() { # NODE NAMESPACE
     local size text
     for size in 50000 4000 200; do
         text=$(head -c "$size" /dev/zero | tr '\0' x)
-        while apm2 --node "$1" observe put --namespace "$2" --kind Load "\"$text\"" >said 2>&1; do
+        while apm2 --node "$1" observe put --trust-node --namespace "$2" --kind Load \
+            "\"$text\"" >said 2>&1; do
             :
         done
         said author_share

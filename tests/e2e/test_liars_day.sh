@@ -105,7 +105,7 @@ fill_disks() {
     local i
     for i in 1 2 3 4 5 6 7 8; do
         head -c 40000 /dev/urandom | base64 -w 0 | jq -R . |
-            apm2 --node "$liar" observe put - --kind Junk || return
+            apm2 --node "$liar" observe put - --trust-node --kind Junk || return
     done
 }
 

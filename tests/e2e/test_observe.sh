@@ -8,7 +8,8 @@
 n=$(small_or_full 40 400)
 
 put() {
-    apm2 --node "$1" observe put --kind "$2" --id "$3" "$4" --json 2>>"$WORK/put-errors"
+    apm2 --node "$1" observe put --trust-node --kind "$2" --id "$3" "$4" --json \
+        2>>"$WORK/put-errors"
 }
 
 # "author seq" of a kind's records on a node, in an order of their own.
@@ -288,7 +289,7 @@ reload n4 'author_share: 1MiB'
 large=$(head -c 50000 /dev/zero | tr '\0' x)
 n_large=0
 put_large() {
-    apm2 --node n4 observe put --kind Large "$1" >"$WORK/full" 2>&1
+    apm2 --node n4 observe put --trust-node --kind Large "$1" >"$WORK/full" 2>&1
 }
 while ((n_large < 40)) && put_large "\"$large\""; do
     n_large=$((n_large + 1))

@@ -6,7 +6,9 @@
 
 cd "$WORK" || fail "no $WORK"
 built=${APM2_BIN%/services/cli/apm2}
-put() { apm2 --node "$1" --timeout 30s observe put --kind "$2" --id "$3" "$4" >put.log 2>&1; }
+put() {
+    apm2 --node "$1" --timeout 30s observe put --trust-node --kind "$2" --id "$3" "$4" >put.log 2>&1
+}
 everywhere() { wait_until 90 "$1 = $2 on all nodes" has_value "$1" "$2" "${NODES[@]}"; }
 database() { echo "host=$DIR/$1/pgsock user=apm2 dbname=apm2"; }
 save() { must pg_dump "$(database "$1")" --data-only -t 'feed*' -f "$2"; }

@@ -124,7 +124,7 @@ denied acme lease list --prefix bolt/
 denied acme lease history bolt/job
 denied acme lease watch bolt/job
 denied acme observe get bolt/7
-denied acme observe list
+denied acme observe list --prefix bolt/
 denied acme event get --seq "$price"
 denied acme event get --seq "$spanning"
 denied acme event get "$bundle"
@@ -179,6 +179,7 @@ sees_only locks/crane acme ledger tail --from 0 --type LeaseIssued
 sees_only 99 acme object history acme/price
 sees_only half acme observe get acme/7
 sees_only acme/7 acme observe list --prefix acme/
+sees_only acme/7 acme observe list
 sees_only . acme observe usage
 sees_only signatures acme proof get --object acme/price
 sees_only apm2-observation-proof acme proof get --observation acme/7 --kind Progress

@@ -26,6 +26,9 @@ refused 1 'not valid: it was not made for this nonce' verify_in_c "$PROOFS/held.
 refused 1 'no record with this number' apm2 proof get --seq $((last + 1))
 refused 1 'no such bundle' apm2 proof get "$(printf '%064d' 1)"
 refused 1 'no namespace' apm2 proof get --lease a --namespace none
+batched=$(jq .bundle.first_seq "$PROOFS/bundle.json")
+refused 64 'reveals: LeaseIssued b' apm2 proof get --seq "$batched" --content
+prove batched '.content.events | length == 1' --seq "$batched" --content --yes
 refused 64 'name one thing' apm2 proof get --lease a --seq 1
 refused 64 'with --lease RESOURCE' apm2 proof get db/primary
 refused 64 'printable ASCII' apm2 proof get --lease a --nonce 'a b'
@@ -51,6 +54,12 @@ with apm2.connect() as session:
     proof = session.prove_bundle(bundle, content=True, timeout=PATIENCE_S)
     report = apm2_proof.verify(proof, genesis)
     assert [event["payload"]["resource"] for event in report["content"]["events"]] == list("aba")
+    batched = report["bundle"]["first_seq"]
+    session.prove_record(batched, content=True, whole_bundle=True, timeout=PATIENCE_S)
+    try:
+        sys.exit(session.prove_record(batched, content=True, timeout=PATIENCE_S))
+    except apm2.Error as error:
+        assert "2 other events" in str(error), error
     proof = session.prove_record(0, timeout=PATIENCE_S)
     assert apm2_proof.verify(proof, genesis)["record"]["seq"] == 0
     assert session.ask("event_get", seq=0)["namespace"] == "kernel"

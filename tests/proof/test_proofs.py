@@ -78,7 +78,6 @@ class ObservationVectors(Verifiers):
             demands = {name: row[name] for name in ("nonce", "min_epoch") if name in row}
             report = self.report((self.folder / row["file"]).read_bytes(), **demands)
             self.assertEqual(report["sentence"], row["sentence"], row["file"])
-            self.assertEqual(report.get("warning"), row.get("warning"), row["file"])
         files = {path.name for path in self.folder.glob("*.*")} - {"genesis.json", "expected.json"}
         self.assertEqual({row["file"] for row in listed}, files)
 
@@ -134,7 +133,7 @@ class Vectors(ObservationVectors):
         self.assertEqual(done.returncode, 0)
         self.assertEqual(run(lease, "--min-epoch", "2").returncode, 1)
         part = ObservationVectors.folder / "total-part.json"
-        self.assertIn("only a part", run(part, genesis=part.with_name("genesis.json")).stdout)
+        self.assertIn("valid as a part", run(part, genesis=part.with_name("genesis.json")).stdout)
         self.assertEqual(run(lease, genesis=lease).returncode, 78)
 
     def test_an_edited_genesis_is_refused(self):
@@ -366,8 +365,21 @@ class MadeUp(Verifiers):
         for kind, complete in ("set:s", False), ("counter:n", False), ("Note", None):
             report = self.report(state.proof(kind, False))
             self.assertIs(report.get("complete"), complete)
-            self.assertEqual("only a part" in report.get("warning", ""), complete is False)
+            self.assertEqual(report["sentence"].startswith("valid as a part"), complete is False)
             self.assertNotIn("total", report)
+
+    def test_under_rules_7_a_proof_without_its_size_is_refused(self):
+        cluster = self.cluster()
+        cluster.change(cluster.validators, rules=7)
+        cluster.change(cluster.validators)
+        state = anchors.State(cluster).last("Note", 1).members("set:s", "a", "b")
+        state = state.counter("counter:n", 1001, 2000, 5, 7).anchored()
+        for kind in "set:s", "counter:n":
+            self.expect("VALID", state.proof(kind, True))
+            self.expect("INCOMPLETE", state.proof(kind, False))
+        for kind, cause in ("set:s", "VALID"), ("counter:n", "INCOMPLETE"), ("Note", "VALID"):
+            proof = state.proof(kind, False)
+            self.expect(cause, proof | {"entries": proof["entries"][:1]})
 
     def test_no_entry_of_a_complete_proof_can_be_deleted_repeated_or_swapped(self):
         state = self.anchored()

@@ -210,7 +210,7 @@ class Cluster:
         votes = self.signatures(self.t0, self.threshold, signed)
         return (2, b"", [], self.record(0x20F, *numbers, *hashes, reason, *votes)), epoch
 
-    def change(self, validators, is_recovery=False, t0=None):
+    def change(self, validators, is_recovery=False, t0=None, rules=0):
         members = [
             hashed("apm2/card-id/1", name.encode()) + key.public + digest(name.encode())
             for name, key in validators.items()
@@ -222,7 +222,7 @@ class Cluster:
             threshold = self.vary(len(t0))
             root = hashed("apm2/root-set/1", bytes([threshold % 256]), *keys)
             listed = hashed("apm2/set-and-root/1", root, *members)
-        rules, newcomer = self.vary(0), self.vary(len(members))
+        rules, newcomer = self.vary(rules), self.vary(len(members))
         set_digest = hashed("apm2/set-and-rules/1", pack(rules), pack(newcomer), listed)
         fields, self.epoch = (self._recovered if is_recovery else self._committed)(set_digest)
         proof = self.record(0x210, *fields, b"".join(members), rules, newcomer)

@@ -11,6 +11,10 @@
 /* A longer member is left to the JSON. */
 constexpr unsigned QUOTED_BYTES_MAX = 600;
 
+/* Programs that know these rules issue no partial proofs, apart from that of one member. A later
+ * one is therefore taken for a complete proof whose "size" was removed. */
+constexpr unsigned WHOLE_PROOFS_RULES = 7;
+
 enum { BLOB_KEY, BLOB_ENTRY, BLOB_PATH, BLOB_BUCKET_PATH, N_BLOBS };
 
 char *observation_proof_text(const char *anchor, json_t *entries, json_t *size)
@@ -146,6 +150,11 @@ static enum proof_verdict take_value(struct observation_check *check, struct spa
         return PROOF_OTHER_CONTENT;
     if (!span_begins_with(key, entry_key_span(&check->prefix)))
         return PROOF_INCOMPLETE;
+    struct entry_key object;
+    entry_key_object(&object, RANGE_VALUE, entry);
+    check->has_several_kinds |=
+        check->n_entries > 0 &&
+        !span_begins_with(entry_key_span(&check->last), entry_key_span(&object));
     check->last = own;
     check->n_entries++;
     check->has_parts |= rule == FOLD_SET || rule == FOLD_COUNTER;
@@ -230,29 +239,38 @@ static void describe_member(const json_t *member, struct buf *out)
     free(text);
 }
 
+static bool has_rule(const json_t *entry, enum fold_rule rule)
+{
+    return strcmp(json_text(entry, "rule"), fold_rule_name(rule)) == 0;
+}
+
+/* Entries of a set or a counter without their number. One member of a set is a claim of its own. */
+static bool is_partial(const struct observation_check *check, const json_t *first)
+{
+    return check->has_parts && check->n_expected == 0 &&
+           (check->n_entries > 1 || !has_rule(first, FOLD_SET));
+}
+
 static void describe(const struct observation_check *check, const json_t *first, json_t *report)
 {
     const bool is_whole = check->n_expected > 0;
     struct buf out;
 
     buf_init(&out, 4u * KIB);
-    buf_printf(&out, "valid: %s of %s in namespace %s", json_text(first, "kind"),
-               json_text(first, "id"), json_text(first, "namespace"));
+    buf_printf(&out, "%s: %s of %s in namespace %s",
+               is_partial(check, first) ? "valid as a part, which proves no total and no whole set"
+                                        : "valid",
+               json_text(first, "kind"), json_text(first, "id"), json_text(first, "namespace"));
     if (is_whole)
-        describe_whole(check, strcmp(json_text(first, "rule"), fold_rule_name(FOLD_COUNTER)) == 0,
-                       report, &out);
+        describe_whole(check, has_rule(first, FOLD_COUNTER), report, &out);
     else if (check->n_entries > 1)
         buf_printf(&out, ", with %" PRIu64 " more,", check->n_entries - 1);
-    else if (strcmp(json_text(first, "rule"), fold_rule_name(FOLD_SET)) == 0)
+    else if (has_rule(first, FOLD_SET))
         describe_member(json_object_get(first, "value"), &out);
     buf_printf(&out, "%s anchor %" PRIu64, is_whole ? "" : " was observed by", check->anchor);
     proof_say_time(&out, " of ", check->time_ms);
     buf_printf(&out, ", say the validators of epoch %" PRIu64 "; --json shows the values",
                json_u64(report, "epoch"));
-    if (check->has_parts && !is_whole)
-        json_object_set_new(report, "warning",
-                            json_string("this may be only a part of the set or the total: ask for "
-                                        "a proof with --complete"));
     if (check->has_parts)
         json_object_set_new(report, "complete", json_boolean(is_whole));
     json_object_update_new(report, json_pack("{s:s, s:{s:I, s:I}}", "sentence", buf_str(&out),
@@ -261,14 +279,17 @@ static void describe(const struct observation_check *check, const json_t *first,
     buf_release(&out);
 }
 
-json_t *observation_proof_report(const json_t *file, json_t *of_anchor)
+json_t *observation_proof_report(const json_t *file, json_t *of_anchor, uint64_t rules)
 {
     struct observation_check check;
 
     if (!json_flag(of_anchor, "valid"))
         return of_anchor;
     json_t *proven = json_array();
-    const enum proof_verdict verdict = check_file(file, of_anchor, &check, proven);
+    enum proof_verdict verdict = check_file(file, of_anchor, &check, proven);
+    if (verdict == PROOF_VALID && rules >= WHOLE_PROOFS_RULES &&
+        is_partial(&check, json_array_get(proven, 0)))
+        verdict = PROOF_INCOMPLETE;
     if (verdict != PROOF_VALID) {
         json_decref(proven);
         json_decref(of_anchor);

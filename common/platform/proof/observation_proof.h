@@ -24,6 +24,7 @@ struct observation_check {
     uint64_t n_entries, n_expected; /* the second is set by observation_check_size */
     uint64_t increases, decreases;
     bool has_parts; /* some entries belong to a set or a counter */
+    bool has_several_kinds;
 };
 
 /* Takes a valid proof's report. False: it is not about an anchor. */
@@ -38,7 +39,8 @@ enum proof_verdict observation_check_entries(struct observation_check *check, co
  * with free(). */
 char *observation_proof_text(const char *anchor, json_t *entries, json_t *size);
 bool observation_proof_has_format(const json_t *file);
-/* Takes the report about the member "anchor" of the file, and returns that about the whole. */
-json_t *observation_proof_report(const json_t *file, json_t *of_anchor);
+/* Takes the report about the member "anchor" of the file, and returns that about the whole. `rules`
+ * are those of the epoch that has signed it. */
+json_t *observation_proof_report(const json_t *file, json_t *of_anchor, uint64_t rules);
 
 #endif

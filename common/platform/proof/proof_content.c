@@ -1,6 +1,7 @@
 /* The bundle, derived event or value that a proof carries. Events are shown without the tables of
  * event types, so that every verifier shows them alike, also those of later versions. */
 #include "common/platform/proof/proof.h"
+#include "common/platform/proof/proof_content.h"
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
@@ -211,4 +212,39 @@ json_t *proof_content_json(const struct proof *proof)
         return json;
     json_decref(json);
     return nullptr;
+}
+
+static void list_other_events(const struct proof *proof, json_t *others)
+{
+    struct bundle_view bundle;
+    struct span event;
+    uint64_t position = 0;
+
+    if (proof->claim.kind != CLAIM_RECORD ||
+        bundle_skim(proof->content, &proof->chain, &bundle) != BUNDLE_OK ||
+        bundle_first_type(&bundle) == EVENT_RootActsApproved)
+        return;
+    for (size_t cursor = 0; blobs_next(&bundle.events, &cursor, &event); position++) {
+        json_t *one = json_array();
+        const bool is_read = add_event(one, event);
+        const json_t *json = json_array_get(one, 0);
+        if (position != proof->claim.position)
+            json_array_append_new(
+                others,
+                json_pack("{s:s, s:s}", "type", is_read ? json_text(json, "type") : "", "resource",
+                          json_text(json_object_get(json, "payload"), "resource")));
+        json_decref(one);
+    }
+}
+
+json_t *proof_other_events(const char *text)
+{
+    json_t *file = json_loads(text, JSON_ALLOW_NUL, nullptr), *others = json_array();
+    struct proof *proof = proof_from_json(file, &(struct error_detail){""});
+
+    if (proof != nullptr)
+        list_other_events(proof, others);
+    proof_destroy(&proof);
+    json_decref(file);
+    return others;
 }

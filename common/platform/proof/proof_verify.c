@@ -73,7 +73,7 @@ static enum proof_verdict check(const struct proof *proof, struct lineage *linea
 }
 
 static json_t *verify_json(const json_t *json, const struct genesis *genesis,
-                           const struct proof_demands *demands)
+                           const struct proof_demands *demands, uint64_t *ret_rules)
 {
     struct error_detail detail = {""};
     struct proof *proof = proof_from_json(json, &detail);
@@ -90,6 +90,7 @@ static json_t *verify_json(const json_t *json, const struct genesis *genesis,
         (void)explain(&detail, APM_OK, "only the proof of a lease or an object has one");
     json_t *report = verdict == PROOF_VALID ? proof_report_valid(proof, &lineage, content)
                                             : proof_report_invalid(verdict, detail.text);
+    *ret_rules = lineage.epochs[lineage.n - 1].set.rules;
     json_decref(content);
     lineage_release(&lineage);
     proof_destroy(&proof);
@@ -104,10 +105,12 @@ json_t *proof_verify(struct span text, const struct genesis *genesis,
 
     if (json == nullptr)
         return proof_report_invalid(PROOF_MALFORMED, detail.text);
-    json_t *report = observation_proof_has_format(json)
-                         ? observation_proof_report(
-                               json, verify_json(json_object_get(json, "anchor"), genesis, demands))
-                         : verify_json(json, genesis, demands);
+    const bool has_entries = observation_proof_has_format(json);
+    uint64_t rules = 0;
+    json_t *report =
+        verify_json(has_entries ? json_object_get(json, "anchor") : json, genesis, demands, &rules);
+    if (has_entries)
+        report = observation_proof_report(json, report, rules);
     json_decref(json);
     return report;
 }

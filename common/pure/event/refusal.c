@@ -6,6 +6,7 @@
 #include "common/pure/base/limits.h"
 
 #define PRUNED_TEXT "PRUNED: the bundle may have taken effect over "
+#define EARLY_STAMP_TEXT "the report needs a stamp of at least "
 #define EVENT_TEXT " (event "
 constexpr unsigned DIGITS_MAX = 18;
 
@@ -36,6 +37,17 @@ struct refusal_text refusal_of_pruned(uint64_t floor, uint64_t age_ms)
     (void)snprintf(out.text, sizeof(out.text),
                    PRUNED_TEXT "%llu ms ago, in a block up to %llu, which this node has pruned",
                    (unsigned long long)age_ms, (unsigned long long)floor);
+    return out;
+}
+
+struct refusal_text refusal_of_early_stamp(uint64_t stamp)
+{
+    struct refusal_text out;
+
+    (void)snprintf(out.text, sizeof(out.text),
+                   EARLY_STAMP_TEXT "%llu, because a removal or a value that came before it has a "
+                                    "later one: check the clocks, and report it again",
+                   (unsigned long long)stamp);
     return out;
 }
 
@@ -115,5 +127,8 @@ struct refusal refusal_decode(const char *error, const char *text)
         refusal.kind = REFUSAL_BY_PREFIX;
     else if (skip(&text, PRUNED_TEXT) && read_number(&text, &refusal.pruned_age_ms))
         refusal.kind = REFUSAL_PRUNED;
+    else if (refusal.err == APM_ERR_TOO_LATE && skip(&text, EARLY_STAMP_TEXT) &&
+             read_number(&text, &refusal.least_stamp))
+        refusal.kind = REFUSAL_EARLY_STAMP;
     return refusal;
 }

@@ -34,6 +34,8 @@ struct refusal_text refusal_of_event(enum outcome outcome, uint32_t event, const
 /* For NOT_CURRENT: the bundle may be in a pruned block. The text gives the least age of those
  * blocks, so a client that signed the bundle more recently knows that it is not among them. */
 struct refusal_text refusal_of_pruned(uint64_t floor, uint64_t age_ms);
+/* For TOO_LATE: a report would have no effect, unless it is signed again with at least `stamp`. */
+struct refusal_text refusal_of_early_stamp(uint64_t stamp);
 
 enum refusal_kind {
     REFUSAL_OTHER,
@@ -42,6 +44,7 @@ enum refusal_kind {
     REFUSAL_UNKNOWN_VERB,  /* a service, asked on its own host, is too old for the query */
     REFUSAL_UNKNOWN_OP,    /* anti-entropy is too old for the `op` of a query or of a report */
     REFUSAL_PRUNED,
+    REFUSAL_EARLY_STAMP,
     REFUSAL_CONNECTIONS,
     REFUSAL_BY_PREFIX, /* the key may read the namespace, but only below its prefixes */
 };
@@ -57,6 +60,7 @@ struct refusal {
     const char *reason; /* the text after the outcome's name, or all of it */
     bool needs_newer_rules;
     uint64_t pruned_age_ms;
+    uint64_t least_stamp;
 };
 
 /* For a query, `text` is the refusal's message. The result borrows from it. */

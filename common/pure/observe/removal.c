@@ -107,6 +107,30 @@ bool removal_was_carried_by(const struct merge *merge, const struct wire_state_e
     return false;
 }
 
+/* A tombstone names the writer of the removal in force, or of the last one while none is. */
+uint64_t removal_known_stamp(const struct merge *merge, const struct wire_state_entry *entry,
+                             uint64_t mark)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry tombstone;
+    uint64_t highest = 0;
+    size_t sizes[3];
+
+    for (size_t i = find_tombstones(entry, &key, sizes); i-- > 0;) {
+        key.size = sizes[i];
+        if (!merge_get(merge, &key, &tombstone))
+            continue;
+        const uint64_t in_force = removed_up_to(&tombstone);
+        uint64_t stamp = in_force;
+        for (size_t k = 0; k < tombstone.value.size / WITNESS_BYTES; k++)
+            if (mark_at(tombstone.value, 2 * k) == mark)
+                stamp = max_u64(stamp, mark_at(tombstone.value, 2 * k + 1));
+        if (tombstone.writer != entry->writer || (in_force != 0 && stamp > in_force))
+            highest = max_u64(highest, stamp);
+    }
+    return highest;
+}
+
 void removal_plan(const struct merge *merge, const struct wire_state_entry *entry)
 {
     UNCLEARED struct entry_key key;

@@ -1,7 +1,7 @@
 /*
  * removal - tombstones, and the sweep that deletes what a removal covers.
  *
- * Pure; private to the merge. A removal's target is an id, one kind of it, or one member of a set.
+ * Pure. A removal's target is an id, one kind of it, or one member of a set.
  * The target's tombstone lists the highest stamp that each validator has carried. Everything up to
  * the stamp that more than f of them have reached is removed, whenever it arrives. In a joint
  * namespace the whole report has its witnesses (witness.h), so a confirmed removal needs no more.
@@ -27,5 +27,9 @@ bool removal_blocks(const struct merge *merge, const struct wire_state_entry *en
 void removal_plan(const struct merge *merge, const struct wire_state_entry *entry);
 bool removal_was_carried_by(const struct merge *merge, const struct wire_state_entry *entry,
                             uint64_t mark);
+/* The highest stamp of a removal that names this put or amount, and that is in force or was carried
+ * by `mark`. A removal by the entry's own writer is left out: that program has ordered the two. */
+uint64_t removal_known_stamp(const struct merge *merge, const struct wire_state_entry *entry,
+                             uint64_t mark);
 
 #endif

@@ -40,6 +40,7 @@ static void summarise(struct report_summary *summary, const struct wire_reported
     const enum fold_rule rule = fold_rule_of(item->kind);
 
     summary->removes |= item->op == REPORT_REMOVE;
+    summary->writes |= item->op != REPORT_REMOVE;
     summary->subtracts |= item->op == REPORT_SUBTRACT;
     summary->has_once |= rule == FOLD_ONCE;
     summary->has_amounts |= report_op_is_amount(item->op);

@@ -55,6 +55,7 @@ bool report_verify(const struct hash *chain, const struct hash *id,
 /* What the items of a report do. */
 struct report_summary {
     bool removes, subtracts, has_once, has_amounts;
+    bool writes;      /* it has other items than removals */
     bool accumulates; /* it has more than last values and totals, which replace earlier ones */
     struct span first_id, last_id; /* in the order of bytes */
 };

@@ -137,9 +137,9 @@ struct to_loop {
         struct admitted_report {
             uint64_t ticket;
             struct reservation reservation;
-            uint64_t n_late;   /* of its author's earlier observations */
-            uint64_t n_newer;  /* values that its removals leave (requests/spared.h) */
-            struct span claim; /* empty before the rules 5, and without a key */
+            uint64_t n_late;               /* of its author's earlier observations */
+            uint64_t n_newer, least_stamp; /* as in requests/stamp_order.h */
+            struct span claim;             /* empty before the rules 5, and without a key */
         } admitted;
         struct {
             struct span space, claim;

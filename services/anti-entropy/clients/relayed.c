@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
@@ -18,7 +19,7 @@ struct relayed_request {
     struct asker asker; /* without a route: `request` is a ticket of admin.h */
     struct wire_observe_relay message;
     struct reservation reservation;
-    uint64_t n_late, n_newer;
+    uint64_t n_late, n_newer, least_stamp;
     size_t size;
     uint8_t frame[];
 };
@@ -146,12 +147,14 @@ void relayed_settle(void *context, uint64_t ticket, enum apm_err err,
     if (ticket == NO_TICKET)
         return;
     const struct relayed_request *request = relayed->requests[ticket];
-    char *text = err == APM_OK ? mem_printf("{\"feed\":\"%s\",\"seq\":%" PRIu64 ",\"late\":%" PRIu64
-                                            ",\"newer\":%" PRIu64 "}",
-                                            hash_to_text(&reply->feed).text, reply->seq,
-                                            request->n_late, request->n_newer)
-                               : mem_printf("%.*s", (int)reply->detail.size,
-                                            (const char *)reply->detail.data);
+    char *text =
+        err == APM_OK
+            ? mem_printf("{\"feed\":\"%s\",\"seq\":%" PRIu64 ",\"late\":%" PRIu64
+                         ",\"newer\":%" PRIu64 ",\"least_stamp\":%" PRIu64 ",\"clock_ms\":%" PRIu64
+                         "}",
+                         hash_to_text(&reply->feed).text, reply->seq, request->n_late,
+                         request->n_newer, request->least_stamp, clock_wall_ms())
+            : mem_printf("%.*s", (int)reply->detail.size, (const char *)reply->detail.data);
 
     channel_to_worker(
         relayed->channel,
@@ -262,6 +265,7 @@ void relayed_write(struct relayed *relayed, const struct admitted_report *admitt
     request->reservation = admitted->reservation;
     request->n_late = admitted->n_late;
     request->n_newer = admitted->n_newer;
+    request->least_stamp = admitted->least_stamp;
     MUST(wire_decode_as(WIRE_signed_report, request->message.report, &report) == WIRE_OK);
     const struct asker asker = {
         .request = admitted->ticket, .is_relayed = true, .makes_room = only_removes(&report)};

@@ -64,11 +64,12 @@ static void ask(struct exchange *exchange, uint32_t peer, const struct hash *aft
     pull->request = ++exchange->last_request;
     pull->deadline_ms = exchange->input->now_ms + ANSWER_MS;
     pull->after = *after;
+    pull->digest = feed_digest(exchange->positions, n);
     action->message.id = WIRE_digest;
     action->message.digest = (struct wire_digest){
         .request = pull->request,
         .after = *after,
-        .digest = feed_digest(exchange->positions, n),
+        .digest = pull->digest,
     };
 }
 
@@ -209,6 +210,7 @@ static enum strike_reason note_head(struct exchange *exchange, struct pull *pull
 
     if (reason != STRIKE_NONE || feed == nullptr || feed->is_damaged)
         return reason;
+    feed->peer_sizes[pull - exchange->pulls] = head.size;
     const struct feed_position position = {.feed = feed->id, .size = head.size, .root = head.root};
     if (pull->n_theirs > 0 &&
         feed_id_cmp(&pull->theirs[pull->n_theirs - 1].feed, &position.feed) >= 0)
@@ -233,8 +235,22 @@ static bool note_heads(struct exchange *exchange, uint32_t from, const struct bl
     return true;
 }
 
+/* The peer has what this node had when it asked. If that has changed, the next answer tells. */
+static void note_equal_sizes(struct exchange *exchange, uint32_t from)
+{
+    const struct pull *pull = &exchange->pulls[from];
+    const struct feeds_page page = {.after = pull->after};
+    const uint32_t n = feeds_collect(&exchange->feeds, &page, exchange->positions);
+    const struct hash digest = feed_digest(exchange->positions, n);
+
+    for (uint32_t i = 0; i < n && hash_eq(&digest, &pull->digest); i++)
+        feeds_find(&exchange->feeds, &exchange->positions[i].feed)->peer_sizes[from] =
+            exchange->positions[i].size;
+}
+
 static void on_equal(struct exchange *exchange, uint32_t from)
 {
+    note_equal_sizes(exchange, from);
     strikes_forgive(&exchange->strikes, from);
     exchange_note_met(exchange, from);
     stop(exchange, from);

@@ -138,10 +138,11 @@ struct pull {
     uint64_t request;
     uint64_t deadline_ms;
     uint64_t received;
-    bool is_waiting;   /* for room in the store */
-    bool is_useful;    /* this exchange brought records */
-    struct hash after; /* the page of the frontier asked for; zero: the first */
-    struct hash next;  /* the page after it */
+    bool is_waiting;    /* for room in the store */
+    bool is_useful;     /* this exchange brought records */
+    struct hash after;  /* the page of the frontier asked for; zero: the first */
+    struct hash digest; /* of that page here, when it was asked for */
+    struct hash next;   /* the page after it */
     uint32_t n_theirs;
     struct feed_position theirs[FRONTIER_HEADS_MAX]; /* as its verified heads say */
     struct dispute dispute;

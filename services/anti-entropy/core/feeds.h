@@ -40,6 +40,7 @@ struct feed {
     uint64_t shown_size;  /* of the last head of a peer that covered all that was here */
     uint64_t shown_ms;    /* when that came */
     uint64_t loaded_size; /* at the start */
+    uint64_t peer_sizes[VALIDATORS_MAX]; /* how much of it each peer has said that it stores */
     uint64_t resumed_hlc; /* of an own one: in the first head signed since then; 0: none yet */
     uint8_t head[FEED_HEAD_BYTES_MAX];
     size_t head_size;

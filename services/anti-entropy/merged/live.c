@@ -44,6 +44,26 @@ uint64_t live_tenant_of(const struct merged_state *state, const struct key *key,
     return 2 * number + 1; /* never BACKLOG_OWN_RECORDS */
 }
 
+/* ---- stamps ---- */
+
+/* No honest node accepts a stamp that is further ahead. */
+static void raise_stamp(const struct merged_state *state, uint64_t *newest, uint64_t stamp)
+{
+    const uint64_t highest = feed_hlc(merged_wall_ms(state) + REPORT_AHEAD_MAX_MS + 1, 0);
+
+    *newest = max_u64(*newest, min_u64(stamp, highest));
+}
+
+void live_note_stamps(struct merged_state *state, const struct carried *report)
+{
+    const uint64_t last = report->report.stamp + report->report.items.n - 1;
+
+    if (report->summary.removes)
+        raise_stamp(state, &state->newest_removal, last);
+    if (report->summary.writes)
+        raise_stamp(state, &state->newest_write, last);
+}
+
 /* ---- from the feeds into the backlog ---- */
 
 static void key_of_position(struct entry_key *key, const struct merged_feed *feed)
@@ -85,6 +105,10 @@ static void add_job(struct merged_state *state, struct merged_feed *feed,
     struct span claim = {nullptr, 0};
     size_t cursor = 0;
 
+    if (is_own)
+        raise_stamp(state, &state->newest_write, decoded->record.hlc);
+    else
+        live_note_stamps(state, &decoded->carried);
     (void)blobs_next(&decoded->carried.claims, &cursor, &claim);
     const struct merge_job job = {
         .seq = row->number,
@@ -357,6 +381,10 @@ void live_load(struct merged_state *state, bool keeps_backlog)
     state->is_changing = true;
     state->has_shown_too_little = false;
     state->unanchored_work = state->unanchored_ms = 0;
+    /* The stored state has reports that did not pass through the backlog. */
+    const uint64_t ahead_ms = state->is_loaded ? 0 : REPORT_AHEAD_MAX_MS;
+    raise_stamp(state, &state->newest_removal, feed_hlc(merged_wall_ms(state) + ahead_ms, 0));
+    raise_stamp(state, &state->newest_write, feed_hlc(merged_wall_ms(state), 0));
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         struct merged_feed *feed = state->feeds[i];
         feed->shown = state->is_loaded && feed->shown <= feed->read ? feed->read : feed->size;

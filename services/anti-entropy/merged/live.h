@@ -27,6 +27,9 @@ uint32_t live_merge_queue(struct merged_state *state, struct merge_queue *queue)
 /* One slice of the entries whose time has come, if there are any. */
 void live_release(struct merged_state *state);
 
+/* Raises `newest_removal` and `newest_write`. */
+void live_note_stamps(struct merged_state *state, const struct carried *report);
+
 /* The tenant in whose queues a key's reports wait. `claim` may be empty. */
 uint64_t live_tenant_of(const struct merged_state *state, const struct key *key, struct span claim);
 /* Reports without a claim do not name their tenant, but the node that accepts them knows it. */

@@ -89,6 +89,8 @@ struct merged_state {
     } tenant_hints[MERGED_TENANT_HINTS];
     uint64_t merge_ms; /* when to read the feeds' new records; 0: there are none */
     uint64_t written_ms;
+    /* No removal, and no write, that this node has admitted or read has a higher stamp. */
+    uint64_t newest_removal, newest_write;
     uint64_t shared_until_ms; /* until then, a reader or a second tenant is likely to come */
     /* What the live state has taken since it was loaded. The next draft takes about as much. */
     uint64_t unanchored_work, unanchored_ms;

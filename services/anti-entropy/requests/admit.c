@@ -4,11 +4,12 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "common/pure/event/refusal.h"
 #include "common/pure/observe/witness.h"
 #include "services/anti-entropy/merged/awaited.h"
 #include "services/anti-entropy/merged/live.h"
 #include "services/anti-entropy/requests/room.h"
-#include "services/anti-entropy/requests/spared.h"
+#include "services/anti-entropy/requests/stamp_order.h"
 
 /* A tenant is slowed down once it has so much room, or work of this age, waiting at this node. */
 #define AHEAD_BYTES_MAX (4u * MIB)
@@ -22,8 +23,6 @@ constexpr unsigned REST_FACTOR = 8;
 constexpr unsigned REST_MS_MAX = 500;
 #define LARGE_BYTES (256u * KIB)
 constexpr unsigned PATIENCE_MS = 2000;
-/* A report that is older on its arrival probably comes from a slow clock. */
-constexpr unsigned EARLY_STAMP_MS = 100;
 /* The room of an item beside its bytes, at most. */
 constexpr unsigned ITEM_ROOM_MAX = 800;
 
@@ -248,19 +247,27 @@ static enum apm_err check_wanted(struct admission *self)
                : explain(&self->detail, APM_ERR_REJECTED, "the report needs no endorsement");
 }
 
-/* The value that a removal with an early stamp leaves may be stored, and still wait for the merge.
- * The count is only a warning, so the removal waits for it briefly and is never refused. */
-static enum apm_err count_newer(struct admission *self, uint64_t *ret_n)
+/* A report that only removes is never refused for its stamp, because a clean-up backdates it on
+ * purpose. Its answer names the stamp instead, and it waits only briefly for the merge. */
+static enum apm_err check_order(struct admission *self, struct stamp_order *ret_order)
 {
-    const bool is_early = feed_hlc_ms(self->report->stamp) + EARLY_STAMP_MS < clock_wall_ms();
+    const struct carried *report = &self->request->checked;
+    const bool writes = report->summary.writes;
+    struct awaited about_ids = self->awaited;
 
-    if (is_early && self->report->items.n <= SPARED_ITEMS_MAX &&
-        clock_mono_ms() < self->request->came_ms + PATIENCE_MS / 4 &&
-        !awaited_merge(self->state, &self->awaited))
+    if (is_endorsement(self) || !stamp_order_is_in_doubt(self->state, report))
+        return APM_OK;
+    const bool waits = writes || (self->report->items.n <= STAMP_ORDER_REMOVALS_MAX &&
+                                  clock_mono_ms() < self->request->came_ms + PATIENCE_MS / 4);
+    about_ids.tenant = 0;
+    if (waits && !awaited_merge(self->state, &about_ids))
         return delay(self, REQUEST_UNFINISHED,
                      "this node is still merging its stored observations");
-    *ret_n = spared_count(self->state, self->report);
-    return APM_OK;
+    *ret_order = stamp_order_check(self->state, report, waits);
+    if (!writes || ret_order->least_stamp == 0)
+        return APM_OK;
+    return explain(&self->detail, APM_ERR_TOO_LATE, "%s",
+                   refusal_of_early_stamp(ret_order->least_stamp).text);
 }
 
 static enum apm_err admit_with(struct admission *self, struct span payer)
@@ -296,9 +303,9 @@ static enum apm_err admit_with(struct admission *self, struct span payer)
     uint64_t n_late = room_usage_of(state, self->report->space, key).count;
     if (!key_eq(&claim->origin, key))
         n_late += room_usage_of(state, self->report->space, &claim->origin).count;
-    uint64_t n_newer = 0;
-    if (err == APM_OK && summary->removes && !is_endorsement(self))
-        err = count_newer(self, &n_newer);
+    struct stamp_order order = {0, 0};
+    if (err == APM_OK)
+        err = check_order(self, &order);
     if (err != APM_OK || !tables_are_good(state->tables))
         return err;
     const struct pace_facts facts = {clock_mono_ms(), state->base.is.number,
@@ -307,12 +314,14 @@ static enum apm_err admit_with(struct admission *self, struct span payer)
                     self->report->items.n + self->request->relay.report.size / KIB))
         anchorer_want(self->admitter->anchorer, facts.now_ms + REPORT_AGE_MAX_MS);
     self->admitted->unwritten += room.of_share;
+    live_note_stamps(state, &self->request->checked);
     merged_emit(state, (struct to_loop){
                            .kind = TO_LOOP_ADMITTED,
                            .admitted = {self->request->ticket,
                                         {place, room.of_share, is_large(self) ? facts.now_ms : 0},
                                         n_late,
-                                        n_newer,
+                                        order.n_newer,
+                                        order.least_stamp,
                                         record->claim}});
     return APM_OK;
 }

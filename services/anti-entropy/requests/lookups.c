@@ -106,6 +106,29 @@ enum apm_err lookup_late(struct reading *reading)
     return APM_OK;
 }
 
+/* ---- removals ---- */
+
+static bool note_removal(void *context, const struct table_row *,
+                         const struct wire_state_entry *tombstone)
+{
+    struct reading *reading = context;
+    const uint64_t newest_ms =
+        max_u64(json_u64(reading->answer, "removed_ms"), feed_hlc_ms(tombstone->stamp));
+
+    json_object_set_new(reading->answer, "removed_ms", json_integer((json_int_t)newest_ms));
+    return true;
+}
+
+enum apm_err lookup_removed(struct reading *reading)
+{
+    if (reading->request->relay.tenant != 0 || json_text(reading->args, "id")[0] == 0)
+        return explain(&reading->detail, APM_ERR_DENIED,
+                       "only a node's operators may ask this, and only about one id");
+    reading->next.bytes[0] = reading->end.bytes[0] = RANGE_TOMBSTONE;
+    reading_scan(reading, &reading->state->live, note_removal);
+    return APM_OK;
+}
+
 /* ---- files ---- */
 
 static bool add_piece(void *context, const struct table_row *, const struct wire_state_entry *entry)

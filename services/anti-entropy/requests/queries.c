@@ -17,20 +17,59 @@ constexpr unsigned PAGE_VALUES_MAX = 1000;
 /* So long a query waits for a state that is being loaded, merged or fetched. */
 constexpr unsigned PATIENCE_MS = 3000;
 
+static enum apm_err list_values(struct reading *reading)
+{
+    return reading_each_prefix(reading, values_list);
+}
+
+static enum apm_err list_conflicts(struct reading *reading)
+{
+    return reading_each_prefix(reading, lookup_conflicts);
+}
+
+static enum apm_err list_late(struct reading *reading)
+{
+    return reading_each_prefix(reading, lookup_late);
+}
+
+/* An operation whose name ends in -within reads below each of "prefixes", which consensus has
+ * checked. It has its own name so that an older service refuses it instead of reading all. */
 static const struct operation {
     const char *name;
     enum apm_err (*answer)(struct reading *reading);
     const char *list; /* the member that holds its items */
+    bool has_prefixes;
 } operations[] = {
-    {"list", values_list, "values"},
-    {"watch", watch_read, "values"},
-    {"conflicts", lookup_conflicts, "conflicts"},
-    {"late", lookup_late, "late"},
-    {"usage", usage_list, "usage"},
-    {"file", lookup_file, nullptr},
-    {"anchor", lookup_anchor, nullptr},
-    {"proof", lookup_proof, "entries"},
+    {"list", list_values, "values", false},
+    {"list-within", list_values, "values", true},
+    {"watch", watch_read, "values", false},
+    {"watch-within", watch_read, "values", true},
+    {"conflicts", list_conflicts, "conflicts", false},
+    {"conflicts-within", list_conflicts, "conflicts", true},
+    {"late", list_late, "late", false},
+    {"late-within", list_late, "late", true},
+    {"usage", usage_list, "usage", false},
+    {"removed", lookup_removed, nullptr, false},
+    {"file", lookup_file, nullptr, false},
+    {"anchor", lookup_anchor, nullptr, false},
+    {"proof", lookup_proof, "entries", false},
 };
+
+static enum apm_err select_prefixes(struct reading *reading)
+{
+    const json_t *prefixes = json_object_get(reading->args, "prefixes");
+    bool is_valid = json_is_array(prefixes) && json_text(reading->args, "id")[0] == 0 &&
+                    json_text(reading->args, "prefix")[0] == 0;
+
+    for (size_t i = 0; i < json_array_size(prefixes); i++) {
+        const size_t size = json_string_length(json_array_get(prefixes, i));
+        is_valid &= size > 0 && size <= OBSERVATION_ID_BYTES_MAX;
+    }
+    reading->prefixes = prefixes;
+    return is_valid ? APM_OK
+                    : explain(&reading->detail, APM_ERR_BAD_INPUT,
+                              "prefixes: must be a list of prefixes, in place of id and prefix");
+}
 
 static enum apm_err select_keys(struct reading *reading)
 {
@@ -72,6 +111,8 @@ static enum apm_err read_state(struct reading *reading)
     if (operation->list != nullptr)
         json_object_set(reading->answer, operation->list, reading->list);
     enum apm_err err = select_keys(reading);
+    if (err == APM_OK && operation->has_prefixes)
+        err = select_prefixes(reading);
     if (err == APM_OK)
         err = operation->answer(reading);
     if (reading->next.size > 0) {

@@ -23,6 +23,7 @@ struct reading {
 
     const json_t *args;
     struct span space, kind;
+    const json_t *prefixes; /* of the ids, in order and disjoint; nullptr: only `prefix` selects */
     struct entry_key prefix, end; /* of the keys in RANGE_VALUE */
     struct entry_key next;        /* where a page begins; afterwards the next page, or empty */
     json_t *answer, *list;
@@ -39,6 +40,9 @@ bool reading_is_full(const struct reading *reading);
 bool reading_wants(const struct reading *reading, struct span key);
 /* False: the text is no key in hex. */
 bool reading_resume(struct reading *reading, const char *text);
+/* Calls `read` for the selected keys from `next` on, once for each of `prefixes`, until the page is
+ * full. `next` never names a key outside of them. */
+enum apm_err reading_each_prefix(struct reading *reading, enum apm_err (*read)(struct reading *));
 /* Visits the entries from `next` to `end`, and empties `next` first. */
 void reading_scan(struct reading *reading, struct cache *cache, cache_visit *visit);
 

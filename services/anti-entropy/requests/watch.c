@@ -6,6 +6,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/proof/entry_json.h"
 #include "services/anti-entropy/requests/values.h"
@@ -25,13 +26,23 @@ void watch_changed(struct changes *changes, struct span key)
     change->size = size;
 }
 
+/* A watch begins again when the reader's prefixes change, because its list no longer fits them. */
+static uint64_t era_of(const struct reading *reading)
+{
+    uint64_t era = reading->changes->era;
+
+    for (size_t i = 0; i < json_array_size(reading->prefixes); i++)
+        era ^= mark_of(log_text(json_string_value(json_array_get(reading->prefixes, i))));
+    return era;
+}
+
 /* A cursor is ERA.CHANGE.KEY in hex, with a key only while the first list is not complete. */
 static bool read_cursor(struct reading *reading, uint64_t *ret_at, bool *ret_is_listing)
 {
     const struct changes *changes = reading->changes;
     char *end = nullptr;
 
-    if (strtoull(json_text(reading->args, "cursor"), &end, 16) != changes->era || *end != '.')
+    if (strtoull(json_text(reading->args, "cursor"), &end, 16) != era_of(reading) || *end != '.')
         return false;
     uint64_t at = strtoull(end + 1, &end, 16);
     if (reading->request->seen != 0)
@@ -84,14 +95,14 @@ enum apm_err watch_read(struct reading *reading)
 {
     const struct changes *changes = reading->changes;
     const uint64_t hold_ms = json_u64(reading->args, "hold_ms");
-    const uint64_t era = changes->era;
+    const uint64_t era = era_of(reading);
     uint64_t at = changes->n;
     bool is_listing = true;
     struct buf cursor;
 
     const bool is_reset = !read_cursor(reading, &at, &is_listing);
     if (is_listing)
-        (void)values_list(reading);
+        (void)reading_each_prefix(reading, values_list);
     else
         at = read_changes(reading, at);
     reading->waits = !is_listing && json_array_size(reading->list) == 0 &&

@@ -407,7 +407,8 @@ static enum apm_err look_for_record(const struct invocation *invocation, struct 
 
 enum apm_err observation_put(const struct invocation *invocation,
                              const struct wire_observe_put *put,
-                             struct observation_place *ret_place, struct command_error *ret_error)
+                             struct observation_place *ret_place, char *ret_node,
+                             struct command_error *ret_error)
 {
     struct writing writing = {.put = put, .began_ms = clock_wall_ms()};
     struct invocation same = *invocation;
@@ -421,5 +422,7 @@ enum apm_err observation_put(const struct invocation *invocation,
     }
     if (err == APM_OK)
         *ret_place = writing.place;
+    if (err == APM_OK && ret_node != nullptr)
+        memcpy(ret_node, writing.node, sizeof(writing.node));
     return err;
 }

@@ -23,10 +23,11 @@ struct observation_question {
                                            const struct observation_question *question,
                                            struct buf *ret_frame, struct command_error *ret_error);
 
-/* Which record it became. It is written once, also if the service restarts meanwhile. */
+/* Which record it became. It is written once, also if the service restarts meanwhile.
+ * `ret_node` is as in a question. */
 [[nodiscard]] enum apm_err observation_put(const struct invocation *invocation,
                                            const struct wire_observe_put *put,
-                                           struct observation_place *ret_place,
+                                           struct observation_place *ret_place, char *ret_node,
                                            struct command_error *ret_error);
 
 /* What the service said in its reply's `error` and `detail`. */

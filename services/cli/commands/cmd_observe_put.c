@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/json/json_input.h"
 #include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/file.h"
@@ -10,6 +11,7 @@
 #include "common/pure/feed/feed_share.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/output/output_json.h"
+#include "services/cli/observe/node_write.h"
 #include "services/cli/observe/reporting.h"
 
 /* Leaves room for indentation and escapes. */
@@ -45,33 +47,45 @@ static struct span option_text(const struct invocation *invocation, enum option 
     return log_text(text != nullptr ? text : otherwise);
 }
 
-static void print(const struct invocation *invocation, const struct observation_place *place)
+static void print(const struct invocation *invocation, const json_t *result)
 {
-    struct hash_text feed = hash_to_text(&place->feed);
+    if (say_is_json(invocation))
+        output_json(result);
+    else
+        (void)printf("%s %llu\n", json_text(result, "feed"),
+                     (unsigned long long)json_u64(result, "seq"));
+}
 
-    if (!say_is_json(invocation)) {
-        (void)printf("%s %llu\n", feed.text, (unsigned long long)place->seq);
+static void write_record(struct observer *observer, const struct wire_observe_put *put)
+{
+    struct observation_place place;
+
+    node_write_await_removals(observer);
+    if (observation_put(observer->invocation, put, &place, observer->node, &observer->error) !=
+        APM_OK)
         return;
-    }
-    json_t *json =
-        json_pack("{s:s, s:I, s:i}", "feed", feed.text, "seq", (json_int_t)place->seq, "nodes", 1);
-    output_json(json);
-    json_decref(json);
+    json_t *result = json_pack("{s:s, s:I}", "feed", hash_to_text(&place.feed).text, "seq",
+                               (json_int_t)place.seq);
+    if (node_write_await_copies(observer, result) == APM_OK)
+        print(observer->invocation, result);
+    json_decref(result);
 }
 
 static int put_as_node(const struct invocation *invocation, json_t *json)
 {
-    struct command_error error = {0};
-    struct observation_place place;
+    struct observer observer;
+    struct command_error *error = &observer.error;
     struct buf payload;
 
+    if (observer_open(invocation, APM2_OBSERVE_GET, false, &observer) != APM_OK)
+        return observer_close(&observer);
     buf_init(&payload, OBSERVATION_BYTES_MAX);
     json_sort_members(json);
     enum apm_err err = msgpack_of_json(json, &payload);
     if (err != APM_OK) {
-        (void)command_fail(&error, err, "the payload has more than %u bytes, or is too deep",
+        (void)command_fail(error, err, "the payload has more than %u bytes, or is too deep",
                            OBSERVATION_BYTES_MAX);
-        command_hint(&error, "record it as a file, with --file");
+        command_hint(error, "record it as a file, with --file");
     }
     const struct wire_observe_put put = {
         .space = option_text(invocation, OPTION_namespace, "kernel"),
@@ -80,15 +94,13 @@ static int put_as_node(const struct invocation *invocation, json_t *json)
         .payload = buf_span(&payload),
     };
     if (err == APM_OK && feed_share_of(put.space) == SHARE_GOVERNANCE)
-        err = command_fail(&error, APM_ERR_USAGE,
+        err = command_fail(error, APM_ERR_USAGE,
                            "--namespace: " FEEDS_GOVERNANCE " is reserved for proposals and "
                            "approvals; choose another namespace");
     if (err == APM_OK)
-        err = observation_put(invocation, &put, &place, &error);
-    if (err == APM_OK)
-        print(invocation, &place);
+        write_record(&observer, &put);
     buf_release(&payload);
-    return say_error(invocation, &error);
+    return observer_close(&observer);
 }
 
 /* A name that is not UTF-8 is left out. */
@@ -132,7 +144,7 @@ int cmd_observe_put(const struct invocation *invocation)
     if (read_json(invocation->n_args > 0 ? invocation->args[0] : "{}", &json, &error) != APM_OK ||
         (has_file && describe_file(invocation, &file, json, &error) != APM_OK)) {
         code = say_error(invocation, &error);
-    } else if (is_carried || observer_is_client(invocation)) {
+    } else if (is_carried || !node_write_is_asked(invocation)) {
         char *text = observer_text(json);
         code = reporting_send(invocation, &(struct apm2_observation){
                                               .id = invocation->option[OPTION_id],

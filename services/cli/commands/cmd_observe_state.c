@@ -60,8 +60,7 @@ static void print(struct observer *observer, const struct state *state)
     if (has_digest)
         (void)printf("digest %s of %llu observations\n", text.text,
                      (unsigned long long)state->n_records);
-    else
-        observer_print_nodes(state->n_nodes);
+    observer_print_nodes(state->n_nodes);
 }
 
 static void read_stored(struct observer *observer, struct state *state)

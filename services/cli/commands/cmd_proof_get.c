@@ -5,16 +5,19 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
 #include "common/platform/proof/proof.h"
+#include "common/platform/proof/proof_content.h"
 #include "common/pure/base/text.h"
 #include "services/cli/cluster/read_session.h"
 #include "services/cli/cluster/session_key.h"
 #include "services/cli/ledger/archive_record.h"
+#include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/submitter.h"
 #include "services/cli/observe/observer.h"
 
 constexpr unsigned PROOF_TIMEOUT_MS = 10000;
+constexpr unsigned OTHER_EVENTS_SHOWN_MAX = 20;
 
 static enum apm_err read_options(const struct invocation *invocation,
                                  struct apm2_proof_options *options, struct command_error *error)
@@ -32,7 +35,8 @@ static enum apm_err read_options(const struct invocation *invocation,
         .bundle = invocation->n_args > 0 ? invocation->args[0] : nullptr,
         .with_content = has_option(invocation, OPTION_content),
         .without_voters = has_option(invocation, OPTION_without_voters),
-        .flags = has_option(invocation, OPTION_party) ? APM2_PROOF_PARTY : 0,
+        .flags =
+            APM2_PROOF_WHOLE_BUNDLE | (has_option(invocation, OPTION_party) ? APM2_PROOF_PARTY : 0),
     };
     if (invocation->n_args + is_lease + is_object + has_option(invocation, OPTION_seq) != 1)
         return command_fail(
@@ -108,11 +112,32 @@ static enum apm_err save(const char *path, const char *text, struct command_erro
     return err == APM_OK ? err : command_fail(error, err, "%s: %s", path, file_write_err_text(err));
 }
 
+/* The library batches the calls of a session, so a record's bundle may have unrelated events. */
+static enum apm_err confirm_other_events(const struct invocation *invocation, const char *text,
+                                         struct command_error *error)
+{
+    json_t *others = has_option(invocation, OPTION_content) ? proof_other_events(text) : nullptr;
+    const size_t n = json_array_size(others);
+    char what[96];
+
+    for (size_t i = 0; i < n && i < OTHER_EVENTS_SHOWN_MAX && !say_is_json(invocation); i++)
+        (void)fprintf(stderr, "apm2: reveals: %s %s\n",
+                      json_text(json_array_get(others, i), "type"),
+                      json_text(json_array_get(others, i), "resource"));
+    json_decref(others);
+    (void)snprintf(what, sizeof(what),
+                   "The proof also reveals %zu other event%s of the record's bundle", n,
+                   n == 1 ? "" : "s");
+    return n > 0 ? confirm(invocation, what, error) : APM_OK;
+}
+
 static enum apm_err hand_over(const struct invocation *invocation, const char *text,
                               const json_t *report, struct command_error *error)
 {
     const char *path = invocation->option[OPTION_output];
 
+    if (confirm_other_events(invocation, text, error) != APM_OK)
+        return error->err;
     if (path == nullptr || strcmp(path, "-") == 0) {
         (void)fputs(text, stdout);
         return APM_OK;
@@ -122,8 +147,6 @@ static enum apm_err hand_over(const struct invocation *invocation, const char *t
         output_json(report);
     else if (err == APM_OK)
         (void)printf("%s\n", json_text(report, "sentence"));
-    if (err == APM_OK && !say_is_json(invocation) && json_object_get(report, "warning") != nullptr)
-        (void)printf("warning: %s\n", json_text(report, "warning"));
     return err;
 }
 
@@ -173,21 +196,18 @@ static int prove_observation(const struct invocation *invocation)
         if (has_option(invocation, others[i]) || invocation->n_args > 0 ||
             !has_option(invocation, OPTION_observation))
             return say_usage(invocation, "name one thing to prove: --observation ID goes only with "
-                                         "--kind, --member, --complete and --namespace");
+                                         "--kind, --member, --complete, --stale and --namespace");
     if (observer_open(invocation, APM2_OBSERVE_PROOF, true, &observer) != APM_OK)
         return observer_close(&observer);
     observer.query.id = invocation->option[OPTION_observation];
     observer.query.member = invocation->option[OPTION_member];
     observer.query.complete = has_option(invocation, OPTION_complete);
+    observer.query.flags = has_option(invocation, OPTION_stale) ? APM2_OBSERVE_STALE : 0;
     if (apm2_call_observations(observer.session.session, &observer.query, &call, &why) &&
         apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, &why))
         (void)deliver(invocation, observer.session.chain, apm2_call_json(call), &observer.error);
     else if (command_fail_detail(&observer.error, &why) == APM_ERR_PRUNED)
         command_hint(&observer.error, "make a new anchor on a node's host: apm2 observe anchor");
-    if (observer.error.err == APM_OK && apm2_call_proof_is_outdated(call))
-        (void)fputs("apm2: note: this proof may show an older value, because newer writes were not "
-                    "anchored in time: ask again later, or see apm2 sync status\n",
-                    stderr);
     apm2_call_close(&call);
     return observer_close(&observer);
 }
@@ -210,7 +230,8 @@ int cmd_proof_get(const struct invocation *invocation)
         return say_usage(invocation, "--party needs the validators; from an archive, prove the "
                                      "SignerNamed or PartyNamed after the record, with --content");
     if (has_option(invocation, OPTION_observation) || has_option(invocation, OPTION_kind) ||
-        has_option(invocation, OPTION_member) || has_option(invocation, OPTION_complete))
+        has_option(invocation, OPTION_member) || has_option(invocation, OPTION_complete) ||
+        has_option(invocation, OPTION_stale))
         return prove_observation(invocation);
     if (read_options(invocation, &options, &error) != APM_OK)
         return say_error(invocation, &error);

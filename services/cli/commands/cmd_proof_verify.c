@@ -44,8 +44,6 @@ static int report(const struct invocation *invocation, json_t *result)
         output_json(result);
     else
         (void)printf("%s\n", json_text(result, "sentence"));
-    if (!say_is_json(invocation) && json_object_get(result, "warning") != nullptr)
-        (void)printf("warning: %s\n", json_text(result, "warning"));
     json_decref(result);
     return is_valid ? 0 : apm_err_exit(APM_ERR_FAILED);
 }

@@ -128,10 +128,12 @@ static enum apm_err put_twice(const struct invocation *invocation,
     struct board_places places = {0};
 
     observation.space = log_text(FEEDS_GOVERNANCE);
-    enum apm_err err = observation_put(invocation, &observation, &places.reserved, &of_reserved);
+    enum apm_err err =
+        observation_put(invocation, &observation, &places.reserved, nullptr, &of_reserved);
     observation.space = log_text(NAMESPACE_KERNEL);
     bool has_answered = err == APM_OK || err == APM_ERR_NOT_FOUND || err == APM_ERR_REJECTED;
-    if (has_answered && observation_put(invocation, &observation, &places.copy, &of_copy) == APM_OK)
+    if (has_answered &&
+        observation_put(invocation, &observation, &places.copy, nullptr, &of_copy) == APM_OK)
         err = APM_OK;
     if (err == APM_OK)
         *ret_places = places;

@@ -92,7 +92,6 @@ static void print_result(const struct cleanup *self)
                       "apm2: %" PRIu64 " values stay, because nodes of 0.3.0 do not tell their "
                       "last write: upgrade the nodes\n",
                       self->n_undated);
-    reporting_warn_of_newer(self->n_newer);
     if (!say_is_json(self->observer.invocation)) {
         print_counts(self, stdout);
         (void)putchar('\n');

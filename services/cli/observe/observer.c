@@ -34,6 +34,7 @@ static enum apm_err open_session(struct observer *self)
 
     if (cluster_open(&asked, &cluster, &self->error) != APM_OK)
         return self->error.err;
+    asked.option[OPTION_stale] = nullptr; /* of a proof: it concerns the anchor, not the nodes */
     if (self->query.copies > 1 || self->query.what == APM2_OBSERVE_PROOF)
         asked.option[OPTION_confirmed] = "";
     else if (cluster.actor_key[0] == 0)
@@ -66,7 +67,11 @@ enum apm_err observer_open(const struct invocation *invocation, enum apm2_observ
         parse_ms(invocation, OPTION_since, &period_ms, error) != APM_OK ||
         parse_ms(invocation, OPTION_timeout, &query->timeout_ms, error) != APM_OK)
         return error->err;
-    query->copies = (uint32_t)copies;
+    if (copies > 1 && has_option(invocation, OPTION_trust_node))
+        return command_fail(
+            error, APM_ERR_USAGE,
+            "--copies asks several nodes, and --trust-node one: give only one of them");
+    query->copies = has_option(invocation, OPTION_trust_node) ? 1 : (uint32_t)copies;
     query->since_ms =
         period_ms > 0 && period_ms < clock_wall_ms() ? clock_wall_ms() - period_ms : 0;
     ret_observer->after = has_option(invocation, OPTION_after)
@@ -255,8 +260,7 @@ static void print_end(const struct observer *observer, const char *member, uint6
     }
     if (n == 0)
         (void)printf("no %s\n", strcmp(member, "late") == 0 ? "late writes" : member);
-    if (observer->session.session != nullptr)
-        observer_print_nodes(n_nodes);
+    observer_print_nodes(n_nodes);
 }
 
 void observer_print_nodes(uint64_t n_nodes)

@@ -11,6 +11,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/observe/report.h"
 #include "services/cli/cluster/observation.h"
+#include "services/cli/observe/node_write.h"
 #include "services/cli/submit/submitter.h"
 #include "services/libapm2/apm2_command.h"
 #include "common/platform/os/explain.h"
@@ -56,7 +57,8 @@ static json_t *send_signed(struct observer *observer, const struct apm2_report *
             error, "apm2 observe usage shows who takes the room, and apm2 observe remove frees it");
     if (error->err == APM_ERR_UNDECIDED)
         command_hint(error,
-                     "a put or a removal can be repeated; so can an addition with --request-id");
+                     "a put or a removal can be repeated; so can an addition with --request-id. "
+                     "--copies N accepts fewer nodes");
     free(text);
     return result;
 }
@@ -67,13 +69,16 @@ static json_t *send_as_node(struct observer *observer, const struct apm2_report 
     struct buf bytes = {0};
     json_t *result = nullptr;
 
+    node_write_await_removals(observer);
     if (apm2_report_for_node(report, &bytes, &why)) {
         const struct wire_observe_relay relay = {.report = buf_span(&bytes)};
         result = observation_ask_json(observer->invocation,
                                       &(struct observation_question){WIRE_observe_relay, &relay,
-                                                                     WIRE_observe_answer, nullptr},
+                                                                     WIRE_observe_answer,
+                                                                     observer->node},
                                       &observer->error);
-        json_object_set_new(result, "nodes", json_integer(1));
+        json_object_del(result, "least_stamp");
+        json_object_del(result, "clock_ms");
     } else {
         (void)command_fail_detail(&observer->error, &why);
     }
@@ -85,17 +90,10 @@ static json_t *send_as_node(struct observer *observer, const struct apm2_report 
         (void)command_fail(&observer->error, APM_ERR_UNDECIDED,
                            "apm2-anti-entropy has not confirmed the report, which may still count");
     buf_release(&bytes);
-    return result;
-}
-
-void reporting_warn_of_newer(uint64_t n)
-{
-    if (n > 0)
-        (void)fprintf(stderr,
-                      "apm2: %llu value%s written with a later timestamp than the removal's, and "
-                      "stay%s. Unless that was just now, this host's clock is behind the writer's: "
-                      "set the clocks right, and repeat the command\n",
-                      (unsigned long long)n, n == 1 ? " was" : "s were", n == 1 ? "s" : "");
+    if (result == nullptr || node_write_await_copies(observer, result) == APM_OK)
+        return result;
+    json_decref(result);
+    return nullptr;
 }
 
 int reporting_send(const struct invocation *invocation, const struct apm2_observation *item)
@@ -112,7 +110,7 @@ int reporting_send(const struct invocation *invocation, const struct apm2_observ
                                        .copies = observer.query.copies,
                                        .space = observer.query.space,
                                        .timeout_ms = observer.query.timeout_ms};
-    json_t *result = (item->op == APM2_OBSERVE_REMOVE || observer_is_client(invocation)
+    json_t *result = (item->op == APM2_OBSERVE_REMOVE || !node_write_is_asked(invocation)
                           ? send_signed
                           : send_as_node)(&observer, &report);
     const unsigned n_nodes = (unsigned)json_u64(result, "nodes");
@@ -127,7 +125,6 @@ int reporting_send(const struct invocation *invocation, const struct apm2_observ
             "off for too long, stamped before a removal, or accepted by too few validators so far: "
             "see apm2 observe late\n",
             (unsigned long long)json_u64(result, "late"));
-    reporting_warn_of_newer(json_u64(result, "newer"));
     json_decref(result);
     return observer_close(&observer);
 }

@@ -7,12 +7,9 @@
 #include "common/platform/os/buf.h"
 #include "services/cli/observe/observer.h"
 
-/* Signed by the actor if observer_is_client or for a removal, and otherwise by the node on this
- * host. Prints the result, and returns the exit code. */
+/* Signed by the node on this host if node_write_is_asked, and otherwise or for a removal by the
+ * actor. Prints the result, and returns the exit code. */
 int reporting_send(const struct invocation *invocation, const struct apm2_observation *item);
-
-/* Tells on standard error that a removal leaves `n` values, unless that is 0. */
-void reporting_warn_of_newer(uint64_t n);
 
 /* A session that signs with the actor's key and reaches all nodes. */
 [[nodiscard]] enum apm_err reporting_open(struct observer *observer, const char *right,

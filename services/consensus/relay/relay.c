@@ -10,6 +10,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/governance/observations.h"
 #include "services/consensus/query/query.h"
+#include "services/consensus/relay/own_prefixes.h"
 
 /* Bounds the memory for reports of the largest size while anti-entropy does not read. */
 constexpr unsigned QUEUE_MAX = 128;
@@ -22,6 +23,7 @@ constexpr unsigned ROUTE_SIZE_MAX = 512;
 struct return_head {
     uint64_t connection;
     struct key actor;
+    struct hash rights; /* of a read without a prefix: own_prefixes_digest when it was passed on */
     uint8_t is_at_door;
     uint8_t subject;                   /* of a query, like the next two */
     char space[ID_BYTES_MAX + 1];      /* empty: it is a report */
@@ -40,7 +42,19 @@ static bool may_still_read(struct reads *reads, const struct asker *asker,
         (enum read_subject)head->subject,
         .name = span_of(head->name, strnlen(head->name, EVENT_RESOURCE_MAX))};
 
-    return space.size == 0 || reads_permit(reads, asker, space, &item);
+    if (space.size == 0)
+        return true;
+    if (!reads_permit(reads, asker, space, &item))
+        return false;
+    if (item.subject != SUBJECT_ACTIVITY)
+        return true;
+    const struct read_scope scope = reads_scope(reads, asker, space);
+    const struct hash rights = own_prefixes_digest(&scope);
+    if (hash_eq(&rights, &head->rights))
+        return true;
+    reads_refuse(reads, asker, APM_ERR_BUSY, "the key's prefixes have changed meanwhile",
+                 "ask again");
+    return false;
 }
 
 static void on_answer(void *arg, struct span frame)
@@ -93,6 +107,7 @@ void relay_stop(struct relay *relay)
 struct relayed_read {
     const char *space;
     struct read_item item;
+    struct hash rights;
 };
 
 static struct span write_route(const struct asker *asker, const struct relayed_read *read,
@@ -107,6 +122,7 @@ static struct span write_route(const struct asker *asker, const struct relayed_r
     head.is_at_door = client->kind == CLIENT_DOOR;
     if (read != nullptr) {
         head.subject = (uint8_t)read->item.subject;
+        head.rights = read->rights;
         (void)snprintf(head.space, sizeof(head.space), "%s", read->space);
         if (read->item.name.size > 0)
             memcpy(head.name, read->item.name.data,
@@ -173,8 +189,30 @@ static struct read_item item_of_query(const json_t *args)
 
     if (strcmp(json_text(args, "op"), "usage") == 0)
         return (struct read_item){.subject = SUBJECT_CONSORTIUM};
+    if (own_prefixes_apply(args))
+        return (struct read_item){.subject = SUBJECT_ACTIVITY};
     return (struct read_item){SUBJECT_NAME,
                               .name = log_text(id[0] != 0 ? id : json_text(args, "prefix"))};
+}
+
+static void pass_query_on(struct relay *relay, const struct asker *asker,
+                          const struct read_scope *scope, struct relayed_read read,
+                          struct query_args *args)
+{
+    char *narrowed = nullptr;
+
+    if (read.item.subject == SUBJECT_ACTIVITY) {
+        read.rights = own_prefixes_digest(scope);
+        narrowed = own_prefixes_narrow(scope, query_json(args));
+    }
+    const struct span text = narrowed != nullptr ? log_text(narrowed) : args->text;
+    if (text.size > READ_ARGS_BYTES_MAX)
+        reads_refuse(relay->reads, asker, APM_ERR_TOO_LARGE,
+                     "the key has too many prefixes to read them all at once", "name a prefix");
+    else
+        pass_on(relay, asker, &read, (struct wire_observe_relay){.args = text},
+                (struct blobs){.n = 0});
+    free(narrowed);
 }
 
 void relay_query(struct relay *relay, const struct client_ref *client, const struct key *connection,
@@ -196,8 +234,8 @@ void relay_query(struct relay *relay, const struct client_ref *client, const str
         reads_refuse(reads, &asker, APM_ERR_NOT_FOUND,
                      "there is no such namespace: see apm2 namespace list", nullptr);
     else
-        pass_on(relay, &asker, &(struct relayed_read){space, item},
-                (struct wire_observe_relay){.args = request->args.text}, (struct blobs){.n = 0});
+        pass_query_on(relay, &asker, &scope, (struct relayed_read){.space = space, .item = item},
+                      &request->args);
 }
 
 static_assert(FRAME_BYTES_MAX > 3 * CHUNK_ROOM_BYTES, "pass_on encodes a report twice");

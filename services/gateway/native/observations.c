@@ -4,6 +4,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "services/gateway/native/operations.h"
+#include "services/libapm2/apm2_command.h"
 #include "services/libapm2/apm2_observe.h"
 #include "common/pure/base/limits.h"
 
@@ -24,7 +25,8 @@ static const struct shape shape_age = {.kind = SHAPE_NUMBER, .min = 1, .max = SH
 #define KIND_TEXT                                                                                  \
     "Decides how values merge, as in Progress, counter:done, set:hosts or once:result."
 #define COPIES_MEMBER                                                                              \
-    MAY_HAVE("copies", shape_copies, "Fail unless so many nodes store it, or agree.")
+    MAY_HAVE("copies", shape_copies,                                                               \
+             "Nodes that must store it, or agree. The default is f + 1, and n - f for removals.")
 #define INSTANCE_MEMBER MAY_HAVE("instance", shape_id, "Whose running total a counter's value is.")
 #define FILE_MEMBER                                                                                \
     MAY_HAVE("file_base64", shape_base64, "A file. `value` is then an object, or left out.")
@@ -110,7 +112,7 @@ static const struct shape shape_reported = OBJECT_OF(
     MUST_HAVE("feed", shape_hash, "A feed that carries it."),
     MUST_HAVE("seq", shape_number, "Its record there."),
     MUST_HAVE("late", shape_number, "Earlier writes of this key that came too late to count."),
-    MAY_HAVE("newer", shape_number, "1 if a removal leaves a value that has a later timestamp."));
+    MAY_HAVE("newer", shape_number, "How many removals leave a value that was written meanwhile."));
 static const struct shape put_input = OBJECT_OF(
     nullptr, ID_MEMBER, MUST_HAVE("kind", shape_id, KIND_TEXT),
     MAY_HAVE("value", shape_anything, "Any JSON."), FILE_MEMBER, INSTANCE_MEMBER, COPIES_MEMBER);
@@ -206,12 +208,36 @@ static void pass_found(struct job *job, struct apm2_call *call)
     json_decref(answer);
 }
 
+/* The caller's prefixes as a new array, in order and without those that lie within another. */
+static json_t *list_prefixes(const struct caller_grants *grants)
+{
+    json_t *prefixes = json_array();
+
+    for (const char *last = nullptr;;) {
+        const char *least = nullptr;
+        for (uint32_t i = 0; i < grants->n; i++) {
+            const char *own = caller_grant_prefix(&grants->list[i]);
+            if ((last == nullptr || strncmp(own, last, strlen(last)) > 0) &&
+                (least == nullptr || strcmp(own, least) < 0))
+                least = own;
+        }
+        if (least == nullptr)
+            return prefixes;
+        json_array_append_new(prefixes, json_string(least));
+        last = least;
+    }
+}
+
 static void read_as(struct job *job, enum apm2_observe_what what)
 {
+    const struct caller_grants *grants = job->grants;
     const bool has_id = job_has(job, "id");
-    const char *prefix = has_id ? nullptr : job_prefix(job);
+    const char *prefix = nullptr;
+    const bool spans = !has_id && json_text(job->input, "prefix")[0] == 0 &&
+                       caller_grants_narrow(grants, "", &prefix) == PREFIX_SPANS;
 
-    if (!has_id && prefix == nullptr)
+    prefix = has_id || spans ? nullptr : job_prefix(job);
+    if (!has_id && !spans && prefix == nullptr)
         return;
     const struct apm2_observe_query query = {
         .size = sizeof(query),
@@ -226,9 +252,15 @@ static void read_as(struct job *job, enum apm2_observe_what what)
         .wait_ms = job_number(job, "wait_ms", shape_hold.max / 2),
         .member = job_text(job, "member"),
         .complete = json_flag(job->input, "complete"),
+        .flags = json_flag(job->input, "stale") ? APM2_OBSERVE_STALE : 0,
         .timeout_ms = what == APM2_OBSERVE_PROOF ? 0 : job->timeout_ms};
-    job_await(job, apm2_call_observations(job->session, &query, &job->call, &job->why),
-              what == APM2_OBSERVE_GET ? pass_found : job_pass_json);
+    json_t *prefixes = spans ? list_prefixes(grants) : nullptr;
+    job_await(
+        job,
+        spans ? apm2_call_observations_within(job->session, &query, prefixes, &job->call, &job->why)
+              : apm2_call_observations(job->session, &query, &job->call, &job->why),
+        what == APM2_OBSERVE_GET ? pass_found : job_pass_json);
+    json_decref(prefixes);
 }
 
 #define NAME_MEMBERS                                                                               \
@@ -278,7 +310,8 @@ static const struct shape id_input = OBJECT_OF(nullptr, ID_MEMBER, ONLY_KIND, CO
 static const struct shape proof_input = OBJECT_OF(
     nullptr, ID_MEMBER, ONLY_KIND,
     MAY_HAVE("member", shape_member, "Only this member of the set `kind`, as JSON."),
-    MAY_HAVE("complete", shape_flag, "Also prove that the set or counter has no other entries."));
+    MAY_HAVE("complete", shape_flag, "Spells out that a set or a counter is proven whole."),
+    MAY_HAVE("stale", shape_flag, "Prove the anchored value although newer writes wait."));
 static const struct shape list_input =
     OBJECT_OF(nullptr, SELECTION_MEMBERS, AFTER_MEMBER, COPIES_MEMBER);
 static const struct shape late_input = OBJECT_OF(nullptr, SELECTION_MEMBERS, AFTER_MEMBER);

@@ -1,6 +1,8 @@
 /* Proofs: files that anybody can check with genesis alone. */
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
+#include "common/platform/proof/proof_content.h"
 #include "services/gateway/native/confine.h"
 #include "services/gateway/native/operations.h"
 
@@ -18,16 +20,17 @@ static const struct shape shape_proof = {.kind = SHAPE_OBJECT, .title = "Proof"}
 
 static void prove(struct job *job, job_fn *then)
 {
-    const struct apm2_proof_options options = {.size = sizeof(options),
-                                               .resource = job_text(job, "resource"),
-                                               .object = job_text(job, "name"),
-                                               .nonce = job_text(job, "nonce"),
-                                               .seq = job_number(job, "seq", 0),
-                                               .with_content = job_flag(job, "content"),
-                                               .without_voters = job_flag(job, "without_voters"),
-                                               .flags =
-                                                   job_flag(job, "party") ? APM2_PROOF_PARTY : 0,
-                                               .timeout_ms = job->timeout_ms};
+    const struct apm2_proof_options options = {
+        .size = sizeof(options),
+        .resource = job_text(job, "resource"),
+        .object = job_text(job, "name"),
+        .nonce = job_text(job, "nonce"),
+        .seq = job_number(job, "seq", 0),
+        .with_content = job_flag(job, "content"),
+        .without_voters = job_flag(job, "without_voters"),
+        .flags = (job_flag(job, "party") ? APM2_PROOF_PARTY : 0) |
+                 (job_flag(job, "whole_bundle") ? APM2_PROOF_WHOLE_BUNDLE : 0),
+        .timeout_ms = job->timeout_ms};
 
     job_await(job, apm2_call_proof(job->session, &options, &job->call, &job->why), then);
 }
@@ -79,7 +82,12 @@ static bool is_content_covered(const struct job *job, const char *proof)
     (void)apm2_proof_verify(exchange_cluster(job->exchange), &check, &text, nullptr);
     json_t *report = text != nullptr ? json_loads(text, JSON_ALLOW_NUL, nullptr) : nullptr;
     const json_t *events = json_object_get(json_object_get(report, "content"), "events");
-    const bool is_covered = confine_allows_events(job->grants, events);
+    json_t *others = proof_other_events(proof);
+    bool is_covered = confine_allows_events(job->grants, events);
+    for (size_t i = 0; i < json_array_size(others); i++)
+        is_covered &=
+            caller_grants_cover(job->grants, json_text(json_array_get(others, i), "resource"));
+    json_decref(others);
     json_decref(report);
     free(text);
     return is_covered;
@@ -106,6 +114,7 @@ static const struct shape record_input = OBJECT_OF(
     nullptr,
     MUST_HAVE("seq", shape_number, "The record's number, as a history or a watch tells it."),
     MAY_HAVE("content", shape_flag, "Include the actor and the events of the record's bundle."),
+    MAY_HAVE("whole_bundle", shape_flag, "Allow `content` although that bundle has other events."),
     PARTY_MEMBER);
 
 const struct operation op_proof_record = {

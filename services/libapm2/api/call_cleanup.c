@@ -1,6 +1,7 @@
 /*
  * Calls that list one page of observations, and remove those of them that match. The removals are
- * stamped no later than the listing, so that they spare what is written after it.
+ * stamped with the time of the listing, or of the newest write in it, so that they spare what is
+ * written afterwards.
  */
 #include <stdlib.h>
 
@@ -122,6 +123,9 @@ static void begin_removal(struct apm2_call *call)
         call_end(call, &why);
         return;
     }
+    if (self->plan.newest_ms != 0)
+        delivery_raise_stamp(&self->removal, call->task.engine,
+                             feed_hlc(self->plan.newest_ms + 1, 0));
     delivery_begin(&self->removal, &call->task);
     renew_deadline(call, REMOVAL_TIMEOUT_MS);
 }

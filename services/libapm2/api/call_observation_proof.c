@@ -19,12 +19,19 @@ constexpr unsigned FIRST_PAGE_HOLD_MS = 8000;
 /* Its path among the buckets and its layout make every entry of a file larger than this. */
 constexpr unsigned ENTRY_BYTES_LEAST = 700;
 
+#define OUTDATED_TEXT                                                                              \
+    "newer writes wait for an anchor, which needs a quorum: ask again later, or prove the older "  \
+    "value with --stale (`stale` in Python and HTTP, APM2_OBSERVE_STALE in C)"
+
 struct proof_call {
     struct canvass canvass;
     struct entry_key prefix; /* of the wanted keys; for a member its whole key */
-    bool is_complete, is_of_member, is_outdated;
-    uint32_t source;  /* the seat that has sent `page` */
-    uint64_t sources; /* all seats that have sent pages since the last fault */
+    bool is_of_member, takes_stale;
+    /* The seats that have, and that have not, said that newer writes wait for an anchor. */
+    uint64_t outdated, current;
+    uint64_t uncounted; /* the seats whose anchor lacks the number of entries */
+    uint32_t source;    /* the seat that has sent `page` */
+    uint64_t sources;   /* all seats that have sent pages since the last fault */
     json_t *page;
     uint32_t n_restarts;
 
@@ -102,6 +109,28 @@ static void fail_as_too_large(struct apm2_call *call)
         text.text);
 }
 
+/* A node sends the number of a set's or a counter's entries only if it is asked for that kind. */
+static void ask_for_only_kind(struct apm2_call *call)
+{
+    struct proof_call *self = call->state;
+    struct wire_state_entry names = {.op = 0};
+
+    (void)entry_key_names(entry_key_span(&self->check.last), &names);
+    entry_key_object(&self->prefix, RANGE_VALUE, &names);
+    json_object_set_new(self->canvass.args, "kind",
+                        json_stringn((const char *)names.kind.data, names.kind.size));
+    json_object_set_new(self->canvass.args, "anchor", json_integer((json_int_t)self->check.anchor));
+    forget_pages(self);
+    ask_again(call);
+}
+
+static void fail_for_several_kinds(struct apm2_call *call)
+{
+    call_fail(call, APM_ERR_BAD_INPUT,
+              "this id has a set or a counter beside other kinds, and a proof shows only one of "
+              "them whole: name the kind, as in --kind counter:rows");
+}
+
 static void finish(struct apm2_call *call)
 {
     struct proof_call *self = call->state;
@@ -111,8 +140,12 @@ static void finish(struct apm2_call *call)
         shun_as_false(call);
         return;
     }
+    if (self->check.has_parts && !self->is_of_member && self->size == nullptr) {
+        ask_for_only_kind(call);
+        return;
+    }
     call->json = observation_proof_text(self->record, self->entries,
-                                        self->is_complete ? self->size : nullptr);
+                                        self->is_of_member ? nullptr : self->size);
     if (strlen(call->json) > PROOF_FILE_BYTES_MAX)
         fail_as_too_large(call);
     else
@@ -133,8 +166,10 @@ static void add_page(struct apm2_call *call)
     }
     json_array_extend(self->entries, entries);
     self->n_bytes += json_dumpb(entries, nullptr, 0, JSON_COMPACT);
-    if (self->n_bytes > PROOF_FILE_BYTES_MAX ||
-        self->check.n_expected > PROOF_FILE_BYTES_MAX / ENTRY_BYTES_LEAST) {
+    if (self->check.has_parts && self->check.has_several_kinds) {
+        fail_for_several_kinds(call);
+    } else if (self->n_bytes > PROOF_FILE_BYTES_MAX ||
+               self->check.n_expected > PROOF_FILE_BYTES_MAX / ENTRY_BYTES_LEAST) {
         fail_as_too_large(call);
     } else if (is_last) {
         finish(call);
@@ -160,25 +195,38 @@ static bool keep_only_member(struct proof_call *self)
     return json_array_size(entries) > 0;
 }
 
+static void handle_missing_size(struct apm2_call *call)
+{
+    static const char text[] =
+        "the proof of a set or a counter needs an anchor under version 5 of the rules: see "
+        "`apm2 consensus status` and docs/upgrade.md";
+    struct proof_call *self = call->state;
+
+    self->uncounted |= seat_bit(self->source);
+    if (seats_count(self->uncounted) >= self->canvass.fanout.n_needed)
+        call_fail(call, APM_ERR_REJECTED, text);
+    else
+        shun(call, APM_ERR_REJECTED, text);
+}
+
 static void add_first_page(struct apm2_call *call)
 {
     struct proof_call *self = call->state;
     json_t *report = proof_verify(log_text(self->record), call->task.engine->cluster->genesis,
                                   &(struct proof_demands){nullptr, 0});
     const bool is_anchor = observation_check_begin(report, &self->check);
+    const enum fold_rule rule = fold_rule_of(log_text(json_text(self->canvass.args, "kind")));
 
     json_decref(report);
     self->check.prefix = self->prefix;
-    self->is_outdated = json_flag(self->page, "outdated");
     self->entries = json_array();
     self->size = json_incref(json_object_get(self->page, "size"));
     if (!is_anchor || self->check.anchor < json_u64(self->canvass.args, "anchor") ||
         (self->size != nullptr && observation_check_size(&self->check, self->size) != PROOF_VALID))
         shun_as_false(call);
-    else if (self->is_complete && self->size == nullptr)
-        shun(call, APM_ERR_REJECTED,
-             "a complete proof needs an anchor under version 5 of the rules: see `apm2 consensus "
-             "status` and docs/upgrade.md");
+    else if ((rule == FOLD_SET || rule == FOLD_COUNTER) && !self->is_of_member &&
+             self->size == nullptr)
+        handle_missing_size(call);
     else if (self->is_of_member && !keep_only_member(self))
         shun(call, APM_ERR_NOT_FOUND, "the anchored set has no such member");
     else
@@ -206,12 +254,35 @@ static void await_record(struct apm2_call *call, uint64_t now_ms)
         shun(call, refusal_in(&why).err, why.text); /* the node may have named a wrong record */
 }
 
+/* Once a node has said that the anchor is outdated, it takes f + 1 nodes to settle that, so that a
+ * liar cannot withhold proofs. Returns true if this first page can be used. */
+static bool weigh_age(struct apm2_call *call)
+{
+    struct proof_call *self = call->state;
+    struct canvass *canvass = &self->canvass;
+    const bool is_outdated = json_flag(self->page, "outdated");
+
+    *(is_outdated ? &self->outdated : &self->current) |= seat_bit(self->source);
+    if (self->takes_stale || self->outdated == 0 ||
+        (!is_outdated && seats_count(self->current) >= canvass->fanout.n_needed))
+        return true;
+    if (seats_count(self->outdated) >= canvass->fanout.n_needed) {
+        call_fail(call, APM_ERR_NOT_CURRENT, OUTDATED_TEXT);
+    } else {
+        self->sources = seat_bit(self->source);
+        shun(call, APM_ERR_NOT_CURRENT, OUTDATED_TEXT);
+    }
+    return false;
+}
+
 static void take_page(struct apm2_call *call, uint64_t now_ms)
 {
     struct proof_call *self = call->state;
     const uint64_t anchor = json_u64(self->page, "anchor");
 
     if (self->record == nullptr) {
+        if (!weigh_age(call))
+            return;
         const struct proof_question question = {
             .owner = &call->task,
             .began_ms = now_ms,
@@ -273,6 +344,8 @@ static void explain_proof(struct apm2_call *call, struct apm2_error_detail *ret_
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, text.text);
     } else if (self->fetch != nullptr) {
         proof_fetch_explain(self->fetch, ret_detail);
+    } else if (self->outdated != 0 && !self->takes_stale) {
+        (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT, OUTDATED_TEXT);
     } else {
         (void)canvass_explain(&self->canvass, ret_detail);
     }
@@ -287,10 +360,9 @@ static bool select_keys(const struct apm2_observe_query *query, const char *spac
     struct buf member = {.max = OBSERVATION_BYTES_MAX};
     struct error_detail detail;
 
-    if (query->complete && (query->member != nullptr || (rule != FOLD_SET && rule != FOLD_COUNTER)))
+    if (query->complete && query->member != nullptr)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
-                         "a complete proof is of one whole set or counter: give its kind, such as "
-                         "counter:rows, and no member");
+                         "a proof is either complete or of one member: ask for only one of them");
     if (query->member != nullptr && rule != FOLD_SET)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "only a set has members: give its kind, such as set:hosts");
@@ -323,7 +395,7 @@ struct apm2_call *call_observation_proof(struct apm2_session *session,
     struct proof_call *self = call->state;
     call->has_default_timeout = query->timeout_ms == 0;
     self->prefix = prefix;
-    self->is_complete = query->complete;
+    self->takes_stale = (query->flags & APM2_OBSERVE_STALE) != 0;
     self->is_of_member = query->member != nullptr;
     self->canvass.args = json_pack("{s:s, s:s, s:s, s:s*, s:b}", "op", "proof", "namespace", space,
                                    "id", query->id, "kind", query->kind, "paged", 1);
@@ -334,9 +406,4 @@ struct apm2_call *call_observation_proof(struct apm2_session *session,
     canvass_begin(&self->canvass, &call->task);
     engine_unlock(session->engine);
     return call;
-}
-
-bool apm2_call_proof_is_outdated(const struct apm2_call *call)
-{
-    return ((const struct proof_call *)call->state)->is_outdated;
 }

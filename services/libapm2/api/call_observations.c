@@ -10,6 +10,7 @@
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/apm2_observe.h"
 #include "services/libapm2/observe/canvass.h"
+#include "services/libapm2/observe/page_vote.h"
 #include "common/platform/proof/entry_json.h"
 
 constexpr unsigned AGAIN_MS = 100;
@@ -26,6 +27,7 @@ struct observe_call {
     uint64_t resume_ms;
     uint64_t first; /* the seats that answered first */
     bool has_differed;
+    struct page_vote vote;
     uint32_t n_restarts;
     json_t *result;                    /* so far */
     uint32_t n_pages, n_nodes, source; /* the seat of the last answer */
@@ -37,6 +39,7 @@ static void stop(struct apm2_call *call)
     struct observe_call *self = call->state;
 
     canvass_release(&self->canvass);
+    page_vote_release(&self->vote);
     json_decref(self->result);
     buf_release(&self->file);
 }
@@ -61,7 +64,10 @@ static void begin_round(struct apm2_call *call, uint64_t at_ms)
 /* The query has changed, so earlier requests and answers are dropped. */
 static void ask_again(struct apm2_call *call, uint64_t now_ms)
 {
-    canvass_begin(&((struct observe_call *)call->state)->canvass, &call->task);
+    struct observe_call *self = call->state;
+
+    page_vote_release(&self->vote);
+    canvass_begin(&self->canvass, &call->task);
     begin_round(call, now_ms);
 }
 
@@ -242,23 +248,53 @@ static uint32_t choose_answer(struct observe_call *self)
     return most;
 }
 
+/* For answers that differ. On success, the confirmed page takes the place of the source's. */
+static bool confirm_each_value(struct observe_call *self)
+{
+    struct canvass *canvass = &self->canvass;
+    json_t *pages = json_array();
+
+    for (uint64_t left = self->first; left != 0; left &= left - 1)
+        json_array_append(pages, canvass->seats[seats_first(left)].answer);
+    for (uint64_t left = canvass->known & ~self->first; left != 0; left &= left - 1)
+        json_array_append(pages, canvass->seats[seats_first(left)].answer);
+    json_t *page =
+        page_vote_take(&self->vote, pages, seats_count(self->first), canvass->fanout.n_needed);
+    json_decref(pages);
+    if (page == nullptr)
+        return false;
+    json_decref(canvass->seats[self->source].answer);
+    canvass->seats[self->source].answer = page;
+    return true;
+}
+
+/* Only values are compared. The other lists are each node's own, and a file has its hash. */
+static uint32_t n_required(const struct observe_call *self)
+{
+    if (self->file.max > 0 || (self->what != APM2_OBSERVE_LIST && self->what != APM2_OBSERVE_GET &&
+                               self->what != APM2_OBSERVE_FILE))
+        return 1;
+    return self->copies > 0 ? self->copies : self->canvass.fanout.n_needed;
+}
+
 static void explain_read(struct apm2_call *call, struct apm2_error_detail *ret_detail)
 {
     const struct observe_call *self = call->state;
     const uint32_t n_known = seats_count(self->canvass.known);
     struct error_detail text;
 
-    if (self->has_differed && n_known < self->copies)
+    if (self->has_differed && n_known < n_required(self))
         seats_fail(engine_seats(call->task.engine),
                    explain(&text, APM_ERR_NOT_CURRENT,
                            "%u of the %u nodes needed have answered: allow more time, or ask for "
                            "fewer copies",
-                           n_known, self->copies),
+                           n_known, n_required(self)),
                    text.text, ret_detail);
     else if (self->has_differed)
         seats_fail(
             engine_seats(call->task.engine), APM_ERR_NOT_CURRENT,
-            "too few nodes gave the same answer: the values keep changing, or nodes are cut off",
+            "too few nodes gave the same answer: the values keep changing, or nodes are cut off; "
+            "ask again, or ask for fewer copies",
             ret_detail);
     else if (awaits_file_holder(self))
         seats_fail(engine_seats(call->task.engine), APM_ERR_TIMED_OUT,
@@ -291,18 +327,14 @@ static void step(struct apm2_call *call, uint64_t now_ms)
 {
     struct observe_call *self = call->state;
     struct canvass *canvass = &self->canvass;
-    const bool is_compared =
-        self->file.max == 0 && (self->what == APM2_OBSERVE_LIST || self->what == APM2_OBSERVE_GET ||
-                                self->what == APM2_OBSERVE_FILE);
-    const uint32_t n_required = is_compared ? self->copies : 1;
 
     if (now_ms < self->resume_ms) {
         task_at(&call->task, self->resume_ms);
         return;
     }
     canvass_collect(canvass, now_ms);
-    const uint32_t n_wanted = n_required > 0 ? n_required : canvass->fanout.n_needed;
-    if (n_required > canvass->fanout.n_seats) {
+    const uint32_t n_wanted = n_required(self);
+    if (n_wanted > canvass->fanout.n_seats) {
         call_fail(call, APM_ERR_BAD_INPUT, "copies: fewer nodes than that are asked");
         return;
     }
@@ -318,12 +350,12 @@ static void step(struct apm2_call *call, uint64_t now_ms)
     if (n_agreed < n_wanted && !canvass_gather(canvass, canvass->fanout.n_seats, now_ms) &&
         !call_is_late(call, now_ms))
         return;
-    self->has_differed = n_agreed < n_required;
+    self->has_differed = n_agreed < n_wanted && (self->copies > 0 || !confirm_each_value(self));
     if (self->has_differed) {
         canvass_repeat(canvass);
         begin_round(call, now_ms + AGAIN_MS);
     } else {
-        take(call, n_agreed, now_ms);
+        take(call, n_agreed > n_wanted ? n_agreed : n_wanted, now_ms);
     }
 }
 
@@ -332,8 +364,11 @@ const char *call_observations_flaw(const struct apm2_observe_query *query)
     if (query->size < offsetof(struct apm2_observe_query, member) ||
         query->what > APM2_OBSERVE_USAGE)
         return "size: set it to sizeof(struct apm2_observe_query), and `what` to one of its values";
-    if (query->what != APM2_OBSERVE_PROOF && (query->member != nullptr || query->complete))
-        return "member and complete: are only for proofs";
+    if (query->what != APM2_OBSERVE_PROOF &&
+        (query->member != nullptr || query->complete || query->flags != 0))
+        return "member, complete and flags: are only for proofs";
+    if ((query->flags & ~(uint64_t)APM2_OBSERVE_STALE) != 0)
+        return "flags: must be 0 or APM2_OBSERVE_STALE";
     const bool needs_id = query->what == APM2_OBSERVE_GET || query->what == APM2_OBSERVE_FILE ||
                           query->what == APM2_OBSERVE_PROOF;
     if (query->id != nullptr ? query->id[0] == 0 || !feed_id_is_valid(log_text(query->id))
@@ -352,8 +387,8 @@ const char *call_observations_flaw(const struct apm2_observe_query *query)
 }
 
 static struct apm2_call *begin_read(struct apm2_session *session,
-                                    const struct apm2_observe_query *query, enum call_mode mode,
-                                    struct apm2_error_detail *ret_detail)
+                                    const struct apm2_observe_query *query, const json_t *prefixes,
+                                    enum call_mode mode, struct apm2_error_detail *ret_detail)
 {
     static const struct call_kind kind = {.state_size = sizeof(struct observe_call),
                                           .step = step,
@@ -381,6 +416,10 @@ static struct apm2_call *begin_read(struct apm2_session *session,
         query->prefix, "kind", query->kind, is_watch ? "cursor" : "after",
         colon != nullptr ? colon + 1 : query->after, "limit", (json_int_t)query->limit, "since_ms",
         (json_int_t)query->since_ms, "hold_ms", (json_int_t)wait_ms);
+    if (prefixes != nullptr)
+        json_object_update_new(self->canvass.args,
+                               json_pack("{s:s+, s:o}", "op", ops[query->what], "-within",
+                                         "prefixes", json_deep_copy(prefixes)));
     if (colon != nullptr)
         (void)span_to_text(span_of(query->after, (size_t)(colon - query->after)),
                            self->canvass.preferred, sizeof(self->canvass.preferred));
@@ -401,12 +440,25 @@ struct apm2_call *call_observations(struct apm2_session *session,
         (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw);
         return nullptr;
     }
-    return (whole.what == APM2_OBSERVE_PROOF ? call_observation_proof
-                                             : begin_read)(session, &whole, mode, ret_detail);
+    return whole.what == APM2_OBSERVE_PROOF
+               ? call_observation_proof(session, &whole, mode, ret_detail)
+               : begin_read(session, &whole, nullptr, mode, ret_detail);
 }
 
 bool apm2_call_observations(struct apm2_session *session, const struct apm2_observe_query *query,
                             struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
 {
     return call_hand_out(call_observations(session, query, CALL_PUBLIC, ret_detail), ret_call);
+}
+
+bool apm2_call_observations_within(struct apm2_session *session,
+                                   const struct apm2_observe_query *query, const json_t *prefixes,
+                                   struct apm2_call **ret_call,
+                                   struct apm2_error_detail *ret_detail)
+{
+    const char *flaw = call_observations_flaw(query);
+
+    if (flaw != nullptr)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw);
+    return call_hand_out(begin_read(session, query, prefixes, CALL_PUBLIC, ret_detail), ret_call);
 }

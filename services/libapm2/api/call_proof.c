@@ -1,8 +1,10 @@
 /* Calls that get a proof, and its verification. */
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/platform/os/log.h"
+#include "common/platform/proof/proof_content.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/text.h"
@@ -13,14 +15,42 @@
 constexpr unsigned PROOF_TIMEOUT_MS = 10000;
 constexpr unsigned NONCE_BYTES = 16;
 
+struct proof_call {
+    struct proof_fetch *fetch;
+    bool refuses_other_events;
+};
+
 static struct proof_fetch **fetch_of(const struct apm2_call *call)
 {
-    return (struct proof_fetch **)call->state;
+    return &((struct proof_call *)call->state)->fetch;
 }
 
 static void stop(struct apm2_call *call)
 {
     proof_fetch_free(fetch_of(call));
+}
+
+static void finish(struct apm2_call *call)
+{
+    const struct proof_call *self = call->state;
+    json_t *others = self->refuses_other_events ? proof_other_events(call->json) : nullptr;
+    const size_t n = json_array_size(others);
+    struct error_detail text;
+
+    json_decref(others);
+    if (n == 0) {
+        call_end(call, nullptr);
+        return;
+    }
+    free(call->json);
+    call->json = nullptr;
+    call_fail(
+        call,
+        explain(&text, APM_ERR_REJECTED,
+                "the content would also reveal %zu other event%s of the record's bundle: leave "
+                "it out, or allow that with `whole_bundle` (APM2_PROOF_WHOLE_BUNDLE in C)",
+                n, n == 1 ? "" : "s"),
+        text.text);
 }
 
 static void await_proof(struct apm2_call *call, uint64_t now_ms)
@@ -29,7 +59,7 @@ static void await_proof(struct apm2_call *call, uint64_t now_ms)
     struct apm2_error_detail why;
 
     if (state == PROOF_FETCH_DONE) {
-        call_end(call, nullptr);
+        finish(call);
     } else if (state == PROOF_FETCH_REFUSED || call_is_late(call, now_ms)) {
         proof_fetch_explain(*fetch_of(call), &why);
         call_end(call, &why);
@@ -37,7 +67,7 @@ static void await_proof(struct apm2_call *call, uint64_t now_ms)
 }
 
 static const struct call_kind kind = {
-    .state_size = sizeof(struct proof_fetch *), .step = await_proof, .stop = stop};
+    .state_size = sizeof(struct proof_call), .step = await_proof, .stop = stop};
 
 static bool take_word(const char *text, const char *what, char *ret_text, size_t capacity,
                       struct apm2_error_detail *ret_detail)
@@ -84,9 +114,10 @@ static bool name_claim(const struct apm2_proof_options *options, const char *spa
     if (options->size < offsetof(struct apm2_proof_options, without_voters))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "size: set it to sizeof(struct apm2_proof_options)");
-    if (flags_of(options) != 0 && flags_of(options) != APM2_PROOF_PARTY)
-        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "flags: must be 0 or APM2_PROOF_PARTY");
-    if (flags_of(options) != 0 && options->without_voters)
+    if ((flags_of(options) & ~(uint64_t)(APM2_PROOF_PARTY | APM2_PROOF_WHOLE_BUNDLE)) != 0)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "flags: may have only APM2_PROOF_PARTY and APM2_PROOF_WHOLE_BUNDLE");
+    if ((flags_of(options) & APM2_PROOF_PARTY) != 0 && options->without_voters)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "a proof with parties has its voters, and needs a newer verifier; ask "
                          "for it without parties, or with voters");
@@ -124,7 +155,9 @@ struct apm2_call *call_proof(struct apm2_session *session, const struct apm2_pro
         question.without_voters =
             options->size > offsetof(struct apm2_proof_options, without_voters) &&
             options->without_voters;
-        question.with_party = flags_of(options) == APM2_PROOF_PARTY;
+        question.with_party = (flags_of(options) & APM2_PROOF_PARTY) != 0;
+        ((struct proof_call *)call->state)->refuses_other_events =
+            options->with_content && (flags_of(options) & APM2_PROOF_WHOLE_BUNDLE) == 0;
         question.owner = &call->task;
         *fetch_of(call) = proof_fetch_new(&question, options->with_content, timeout_ms);
     }

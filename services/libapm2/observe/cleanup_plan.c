@@ -18,7 +18,8 @@ struct row {
 /* The word of all nodes on one value. */
 struct votes {
     uint64_t old, old_and_whole; /* sets of pages */
-    bool is_young, is_undated, is_newer;
+    uint64_t newer, newer_ms;    /* the pages with a write after `listed_ms`, and its least time */
+    bool is_young, is_undated;
 };
 
 bool cleanup_cursor_read(const char *text, struct entry_key *ret_cursor)
@@ -110,7 +111,10 @@ static void add_vote(const struct cleanup_plan *plan, const struct row *row, str
     const uint64_t bit = UINT64_C(1) << row->page;
     const uint64_t written_ms = json_u64(row->value, has_update ? "updated_ms" : "time_ms");
 
-    votes->is_newer |= written_ms > plan->listed_ms;
+    if (written_ms > plan->listed_ms) {
+        votes->newer_ms = votes->newer == 0 ? written_ms : min_u64(votes->newer_ms, written_ms);
+        votes->newer |= bit;
+    }
     if (written_ms >= plan->before_ms) {
         votes->is_young = true;
     } else if (!has_update && fold_rule_of(log_text(row->kind)) != FOLD_LWW) {
@@ -152,6 +156,16 @@ static void note_choice(struct cleanup_plan *plan, const struct row *row, enum c
                               json_pack("{s:s, s:s}", "id", row->id, "kind", row->kind));
 }
 
+/* A value that was listed has to go, also if its writer's clock is ahead of this one. Only f + 1
+ * nodes can move the removal's stamp. */
+static void note_newer(struct cleanup_plan *plan, const struct votes *votes, uint32_t n_needed)
+{
+    if ((uint32_t)__builtin_popcountll(votes->newer) >= n_needed)
+        plan->newest_ms = max_u64(plan->newest_ms, votes->newer_ms);
+    else
+        plan->n_newer += votes->newer != 0;
+}
+
 bool cleanup_plan_take(struct cleanup_plan *plan, const json_t *pages, uint32_t n_needed)
 {
     bool is_in_set = false;
@@ -183,7 +197,8 @@ bool cleanup_plan_take(struct cleanup_plan *plan, const json_t *pages, uint32_t 
         is_in_set = choice == CHOICE_READ_ON && is_within(&end, &object);
         if (!is_in_set)
             note_choice(plan, row, choice);
-        plan->n_newer += choice == CHOICE_REMOVE && votes.is_newer;
+        if (choice == CHOICE_REMOVE)
+            note_newer(plan, &votes, n_needed);
         if (!is_in_set && is_within(&end, &object)) { /* its other parts cannot change the choice */
             end = object;
             entry_key_successor(&end);

@@ -23,7 +23,8 @@ struct cleanup_plan {
 
     bool is_in_set; /* the cursor is within a set whose parts were old so far */
     uint64_t n_listed, n_undated;
-    uint64_t n_newer; /* chosen values that have a write after `listed_ms` */
+    uint64_t newest_ms; /* the last write after `listed_ms` that f + 1 nodes show; 0: none */
+    uint64_t n_newer;   /* chosen values for which fewer show such a write */
 };
 
 /* False: the text is not the `next` of a page. An empty text gives an empty key. */

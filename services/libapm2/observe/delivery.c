@@ -4,8 +4,10 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/must.h"
+#include "common/pure/cert/cert.h"
 #include "common/pure/governance/rules.h"
 #include "services/libapm2/base/failure.h"
+#include "services/libapm2/observe/restamp.h"
 
 /* Of one engine. Others wait their turn, so that a burst is not taken for a slow node. */
 constexpr unsigned UNDER_WAY_MAX = 64;
@@ -26,6 +28,29 @@ static struct reporter *reporter_of(struct engine *engine)
     static const struct engine_part part = {.size = sizeof(struct reporter)};
 
     return engine_part(engine, &part);
+}
+
+/* Stamps rise, so that a program's writes keep their order. If they have run too far ahead of the
+ * clock, they fall back to it under a new writer, because nodes trust one writer's order. */
+static uint64_t take_stamps(struct reporter *reporter, uint32_t n_items)
+{
+    const uint64_t now_ms = io_wall_ms(), last_ms = feed_hlc_ms(reporter->next_stamp);
+    const bool falls_back = last_ms >= now_ms + REPORT_AHEAD_MAX_MS;
+    const uint64_t stamp =
+        last_ms >= now_ms && !falls_back ? reporter->next_stamp : feed_hlc(now_ms, 0);
+
+    if (reporter->writer == 0 || falls_back)
+        io_random(&reporter->writer, sizeof(reporter->writer));
+    reporter->next_stamp = stamp + n_items;
+    return stamp;
+}
+
+void delivery_raise_stamp(struct delivery *self, struct engine *engine, uint64_t stamp)
+{
+    struct reporter *reporter = reporter_of(engine);
+
+    self->report.stamp = max_u64(stamp, take_stamps(reporter, self->report.items.n));
+    reporter->next_stamp = self->report.stamp + self->report.items.n;
 }
 
 static void wake_next(const struct reporter *reporter)
@@ -89,11 +114,24 @@ static bool sign(struct delivery *self, struct apm2_error_detail *why)
     return true;
 }
 
+/* A removal counts only while f + 1 of its copies exist, and f nodes may lie or leave the cluster.
+ * With n - f copies, it also meets every write that has f + 1. */
 static uint32_t n_required(const struct delivery *self)
 {
-    const uint32_t least = self->removes ? self->canvass.fanout.n_needed : 1;
+    const struct fanout *fanout = &self->canvass.fanout;
 
-    return self->copies > least ? self->copies : least;
+    if (self->copies == 0)
+        return self->removes && fanout->n_seats > 0 ? fanout->n_seats - faulty_max(fanout->n_seats)
+                                                    : fanout->n_needed;
+    return self->removes && self->copies < fanout->n_needed ? fanout->n_needed : self->copies;
+}
+
+static bool may_be_stored(const struct delivery *self)
+{
+    const struct canvass *canvass = &self->canvass;
+
+    return (canvass->answered | canvass->unsure) != 0 || canvass->was_reseated ||
+           self->has_earlier_copy;
 }
 
 void delivery_explain(const struct delivery *self, struct apm2_error_detail *ret_detail)
@@ -106,8 +144,7 @@ void delivery_explain(const struct delivery *self, struct apm2_error_detail *ret
         return;
     }
     (void)canvass_explain(canvass, ret_detail);
-    if (canvass->report.size == 0 ||
-        ((canvass->answered | canvass->unsure) == 0 && !canvass->was_reseated))
+    if (canvass->report.size == 0 || !may_be_stored(self))
         return;
     (void)explain(&text, APM_OK,
                   "%u of the %u nodes needed have confirmed the report, which may still count: %s",
@@ -157,13 +194,62 @@ static enum delivery_state await_rules(struct delivery *self, uint64_t now_ms,
     return DELIVERY_REFUSED;
 }
 
-/* A node that answers BUSY can be reached, and will take the report in its turn. */
-static bool is_slowed_down(const struct delivery *self, uint64_t now_ms)
-{
-    const struct canvass *canvass = &self->canvass;
-    const uint32_t n_wanted = self->copies > 0 ? n_required(self) : canvass->fanout.n_needed;
+/* ---- later stamps ---- */
 
-    return seats_count(canvass->answered) < n_wanted && canvass_has_busy_node(canvass, now_ms);
+static struct restamp_facts restamp_facts_of(const struct delivery *self)
+{
+    return (struct restamp_facts){.n_needed = self->canvass.fanout.n_needed,
+                                  .n_required = n_required(self),
+                                  .n_restamps = self->n_restamps,
+                                  .n_items = self->report.items.n,
+                                  .counts_repeats = self->counts_repeats,
+                                  .may_be_somewhere = may_be_stored(self)};
+}
+
+static struct restamp_facts refusals_of_stamp(const struct delivery *self)
+{
+    struct restamp_facts facts = restamp_facts_of(self);
+
+    for (uint64_t left = self->canvass.refused; left != 0; left &= left - 1) {
+        const struct refusal refusal = refusal_in(&self->canvass.seats[seats_first(left)].why);
+        if (refusal.kind == REFUSAL_EARLY_STAMP)
+            facts.words[facts.n++].least_stamp = refusal.least_stamp;
+    }
+    return facts;
+}
+
+static enum delivery_state restamp(struct delivery *self, uint64_t stamp,
+                                   struct apm2_error_detail *why)
+{
+    self->has_earlier_copy = may_be_stored(self);
+    self->n_restamps++;
+    delivery_raise_stamp(self, self->turn.task->engine, stamp);
+    if (!sign(self, why))
+        return DELIVERY_REFUSED;
+    task_soon(self->turn.task);
+    return DELIVERY_OPEN;
+}
+
+static enum delivery_state finish(struct delivery *self, struct apm2_error_detail *why)
+{
+    if (!self->removes_all)
+        return DELIVERY_STORED;
+    struct restamp_facts facts = restamp_facts_of(self);
+    for (uint64_t left = self->canvass.answered; left != 0; left &= left - 1) {
+        const json_t *answer = self->canvass.seats[seats_first(left)].answer;
+        facts.words[facts.n++] = (struct restamp_word){
+            json_u64(answer, "least_stamp"), feed_hlc(json_u64(answer, "clock_ms") + 1, 0)};
+    }
+    const uint64_t stamp = restamp_after_removal(&facts);
+    return stamp > self->report.stamp ? restamp(self, stamp, why) : DELIVERY_STORED;
+}
+
+/* ---- the outcome ---- */
+
+static enum delivery_state give_up(const struct delivery *self, struct apm2_error_detail *why)
+{
+    delivery_explain(self, why);
+    return DELIVERY_REFUSED;
 }
 
 static enum delivery_state decide(struct delivery *self, bool is_last, uint64_t now_ms,
@@ -172,12 +258,18 @@ static enum delivery_state decide(struct delivery *self, bool is_last, uint64_t 
     struct canvass *canvass = &self->canvass;
     const uint32_t n_refusals = canvass->refused != 0 ? canvass_explain(canvass, why) : 0;
     const bool is_sure = n_refusals >= canvass->fanout.n_needed;
-    const bool waits = !is_last && !is_sure && is_slowed_down(self, now_ms);
+    /* A node that answers BUSY can be reached, and will take the report in its turn. */
+    const bool waits = !is_last && !is_sure && canvass_has_busy_node(canvass, now_ms);
+    uint64_t stamp = 0;
 
     if (is_sure && refusal_in(why).err == APM_ERR_ALREADY_SET)
         return DELIVERY_REFUSED;
-    if (!waits && seats_count(canvass->answered) >= n_required(self))
-        return DELIVERY_STORED;
+    if (seats_count(canvass->answered) >= n_required(self))
+        return finish(self, why);
+    const struct restamp_facts facts = refusals_of_stamp(self);
+    const enum restamp_move move = waits ? RESTAMP_WAIT : restamp_after_refusals(&facts, &stamp);
+    if (move != RESTAMP_WAIT)
+        return move == RESTAMP_SIGN ? restamp(self, stamp, why) : give_up(self, why);
     if (waits || canvass->answered != 0 ||
         (!is_sure && (n_refusals == 0 || canvass->unsure != 0))) {
         /* Those that have refused may have lagged. */
@@ -185,6 +277,8 @@ static enum delivery_state decide(struct delivery *self, bool is_last, uint64_t 
         fanout_send(&canvass->fanout, now_ms);
         return DELIVERY_OPEN;
     }
+    if (self->has_earlier_copy)
+        return give_up(self, why);
     if (canvass->unsure != 0 ||
         key_eq(&self->report.actor, &self->turn.task->engine->key.key.pair.public_key))
         return DELIVERY_REFUSED;
@@ -194,7 +288,17 @@ static enum delivery_state decide(struct delivery *self, bool is_last, uint64_t 
     return DELIVERY_OPEN;
 }
 
-/* A removal needs f + 1 carriers for good, and f of those that confirm it may lie. */
+/* While the first nodes only refuse the stamp, no other is asked: it might store the report, whose
+ * additions could then not be signed again. */
+static uint32_t n_awaited(const struct delivery *self)
+{
+    const uint32_t n = n_required(self);
+
+    if (self->canvass.refused == 0 || self->canvass.answered != 0 || self->n_restamps > 0)
+        return n;
+    return n - (uint32_t)min_u64(n, refusals_of_stamp(self).n);
+}
+
 enum delivery_state delivery_step(struct delivery *self, bool is_last, uint64_t now_ms,
                                   struct apm2_error_detail *ret_refusal)
 {
@@ -214,23 +318,9 @@ enum delivery_state delivery_step(struct delivery *self, bool is_last, uint64_t 
         (void)apm2_fail(ret_refusal, APM_ERR_BAD_INPUT, "copies: the cluster has fewer validators");
         return DELIVERY_REFUSED;
     }
-    const uint32_t usual =
-        self->removes ? 2 * canvass->fanout.n_needed - 1 : canvass->fanout.n_needed;
-    return canvass_gather(canvass, self->copies > 0 ? n_required(self) : usual, now_ms) || is_last
+    return canvass_gather(canvass, n_awaited(self), now_ms) || is_last
                ? decide(self, is_last, now_ms, ret_refusal)
                : DELIVERY_OPEN;
-}
-
-/* Stamps rise, so that a program's writes keep their order, unless its clock was set back. */
-static uint64_t take_stamps(struct reporter *reporter, uint32_t n_items)
-{
-    const uint64_t now_ms = io_wall_ms(), last_ms = feed_hlc_ms(reporter->next_stamp);
-    const uint64_t stamp = last_ms >= now_ms && last_ms < now_ms + REPORT_AHEAD_MAX_MS
-                               ? reporter->next_stamp
-                               : feed_hlc(now_ms, 0);
-
-    reporter->next_stamp = stamp + n_items;
-    return stamp;
 }
 
 bool delivery_prepare(struct engine *engine, const struct apm2_report *report,
@@ -240,20 +330,21 @@ bool delivery_prepare(struct engine *engine, const struct apm2_report *report,
     struct reporter *reporter = reporter_of(engine);
     struct buf bytes;
 
-    if (reporter->writer == 0)
-        io_random(&reporter->writer, sizeof(reporter->writer));
-    struct wire_signed_report head = {.writer = reporter->writer,
-                                      .stamp = take_stamps(reporter, built->n)};
+    const uint64_t stamp = take_stamps(reporter, built->n);
+    struct wire_signed_report head = {.writer = reporter->writer, .stamp = stamp};
     if (report->before_ms != 0 && report->before_ms <= feed_hlc_ms(head.stamp))
         head.stamp = feed_hlc(report->before_ms, 0) - built->n;
     if (!report_assemble(report, built, head, &bytes, ret_detail)) {
         buf_release(&bytes);
         return false;
     }
-    *ret_delivery = (struct delivery){.removes = built->removes,
-                                      .subtracts = built->subtracts,
-                                      .bytes = bytes,
-                                      .copies = report->copies};
+    *ret_delivery =
+        (struct delivery){.removes = built->removes,
+                          .subtracts = built->subtracts,
+                          .counts_repeats = built->has_amounts && report->request_id == nullptr,
+                          .removes_all = !built->writes && report->before_ms == 0,
+                          .bytes = bytes,
+                          .copies = report->copies};
     MUST(wire_decode_as(WIRE_signed_report, buf_span(&bytes), &ret_delivery->report) == WIRE_OK);
     return true;
 }

@@ -77,7 +77,7 @@ class Trial:
 
     def prove_work(self):
         self.cluster.apm2(VICTIM, "object put drill/proof", self.row.name)
-        self.cluster.apm2(VICTIM, "observe put 1 --kind Drill --id", self.row.name)
+        self.cluster.apm2(VICTIM, "observe put 1 --trust-node --kind Drill --id", self.row.name)
 
     # ---- while the fault lasts ----
 

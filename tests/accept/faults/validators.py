@@ -81,7 +81,7 @@ def share_full(cluster, victims):
     value, names = json.dumps("x" * 30000), iter(range(10000))
 
     def is_refused():
-        line = APM2, "--node", VICTIM, "observe", "put", value, "--kind", "Large"
+        line = APM2, "--node", VICTIM, "observe", "put", value, "--kind=Large", "--trust-node"
         try:
             run(*line, "--id", next(names))
         except Failure:

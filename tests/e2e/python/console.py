@@ -185,7 +185,7 @@ class Console(ConsoleCase):
         self.open("observations")
         for node, value in ("n1", MARKUP), ("n2", "second"):
             words = "--node", node, "--id", "audit", "--kind", "once:result", json.dumps(value)
-            command("observe", "put", *words)
+            command("observe", "put", "--trust-node", *words)
             self.contains("td[data-label=Id]", "audit")
         self.contains("td[data-label=Result]", "lost")
         self.look("observations")

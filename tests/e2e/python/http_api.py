@@ -47,8 +47,9 @@ class Observations(Case):
         self.one.post("observations/add", **name, amount=-5, copies=4)
         self.one.post("observations/put", id=self.name, kind="set:s", value="a", copies=4)
         self.assertEqual(self.two.get("observation", **name)["values"][0]["decreases"], 5)
-        proof = self.one.get("proofs/observation", **name, complete="true")
+        proof = self.one.get("proofs/observation", **name, complete="true", stale="true")
         self.assertEqual(verify(proof)["total"], -5)
+        self.assertEqual(verify(self.one.get("proofs/observation", **name))["total"], -5)
         proof = self.one.get("proofs/observation", id=self.name, kind="set:s", member='"a"')
         self.assertEqual(verify(proof)["observations"][0]["value"], "a")
 
@@ -63,6 +64,14 @@ class Observations(Case):
         removed = sweeper.post("observations/cleanup", all=True)["values"]
         self.assertEqual(removed, [{"id": "swept/1", "kind": "N"}])
         self.until(lambda: not sweeper.get("observations")["values"], "the removal")
+
+    def test_a_list_without_a_prefix_has_all_prefixes_of_the_caller(self):
+        right = "--right", "observe/put"
+        both = self.caller("both", "--prefix", "right/", *right, "--and-prefix", "left/", *right)
+        for name in "left/1", "middle/1", "right/1":
+            self.one.post("observations/put", id=name, kind="N", value=1, copies=4)
+        for path in "observations", "observations/watch":
+            self.assertEqual([row["id"] for row in both.get(path)["values"]], ["left/1", "right/1"])
 
     def test_an_addition_counts_once_through_any_gateway(self):
         name = {"id": self.name, "kind": "counter:rows"}

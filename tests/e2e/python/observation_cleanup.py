@@ -93,7 +93,7 @@ class Cleanup(Case):
         moment = time.time()
         self.addCleanup(exchange, "start", "n1", "n2", "n3", "n4")
         exchange("stop", "n1", "n2", "n3")
-        self.seen.put("missed/0000", "N", 2)
+        self.seen.put("missed/0000", "N", 2, copies=1)
         exchange("stop", "n4")
         exchange("start", "n1", "n2", "n3")
         self.assertEqual(self.seen.cleanup("missed/", older_than=age_of(moment)).removed, 2)

@@ -71,7 +71,7 @@ class Commands(tenancy.Tenancy):
                 self.assertTrue(reader.file("f/log") in files)
         self.assertEqual(puts[-1].result().nodes, 4)
 
-    def test_a_proof_names_its_member_and_says_when_it_is_outdated(self):
+    def test_a_proof_names_its_member_and_is_never_outdated_unasked(self):
         seen = self.tenant("p")
         seen.put("p/s", "set:s", "host\u00ad17", copies=4)
         seen.add("p/n", COUNTER, 5, copies=4)
@@ -88,9 +88,8 @@ class Commands(tenancy.Tenancy):
         self.addCleanup(exchange, "start", "n3", "n4")
         exchange("stop", "n3", "n4")
         seen.add("p/n", COUNTER, 1, copies=2)
-        done = run(*words)
-        self.assertIn("had the total 5", done.stdout)
-        self.assertIn("older value", done.stderr)
+        self.assertEqual(run(*words).returncode, 3)
+        self.assertIn("had the total 5", command(*words, "--stale"))
 
     def test_usage_of_more_keys_than_a_page(self):
         for i in range(66):

@@ -61,13 +61,13 @@ class Proofs(Case):
             for i in range(3):
                 self.seen.put("tick", "N", i)
                 command("--timeout=60s", "observe", "anchor")
-        self.assertEqual(json.loads(proving.result())["format"], "apm2-observation-proof/1")
+        self.assertEqual(json.loads(proving.result())["format"], "apm2-observation-proof/2")
         self.assertEqual(sorted(self.values(proving.result())), list(range(3000)))
         self.seen.remove("fleet", "set:s", 7, copies=4)
         end = time.monotonic() + 60
         while 7 in self.seen.get("fleet", "set:s", copies=4).value:
             self.assertLess(time.monotonic(), end)
-        whole = self.seen.prove("fleet", "set:s", complete=True, timeout=120)
+        whole = self.seen.prove("fleet", "set:s", timeout=120)
         self.assertEqual(self.verified(whole)["members"], 2999)
         self.refused("NOT_FOUND", self.seen.prove, "fleet", "set:s", member=7)
 
@@ -88,17 +88,15 @@ class Proofs(Case):
         self.tenant("small").add("bill", "counter:rows", 1, copies=4)
         self.seen.add("bill", "counter:rows", -300, copies=4)
         self.seen.put("bill", "counter:rows", 20, instance="w", copies=4)
-        text = command("proof", "get", "--observation=bill", "--kind=counter:rows", "--complete")
+        text = command("proof", "get", "--observation=bill", "--kind=counter:rows")
         report = self.verified(text)
         self.assertEqual(report["total"], 721)
         has_author = {one["value"]: one["author"] != "" for one in report["observations"]}
         self.assertEqual(has_author, {1001: False, -300: False, 20: True})
-        self.assertIs(self.verified(part := self.seen.prove("bill"))["complete"], False)
-        said = command("proof", "verify", "proof.json", "--genesis=genesis.json")
-        self.assertIn("only a part", said)
-        self.refused("BAD_INPUT", self.seen.prove, "bill", complete=True)
+        self.assertEqual(self.verified(self.seen.prove("bill", complete=True))["total"], 721)
+        self.seen.put("bill", "Note", 1, copies=4)
+        self.refused("BAD_INPUT", self.seen.prove, "bill")
         keep_as_vector("total-complete", text)
-        keep_as_vector("total-part", part)
 
     def test_awkward_values_are_listed_watched_and_proved(self):
         written = {(f"odd/{name}", kind): AWKWARD[name] for name in AWKWARD for kind in "ABC"}
@@ -122,7 +120,7 @@ class Proofs(Case):
             exchange("start", node)
             items = [{"kind": kind, "value": node + "\1" * 64000} for kind in ("N", "once:n")]
             items += [{"kind": "once:many", "value": f"{node} {i}"} for i in range(900)]
-            author.report(item | {"id": "split"} for item in items)
+            author.report((item | {"id": "split"} for item in items), copies=1)
             exchange("stop", node)
         exchange("start", *nodes)
         command("--timeout=60s", "observe", "anchor")

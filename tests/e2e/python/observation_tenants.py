@@ -1,12 +1,8 @@
 """Observations of several tenants, under the newest rules."""
 
-import json
 import os
-import subprocess
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import apm2
 import tenancy
@@ -46,8 +42,8 @@ class Tenants(tenancy.Tenancy):
         self.tenant("lone").put("lone/total", COUNTER, 100, instance="w", copies=4)
         seen = self.rotate("lone", "lone2")
         exchange("stop", "n2", "n3", "n4")
-        self.assertEqual(seen.put("lone/total", COUNTER, 110, instance="w").nodes, 1)
-        self.assertEqual(seen.get("lone/total", COUNTER).value, 110)
+        self.assertEqual(seen.put("lone/total", COUNTER, 110, instance="w", copies=1).nodes, 1)
+        self.assertEqual(seen.get("lone/total", COUNTER, copies=1).value, 110)
         exchange("start", "n2", "n3", "n4")
         self.shows(seen, "lone/total", COUNTER, 110)
 
@@ -111,62 +107,3 @@ class Tenants(tenancy.Tenancy):
             for node in ("n1", "n2", "n3", "n4"):
                 self.shows(seen, f"t/{node}", COUNTER, 8)
             self.anchor()
-
-    def test_a_write_from_a_slow_clock_after_a_removal_is_listed(self):
-        self.tenant("slow").remove("slow/n", copies=4)
-        program = Path(os.environ["APM2_BIN"])
-        Path("clock").write_text("-60000")
-        slow = {
-            "WRONG_CLOCK": "clock",
-            "LD_PRELOAD": str(program.parents[2] / "tests/e2e/libwrong_clock.so"),
-        }
-        words = f"--key slow.pem observe add --id slow/n --kind {COUNTER} 7".split()
-        subprocess.run([program, *words], env=os.environ | slow, check=True)
-
-        def late():
-            listed = json.loads(command("observe", "late", "--prefix", "slow/", "--json"))
-            return [(write["value"], write["reason"]) for write in listed["late"]]
-
-        self.until(late, [(7, "removed")])
-
-    def test_a_removal_from_a_slow_clock_says_what_it_leaves(self):
-        seen = self.tenant("stay")
-        program = Path(os.environ["APM2_BIN"])
-        Path("behind").write_text("-60000")
-        slow = os.environ | {
-            "WRONG_CLOCK": "behind",
-            "LD_PRELOAD": str(program.parents[2] / "tests/e2e/libwrong_clock.so"),
-        }
-
-        def remove(words, env=slow):
-            line = [program, *f"--key stay.pem observe remove --json {words}".split()]
-            done = subprocess.run(line, env=env, check=True, capture_output=True, text=True)
-            return json.loads(done.stdout)["newer"], "clock" in done.stderr
-
-        for n in range(5):  # before any read has had the value merged
-            seen.put(f"stay/{n}", "State", 1)
-            self.assertEqual(remove(f"stay/{n}"), (1, True))
-            self.assertEqual(remove(f"stay/{n}", os.environ), (0, False))
-        values = {"State": 1, "set:s": [2], COUNTER: 3}
-        seen.put("stay/x", "State", 1, copies=4)
-        seen.put("stay/x", "set:s", 2, copies=4)
-        seen.add("stay/x", COUNTER, 3, copies=4)
-        for kind, value in values.items():
-            self.shows(seen, "stay/x", kind, value)
-            self.assertEqual(remove(f"stay/x --kind {kind}"), (1, True), kind)
-        self.assertEqual(remove("stay/x"), (1, True))
-        self.assertEqual(remove("stay/x 2 --kind set:s"), (1, True))
-        self.assertEqual(remove("--prefix stay/ --yes"), (3, True))
-        for spared in ("stay/x 9 --kind set:s", "stay/x --kind Other", "stay/y"):
-            self.assertEqual(remove(spared), (0, False), spared)
-        script = (
-            "import apm2\n"
-            "seen = apm2.connect('genesis.json', 'stay.pem').observations\n"
-            "done = seen.cleanup('stay/')\n"
-            "print(seen.remove('stay/x').newer, done.newer, done.removed)"
-        )
-        line = [sys.executable, "-W", "always", "-c", script]
-        done = subprocess.run(line, env=slow, check=True, capture_output=True, text=True)
-        self.assertEqual((done.stdout, done.stderr.count("clock is behind")), ("1 3 0\n", 2))
-        self.assertEqual(remove("stay/x", os.environ), (0, False))
-        self.shows(seen, "stay/x", "State", None)

@@ -182,7 +182,7 @@ class Release(Case):
         claims = [["--object", request], ["--object", "notes/a"]]
         claims += [["--lease", "deploy/l", "--party"]]
         for record in {record["type"]: record for record in records}.values():
-            claims += [["--seq", record["seq"]], ["--seq", record["seq"], "--content"]]
+            claims += [["--seq", record["seq"]], ["--seq", record["seq"], "--content", "-y"]]
             claims += [[record["bundle"], "--content"]] if "bundle" in record else []
         for claim in claims:
             run("dyn", "proof", "get", *claim, "-o", "old.json")

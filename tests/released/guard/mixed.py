@@ -82,7 +82,8 @@ def lead_and_commit(cluster, node, label):
     cluster.run("lease", "renew", resource, "--ttl", "2h")
     cluster.run("lease", "issue", resource, "--holder", "rival", "--ttl", "1h", code=1)
     cluster.run("lease", "release", resource)
-    cluster.run("observe", "put", f'"{label}"', "--kind", "note", "--id", label, "--node", node)
+    as_node = "--node", node, "--trust-node"  # a node of 0.5.0 cannot count a record's copies
+    cluster.run("observe", "put", f'"{label}"', "--kind", "note", "--id", label, *as_node)
     cluster.wait_for_catch_up(cluster.nodes)
 
     def has_spread():
@@ -96,7 +97,8 @@ def anchor_together(cluster):
     """Four anchors, so that each validator has the first turn to propose one."""
     run_python_code(cluster, TODAY, "-c", MIXTURE)
     for node in cluster.nodes:
-        cluster.run("observe", "put", "1", "--kind", "once:note", "--id", node, "--node", node)
+        as_node = "--node", node, "--trust-node"
+        cluster.run("observe", "put", "1", "--kind", "once:note", "--id", node, *as_node)
         wait_until(lambda n=node: cluster.run("observe", "anchor", "--node", n))
 
     def have_one_anchor():

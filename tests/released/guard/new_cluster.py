@@ -69,7 +69,7 @@ def verify_proofs(cluster, release):
         ["--object", request],
         ["--object", request, "--without-voters"],
         ["--object", request, "--party"],
-        ["--observation", "audited"],
+        ["--observation", "audited", "--kind=set:s"],
         ["--observation", "audited", "--kind=counter:n", "--complete"],
     ]
     for claim in claims:

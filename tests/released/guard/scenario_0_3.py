@@ -96,7 +96,8 @@ def observations(s):
     s.type("observe check", "jobs/1", log)
     s.watch("observe watch --prefix", "jobs/")
     s.type("observe anchor --node n1")
-    prove(s, "observation", "--observation", "jobs/1")
+    for kind in "Progress", "Log", "counter:rows":
+        prove(s, "observation", "--observation", "jobs/1", "--kind", kind)
     report("observe add", "counter:rows", "3", "--request-id", "last")
     wait_until(lambda: expect_rows(s.cluster, 123))
 

@@ -21,7 +21,7 @@ ASK_VALIDATORS = "consensus validators --node n1"
 # Fields that describe the running program or are text for people, and not what was stored.
 NOT_STORED = {
     *("seconds", "read_from", "end_checked", "details", "age_ms", "next", "next_block_ms"),
-    *("last_seen_ms", "missed_votes", "has_voted", "role", "newcomer", "ports"),
+    *("last_seen_ms", "missed_votes", "has_voted", "role", "newcomer", "ports", "warning"),
 }
 
 
@@ -31,7 +31,9 @@ def differences(old, new, path=""):
         for key, value in old.items():
             if key in NOT_STORED:
                 continue
-            if key in new:
+            if key == "sentence" and new.get("complete") is False:  # it may say "valid as a part"
+                yield from differences(value.partition(":")[2], new[key].partition(":")[2], path)
+            elif key in new:
                 yield from differences(value, new[key], f"{path}.{key}")
             else:
                 yield f"{path}.{key} is missing"

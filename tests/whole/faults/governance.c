@@ -308,7 +308,7 @@ static void add_validator(void)
     enact(EVENT_ValidatorAdded, NAMESPACE_KERNEL, card_field(&site->card).text);
     while (history.n_applied[EVENT_EpochChanged] == 0)
         job_sleep(SECOND);
-    if (one_in(2))
+    if (one_in(2) || run.has_two_witnesses)
         return;
     trace("%s is to leave", elder->host->name);
     trace_count("change", "remove a validator");

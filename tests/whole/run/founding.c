@@ -226,6 +226,7 @@ void found_cluster(void)
     run.has_released_readers = run_has("released readers", 3);
     run.lists_past_approvals = run_has("past approvals", 0);
     run.removes_during_join = run_has("removal during a join", 0);
+    run.has_two_witnesses = run_has("two witnesses", 0);
     run.has_lasting_faults = run_has("lasting faults", 4);
     run.keeps_quorum = run.has_gateways && run_has("only liars", 8);
     if (run.keeps_quorum)

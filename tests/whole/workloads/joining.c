@@ -1,5 +1,6 @@
 /* A removal that needs a joining node as its witness, in the moment when that node's anti-entropy
- * still has the old validators. Random runs meet it too rarely, so only a scenario asks for it. */
+ * still has the old validators. With the usual number of copies, it has to outlast the departure of
+ * the other witness. Random runs meet this too rarely, so only scenarios ask for it. */
 #include <signal.h>
 
 #include "common/platform/json/json_field.h"
@@ -14,8 +15,11 @@ static const struct site *elder, *newcomer;
 static bool report(struct apm2_observation item)
 {
     struct author author = {.key = run.admin.key, .session = worker_open_session(KEY_PATH)};
+    /* The put comes while the databases are held up. */
+    const uint32_t copies = item.op == APM2_OBSERVE_PUT ? 1 : run.has_two_witnesses ? 2 : 0;
     const bool is_stored =
-        author_report(&remover, &author, (struct apm2_report){.items = &item, .n_items = 1}, "");
+        author_report(&remover, &author,
+                      (struct apm2_report){.items = &item, .n_items = 1, .copies = copies}, "");
 
     apm2_session_close(&author.session);
     return is_stored;

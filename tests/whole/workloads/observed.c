@@ -84,19 +84,20 @@ static void continue_watch(struct worker *worker, uint64_t wait_ms)
 
 static void prove(struct worker *worker, const char *id)
 {
-    static const char *const kinds[] = {nullptr, nullptr, "set:s", "counter:total", "counter:sum"};
+    static const char *const kinds[] = {nullptr, "Last", "set:s", "counter:total", "counter:sum"};
     const char *kind = DRAW_FROM(kinds);
-    const struct apm2_observe_query query = {.what = APM2_OBSERVE_PROOF,
-                                             .id = id,
-                                             .kind = kind,
-                                             .complete = kind != nullptr && run.rules >= 5};
+    const struct apm2_observe_query query = {.what = APM2_OBSERVE_PROOF, .id = id, .kind = kind};
+    const bool is_whole = kind != nullptr && obs_rule_of(span_of_text(kind)) != OBS_LAST;
     json_t *report =
         read_observed(worker, worker->session, query,
-                      run.phase != PHASE_CALM ? "NOT_FOUND REJECTED PRUNED" : "NOT_FOUND");
+                      phrase("NOT_FOUND%s%s%s", kind == nullptr ? " BAD_INPUT" : "",
+                             run.phase != PHASE_CALM || run.rules < 5 ? " REJECTED" : "",
+                             run.phase != PHASE_CALM ? " PRUNED" : "")
+                          .text);
 
     if (report == nullptr)
         return;
-    if (query.complete && !json_is_true(json_object_get(report, "complete")))
+    if (is_whole && !json_is_true(json_object_get(report, "complete")))
         violation("true answers", "the proof of %s of %s is not complete", kind, id);
     check_proven(number_at(json_object_get(report, "anchor"), "number"), id, kind,
                  json_object_get(report, "observations"));

@@ -49,29 +49,79 @@ static bool write_one(const struct author *author, struct apm2_observation item,
 
 /* ---- rights and slow clocks ---- */
 
-static void try_slow_clock(const struct author *remover)
+/* `expected` is negative if the id must have no value. */
+static void expect_last_value(const struct author *author, json_int_t expected, const char *what)
 {
-    struct author slow = {.depth = 0};
-
-    (void)write_one(remover, (struct apm2_observation){APM2_OBSERVE_REMOVE, .id = "s/0"}, "");
-    if (!begin_tenant(&slow, ",'resource_prefix':'s/'"))
-        return;
-    this_job->wall_error_us = -60 * (int64_t)SECOND;
-    const bool is_stored = write_one(
-        &slow, (struct apm2_observation){.id = "s/0", .kind = "Last", .json = "1"}, "TOO_LATE");
-    if (write_one(&slow, (struct apm2_observation){.id = "t/0", .kind = "Last", .json = "1"},
-                  "DENIED"))
-        violation("rights", "a tenant observes outside its prefix");
     settle();
     json_t *answer =
-        read_observed(&tester, slow.session,
-                      (struct apm2_observe_query){.what = APM2_OBSERVE_LATE, .id = "s/0"}, "");
-    if (is_stored)
-        trace_count("trial", "a write after a removal");
-    if (is_stored && json_array_size(json_object_get(answer, "late")) == 0)
-        violation("no silent loss", "a write from a slow clock after a removal is not listed");
+        read_observed(&tester, author->session,
+                      (struct apm2_observe_query){.what = APM2_OBSERVE_GET, .id = "s/0"}, "");
+    const json_t *value = json_array_get(json_object_get(answer, "values"), 0);
+    if (answer == nullptr ||
+        (value != nullptr ? json_integer_value(json_object_get(value, "value")) : -1) != expected)
+        violation("no silent loss", "%s has no effect", what);
     json_decref(answer);
+}
+
+static bool write_slowly(const struct author *author, struct apm2_observation item)
+{
+    this_job->wall_error_us = -60 * (int64_t)SECOND;
+    return write_one(author, item, "TOO_LATE");
+}
+
+/* A node's own record passes no admission, so a removal from a fast clock can still cover it. */
+static void try_fast_removal(const struct author *remover)
+{
+    const struct wire_observe_put put = {.request = 1,
+                                         .space = span_of_text(run.observing.space),
+                                         .kind = span_of_text("Last"),
+                                         .key = span_of_text("s/1"),
+                                         .payload = span_of("\1", 1)};
+    uint8_t frame[256];
+    size_t n_found = 0;
+
+    this_job->wall_error_us = 5 * (int64_t)SECOND;
+    (void)write_one(remover, (struct apm2_observation){APM2_OBSERVE_REMOVE, .id = "s/1"},
+                    "CLOCK_AHEAD");
+    job_sleep(SECOND);
+    if (!site_send_anti_entropy(
+            site_draw(), span_of(frame, wire_encode(WIRE_observe_put, &put, frame, sizeof(frame))),
+            WIRE_observe_put_reply))
+        return;
+    settle();
+    for (int i = 0; i < 2; i++) {
+        const struct apm2_observe_query query = {
+            .what = i == 0 ? APM2_OBSERVE_GET : APM2_OBSERVE_LATE, .id = "s/1"};
+        json_t *answer = read_observed(&tester, remover->session, query, "");
+        n_found += json_array_size(json_object_get(answer, i == 0 ? "values" : "late"));
+        json_decref(answer);
+    }
+    if (n_found == 0)
+        violation("no silent loss", "a record behind a removal is neither shown nor listed");
+}
+
+static void try_slow_clock(const struct author *remover)
+{
+    const struct apm2_observation removal = {APM2_OBSERVE_REMOVE, .id = "s/0"};
+    struct apm2_observation put = {.id = "s/0", .kind = "Last", .json = "1"};
+    struct author slow = {.depth = 0};
+
+    (void)write_one(remover, removal, "");
+    if (!begin_tenant(&slow, ",'resource_prefix':'s/'"))
+        return;
+    if (write_slowly(&slow, put)) {
+        trace_count("trial", "a write after a removal");
+        expect_last_value(&slow, 1, "a write from a slow clock after a removal");
+    }
+    put.json = "2";
+    if (write_one(remover, put, "") && write_slowly(&slow, removal))
+        expect_last_value(&slow, -1, "a removal from a slow clock");
+    put.id = "t/0";
+    if (write_one(&slow, put, "DENIED"))
+        violation("rights", "a tenant observes outside its prefix");
     apm2_session_close(&slow.session);
+    if (!run.observing.has_hand_overs)
+        try_fast_removal(remover);
 }
 
 /* ---- slow nodes ---- */

@@ -55,6 +55,7 @@ def lease_options(
 
 
 PROOF_PARTY = 1
+_PROOF_WHOLE_BUNDLE = 2
 
 
 def lease_proof(resource: str, nonce: str | int | None, party: bool = False) -> ProofOptions:
@@ -65,10 +66,11 @@ def lease_proof(resource: str, nonce: str | int | None, party: bool = False) -> 
     )
 
 
-def record_proof(seq: int, content: bool, party: bool) -> ProofOptions:
+def record_proof(seq: int, content: bool, party: bool, whole_bundle: bool) -> ProofOptions:
     if not 0 <= operator.index(seq) < 2**53:  # ctypes would cut it to 64 bits
         raise Error("BAD_INPUT", "a record's number is at least 0 and below 2^53")
-    return ProofOptions(seq=seq, with_content=content, flags=PROOF_PARTY if party else 0)
+    flags = (PROOF_PARTY if party else 0) | (_PROOF_WHOLE_BUNDLE if whole_bundle else 0)
+    return ProofOptions(seq=seq, with_content=content, flags=flags)
 
 
 def bundle_proof(bundle: str, content: bool, party: bool) -> ProofOptions:

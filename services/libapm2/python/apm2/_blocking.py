@@ -318,13 +318,16 @@ class Session(BaseSession):
         seq: int,
         *,
         content: bool = False,
+        whole_bundle: bool = False,
         party: bool = False,
         namespace: str | None = None,
         timeout: Duration | None = 10,
     ) -> str:
-        """A proof that the record is final, with its outcome. `content` adds its whole bundle,
-        and `party` who acted, for verifiers newer than 0.4.0."""
-        return self._prove(_base.record_proof(seq, content, party), namespace, timeout)
+        """A proof that the record is final, with its outcome. `content` adds its bundle, which
+        needs `whole_bundle` if that has other events too. `party` adds who acted, for verifiers
+        newer than 0.4.0."""
+        options = _base.record_proof(seq, content, party, whole_bundle)
+        return self._prove(options, namespace, timeout)
 
     def prove_bundle(
         self,

@@ -114,6 +114,7 @@ class ObserveQuery(Structure):
         ("timeout_ms", c_uint64),
         ("member", c_char_p),
         ("complete", c_bool),
+        ("flags", c_uint64),
     ]
 
 

@@ -24,6 +24,7 @@ _OPS = ("put", "add", "remove", "subtract")
 _ITEM_MEMBERS = {"op", "id", "kind", "value", "amount", "file"}
 _LIST, _GET, _WATCH, _CONFLICTS, _LATE, _FILE, _PROOF = range(7)
 _WAIT_MS = 5000
+_STALE = 1
 _OUTAGES = {Code.UNREACHABLE, Code.DB_UNREACHABLE, Code.TIMED_OUT, Code.BUSY, Code.NOT_CURRENT}
 _NOTHING = sentinel("_NOTHING")
 
@@ -38,7 +39,7 @@ class Reported:
     late: int
     """How many earlier writes of this key came too late to count."""
     newer: int = 0
-    """How many of its removals leave a value that has a later timestamp."""
+    """How many of its removals leave a value that was written meanwhile, or that is spared."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -82,7 +83,7 @@ class Cleaned:
     next: str | None = None
     """Pass it as `after` to continue from here. None at the end."""
     newer: int = 0
-    """Values that stay, and do not count as removed, because they have a later timestamp."""
+    """Values that stay, and do not count as removed, because they were written meanwhile."""
 
 
 _FIELDS = {field.name for field in dataclasses.fields(Observation)} - {"nodes"}
@@ -125,12 +126,6 @@ def _json(call: Call) -> Json:
     return dict(json.loads(call.text()))
 
 
-_NEWER = (
-    "the removal leaves values that have later timestamps: they were written just now, or this "
-    "host's clock is behind their writer's"
-)
-
-
 def _reported(call: Call) -> Reported:
     result = _json(call)
     if result["late"] > 0:
@@ -140,8 +135,6 @@ def _reported(call: Call) -> Reported:
             "see observations.late()"
         )
         warnings.warn(text, RuntimeWarning, stacklevel=4)
-    if result.get("newer", 0) > 0:
-        warnings.warn(_NEWER, RuntimeWarning, stacklevel=4)
     return Reported(result["nodes"], result["time_ms"], result["late"], result.get("newer", 0))
 
 
@@ -213,8 +206,6 @@ class Cleaning:
             next=page.get("next"),
             newer=self.done.newer + page.get("newer", 0),
         )
-        if page.get("newer", 0) > 0:
-            warnings.warn(_NEWER, RuntimeWarning, stacklevel=4)
         self.options.after = _values.optional_text(self.done.next, "after")
         if self.progress is not None:
             self.progress(self.done)
@@ -239,7 +230,7 @@ class Requests:
         timeout: Duration | None = 30,
     ) -> Request[Reported]:
         """Up to 1000 writes under one signature. Each has "id" and "kind", "op" unless that is
-        "put", and "value", "amount" or "file". With `copies`, so many nodes must store them.
+        "put", and "value", "amount" or "file". f + 1 nodes must store them, or `copies`.
         Removals spare what was stamped from `before_ms` on, a Unix time in the last 5 minutes."""
         made = [_item(item) for item in items]
         report = Report(
@@ -302,7 +293,7 @@ class Requests:
         namespace: str | None = None,
         timeout: Duration | None = 30,
     ) -> Request[Reported]:
-        """Removes all kinds of the id, one kind, or one member of a set. It needs f + 1 nodes."""
+        """Removes all kinds of the id, one kind, or one member of a set. It needs n - f nodes."""
         item = {"op": "remove", "id": id, "kind": kind, "value": member}
         return self.report([item], copies=copies, namespace=namespace, timeout=timeout)
 
@@ -368,7 +359,7 @@ class Requests:
         namespace: str | None = None,
         timeout: Duration | None = 30,
     ) -> Request[Observation | None]:
-        """The merged value, or None. With `copies`, so many nodes must agree."""
+        """The merged value, or None. f + 1 nodes must agree, or `copies`."""
         return Request(
             library.apm2_call_observations,
             self._query(_GET, namespace, timeout, copies, id=id, kind=kind),
@@ -398,14 +389,16 @@ class Requests:
         *,
         member: Any = _NOTHING,
         complete: bool = False,
+        stale: bool = False,
         namespace: str | None = None,
         timeout: Duration | None = 30,
     ) -> Request[str]:
-        """The text of a proof of the id's anchored values, or of one `member` of a set. With
-        `complete`, it also proves that the set or counter `kind` has no other entries."""
+        """The text of a proof of the id's anchored values, or of one `member` of a set. A set or
+        a counter is proven whole, which `complete` spells out. With `stale`, it proves the older
+        value if newer writes get no anchor."""
         text = None if member is _NOTHING else json.dumps(member)
         query = self._query(_PROOF, namespace, timeout, 0, id=id, kind=kind, member=text)
-        query.complete = complete
+        query.complete, query.flags = complete, _STALE if stale else 0
         return Request(library.apm2_call_observations, query, Call.text)
 
     def list(

@@ -393,12 +393,14 @@ class Session(BaseSession, _AsyncOnly):
         seq: int,
         *,
         content: bool = False,
+        whole_bundle: bool = False,
         party: bool = False,
         namespace: str | None = None,
         timeout: Duration | None = 10,
     ) -> str:
         """See apm2.Session.prove_record."""
-        return await self._prove(_base.record_proof(seq, content, party), namespace, timeout)
+        options = _base.record_proof(seq, content, party, whole_bundle)
+        return await self._prove(options, namespace, timeout)
 
     async def prove_bundle(
         self,

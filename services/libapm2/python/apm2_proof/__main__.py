@@ -52,8 +52,6 @@ def main() -> int:
         print(f"apm2_proof: {error.filename}: {error.strerror}", file=sys.stderr)
         return _FAILED
     text = show(report, indent=2) if arguments.json else report["sentence"]
-    if "warning" in report and not arguments.json:
-        text = f"{text}\nwarning: {report['warning']}"
     sys.stdout.buffer.write(f"{text}\n".encode(errors="replace"))
     return 0 if report["valid"] else _FAILED
 

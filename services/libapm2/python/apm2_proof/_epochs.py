@@ -21,6 +21,7 @@ class Epoch:
     keys: list[bytes]
     t0_keys: list[bytes]
     t0_threshold: int
+    rules: int
     recovered_height: int | None = None
 
     @property
@@ -146,7 +147,7 @@ def _next_epoch(before: Epoch, data: bytes) -> Epoch:
     epoch = follow(before, proof, hashed("apm2/set-and-rules/1", numbers, listed))
     if t0_keys:
         epoch = replace(epoch, t0_keys=t0_keys, t0_threshold=threshold)
-    return replace(epoch, ids=ids, keys=keys)
+    return replace(epoch, ids=ids, keys=keys, rules=proof["rules"] or before.rules)
 
 
 def follow_epochs(epoch: Epoch, proofs: list[bytes], wanted: int) -> Epoch:

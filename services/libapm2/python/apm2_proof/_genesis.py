@@ -32,6 +32,7 @@ def _first_epoch(document: dict[str, Any]) -> Epoch:
         keys=[_bytes_of(card["key"], 32) for card in cards],
         t0_keys=[_bytes_of(key, 32) for key in document["t0"]["keys"]],
         t0_threshold=int(document["t0"]["threshold"]),
+        rules=int(document["rules_version"]),
     )
 
 

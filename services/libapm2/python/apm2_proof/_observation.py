@@ -15,7 +15,10 @@ from ._verdicts import NotValid, require
 _COMPLETE = "apm2-observation-proof/2"
 FORMATS = ("apm2-observation-proof/1", _COMPLETE)
 
-_ONLY_A_PART = "this may be only a part of the set or the total: ask for a proof with --complete"
+_VALID_AS_A_PART = "valid as a part, which proves no total and no whole set"
+# Programs that know these rules issue no partial proofs, apart from that of one member. A later
+# one is therefore taken for a complete proof whose "size" was removed.
+_WHOLE_PROOFS_RULES = 7
 _BUCKETS = 1024
 _ADDITION = 1
 _INT64_MAX = 2**63 - 1
@@ -182,21 +185,25 @@ def _anchor(of_anchor: Object) -> Object:
     return anchor
 
 
-def report(file: Object, of_anchor: Object) -> Object:
-    """`of_anchor` is the report about the file's member "anchor"."""
+def report(file: Object, of_anchor: Object, rules: int) -> Object:
+    """`of_anchor` is the report about the file's member "anchor", and `rules` its epoch's."""
     is_whole, entries = file["format"] == _COMPLETE, file.get("entries")
     require(len(file) == (4 if is_whole else 3), "MALFORMED")
     require(isinstance(entries, list) and len(entries) > 0, "MALFORMED")
     anchor = _anchor(of_anchor)
     proven = _proven(file, anchor["state"])
+    has_parts = any(one["rule"] in ("set_union", "g_counter") for one in proven)
+    is_member = len(proven) == 1 and proven[0]["rule"] == "set_union"
+    is_partial = has_parts and not is_whole and not is_member
+    require(not is_partial or rules < _WHOLE_PROOFS_RULES, "INCOMPLETE")
     words, facts = _whole(proven) if is_whole else (f"{_part(proven)} was observed by", {})
     sentence = (
-        f"valid: {proven[0]['kind']} of {proven[0]['id']} in namespace {proven[0]['namespace']}"
+        f"{_VALID_AS_A_PART if is_partial else 'valid'}: "
+        f"{proven[0]['kind']} of {proven[0]['id']} in namespace {proven[0]['namespace']}"
         f"{words} anchor {anchor['number']} of {_time(anchor['time_ms'])}, "
         f"say the validators of epoch {of_anchor['epoch']}; --json shows the values"
     )
-    if any(one["rule"] in ("set_union", "g_counter") for one in proven):
+    if has_parts:
         facts["complete"] = is_whole
-        facts |= {} if is_whole else {"warning": _ONLY_A_PART}
     when = {"number": anchor["number"], "time_ms": anchor["time_ms"]}
     return of_anchor | facts | {"sentence": sentence, "anchor": when, "observations": proven}

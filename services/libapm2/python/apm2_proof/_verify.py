@@ -50,11 +50,14 @@ def verify(
         raise TypeError("verify() takes the text of a proof, and a Genesis; see Genesis.read()")
     file = _document.parse(proof)
     if isinstance(file, dict) and file.get("format") in _observation.FORMATS:
-        return _observation.report(file, _verify(file.get("anchor"), genesis, nonce, min_epoch))
-    return _verify(file, genesis, nonce, min_epoch)
+        of_anchor, epoch = _verify(file.get("anchor"), genesis, nonce, min_epoch)
+        return _observation.report(file, of_anchor, epoch.rules)
+    return _verify(file, genesis, nonce, min_epoch)[0]
 
 
-def _verify(file: Any, genesis: Genesis, nonce: str | int | None, min_epoch: int) -> Object:
+def _verify(
+    file: Any, genesis: Genesis, nonce: str | int | None, min_epoch: int
+) -> tuple[Object, Epoch]:
     document = _document.checked(file)
     require(document["chain"] == genesis.chain, "OTHER_CHAIN")
     epochs = [bytes.fromhex(one) for one in document["epochs"]]
@@ -67,4 +70,4 @@ def _verify(file: Any, genesis: Genesis, nonce: str | int | None, min_epoch: int
     require(nonce is None or str(nonce) == document[kind]["nonce"], "WRONG_NONCE")
     if epoch.number < min_epoch:
         raise NotValid("EPOCH_TOO_OLD", f"it is of epoch {epoch.number}; get a new proof")
-    return _report(document, epoch, content)
+    return _report(document, epoch, content), epoch

@@ -141,9 +141,11 @@ START_TEST(a_value_that_is_newer_than_the_listing_is_counted)
         page(nullptr);
         row("j/a", "N", OLD_MS);
         row("j/b", "N", i == 0 ? OLD_MS : YOUNG_MS);
+        row("j/c", "N", i == 0 ? OLD_MS + 1 : YOUNG_MS);
     }
-    expect(2, "");
+    expect(3, "");
     ck_assert_uint_eq(plan.n_newer, 1);
+    ck_assert_uint_eq(plan.newest_ms, OLD_MS + 1);
 }
 
 START_TEST(what_exceeds_a_report_is_left_for_the_next_page)
