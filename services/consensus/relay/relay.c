@@ -33,9 +33,20 @@ struct return_head {
 #define CLIENT_ROUTE_SIZE_MAX (ROUTE_SIZE_MAX - sizeof(struct return_head))
 static_assert(CLIENT_ROUTE_SIZE_MAX <= CLIENT_LISTENER_ROUTE_BYTES_MAX, "on_answer copies it");
 
+/* In a namespace that older rules leave open, the scope's witness learns what a list has shown. */
+static void tell_witness(const struct read_scope *scope, struct span body)
+{
+    json_t *answer = json_loadb((const char *)body.data, body.size, JSON_ALLOW_NUL, nullptr);
+    const json_t *values = json_object_get(answer, "values");
+
+    for (size_t i = 0; i < json_array_size(values); i++)
+        (void)read_right_allows_name(scope, log_text(json_text(json_array_get(values, i), "id")));
+    json_decref(answer);
+}
+
 /* A watch or a proof waits for seconds, and the right to read may end meanwhile. */
 static bool may_still_read(struct reads *reads, const struct asker *asker,
-                           const struct return_head *head)
+                           const struct return_head *head, struct span body)
 {
     const struct span space = span_of(head->space, strnlen(head->space, ID_BYTES_MAX));
     const struct read_item item = {
@@ -50,6 +61,8 @@ static bool may_still_read(struct reads *reads, const struct asker *asker,
         return true;
     const struct read_scope scope = reads_scope(reads, asker, space);
     const struct hash rights = own_prefixes_digest(&scope);
+    if (scope.extent != scope.granted)
+        tell_witness(&scope, body);
     if (hash_eq(&rights, &head->rights))
         return true;
     reads_refuse(reads, asker, APM_ERR_BUSY, "the key's prefixes have changed meanwhile",
@@ -73,7 +86,7 @@ static void on_answer(void *arg, struct span frame)
                                      .request = answer.request},
                           .actor = head.actor};
     memcpy(asker.client.route.bytes, answer.route.data + sizeof(head), asker.client.route.size);
-    if (may_still_read(relay->reads, &asker, &head))
+    if (may_still_read(relay->reads, &asker, &head, answer.body))
         clients_answer(relay->reads->clients, &asker.client, admin_err_named(answer.error),
                        answer.body);
 }
