@@ -70,6 +70,14 @@ enum apm_err new_file_write(const char *path, struct span bytes, int mode)
     return err_of_errno(error);
 }
 
+int new_file_usual_mode(void)
+{
+    const mode_t mask = umask(0077);
+
+    (void)umask(mask);
+    return (int)(0666 & ~mask);
+}
+
 enum apm_err new_file_replace(const char *path, struct span bytes, int mode)
 {
     char next[PATH_MAX];

@@ -12,7 +12,11 @@
  * any other failure it is removed. */
 [[nodiscard]] enum apm_err new_file_write(const char *path, struct span bytes, int mode);
 
-/* The same in place of a file that may be there: whoever opens it gets the old one or the new. */
+/* The mode that the user's umask leaves, for a file that holds what a key has read. */
+int new_file_usual_mode(void);
+
+/* As new_file_write, in place of a file that may be there: whoever opens it gets the old one or the
+ * new. */
 [[nodiscard]] enum apm_err new_file_replace(const char *path, struct span bytes, int mode);
 
 /* Where a file that a user named stands: a link is followed. `ret_target`: PATH_MAX. BAD_INPUT:

@@ -4,6 +4,7 @@
 
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/file.h"
+#include "common/platform/os/new_file.h"
 #include "services/cli/consortium/charter_export.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 8)
@@ -13,7 +14,7 @@ static void write_file(const char *path, struct span text, struct command_error 
     const enum apm_err err = file_create(path, text);
 
     if (err == APM_OK)
-        (void)chmod(path, 0644);
+        (void)chmod(path, (mode_t)new_file_usual_mode());
     else
         (void)command_fail(error, err, "%s: %s", path,
                            err == APM_ERR_BAD_INPUT ? "the file exists; choose another name"

@@ -71,9 +71,9 @@ static void save_file(struct observer *observer, const char *path)
         return;
     }
     const bool is_piped = strcmp(path, "-") == 0;
-    const enum apm_err err = is_piped
-                                 ? (fwrite(bytes, 1, size, stdout) == size ? APM_OK : APM_ERR_IO)
-                                 : new_file_write(path, span_of(bytes, size), 0644);
+    const enum apm_err err =
+        is_piped ? (fwrite(bytes, 1, size, stdout) == size ? APM_OK : APM_ERR_IO)
+                 : new_file_write(path, span_of(bytes, size), new_file_usual_mode());
     if (err == APM_ERR_BUSY || err == APM_ERR_BAD_INPUT)
         (void)command_fail(&observer->error, APM_ERR_BAD_INPUT,
                            "%s: exists already, and was left as it is", file_name_shown(path));

@@ -102,7 +102,8 @@ static enum apm_err save(const char *path, const char *text, struct command_erro
     enum apm_err err = new_file_target(path, target);
 
     if (err == APM_OK)
-        err = (holds_proof(target) ? new_file_replace : new_file_write)(target, bytes, 0644);
+        err = (holds_proof(target) ? new_file_replace : new_file_write)(target, bytes,
+                                                                        new_file_usual_mode());
     if (err == APM_ERR_BUSY || err == APM_ERR_BAD_INPUT) {
         (void)command_fail(error, APM_ERR_BAD_INPUT,
                            "%s: exists already and is not a proof; it was left as it is", path);
