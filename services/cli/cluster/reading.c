@@ -217,6 +217,10 @@ static enum apm_err begin(struct reading *reading, json_t **ret_page, struct com
         (void)command_fail(error, APM_ERR_DENIED, "--confirmed: " NO_KEY);
         return is_strict(reading) ? error->err : ask_own_node(reading, NO_KEY, ret_page, error);
     }
+    /* A key's list lacks the namespaces of others, without being refused. */
+    if (is_node_here && strcmp(reading->request.verb, "namespaces") == 0 && !is_strict(reading) &&
+        !is_for_named_key(reading))
+        return ask_own_node(reading, NO_KEY, ret_page, error);
     if (read_session_open(invocation, &cluster, reading->key, &reading->session, error) == APM_OK)
         return read_confirmed(reading, &cluster, ret_page, error);
     return is_node_here && !is_strict(reading) && !is_for_named_key(reading)
