@@ -45,7 +45,7 @@ void misbehaviour_handle(struct misbehaviour *misbehaviour, enum wire_id id, str
 
 void misbehaviour_handled(struct misbehaviour *misbehaviour)
 {
-    misbehaviour->handled = 0;
+    misbehaviour->handled = 0; /* NOLINT(*EnumCastOutOfRange): no message has this number */
     misbehaviour->frame = span_of(nullptr, 0);
 }
 
