@@ -29,10 +29,12 @@ gateway_start() {
     local name=$1 host=$2
     shift 2
     : >"$WORK/empty.yaml"
+    [[ " $* " == *' --genesis '* ]] || set -- --genesis "$DIR/genesis.json" "$@"
+    [[ " $* " == *' --gateway-callers '* ]] || set -- --gateway-callers "$DIR/callers" "$@"
+    [[ " $* " == *' --gateway-listen '* ]] || set -- --gateway-listen "http://$host:2379" "$@"
     # shellcheck disable=SC2086 # the wrapper is a command with its arguments
     ${GATEWAY_WRAPPER-} "$GATEWAY_BIN" --config "$WORK/empty.yaml" --run-dir "$WORK/$name" \
-        --genesis "$DIR/genesis.json" --health-address "$host" --gateway-callers "$DIR/callers" \
-        --gateway-listen "http://$host:2379" "$@" >>"$WORK/$name.log" 2>&1 &
+        --health-address "$host" "$@" >>"$WORK/$name.log" 2>&1 &
     GATEWAY_PID=$!
     at_exit gateway_end "$GATEWAY_PID"
     wait_until "${GATEWAY_READY_S:-30}" "the gateway $name is ready; see $WORK/$name.log" \

@@ -45,7 +45,7 @@ must take worker locks/new/too-many
 expect 1 as acme capability amend w --right object/write
 says 'CAPABILITY_NOT_SUBSET: the parent @acme:locks allows only'
 expect 1 as bolt capability amend w --leases-max 1
-says CAPABILITY_NOT_OWNER
+says CAPABILITY_NOT_FOUND # bolt does not see acme's workers
 expect 1 as acme capability amend @acme:locks --leases-max 9
 says "consortium's file"
 expect 1 as acme capability amend nothing --ttl 1h

@@ -82,6 +82,7 @@ shows '.granted == [] and ([.voters[].name] | sort) == ["alice", "alice", "bob"]
 capability=$(jq -r 'first(.voters[] | select(.name == "alice")).capability' out)
 expect 0 apm2 capability revoke "$capability"
 says 'only 1 will remain'
+must apm2 capability grant reads --grantee alice.pem --right gateway/read --prefix pay/
 vote 1 approve pay/1 alice --yes
 says VOTE_REVOKED
 must apm2 approval policy pay --reinstate first-alice.pem

@@ -26,7 +26,7 @@ assert_story() { # FILE
 assert_in_order() {
     local node namespace
     for namespace in kernel first-run; do
-        must apm2 lease list --namespace "$namespace"
+        must apm2 lease list --namespace "$namespace" --trust-node
         [[ $(wc -l <said) == 1 ]] || fail "leases are left: $(head -n 3 said)"
     done
     for node in "${NODES[@]}"; do

@@ -28,9 +28,10 @@ open(sys.argv[1], "wb").write(made.sign(key, hashes.SHA256()).public_bytes(s.Enc
 refuses_to_start() { # COMPLAINT SETTING...
     local code=0
     : >empty.yaml
+    [[ " $* " == *' --gateway-callers '* ]] || set -- "$@" --gateway-callers "$DIR/callers"
     timeout 20 "$GATEWAY_BIN" --config empty.yaml --run-dir "$WORK/refused" \
         --genesis "$DIR/genesis.json" --health-address "$E2E_NET.12" \
-        --gateway-callers "$DIR/callers" "${@:2}" >said 2>&1 || code=$?
+        "${@:2}" >said 2>&1 || code=$?
     if ((code != 78)) || ! grep -q "$1" said; then
         fail "${*:2}: exit $code: $(<said)"
     fi

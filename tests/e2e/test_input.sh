@@ -101,8 +101,9 @@ must apm2 key new --output team.pem
 apm2 key public team.pem >team.pub || fail "key public: exit $?"
 openssl pkey -in team.pem -pubout | cmp - team.pub || fail "key public differs from openssl"
 chmod 644 team.pub
-says 0 'warning: .* use --prefix team/$' \
+says 64 'is not a pattern' \
     apm2 capability grant starred --grantee team.pub --right 'lease/*' --prefix 'team/*'
+must apm2 capability grant team --grantee team.pub --right 'lease/*' --prefix team/
 says 0 "$(apm2 key public team.pem --json | jq -r .public_key)" apm2 key show <(notepad <team.pub)
 says 78 'team.pub: is a public key' apm2 lease issue team/a --holder h --ttl 1m --key team.pub
 lacks doctor out || fail "doctor does not look at --key: $(<out)"

@@ -151,7 +151,8 @@ with apm2.connect() as session:
     held = [session.lease(f"db{n}/{i}") for i in range(3)]
     subprocess.run([command, "capability", "revoke", f"jobs-{n}", "--release-leases",
                     "--key", giver], check=True)
-    assert session.holder(f"jobs{n}/1") is None
+    with apm2.connect(key=giver) as givers:
+        assert givers.holder(f"jobs{n}/1") is None
     for lease in held:
         lease.check()
 # Each next session has the whole share again.

@@ -89,7 +89,7 @@ expect 0 as core governance submit expel.json
 expect 0 as core object list slots/ --json
 shows '[.objects[].name] == ["slots/sat", "slots/sun"]'
 book third fri
-expect 0 as core namespace plan kernel.yaml --release-objects --json
-shows '.changes == [] and .confirmed'
+expect 0 apm2 namespace plan kernel.yaml --release-objects --json
+shows '.changes == []'
 assert_agreement
 pass

@@ -136,7 +136,7 @@ count_is deploy/ 64
 sed -i 's/bolt: bolt.pub, //; s/\[bolt, /[/' kernel.yaml
 joint_apply kernel
 count_is deploy/ 64
-expect 0 as core namespace plan kernel.yaml --release-objects --json
+expect 0 apm2 namespace plan kernel.yaml --release-objects --json
 shows '.ending_objects[] | select(.name == "bolt/own") | .member == "bolt" and .creator == ""'
 shows '[.next_steps[] | select(test("observations"))] | length == 1 and all(test("below bolt/ "))'
 joint_apply kernel --release-objects
@@ -144,12 +144,12 @@ count_is bolt/ 0
 count_is deploy/ 32
 expect 0 as core object list notes/ --json
 shows '[.objects[].name] == ["notes/both"]'
-expect 0 as core namespace plan kernel.yaml --release-objects --json
-shows '.changes == [] and .confirmed and all(.warnings[]; test("bolt/work") | not)'
+expect 0 apm2 namespace plan kernel.yaml --release-objects --json
+shows '.changes == [] and all(.warnings[]; test("bolt/work") | not)'
 
 # A remaining member removes bolt's observations, as the manual says.
 has_observations() { # NUMBER
-    as core observe state --json >observations.json &&
+    apm2 --node n1 observe state --json >observations.json &&
         [[ $(grep -c bolt/job observations.json) == "$1" ]]
 }
 wait_until 30 "bolt's observation is there" has_observations 1

@@ -120,7 +120,7 @@ wait_until 20 "and the kernel's as before" has_equal_ledgers
 clerk=(--node n3 --key "$WORK/clerk.pem")
 apm2 lease list "${clerk[@]}" >"$WORK/read" 2>&1 && fail "the clerk reads the kernel"
 grep -q 'may not read' "$WORK/read" || fail "the clerk is told: $(<"$WORK/read")"
-[[ $(apm2 namespace list "${clerk[@]}" --json | jq -c '[.namespaces[].name]') == '["payments"]' ]] ||
+[[ $(apm2 namespace list "${clerk[@]}" --json | jq -r '.namespaces[].name') == payments ]] ||
     fail "the clerk lists: $(apm2 namespace list "${clerk[@]}")"
 apm2 governance set-parameter reads_open=0 --approve-with "${t0[@]}" >"$WORK/parameter" 2>&1 ||
     fail "set-parameter: $(<"$WORK/parameter")"

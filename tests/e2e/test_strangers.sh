@@ -113,7 +113,7 @@ def assert_refused(names, verb, **args):
 
 with apm2.connect() as session:
     assert_refused(["TOO_LARGE"], "epochs", padding=[0] * 500)
-    assert_refused(["TOO_LARGE"], "leases", padding="x" * 13000)
+    assert_refused(["TOO_LARGE"], "leases", resource="x" * 13000)
     assert_refused(["TOO_LARGE"], "x" * 9000)
     for _ in range(3):
         assert_refused(["REJECTED", "DENIED"], "learn", proofs=["00"])

@@ -49,8 +49,11 @@ says SCHEMA_FULL
 settle
 expect 0 apm2 consensus status --json
 shows '.notices | any(.text | contains("versions of types are at 100 %"))'
-curl -sS "http://$E2E_NET.1:9470/metrics" >metrics
-grep -qx 'apm2_authority_namespace_fill_ratio.* 1' metrics || fail "no Apm2NamespaceRoomLow"
+is_room_full() {
+    curl -sS "http://$E2E_NET.1:9470/metrics" >metrics
+    grep -qx 'apm2_authority_namespace_fill_ratio.* 1' metrics
+}
+wait_until 30 "the gauge of Apm2NamespaceRoomLow is at 1" is_room_full
 joint_file kernel acme
 echo "types: {orders/: $ORDER}" >>kernel.yaml
 expect 1 apm2 namespace plan kernel.yaml

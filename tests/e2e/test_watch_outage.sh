@@ -55,5 +55,7 @@ expect_error 69 UNREACHABLE apm2 ledger tail --follow --from 0 --timeout 2s
 [[ $(apm2 ledger tail --lines 1 --node n4 --stale --json | jq .seq) == $((n - 1)) ]] ||
     fail "--stale does not show one node's records"
 wait_until 30 "the watcher says that it is unconfirmed" grep -q 'too few' "$WORK/late.err"
-must python3 -c 'import apm2; assert next(apm2.connect().follow(3))["confirmed"] is False'
+timeout 5 python3 -c 'import apm2; next(apm2.connect().follow(3))' 2>"$WORK/said" &&
+    fail "follow yields one validator's word"
+must python3 -c 'import apm2; assert not next(apm2.connect(trust_node=True).follow(3))["confirmed"]'
 pass

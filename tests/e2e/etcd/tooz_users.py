@@ -30,6 +30,9 @@ class Tooz(unittest.TestCase):
         a.heartbeat()
         self.assertTrue(first.release())
         self.assertTrue(second.acquire(blocking=False))
+        # tooz itself can break only a lock whose name is UTF-8.
+        first, second = a.get_lock(b"disk"), b.get_lock(b"disk")
+        self.assertTrue(second.acquire(blocking=False))
         self.assertTrue(first.break_())
         self.assertTrue(first.acquire(blocking=False))
 

@@ -21,12 +21,15 @@ def hand_over(grantee):
     command("namespace", "replace-root", "kernel", "--grantee", grantee, *options)
 
 
-def keyless(verb, name, kind, value, *more):
-    """On the host of n4."""
-    words = "--node", "n4", "observe", verb, "--id", name, "--kind", kind, json.dumps(value), *more
+def on_host(*words):
+    """On the host of n4, without a key."""
     env = {name: value for name, value in os.environ.items() if name != "APM2_KEY"}
-    argv = [os.environ["APM2_BIN"], *words]
+    argv = [os.environ["APM2_BIN"], "--node", "n4", "observe", *words]
     return subprocess.run(argv, env=env, capture_output=True, text=True, check=False)
+
+
+def keyless(verb, name, kind, value, *more):
+    return on_host(verb, "--id", name, "--kind", kind, json.dumps(value), *more)
 
 
 def reasons(seen, prefix):
@@ -45,9 +48,9 @@ class Joint(tenancy.Tenancy):
         words = "put", "acme/x", ONCE, 1, "--namespace=club"
         self.until(lambda: "only below" in keyless(*words).stderr, True)
         self.anchor()
-        self.assertIsNone(
-            self.connect(os.environ["APM2_KEY"][:-4]).get("acme/x", ONCE, namespace="club")
-        )
+        listed = on_host("state", "--namespace=club", "--json")
+        listed.check_returncode()
+        self.assertNotIn("acme/x", listed.stdout)
 
     def test_0_a_waiting_command_outlasts_a_restart(self):
         """A new namespace restarts anti-entropy on all nodes."""
@@ -64,6 +67,9 @@ class Joint(tenancy.Tenancy):
     def test_1_values_from_before_the_hand_over_stay(self):
         seen = self.tenant("acme")
         self.tenant("turning")
+        for prefix in "turning", "node":
+            reads = "--grantee=acme.pem", "--right=gateway/read", f"--prefix={prefix}/"
+            command("capability", "grant", f"acme-reads-{prefix}", *reads)
         self.grant("leaver", "--key", "acme.pem", "--prefix", "acme/")
         seen.add("acme/old", COUNTER, 5)
         keyless("put", "acme/old", "State", 1).check_returncode()

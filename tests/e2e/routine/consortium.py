@@ -113,6 +113,7 @@ class Consortium:
                     "leases_max": 100,
                 }
             ],
+            "readers": [{"all": True, "members": ["core"]}],  # it plans, and inspects the others
             "policies": {
                 "deploy": {"need": 2, "groups": {"acme": ["ann.pub"], "bolt": ["bob.pub"]}}
             },
