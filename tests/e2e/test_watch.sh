@@ -53,7 +53,7 @@ apm2 lease history db/primary | grep -q '^8 .* LeaseExpired APPLIED .*"holder":"
 # ---- bad input ----
 
 cursor=$(jq -rs '.[0].cursor' "$WORK/records")
-expect_error 64 USAGE apm2 lease watch
+expect_error 64 USAGE apm2 lease watch a --prefix b
 expect_error 64 USAGE apm2 lease watch a --prefix b
 expect_error 64 BAD_INPUT apm2 ledger tail --type Lease
 expect_error 64 BAD_INPUT apm2 ledger tail --from yesterday

@@ -161,13 +161,23 @@ void read_session_hint_denial(const struct invocation *invocation, struct comman
 {
     const bool is_by_prefix =
         refusal_decode(apm_err_name(error->err), error->message).kind == REFUSAL_BY_PREFIX;
+    const char *key = invocation->option[OPTION_key];
+    char as_key[sizeof(struct next_command) + 8] = "";
 
-    if (is_by_prefix && invocation->command->options(OPTION_prefix))
-        command_hint(error, "give one of the key's prefixes with --prefix, or a name below it; "
-                            "`apm2 capability list` shows them");
-    else if (is_by_prefix)
-        command_hint(error, "`apm2 capability list` shows the key's prefixes; a key without a "
-                            "prefix, such as an auditor's, reads everything");
+    if (key != nullptr)
+        (void)snprintf(as_key, sizeof(as_key), " --key %s", say_quoted(key).text);
+    if (is_by_prefix)
+        command_hint(error, "%s`apm2 capability list%.200s%s` shows the key's prefixes",
+                     invocation->command->options(OPTION_prefix)
+                         ? "give one of the key's prefixes with --prefix, or a name below it; "
+                         : "",
+                     as_key, namespace_flag(invocation).text);
+    else if (key != nullptr && invocation->command->options(OPTION_namespace) &&
+             !has_option(invocation, OPTION_namespace))
+        command_hint(error,
+                     "this was asked in the namespace " NAMESPACE_KERNEL "; name another with "
+                     "--namespace, from `apm2 namespace list%.200s`",
+                     as_key);
     else if (may_trust_own_node(invocation))
         command_hint(error, READ_SESSION_DENIED_HINT "; or give --trust-node and no --key, to read "
                                                      "as the operator of this host's node");

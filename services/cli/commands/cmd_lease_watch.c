@@ -3,11 +3,12 @@
 
 int cmd_lease_watch(const struct invocation *invocation)
 {
-    if ((invocation->n_args == 1) == has_option(invocation, OPTION_prefix))
-        return say_usage(invocation, "name either a resource, or a prefix with --prefix; "
-                                     "--prefix '' watches all resources");
+    if (invocation->n_args == 1 && has_option(invocation, OPTION_prefix))
+        return say_usage(invocation, "name either a resource, or a prefix with --prefix");
     return watch_command_run(
-        invocation,
-        &(struct watch_command){.resource = invocation->n_args == 1 ? invocation->args[0] : nullptr,
-                                .prefix = parse_prefix(invocation)});
+        invocation, &(struct watch_command){
+                        .resource = invocation->n_args == 1 ? invocation->args[0] : nullptr,
+                        .prefix = invocation->n_args == 1 || has_option(invocation, OPTION_prefix)
+                                      ? parse_prefix(invocation)
+                                      : ""});
 }

@@ -106,6 +106,10 @@ static int delete_prefix(const struct invocation *invocation)
 
 int cmd_object_delete(const struct invocation *invocation)
 {
+    struct command_error error = {0};
+
+    if (parse_check_no_pattern(invocation, &error) != APM_OK)
+        return say_error(invocation, &error);
     if (invocation->n_args + has_option(invocation, OPTION_prefix) +
             has_option(invocation, OPTION_all) !=
         1)

@@ -1,3 +1,4 @@
+#include "services/cli/line/parse_value.h"
 #include "services/cli/observe/cleanup.h"
 #include "services/cli/observe/reporting.h"
 
@@ -8,7 +9,10 @@ int cmd_observe_remove(const struct invocation *invocation)
                                           .kind = invocation->option[OPTION_kind],
                                           .json = invocation->n_args > 1 ? invocation->args[1]
                                                                          : nullptr};
+    struct command_error error = {0};
 
+    if (parse_check_no_pattern(invocation, &error) != APM_OK)
+        return say_error(invocation, &error);
     if ((invocation->n_args > 0) + has_option(invocation, OPTION_prefix) +
             has_option(invocation, OPTION_all) !=
         1)

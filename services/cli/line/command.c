@@ -131,6 +131,15 @@ static enum parse_verdict give(struct parse *parse, enum option option, const ch
     return PARSE_OK;
 }
 
+/* After an unquoted variable that is not set, the next option would become the value. */
+static bool looks_like_option(const char *word)
+{
+    if (word[0] != '-' || word[1] == 0)
+        return false;
+    return word[1] == '-' ? word[2] != '-'
+                          : word[2] == 0 && option_by_letter(word[1]) != OPTION_END;
+}
+
 /* Reads one option at argv[*i] and, if it takes one, its value. */
 static enum parse_verdict read_option(struct parse *parse, int n, char *const *argv, int *i)
 {
@@ -159,9 +168,16 @@ static enum parse_verdict read_option(struct parse *parse, int n, char *const *a
     }
     if (equals != nullptr)
         return give(parse, option, equals + 1);
+    char long_name[OPTION_NAME_BYTES];
+    option_spell(option, long_name);
     if (*i + 1 >= n)
         return bad(parse, "%s needs a value: %s %s", typed, typed, option_table[option].argument);
     *i += 1;
+    if (looks_like_option(argv[*i]))
+        return bad(parse,
+                   "%s has no value, because an option follows it; if that is meant as its "
+                   "value, write --%s=VALUE",
+                   typed, long_name);
     return give(parse, option, argv[*i]);
 }
 

@@ -117,6 +117,19 @@ const char *parse_prefix(const struct invocation *invocation)
     return invocation->option[OPTION_prefix];
 }
 
+enum apm_err parse_check_no_pattern(const struct invocation *invocation,
+                                    struct command_error *ret_error)
+{
+    const char *name = invocation->n_args > 0 ? invocation->args[0] : "";
+
+    if (name[0] == 0 || name[strlen(name) - 1] != '*' || has_option(invocation, OPTION_yes))
+        return APM_OK;
+    (void)command_fail(ret_error, APM_ERR_USAGE, "a name is not a pattern");
+    command_hint(ret_error, "for all below a prefix, use --prefix without the star; for a name "
+                            "that ends with a star, add --yes");
+    return APM_ERR_USAGE;
+}
+
 enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,
                            uint64_t *ret_ms, struct command_error *ret_error)
 {

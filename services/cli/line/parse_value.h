@@ -36,6 +36,10 @@ struct bounds {
 
 const char *parse_prefix(const struct invocation *invocation);
 
+/* USAGE if the first argument ends with a star, as a pattern would, unless --yes is given. */
+[[nodiscard]] enum apm_err parse_check_no_pattern(const struct invocation *invocation,
+                                                  struct command_error *ret_error);
+
 /* --timeout, else `default_ms`; a malformed one is a usage error. */
 [[nodiscard]] enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,
                                          uint64_t *ret_ms, struct command_error *ret_error);
