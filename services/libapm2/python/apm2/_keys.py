@@ -20,12 +20,13 @@ _MFD_CLOEXEC = 1
 # The files' paths by source, which is the variable's name or a pipe's device and inode.
 _paths: dict[str | tuple[int, int], str] = {}
 _labels: dict[str, str] = {}
-_lock = threading.Lock()
+# Re-entrant, because an exception can arrive between taking it and the start of a `with` block.
+_lock = threading.RLock()
 
 
 def _forget_lock() -> None:
     global _lock
-    _lock = threading.Lock()
+    _lock = threading.RLock()
 
 
 os.register_at_fork(after_in_child=_forget_lock)
