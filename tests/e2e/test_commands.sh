@@ -182,7 +182,8 @@ if ((EUID != 0)); then
     pass
 fi
 misfortune="another user's cluster"
-as=(setpriv --reuid=65534 --regid=65534 --clear-groups env "HOME=$WORK")
+as=(setpriv --reuid=65534 --regid=65534 --clear-groups
+    env -u APM2_PASSPHRASE_FILE "HOME=$WORK")
 chown -R 65534 .
 n_denied=0
 for words in "${commands[@]}"; do

@@ -160,7 +160,7 @@ says 0 'is in force already' apm2 governance set-parameter "rules_version=$rules
 must apm2 namespace create second
 id=$(apm2 governance list --json | jq -r '.proposals[] | select(tostring | test("second")).id')
 says 0 'approval has no effect' apm2 governance approve "$id"
-says 0 'warning: .* use --prefix in/$' apm2 lease list --prefix 'in/*'
+says 64 'is not a pattern' apm2 lease list --prefix 'in/*'
 says 64 'prefix is not UTF-8' \
     apm2 capability grant latin --grantee team.pub --right 'lease/*' --prefix $'caf\xe9/'
 says 64 'argument is not UTF-8' apm2 lease get $'caf\xe9'

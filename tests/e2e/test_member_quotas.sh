@@ -20,7 +20,7 @@ store() { # MEMBER EVENTS
         as "$1" event submit - --bundle 100 >/dev/null 2>&1
 }
 count_is() { # PREFIX NUMBER
-    expect 0 as core object list "$1" --json
+    expect 0 apm2 --node n1 object list "$1" --json
     shows ".objects | length == $2"
 }
 

@@ -39,7 +39,7 @@ wait_until 30 "version 5 is in force" status_has n1 rules_version 5
 
 expect 0 apm2 namespace export --json
 shows '.members | keys == ["acme", "bolt", "old"]'
-jq 'del(.members.old, (.shared[] | select(.prefix == "")))' out >kernel.yaml
+jq 'del(.members.old, (.shared[] | select(.all)))' out >kernel.yaml
 must apm2 namespace plan kernel.yaml
 says 'this is a preview'
 expect 1 apm2 namespace plan kernel.yaml --output early.json
