@@ -175,7 +175,7 @@ void read_session_hint_denial(const struct invocation *invocation, struct comman
     else if (key != nullptr && invocation->command->options(OPTION_namespace) &&
              !has_option(invocation, OPTION_namespace))
         command_hint(error,
-                     "this was asked in the namespace " NAMESPACE_KERNEL "; name another with "
+                     "this was asked in the namespace kernel; name another with "
                      "--namespace, from `apm2 namespace list%.200s`",
                      as_key);
     else if (may_trust_own_node(invocation))
