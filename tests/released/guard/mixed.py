@@ -255,7 +255,9 @@ def check_upgrade(report, release, promise):
         with report.check("the command lists who reads beyond its grants, also after restarts"):
             open_consortium.read_beyond(old)
             for node in cluster.nodes:
-                replace_node(cluster, node, TODAY)
+                cluster.stop(node)
+                cluster.start(node, TODAY)
+                cluster.wait_for_catch_up(cluster.nodes)
             open_consortium.prepare_the_move(cluster)
         with report.step(f"the cluster moves to rules {newest_rules(TODAY)}, if it lacks them"):
             move_to_rules(cluster, newest_rules(TODAY))
