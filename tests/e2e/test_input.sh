@@ -176,7 +176,7 @@ lacks --key out || fail "consensus status advises --key, which it does not take"
 
 APM2_LIBRARY=$(dirname "$APM2_BIN")/../libapm2/libapm2.so.0 PYTHONDONTWRITEBYTECODE=1 \
     PYTHONPATH=$E2E_HERE/../../services/libapm2/python timeout 60 python3 - >out 2>&1 <<'PYTHON' ||
-import datetime, warnings
+import datetime
 import apm2
 
 def error_of(call):
@@ -190,12 +190,11 @@ with apm2.connect(ttl="0.5 min") as session:
     session.apply("LeaseIssued", timeout="1m", resource="in/python", holder="h", ttl_ms=60 * 1e4)
     with session.lease("in/held", wait=datetime.timedelta(seconds=5)) as lease:
         assert 10 < lease.seconds_left <= 30, lease.seconds_left
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        assert session.ask("leases", resource="in/python")["leases"][0]["ttl_ms"] == 600000
-        assert not caught
-        assert session.ask("leases", colour="red")["leases"]
-    assert len(caught) == 1 and "'colour'" in str(caught[0].message)
+    assert session.ask("leases", resource="in/python")["leases"][0]["ttl_ms"] == 600000
+    try:
+        raise SystemExit(f"an unknown argument is ignored: {session.ask('leases', colour='red')}")
+    except TypeError as error:
+        assert "'colour'" in str(error), error
     assert 'no namespace "kernal"' in error_of(lambda: session.ask("leases", namespace="kernal"))
     assert "DENIED: 'lease' is not a verb" in error_of(lambda: session.ask("lease"))
 assert "no unit" in error_of(lambda: apm2.connect(ttl="45"))
