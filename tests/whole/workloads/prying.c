@@ -112,8 +112,20 @@ static void pry_by_list(struct worker *worker, const struct target *target)
 
     selection.size = sizeof(selection);
     selection.timeout_ms = draw_timeout_ms();
-    expect_refused(worker, "list as a rival",
-                   apm2_objects_list(worker->session, &selection, &objects, &worker->detail));
+    const bool is_ok = apm2_objects_list(worker->session, &selection, &objects, &worker->detail);
+    if (selection.from == nullptr || selection.to != nullptr) {
+        expect_refused(worker, "list as a rival", is_ok);
+        return;
+    }
+    /* A list without an end leaves out what the key may not read. */
+    if (!worker_note(worker, "list all as a rival", is_ok, "DENIED"))
+        return;
+    for (size_t i = 0; i < objects->n; i++)
+        if (strncmp(objects->list[i]->name, target->prefix.text, strlen(target->prefix.text)) == 0)
+            violation(PROMISE, "a rival's list has %s", objects->list[i]->name);
+    if (objects->count != objects->n)
+        violation(PROMISE, "a rival's list counts objects that it does not show");
+    apm2_objects_free(&objects);
 }
 
 static void pry_by_proof(struct worker *worker, const struct target *target)
