@@ -19,6 +19,7 @@ SSH_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIG08eO109QOgfXfhIPMaPafk7JxfX/0MW
 CONSORTIUM = {
     "namespace": "joint",
     "members": {"acme": "acme.pub", "bolt": "bolt.pub"},
+    "readers": [{"all": True, "keys": ["operator.pem"]}],  # it asks the questions of READS
     "private": [{"prefix": "{member}/", "rights": ["*/*"]}],
     "shared": [{"prefix": "locks/", "rights": ["lease/*", "capability/*"], "leases_max": 100}],
     "policies": {
