@@ -14,7 +14,7 @@ cli_sources = files(
   'doctor/doctor_revisions.c', 'doctor/doctor_states.c',
   'doctor/doctor_verdict.c', 'cluster/node_verdict.c', 'governance/raise_limit.c',
   'gateway/caller_folder.c', 'gateway/credential.c', 'gateway/issuer_options.c', 'gateway/dev_gateway.c',
-  'gateway/authority_option.c', 'gateway/caller_standing.c', 'gateway/wide_voter.c', 'submit/key_rights.c',
+  'gateway/authority_option.c', 'gateway/caller_standing.c', 'governance/wide_voter.c', 'submit/key_rights.c',
   'gateway/caller_rivals.c', 'gateway/caller_scope.c', 'gateway/grant_plan.c',
   'login/id_token.c', 'login/login_exchange.c', 'login/login_folder.c', 'login/login_run.c',
   'login/login_out.c', 'login/login_plan.c', 'login/login_upkeep.c', 'login/signal_witness.c',

@@ -104,3 +104,10 @@ struct prefix_words caller_grants_words(const struct caller_grants *grants)
     }
     return words;
 }
+
+bool caller_id_is_drawn(const char *id)
+{
+    const char *mark = strstr(id, "gateway-");
+
+    return mark != nullptr && (mark == id || mark[-1] == '/');
+}

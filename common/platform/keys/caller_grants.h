@@ -16,6 +16,9 @@
 /* The prefix of a voter's own capability, below its parent's. Nothing is stored there. */
 #define CALLER_VOTER_PREFIX ".voter/"
 
+/* Does a capability's id look like those that `gateway add` chooses? */
+bool caller_id_is_drawn(const char *id);
+
 struct caller_grant {
     char prefix[EVENT_RESOURCE_MAX + 1]; /* empty: all names */
     /* A capability that is granted without a prefix gets its parent's. Otherwise this is empty. */

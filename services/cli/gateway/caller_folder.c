@@ -353,13 +353,6 @@ static void draw_id(const struct joint_name *member, const char *name,
         (void)snprintf(ret_id, ID_BYTES_MAX + 1, "gateway-%s-%08x", name, randombytes_random());
 }
 
-bool caller_id_is_drawn(const char *id)
-{
-    const char *mark = strstr(id, "gateway-");
-
-    return mark != nullptr && (mark == id || mark[-1] == '/');
-}
-
 static enum apm_err write_new(const struct caller_folder *folder, const struct caller_file *file,
                               struct key *ret_key, struct command_error *error)
 {

@@ -28,9 +28,6 @@ struct caller_folder {
 /* USAGE: no caller can have this name. */
 [[nodiscard]] enum apm_err caller_check_name(const char *name, struct command_error *ret_error);
 
-/* Does a capability's id look like those that `gateway add` chooses? */
-bool caller_id_is_drawn(const char *id);
-
 bool caller_folder_has(const struct caller_folder *folder, const char *name, const char *ending);
 
 /* NOT_FOUND with what to type. */

@@ -222,7 +222,7 @@ class Session(BaseSession):
     def ask(self, verb: str, timeout: Duration | None = 30, **args: object) -> dict[str, Any]:
         """What is current now: "leases", "capabilities", "actors", "event_get", "namespaces" or
         "parameters". It fails unless f + 1 validators agree on the answer. With
-        `trust_node=True` or `stale=True` it asks one node, and the answer's "confirmed" is false."""
+        `trust_node=True` or `stale=True` it asks one node, and "confirmed" is false."""
         with Call(self._link) as call:
             self._start_ask(call, verb, timeout, args)
             wait_for(call)

@@ -1,10 +1,10 @@
-#include "services/cli/gateway/wide_voter.h"
+#include "services/cli/governance/wide_voter.h"
 
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/schema/policy_capability.h"
-#include "services/cli/gateway/caller_folder.h"
+#include "common/platform/keys/caller_grants.h"
 
 static bool is(const json_t *row, const char *field, const char *text)
 {
