@@ -1,5 +1,6 @@
 """Opens what a release stored, and compares today's answers with those of the release."""
 
+import copy
 import json
 import re
 import shutil
@@ -175,11 +176,31 @@ class Opening:
         return [f"{line} --node n1" for line in lines]
 
 
+def as_told_today(question, answer):
+    """A release's answer, after the changes that the changelog announces."""
+    answer = copy.deepcopy(answer)
+    if question.startswith("gateway list "):  # it is asked before the cluster runs
+        for caller in answer["callers"]:
+            if caller.get("state") == "active":
+                caller["state"] = "unconfirmed"
+    if question.startswith("namespace export "):  # an export leaves out defaults
+        if answer.get("reads") == "prefix":
+            del answer["reads"]
+        for policy in answer.get("policies", {}).values():
+            if policy.get("veto") is False:
+                del policy["veto"]
+        for reader in answer.get("readers", []):
+            if reader.get("prefix") == "":
+                del reader["prefix"]
+                reader["all"] = True
+    return answer
+
+
 def compare(released, answers):
     found = [
         f"{question}: {difference}"
         for question, answer in released.items()
-        for difference in differences(answer, answers[question])
+        for difference in differences(as_told_today(question, answer), answers[question])
     ]
     expect(not found, "\n".join(found[:20]))
 
@@ -209,7 +230,7 @@ def prove_old_records(cluster):
     for space in cluster.ask("namespace", "list")["namespaces"]:
         for seq in {0, space["records"] // 2, space["records"] - 1} if space["records"] else ():
             where = ["--namespace", space["name"], "--seq", str(seq)]
-            cluster.run("proof", "get", *where, "--content", "--output", file)
+            cluster.run("proof", "get", *where, "--content", "--yes", "--output", file)
             proven = cluster.ask("proof", "verify", file, "--genesis", genesis)
             told = cluster.ask("event", "get", *where)
             found = (proven["record"]["outcome"], proven["content"]["events"][0]["type"])
