@@ -125,6 +125,7 @@ static const struct service service = {
 
 static char dir[64];
 static char admin_socket[128];
+static char view_socket[128];
 static char *file;
 static char *log_path;
 static char *run_dir;
@@ -199,6 +200,7 @@ static void scratch(void)
     run_dir = mem_printf("%s/run", dir);
     log_path = mem_printf("%s/log", dir);
     snprintf(admin_socket, sizeof(admin_socket), "%s/counter.sock", run_dir);
+    snprintf(view_socket, sizeof(view_socket), "%s/counter.view", run_dir);
     port = free_port();
     buf_init(&body, 2u << 20);
     write_settings("stall_timeout: 3s\n");

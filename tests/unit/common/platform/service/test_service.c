@@ -11,14 +11,17 @@ START_TEST(queries_are_answered)
 }
 END_TEST
 
-START_TEST(the_socket_is_for_owner_and_group)
+START_TEST(the_socket_is_for_the_owner_and_its_view_for_the_group)
 {
     up();
     struct stat info;
     ck_assert_int_eq(stat(admin_socket, &info), 0);
+    ck_assert_uint_eq(info.st_mode & 0777, 0600);
+    ck_assert_int_eq(stat(view_socket, &info), 0);
     ck_assert_uint_eq(info.st_mode & 0777, 0660);
     down();
     ck_assert_int_ne(stat(admin_socket, &info), 0);
+    ck_assert_int_ne(stat(view_socket, &info), 0);
 }
 END_TEST
 
@@ -104,6 +107,7 @@ START_TEST(a_second_signal_ends_it_at_once)
     kill(child, SIGCONT);
     ck_assert_int_eq(exit_code(child), 1);
     unlink(admin_socket); /* "at once" cleans nothing up */
+    unlink(view_socket);
     sweep();
 }
 END_TEST
@@ -129,13 +133,21 @@ static const struct exit_row {
     {"stray", nullptr, 64},
     {"--help", nullptr, 0},
     {"--version", nullptr, 0},
-    {"--config=/nonexistent.yaml", nullptr, 78},
+    {"--config=/another.yaml", nullptr, 64},
     {"--health-address", "192.0.2.1", 78},
     {"--run-dir",
      "/tmp/0123456789/0123456789/0123456789/0123456789/0123456789/0123456789/"
      "0123456789/0123456789/0123456789",
      78},
 };
+
+START_TEST(a_missing_file_of_settings_stops_the_start)
+{
+    ck_assert_int_eq(unlink(file), 0);
+    ck_assert_int_eq(exit_code(spawn(nullptr, nullptr)), 78);
+    sweep();
+}
+END_TEST
 
 START_TEST(starts_that_fail)
 {
@@ -161,7 +173,7 @@ END_TEST
 
 UNIT_MAIN("service", scratch, nullptr, {
     tcase_add_test(tc, queries_are_answered);
-    tcase_add_test(tc, the_socket_is_for_owner_and_group);
+    tcase_add_test(tc, the_socket_is_for_the_owner_and_its_view_for_the_group);
     tcase_add_test(tc, health_and_metrics);
     tcase_add_test(tc, what_is_waited_for_is_said);
     tcase_add_test(tc, a_bad_reload_keeps_the_old_settings);
@@ -169,6 +181,7 @@ UNIT_MAIN("service", scratch, nullptr, {
     tcase_add_test(tc, a_killed_ones_place_can_be_taken);
     tcase_add_test(tc, a_second_signal_ends_it_at_once);
     tcase_add_test(tc, a_fatal_failure_has_its_exit_code);
+    tcase_add_test(tc, a_missing_file_of_settings_stops_the_start);
     tcase_add_loop_test(tc, starts_that_fail, 0, N_ELEMENTS(exit_rows));
     tcase_add_test(tc, a_port_in_use_is_a_configuration_error);
 })
