@@ -161,6 +161,8 @@ void read_session_hint_denial(const struct invocation *invocation, struct comman
 {
     const bool is_by_prefix =
         refusal_decode(apm_err_name(error->err), error->message).kind == REFUSAL_BY_PREFIX;
+    /* Another namespace does not help a key that is unknown, rotated or without capabilities. */
+    const bool is_of_namespace = strstr(error->message, "may not read the namespace") != nullptr;
     const char *key = invocation->option[OPTION_key];
     char as_key[sizeof(struct next_command) + 8] = "";
 
@@ -172,7 +174,7 @@ void read_session_hint_denial(const struct invocation *invocation, struct comman
                          ? "give one of the key's prefixes with --prefix, or a name below it; "
                          : "",
                      as_key, namespace_flag(invocation).text);
-    else if (key != nullptr && invocation->command->options(OPTION_namespace) &&
+    else if (is_of_namespace && key != nullptr && invocation->command->options(OPTION_namespace) &&
              !has_option(invocation, OPTION_namespace))
         command_hint(error,
                      "this was asked in the namespace kernel; name another with "
