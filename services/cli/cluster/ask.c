@@ -321,9 +321,13 @@ enum apm_err ask_service(const struct invocation *invocation, const struct reque
     return ask_page(invocation, request, &(uint32_t){0}, ret_body, ret_error);
 }
 
+struct paging {
+    uint32_t *at;
+    bool is_actor;
+};
+
 static enum apm_err ask_as(const struct invocation *invocation, const struct request *request,
-                           bool is_actor, uint32_t *at, json_t **ret_body,
-                           struct command_error *ret_error)
+                           struct paging paging, json_t **ret_body, struct command_error *ret_error)
 {
     struct cluster cluster;
     uint64_t timeout_ms = 0;
@@ -333,7 +337,7 @@ static enum apm_err ask_as(const struct invocation *invocation, const struct req
     if (err != APM_OK)
         return err;
 
-    if (is_actor)
+    if (paging.is_actor)
         cluster_leave_host(&cluster);
     struct question question = {request->verb, request->args, timeout_ms, request->service,
                                 &cluster};
@@ -345,7 +349,7 @@ static enum apm_err ask_as(const struct invocation *invocation, const struct req
         return ask_until(&cluster.nodes[i], question, end_of(invocation, &question), ret_body,
                          ret_error);
     }
-    err = ask_each(invocation, &question, at, ret_body, ret_error);
+    err = ask_each(invocation, &question, paging.at, ret_body, ret_error);
     return (err == APM_ERR_NOT_CURRENT || err == APM_ERR_PRUNED) && cluster.n == 1
                ? pass_on(invocation, &question, ret_body, ret_error)
                : err;
@@ -354,13 +358,13 @@ static enum apm_err ask_as(const struct invocation *invocation, const struct req
 enum apm_err ask_page(const struct invocation *invocation, const struct request *request,
                       uint32_t *at, json_t **ret_body, struct command_error *ret_error)
 {
-    return ask_as(invocation, request, false, at, ret_body, ret_error);
+    return ask_as(invocation, request, (struct paging){at, false}, ret_body, ret_error);
 }
 
 enum apm_err ask_page_as_actor(const struct invocation *invocation, const struct request *request,
                                uint32_t *at, json_t **ret_body, struct command_error *ret_error)
 {
-    return ask_as(invocation, request, true, at, ret_body, ret_error);
+    return ask_as(invocation, request, (struct paging){at, true}, ret_body, ret_error);
 }
 
 int ask_and_print(const struct invocation *invocation, const struct request *request,

@@ -75,11 +75,20 @@ const char *object_question_read(const struct wire_page_request *request,
     return nullptr;
 }
 
+struct filling {
+    struct object_page_room *room;
+    struct writer *facts;
+    struct wire_page *page;
+};
+
 /* Adds the range's objects while there is room, and counts those that are left for later pages. */
 static void add_range(const struct authority *authority, const struct object_question *question,
                       const struct object_search *search, const struct read_scope *scope,
-                      struct object_page_room *room, struct writer *facts, struct wire_page *page)
+                      struct filling into)
 {
+    struct object_page_room *room = into.room;
+    struct writer *facts = into.facts;
+    struct wire_page *page = into.page;
     const bool tells_names = scope->extent != scope->granted && question->to[0] == 0;
     struct object_fact fact;
     uint64_t n = 0;
@@ -106,6 +115,7 @@ struct wire_page object_page_fill(const struct authority *authority,
     struct writer facts = writer_of(room->facts, sizeof(room->facts));
     struct object_search search = *place;
     struct wire_page page = {.n_rows = 0};
+    const struct filling into = {room, &facts, &page};
     uint8_t end[OBJECT_NAME_MAX];
 
     search.range = (struct name_range){from, log_text(question->to)};
@@ -113,14 +123,14 @@ struct wire_page object_page_fill(const struct authority *authority,
     search.omits_values = question->omits_values;
     room->has_large = false;
     if (scope->extent != EXTENT_PREFIXES || question->to[0] != 0)
-        add_range(authority, question, &search, scope, room, &facts, &page);
+        add_range(authority, question, &search, scope, into);
     else
         for (struct span prefix = {}; read_scope_next_prefix(scope, &prefix);) {
             search.range.to = object_prefix_end(prefix, end);
             search.range.from = span_cmp(from, prefix) > 0 ? from : prefix;
             if (search.range.to.size > 0 && span_cmp(from, search.range.to) > 0)
                 search.range.from = search.range.to; /* earlier pages have had all of it */
-            add_range(authority, question, &search, scope, room, &facts, &page);
+            add_range(authority, question, &search, scope, into);
         }
     page.facts = span_of(facts.out, facts.size);
     return page;
