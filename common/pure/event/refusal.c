@@ -125,6 +125,8 @@ struct refusal refusal_decode(const char *error, const char *text)
         refusal.kind = REFUSAL_CONNECTIONS;
     else if (refusal.err == APM_ERR_DENIED && skip(&text, REFUSAL_BY_PREFIX_TEXT))
         refusal.kind = REFUSAL_BY_PREFIX;
+    else if (refusal.err == APM_ERR_DENIED && skip(&text, REFUSAL_NAMESPACE_TEXT))
+        refusal.kind = REFUSAL_NAMESPACE;
     else if (skip(&text, PRUNED_TEXT) && read_number(&text, &refusal.pruned_age_ms))
         refusal.kind = REFUSAL_PRUNED;
     else if (refusal.err == APM_ERR_TOO_LATE && skip(&text, EARLY_STAMP_TEXT) &&

@@ -16,6 +16,7 @@
 #define REFUSAL_EXPIRY_TEXT "expiry height "
 #define REFUSAL_NEWER_RULES_TEXT "type needs newer rules"
 #define REFUSAL_BY_PREFIX_TEXT "this namespace limits reads by prefix"
+#define REFUSAL_NAMESPACE_TEXT "this actor may not read the namespace"
 #define REFUSAL_CONNECTIONS_TEXT                                                                   \
     "the node has reached its limit of client connections; close idle clients, or have its "       \
     "operator raise client_connections_max"
@@ -47,6 +48,7 @@ enum refusal_kind {
     REFUSAL_EARLY_STAMP,
     REFUSAL_CONNECTIONS,
     REFUSAL_BY_PREFIX, /* the key may read the namespace, but only below its prefixes */
+    REFUSAL_NAMESPACE, /* the key is known, but has no capability in this namespace */
 };
 
 struct refusal {

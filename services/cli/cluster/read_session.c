@@ -159,22 +159,20 @@ static bool may_trust_own_node(const struct invocation *invocation)
 
 void read_session_hint_denial(const struct invocation *invocation, struct command_error *error)
 {
-    const bool is_by_prefix =
-        refusal_decode(apm_err_name(error->err), error->message).kind == REFUSAL_BY_PREFIX;
-    /* Another namespace does not help a key that is unknown, rotated or without capabilities. */
-    const bool is_of_namespace = strstr(error->message, "may not read the namespace") != nullptr;
+    const enum refusal_kind kind = refusal_decode(apm_err_name(error->err), error->message).kind;
     const char *key = invocation->option[OPTION_key];
     char as_key[sizeof(struct next_command) + 8] = "";
 
     if (key != nullptr)
         (void)snprintf(as_key, sizeof(as_key), " --key %s", say_quoted(key).text);
-    if (is_by_prefix)
+    if (kind == REFUSAL_BY_PREFIX)
         command_hint(error, "%s`apm2 capability list%.200s%s` shows the key's prefixes",
                      invocation->command->options(OPTION_prefix)
                          ? "give one of the key's prefixes with --prefix, or a name below it; "
                          : "",
                      as_key, namespace_flag(invocation).text);
-    else if (is_of_namespace && key != nullptr && invocation->command->options(OPTION_namespace) &&
+    else if (kind == REFUSAL_NAMESPACE && key != nullptr &&
+             invocation->command->options(OPTION_namespace) &&
              !has_option(invocation, OPTION_namespace))
         command_hint(error,
                      "this was asked in the namespace kernel; name another with "

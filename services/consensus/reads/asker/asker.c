@@ -52,7 +52,7 @@ static struct refusal_words words_for(const struct read_scope *scope)
                                    "a prefix within one of them",
             "`apm2 capability list` shows the key's prefixes"};
     return (struct refusal_words){
-        "this actor may not read the namespace",
+        REFUSAL_NAMESPACE_TEXT,
         "check the name of the namespace (default kernel); the actor needs a capability there"};
 }
 
