@@ -132,6 +132,14 @@
 #define RULES_VETOES_ENDED 7u
 /* From these rules on a request id lasts for an hour after its bundle (authority/base/nonce.h). */
 #define RULES_LASTING_REQUESTS 7u
+/* From these rules on the keys of etcd's locks hold and await leases (authority/apply/lock_key.h).
+ */
+#define RULES_LOCK_KEYS 7u
+/* From these rules on a session that has lost a lease cannot be renewed
+ * (authority/lease/lease_session.h). */
+#define RULES_LOST_SESSIONS 7u
+/* From these rules on tokens leap when a quorum has started anew (authority/state/token.h). */
+#define RULES_TOKEN_LEAPS 7u
 
 extern const uint64_t rules_known;
 
