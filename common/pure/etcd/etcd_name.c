@@ -1,6 +1,7 @@
 #include "common/pure/etcd/etcd_name.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 
 #include "common/pure/base/hash.h"
@@ -204,4 +205,49 @@ bool etcd_name_is_of_lease(struct span resource)
 bool etcd_name_is_of_compaction(struct span name)
 {
     return has_near_end(name, ETCD_COMPACTED_NAME, 0);
+}
+
+/* A minus sign is allowed, because etcd's IDs are signed. */
+static bool read_id(struct span text, size_t base, uint64_t *ret_id)
+{
+    static const char digits[] = "0123456789abcdef";
+    const bool is_negative = text.size > 1 && text.data[0] == '-';
+    uint64_t number = 0;
+
+    for (size_t i = is_negative; i < text.size; i++) {
+        const char *digit = memchr(digits, text.data[i], base);
+        if (digit == nullptr || ckd_mul(&number, number, base) ||
+            ckd_add(&number, number, digit - digits))
+            return false;
+    }
+    *ret_id = is_negative ? -number : number;
+    return text.size > 0;
+}
+
+static bool names_lease(struct span text, struct span lease)
+{
+    uint64_t id, named;
+
+    return read_id(span_of(lease.data + lease.size - LEASE_DIGITS, LEASE_DIGITS), 16, &id) &&
+           ((read_id(text, 16, &named) && named == id) ||
+            (read_id(text, 10, &named) && named == id));
+}
+
+struct etcd_lock_name etcd_name_of_lock(struct span name, struct span lease)
+{
+    struct etcd_lock_name lock = {.holder = "etcd:"};
+    const size_t n_label = strlen(lock.holder), n_max = sizeof(lock.holder) - 1 - n_label;
+    size_t n = 0;
+
+    if (!etcd_name_is_of_lease(lease))
+        return lock;
+    while (n <= n_max && n < name.size && name.data[name.size - 1 - n] != '/')
+        n++;
+    const struct span last = span_of(name.data + name.size - n, n);
+    if (n > n_max || n == name.size || name.size - 1 - n > EVENT_RESOURCE_MAX ||
+        !names_lease(last, lease))
+        return lock;
+    lock.resource = span_of(name.data, name.size - 1 - n);
+    memcpy(lock.holder + n_label, last.data, n);
+    return lock;
 }

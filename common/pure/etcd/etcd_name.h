@@ -67,4 +67,16 @@ int64_t etcd_name_to_lease(const char *prefix, const char *resource);
 bool etcd_name_is_of_lease(struct span resource);
 bool etcd_name_is_of_compaction(struct span name);
 
+/* After a lock's name: the key that stands first among its keys while a lease holds it. */
+#define ETCD_STAND_IN_SUFFIX "/#lease"
+
+/* A key NAME/ID on the lease ID, in hex or decimal, belongs to the lock or election NAME. */
+struct etcd_lock_name {
+    struct span resource; /* NAME; empty: the key is no lock's, or no lease can have that name */
+    char holder[sizeof("etcd:-9223372036854775808")]; /* "etcd:ID" */
+};
+
+/* `lease` is the resource of the key's lease. The result borrows from `name`. */
+struct etcd_lock_name etcd_name_of_lock(struct span name, struct span lease);
+
 #endif
