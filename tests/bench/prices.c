@@ -168,12 +168,36 @@ static void price_ObjectsTransacted(struct world *world)
     measure_transaction(world, "ObjectsTransacted, deleting their range", &edits);
 }
 
+/* Each key finds its lock held, and makes a stand-in. */
+static void price_lock_keys(struct world *world)
+{
+    static char names[SMALL_WRITES_MAX][EVENT_RESOURCE_MAX + 8];
+    char lease[EVENT_RESOURCE_MAX + 1];
+
+    (void)snprintf(lease, sizeof(lease), "%s#etcd/%016x", crowded_name("e", 0), 1);
+    add_leases(world, EVENT_LeaseIssued);
+    ADD(world, LeaseIssued, text(lease), text("etcd"), .ttl_ms = 1000);
+    expect_all(world, "issuing", OUTCOME_APPLIED);
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i + SMALL_WRITES_MAX <= N; i += SMALL_WRITES_MAX) {
+        struct object_edits edits = {.n = SMALL_WRITES_MAX};
+        for (uint32_t k = 0; k < edits.n; k++) {
+            (void)snprintf(names[k], sizeof(names[k]), "%s/1", crowded_name("l", i + k));
+            edits.list[k] = on_lease(put_of(names[k], 1), lease);
+        }
+        add_edits(world, &edits, 0);
+    }
+    measure(world, "ObjectsChanged, 16 keys of locks", OUTCOME_APPLIED);
+    end_leases(world);
+}
+
 static void price_ObjectsChanged(struct world *world)
 {
     measure_edits(world, "ObjectsChanged, 16 puts", put_of("", 1), SMALL_WRITES_MAX);
     measure_edits(world, "ObjectsChanged, the largest value", put_of("", SMALL_VALUE_MAX), 1);
     measure_edits(world, "ObjectsChanged, deleting it", delete_of(""), 1);
     measure_edits(world, "ObjectsChanged, 16 deletes", delete_of(""), SMALL_WRITES_MAX);
+    price_lock_keys(world);
 }
 
 /* `before`, then the numbers below n, each between the two parts of `around`, and then `after`. */

@@ -136,6 +136,23 @@ static uint64_t draw_pause_ms(struct rng *rng)
     return TICK_MS * rng_between(rng, 1, rng_chance(rng, 100) ? 20 : 2);
 }
 
+/* Half of the events contend for locks. Some runs begin before leases and keys exclude each other.
+ */
+static void add_locks(struct script *script)
+{
+    script->flavour.has_locks = true;
+    if (script->flavour.joint != JOINT_RIVALS && script->flavour.seed % 3 == 0)
+        script->genesis.parameters.rules_version = RULES_LOCK_KEYS - 1;
+    for (uint32_t i = 4 * OPENING_GRANTS; i < script->n_moves; i++) {
+        struct move *move = &script->moves[i];
+        const uint64_t choice = move->seed / 64 % 100;
+        if (choice >= 50)
+            continue;
+        move->draw = choice == 0 ? draw_parameter : choice < 5 ? draw_recall : draw_contention;
+        move->n_rounds = move->draw == draw_recall ? 2 : 0;
+    }
+}
+
 void script_draw(uint64_t seed, struct script *ret_script)
 {
     struct rng rng = {seed};
@@ -173,4 +190,6 @@ void script_draw(uint64_t seed, struct script *ret_script)
             move.n_rounds = (uint32_t)(move.seed / 4 % 40);
         ret_script->moves[i] = move;
     }
+    if (seed % 8 == 3 || seed % 8 == 4)
+        add_locks(ret_script);
 }

@@ -17,6 +17,11 @@ struct hash lease_id(const struct hash *bundle, uint64_t position);
 /* After its capability has lost the names around it, a session can keep this many leases. */
 #define NARROWED_SESSION_LEASES_MAX 128u
 
+/* The holder of the library's sessions, which check each of their leases themselves. */
+#define LEASE_LIBRARY_HOLDER "session"
+/* Before the holder's name, in the lease that keeps others out after a recall. */
+#define LEASE_RECALLED "recalled:"
+
 bool lease_name_is_of_session(struct span resource);
 
 #endif

@@ -24,9 +24,10 @@
  * less than 660. The bundles derive at most three records for 20 units of cost, and the upkeep and
  * the queues 4,000 in all (cost.h). Records about objects may be longer. Steps still derive fewer
  * bytes for their cost, and the 1,500 ends and lapses of a block less than 2 KiB each. Each
- * grant may add a PartyNamed of 300 bytes, and each grant or step a SignerNamed of 800. */
+ * grant may add a PartyNamed of 300 bytes, and each grant or step a SignerNamed of 800. The end
+ * of a lease may add 450 bytes for its key. */
 #define BLOCK_EVENTS_MAX (BLOCK_BYTES_MAX / 46u)
-#define OUTCOMES_BYTES_MAX (48u * MIB)
+#define OUTCOMES_BYTES_MAX (64u * MIB)
 
 struct outcomes_view {
     struct span codes; /* one byte per event, block order */

@@ -28,6 +28,7 @@ struct flavour {
     uint32_t oddity;           /* one in so many choices is a careless one */
     bool fills_tables;         /* see greed.c */
     bool floods_versions;      /* with definitions so large that few of them fill a namespace */
+    bool has_locks;            /* see locks.c */
     bool may_bar_votes;        /* with `veto` and `own_member`, which older rules refuse */
     enum { JOINT_NONE, JOINT_ANYHOW, JOINT_RIVALS } joint; /* see members.c */
 };
@@ -102,6 +103,9 @@ void draw_lease(struct draw *draw, struct span *ret_resource, struct hash *ret_i
 struct wire_event draw_encode(const struct draw *draw, enum event_type type,
                               const union event_payload *payload);
 
+struct wire_event draw_encode_edits(struct draw *draw, const struct object_edits *list,
+                                    bool is_small);
+
 bool key_is_numbered(const struct key *key);
 struct span company_of_key(const struct key *key);
 struct span company_of_private_name(struct span name);
@@ -155,5 +159,8 @@ DRAWN_KINDS(DRAWN_KIND)
 #undef DRAWN_KIND
 /* Only for runs whose tables are small enough to be filled. */
 struct wire_event draw_greed(struct draw *draw);
+/* Only for runs with locks. */
+struct wire_event draw_contention(struct draw *draw);
+struct wire_event draw_recall(struct draw *draw);
 
 #endif

@@ -47,6 +47,8 @@ static struct span draw_assignment(struct draw *draw)
     const struct model_parameters *now = &draw->model->parameters;
     const enum limit limit = draw_below(draw, LIMITS);
 
+    if (draw->flavour->has_locks && now->rules_version < rules_known)
+        return text_of("rules_version=%" PRIu64, rules_known);
     if (draw_one_in(draw, now->rules_version < rules_known ? 4 : 20))
         return text_of("rules_version=%u", 1 + draw_below(draw, (uint32_t)rules_known));
     if (draw_one_in(draw, 4))

@@ -117,12 +117,13 @@ static struct object_edit draw_edit(struct draw *draw, bool is_small, uint32_t n
     return edit;
 }
 
-static struct wire_event encode_edits(struct draw *draw, bool is_small)
+struct wire_event draw_encode_edits(struct draw *draw, const struct object_edits *list,
+                                    bool is_small)
 {
     static uint8_t bytes[EVENT_BYTES_MAX];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
-    object_edits_write(&edits, &writer);
+    object_edits_write(list, &writer);
     union event_payload payload = {.ObjectsChanged.changes = span_of(bytes, writer.size)};
     if (draw_oddity(draw))
         payload.ObjectsChanged.before_ms = draw->time_ms + draw_below(draw, 2);
@@ -135,7 +136,7 @@ struct wire_event draw_put(struct draw *draw)
     edits.list[0] = draw_single(draw, OBJECT_PUT);
     if (draw->round > 0)
         edits.list[0].name = text_of("%s.%u", edits.list[0].name.data, draw->round);
-    return encode_edits(draw, draw_one_in(draw, 2));
+    return draw_encode_edits(draw, &edits, draw_one_in(draw, 2));
 }
 
 struct wire_event draw_transaction(struct draw *draw)
@@ -147,12 +148,12 @@ struct wire_event draw_transaction(struct draw *draw)
         edits.n = 1;
         edits.list[0] = (struct object_edit){OBJECT_DELETE,
                                              .name = text_of("%s1", draw_type_prefix(draw).data)};
-        return encode_edits(draw, is_small);
+        return draw_encode_edits(draw, &edits, is_small);
     }
     edits.n = n_fillers + draw_below(draw, 6);
     for (uint32_t i = 0; i < edits.n; i++)
         edits.list[i] = i < n_fillers
                             ? (struct object_edit){OBJECT_DELETE, .name = text_of("a/1.%u", i)}
                             : draw_edit(draw, is_small, edits.n - i - 1);
-    return encode_edits(draw, is_small);
+    return draw_encode_edits(draw, &edits, is_small);
 }

@@ -31,6 +31,8 @@ struct attempt {
     uint64_t n_tickets;
     bool has_released; /* an event of this block has asked for release_leases */
 
+    struct model_lease released; /* by the last event; without a resource: none */
+
     /* The present event. */
     const struct bundle_view *bundle;
     struct key signer;
@@ -220,7 +222,7 @@ bool model_is_free_for_root(const struct model *model, uint32_t root, struct mod
 /* The same as model_fits_share for it and all above it. The context is the demand. */
 model_test model_fits_shares;
 model_test model_has_room_for_lease;
-bool model_has_room_for_waiter(const struct model *model, uint32_t payer);
+bool model_has_room_for_waiter(const struct model *model, uint32_t payer, uint32_t n_before);
 bool model_key_has_room(const struct model *model, const struct key *key, uint32_t parent);
 
 /* ---- capabilities.c ---- */
@@ -289,10 +291,39 @@ enum outcome model_claim_or_abandon_grant(struct attempt *attempt);
 /* ---- queues.c ---- */
 
 struct model_queue *model_queue(const struct model *model, uint32_t space, struct span resource);
+/* Checks a waiter of the signer, which comes after `n_before` others, and finds its payer. */
+enum outcome model_check_waiter(struct attempt *attempt, struct model_waiter *waiter,
+                                uint32_t n_before);
+uint32_t model_payer_of_waiter(const struct model *model, const struct model_waiter *waiter);
+/* A key's waiter stands before all others but those of older keys. */
+void model_add_waiter(struct attempt *attempt, const struct model_waiter *waiter);
+void model_remove_waiter(struct attempt *attempt, struct model_waiter *waiter);
+/* Does somebody wait for the resource with a key, or without one? */
+bool model_is_awaited(const struct model *model, uint32_t space, struct span resource, bool by_key);
 enum outcome model_await(struct attempt *attempt);
 enum outcome model_claim_or_abandon(struct attempt *attempt);
 void model_serve_queues(struct attempt *attempt);
 void model_rewind_waiters(struct model *model);
+
+/* ---- lock_keys.c ---- */
+
+/* The session with this id, which may be zero, has lost a lease. */
+void model_note_loss(struct model *model, const struct hash *session_id);
+/* For a lease that has been removed. */
+void model_delete_key(struct attempt *attempt, const struct model_lease *lease);
+/* The last release can no longer become a recall. */
+void model_forget_release(struct attempt *attempt);
+void model_give_to_key(struct model *model, struct model_lease *lease, struct span key);
+bool model_is_awaited_stand_in(const struct model *model, const struct model_object *object);
+/* Before the record of the present event, which has edits. */
+void model_clear_locks(struct attempt *attempt);
+bool model_may_put_key(const struct attempt *attempt, const struct object_edit *put);
+/* Before and after the writes of that event. `puts` are the objects as they will be. */
+enum outcome model_check_keys(struct attempt *attempt, const struct object_fact *puts, uint32_t n);
+void model_enter_keys(struct attempt *attempt);
+/* Ends the places and leases whose keys are gone. */
+void model_follow_keys(struct attempt *attempt);
+void model_adopt_keys(struct attempt *attempt);
 
 /* ---- objects.c ---- */
 

@@ -183,6 +183,8 @@ static enum outcome check_built_in(struct attempt *attempt, const struct wire_ev
         return OUTCOME_NO_RIGHT;
     if (type == EVENT_LeaseIssued && attempt->model->rules >= 3)
         model_clear_resource(attempt);
+    if (event_has_edits(type))
+        model_clear_locks(attempt);
     return OUTCOME_APPLIED;
 }
 
@@ -217,6 +219,8 @@ static void execute_event(struct attempt *attempt, const struct wire_event *even
     struct model *model = attempt->model;
     struct model_step step;
 
+    if (attempt->type != EVENT_LeaseIssued)
+        model_forget_release(attempt);
     if (outcome == OUTCOME_APPLIED && attempt->follows_approval)
         outcome = !model_is_t0(&attempt->signer) ? OUTCOME_NOT_APPROVED
                   : root_may_send(attempt)       ? OUTCOME_APPLIED
@@ -227,6 +231,8 @@ static void execute_event(struct attempt *attempt, const struct wire_event *even
     if (outcome == OUTCOME_APPLIED)
         outcome = is_step(attempt, event) ? model_prepare_step(attempt, event, &step)
                                           : check_built_in(attempt, event);
+    if (outcome != OUTCOME_APPLIED)
+        model_forget_release(attempt);
     attempt_expect_no_record(attempt);
     attempt->n_events++;
     attempt->seq = model->spaces.at[attempt->space].n_records++;
@@ -238,6 +244,8 @@ static void execute_event(struct attempt *attempt, const struct wire_event *even
         model_note_signing(attempt);
         record->outcome = is_step(attempt, event) ? model_take_step(attempt, &step)
                                                   : handlers[attempt->type].run(attempt);
+        if (attempt->type == EVENT_LeaseIssued)
+            model_forget_release(attempt);
         model_expect_no_interference(attempt, record->outcome);
         model_expect_quotas_usable(attempt, record->outcome);
     }
@@ -265,6 +273,7 @@ static void execute_bundle(struct attempt *attempt, const struct bundle_view *bu
             outcome = check_bundle(attempt);
         execute_event(attempt, &event, outcome);
     }
+    model_forget_release(attempt);
 }
 
 /* ---- blocks ---- */
@@ -309,6 +318,8 @@ static void begin_block(struct attempt *attempt)
     EACH (space, model->spaces)
         space->awaits_members |= old_rules < 6 && model->rules >= 6;
     model_give_objects_to_members(model);
+    if (old_rules < 7 && model->rules >= 7)
+        model_adopt_keys(attempt);
 }
 
 void model_execute(struct attempt *attempt)
@@ -321,6 +332,8 @@ void model_execute(struct attempt *attempt)
     if (attempt->model->rules >= 3) {
         model_settle_leases(attempt);
         model_end_leased_objects(attempt);
+        if (attempt->model->rules >= 7)
+            model_expire_leases(attempt);
         model_serve_queues(attempt);
     }
     model_forget_actors(attempt->model);

@@ -11,6 +11,8 @@ struct model_lease *model_lease_by_id(const struct model *model, const struct ha
 
 uint64_t model_free_ms(const struct model *model, const struct model_lease *lease)
 {
+    if (lease->has_lost_key)
+        return lease->expires_ms;
     return lease->expires_ms + lease->grace_ms + model->parameters.time_ahead_max_ms;
 }
 
@@ -25,15 +27,23 @@ void model_remove_lease(struct attempt *attempt, struct model_lease *lease,
     if (queue != nullptr && lease->unclaimed_ttl_ms > 0 &&
         model_free_ms(model, lease) <= model->time_ms)
         queue->calls_waiters = true;
+    model_note_loss(model, &lease->key_lease);
     *APPEND(model->changes) = (struct model_change){kind, lease->space, seq, .lease = *lease};
     REMOVE(model->leases, lease);
 }
 
+static uint32_t heir_or_payer(const struct model *model, const struct model_lease *lease);
+
 void model_expire_lease(struct attempt *attempt, struct model_lease *lease)
 {
+    const struct model_lease ended = *lease;
+
+    if (heir_or_payer(attempt->model, lease) == MODEL_NONE)
+        model_note_loss(attempt->model, &lease->session);
     model_remove_lease(attempt, lease, LEASE_IS_EXPIRED,
                        DERIVE(attempt, lease->space, LeaseExpired, lease->resource, lease->id,
                               lease->holder, smaller(lease->expires_ms, attempt->model->time_ms)));
+    model_delete_key(attempt, &ended);
 }
 
 static struct model_lease *peek_expired(const struct attempt *attempt)
@@ -71,17 +81,24 @@ uint32_t model_heir(const struct model *model, const struct model_lease *lease,
     return model_charge(model, need, may_inherit, &ending);
 }
 
-/* The capability for which the lease goes on, or MODEL_NONE. */
-static uint32_t next_payer(const struct model *model, const struct model_lease *lease)
+static uint32_t heir_or_payer(const struct model *model, const struct model_lease *lease)
 {
     const struct model_capability *released = model_released_above(model, lease->payer);
 
-    if (lease->is_released_by_t0 ||
-        (!hash_is_zero(&lease->session) && model_lease_by_id(model, &lease->session) == nullptr))
+    if (lease->is_released_by_t0)
         return MODEL_NONE;
     return released != nullptr
                ? model_heir(model, lease, &released->releaser, released->n_at_release)
                : lease->payer;
+}
+
+/* The capability for which the lease goes on, or MODEL_NONE. */
+static uint32_t next_payer(const struct model *model, const struct model_lease *lease)
+{
+    if (lease->has_lost_key ||
+        (!hash_is_zero(&lease->session) && model_lease_by_id(model, &lease->session) == nullptr))
+        return MODEL_NONE;
+    return heir_or_payer(model, lease);
 }
 
 struct span model_member_of_lease(const struct model *model, const struct model_lease *lease)
@@ -145,7 +162,8 @@ void model_settle_leases(struct attempt *attempt)
     const bool is_prompt = model->rules >= 3 || model->parameters.limits[LIMIT_leases_max] <= 8192;
 
     EACH (lease, model->leases)
-        lease->must_settle = is_prompt && !lease->is_stray && model_is_unsettled(model, lease);
+        lease->must_settle = is_prompt && !lease->is_stray && !lease->has_lost_key &&
+                             model_is_unsettled(model, lease);
     while (settle_one(attempt))
         continue;
 }

@@ -132,6 +132,11 @@ void model_clear_resource(struct attempt *attempt)
         model_expire_lease(attempt, lease);
 }
 
+static bool is_of_recall(struct span holder)
+{
+    return span_begins(holder, span_of_text("recalled:"));
+}
+
 enum outcome model_issue(struct attempt *attempt)
 {
     const struct payload_LeaseIssued *asked = &attempt->payload.LeaseIssued;
@@ -147,10 +152,22 @@ enum outcome model_issue(struct attempt *attempt)
     if (held != nullptr)
         DERIVE(attempt, held->space, LeaseConflict, held->resource, held->id, held->holder,
                asked->holder);
+    const struct model_lease *old = &attempt->released;
+    const bool is_recall = old->space == attempt->space &&
+                           span_eq(old->resource, asked->resource) && is_of_recall(asked->holder);
     if (held != nullptr ||
-        (queue != nullptr && !hash_eq(&queue->released_by, &attempt->bundle->id)))
+        (queue != nullptr && !hash_eq(&queue->released_by, &attempt->bundle->id)) ||
+        (!is_recall && model_is_awaited(attempt->model, attempt->space, asked->resource, true)))
         return OUTCOME_LEASE_CONFLICT;
-    return model_give_lease(attempt, &taker, false);
+    REQUIRE(model_give_lease(attempt, &taker, false));
+    if (is_recall) {
+        struct model_lease *replacement = model_lease_by_id(attempt->model, &taker.id);
+        replacement->key = old->key;
+        replacement->key_lease = old->key_lease;
+        model_note_loss(attempt->model, &old->session);
+        attempt->released.key = NO_NAME;
+    }
+    return OUTCOME_APPLIED;
 }
 
 /* ---- existing leases. All these events begin with the fields of a LeaseReleased. ---- */
@@ -193,6 +210,8 @@ enum outcome model_renew(struct attempt *attempt)
     struct model_lease *lease = nullptr;
 
     REQUIRE(find_named(attempt, &lease));
+    if (lease->is_last_term)
+        return OUTCOME_LEASE_LOST;
     REQUIRE(model_check_ttl(attempt->model, need, asked->ttl_ms, &lease->session));
     if (asked->ttl_ms > model_longest_ttl_ms(lease->ttl_max_ms))
         return OUTCOME_LEASE_TTL_TOO_LONG;
@@ -215,6 +234,15 @@ enum outcome model_release(struct attempt *attempt)
     struct model_queue *queue = model_queue(attempt->model, lease->space, lease->resource);
     if (queue != nullptr)
         queue->released_by = attempt->bundle->id;
+    bool is_loss = !may_renew(attempt->model, &attempt->signer, lease);
+    EACH (waiter, attempt->model->waiters)
+        if (waiter->space == lease->space && span_eq(waiter->asked.resource, lease->resource)) {
+            is_loss |= is_of_recall(waiter->asked.holder);
+            break;
+        }
+    if (is_loss)
+        model_note_loss(attempt->model, &lease->session);
+    attempt->released = *lease;
     model_remove_lease(attempt, lease, LEASE_IS_RELEASED, attempt->seq);
     return OUTCOME_APPLIED;
 }
@@ -226,6 +254,8 @@ enum outcome model_claim_or_abandon_grant(struct attempt *attempt)
     REQUIRE(find_named(attempt, &lease));
     if (lease->unclaimed_ttl_ms == 0)
         return attempt->type == EVENT_LeaseClaimed ? OUTCOME_APPLIED : OUTCOME_LEASE_LOST;
+    if (attempt->type == EVENT_LeaseClaimed && lease->is_last_term)
+        return OUTCOME_LEASE_LOST;
     if (attempt->type == EVENT_LeaseClaimed)
         extend(attempt->model, lease, lease->unclaimed_ttl_ms);
     else

@@ -75,6 +75,9 @@ struct model_lease {
     uint64_t grace_ms;         /* by which grace has postponed the hand-over */
     uint64_t ttl_max_ms;       /* that a session keeps for its leases; 0: none */
     bool wants_grace, is_released_by_t0;
+    struct span key;       /* the name of its lock's key or stand-in; empty: none */
+    struct hash key_lease; /* to which that is bound; zero for a stand-in */
+    bool has_lost_key, is_last_term;
     bool is_stray;    /* its session was settled to make room for it */
     bool must_settle; /* before the present pass over ended leases is complete */
 };
@@ -87,6 +90,7 @@ struct model_waiter {
     struct key issuer;
     uint64_t since_ms, expires_ms;
     bool is_called;
+    struct span key; /* for which it waits; empty: none */
 };
 
 /* What the present block has done to a resource that has waiters. */

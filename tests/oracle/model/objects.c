@@ -132,6 +132,7 @@ void model_expire_object(struct attempt *attempt, struct model_object *object, u
     object->fact.revision = revision;
     model_note_object(attempt->model, OBJECT_IS_EXPIRED, object, seq);
     REMOVE(attempt->model->objects, object);
+    model_follow_keys(attempt);
 }
 
 /* The object whose end or lapse the product records next. All three records begin with its name. */

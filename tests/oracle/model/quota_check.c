@@ -209,8 +209,9 @@ void model_expect_quotas_usable(struct attempt *attempt, enum outcome outcome)
     if (attempt->model->rules < 6)
         return;
     expect_room_kept(attempt);
-    if (outcome == OUTCOME_LEASE_QUEUE_FULL || outcome == OUTCOME_LEASE_SHARE_FULL ||
-        (outcome == OUTCOME_STATE_FULL &&
-         (attempt->type == EVENT_LeaseIssued || attempt->type == EVENT_LeaseAwaited)))
+    if ((outcome == OUTCOME_LEASE_QUEUE_FULL || outcome == OUTCOME_LEASE_SHARE_FULL ||
+         (outcome == OUTCOME_STATE_FULL &&
+          (attempt->type == EVENT_LeaseIssued || attempt->type == EVENT_LeaseAwaited))) &&
+        !event_has_edits(attempt->type))
         expect_lease_beyond_quota(attempt, outcome == OUTCOME_LEASE_QUEUE_FULL);
 }

@@ -162,15 +162,16 @@ static uint32_t ancestor_at(const struct model *model, uint32_t capability, uint
     return capability;
 }
 
-bool model_has_room_for_waiter(const struct model *model, uint32_t payer)
+bool model_has_room_for_waiter(const struct model *model, uint32_t payer, uint32_t n_before)
 {
     const uint64_t n_places = 1024 + minus(model->parameters.limits[LIMIT_leases_max], 1024);
     const uint32_t depth = model->capabilities.at[payer].depth;
     const uint32_t grant = model_promised_grant(model, LIMIT_leases_max, payer);
     uint64_t weight = model->waiters.n + model_count_promised_places(model, MODEL_NONE);
 
-    if (grant != MODEL_NONE && model_count_promised_places(model, grant) > 0)
+    if (n_before == 0 && grant != MODEL_NONE && model_count_promised_places(model, grant) > 0)
         return model->waiters.n < n_places;
+    weight += n_before * (2 + smaller(depth, 2));
     EACH (waiter, model->waiters) {
         weight += model_descends(model, waiter->payer, ancestor_at(model, payer, 0));
         weight += depth > 0 && model_descends(model, waiter->payer, ancestor_at(model, payer, 1));

@@ -57,7 +57,8 @@ static enum outcome check_names(const struct attempt *attempt, const struct obje
     for (edit = edits->list; edit < end; edit++)
         if (model_charge(attempt->model, signer_needs(attempt, "object/write", edit->name),
                          covers_range, edit) == MODEL_NONE ||
-            (edit->action == OBJECT_PUT && model_is_t0(&attempt->signer)))
+            (edit->action == OBJECT_PUT &&
+             (model_is_t0(&attempt->signer) || !model_may_put_key(attempt, edit))))
             return OUTCOME_NO_RIGHT;
     for (edit = edits->list; edit < end; edit++) {
         const struct model_version *type = model_type(attempt->model, attempt->space, edit->name);
@@ -94,8 +95,9 @@ static bool may_change(const struct attempt *attempt, const struct model_object 
 {
     const struct model_lease *lease = model_lease_by_id(attempt->model, &object->fact.lease_id);
 
-    return lease == nullptr || model_is_lost(attempt->model, lease) ||
-           model_may_release(attempt, lease);
+    if (lease == nullptr)
+        return !model_is_awaited_stand_in(attempt->model, object);
+    return model_is_lost(attempt->model, lease) || model_may_release(attempt, lease);
 }
 
 static enum outcome test(const struct attempt *attempt, const struct object_edit *edit)
@@ -285,6 +287,7 @@ static struct span delete_some(struct attempt *attempt, const struct object_edit
         object->fact.revision = model_revision(model, attempt->seq);
         model_note_object(model, OBJECT_IS_DELETED, object, seq);
         REMOVE(model->objects, object);
+        model_follow_keys(attempt);
     }
     return model_copy(span_of(names, size));
 }
@@ -325,18 +328,24 @@ enum outcome model_transact(struct attempt *attempt)
 {
     const struct payload_ObjectsChanged *asked = &attempt->payload.ObjectsChanged;
     static struct transaction work;
+    static struct object_fact puts[WRITES_MAX];
 
     object_edits_reopen(asked->changes, &work.edits);
     REQUIRE(check_names(attempt, &work.edits));
     if (asked->before_ms > 0 && asked->before_ms <= attempt->model->time_ms)
         return OUTCOME_OBJECT_TOO_LATE;
     REQUIRE(follow_branches(attempt, &work));
-    for (uint32_t i = 0; i < work.n_writes; i++)
+    for (uint32_t i = 0; i < work.n_writes; i++) {
         REQUIRE(prepare_write(attempt, &work.writes[i]));
+        puts[i] = work.writes[i].next.fact;
+    }
+    REQUIRE(model_check_keys(attempt, puts, work.n_writes));
     enum outcome written = write_all_or_nothing(attempt, &work, false);
     if (written != OUTCOME_APPLIED && attempt->model->rules >= 5)
         written = write_all_or_nothing(attempt, &work, true);
     REQUIRE(written);
+    model_follow_keys(attempt);
     delete_ranges_and_record(attempt, &work);
+    model_enter_keys(attempt);
     return OUTCOME_APPLIED;
 }

@@ -10,6 +10,8 @@
 #include "services/consensus/authority/lease/lease_session.h"
 #include "services/consensus/authority/capability/lease_share.h"
 #include "services/consensus/authority/lookup/lease_time.h"
+#include "services/consensus/authority/object/lock_link.h"
+#include "services/consensus/authority/object/object_change.h"
 #include "services/consensus/authority/object/object_lease.h"
 #include "services/consensus/authority/lookup/payer.h"
 #include "services/consensus/authority/lookup/share.h"
@@ -48,6 +50,19 @@ void lease_drop(struct authority *authority, uint32_t slot)
     table_remove(&authority->lease_table, slot);
 }
 
+/* A key that has lost its etcd lease ends at one revision with that lease's other keys. */
+void lease_delete_key(struct authority *authority, struct derived *derived, uint32_t key)
+{
+    if (key == KEY_NONE)
+        return;
+    const struct object *object = &authority->objects.all[key - 1];
+    if (object->lease_size > 0 && lease_find_id(authority, &object->lease_id) == SLOT_NONE)
+        return;
+    const union event_payload payload = {.ObjectsRemoved.names = object_name(authority, key - 1)};
+    authority_derive(authority, derived, object->space, EVENT_ObjectsRemoved, &payload);
+    object_remove(authority, key - 1);
+}
+
 void lease_expire_now(struct authority *authority, struct derived *derived, uint32_t slot)
 {
     const struct lease *lease = &authority->leases[slot];
@@ -62,7 +77,11 @@ void lease_expire_now(struct authority *authority, struct derived *derived, uint
         .expired_at_ms = expired_at_ms,
     };
     authority_derive(authority, derived, lease->space, EVENT_LeaseExpired, &payload);
+    if (!hash_is_zero(&lease->session) && payer_is_lost(authority, lease, derived->time_ms))
+        lease_session_note_loss(authority, &lease->session);
+    const uint32_t key = lock_link_untie(authority, slot);
     lease_drop(authority, slot);
+    lease_delete_key(authority, derived, key);
 }
 
 /* Leases run out in an order that has nothing to do with their places in memory. */

@@ -11,10 +11,13 @@
 
 #include "services/consensus/authority/state/state.h"
 
-/* Removes the lease without a record, because the event that releases it has one. */
+/* Removes the lease without a record, because the event that releases it has one. Its key has been
+ * untied. */
 void lease_drop(struct authority *authority, uint32_t slot);
-/* The same with a derived LeaseExpired. */
+/* The same with a derived LeaseExpired, and it deletes the key. */
 void lease_expire_now(struct authority *authority, struct derived *derived, uint32_t slot);
+/* Deletes what lock_link_untie has returned, with a derived record. */
+void lease_delete_key(struct authority *authority, struct derived *derived, uint32_t key);
 /* Frees a few leases that are over, before a new one needs room. */
 void lease_make_room(struct authority *authority, struct derived *derived);
 

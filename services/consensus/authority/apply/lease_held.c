@@ -1,10 +1,13 @@
 #include "services/consensus/authority/apply/lease_held.h"
 
+#include "common/pure/event/lease_id.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/apply/lease_ahead.h"
 #include "services/consensus/authority/apply/lease_end.h"
 #include "services/consensus/authority/lease/lease_entry.h"
 #include "services/consensus/authority/lease/lease_queue.h"
+#include "services/consensus/authority/lease/lease_session.h"
+#include "services/consensus/authority/object/lock_link.h"
 #include "services/consensus/authority/lookup/lease_rights.h"
 #include "services/consensus/authority/lookup/lease_time.h"
 #include "services/consensus/authority/state/token.h"
@@ -62,6 +65,8 @@ static enum outcome renew(const struct act *act, uint64_t grace_ms)
         return outcome;
 
     struct lease *lease = &act->authority->leases[slot];
+    if (lease->is_last_term)
+        return OUTCOME_LEASE_LOST;
     if (grace_ms != 0 && token_is_recovered(act->authority, lease->token, lease->number))
         return OUTCOME_LEASE_LOST;
     const struct ttl_verdict ttl =
@@ -93,9 +98,12 @@ enum outcome lease_take_up(const struct act *act)
     uint32_t slot;
     enum outcome outcome = look_up_own(act, asked->resource, &asked->lease_id, &slot);
 
-    if (outcome == OUTCOME_APPLIED && act->authority->leases[slot].claim_ttl_ms != 0)
-        extend(act, slot, act->authority->leases[slot].claim_ttl_ms);
-    return outcome;
+    if (outcome != OUTCOME_APPLIED || act->authority->leases[slot].claim_ttl_ms == 0)
+        return outcome;
+    if (act->authority->leases[slot].is_last_term)
+        return OUTCOME_LEASE_LOST;
+    extend(act, slot, act->authority->leases[slot].claim_ttl_ms);
+    return OUTCOME_APPLIED;
 }
 
 enum outcome lease_decline(const struct act *act)
@@ -112,19 +120,43 @@ enum outcome lease_decline(const struct act *act)
     return OUTCOME_APPLIED;
 }
 
+/* Where a bundle has only one event, a recall takes the first place before it releases. */
+static bool is_recall_waiting(const struct authority *authority, const struct queue *queue)
+{
+    return queue != nullptr &&
+           span_begins_with(place_holder(&authority->queues.places[queue->first]),
+                            span_of_text(LEASE_RECALLED));
+}
+
 enum outcome lease_release(const struct act *act)
 {
+    struct authority *authority = act->authority;
     const struct payload_LeaseReleased *asked = &act->payload->LeaseReleased;
     uint32_t slot;
     enum outcome outcome = look_up(act, asked->resource, &asked->lease_id, &slot);
 
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    if (!lease_may_release(act, &act->authority->leases[slot]))
+    const struct lease *lease = &authority->leases[slot];
+    if (!lease_may_release(act, lease))
         return OUTCOME_LEASE_NOT_HOLDER;
-    struct queue *queue = lease_queue_find(act->authority, &act->authority->lease_table.keys[slot]);
+    const struct hash *resource = &authority->lease_table.keys[slot];
+    struct queue *queue = lease_queue_find(authority, resource);
     if (queue != nullptr)
         queue->released_by = *act->bundle;
-    lease_drop(act->authority, slot);
+    if (!hash_is_zero(&lease->session) &&
+        (!lease_is_own(act, lease) || is_recall_waiting(authority, queue)))
+        lease_session_note_loss(authority, &lease->session);
+    *act->vacancy =
+        (struct vacancy){true, *resource, lease->session, lock_link_untie(authority, slot)};
+    lease_drop(authority, slot);
     return OUTCOME_APPLIED;
+}
+
+void lease_close_vacancy(const struct act *act)
+{
+    if (!act->vacancy->is_open)
+        return;
+    act->vacancy->is_open = false;
+    lease_delete_key(act->authority, act->derived, act->vacancy->key);
 }

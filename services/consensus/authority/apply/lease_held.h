@@ -11,6 +11,8 @@
 enum outcome lease_renew(const struct act *act);
 enum outcome lease_renew_with_grace(const struct act *act);
 enum outcome lease_release(const struct act *act);
+/* Once the last release can no longer become a recall: deletes the released lease's key. */
+void lease_close_vacancy(const struct act *act);
 
 /* What LeaseClaimed and LeaseAbandoned do to a grant. */
 enum outcome lease_take_up(const struct act *act);

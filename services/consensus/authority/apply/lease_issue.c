@@ -14,6 +14,7 @@
 #include "services/consensus/authority/capability/lease_share.h"
 #include "services/consensus/authority/lookup/lease_time.h"
 #include "services/consensus/authority/lookup/payer.h"
+#include "services/consensus/authority/object/lock_link.h"
 #include "services/consensus/authority/state/token.h"
 #include "services/consensus/authority/history/undo_log.h"
 #include "services/consensus/authority/lookup/lease_ttl.h"
@@ -113,13 +114,31 @@ void lease_clear_way(const struct act *act)
         lease_expire_now(authority, act->derived, slot);
 }
 
+static bool is_recall(const struct act *act, const struct hash *key)
+{
+    return act->vacancy->is_open && hash_eq(&act->vacancy->resource, key) &&
+           span_begins_with(act->payload->LeaseIssued.holder, span_of_text(LEASE_RECALLED));
+}
+
 /* A bundle may replace the lease that it has released: the resource was never free for others. A
- * recall relies on this, because the recalled holder may still be working. */
+ * recall relies on this, because the recalled holder may still be working. Only a recall passes the
+ * keys of a lock, whose fencing tokens are lower than that of any new lease. */
 static bool would_overtake(const struct act *act, const struct hash *key)
 {
     const struct queue *queue = lease_queue_find(act->authority, key);
 
-    return queue != nullptr && !hash_eq(&queue->released_by, act->bundle);
+    return queue != nullptr &&
+           (!hash_eq(&queue->released_by, act->bundle) ||
+            (lease_queue_has_keys(act->authority, queue) && !is_recall(act, key)));
+}
+
+/* The replacement keeps the recalled lease's key, so that etcd's clients go on waiting. */
+static void complete_recall(const struct act *act, uint32_t slot)
+{
+    lease_session_note_loss(act->authority, &act->vacancy->session);
+    if (act->vacancy->key != KEY_NONE)
+        lock_link_tie(act->authority, slot, act->vacancy->key);
+    act->vacancy->is_open = false;
 }
 
 enum outcome lease_issue(const struct act *act)
@@ -139,9 +158,12 @@ enum outcome lease_issue(const struct act *act)
         return OUTCOME_LEASE_CONFLICT;
     uint32_t payer;
     enum outcome outcome = find_room(act, &key, &slot, &payer);
-    if (outcome == OUTCOME_APPLIED)
-        make(act, slot, payer, 0);
-    return outcome;
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
+    make(act, slot, payer, 0);
+    if (is_recall(act, &key))
+        complete_recall(act, slot);
+    return OUTCOME_APPLIED;
 }
 
 bool lease_offer(const struct act *act, uint64_t provisional_ms)

@@ -8,6 +8,8 @@
 #include "services/consensus/authority/apply/lease_held.h"
 #include "services/consensus/authority/apply/lease_issue.h"
 #include "services/consensus/authority/lease/lease_queue.h"
+#include "services/consensus/authority/lease/lease_session.h"
+#include "services/consensus/authority/object/lock_link.h"
 #include "services/consensus/authority/lookup/lease_rights.h"
 #include "services/consensus/authority/lookup/payer.h"
 #include "services/consensus/authority/lease/place_share.h"
@@ -80,7 +82,12 @@ static enum outcome judge_room(const struct act *act, struct span resource, uint
     return table_is_full(&authority->lease_table) ? OUTCOME_STATE_FULL : OUTCOME_APPLIED;
 }
 
-enum outcome lease_await(const struct act *act)
+uint32_t lease_wait_payer(const struct act *act)
+{
+    return find_payer(act, act->payload->LeaseAwaited.resource);
+}
+
+enum outcome lease_wait_judge(const struct act *act, uint32_t n_before, uint32_t *ret_payer)
 {
     const struct payload_LeaseAwaited *asked = &act->payload->LeaseAwaited;
 
@@ -92,10 +99,31 @@ enum outcome lease_await(const struct act *act)
     enum outcome outcome = judge_room(act, asked->resource, payer);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    if (!place_share_has_room(act->authority, payer))
+    if (!place_share_has_room(act->authority, payer, n_before))
         return OUTCOME_LEASE_QUEUE_FULL;
-    lease_queue_enter(act, payer, act->time_ms + PLACE_TTL_MS);
+    *ret_payer = payer;
     return OUTCOME_APPLIED;
+}
+
+enum outcome lease_await(const struct act *act)
+{
+    uint32_t payer;
+    const enum outcome outcome = lease_wait_judge(act, 0, &payer);
+
+    if (outcome == OUTCOME_APPLIED)
+        lease_queue_enter(act, payer, act->time_ms + PLACE_TTL_MS, KEY_NONE);
+    return outcome;
+}
+
+/* No event names the place of a key, which goes only with that key. */
+static uint32_t find_named_place(const struct act *act)
+{
+    const struct payload_LeaseClaimed *asked = &act->payload->LeaseClaimed;
+    const uint32_t slot =
+        lease_queue_find_place(act->authority, act->space, asked->resource, &asked->lease_id);
+
+    return slot != SLOT_NONE && act->authority->queues.places[slot].key == KEY_NONE ? slot
+                                                                                    : SLOT_NONE;
 }
 
 /* A place that outlives its capability has to count for a live one. Otherwise a delegate would get
@@ -109,7 +137,7 @@ static enum outcome refresh(const struct act *act, uint32_t slot)
         return OUTCOME_LEASE_NOT_HOLDER;
     if (place_share_payer(authority, place, act->time_ms) == SLOT_NONE) {
         uint32_t payer = find_payer(act, act->payload->LeaseClaimed.resource);
-        if (!place_share_has_room(authority, payer))
+        if (!place_share_has_room(authority, payer, 0))
             return OUTCOME_LEASE_QUEUE_FULL;
         place_share_give_back(authority, place);
         place_share_take(authority, place, payer);
@@ -122,18 +150,14 @@ static enum outcome refresh(const struct act *act, uint32_t slot)
 
 enum outcome lease_claim(const struct act *act)
 {
-    const struct payload_LeaseClaimed *asked = &act->payload->LeaseClaimed;
-    uint32_t slot =
-        lease_queue_find_place(act->authority, act->space, asked->resource, &asked->lease_id);
+    const uint32_t slot = find_named_place(act);
 
     return slot != SLOT_NONE ? refresh(act, slot) : lease_take_up(act);
 }
 
 enum outcome lease_abandon(const struct act *act)
 {
-    const struct payload_LeaseAbandoned *asked = &act->payload->LeaseAbandoned;
-    uint32_t slot =
-        lease_queue_find_place(act->authority, act->space, asked->resource, &asked->lease_id);
+    const uint32_t slot = find_named_place(act);
 
     if (slot == SLOT_NONE)
         return lease_decline(act);
@@ -185,8 +209,28 @@ static bool grant(struct authority *authority, struct derived *derived, const st
         .derived = derived,
     };
 
-    return act.actor != SLOT_NONE && place->expires_at_ms > act.time_ms &&
+    return act.actor != SLOT_NONE && place_due_ms(place) > act.time_ms &&
            lease_offer(&act, provisional_ms(authority, place->ttl_ms));
+}
+
+/* The key's client may already know that it is first. So a key that cannot get the lease keeps its
+ * place until its etcd lease has run out. */
+static void serve_first(struct authority *authority, struct derived *derived, uint32_t slot)
+{
+    const struct queues *queues = &authority->queues;
+    const struct hash resource = queues->table.keys[slot];
+    const uint32_t first = queues->all[slot].first, key = queues->places[first].key;
+    const bool is_granted = grant(authority, derived, &queues->places[first]);
+
+    if (!is_granted && key != KEY_NONE) {
+        lease_session_note_loss(authority, &queues->places[first].session);
+        return;
+    }
+    if (!is_granted)
+        lease_queue_set_due(authority, slot, true);
+    lease_queue_leave(authority, first);
+    if (key != KEY_NONE)
+        lock_link_hold(authority, table_find(&authority->lease_table, &resource), key);
 }
 
 /* Queues take turns place by place, so a long row of places that cannot be granted delays only its
@@ -201,9 +245,7 @@ static void hand_over(struct authority *authority, struct derived *derived)
         if (table_find(&authority->lease_table, &queues->table.keys[slot]) != SLOT_NONE)
             continue; /* the bundle that released the lease has replaced it */
         n += payer_search_cost(authority, &queues->places[first].issuer);
-        if (!grant(authority, derived, &queues->places[first]))
-            lease_queue_set_due(authority, slot, true);
-        lease_queue_leave(authority, first);
+        serve_first(authority, derived, slot);
     }
 }
 

@@ -8,6 +8,8 @@
  * Every such grant is provisional, because its waiter may have died. If one lapses unclaimed, the
  * waiters behind it may be dead too. The queue is then *called*: each place ends soon unless it is
  * claimed, so the dead ones lapse together instead of one after another.
+ *
+ * The key of an etcd lock (lock_key.h) claims nothing: it is alive while its etcd lease is.
  */
 #ifndef APM2_AUTHORITY_LEASE_WAIT_H
 #define APM2_AUTHORITY_LEASE_WAIT_H
@@ -18,6 +20,11 @@
 #define PLACE_TTL_MS 600000u
 /* To claim a grant, or a place that was called. */
 #define CLAIM_WITHIN_MS 8000u
+
+/* The checks of the act's LeaseAwaited, if `n_before` other places are taken first. */
+enum outcome lease_wait_judge(const struct act *act, uint32_t n_before, uint32_t *ret_payer);
+/* The signer has the right for the act's LeaseAwaited (MUST), but perhaps no room for a lease. */
+uint32_t lease_wait_payer(const struct act *act);
 
 /* Handlers return the outcome, and change nothing unless it is APPLIED. */
 enum outcome lease_await(const struct act *act);

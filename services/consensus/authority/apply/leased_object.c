@@ -6,6 +6,7 @@
 #include "services/consensus/authority/lookup/lease_rights.h"
 #include "services/consensus/authority/lookup/read_right.h"
 #include "services/consensus/authority/lookup/lease_time.h"
+#include "services/consensus/authority/object/lock_link.h"
 #include "services/consensus/authority/object/object_change.h"
 #include "services/consensus/authority/apply/step_lapse.h"
 
@@ -89,6 +90,8 @@ bool object_is_open_to(const struct act *act, uint32_t slot)
     const struct authority *authority = act->authority;
     uint32_t lease = lease_find_id(authority, &authority->objects.all[slot].lease_id);
 
-    return lease == SLOT_NONE || lease_may_release(act, &authority->leases[lease]) ||
+    if (lease == SLOT_NONE)
+        return !lock_link_is_awaited(authority, slot);
+    return lease_may_release(act, &authority->leases[lease]) ||
            lease_is_over(authority, &authority->leases[lease], act->time_ms);
 }

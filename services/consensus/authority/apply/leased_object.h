@@ -14,7 +14,8 @@
  * the lease that is held now. LEASE_LOST, LEASE_NOT_HOLDER or APPLIED. */
 enum outcome object_find_lease(const struct act *act, struct span resource, const struct hash *id,
                                uint32_t *ret_lease);
-/* False: the object is on a live lease that the act's signer may not release. */
+/* False: the object is on a live lease that the act's signer may not release, or it is the
+ * stand-in of a lease for which keys wait. */
 bool object_is_open_to(const struct act *act, uint32_t slot);
 
 /* Ends at most `max` orphans, the oldest first. Returns how many. */

@@ -4,6 +4,7 @@
 #include "common/pure/etcd/etcd_name.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/apply/leased_object.h"
+#include "services/consensus/authority/apply/lock_key.h"
 #include "services/consensus/authority/lookup/member.h"
 #include "services/consensus/authority/object/object_change.h"
 #include "services/consensus/authority/apply/object_range.h"
@@ -18,6 +19,7 @@ struct writing {
     struct object_plan plans[OBJECT_WRITES_MAX];
     uint32_t edit_of_plan[OBJECT_WRITES_MAX];
     struct object_ranges ranges;
+    struct lock_entries locks;
 };
 
 /* The longest prefix that all names in the range share. */
@@ -52,6 +54,8 @@ static bool has_rights(const struct act *act, struct writing *writing, bool chec
         if (edit->action == OBJECT_PUT && act_is_of_t0(act))
             return false; /* it frees what members have left behind, and no more */
         if (edit->action != OBJECT_SKIP && !capability_allows(act->authority, &writing->needs[i]))
+            return false;
+        if (!lock_key_is_allowed(act, edit))
             return false;
     }
     return true;
@@ -289,6 +293,8 @@ static enum outcome run_edits(const struct act *act, enum event_type type)
     enum outcome outcome = plan_writes(act, &writing);
     if (outcome == OUTCOME_APPLIED)
         outcome = find_leases(act, &writing);
+    if (outcome == OUTCOME_APPLIED)
+        outcome = lock_key_judge(act, writing.plans, writing.n_plans, &writing.locks);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
     object_recall(act->authority, writing.plans, writing.n_plans, &history);
@@ -297,6 +303,8 @@ static enum outcome run_edits(const struct act *act, enum event_type type)
         settle(act, &writing, &history);
     else if (act->authority->rules >= RULES_ROOM && has_deletes(&writing))
         outcome = apply_deletes_first(act, &writing, &history);
+    if (outcome == OUTCOME_APPLIED)
+        lock_key_enter(act, &writing.locks);
     return outcome;
 }
 

@@ -13,7 +13,6 @@
 #include "services/consensus/authority/capability/capability_tree.h"
 #include "services/consensus/authority/apply/key.h"
 #include "services/consensus/authority/apply/key_name.h"
-#include "services/consensus/authority/block/layout.h"
 #include "services/consensus/authority/apply/lease_ahead.h"
 #include "services/consensus/authority/apply/lease_end.h"
 #include "services/consensus/authority/lease/lease_grace.h"
@@ -22,7 +21,7 @@
 #include "services/consensus/authority/lease/lease_queue.h"
 #include "services/consensus/authority/apply/lease_wait.h"
 #include "services/consensus/authority/apply/leased_object.h"
-#include "services/consensus/authority/governance/limit.h"
+#include "services/consensus/authority/apply/lock_key.h"
 #include "services/consensus/authority/lookup/member.h"
 #include "services/consensus/authority/apply/member_grant.h"
 #include "services/consensus/authority/governance/namespace.h"
@@ -38,8 +37,8 @@
 #include "services/consensus/authority/apply/rewind.h"
 #include "services/consensus/authority/governance/root.h"
 #include "services/consensus/authority/governance/root_acts.h"
+#include "services/consensus/authority/block/execution.h"
 #include "services/consensus/authority/block/setup.h"
-#include "services/consensus/authority/saved/state_codec.h"
 #include "services/consensus/authority/apply/step_admit.h"
 #include "services/consensus/authority/apply/step_lapse.h"
 #include "services/consensus/authority/apply/step_take.h"
@@ -48,165 +47,6 @@
 #include "services/consensus/authority/history/undo_log.h"
 #include "services/consensus/authority/governance/validator.h"
 #include "services/consensus/authority/state/validator_set.h"
-
-/* In the outcomes, before the derived facts: the version, the codes, and three heads. */
-#define OUTCOMES_HEAD_MAX (BLOCK_EVENTS_MAX + 32u)
-
-/* Where a block's results are put together. */
-struct pages {
-    uint8_t *codes;      /* BLOCK_EVENTS_MAX */
-    uint64_t *revisions; /* likewise */
-    uint8_t *outcomes;   /* OUTCOMES_HEAD_MAX, then OUTCOMES_BYTES_MAX for the derived facts */
-};
-
-/* One way through a block. */
-struct run {
-    struct execution *execution;
-    struct wire_header header;
-    const struct bundle_view *bundles;
-    uint32_t n_bundles;
-    uint32_t n_executed; /* of them */
-    struct rewind_walk rewind;
-    struct creator_walk creators;
-    struct derived derived;
-    bool is_config;
-    uint32_t n_events;
-    uint32_t n_applied;
-    uint32_t ends_left; /* of BLOCK_EXPIRIES_MAX */
-    uint32_t object_ends_left;
-    uint64_t transactions_cost; /* in the present bundle */
-    bool is_recording;          /* all are executed, and their records are being appended */
-    struct ledger_block block;
-    struct replay replay;
-};
-
-struct execution {
-    struct authority authority;
-    struct pages pages;
-    struct ledger ledger;
-    uint64_t height;
-    struct hash state_root;
-    bool is_running; /* a block has been begun */
-    struct run run;
-    struct executed executed;
-    struct execution_observer observer;
-};
-
-static void lay_out(struct authority *authority, struct pages *pages, struct arena *arena)
-{
-    layout_fixed(authority, arena);
-    pages->codes = arena_take(arena, BLOCK_EVENTS_MAX, 1);
-    pages->revisions = arena_take(arena, BLOCK_EVENTS_MAX, sizeof(*pages->revisions));
-    pages->outcomes = arena_take(arena, OUTCOMES_HEAD_MAX + OUTCOMES_BYTES_MAX, 1);
-    layout_tables(authority, arena);
-}
-
-size_t execution_size(const struct authority_limits *limits)
-{
-    struct arena arena = {.used = sizeof(struct execution)};
-    struct authority authority = {0};
-    struct pages pages;
-
-    if (!limit_complete(limits, &authority.limits))
-        return 0;
-    lay_out(&authority, &pages, &arena);
-    return arena.used;
-}
-
-size_t execution_tables_size(const struct authority_limits *limits)
-{
-    struct arena arena = {.used = 0};
-    struct authority authority = {0};
-
-    if (limit_complete(limits, &authority.limits))
-        layout_tables(&authority, &arena);
-    return arena.used;
-}
-
-static bool start_ledger(struct execution *execution)
-{
-    struct span spaces[NAMESPACES_MAX];
-
-    for (uint32_t i = 0; i < execution->authority.n_spaces; i++)
-        spaces[i] = name_span(&execution->authority.spaces[i]);
-    return ledger_start(&execution->ledger, spaces, execution->authority.n_spaces);
-}
-
-/* nullptr: the limits are out of range. */
-static struct execution *place(void *arena_memory, size_t arena_size,
-                               const struct authority_genesis *genesis,
-                               const struct slot_seed *seed)
-{
-    struct arena arena = {.base = arena_memory, .host = genesis->arena_host};
-    struct execution *execution = arena_take(&arena, 1, sizeof(*execution));
-
-    if (!limit_complete(&genesis->limits, &execution->authority.limits))
-        return nullptr;
-    execution->authority.seed = *seed;
-    lay_out(&execution->authority, &execution->pages, &arena);
-    MUST(arena.used <= arena_size);
-    return execution;
-}
-
-enum apm_err execution_init(void *arena_memory, size_t arena_size,
-                            const struct authority_genesis *genesis, const struct slot_seed *seed,
-                            struct execution **ret_execution)
-{
-    struct execution *execution = place(arena_memory, arena_size, genesis, seed);
-    if (execution == nullptr)
-        return APM_ERR_GENESIS;
-
-    enum apm_err err = authority_init(&execution->authority, genesis);
-    if (err != APM_OK)
-        return err;
-    if (!start_ledger(execution))
-        return APM_ERR_GENESIS;
-
-    actor_flush(&execution->authority);
-    struct hash authority_at = authority_root(&execution->authority);
-    struct hash ledger_at = ledger_root(&execution->ledger);
-    execution->state_root = state_root_of(&authority_at, &ledger_at);
-    *ret_execution = execution;
-    return APM_OK;
-}
-
-static struct hash root_of_parts(const struct execution *execution)
-{
-    const struct hash ledger_at = ledger_root(&execution->ledger);
-
-    return state_root_of(&execution->authority.root, &ledger_at);
-}
-
-void execution_save(const struct execution *execution, struct codec *codec)
-{
-    /* A saving codec changes nothing. */
-    struct execution *same = (struct execution *)(uintptr_t)execution;
-
-    MUST(!codec_loads(codec));
-    if (codec_expect(codec, !execution->is_running, "a block is being executed"))
-        state_codec(codec, &same->authority, &same->ledger);
-}
-
-struct execution *execution_load(void *arena, size_t arena_size,
-                                 const struct authority_genesis *genesis,
-                                 const struct slot_seed *seed, struct codec *codec)
-{
-    struct execution *execution = place(arena, arena_size, genesis, seed);
-
-    MUST(codec_loads(codec));
-    if (execution == nullptr || !authority_prepare(&execution->authority, genesis)) {
-        (void)codec_expect(codec, false, "the limits or schemas of genesis are unusable");
-        return nullptr;
-    }
-    state_codec(codec, &execution->authority, &execution->ledger);
-    if (!codec_is_good(codec))
-        return nullptr;
-    capability_flag_ended(&execution->authority);
-    capability_count_promises(&execution->authority);
-    execution->height = execution->authority.validators->height;
-    execution->state_root = root_of_parts(execution);
-    return execution;
-}
 
 typedef enum outcome event_handler(const struct act *act);
 
@@ -254,19 +94,27 @@ static enum outcome execute_event(struct run *run, struct act *act, struct admit
     enum outcome outcome = judge_event(act, event);
 
     run->derived.after = run->n_events;
+    const bool is_issue =
+        outcome == OUTCOME_APPLIED && !event->is_step && event->type == EVENT_LeaseIssued;
+    if (!is_issue)
+        lease_close_vacancy(act);
     if (event->is_step)
         return execute_step(run, act, &event->record);
     act->payload = &event->payload;
-    if (outcome == OUTCOME_APPLIED && event->type == EVENT_LeaseIssued)
+    if (is_issue)
         lease_clear_way(act);
     if (outcome == OUTCOME_APPLIED && event->type == EVENT_ObjectsTransacted) {
         run->transactions_cost +=
             cost_surcharge(event->type, event->record.payload, act->authority->rules);
         act->is_unpaid = run->transactions_cost > BLOCK_COST_MAX;
     }
+    if (outcome == OUTCOME_APPLIED && event_has_edits(event->type))
+        lock_key_clear_way(act);
     take_number(run, act);
     if (outcome == OUTCOME_APPLIED)
         outcome = handlers[event->type](act);
+    if (is_issue)
+        lease_close_vacancy(act);
     act->payload = nullptr;
     if (event->type == EVENT_RootActsApproved && act->authority->rules >= RULES_JOINT) {
         act->follows_approval = true;
@@ -318,6 +166,7 @@ static void execute_events(struct run *run, const struct bundle_view *bundle, st
         if (n > 0)
             execute_group(run, act, events, n);
     } while (n == LEASE_AHEAD_MAX);
+    lease_close_vacancy(act);
 }
 
 /* Whatever the outcomes are: what stands in a block takes no effect later. */
@@ -358,6 +207,7 @@ static void execute_bundle(struct run *run, const struct bundle_view *bundle)
         .chain = &run->header.chain,
         .bundle = &bundle->id,
         .derived = &run->derived,
+        .vacancy = &run->vacancy,
         .is_config = run->is_config && bundle->events.n == 1,
         .whole_bundle = bundle,
     };
@@ -431,8 +281,8 @@ static void do_upkeep(struct run *run)
     (void)lapse_sweep(authority, &run->derived, BLOCK_LAPSES_MAX);
 }
 
-/* Ends the leases that lost their session or capability in this block, then their objects, and
- * serves the queues. */
+/* Ends the leases that lost their session or capability in this block, then their objects, then
+ * the leases that lost their keys, and serves the queues. */
 static void hand_over(struct run *run)
 {
     struct authority *authority = &run->execution->authority;
@@ -440,8 +290,10 @@ static void hand_over(struct run *run)
     if (authority->rules < RULES_QUEUES)
         return;
     run->derived.after = run->n_events;
-    (void)lease_clean_up(authority, &run->derived, run->ends_left);
+    run->ends_left -= lease_clean_up(authority, &run->derived, run->ends_left);
     (void)object_lease_sweep(authority, &run->derived, run->object_ends_left);
+    if (authority->rules >= RULES_LOCK_KEYS)
+        (void)lease_sweep(authority, &run->derived, run->ends_left);
     lease_wait_serve(authority, &run->derived);
 }
 
@@ -466,6 +318,7 @@ void execution_begin(struct execution *execution, const struct wire_header *head
     run->rewind = rewind_begin(&execution->authority, header->time_ms);
     lease_grace_begin_block(&execution->authority, header->time_ms);
     execution->authority.time_ms = header->time_ms;
+    run->lock_keys = lock_key_walk_begin(&execution->authority, header->rules_version);
     authority_follow_rules(&execution->authority, header->rules_version);
     run->creators = creator_walk_begin(&execution->authority);
     lease_queue_forget_changes(&execution->authority);
@@ -521,7 +374,8 @@ const struct executed *execution_go_on(struct execution *execution, uint32_t n)
     if (!execution->is_running)
         return &execution->executed;
     if (!rewind_go_on(&execution->authority, &run->rewind, n) ||
-        !creator_walk_go_on(&execution->authority, &run->creators, n))
+        !creator_walk_go_on(&execution->authority, &run->creators, n) ||
+        !lock_key_walk_go_on(&execution->authority, &run->lock_keys, n))
         return nullptr;
     while (run->n_executed < run->n_bundles && run->n_events - n_before < n)
         execute_bundle(run, &run->bundles[run->n_executed++]);

@@ -21,12 +21,15 @@ void lease_put(struct authority *authority, uint32_t slot)
     quick_write_u64(&writer, lease->expires_at_ms);
     quick_write_u64(&writer, lease->n_renewals);
     quick_write_str(&writer, capability_id(authority, &authority->capabilities[lease->payer]));
-    if ((lease->claim_ttl_ms | lease->grace_ms | lease->ttl_max_ms) != 0)
+    const uint64_t newest = (uint64_t)lease->key << 1 | lease->is_last_term;
+    if ((lease->claim_ttl_ms | lease->grace_ms | lease->ttl_max_ms | newest) != 0)
         quick_write_u64(&writer, lease->claim_ttl_ms);
-    if ((lease->grace_ms | lease->ttl_max_ms) != 0)
+    if ((lease->grace_ms | lease->ttl_max_ms | newest) != 0)
         quick_write_u64(&writer, lease->grace_ms);
-    if (lease->ttl_max_ms != 0)
+    if ((lease->ttl_max_ms | newest) != 0)
         quick_write_u64(&writer, lease->ttl_max_ms);
+    if (newest != 0)
+        quick_write_u64(&writer, newest);
     authority_put(authority, &authority->lease_table.keys[slot], &writer);
 }
 

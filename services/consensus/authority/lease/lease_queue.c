@@ -30,6 +30,19 @@ uint32_t lease_queue_find_place(const struct authority *authority, uint32_t spac
     return queue->space == space && span_eq(queue_resource(queue), resource) ? slot : SLOT_NONE;
 }
 
+bool lease_queue_has_keys(const struct authority *authority, const struct queue *queue)
+{
+    return queue != nullptr && authority->queues.places[queue->first].key != KEY_NONE;
+}
+
+bool lease_queue_has_others(const struct authority *authority, const struct queue *queue)
+{
+    const struct queues *queues = &authority->queues;
+
+    return queue != nullptr &&
+           queues->places[queues->in_queue[queue->first].previous].key == KEY_NONE;
+}
+
 /* The root hashes changes in their order, so it also covers the order of each queue. */
 void lease_queue_put(struct authority *authority, uint32_t slot)
 {
@@ -47,8 +60,10 @@ void lease_queue_put(struct authority *authority, uint32_t slot)
     writer_u64(&writer, place->expires_at_ms);
     writer_u64(&writer, place->is_called);
     writer_u64(&writer, place->charges[place->n_charges - 1].number);
+    if (place->key != KEY_NONE)
+        writer_u64(&writer, place->key);
     authority_put(authority, &queues->place_table.keys[slot], &writer);
-    expiry_set(&queues->place_expiry, slot, place->expires_at_ms);
+    expiry_set(&queues->place_expiry, slot, place_due_ms(place));
 }
 
 /* ---- work for the end of the block ---- */
@@ -153,7 +168,30 @@ static struct queue *find_or_begin(struct authority *authority, uint32_t space,
     return queue;
 }
 
-void lease_queue_enter(const struct act *act, uint32_t payer, uint64_t expires_at_ms)
+static bool goes_before(const struct authority *authority, uint32_t key, const struct place *other)
+{
+    const struct object *all = authority->objects.all;
+
+    return key != KEY_NONE &&
+           (other->key == KEY_NONE || all[key - 1].created < all[other->key - 1].created);
+}
+
+/* Only a key that is older than its place passes anybody: see lock_key_walk. */
+static void line_up(struct authority *authority, struct queue *queue, uint32_t slot)
+{
+    struct queues *queues = &authority->queues;
+    uint32_t next = queue->first, n_passed = 0;
+
+    for (; n_passed < queue->n && goes_before(authority, queues->places[slot].key,
+                                              &queues->places[queues->in_queue[next].previous]);
+         n_passed++)
+        next = queues->in_queue[next].previous;
+    ring_append(queues->in_queue, &next, slot);
+    if (n_passed == queue->n++)
+        queue->first = slot;
+}
+
+void lease_queue_enter(const struct act *act, uint32_t payer, uint64_t expires_at_ms, uint32_t key)
 {
     struct authority *authority = act->authority;
     struct queues *queues = &authority->queues;
@@ -173,11 +211,13 @@ void lease_queue_enter(const struct act *act, uint32_t payer, uint64_t expires_a
         .since_ms = act->time_ms,
         .expires_at_ms = expires_at_ms,
         .queue = slot_of(queues, queue),
+        .key = key,
         .holder_size = (uint32_t)asked->holder.size,
     };
     memcpy(place->holder, asked->holder.data, asked->holder.size);
-    ring_append(queues->in_queue, &queue->first, slot);
-    queue->n++;
+    line_up(authority, queue, slot);
+    if (key != KEY_NONE)
+        object_set_role(authority, key, LOCK_WAITS, slot);
     if (!hash_is_zero(&place->session))
         ring_append(queues->in_session, session_ring(authority, place), slot);
     place_share_take(authority, place, payer);
@@ -192,6 +232,12 @@ void lease_queue_leave(struct authority *authority, uint32_t slot)
 
     if (queue->next_to_call == slot)
         advance_call(queues, queue);
+    if (place->key != KEY_NONE)
+        object_set_role(authority, place->key, LOCK_NONE, 0);
+    /* A key that could not get the lease has kept the others waiting. */
+    if (place->key != KEY_NONE && queue->first == slot &&
+        table_find(&authority->lease_table, &queues->table.keys[place->queue]) == SLOT_NONE)
+        lease_queue_set_due(authority, place->queue, true);
     ring_remove(queues->in_queue, &queue->first, slot);
     if (--queue->n == 0) {
         lease_queue_set_due(authority, place->queue, false);

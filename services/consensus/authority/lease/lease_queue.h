@@ -27,8 +27,19 @@ static inline struct span place_holder(const struct place *place)
     return span_of(place->holder, place->holder_size);
 }
 
-/* The place that the act's LeaseAwaited asks for, charged to a payer that has room (MUST). */
-void lease_queue_enter(const struct act *act, uint32_t payer, uint64_t expires_at_ms);
+/* A lock's key waits for as long as it exists. */
+static inline uint64_t place_due_ms(const struct place *place)
+{
+    return place->key != KEY_NONE ? UINT64_MAX : place->expires_at_ms;
+}
+
+/* The places of keys stand before all others. Both are false for nullptr. */
+bool lease_queue_has_keys(const struct authority *authority, const struct queue *queue);
+bool lease_queue_has_others(const struct authority *authority, const struct queue *queue);
+
+/* The place that the act's LeaseAwaited asks for, charged to a payer that has room (MUST). With a
+ * `key`, it stands behind only the places of older keys. */
+void lease_queue_enter(const struct act *act, uint32_t payer, uint64_t expires_at_ms, uint32_t key);
 /* The queue ends with its last place. */
 void lease_queue_leave(struct authority *authority, uint32_t place);
 /* The place has changed. */

@@ -1,5 +1,7 @@
 #include "services/consensus/authority/lease/lease_session.h"
 
+#include "common/pure/event/lease_id.h"
+#include "services/consensus/authority/lease/lease_entry.h"
 #include "services/consensus/authority/lookup/lease.h"
 
 /* Makes one ring of two; that of `first` then stands before `second`. */
@@ -51,4 +53,21 @@ void lease_session_leave(struct authority *authority, uint32_t slot)
     if (*first_orphan != SLOT_NONE)
         join_rings(all, next, *first_orphan);
     *first_orphan = next;
+}
+
+static bool is_of_library(const struct authority *authority, const struct lease *session)
+{
+    return lease_name_is_of_session(lease_resource(authority, session)) &&
+           span_eq(lease_holder(authority, session), span_of_text(LEASE_LIBRARY_HOLDER));
+}
+
+void lease_session_note_loss(struct authority *authority, const struct hash *id)
+{
+    const uint32_t slot = lease_find_id(authority, id);
+
+    if (authority->rules < RULES_LOST_SESSIONS || slot == SLOT_NONE ||
+        authority->leases[slot].is_last_term || is_of_library(authority, &authority->leases[slot]))
+        return;
+    authority->leases[slot].is_last_term = true;
+    lease_put(authority, slot);
 }

@@ -16,17 +16,17 @@ static uint32_t list_charged(const struct authority *authority, uint32_t payer,
     return capability->depth < PLACE_CHARGES_MAX ? capability->depth + 1 : PLACE_CHARGES_MAX;
 }
 
-bool place_share_has_room(const struct authority *authority, uint32_t payer)
+bool place_share_has_room(const struct authority *authority, uint32_t payer, uint32_t n_before)
 {
     const struct table *table = &authority->queues.place_table;
     uint32_t slots[PLACE_CHARGES_MAX], n_free = table->capacity - table->n;
     uint32_t n = list_charged(authority, payer, slots);
 
-    if (promise_covers(authority, payer, SHARE_OF_WAITERS))
+    if (n_before == 0 && promise_covers(authority, payer, SHARE_OF_WAITERS))
         return n_free > 0;
-    n_free = share_less(n_free, promise_reserved(authority, SHARE_OF_WAITERS));
+    n_free = share_less(n_free, promise_reserved(authority, SHARE_OF_WAITERS) + n_before);
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t n_used = authority->capabilities[slots[i]].n_waiters;
+        uint32_t n_used = authority->capabilities[slots[i]].n_waiters + n_before;
         if (n_used >= n_free)
             return false;
         n_free -= n_used;

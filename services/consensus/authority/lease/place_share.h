@@ -12,8 +12,9 @@
 
 #include "services/consensus/authority/state/state.h"
 
-/* False also if the table is full. The payer is live. */
-bool place_share_has_room(const struct authority *authority, uint32_t payer);
+/* For one more place, after `n_before` that are still to be taken. False also if the table is full.
+ * The payer is live. */
+bool place_share_has_room(const struct authority *authority, uint32_t payer, uint32_t n_before);
 
 void place_share_take(struct authority *authority, struct place *place, uint32_t payer);
 void place_share_give_back(struct authority *authority, const struct place *place);

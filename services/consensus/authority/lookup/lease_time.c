@@ -12,6 +12,8 @@ uint64_t lease_free_after(const struct authority *authority, uint64_t expires_at
 
 uint64_t lease_due_ms(const struct authority *authority, const struct lease *lease)
 {
+    if (lease->key == KEY_DELETED)
+        return lease->expires_at_ms;
     return lease_free_after(authority,
                             lease->expires_at_ms +
                                 (lease->grace_ms != LEASE_GRACE_ASKED ? lease->grace_ms : 0));
@@ -19,6 +21,8 @@ uint64_t lease_due_ms(const struct authority *authority, const struct lease *lea
 
 static uint64_t own_over_ms(const struct authority *authority, const struct lease *lease)
 {
+    if (lease->key == KEY_DELETED)
+        return 0;
     return lease->grace_ms == LEASE_GRACE_ASKED ? UINT64_MAX : lease_due_ms(authority, lease);
 }
 

@@ -3,6 +3,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/base/hash.h"
 #include "services/consensus/authority/lookup/lease.h"
+#include "services/consensus/authority/object/lock_link.h"
 #include "services/consensus/authority/object/object_lease.h"
 #include "services/consensus/authority/object/object_share.h"
 #include "services/consensus/authority/object/object_undo.h"
@@ -65,7 +66,11 @@ static void set_lease(struct authority *authority, uint32_t slot, uint32_t lease
     const struct span resource = lease != SLOT_NONE
                                      ? lease_resource(authority, &authority->leases[lease])
                                      : span_of(nullptr, 0);
+    const struct object *object = &authority->objects.all[slot];
 
+    if (object->role != LOCK_NONE &&
+        (lease == SLOT_NONE || !hash_eq(&object->lease_id, &authority->leases[lease].id)))
+        lock_link_on_end(authority, slot);
     object_lease_leave(authority, slot);
     if (!span_eq(resource, object_lease(authority, slot)))
         rename_lease(authority, slot, resource);
@@ -156,6 +161,8 @@ static void drop(struct authority *authority, uint32_t slot)
     undo_note_object(authority, slot, UNDO_REMOVED);
     if (object->is_typed)
         typed_forget(authority, slot);
+    if (object->role != LOCK_NONE)
+        lock_link_on_end(authority, slot);
     object_lease_leave(authority, slot);
     name_order_remove(&objects->order, &objects->roots[object->space], slot);
     remove_names(authority, slot);

@@ -6,7 +6,7 @@
 #include "services/consensus/authority/lookup/lease_time.h"
 #include "services/consensus/authority/saved/state_codec.h"
 
-CODEC_COVERS(struct lease, 200);
+CODEC_COVERS(struct lease, 208);
 CODEC_COVERS(struct place, 328);
 CODEC_COVERS(struct queue, 312);
 
@@ -47,6 +47,10 @@ static void lease_codec(struct codec *codec, struct authority *authority, uint32
         codec_u64(codec, &lease->grace_ms);
     if (authority->rules >= RULES_TTL_LIMITS)
         codec_u64(codec, &lease->ttl_max_ms);
+    if (authority->rules >= RULES_LOCK_KEYS) {
+        codec_u32(codec, &lease->key);
+        codec_bool(codec, &lease->is_last_term);
+    }
     codec_u32(codec, &lease->n_members);
     codec_u32(codec, &lease->era);
     codec_slot(codec, &lease->payer, authority->capability_table.n_touched);
@@ -93,6 +97,8 @@ static void place_codec(struct codec *codec, struct authority *authority, uint32
     codec_u64(codec, &place->since_ms);
     codec_u64(codec, &place->expires_at_ms);
     codec_bool(codec, &place->is_called);
+    if (authority->rules >= RULES_LOCK_KEYS)
+        codec_u32(codec, &place->key);
     codec_slot(codec, &place->queue, queues->table.n_touched);
     codec_count(codec, &place->n_charges, PLACE_CHARGES_MAX);
     (void)codec_expect(codec, place->n_charges > 0, "a waiter counts for no capability");
@@ -118,7 +124,7 @@ static void index_place(struct codec *, struct authority *authority, uint32_t sl
 {
     struct queues *queues = &authority->queues;
 
-    expiry_set(&queues->place_expiry, slot, queues->places[slot].expires_at_ms);
+    expiry_set(&queues->place_expiry, slot, place_due_ms(&queues->places[slot]));
 }
 
 static void queue_codec(struct codec *codec, struct authority *authority, uint32_t slot)

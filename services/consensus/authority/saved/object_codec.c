@@ -8,7 +8,7 @@
 #include "services/consensus/authority/saved/state_codec.h"
 #include "services/consensus/authority/object/object_party.h"
 
-CODEC_COVERS(struct object, 184);
+CODEC_COVERS(struct object, 192);
 CODEC_COVERS(struct object_author, 80);
 
 #define BROKEN_RING "a link between objects and leases is broken"
@@ -146,6 +146,31 @@ static void load_rings(struct codec *codec, struct authority *authority)
     }
 }
 
+/* ---- the keys of locks: leases and places have saved their side ---- */
+
+static void load_role(struct codec *codec, struct authority *authority, uint32_t key,
+                      enum lock_role role, uint32_t lock)
+{
+    const struct objects *objects = &authority->objects;
+
+    if (key != KEY_NONE && codec_expect(codec,
+                                        table_is_used(&objects->table, key - 1) &&
+                                            objects->all[key - 1].role == LOCK_NONE,
+                                        BROKEN_RING))
+        object_set_role(authority, key, role, lock);
+}
+
+static void load_roles(struct codec *codec, struct authority *authority)
+{
+    const struct table *leases = &authority->lease_table, *places = &authority->queues.place_table;
+
+    for (uint32_t at = table_next(leases, 0); at != SLOT_NONE; at = table_next(leases, at + 1))
+        if (authority->leases[at].key != KEY_DELETED)
+            load_role(codec, authority, authority->leases[at].key, LOCK_HOLDS, at);
+    for (uint32_t at = table_next(places, 0); at != SLOT_NONE; at = table_next(places, at + 1))
+        load_role(codec, authority, authority->queues.places[at].key, LOCK_WAITS, at);
+}
+
 /* What the capabilities and the roots' parts count of objects follows from the entries. */
 void objects_codec(struct codec *codec, struct authority *authority)
 {
@@ -167,4 +192,6 @@ void objects_codec(struct codec *codec, struct authority *authority)
         save_rings(codec, authority);
     else if (codec_is_good(codec))
         load_rings(codec, authority);
+    if (codec_loads(codec) && codec_is_good(codec))
+        load_roles(codec, authority);
 }

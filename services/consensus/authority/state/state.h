@@ -34,6 +34,12 @@ struct name {
 /* In place of a duration: the lease has asked for grace, and has not got it yet. */
 #define LEASE_GRACE_ASKED UINT64_MAX
 
+/* The field `key` of a lease or a place is an object's slot plus one (lock_link.h), or one of
+ * these.
+ */
+#define KEY_NONE 0u
+#define KEY_DELETED UINT32_MAX /* the lease has ended with it */
+
 struct lease {
     struct hash id; /* first: lease_ids finds it here */
     struct key issuer;
@@ -54,6 +60,8 @@ struct lease {
     uint64_t claim_ttl_ms; /* not 0: the grant is provisional, and a claim extends it to this */
     uint64_t grace_ms;     /* 0, LEASE_GRACE_ASKED, or how long grace postpones the hand-over */
     uint64_t ttl_max_ms;   /* of a session, for the sake of its leases (lease_ttl.h); 0: none */
+    uint32_t key;          /* the object by which etcd's clients see it */
+    bool is_last_term;     /* it can no longer be renewed */
 };
 
 static_assert(EVENT_HOLDER_MAX <= UINT8_MAX && NAMESPACES_MAX <= UINT8_MAX, "a byte for each");
@@ -201,6 +209,7 @@ struct place {
     uint64_t since_ms, expires_at_ms;
     bool is_called;
     uint32_t queue;
+    uint32_t key; /* of an etcd lock, for which it waits */
     uint32_t n_charges;
     struct place_charge charges[PLACE_CHARGES_MAX]; /* the root first, the payer last */
     uint32_t holder_size;
@@ -245,6 +254,8 @@ struct object_payers {
     uint32_t slots[DELEGATION_DEPTH_MAX + 1];
 };
 
+enum lock_role : uint8_t { LOCK_NONE, LOCK_WAITS, LOCK_HOLDS };
+
 /* Its name and its lease's resource stand together in `names`, where its node in `order` points. */
 struct object {
     uint64_t revision, created, n_changes;
@@ -252,7 +263,9 @@ struct object {
     uint16_t lease_size;
     uint8_t space;
     bool is_typed;
-    bool has_author;      /* see object_party.h */
+    bool has_author; /* see object_party.h */
+    enum lock_role role;
+    uint32_t lock;        /* by `role`, the place or the lease whose `key` it is */
     struct hash digest;   /* hash_bytes of its value */
     struct hash lease_id; /* zero: it has no lease */
     struct object_payers payers;
@@ -396,6 +409,14 @@ struct authority {
 
 struct lease_hint;
 
+/* What a LeaseReleased leaves to the next event of its bundle, which may make it a recall. */
+struct vacancy {
+    bool is_open;
+    struct hash resource; /* its lease_key */
+    struct hash session;
+    uint32_t key;
+};
+
 /* One event being executed. */
 struct act {
     struct authority *authority;
@@ -413,6 +434,7 @@ struct act {
     const union event_payload *payload;
     const struct lease_hint *hint; /* nullptr: none (lease_ahead.h) */
     struct derived *derived;
+    struct vacancy *vacancy;
     const struct bundle_view *whole_bundle;
     bool follows_approval; /* the bundle began with a RootActsApproved, whatever its outcome was */
 };
@@ -454,6 +476,14 @@ static inline struct span lease_holder(const struct authority *authority, const 
 {
     return names_span(&authority->lease_names, lease->names + lease->resource_size,
                       lease->holder_size);
+}
+
+/* `key` is that of a lease or a place. */
+static inline void object_set_role(struct authority *authority, uint32_t key, enum lock_role role,
+                                   uint32_t lock)
+{
+    authority->objects.all[key - 1].role = role;
+    authority->objects.all[key - 1].lock = lock;
 }
 
 static inline struct span capability_id(const struct authority *authority,
