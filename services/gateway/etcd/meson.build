@@ -14,6 +14,7 @@ gateway_api_sources += files(
   'steps/etcd_adoption.c',
   'steps/etcd_detour.c', 'steps/etcd_feed.c', 'steps/etcd_grant.c', 'steps/etcd_queue.c',
   'steps/etcd_reads.c', 'steps/etcd_rewind.c', 'steps/etcd_run.c', 'steps/etcd_sweep.c',
+  'steps/etcd_tally.c', 'steps/etcd_turn.c',
   'steps/etcd_watcher.c',
   'calls/etcd_compaction.c', 'calls/etcd_election.c', 'calls/etcd_health.c',
   'calls/etcd_keep_alive.c', 'calls/etcd_kv.c', 'calls/etcd_lease.c', 'calls/etcd_lock.c',

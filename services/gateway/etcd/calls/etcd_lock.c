@@ -26,7 +26,7 @@ struct job {
     struct etcd_name name;      /* of its key */
     struct etcd_name before[2]; /* room for that of the key before it */
     uint64_t revision;          /* of this request's put */
-    bool is_election, is_counted, is_waiting;
+    bool is_election, is_waiting;
 };
 
 /* ---- withdrawing ---- */
@@ -118,15 +118,11 @@ static void wait_for(struct job *job, struct span key, uint64_t revision)
     struct etcd_request *request = &job->queue.request;
 
     job->is_waiting = true;
-    job->is_counted = job->is_counted || exchange_count_watch(request->exchange);
-    if (job->is_counted)
+    if (etcd_request_count_waiter(request))
         etcd_queue_follow(
             &job->queue,
             etcd_range_of(request->parser.prefix, key, span_of(nullptr, 0), job->before), revision,
             on_news);
-    else
-        exchange_refuse(request->exchange, REFUSAL_TOO_MANY,
-                        "this caller has too many watches and waiters for locks; close some");
 }
 
 static void answer(struct job *job, uint64_t revision)

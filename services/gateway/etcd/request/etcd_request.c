@@ -120,6 +120,15 @@ bool etcd_request_stay_in_line(struct etcd_request *request)
     return !etcd_request_is_late(request);
 }
 
+bool etcd_request_count_waiter(struct etcd_request *request)
+{
+    request->is_waiter = request->is_waiter || exchange_count_watch(request->exchange);
+    if (!request->is_waiter)
+        exchange_refuse(request->exchange, REFUSAL_TOO_MANY,
+                        "this caller has too many watches and waiters for locks; close some");
+    return request->is_waiter;
+}
+
 /* ---- outages ---- */
 
 bool etcd_demands_leader(const struct exchange *exchange)

@@ -26,6 +26,7 @@ struct etcd_request {
     struct timer leader_check;
     bool has_written; /* no error may say that nothing has changed */
     bool is_one_run;  /* it consists of one range, put, delete or transaction */
+    bool is_waiter;   /* it counts among its caller's watches */
     /* Only for JSON. */
     void **messages;
     size_t n_messages, n_taken;
@@ -55,6 +56,9 @@ void etcd_request_extend(struct etcd_request *request);
 /* For a request that waits for others of its caller: that time does not count while the validators
  * answer. False: they do not, and its time is up. */
 bool etcd_request_stay_in_line(struct etcd_request *request);
+
+/* For a request that waits for a lock: from now on it counts as a watch of its caller. */
+bool etcd_request_count_waiter(struct etcd_request *request);
 
 /* ---- outages ---- */
 

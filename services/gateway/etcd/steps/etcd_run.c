@@ -9,6 +9,7 @@
 #include "services/gateway/etcd/plan/etcd_edits.h"
 #include "services/gateway/etcd/plan/etcd_response.h"
 #include "services/gateway/etcd/plan/etcd_rights.h"
+#include "services/gateway/etcd/steps/etcd_tally.h"
 
 constexpr unsigned LOAD_PAUSE_MS = 25;
 constexpr unsigned PAUSE_MAX_MS = 100;
@@ -46,6 +47,7 @@ void etcd_run_cancel(struct etcd_run *run)
     etcd_reads_forget(&run->reads);
     etcd_detour_end(&run->detour);
     etcd_wait_cancel(&run->wait);
+    etcd_turn_cancel(&run->turn);
     pending_cancel(&run->write);
     list_remove(&run->pin.link);
     timer_cancel(&run->pause);
@@ -101,35 +103,11 @@ static void wait_for_turn(struct etcd_run *run, uint64_t pause_ms, void (*again)
         timer_start(&run->pause, run->request->caller, pause_ms, again, run);
 }
 
-/* About what the answer's keys and values take, at most. */
-static size_t measure(const struct etcd_op *op)
-{
-    const struct etcd_branch *branch =
-        op->taken.has_succeeded ? &op->txn.success : &op->txn.failure;
-    const struct etcd_read *read = op->taken.read;
-    size_t size = 0, largest = 0;
-
-    for (size_t i = 0; i < branch->n; i++)
-        size += measure(&branch->ops[i]);
-    if (read == nullptr || op->get.is_count_only ||
-        (op->kind != ETCD_OP_GET && !op->wants_previous))
-        return size;
-    for (size_t i = 0; i < read->n; i++) {
-        size_t each = strlen(read->objects[i]->name) +
-                      (op->get.is_keys_only ? 0 : read->objects[i]->value_size);
-        size += each;
-        largest = each > largest ? each : largest;
-    }
-    return op->get.limit > 0 && (uint64_t)op->get.limit < size / (largest + 1)
-               ? largest * (size_t)op->get.limit
-               : size;
-}
-
 /* False: it has failed, or will try again. A request must not take effect and then be refused, so
  * this is also asked before the write. */
 static bool has_room_for_answer(struct etcd_run *run)
 {
-    size_t size = measure(run->op);
+    size_t size = etcd_tally_bytes(run->op);
 
     if (size > etcd_request_answer_max(run->request))
         fail(run, &(struct etcd_error){.kind = ETCD_ANSWER_TOO_LARGE});
@@ -139,20 +117,6 @@ static bool has_room_for_answer(struct etcd_run *run)
     else
         return true;
     return false;
-}
-
-static void count_operations(struct metrics *metrics, const struct etcd_op *op)
-{
-    static const enum metric counters[] = {[ETCD_OP_GET] = METRIC_etcd_ranges,
-                                           [ETCD_OP_PUT] = METRIC_etcd_puts,
-                                           [ETCD_OP_DELETE] = METRIC_etcd_deletes,
-                                           [ETCD_OP_TXN] = METRIC_etcd_txns};
-    const struct etcd_branch *branch =
-        op->taken.has_succeeded ? &op->txn.success : &op->txn.failure;
-
-    metric_add(metrics, counters[op->kind], LABEL_none, 1);
-    for (size_t i = 0; i < branch->n; i++)
-        count_operations(metrics, &branch->ops[i]);
 }
 
 static void answer(struct etcd_run *run, uint64_t revision)
@@ -169,7 +133,7 @@ static void answer(struct etcd_run *run, uint64_t revision)
     if (!has_room_for_answer(run))
         return;
     list_remove(&run->pin.link);
-    count_operations(caller_env(run->request->caller)->metrics, run->op);
+    etcd_tally_operations(caller_env(run->request->caller)->metrics, run->op);
     const struct etcd_result result = {nullptr, etcd_response_make(&response, run->op), revision};
     if (etcd_arena_is_good(&arena))
         run->done(run->request, &result);
@@ -297,6 +261,22 @@ static void note_room(const struct etcd_run *run)
         memory->n_refused_bytes = 0;
 }
 
+static void on_turn(void *run, const struct etcd_error *error)
+{
+    if (error != nullptr)
+        fail(run, error);
+    else
+        refresh(run);
+}
+
+static void await_turn(struct etcd_run *run)
+{
+    list_remove(&run->pin.link);
+    run->turn = (struct etcd_turn){run->request, on_turn, run, run->turn.wait};
+    if (!etcd_turn_await(&run->turn, &run->plan))
+        retry(run);
+}
+
 static void on_write(void *state, struct apm2_call *call)
 {
     struct etcd_run *run = state;
@@ -313,6 +293,8 @@ static void on_write(void *state, struct apm2_call *call)
             await(run, run->written - 1);
         else
             answer(run, apm2_call_revision(call));
+    } else if (etcd_call_rejection(call) == OUTCOME_LEASE_CONFLICT) {
+        await_turn(run);
     } else if (learn_from(run, etcd_call_rejection(call))) {
         retry(run);
     } else {

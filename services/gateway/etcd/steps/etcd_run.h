@@ -8,6 +8,7 @@
 
 #include "services/gateway/etcd/plan/etcd_large_writes.h"
 #include "services/gateway/etcd/steps/etcd_detour.h"
+#include "services/gateway/etcd/steps/etcd_turn.h"
 
 struct etcd_result {
     const struct etcd_error *error; /* nullptr: none */
@@ -30,6 +31,7 @@ struct etcd_run {
     struct etcd_reads reads;
     struct etcd_detour detour;
     struct etcd_wait wait;
+    struct etcd_turn turn;
     struct pending write;
     size_t n_write_bytes;
     struct etcd_pin pin;

@@ -1,0 +1,40 @@
+#include "services/gateway/etcd/steps/etcd_tally.h"
+
+#include <string.h>
+
+size_t etcd_tally_bytes(const struct etcd_op *op)
+{
+    const struct etcd_branch *branch =
+        op->taken.has_succeeded ? &op->txn.success : &op->txn.failure;
+    const struct etcd_read *read = op->taken.read;
+    size_t size = 0, largest = 0;
+
+    for (size_t i = 0; i < branch->n; i++)
+        size += etcd_tally_bytes(&branch->ops[i]);
+    if (read == nullptr || op->get.is_count_only ||
+        (op->kind != ETCD_OP_GET && !op->wants_previous))
+        return size;
+    for (size_t i = 0; i < read->n; i++) {
+        size_t each = strlen(read->objects[i]->name) +
+                      (op->get.is_keys_only ? 0 : read->objects[i]->value_size);
+        size += each;
+        largest = each > largest ? each : largest;
+    }
+    return op->get.limit > 0 && (uint64_t)op->get.limit < size / (largest + 1)
+               ? largest * (size_t)op->get.limit
+               : size;
+}
+
+void etcd_tally_operations(struct metrics *metrics, const struct etcd_op *op)
+{
+    static const enum metric counters[] = {[ETCD_OP_GET] = METRIC_etcd_ranges,
+                                           [ETCD_OP_PUT] = METRIC_etcd_puts,
+                                           [ETCD_OP_DELETE] = METRIC_etcd_deletes,
+                                           [ETCD_OP_TXN] = METRIC_etcd_txns};
+    const struct etcd_branch *branch =
+        op->taken.has_succeeded ? &op->txn.success : &op->txn.failure;
+
+    metric_add(metrics, counters[op->kind], LABEL_none, 1);
+    for (size_t i = 0; i < branch->n; i++)
+        etcd_tally_operations(metrics, &branch->ops[i]);
+}
