@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "common/pure/base/hash.h"
+#include "common/pure/event/lease_id.h"
 #include "services/gateway/native/grant.h"
 #include "services/gateway/native/operations.h"
 
@@ -39,6 +40,10 @@ static void open_session(struct job *job)
 
     hex_encode((const uint8_t *)&nonce, sizeof(nonce), number);
     (void)json_object_set_new(job->input, "number", json_string(number));
+    /* Validators would take it for a session of the library, and renew it after a loss. */
+    if (strcmp(job_has(job, "holder") ? job_text(job, "holder") : caller_name(job->caller),
+               LEASE_LIBRARY_HOLDER) == 0)
+        (void)json_object_set_new(job->input, "holder", json_string(LEASE_LIBRARY_HOLDER ":http"));
     grant_acquire(job, grant_name_of_session(job, number).resource, on_opened);
 }
 
@@ -98,8 +103,8 @@ const struct operation op_session_renew = {
     .id = "renewSession",
     .tag = TAG,
     .summary = "Renew a session",
-    .description = "LEASE_LOST means that it has ended with all its leases and objects, or that it "
-                   "is from before a recovery, which may have lost some of them.",
+    .description = "LEASE_LOST means that it has ended, that somebody else has ended one of its "
+                   "leases, or that it is from before a recovery, which may have lost some.",
     .input = &renew_input,
     .output = &shape_open_session,
     .is_renewal = true,
