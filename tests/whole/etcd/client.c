@@ -118,6 +118,11 @@ bool call_got(const struct etcd_call *call, const char *error)
     return strcmp(call->rpc->message, error) == 0;
 }
 
+bool call_lacks_room(const struct etcd_call *call)
+{
+    return run.has_small_limits && call_got(call, ERROR_NO_SPACE);
+}
+
 void call_check_failure(const struct etcd_call *call, bool may_be_refused)
 {
     if (!may_be_refused && !call_is_undecided(call))

@@ -58,6 +58,8 @@ void *call_await(const struct etcd_call *call, const ProtobufCMessageDescriptor 
 /* These are for calls that have failed. */
 bool call_is_undecided(const struct etcd_call *call);
 bool call_got(const struct etcd_call *call, const char *error);
+/* In a run with small limits, a lease or a lock may find no room. */
+bool call_lacks_room(const struct etcd_call *call);
 /* It is a violation if the call was refused, unless the model allows that. */
 void call_check_failure(const struct etcd_call *call, bool may_be_refused);
 

@@ -122,6 +122,18 @@ static Etcd__KeyValue *kv_of(const struct keyspace *space, const struct past_cha
     return kv;
 }
 
+/* The model has checked what the validators do by themselves. The records of a deleted range have
+ * the revision of their request. */
+static bool is_derived(const struct past_change *change)
+{
+    const struct past_record *record = &history.of[KERNEL].records[change->is->seq];
+
+    return change->is->kind == OBJECT_IS_EXPIRED ||
+           (hash_is_zero(&record->is->bundle) &&
+            change->is->object.revision ==
+                history.blocks[record->height].model->token_offset + change->is->seq + 1);
+}
+
 static void add_change(struct keyspace *space, const struct past_change *change)
 {
     const struct object_fact *object = &change->is->object;
@@ -129,9 +141,8 @@ static void add_change(struct keyspace *space, const struct past_change *change)
 
     if (last->number != (int64_t)object->revision) {
         struct revision *next = mem_new(1, sizeof(*next));
-        *next =
-            (struct revision){(int64_t)object->revision, last->compacted, keys_copy(&last->keys),
-                              .is_explained = change->is->kind == OBJECT_IS_EXPIRED};
+        *next = (struct revision){(int64_t)object->revision, last->compacted,
+                                  keys_copy(&last->keys), .is_explained = is_derived(change)};
         PUSH(space, revisions, next);
         last = next;
     }

@@ -135,6 +135,12 @@ static bool changes_foreign_lease(const struct etcd_call *call, const struct eva
     return false;
 }
 
+static bool enters_lock(const struct evaluation *due)
+{
+    return due->n_events == 1 && due->events[0]->kv->lease != 0 &&
+           span_begins(span_of_bytes(due->events[0]->kv->key), span_of_text("s/"));
+}
+
 static bool is_refusal_right(const struct etcd_call *call, int64_t revision)
 {
     struct keyspace *space = call->client->space;
@@ -144,6 +150,8 @@ static bool is_refusal_right(const struct etcd_call *call, int64_t revision)
         return call_got(call, ERROR_DENIED);
     if (call_got(call, ERROR_DENIED))
         return changes_foreign_lease(call, &due);
+    if (call_lacks_room(call))
+        return enters_lock(&due);
     if (call_got(call, ERROR_COMPACTED))
         return due.repeats_compaction ||
                due.oldest_read < keyspace_at(space, present_revision())->compacted ||

@@ -205,3 +205,43 @@ const void *draw_request(const struct etcd_client *client)
         return draw_delete();
     return draw_range(client);
 }
+
+/* ---- locks ---- */
+
+Etcd__RequestOp *put_op(const char *key, int64_t lease)
+{
+    Etcd__RequestOp *op = NEW_MESSAGE(request_op);
+
+    op->request_put = put_of(key, 0);
+    op->request_put->lease = lease;
+    return op;
+}
+
+Etcd__RequestOp *get_op(const char *key)
+{
+    Etcd__RequestOp *op = NEW_MESSAGE(request_op);
+
+    op->request_range = NEW_MESSAGE(range_request);
+    op->request_range->key = bytes_of(key);
+    return op;
+}
+
+Etcd__TxnRequest *recipe_of(const char *lock, const char *key, int64_t lease)
+{
+    Etcd__RequestOp *oldest = get_op(phrase("%s/", lock).text);
+    Etcd__TxnRequest *txn = NEW_MESSAGE(txn_request);
+    Etcd__Compare *is_new = NEW_MESSAGE(compare);
+
+    oldest->request_range->range_end = bytes_of(phrase("%s0", lock).text);
+    oldest->request_range->sort_target = ETCD__RANGE_REQUEST__SORT__CREATE;
+    oldest->request_range->sort_order = ETCD__RANGE_REQUEST__ORDER__ASCEND;
+    oldest->request_range->limit = 1;
+    is_new->key = bytes_of(key);
+    is_new->target = ETCD__COMPARE__TARGET__CREATE;
+    PUSH(txn, compare, is_new);
+    PUSH(txn, success, put_op(key, lease));
+    PUSH(txn, success, oldest);
+    PUSH(txn, failure, get_op(key));
+    PUSH(txn, failure, oldest);
+    return txn;
+}

@@ -22,6 +22,11 @@ int64_t draw_revision(const struct etcd_client *client);
 Etcd__PutRequest *put_of(const char *key, uint32_t size);
 Etcd__DeleteRequest *delete_of(ProtobufCBinaryData key);
 
+Etcd__RequestOp *put_op(const char *key, int64_t lease);
+Etcd__RequestOp *get_op(const char *key);
+/* Enters the lock as Go's Mutex does. The second operation of each branch gets the oldest key. */
+Etcd__TxnRequest *recipe_of(const char *lock, const char *key, int64_t lease);
+
 Etcd__RangeRequest *draw_range(const struct etcd_client *client);
 /* A range, or a put, delete or transaction of busy keys. */
 const void *draw_request(const struct etcd_client *client);

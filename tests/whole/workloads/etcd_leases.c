@@ -54,7 +54,7 @@ static bool grant(struct etcd_client *client, int64_t ttl_s)
     const struct etcd_call call = call_start(client, LEASE_SERVICE "LeaseGrant", &request);
     const Etcd__LeaseResponse *response = call_await(&call, TYPE_OF(lease_response));
     if (response == nullptr) {
-        call_check_failure(&call, run.has_small_limits && call_got(&call, ERROR_NO_SPACE));
+        call_check_failure(&call, call_lacks_room(&call));
         return false;
     }
     client->lease = request.id != 0 ? request.id : response->id;
@@ -245,8 +245,9 @@ static const void *await_turn(const struct etcd_call *call, const ProtobufCMessa
     }
     writes_allow(call, delete_of(entry->key), NEVER); /* the gateway withdraws the waiter */
     call_check_failure(
-        call, may_be_gone(call->client) &&
-                  (call_got(call, ERROR_NO_LEASE) || call_got(call, "mutex: session is expired")));
+        call, call_lacks_room(call) ||
+                  (may_be_gone(call->client) && (call_got(call, ERROR_NO_LEASE) ||
+                                                 call_got(call, "mutex: session is expired"))));
     return nullptr;
 }
 

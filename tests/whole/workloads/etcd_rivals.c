@@ -75,24 +75,6 @@ static void check_refusal(const struct etcd_call *call)
 
 /* ---- requests that both sides send ---- */
 
-static Etcd__RequestOp *put_op(const char *key, int64_t lease)
-{
-    Etcd__RequestOp *op = NEW_MESSAGE(request_op);
-
-    op->request_put = put_of(key, 0);
-    op->request_put->lease = lease;
-    return op;
-}
-
-static Etcd__RequestOp *get_op(const char *key)
-{
-    Etcd__RequestOp *op = NEW_MESSAGE(request_op);
-
-    op->request_range = NEW_MESSAGE(range_request);
-    op->request_range->key = bytes_of(key);
-    return op;
-}
-
 static Etcd__GrantRequest *grant_of(int64_t id)
 {
     Etcd__GrantRequest *request = NEW_MESSAGE(grant_request);
@@ -100,27 +82,6 @@ static Etcd__GrantRequest *grant_of(int64_t id)
     request->id = id;
     request->ttl = draw_scale(4, 40);
     return request;
-}
-
-/* As Go's Mutex sends it. */
-static Etcd__TxnRequest *recipe_of(const struct contest *contest, const struct victim *victim)
-{
-    Etcd__RequestOp *oldest = get_op(phrase("%s/", contest->name.text).text);
-    Etcd__TxnRequest *txn = NEW_MESSAGE(txn_request);
-    Etcd__Compare *is_new = NEW_MESSAGE(compare);
-
-    oldest->request_range->range_end = bytes_of(phrase("%s0", contest->name.text).text);
-    oldest->request_range->sort_target = ETCD__RANGE_REQUEST__SORT__CREATE;
-    oldest->request_range->sort_order = ETCD__RANGE_REQUEST__ORDER__ASCEND;
-    oldest->request_range->limit = 1;
-    is_new->key = bytes_of(victim->key.text);
-    is_new->target = ETCD__COMPARE__TARGET__CREATE;
-    PUSH(txn, compare, is_new);
-    PUSH(txn, success, put_op(victim->key.text, victim->client->lease));
-    PUSH(txn, success, oldest);
-    PUSH(txn, failure, get_op(victim->key.text));
-    PUSH(txn, failure, oldest);
-    return txn;
 }
 
 /* ---- the honest members ---- */
@@ -141,7 +102,8 @@ static void take_lease(struct victim *victim)
 static void try_recipe(const struct contest *contest, struct victim *victim)
 {
     const struct etcd_call call =
-        call_start(victim->client, KV_SERVICE "Txn", recipe_of(contest, victim));
+        call_start(victim->client, KV_SERVICE "Txn",
+                   recipe_of(contest->name.text, victim->key.text, victim->client->lease));
     const Etcd__TxnResponse *response = call_await(&call, TYPE_OF(txn_response));
 
     if (response == nullptr) {
@@ -283,7 +245,9 @@ static void attack(const struct contest *contest, const struct victim *victim)
     else if (choice < 7)
         use_lease_id(contest, (one_in(3) ? contest->rival : victim->client)->lease);
     else if (choice < 8)
-        fire(contest, KV_SERVICE "Txn", recipe_of(contest, victim), TYPE_OF(txn_response));
+        fire(contest, KV_SERVICE "Txn",
+             recipe_of(contest->name.text, victim->key.text, victim->client->lease),
+             TYPE_OF(txn_response));
     else
         sign_event(contest, victim);
 }

@@ -1,4 +1,5 @@
 #include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
 #include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/reports.h"
 
@@ -27,6 +28,8 @@ static const struct workload special_workloads[] = {
     {"member", 5, 0, step_member},
     {"greedy_neighbour", 4, 0, step_greedy_neighbour},
     {"frozen_release", 1, 0, step_frozen_release},
+    {"shared_lock", 7, 0, step_shared_lock},
+    {"etcd_shared_lock", 7, 0, step_etcd_shared_lock},
 };
 static const struct workload observers[] = {
     {"observe_as_node", 1, 0, step_observe_as_node},
@@ -240,6 +243,7 @@ static const struct workload *workload_of(const struct line *line, bool *ret_has
         found = find_workload(special_workloads, N_ELEMENTS(special_workloads), line->name);
     run_require(found != nullptr, line, "the name of a workload");
     run_require(found->step != step_random_events || run.has_lab, line, "that feature");
+    run_require(found->step != step_etcd_shared_lock || run.has_gateways, line, "gateways");
     run_require(found->step != step_member || (run.has_lab && run.joint_space != KERNEL), line,
                 "rivals");
     return found;
@@ -324,6 +328,10 @@ static void draw_etcd_clients(void)
         add_client(rivals.name, last);
     if (run.only == nullptr && !run.raises_revisions && one_in(2))
         add_client(draw_workload(workloads, N_ELEMENTS(workloads)), last);
+    if (run.rules < RULES_LOCK_KEYS || !run_draws("shared_lock", 2))
+        return;
+    for (uint32_t i = 0; i < 4; i++)
+        add_client(i < 2 ? "shared_lock" : "etcd_shared_lock", i);
 }
 
 static void draw_library_clients(void)
