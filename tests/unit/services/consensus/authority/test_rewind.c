@@ -184,6 +184,8 @@ START_TEST(what_the_jump_ended_stays_ended)
     union event_payload grant = {.CapabilityGranted = {.subject = actor_key(2), .ttl_ms = 60000}};
     char id[16];
 
+    const bool sweeps_twice = _i == 1; /* also at the end of a block */
+    world->rules = sweeps_twice ? RULES_LOCK_KEYS : RULES_LOCK_KEYS - 1;
     add_rights(&grant.CapabilityGranted.rights, "lease/*");
     add_leases(world, 10, 60000);
     for (uint32_t i = 0; i < BLOCK_EXPIRIES_MAX + 20; i++) {
@@ -203,8 +205,9 @@ START_TEST(what_the_jump_ended_stays_ended)
     for (uint32_t at = 0;
          authority_next_capability(world->authority, text("kernel"), &at, &capability);)
         ck_assert(capability.depth == 0 || capability.state == CAPABILITY_ENDED_EXPIRED);
-    ck_assert_uint_eq(authority_count(world->authority).leases, 10);
-    apply_at(world, TRUE_MS + 2);
+    ck_assert_uint_eq(authority_count(world->authority).leases, sweeps_twice ? 0 : 10);
+    if (!sweeps_twice)
+        apply_at(world, TRUE_MS + 2);
     ck_assert_uint_eq(count_derived(world, "LeaseExpired"), 10);
 }
 END_TEST
@@ -292,7 +295,7 @@ UNIT_MAIN("rewind", nullptr, worlds_end, {
     tcase_add_test(tc, a_small_rewind_lengthens_nothing);
     tcase_add_test(tc, waiters_keep_their_order_and_dead_ones_lapse);
     tcase_add_test(tc, a_provisional_grant_and_a_called_place_stay_short);
-    tcase_add_test(tc, what_the_jump_ended_stays_ended);
+    tcase_add_loop_test(tc, what_the_jump_ended_stays_ended, 0, 2);
     tcase_add_test(tc, capabilities_keep_their_ends_and_tell_when_they_were_made);
     tcase_add_test(tc, the_block_gives_the_same_state_in_parts);
     tcase_add_test(tc, a_recovery_raises_tokens_although_time_has_gone_back);
