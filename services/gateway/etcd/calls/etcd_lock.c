@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
 #include "services/gateway/etcd/steps/etcd_adoption.h"
 #include "services/gateway/etcd/steps/etcd_grant.h"
 #include "services/gateway/etcd/calls/etcd_handlers.h"
@@ -15,6 +16,8 @@
 /* Of the lease that etcd grants to a request without one. */
 constexpr int DEFAULT_TTL_S = 60;
 constexpr unsigned WITHDRAWAL_TIMEOUT_MS = 60000;
+/* A new key gets the lease of a free lock with a LeaseIssued and a PartyNamed. */
+constexpr unsigned RECORDS_OF_GRANT = 2;
 
 struct job {
     struct etcd_queue queue;
@@ -185,6 +188,8 @@ static void on_entered(void *state, const struct etcd_result *result)
         /* A second record follows a transaction that the validators have evaluated. */
         job->entered_until =
             result->revision + (run->plan.is_for_validators && !run->plan.is_small);
+        if (job->own.rev == 0 && exchange_rules(job->queue.request.exchange) >= RULES_LOCK_KEYS)
+            job->entered_until += RECORDS_OF_GRANT;
         job->own.rev = job->own.rev != 0 ? job->own.rev : (int64_t)result->revision;
         list_contenders(job);
     } else {
