@@ -32,6 +32,7 @@ var (
 		"list": list, "mutex": mutexQueue, "large": renewalsBesideLargeWrites,
 		"fill": fillStore, "check": checkStore, "put": storePuts, "get": storeGets,
 		"page": storePages, "endure": endure,
+		"contend_mutex": contendForMutex, "contend_election": contendInElection,
 	}
 )
 
