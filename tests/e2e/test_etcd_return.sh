@@ -44,6 +44,7 @@ etcd_go_build
 must apm2 gateway add store
 gateway_start store "$E2E_NET.21" --gateway-listen "http://store@$E2E_NET.21:2379"
 must "$WORK/etcd-go" "${store[@]}" fill "$E2E_NET.21:2379"
+must apm2 lease issue store/lock --holder job --ttl 1h # its stand-in stays behind
 join_queue 9 30
 # The holder's lease has to last until both exports have read it, however long they take.
 while sleep 1; do curl -s -m 10 -o /dev/null -d '{"ID": 9}' "$url/v3/lease/keepalive"; done &

@@ -207,6 +207,11 @@ bool etcd_name_is_of_compaction(struct span name)
     return has_near_end(name, ETCD_COMPACTED_NAME, 0);
 }
 
+bool etcd_name_is_of_stand_in(struct span name)
+{
+    return has_near_end(name, ETCD_STAND_IN_SUFFIX, 0);
+}
+
 /* A minus sign is allowed, because etcd's IDs are signed. */
 static bool read_id(struct span text, size_t base, uint64_t *ret_id)
 {

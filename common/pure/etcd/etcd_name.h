@@ -69,6 +69,7 @@ bool etcd_name_is_of_compaction(struct span name);
 
 /* After a lock's name: the key that stands first among its keys while a lease holds it. */
 #define ETCD_STAND_IN_SUFFIX "/#lease"
+bool etcd_name_is_of_stand_in(struct span name);
 
 /* A key NAME/ID on the lease ID, in hex or decimal, belongs to the lock or election NAME. */
 struct etcd_lock_name {

@@ -136,7 +136,10 @@ static size_t add_page(struct caller_reading *reading, const struct apm2_objects
     size_t size = 1;
 
     for (size_t i = 0; i < page->n; i++) {
-        add_object(reading, page->list[i]);
+        /* In etcd, nothing would delete a lease's stand-in, and its lock would never be free. */
+        if (page->list[i]->lease != nullptr ||
+            !etcd_name_is_of_stand_in(span_of_text(page->list[i]->name)))
+            add_object(reading, page->list[i]);
         size += page->list[i]->value_size;
     }
     return min_u64(min_u64(4 * n_asked, PAGE_KEYS_MAX), 1 + n_asked * PAGE_BYTES / size);
