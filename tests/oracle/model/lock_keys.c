@@ -115,6 +115,12 @@ static bool is_bound(const struct model *model, uint32_t space, struct span name
            (!hash_is_zero(lease_id) || key->fact.n_changes == 1);
 }
 
+static void note_removal(struct attempt *attempt, const struct hash *session)
+{
+    if (!model_is_session(attempt->model, &attempt->signer, session))
+        model_note_loss(attempt->model, session);
+}
+
 void model_follow_keys(struct attempt *attempt)
 {
     struct model *model = attempt->model;
@@ -122,8 +128,10 @@ void model_follow_keys(struct attempt *attempt)
     for (uint32_t i = model->waiters.n; i-- > 0;) {
         struct model_waiter *waiter = &model->waiters.at[i];
         if (waiter->key.size > 0 &&
-            !is_bound(model, waiter->space, waiter->key, &waiter->asked.session))
+            !is_bound(model, waiter->space, waiter->key, &waiter->asked.session)) {
+            note_removal(attempt, &waiter->asked.session);
             model_remove_waiter(attempt, waiter);
+        }
     }
     EACH (lease, model->leases) {
         if (lease->key.size == 0 || is_bound(model, lease->space, lease->key, &lease->key_lease))
@@ -131,6 +139,7 @@ void model_follow_keys(struct attempt *attempt)
         lease->key = NO_NAME;
         if (hash_is_zero(&lease->key_lease))
             continue;
+        note_removal(attempt, &lease->key_lease);
         lease->key_lease = (struct hash){{0}};
         lease->has_lost_key = true;
         lease->wants_grace = false;

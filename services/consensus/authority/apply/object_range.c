@@ -187,7 +187,7 @@ static bool delete_some(const struct act *act, const struct name_range *range)
     const union event_payload payload = {.ObjectsRemoved = {.names = span_of(names, size - 1)}};
     authority_derive(authority, act->derived, act->space, EVENT_ObjectsRemoved, &payload);
     for (uint32_t i = 0; i < n; i++)
-        object_remove(authority, slots[i]);
+        object_delete(act, slots[i]);
     return true;
 }
 

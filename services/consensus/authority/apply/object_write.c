@@ -262,7 +262,7 @@ static enum outcome apply_deletes_first(const struct act *act, struct writing *w
         return outcome;
     for (uint32_t i = 0; i < writing->n_plans; i++)
         if (writing->plans[i].is_delete && writing->plans[i].slot != SLOT_NONE)
-            object_remove(act->authority, writing->plans[i].slot);
+            object_delete(act, writing->plans[i].slot);
     settle(act, writing, history);
     MUST(object_apply(act, puts, n_puts) == OUTCOME_APPLIED);
     return OUTCOME_APPLIED;

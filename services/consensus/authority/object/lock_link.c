@@ -4,6 +4,8 @@
 #include "services/consensus/authority/lease/lease_entry.h"
 #include "services/consensus/authority/lease/lease_queue.h"
 #include "services/consensus/authority/lease/lease_session.h"
+#include "services/consensus/authority/lookup/lease.h"
+#include "services/consensus/authority/lookup/lease_rights.h"
 
 static bool is_stand_in(const struct object *object)
 {
@@ -59,6 +61,19 @@ void lock_link_on_end(struct authority *authority, uint32_t slot)
         end_lease(authority, object->lock);
     }
     object->role = LOCK_NONE;
+}
+
+void lock_link_on_removal(const struct act *act, uint32_t slot)
+{
+    struct authority *authority = act->authority;
+    const struct object *object = &authority->objects.all[slot];
+
+    if (object->role == LOCK_NONE)
+        return;
+    const uint32_t session = lease_find_id(authority, &object->lease_id);
+    if (session != SLOT_NONE && !lease_is_own(act, &authority->leases[session]))
+        lease_session_note_loss(authority, &object->lease_id);
+    lock_link_on_end(authority, slot);
 }
 
 bool lock_link_is_awaited(const struct authority *authority, uint32_t slot)

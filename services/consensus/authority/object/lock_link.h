@@ -22,6 +22,9 @@ uint32_t lock_link_untie(struct authority *authority, uint32_t lease);
 /* Before an object with a role is deleted, or is bound to another lease. A place ends at once. A
  * lease is over, and lease_sweep removes it. The lease of a stand-in goes on. */
 void lock_link_on_end(struct authority *authority, uint32_t slot);
+/* The same for any object, if an event does that. Unless the signer owns the key's etcd lease, that
+ * lease can no longer be renewed. */
+void lock_link_on_removal(const struct act *act, uint32_t slot);
 
 /* Is this a stand-in behind which keys wait? */
 bool lock_link_is_awaited(const struct authority *authority, uint32_t slot);

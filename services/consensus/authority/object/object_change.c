@@ -66,11 +66,7 @@ static void set_lease(struct authority *authority, uint32_t slot, uint32_t lease
     const struct span resource = lease != SLOT_NONE
                                      ? lease_resource(authority, &authority->leases[lease])
                                      : span_of(nullptr, 0);
-    const struct object *object = &authority->objects.all[slot];
 
-    if (object->role != LOCK_NONE &&
-        (lease == SLOT_NONE || !hash_eq(&object->lease_id, &authority->leases[lease].id)))
-        lock_link_on_end(authority, slot);
     object_lease_leave(authority, slot);
     if (!span_eq(resource, object_lease(authority, slot)))
         rename_lease(authority, slot, resource);
@@ -149,6 +145,10 @@ static void write_value(const struct act *act, struct object_plan *plan,
         object_party_note_author(act, plan->slot);
     if (!plan->keeps_value)
         set_value(objects, object, plan->value);
+    if (object->role != LOCK_NONE &&
+        (plan->lease == SLOT_NONE ||
+         !hash_eq(&object->lease_id, &authority->leases[plan->lease].id)))
+        lock_link_on_removal(act, plan->slot);
     set_lease(authority, plan->slot, plan->lease);
     put(authority, plan->slot);
 }
@@ -271,15 +271,23 @@ enum outcome object_apply(const struct act *act, struct object_plan *plans, uint
 
     for (uint32_t i = 0; i < n && outcome == OUTCOME_APPLIED; i++) {
         struct object_plan *plan = moves[i].plan;
-        if (!plan->is_delete)
+        if (!plan->is_delete) {
             write_value(act, plan, &moves[i].to.payers);
-        else if (plan->slot != SLOT_NONE)
+        } else if (plan->slot != SLOT_NONE) {
+            lock_link_on_removal(act, plan->slot);
             drop(authority, plan->slot);
+        }
     }
     return outcome;
 }
 
 /* ---- changes that need no room ---- */
+
+void object_delete(const struct act *act, uint32_t slot)
+{
+    lock_link_on_removal(act, slot);
+    object_remove(act->authority, slot);
+}
 
 void object_touch(struct authority *authority, uint32_t slot, uint64_t revision, bool leaves_lease)
 {

@@ -22,7 +22,9 @@ void object_set_counted(struct authority *authority, uint32_t slot, bool is_coun
 /* Gives the object a new revision with the same value and payers. */
 void object_touch(struct authority *authority, uint32_t slot, uint64_t revision, bool leaves_lease);
 void object_remove(struct authority *authority, uint32_t slot);
-/* The same with a derived ObjectExpired. */
+/* The same at the wish of the act's signer. */
+void object_delete(const struct act *act, uint32_t slot);
+/* object_remove with a derived ObjectExpired. */
 void object_expire(struct authority *authority, struct derived *derived, uint32_t slot);
 
 /* For a loaded entry, whose other fields are set: stores its texts and its value. */

@@ -156,6 +156,19 @@ START_TEST(a_recalled_key_stays_until_its_holder_has_stopped)
 }
 END_TEST
 
+START_TEST(a_client_learns_that_another_actor_has_removed_its_key)
+{
+    struct world *world = world_under(RULES_LOCK_KEYS);
+
+    EXPECT(EDIT(world, ACME, KEY_A), APPLIED);
+    EXPECT(EDIT(world, ACME, KEY_B), APPLIED);
+    EXPECT(EDIT(world, BOLT, delete_of(LOCK "/2b"), put_of(LOCK "/2a", 0)), APPLIED);
+    ck_assert(!exists(world, LOCK));
+    EXPECT(do_renew(world, ACME, LEASE_A, TTL_MS), LEASE_LOST);
+    EXPECT(do_renew(world, ACME, LEASE_B, TTL_MS), LEASE_LOST);
+}
+END_TEST
+
 START_TEST(a_key_needs_the_right_to_the_lease)
 {
     struct world *world = world_under(RULES_LOCK_KEYS);
@@ -233,6 +246,7 @@ UNIT_MAIN("lock_key", nullptr, worlds_end, {
     tcase_add_test(tc, a_key_waits_behind_the_stand_in_of_a_lease);
     tcase_add_test(tc, a_key_is_not_created_behind_a_waiter_of_another_kind);
     tcase_add_loop_test(tc, a_recalled_key_stays_until_its_holder_has_stopped, 0, 3);
+    tcase_add_test(tc, a_client_learns_that_another_actor_has_removed_its_key);
     tcase_add_test(tc, a_key_needs_the_right_to_the_lease);
     tcase_add_test(tc, the_move_finds_the_keys_and_ends_a_second_holder);
     tcase_add_loop_test(tc, a_session_that_has_lost_a_lease_is_not_renewed, 0, 5);
