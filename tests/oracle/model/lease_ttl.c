@@ -59,8 +59,10 @@ void model_expect_ttl_within_grant(struct attempt *attempt, struct model_need ne
     const struct model_lease *session = model_lease_by_id(model, &lease->session);
     const uint64_t end_ms =
         smaller(lease->expires_ms, session != nullptr ? session->expires_ms : UINT64_MAX);
+    /* A rewind may leave the session's last renewal in the future. */
+    const uint64_t from_ms = larger(model->time_ms, session != nullptr ? session->renewed_ms : 0);
 
-    if (!promises_apply(attempt) || need.space != attempt->space || end_ms <= model->time_ms ||
+    if (!promises_apply(attempt) || need.space != attempt->space || end_ms <= from_ms ||
         (session == nullptr && !hash_is_zero(&lease->session)))
         return;
     for (uint32_t i = 0; i < model->capabilities.n; i++) {
@@ -68,7 +70,7 @@ void model_expect_ttl_within_grant(struct attempt *attempt, struct model_need ne
         if (grant->space == need.space && grant->depth == 1 &&
             (span_begins(need.name, grant->prefix) || model_descends(model, lease->payer, i)) &&
             holds_part_of(model, &need.key, i) &&
-            end_ms - model->time_ms <= model_longest_ttl_ms(grant->lease_ttl_max_ms))
+            end_ms - from_ms <= model_longest_ttl_ms(grant->lease_ttl_max_ms))
             return;
     }
     promise_break(attempt, PROMISE_lease_ttl, "holds %.*s for longer than its grants allow",
