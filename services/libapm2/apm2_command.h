@@ -238,10 +238,14 @@ void apm2_session_tell_outages(struct apm2_session *session);
  * holder that is done by then saves that write. */
 void apm2_session_extend_later(struct apm2_session *session);
 
+/* A take of a standalone lease then ends only once the lease lasts this long, whatever its ttl. */
+void apm2_session_hold_at_least(struct apm2_session *session, uint64_t least_ms);
+
 struct apm2_take_state {
     bool is_blocked;
     struct apm2_lease blocker; /* only its holder and its expiry */
     bool lacks_key;            /* the key was rotated, and its file does not hold the new one */
+    bool lacks_least;          /* the last grant could not be extended to the least time */
 };
 void apm2_call_take_state(const struct apm2_call *call, struct apm2_take_state *ret_state);
 

@@ -18,7 +18,7 @@ from signal import (
     SIGWINCH,
 )
 
-from holding import PATIENCE_S, children, is_alive, is_stopped, main, stat, until
+from holding import APM2, PATIENCE_S, children, is_alive, is_stopped, main, stat, until
 
 # A job is ended when its renewal is late by about a third of this.
 TTL = "--ttl=10s"
@@ -307,6 +307,35 @@ def at_least_beyond_the_ttl(case):
     assert case.lease()["expires_ms"] < time.time() * 1000 + 601_000
 
 
+def at_least_precedes_the_job(case):
+    """The job's first act shows what is left if its container ends at that moment."""
+    job = f"{APM2} lease get {case.resource} --json >lease"
+    for options in [], ["--wait"], ["--wait", "--ttl=7s"]:
+        if options:
+            case.occupy()
+        began_ms = time.time() * 1000
+        wrapper = case.start(job, "--at-least=10m", "--holder=cron", *options)
+        if options:
+            until("the wait", lambda: json.loads(case.apm2("get").stdout).get("waiters"))
+            case.vacate()
+        assert wrapper.wait(PATIENCE_S) == 0
+        assert json.loads(case.read("lease"))["leases"][0]["expires_ms"] > began_ms + 599_000
+        assert case.lease()["holder"] == "cron"
+        assert case.apm2("release", "--holder=cron", "--now").returncode == 0
+
+
+def at_least_beyond_the_limit(case):
+    key = f"{case.dir}/key.pem"
+    grant = ["--grantee", key, "--right=lease/*", "--lease-ttl-max=20s"]
+    for line in ["key", "new", "--output", key], ["capability", "grant", "limited", *grant]:
+        subprocess.run([APM2, *line], capture_output=True, check=True)
+    code, said = case.run("echo >ran", "--key", key, "--at-least=21s", "--conflict-exit-code=0")
+    assert code == 1 and "--at-least" in said and "at most 20s" in said, said
+    assert case.read("ran") == "" and case.lease() is None
+    assert case.run("true", "--key", key, "--at-least=20s") == (0, "")
+    assert case.lease()["ttl_ms"] == 20_000
+
+
 def at_least_needs_a_start(case):
     hold = case.command("", "--at-least=10m")[:-3]
     for program, code in (("/nowhere", 127), ("/", 126)):
@@ -373,6 +402,8 @@ main(
         waiter_outlives_harmless_signals,
         waiter_dies_of_others,
         at_least_beyond_the_ttl,
+        at_least_precedes_the_job,
+        at_least_beyond_the_limit,
         at_least_needs_a_start,
         recall_is_cut_short,
     ]

@@ -195,20 +195,22 @@ static void await_guard(struct keeper *keeper)
         turn(keeper, CLOCK_NEVER);
 }
 
-/* --at-least. A lease that would end too early is extended and left to expire. No renewal can
- * shorten one that would end too late, so the keeper stays behind to release it. */
+/* --at-least. The lease has had that length since before the job, and is left to expire. No renewal
+ * can shorten one whose ttl reaches further, so the keeper stays behind to release it. */
 static void keep_at_least(struct keeper *keeper)
 {
     struct hold_board *board = keeper->watch->board;
     uint64_t until_ms = board->started_ms + keeper->watch->task->at_least_ms;
     uint64_t now_ms = clock_boot_ms();
 
-    if (board->leader == 0 || board->has_exec_failed || !keeper->is_renewing || now_ms >= until_ms)
+    if (board->leader == 0 || board->has_exec_failed || now_ms >= until_ms)
         return;
-    if (until_ms > board->kill_ms && kept_lease_leave(keeper->lease, until_ms - now_ms)) {
+    if (until_ms > board->kill_ms && kept_lease_leave(keeper->lease)) {
         keeper->is_taking = false;
         return;
     }
+    if (!keeper->is_renewing)
+        return;
     inherited_drop_stderr();
     board->is_settled = true;
     hold_board_ring(board);

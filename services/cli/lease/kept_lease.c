@@ -9,6 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/quantity.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/cluster/outage_note.h"
@@ -17,7 +18,6 @@
 #include "services/cli/submit/doubts.h"
 
 constexpr unsigned RELEASE_MS = 3500;
-constexpr unsigned EXTEND_MS = 2000;
 
 /* From kept_lease_take to kept_lease_give_back. */
 struct attempt {
@@ -95,6 +95,7 @@ static enum apm_err begin(struct kept_lease *lease, uint64_t wait_ms, struct com
     enum apm_err err = submitter_open(plan, &attempt->session, error);
     if (err == APM_OK) {
         apm2_session_extend_later(attempt->session);
+        apm2_session_hold_at_least(attempt->session, lease->task->at_least_ms);
         apm2_session_tell_outages(attempt->session);
     }
     if (err == APM_OK && !apm2_call_take(attempt->session, &options, &attempt->take, &why))
@@ -138,6 +139,19 @@ static void name_blocker(const struct kept_lease *lease, struct apm2_receipt *re
     json_decref(now);
 }
 
+static int refuse_at_least(const struct kept_lease *lease, const struct apm2_error_detail *why)
+{
+    const struct hold_task *task = lease->task;
+    struct command_error error = {0};
+
+    (void)command_fail(&error, APM_ERR_REJECTED,
+                       "%s: %s is not run, because --at-least needs a lease of %s: %s", why->error,
+                       task->invocation->program[0], duration_exactly(task->at_least_ms).text,
+                       why->text);
+    command_hint(&error, "apm2 capability list%s", namespace_flag(task->invocation).text);
+    return say_error(task->invocation, &error);
+}
+
 /* Returns the exit code. */
 static int explain_refusal(struct kept_lease *lease, const struct apm2_error_detail *why)
 {
@@ -151,6 +165,9 @@ static int explain_refusal(struct kept_lease *lease, const struct apm2_error_det
     close_session(lease);
     if (is_conflict && task->has_conflict_exit_code)
         return task->conflict_exit_code;
+    if (lease->attempt.take_state.lacks_least &&
+        (code.outcome == OUTCOME_LEASE_TTL_TOO_LONG || code.outcome == OUTCOME_NO_RIGHT))
+        return refuse_at_least(lease, why);
     if (is_conflict)
         name_blocker(lease, &receipt);
     if (receipt.is_signed && (receipt.fate != APM2_FATE_FINAL || receipt.code != OUTCOME_APPLIED)) {
@@ -330,17 +347,16 @@ bool kept_lease_next(struct kept_lease *lease, struct lease_news *ret_news)
 
 /* ---- the end ---- */
 
-/* Submits an event about the call's grant. Consumes the payload. */
-static struct apm2_call *submit(const struct kept_lease *lease, enum event_type type,
-                                json_t *payload, uint64_t timeout_ms)
+/* The lease that keeps the place of the recalled one. */
+static struct apm2_call *release_replacement(const struct kept_lease *lease)
 {
     struct apm2_call *call = nullptr;
-
-    (void)json_object_set_new(payload, "lease_id", json_string(lease->call.grant));
-    json_t *event = lease_call_event(&lease->call, type, payload);
+    json_t *event = lease_call_event(&lease->call, EVENT_LeaseReleased,
+                                     json_pack("{s:s}", "lease_id", lease->call.grant));
     char *text = json_dumps(event, JSON_COMPACT);
+
     MUST(text != nullptr);
-    (void)apm2_call_apply(lease->attempt.session, text, timeout_ms, &call, nullptr);
+    (void)apm2_call_apply(lease->attempt.session, text, RELEASE_MS, &call, nullptr);
     free(text);
     json_decref(event);
     return call;
@@ -364,7 +380,7 @@ static void release(struct kept_lease *lease)
     char until[LEASE_TIME_BYTES];
 
     if (attempt->is_recalled)
-        call = submit(lease, EVENT_LeaseReleased, json_object(), RELEASE_MS);
+        call = release_replacement(lease);
     else
         (void)apm2_call_release(&attempt->held, RELEASE_MS, &call, nullptr);
     if (await(call).fate == APM2_FATE_FINAL)
@@ -391,17 +407,13 @@ void kept_lease_give_back(struct kept_lease *lease)
     close_session(lease);
 }
 
-bool kept_lease_leave(struct kept_lease *lease, uint64_t left_ms)
+bool kept_lease_leave(struct kept_lease *lease)
 {
     struct attempt *attempt = &lease->attempt;
+    /* The renewal that follows a short first term could extend it for longer than is wanted. */
+    const bool may_grow = !attempt->is_over && attempt->held_state.span_ms < lease->ttl_ms;
 
-    /* The claim that is due could extend it for longer than is wanted. */
-    if (attempt->held == nullptr || attempt->held_state.span_ms < lease->ttl_ms)
-        return false;
-    json_t *payload = json_pack("{s:I}", "ttl_ms", (json_int_t)left_ms);
-    const struct apm2_receipt receipt =
-        await(submit(lease, EVENT_LeaseRenewed, payload, EXTEND_MS));
-    if (receipt.fate != APM2_FATE_FINAL || receipt.code != OUTCOME_APPLIED)
+    if (attempt->held == nullptr || attempt->is_recalled || may_grow)
         return false;
     apm2_held_leave(&attempt->held);
     close_session(lease);

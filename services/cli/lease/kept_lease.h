@@ -48,8 +48,9 @@ struct holder_label kept_lease_blocker(const struct kept_lease *lease);
 /* Only when the lease is neither asked for nor held. */
 void kept_lease_close(struct kept_lease *lease);
 
-/* Asks for the lease, for up to `wait_ms` if it is taken, and then keeps renewing it. False: it
- * could not even ask, and has said why. */
+/* Asks for the lease, for up to `wait_ms` if it is taken, and then keeps renewing it. The grant
+ * is told only once the ledger has the task's `at_least_ms`. False: it could not even ask, and has
+ * said why. */
 bool kept_lease_take(struct kept_lease *lease, uint64_t wait_ms, int *ret_exit_code);
 
 /* Readable when there is news; -1 unless the lease is asked for or held. */
@@ -62,8 +63,8 @@ bool kept_lease_next(struct kept_lease *lease, struct lease_news *ret_news);
  * lease can be taken again. */
 void kept_lease_give_back(struct kept_lease *lease);
 
-/* Extends the lease to `left_ms` from now, and leaves it to expire. The process has to exit next.
- * False: the extension is not confirmed, and the renewals go on. */
-bool kept_lease_leave(struct kept_lease *lease, uint64_t left_ms);
+/* Leaves the lease to expire. The process has to exit next. False: it has to be given back instead.
+ */
+bool kept_lease_leave(struct kept_lease *lease);
 
 #endif

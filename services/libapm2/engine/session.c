@@ -104,6 +104,13 @@ void apm2_session_extend_later(struct apm2_session *session)
     engine_unlock(session->engine);
 }
 
+void apm2_session_hold_at_least(struct apm2_session *session, uint64_t least_ms)
+{
+    engine_lock(session->engine);
+    session->least_ms = least_ms;
+    engine_unlock(session->engine);
+}
+
 int apm2_session_fd(struct apm2_session *session)
 {
     if (!session_enter(session, nullptr))

@@ -16,6 +16,7 @@ struct apm2_session {
     char space[ID_BYTES_MAX + 1];
     uint64_t ttl_ms;
     bool extends_later; /* apm2_session_extend_later */
+    uint64_t least_ms;  /* apm2_session_hold_at_least */
     enum apm2_reads reads;
 
     struct list calls;    /* under way */

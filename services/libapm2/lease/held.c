@@ -69,13 +69,14 @@ static void set_term(struct apm2_held *held, uint64_t span_ms, uint64_t latest_m
 
 void held_renew_now(struct apm2_held *held)
 {
+    const uint64_t ttl_ms = max_u64(held->ttl_ms, held->least_ms);
+    const bool is_claim = held->is_provisional && ttl_ms == held->ttl_ms; /* a renewal claims too */
     json_t *payload = lease_id_payload(&held->name);
 
-    if (!held->is_provisional)
-        (void)json_object_set_new(payload, "ttl_ms", json_integer((json_int_t)held->ttl_ms));
+    if (!is_claim)
+        (void)json_object_set_new(payload, "ttl_ms", json_integer((json_int_t)ttl_ms));
     held->renewal = lease_submit_event(
-        &held->task, held->is_provisional ? EVENT_LeaseClaimed : EVENT_LeaseRenewed, &held->name,
-        payload);
+        &held->task, is_claim ? EVENT_LeaseClaimed : EVENT_LeaseRenewed, &held->name, payload);
 }
 
 static void finish_renewal(struct apm2_held *held, uint64_t now_ms)
@@ -90,7 +91,7 @@ static void finish_renewal(struct apm2_held *held, uint64_t now_ms)
         held->lease = renewal->receipt.lease;
         set_term(held, held->ttl_ms, asked_ms + held->ttl_ms);
         held->is_provisional = held->is_refused = false;
-        held->claimed_ms = 0;
+        held->claimed_ms = held->least_ms = 0;
         held->n_renewals++;
     } else if (is_applied || request_had(renewal, OUTCOME_LEASE_LOST)) {
         held->is_lost = true;

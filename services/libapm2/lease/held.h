@@ -34,6 +34,7 @@ struct apm2_held {
     struct session_lease_use use;
 
     uint64_t ttl_ms, period_max_ms;
+    uint64_t least_ms; /* the next renewal is for this long, if that is longer than the ttl */
     struct lease_term term;
     bool is_provisional;
     uint64_t claimed_ms;

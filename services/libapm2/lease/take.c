@@ -258,6 +258,10 @@ static bool settle(struct take *take, const struct apm2_lease *lease, uint64_t l
     take->wants_full_ttl = take->state == TAKE_ASKING && take->ttl_ms > LEASE_LONG_TTL_MS &&
                            !take->session->extends_later;
     take->held = held_new(take->session, &grant);
+    /* A grant from the queue may have waited for us. */
+    if (grant.is_provisional || take->session->least_ms > grant.span_ms)
+        take->held->least_ms = take->session->least_ms;
+    take->shown.lacks_least = false;
     list_append(&take->held->watchers, &take->on_held.link);
     return enter(take, TAKE_SETTLING);
 }
@@ -419,7 +423,25 @@ static enum grant_verdict judge_grant(const struct take *take, uint64_t now_ms)
     };
     enum grant_verdict verdict = held->is_lost ? GRANT_OVER : lease_term_judge(&held->term, &facts);
 
-    return verdict == GRANT_READY && held_left_ms(held, now_ms) == 0 ? GRANT_OVER : verdict;
+    if (verdict != GRANT_READY)
+        return verdict;
+    if (held_left_ms(held, now_ms) == 0)
+        return GRANT_OVER;
+    return held->least_ms != 0 ? GRANT_EXTEND : GRANT_READY;
+}
+
+static bool give_up_short_grant(struct take *take, uint64_t now_ms)
+{
+    take->receipt = take->held->receipt;
+    take->outcome = lease_outcome_of(&take->receipt);
+    take->why = take->receipt.detail;
+    if (take->outcome != OUTCOME_APPLIED)
+        outcome_explain((uint8_t)take->outcome, nullptr, &take->why);
+    if (take->outcome == OUTCOME_LEASE_TTL_TOO_LONG)
+        take_name_longest_ttl(take);
+    take->shown.lacks_least = true;
+    take_back(take);
+    return go_on(take, now_ms);
 }
 
 /* Nobody may begin to work with a lease that has ended by this host's clock. */
@@ -427,6 +449,8 @@ static bool on_settling(struct take *take, uint64_t now_ms)
 {
     if (take->held->renewal != nullptr)
         return false;
+    if (take->held->least_ms != 0 && take->held->is_refused)
+        return give_up_short_grant(take, now_ms);
     switch (judge_grant(take, now_ms)) {
     case GRANT_READY:
         list_remove(&take->on_held.link);
