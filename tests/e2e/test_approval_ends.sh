@@ -56,6 +56,23 @@ vote 1 approve expired alice
 says VOTE_TOO_LATE
 [[ ! -e ran ]] || fail "a command ran without approval"
 
+# ---- a job that is restarted ----
+
+for signal in TERM HUP INT; do
+    start "$signal" "${ask[@]}" --request-id release-14 -- touch ran
+    asked "$signal"
+    [[ ${id[$signal]} == "${id[TERM]}" ]] || fail "the repeat has a request of its own"
+    is_in_state TERM pending
+    kill -"$signal" "${pid[$signal]}"
+    ends_with "$signal" $((128 + $(kill -l "$signal")))
+done
+is_in_state TERM withdrawn
+start unnamed "${ask[@]}" -- touch ran
+asked unnamed
+kill -TERM "${pid[unnamed]}"
+ends_with unnamed 143
+is_in_state unnamed withdrawn
+
 # ---- a request whose name says nothing ----
 
 id[plain]=ops/plain

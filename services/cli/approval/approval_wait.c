@@ -323,6 +323,13 @@ static enum apm_err decide(struct waiter *waiter, struct command_error *error)
 
 /* ---- giving up ---- */
 
+/* A service manager restarts a job by a signal. Only Ctrl-C says that the request is not wanted. */
+static bool may_be_repeated(const struct waiter *waiter)
+{
+    return has_option(waiter->invocation, OPTION_request_id) && waiter->heard != 0 &&
+           waiter->heard != SIGINT;
+}
+
 static enum apm_err part(struct waiter *waiter, struct command_error *error)
 {
     const char *program = waiter->invocation->program[0];
@@ -334,6 +341,8 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
             clock_boot_ms() + PARTING_MS + apm2_session_delay_ms(waiter->writer.session);
     if (waiter->approval != nullptr && is_at(waiter, "ended"))
         fate = "the request has ended";
+    else if (may_be_repeated(waiter))
+        fate = "the same command goes on with this request";
     else if (waiter->approval != nullptr)
         fate = call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_WITHDRAW},
                     &ignored) == APM_OK

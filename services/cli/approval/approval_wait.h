@@ -2,7 +2,8 @@
  * approval_wait - for `approval run`: asks, waits for the decision, and uses the approval.
  *
  * It outlasts outages. SIGINT, SIGTERM, SIGHUP, SIGQUIT and the end of --timeout withdraw the
- * request. When it returns, the session is closed and the signal mask is the caller's again.
+ * request; with --request-id, only the first and the last do. When it returns, the session is
+ * closed and the signal mask is the caller's again.
  */
 #ifndef APM2_CLI_APPROVAL_WAIT_H
 #define APM2_CLI_APPROVAL_WAIT_H
