@@ -174,6 +174,8 @@ static void judge_first(struct engine *engine, const struct failover_nodes *node
                             (seats->n == 1 && link_is_out_of_reach(first) &&
                              now_ms >= failover->turned_ms + RETRY_SILENCE_MS);
     failover->is_failing |= link_is_failing(first) && link_has_departed(first);
+    if (failover->is_failing || now_ms >= failover_silent_ms(failover, nodes))
+        seats_probe(seats);
     if (engine->is_only_node)
         failover->is_failing = failover->has_refused = false;
 }
@@ -277,6 +279,8 @@ static void work(struct engine *engine, struct engine_sleep *ret_sleep)
     bool has_work = !receive(engine);
 
     seats_maintain(&engine->panel->seats);
+    if (engine_seats(engine)->seated[engine_seats(engine)->first]->is_forgotten)
+        turn_to(engine, engine->node); /* sends again what the old connection has lost */
     tell_of_outage(engine);
     choose_node(engine); /* so that no step asks a node that has just refused */
     has_work |= !run_tasks(engine);

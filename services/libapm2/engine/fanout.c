@@ -137,6 +137,7 @@ static void time_out(struct fanout *fanout, uint32_t i, uint64_t now_ms)
     }
     seat->n_failures = seats_have(fanout->silent, i) ? seat->n_failures + 1 : 1;
     fanout->silent |= seat_bit(i);
+    seats_probe(seats_of(fanout));
     fanout->owner->engine->failover.is_failing |= fanout->n_seats == 1;
     if (seat->hold_ms == 0 && request_send(seat->request)) {
         seat->asked_ms = io_now_ms();

@@ -13,6 +13,10 @@ constexpr unsigned OBSERVE_MAX_MS = 250;
 /* A proxy may acknowledge bytes and drop them, and libzmq stops dialling after some errors. */
 constexpr unsigned STALLED_MS = 10000;
 constexpr unsigned STALLED_MAX_MS = 40000;
+/* A link that was heard within this time is not probed. */
+constexpr unsigned QUIET_MS = 1000;
+/* From a probe until a new connection is tried, and between two such trials. */
+constexpr unsigned TRIAL_AFTER_MS = 300;
 constexpr unsigned SLOWEST_BYTES_PER_MS = 8;
 constexpr unsigned ABANDONED_MS = 15000;
 constexpr unsigned CLOSED_MIN_MS = 1000;
@@ -62,8 +66,15 @@ bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_
     return true;
 }
 
+static void end_probe(struct link *link)
+{
+    scout_release(&link->trial, link->cluster);
+    link->probed_ms = 0;
+}
+
 void link_close(struct link *link)
 {
+    end_probe(link);
     apm2_client_close(&link->client);
     link->status = (struct connection_status){.state = CONNECTION_DIALING};
     link->changed_ms = 0;
@@ -146,17 +157,56 @@ static bool is_dead(const struct link *link, uint64_t now_ms)
            !link_is_receiving(link);
 }
 
+void link_probe(struct link *link)
+{
+    const struct apm2_cluster *cluster = link->cluster;
+
+    if (link->probed_ms != 0 || link_silence_ms(link) < QUIET_MS || cluster->is_lone_host ||
+        cluster->local_socket != nullptr)
+        return;
+    link->probed_ms = io_now_ms();
+    inquiry_hurry(client_inquiry(link->client));
+    client_follow(link->client);
+}
+
+/* True: the node answers on a new connection, and still not on this one. */
+static bool is_bypassed(struct link *link, uint64_t now_ms)
+{
+    const struct membership *members = &link->cluster->members;
+    const struct client_traffic *traffic = client_traffic(link->client);
+    const uint32_t index = member_index(members, link->node);
+    struct scout *trial = &link->trial;
+
+    if (!link_is_up(link) || traffic->heard_ms >= link->probed_ms || link_is_receiving(link) ||
+        index == members->n) {
+        end_probe(link);
+        return false;
+    }
+    /* A node that wakes answers both, in any order. */
+    if (trial->was_answered)
+        return now_ms >= trial->ended_ms + TRIAL_AFTER_MS + allowance_ms(link);
+    if (!scout_is_out(trial) && now_ms >= max_u64(link->probed_ms, trial->ended_ms) +
+                                              TRIAL_AFTER_MS + allowance_ms(link) +
+                                              traffic->unanswered_bytes / SLOWEST_BYTES_PER_MS)
+        scout_ask(trial, link->cluster, &members->cards[index]);
+    scout_turn(trial, link->cluster);
+    return false;
+}
+
 uint64_t link_maintain(struct link *link, uint64_t now_ms)
 {
+    link->is_forgotten = link->probed_ms != 0 && is_bypassed(link, now_ms);
     if (link->client != nullptr && link->closed_until_ms != 0) {
         link_close(link);
-    } else if (link->client != nullptr && is_dead(link, now_ms)) {
+    } else if (link->client != nullptr && (link->is_forgotten || is_dead(link, now_ms))) {
         uint64_t down_ms = link_is_up(link) ? 0 : link->changed_ms;
         link->n_stalls += link_is_up(link);
         link_close(link);
         link->changed_ms = down_ms;
         (void)link_open(link, false, nullptr);
     }
+    if (link->probed_ms != 0)
+        return now_ms + SCOUT_POLL_MS;
     if (link->client == nullptr || link_is_up(link))
         return CLOCK_NEVER;
     return now_ms + min_u64(OBSERVE_MIN_MS + (io_now_ms() - link->changed_ms) / 16, OBSERVE_MAX_MS);

@@ -2,7 +2,8 @@
  * link - a panel's connection to one node, and what has been observed of it.
  *
  * A link is opened when it is first needed, and kept however slow it is. It is replaced only when
- * the node's address or key has changed, or after a much longer silence than any round trip.
+ * the node's address or key has changed, after a much longer silence than any round trip, or if it
+ * stays silent while its node answers on a new connection, as when a NAT has forgotten it.
  */
 #ifndef APM2_LINK_H
 #define APM2_LINK_H
@@ -31,6 +32,9 @@ struct link {
     bool is_over_limit;
     bool lacks_descriptors;
     struct scout scout; /* finds out who else answers at the node's address */
+    uint64_t probed_ms; /* see link_probe; 0: the node has been heard since */
+    struct scout trial; /* the new connection of that probe */
+    bool is_forgotten;  /* the last link_maintain has replaced it after a probe */
 };
 
 bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_detail);
@@ -39,6 +43,9 @@ void link_close(struct link *link);
 bool link_check_card(struct link *link);
 /* Reads the connection's state. Returns true if it has come up. */
 bool link_observe(struct link *link);
+/* An answer is overdue. Asks a question that every node answers at once, and if the link stays
+ * silent, asks it on a new connection too. A slow node thus keeps its link and what was sent. */
+void link_probe(struct link *link);
 /* Replaces a dead connection. Returns when to observe it again. No reply may be in use. */
 uint64_t link_maintain(struct link *link, uint64_t now_ms);
 void link_hear(struct link *link, const struct apm2_reply *reply);

@@ -7,6 +7,7 @@ constexpr unsigned ASK_MAX_MS = 20000;
 
 static void end(struct scout *scout)
 {
+    scout->was_answered = scout->client != nullptr && client_traffic(scout->client)->heard_ms != 0;
     apm2_client_close(&scout->client);
     scout->ended_ms = io_now_ms();
 }

@@ -25,6 +25,7 @@ struct scout {
     struct io_greeting *greeting; /* nullptr: none is being fetched */
     struct apm2_client *client;   /* nullptr: no node is being asked */
     uint64_t asked_ms, ended_ms;
+    bool was_answered; /* by the node that it asked last */
     enum scout_finding finding;
 };
 

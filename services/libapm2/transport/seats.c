@@ -260,6 +260,12 @@ void seats_maintain(struct seats *seats)
            now_ms);
 }
 
+void seats_probe(const struct seats *seats)
+{
+    for (uint32_t i = 0; i < seats->n_links; i++)
+        link_probe(seats->links[i]);
+}
+
 uint32_t seats_clients(const struct seats *seats, struct apm2_client **ret_clients)
 {
     uint32_t n = 0;

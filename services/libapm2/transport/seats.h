@@ -43,6 +43,8 @@ void seats_sign_in(struct seats *seats, const struct apm2_key *key);
 void seats_release(struct seats *seats);
 /* Observes the links. Call it after each wait, and at `maintain_ms`. No reply may be in use. */
 void seats_maintain(struct seats *seats);
+/* An answer is overdue: see link_probe. A NAT forgets all connections at once. */
+void seats_probe(const struct seats *seats);
 /* Of the open links; at most IO_WAIT_MAX. */
 uint32_t seats_clients(const struct seats *seats, struct apm2_client **ret_clients);
 
