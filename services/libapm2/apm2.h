@@ -344,9 +344,8 @@ APM2_API bool apm2_lease_await(struct apm2_session *session, const char *resourc
  * database refuse lower ones: only that keeps out a process that was paused. */
 APM2_API uint64_t apm2_held_token(const struct apm2_held *held);
 /* For so long nobody else gets it. 0: it is lost. Does not wait. If somebody else releases it
- * (`apm2 lease release`), that shows after a quarter of the session's ttl, and others get it after
- * all of it; with `--now` at once. A key that holds more than ten leases for each second of the ttl
- * has to call this that often, or wait for the loss; otherwise it takes 25 ms for each lease. */
+ * (`apm2 lease release`), that normally shows after a third of the ttl, and always before others
+ * can get it; with `--now` they get it at once. */
 APM2_API uint64_t apm2_held_left_ms(const struct apm2_held *held);
 /* Asks the cluster whether it is in force now: for long work, before each step. False with error
  * LEASE_LOST: it is over. With any other error nobody knows. */

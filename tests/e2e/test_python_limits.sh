@@ -4,5 +4,6 @@
 . "$(dirname "$0")/python.sh"
 
 LEASES=1000 run_modules processes.Processes.test_many_leases_need_few_descriptors_and_threads
+run_modules recalls
 run_modules outage
 pass

@@ -138,7 +138,6 @@ bool apm2_call_take(struct apm2_session *session, const struct apm2_lease_option
 struct held_call {
     struct apm2_held *held;
     struct task_link on_held;
-    bool awaits_loss;
 };
 
 static struct apm2_held *subject_of(const struct apm2_call *call)
@@ -146,13 +145,12 @@ static struct apm2_held *subject_of(const struct apm2_call *call)
     return ((const struct held_call *)call->state)->held;
 }
 
-static void watch(struct apm2_call *call, struct apm2_held *held, bool awaits_loss)
+static void watch(struct apm2_call *call, struct apm2_held *held)
 {
     struct held_call *self = call->state;
 
-    *self = (struct held_call){held, {.task = &call->task}, awaits_loss};
+    *self = (struct held_call){held, {.task = &call->task}};
     held->n_references++;
-    held->n_loss_calls += awaits_loss;
     list_append(&held->watchers, &self->on_held.link);
 }
 
@@ -161,7 +159,6 @@ static void stop_watching(struct apm2_call *call)
     struct held_call *self = call->state;
 
     list_remove(&self->on_held.link);
-    self->held->n_loss_calls -= self->awaits_loss;
     held_unref(self->held);
 }
 
@@ -182,7 +179,7 @@ static void await_check(struct apm2_call *call, uint64_t now_ms)
     bool is_answered = request_is_done(call->request) && call->request->answer != nullptr;
 
     if (is_answered)
-        held_hear(subject_of(call), call->request->answer);
+        held_hear(subject_of(call), call->request);
     if (held_left_ms(subject_of(call), now_ms) == 0) {
         end_lost(call);
     } else if (request_is_done(call->request)) {
@@ -202,7 +199,7 @@ struct apm2_call *call_check(struct apm2_held *held, uint64_t timeout_ms, enum c
     uint64_t left_ms = held_left_ms(held, io_now_ms());
     struct apm2_call *call =
         call_new(held->session, mode, &check_kind, timeout_ms != 0 ? timeout_ms : left_ms);
-    watch(call, held, false);
+    watch(call, held);
     call->request = held_ask(held, &call->task);
     engine_unlock(held->session->engine);
     return call;
@@ -231,8 +228,7 @@ bool apm2_call_loss(struct apm2_held *held, struct apm2_call **ret_call,
     if (!session_enter(held->session, ret_detail))
         return false;
     struct apm2_call *call = call_new(held->session, CALL_PUBLIC, &loss_kind, CLOCK_NEVER);
-    watch(call, held, true);
-    task_soon(&held->task);
+    watch(call, held);
     engine_unlock(held->session->engine);
     return call_hand_out(call, ret_call);
 }

@@ -7,19 +7,8 @@
 #include "services/libapm2/engine/session.h"
 #include "services/libapm2/confirm/quorum_read.h"
 
-constexpr unsigned LOOKS_IN_TTL = 4;
-/* Between two looks of an engine, on average, at leases that the program has not asked about. */
-constexpr unsigned UNASKED_LOOK_MS = 25;
 /* A holder that is done by then saves the claim, and its release does not wait behind one. */
 constexpr unsigned CLAIM_DELAY_MS = 50;
-
-/* How many leases of the engine end with a session lease. */
-static uint64_t *n_in_sessions(const struct apm2_held *held)
-{
-    static const struct engine_part part = {sizeof(uint64_t), nullptr};
-
-    return engine_part(held->task.engine, &part);
-}
 
 static void tell_change(struct apm2_held *held)
 {
@@ -41,9 +30,17 @@ static void lose(struct apm2_held *held)
     stop(held);
 }
 
+/* Apart from the end of its session lease. */
+static uint64_t own_end_ms(const struct apm2_held *held)
+{
+    if (held->use.lease == nullptr)
+        return held->term.ends_ms;
+    return min_u64(held->term.ends_ms, held->seen_ms + held->use.lease->ttl_ms);
+}
+
 uint64_t held_left_ms(const struct apm2_held *held, uint64_t now_ms)
 {
-    uint64_t ends_ms = held->term.ends_ms;
+    uint64_t ends_ms = own_end_ms(held);
 
     if (held->use.lease != nullptr)
         ends_ms = min_u64(ends_ms, session_lease_ends_ms(held->use.lease));
@@ -89,6 +86,7 @@ static void finish_renewal(struct apm2_held *held, uint64_t now_ms)
         /* A second claim is applied, too, and changes nothing. */
         uint64_t asked_ms = held->claimed_ms != 0 ? held->claimed_ms : renewal->began_ms;
         held->lease = renewal->receipt.lease;
+        held->seen_ms = max_u64(held->seen_ms, asked_ms);
         set_term(held, held->ttl_ms, asked_ms + held->ttl_ms);
         held->is_provisional = held->is_refused = false;
         held->claimed_ms = held->least_ms = 0;
@@ -110,38 +108,50 @@ struct request *held_ask(const struct apm2_held *held, struct task *owner)
     return quorum_request(owner, "leases", lease_question_args(&held->name));
 }
 
-void held_hear(struct apm2_held *held, const char *answer)
+void held_hear(struct apm2_held *held, const struct request *look)
 {
-    json_t *body = answer_read(answer);
+    json_t *body = answer_read(look->answer);
     const json_t *token =
         json_object_get(json_array_get(json_object_get(body, "leases"), 0), "token");
 
     if (token == nullptr || json_integer_value(token) != (json_int_t)held->lease.token)
         lose(held);
+    else if (held_left_ms(held, io_now_ms()) > 0)
+        held->seen_ms = max_u64(held->seen_ms, look->began_ms);
     json_decref(body);
 }
 
-static void finish_look(struct apm2_held *held)
+static void finish_look(struct apm2_held *held, uint64_t now_ms)
 {
     struct request *look = held->look;
 
     held->look = nullptr;
+    held->next_look_ms = now_ms + lease_retry_ms(held->use.lease->ttl_ms);
     if (look->answer != nullptr)
-        held_hear(held, look->answer);
+        held_hear(held, look);
     request_free(&look);
 }
 
-/* CLOCK_NEVER: its own renewals tell. A program that has not asked is looked after too, because
- * apm2_held_left_ms does not wait, and its first answer after a pause has to be true as well. */
+static void consult_list(struct apm2_held *held)
+{
+    const struct member_list *list = &held->use.lease->members;
+
+    if (list->listed_ms > held->seen_ms && member_list_shows(list, held->token))
+        held->seen_ms = list->listed_ms;
+}
+
+/* CLOCK_NEVER: its own renewals tell. One of many asks only if the list lacks it, or is late. */
 static uint64_t look_ms(const struct apm2_held *held)
 {
     if (held->use.lease == nullptr || held->look != nullptr)
         return CLOCK_NEVER;
-    uint64_t period_ms = held->use.lease->ttl_ms / LOOKS_IN_TTL;
-    uint64_t round_ms = (*n_in_sessions(held)) * UNASKED_LOOK_MS;
-    bool is_asked = held->wants_look || held->n_loss_calls > 0;
+    const struct member_list *list = &held->use.lease->members;
+    const uint64_t n_periods = list->listed_ms > held->seen_ms ? 0
+                               : member_list_is_used(list)     ? 2
+                                                               : 1;
 
-    return held->looked_ms + (is_asked || period_ms > round_ms ? period_ms : round_ms);
+    return max_u64(held->seen_ms + n_periods * held->use.lease->ttl_ms / MEMBER_LOOKS_IN_TTL,
+                   held->next_look_ms);
 }
 
 /* ---- the task ---- */
@@ -155,12 +165,11 @@ static void keep(struct apm2_held *held, uint64_t now_ms)
 {
     if (now_ms >= renew_ms(held))
         held_renew_now(held);
-    if (now_ms >= look_ms(held)) {
+    if (held->use.lease != nullptr)
+        consult_list(held);
+    if (now_ms >= look_ms(held))
         held->look = held_ask(held, &held->task);
-        held->looked_ms = now_ms;
-        held->wants_look = false;
-    }
-    task_at(&held->task, min_u64(held->term.ends_ms, min_u64(renew_ms(held), look_ms(held))));
+    task_at(&held->task, min_u64(own_end_ms(held), min_u64(renew_ms(held), look_ms(held))));
 }
 
 static void step(struct task *task, uint64_t now_ms)
@@ -174,7 +183,7 @@ static void step(struct task *task, uint64_t now_ms)
     if (!has_run_out && request_is_done(held->renewal))
         finish_renewal(held, now_ms);
     if (request_is_done(held->look))
-        finish_look(held);
+        finish_look(held, now_ms);
     if (held->is_lost || has_run_out || (held->use.lease != nullptr && held->use.lease->is_over))
         lose(held);
     else if (held->is_in_use)
@@ -197,11 +206,13 @@ struct apm2_held *held_new(struct apm2_session *session, const struct held_grant
                                .period_max_ms = grant->period_max_ms,
                                .is_provisional = grant->is_provisional,
                                .claimed_ms = grant->claimed_ms,
-                               .looked_ms = io_now_ms()};
+                               .seen_ms = grant->seen_ms};
     uint64_t span_ms = grant->span_ms;
     if (grant->session_lease != nullptr) {
         session_lease_share(grant->session_lease, &held->task, &held->use);
-        (*n_in_sessions(held))++;
+        member_list_add(&grant->session_lease->members, grant->name);
+        if (member_list_is_used(&grant->session_lease->members))
+            task_at(&grant->session_lease->task, grant->session_lease->members.next_ms);
         if (span_ms < grant->ttl_ms)
             span_ms = min_u64(span_ms, grant->session_lease->ttl_ms);
     }
@@ -238,7 +249,7 @@ static void let_go(struct apm2_held *held)
     held->is_released = true;
     list_remove(&held->link);
     if (held->use.lease != nullptr)
-        (*n_in_sessions(held))--;
+        member_list_remove(&held->use.lease->members);
     session_lease_leave(&held->use);
     stop(held);
 }
@@ -311,17 +322,10 @@ const uint8_t *apm2_held_id(const struct apm2_held *held)
 
 uint64_t apm2_held_left_ms(const struct apm2_held *held)
 {
-    /* The handle is const for the program; what the engine knows of the lease is not. */
-    struct apm2_held *self = (struct apm2_held *)held;
-
-    if (!session_enter(self->session, nullptr))
+    if (!session_enter(held->session, nullptr))
         return 0;
-    uint64_t left_ms = held_left_ms(self, io_now_ms());
-    if (left_ms > 0) {
-        self->wants_look = true;
-        task_at(&self->task, look_ms(self));
-    }
-    engine_unlock(self->session->engine);
+    uint64_t left_ms = held_left_ms(held, io_now_ms());
+    engine_unlock(held->session->engine);
     return left_ms;
 }
 

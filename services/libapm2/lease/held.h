@@ -2,7 +2,8 @@
  * held - a lease that was granted: renews it, and notices when it is lost.
  *
  * A standalone lease is renewed by itself. Any other lasts as long as its session lease, and is
- * only looked up now and then, because somebody may have released it alone.
+ * looked up now and then, because somebody may have recalled it alone. A recall keeps others out
+ * for the session's ttl, so the lease is certain only for that long after it was last seen.
  */
 #ifndef APM2_LIBAPM2_HELD_H
 #define APM2_LIBAPM2_HELD_H
@@ -18,6 +19,7 @@ struct held_grant {
     uint64_t ttl_ms;                     /* that a renewal asks for */
     uint64_t period_max_ms;              /* between two renewals */
     uint64_t span_ms, latest_ms;         /* as in lease_news_times */
+    uint64_t seen_ms;                    /* it was in force then or later */
     bool is_provisional;                 /* from the queue, and to be claimed */
     uint64_t claimed_ms;                 /* a claim of this time may have met it already; or 0 */
 };
@@ -45,9 +47,8 @@ struct apm2_held {
     bool is_paused;
 
     struct request *look;
-    uint64_t looked_ms;
-    bool wants_look;       /* the program has asked how much time is left */
-    uint32_t n_loss_calls; /* that wait for its loss */
+    uint64_t seen_ms;      /* it was in force at this time or later */
+    uint64_t next_look_ms; /* at the earliest */
 
     bool is_in_use; /* until then, a late renewal may show that it has not ended after all */
     bool is_lost;
@@ -65,8 +66,8 @@ void held_pause(struct apm2_held *held, bool is_paused);
 uint64_t held_left_ms(const struct apm2_held *held, uint64_t now_ms);
 /* Asks f + 1 validators for the lease on the resource. */
 struct request *held_ask(const struct apm2_held *held, struct task *owner);
-/* Takes the answer in: the lease is lost if it is not there. */
-void held_hear(struct apm2_held *held, const char *answer);
+/* Takes that request's answer in: the lease is lost if it is not there. */
+void held_hear(struct apm2_held *held, const struct request *look);
 
 /* These end the lease and drop the owner's reference. `report` may be nullptr. */
 void held_release(struct apm2_held **held, struct release_report *report);

@@ -38,6 +38,7 @@ void session_lease_end(struct session_lease *lease)
     list_remove(&lease->on_held.link);
     take_free(&lease->take);
     held_take_back(&lease->held);
+    member_list_release(&lease->members);
     tasks_soon(&lease->users);
     free_if_unused(lease);
 }
@@ -84,8 +85,12 @@ static void step(struct task *task, uint64_t now_ms)
 
     if (lease->take != nullptr && lease->take->state == TAKE_DONE)
         collect(lease);
-    if (!lease->is_over && !has_purpose(lease, now_ms))
+    if (lease->is_over)
+        return;
+    if (!has_purpose(lease, now_ms))
         session_lease_end(lease);
+    else if (member_list_step(&lease->members, task, lease->ttl_ms))
+        tasks_soon(&lease->users);
 }
 
 static struct session_lease *begin(struct apm2_session *session,

@@ -8,7 +8,7 @@
 #ifndef APM2_LIBAPM2_SESSION_LEASE_H
 #define APM2_LIBAPM2_SESSION_LEASE_H
 
-#include "services/libapm2/lease/lease_event.h"
+#include "services/libapm2/lease/member_list.h"
 #include "services/libapm2/lease/take_rules.h"
 
 struct session_lease {
@@ -18,7 +18,8 @@ struct session_lease {
     uint64_t number;
     struct lease_name name;
     uint64_t ttl_ms, scope_bytes;
-    struct list users; /* they run when it is granted and when it is over */
+    struct list users; /* they run when it is granted, after each list, and when it is over */
+    struct member_list members;
 
     struct take *take;      /* until it is granted */
     struct apm2_held *held; /* from then until it is over */

@@ -241,6 +241,15 @@ static uint64_t granted_ttl_ms(const struct take *take)
     return lease_provisional_ms(take->asked_ttl_ms, genesis->parameters.time_ahead_max_ms);
 }
 
+/* The validators' report of a grant from the queue ends with the session lease at the latest. */
+static uint64_t seen_ms_of(const struct take *take, uint64_t latest_ms)
+{
+    const bool is_reported = take->state == TAKE_QUEUED && take->queue->claim == nullptr;
+
+    return minus_u64(latest_ms,
+                     min_u64(granted_ttl_ms(take), is_reported ? take->ttl_ms : CLOCK_NEVER));
+}
+
 static bool settle(struct take *take, const struct apm2_lease *lease, uint64_t latest_ms,
                    uint64_t claimed_ms)
 {
@@ -251,6 +260,7 @@ static bool settle(struct take *take, const struct apm2_lease *lease, uint64_t l
                                      .period_max_ms = take->period_max_ms,
                                      .span_ms = granted_ttl_ms(take),
                                      .latest_ms = latest_ms,
+                                     .seen_ms = seen_ms_of(take, latest_ms),
                                      .is_provisional = take->type == EVENT_LeaseAwaited,
                                      .claimed_ms = claimed_ms};
 
