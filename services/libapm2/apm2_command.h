@@ -263,6 +263,9 @@ void apm2_held_state(const struct apm2_held *held, struct apm2_held_state *ret_s
 /* Frees the handle and leaves the lease to expire. */
 void apm2_held_leave(struct apm2_held **held);
 
+/* The id of the lease on this resource, if the process belongs to the job of its `lease hold`. */
+bool apm2_grant_of_job(const char *space, const char *resource, uint8_t ret_id[APM2_HASH_BYTES]);
+
 /* ---- following a watch ---- */
 
 /* In numbers of records; all 0 until the watch has begun. */

@@ -90,8 +90,10 @@ struct apm2_change {
     bool is_delete; /* an object that does not exist may be deleted */
     const void *value;
     size_t value_size;
-    const char *lease;       /* the object ends with the lease of this resource; NULL: never */
-    const uint8_t *lease_id; /* that lease's id; NULL: the lease that is held now */
+    const char *lease; /* the object ends with the lease of this resource; NULL: never */
+    /* That lease's id. NULL: the session's one handle for the resource, or else the lease of the
+     * `apm2 lease hold` that runs the program; without either, the call fails with LEASE_LOST. */
+    const uint8_t *lease_id;
 };
 
 /* For `lease` and `lease_id`. Both live as long as the handle. */

@@ -120,7 +120,7 @@ int cmd_object_change(const struct invocation *invocation)
     bool is_read = write_terms_read(invocation, &plan.terms, &error) == APM_OK &&
                    read_json(invocation->args[0], &json, &error) == APM_OK &&
                    read_plan(json, &plan, &error) == APM_OK;
-    int code = is_read ? object_write_transaction(invocation, &plan.transaction)
+    int code = is_read ? object_write_transaction(invocation, &plan.transaction, &plan.terms)
                        : say_error(invocation, &error);
     for (size_t i = 0; i < N_ELEMENTS(plan.values); i++)
         buf_release(&plan.values[i]);

@@ -47,10 +47,35 @@ static bool is_meant(const struct lease_call *call, const json_t *lease, uint64_
            (call->grant[0] == 0 || strcmp(call->grant, json_text(lease, "id")) == 0);
 }
 
+/* A later run may have the same holder, so that name alone means this run's grant, if it has one.
+ */
+static enum apm_err check_own_run(const struct lease_call *call, const struct grant_place *place,
+                                  const json_t *lease, struct command_error *error)
+{
+    char own[GRANT_ID_BYTES];
+
+    if (has_option(call->invocation, OPTION_token) || call->grant[0] != 0)
+        return APM_OK;
+    const enum grant_match match = grant_find(place, json_text(lease, "holder"), own);
+    if (match == GRANT_UNKNOWN ||
+        (match == GRANT_FOUND && strcmp(own, json_text(lease, "id")) == 0))
+        return APM_OK;
+    if (match == GRANT_UNCLEAR)
+        return grant_fail_unclear(call->invocation, place, "--token or --lease-id", error);
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "LEASE_LOST: your lease on %s has ended, and it is leased to %s again; if "
+                       "that grant is meant, name it with --token %llu",
+                       call->resource, holder_label_of(lease).text,
+                       (unsigned long long)json_u64(lease, "token"));
+    command_hint(error, "apm2 lease get %s%s", call->resource,
+                 namespace_flag(call->invocation).text);
+    return error->err;
+}
+
 /* --holder and --token. The event carries the id that was found, so a lease that changes hands in
  * between is safe, too. */
 static enum apm_err find_grant(struct lease_call *call, enum event_type type,
-                               struct command_error *error)
+                               const struct grant_place *place, struct command_error *error)
 {
     json_t *lease = nullptr;
     uint64_t token = 0;
@@ -70,12 +95,14 @@ static enum apm_err find_grant(struct lease_call *call, enum event_type type,
                            "that you named",
                            call->resource, holder_label_of(lease).text,
                            (unsigned long long)json_u64(lease, "token"));
-    else
-        (void)snprintf(call->grant, sizeof(call->grant), "%s", json_text(lease, "id"));
     if (err != APM_OK)
         command_hint(error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
     if (err != APM_OK && lease != nullptr && type == EVENT_LeaseReleased)
         recall_hint(call, json_text(lease, "holder"), json_text(lease, "id"), error);
+    if (err == APM_OK)
+        err = check_own_run(call, place, lease, error);
+    if (err == APM_OK)
+        (void)snprintf(call->grant, sizeof(call->grant), "%s", json_text(lease, "id"));
     json_decref(lease);
     return err;
 }
@@ -92,21 +119,15 @@ static enum apm_err name_grant(struct lease_call *call, enum event_type type,
         memcpy(call->grant, id.text, sizeof(id.text));
     }
     if (has_option(call->invocation, OPTION_holder) || has_option(call->invocation, OPTION_token))
-        return find_grant(call, type, error);
+        return find_grant(call, type, place, error);
     if (given != nullptr)
         return APM_OK;
-    enum grant_match match = grant_recall(place, call->grant);
+    enum grant_match match = grant_find(place, nullptr, call->grant);
     if (match == GRANT_FOUND)
         return APM_OK;
     if (match == GRANT_UNKNOWN)
         return ask_which(call, error);
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "LEASE_LOST: \"%s\" was leased to one holder and then to another by "
-                       "commands of this user: the first lease has ended; if the present one is "
-                       "meant, name it with --holder, --token or --lease-id",
-                       call->resource);
-    command_hint(error, "apm2 lease get %s --json", call->resource);
-    return error->err;
+    return grant_fail_unclear(call->invocation, place, "--token or --lease-id", error);
 }
 
 /* Also when no outcome came in time: the lease may still be granted. */
@@ -116,21 +137,21 @@ static void remember(const struct lease_call *call, const struct grant_place *pl
     bool is_held = lease_call_is_applied(call) && !lease_call_is_over(call);
 
     if ((is_held || is_open) &&
-        !grant_remember(place, call->grant, call->invocation->option[OPTION_holder]))
+        !grant_remember(place, call->grant, call->invocation->option[OPTION_holder], is_open))
         (void)fprintf(stderr,
                       "apm2: the grant could not be remembered: give --lease-id %s to the "
                       "commands that renew or release it\n",
                       call->grant);
 }
 
-static void forget(const struct lease_call *call, const struct grant_place *place)
+static void note_end(const struct lease_call *call, const struct grant_place *place)
 {
     const struct batch *batch = lease_call_batch(call);
     bool is_lost = batch->state == BATCH_FINAL && batch->codes[0] == OUTCOME_LEASE_LOST;
     bool is_released = call->type == EVENT_LeaseReleased && lease_call_is_applied(call);
 
     if (is_lost || is_released)
-        grant_forget(place, call->grant);
+        grant_note_end(place, call->grant);
 }
 
 /* Whoever got a lease by a command says with another that its work is done. Anybody else's work may
@@ -148,7 +169,7 @@ static int recall(struct lease_call *call, const struct grant_place *place)
         return say_error(call->invocation, &error);
     if (!recall_is_done(call))
         return lease_call_report(call);
-    (void)grant_remember(place, call->grant, "");
+    (void)grant_remember(place, call->grant, "", true);
     return recall_report(call);
 }
 
@@ -192,7 +213,7 @@ static int submit(struct lease_call *call, const struct grant_place *place, enum
     if (type == EVENT_LeaseIssued)
         remember(call, place);
     else
-        forget(call, place);
+        note_end(call, place);
     int code = lease_call_report(call);
     submit_say_request(call->invocation, &call->session, lease_call_batch(call));
     return code;
@@ -209,7 +230,7 @@ int lease_submit(const struct invocation *invocation, enum event_type type, json
         return say_error(invocation, &error);
     }
     call.session.plan.is_for_renewal = type != EVENT_LeaseIssued; /* a release is served too */
-    struct grant_place place = grant_place_of(&call);
+    struct grant_place place = grant_place_of(&call.session.plan, call.space, call.resource);
     if (type != EVENT_LeaseIssued && name_grant(&call, type, &place, &error) != APM_OK)
         code = say_error(invocation, &error);
     else if (type == EVENT_LeaseReleased && may_be_in_use(&call, &place))

@@ -10,6 +10,9 @@
 #include "common/platform/os/mem.h"
 
 constexpr unsigned PATH_BYTES = 64;
+constexpr unsigned PID_BITS = 22;
+/* In /proc/PID/stat, from the state on. */
+constexpr unsigned FIELDS_BEFORE_START = 19;
 
 void pid_list_add(struct pid_list *list, pid_t pid)
 {
@@ -49,11 +52,12 @@ static bool is_proc_ours(void)
 struct process_state {
     char letter; /* 0: there is no such process */
     pid_t parent;
+    uint64_t start_ticks; /* since the boot */
 };
 
 static struct process_state state_of(pid_t pid)
 {
-    char path[PATH_BYTES], text[256] = "";
+    char path[PATH_BYTES], text[512] = "";
 
     (void)snprintf(path, sizeof(path), "/proc/%ld/stat", (long)pid);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -65,7 +69,24 @@ static struct process_state state_of(pid_t pid)
     const char *end = strrchr(text, ')');
     if (end == nullptr || strlen(end) < sizeof(") S 1"))
         return (struct process_state){0};
-    return (struct process_state){end[2], pid_of(end + 3)};
+    const char *start = end + 1;
+    for (unsigned i = 0; start != nullptr && i < FIELDS_BEFORE_START; i++)
+        start = strchr(start + 1, ' ');
+    return (struct process_state){end[2], pid_of(end + 3),
+                                  start != nullptr ? strtoull(start, nullptr, 10) : 0};
+}
+
+size_t process_tree_ancestors(uint64_t *ret_marks, size_t capacity)
+{
+    pid_t pid = is_proc_ours() ? getpid() : 0;
+    size_t n = 0;
+
+    while (n < capacity && pid > 0 && getsid(pid) == getsid(0)) {
+        const struct process_state state = state_of(pid);
+        ret_marks[n++] = state.start_ticks << PID_BITS | (uint64_t)pid;
+        pid = state.parent;
+    }
+    return n;
 }
 
 bool process_tree_is_stopped(pid_t pid)

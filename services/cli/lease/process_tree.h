@@ -8,6 +8,7 @@
 #define APM2_CLI_PROCESS_TREE_H
 
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 /* All zero is the empty list. */
@@ -22,6 +23,10 @@ void pid_list_release(struct pid_list *list);
 
 /* Appends the children of all its threads, including those that wait to be reaped. */
 void process_tree_add_children(pid_t parent, struct pid_list *list);
+
+/* This process, its parent and so on, within its session. Each gets a number that no later process
+ * with its pid has. Returns how many. */
+size_t process_tree_ancestors(uint64_t *ret_marks, size_t capacity);
 
 bool process_tree_is_stopped(pid_t pid);
 

@@ -6,6 +6,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/text.h"
 #include "common/pure/governance/rules.h"
+#include "services/cli/lease/grant_memory.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/full_room.h"
@@ -230,22 +231,49 @@ static void report(const struct object_writer *writer, const char *name, const c
     submit_say_request(writer->invocation, &writer->submit, &batch);
 }
 
+/* Without --lease-id, --lease means the caller's own grant: the lease in force may be a
+ * successor's by now. */
+static enum apm_err find_own_grant(const struct object_writer *writer, struct write_terms *terms,
+                                   struct command_error *error)
+{
+    const char *space = writer->invocation->option[OPTION_namespace];
+    char id[GRANT_ID_BYTES];
+
+    if (terms->lease == nullptr || terms->has_lease_id)
+        return APM_OK;
+    const struct grant_place place = grant_place_of(
+        &writer->submit.plan, space != nullptr ? space : NAMESPACE_KERNEL, terms->lease);
+    const enum grant_match match = grant_find(&place, nullptr, id);
+    if (match == GRANT_UNCLEAR)
+        return grant_fail_unclear(writer->invocation, &place, "--lease-id", error);
+    if (match == GRANT_FOUND && text_hex_read(id, sizeof(terms->lease_id), terms->lease_id))
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "LEASE_LOST: neither `lease hold` nor this user's `lease issue` has given "
+                       "this command a lease on \"%s\"; name the grant with --lease-id",
+                       terms->lease);
+    command_hint(error, "apm2 lease get %s --json%s", terms->lease,
+                 namespace_flag(writer->invocation).text);
+    return error->err;
+}
+
 static int run(const struct invocation *invocation, const struct apm2_transaction *transaction,
-               const char *name, const char *done)
+               struct write_terms *terms, const char *name, const char *done)
 {
     struct command_error error = {0};
     struct object_writer writer;
 
     if (object_writer_open(invocation, &writer, &error) == APM_OK &&
+        find_own_grant(&writer, terms, &error) == APM_OK &&
         object_writer_change(&writer, *transaction, &error) == APM_OK)
         report(&writer, name, done);
     return object_writer_close(&writer, &error);
 }
 
 int object_write_transaction(const struct invocation *invocation,
-                             const struct apm2_transaction *transaction)
+                             const struct apm2_transaction *transaction, struct write_terms *terms)
 {
-    return run(invocation, transaction, nullptr, "changed");
+    return run(invocation, transaction, terms, nullptr, "changed");
 }
 
 int object_write_one(const struct invocation *invocation, struct apm2_change change)
@@ -263,7 +291,8 @@ int object_write_one(const struct invocation *invocation, struct apm2_change cha
                                                  .n_expectations = terms.has_condition,
                                                  .changes = &change,
                                                  .n_changes = 1};
-    return run(invocation, &transaction, change.name, change.is_delete ? "deleted" : "stored");
+    return run(invocation, &transaction, &terms, change.name,
+               change.is_delete ? "deleted" : "stored");
 }
 
 int object_write_step(const struct invocation *invocation, struct apm2_step step)
@@ -276,7 +305,8 @@ int object_write_step(const struct invocation *invocation, struct apm2_step step
 
     if (write_terms_read(invocation, &terms, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (object_writer_open(invocation, &writer, &error) != APM_OK)
+    if (object_writer_open(invocation, &writer, &error) != APM_OK ||
+        find_own_grant(&writer, &terms, &error) != APM_OK)
         return object_writer_close(&writer, &error);
     step.size = sizeof(step);
     step.space = invocation->option[OPTION_namespace];

@@ -22,9 +22,10 @@ struct write_terms {
                                             struct write_terms *ret_terms,
                                             struct command_error *ret_error);
 
+/* Without --lease-id, the functions for whole commands fill in these bytes. */
 static inline const uint8_t *write_terms_lease_id(const struct write_terms *terms)
 {
-    return terms->has_lease_id ? terms->lease_id : nullptr;
+    return terms->lease != nullptr ? terms->lease_id : nullptr;
 }
 
 struct object_writer {
@@ -59,7 +60,7 @@ int object_writer_close(struct object_writer *writer, const struct command_error
 
 /* Whole commands, which print the revision and return the exit code. */
 int object_write_transaction(const struct invocation *invocation,
-                             const struct apm2_transaction *transaction);
+                             const struct apm2_transaction *transaction, struct write_terms *terms);
 int object_write_one(const struct invocation *invocation, struct apm2_change change);
 int object_write_step(const struct invocation *invocation, struct apm2_step step);
 

@@ -7,6 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "services/libapm2/cluster/build_objects.h"
 #include "services/libapm2/api/call.h"
+#include "services/libapm2/api/own_grant.h"
 #include "services/libapm2/confirm/quorum_read.h"
 
 constexpr unsigned WRITE_TIMEOUT_MS = 30000;
@@ -188,6 +189,34 @@ static char *describe_expectation(const struct apm2_transaction *transaction)
                                             (unsigned long long)only->revision);
 }
 
+static bool lacks_grant(const struct apm2_change *change)
+{
+    return !change->is_delete && change->lease != nullptr && change->lease_id == nullptr;
+}
+
+/* As transaction_event, with the session's own grant in each change that names none. */
+static struct apm2_event *event_on_own_grants(const struct apm2_session *session, const char *space,
+                                              const struct apm2_transaction *transaction,
+                                              struct apm2_error_detail *ret_detail)
+{
+    UNCLEARED struct apm2_change changes[APM2_LARGE_CHANGES_MAX];
+    UNCLEARED uint8_t ids[APM2_LARGE_CHANGES_MAX][APM2_HASH_BYTES];
+    struct apm2_transaction completed = {0};
+
+    memcpy(&completed, transaction, min_u64(transaction->size, sizeof(completed)));
+    if (completed.n_changes <= N_ELEMENTS(changes)) /* else it is refused below */
+        completed.changes = changes;
+    for (uint32_t i = 0; completed.changes == changes && i < completed.n_changes; i++) {
+        changes[i] = transaction->changes[i];
+        if (!lacks_grant(&changes[i]))
+            continue;
+        if (!own_grant_find(session, space, changes[i].lease, ids[i], ret_detail))
+            return nullptr;
+        changes[i].lease_id = ids[i];
+    }
+    return transaction_event(session->engine->cluster, space, &completed, ret_detail);
+}
+
 struct apm2_call *call_change(struct apm2_session *session,
                               const struct apm2_transaction *transaction, enum call_mode mode,
                               struct apm2_error_detail *ret_detail)
@@ -198,9 +227,8 @@ struct apm2_call *call_change(struct apm2_session *session,
         return nullptr;
     const struct write_terms terms = {mode, transaction->timeout_ms, transaction->request_id};
     const char *space = transaction->space != nullptr ? transaction->space : session->space;
-    struct apm2_call *call = start_event(
-        session, transaction_event(session->engine->cluster, space, transaction, ret_detail),
-        &terms);
+    struct apm2_call *call =
+        start_event(session, event_on_own_grants(session, space, transaction, ret_detail), &terms);
     if (call != nullptr)
         write_of(call)->expected = describe_expectation(transaction);
     engine_unlock(session->engine);
@@ -215,8 +243,13 @@ struct apm2_call *call_step(struct apm2_session *session, const struct apm2_step
         return nullptr;
     const struct write_terms terms = {mode, options->timeout_ms, options->request_id};
     const char *space = options->space != nullptr ? options->space : session->space;
-    struct apm2_call *call =
-        start_step(session, step_event_json(space, options, ret_detail), &terms, ret_detail);
+    struct apm2_step step = *options;
+    struct apm2_call *call = nullptr;
+    uint8_t id[APM2_HASH_BYTES];
+    if (step.lease != nullptr && step.lease_id == nullptr)
+        step.lease_id = id;
+    if (step.lease_id != id || own_grant_find(session, space, step.lease, id, ret_detail))
+        call = start_step(session, step_event_json(space, &step, ret_detail), &terms, ret_detail);
     engine_unlock(session->engine);
     return call;
 }

@@ -7,7 +7,7 @@ import time
 
 import apm2
 import apm2_proof
-from support import BRIEF_TTL_S, PATIENCE_S, Case
+from support import BRIEF_TTL_S, PATIENCE_S, TTL_S, Case
 
 ORDER = {"sku": "ABC-1234", "cents": 5}
 
@@ -111,15 +111,29 @@ class Objects(Case):
         self.assert_fails("LEASE_LOST", self.objects.put, self.name, "late", lease=lease)
         self.assert_fails("LEASE_LOST", self.objects.put, self.name, "late", lease=self.name)
 
+    def test_the_name_of_a_lease_means_the_sessions_own_grant(self):
+        late = self.other.lease(self.name)
+        self.objects.put(self.name, "first", lease=self.name)
+        self.take_away()
+        with apm2.connect(ttl=TTL_S) as session, session.lease(self.name):
+            self.assert_fails("LEASE_LOST", self.objects.put, self.name, "late", lease=self.name)
+        with self.other.lease(self.name):
+            self.assert_fails("LEASE_LOST", self.objects.put, self.name, "whose", lease=self.name)
+            self.assert_fails("LEASE_LOST", late.release)
+            self.objects.put(self.name, "second", lease=self.name)
+        with apm2.connect(ttl=TTL_S) as session, session.lease(self.name):
+            self.assert_fails("LEASE_LOST", self.objects.put, self.name, "late", lease=self.name)
+
     def test_nothing_lingers_on_an_idle_chain(self):
         ttl_ms = 1000 * BRIEF_TTL_S
+        put = {"name": self.name, "value": "01", "lease": self.name}
         self.other.apply("LeaseIssued", resource=self.name, holder="gone", ttl_ms=ttl_ms)
-        self.objects.put(self.name, "address", lease=self.name)
+        self.other.apply("ObjectsChanged", changes=[put])
         with self.objects.watch(self.name, start="oldest") as watch:
             self.assertEqual(next(watch)["change"], "put")
             self.assertEqual(watch.next(PATIENCE_S)["change"], "expired")
         self.other.apply("LeaseIssued", resource=self.name, holder="gone", ttl_ms=ttl_ms)
-        self.objects.put(self.name, "unwatched", lease=self.name)
+        self.other.apply("ObjectsChanged", changes=[put])
         self.until(lambda: self.objects.get(self.name) is None, "the object's end")
 
     def test_steps_are_read_and_watched_with_their_state(self):

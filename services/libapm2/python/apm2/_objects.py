@@ -109,7 +109,7 @@ def _hex(value: object) -> str:
 
 
 def _lease_fields(lease: BaseLease | str | None) -> dict[str, bytes | None]:
-    """A Lease stands for its own grant, and a resource's name for whichever grant holds it."""
+    """A Lease stands for its own grant, and the library finds that of a resource's name."""
     if not isinstance(lease, BaseLease):
         return {"lease": _values.optional_text(lease, "lease")}
     with lease._lost_if_closed():
