@@ -30,6 +30,7 @@ cli_sources = files(
   'commands/cmd_consensus_accept_clock.c',
   'host/host_database.c', 'host/host_setup.c', 'host/host_start.c', 'host/host_upgrade.c',
   'host/joiner.c', 'host/joiner_follow.c', 'host/node_card.c', 'host/settings_file.c',
+  'lease/fence_host.c',
   'lease/file_fence.c', 'lease/grant_memory.c', 'lease/guard.c', 'lease/hold.c', 'lease/hold_board.c',
   'lease/hold_times.c', 'lease/inherited.c', 'lease/job_watch.c', 'lease/kept_lease.c', 'lease/process_tree.c',
   'lease/keeper.c', 'lease/lease_call.c', 'lease/lease_selection.c', 'lease/lease_submit.c', 'lease/lease_text.c',

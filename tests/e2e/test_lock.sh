@@ -35,6 +35,10 @@ code=$?
 ((code == 7)) || fail "lease hold: exit $code: $(<held)"
 (($(<token) > old_token)) || fail "the token $(<token) follows $old_token"
 expect 75 apm2 fence run shared --token "$old_token" -- true
+for variable in APM2_LEASE_NAMESPACE APM2_LEASE_CLUSTER; do
+    expect 1 env "$variable=other" "$APM2_BIN" fence run shared --token "$(<token)" -- true
+    says "is for leases .* other"
+done
 
 # ---- an expiry ----
 

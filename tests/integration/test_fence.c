@@ -36,14 +36,22 @@ static const char *run(PGconn *session, const char *sql)
     return state;
 }
 
-static void setup(void)
+static void install(PGconn *session)
 {
     struct buf sql;
-    pg_fresh_database(&pg, DATABASE);
+
     ck_assert_int_eq(file_read(FENCE_SQL, 65536, &sql), APM_OK);
-    pg_exec(&pg, DATABASE, buf_str(&sql), nullptr);
-    pg_exec(&pg, DATABASE, buf_str(&sql), nullptr); /* again, as after an upgrade */
+    for (int i = 0; i < 2; i++) /* again, as after an upgrade */
+        ck_assert_msg(run(session, buf_str(&sql))[0] == 0, "%s", PQerrorMessage(session));
     buf_release(&sql);
+}
+
+static void setup(void)
+{
+    pg_fresh_database(&pg, DATABASE);
+    PGconn *session = open_session(nullptr);
+    install(session);
+    PQfinish(session);
     pg_exec(&pg, DATABASE, "CREATE TABLE parent (id int PRIMARY KEY)", nullptr);
     pg_exec(&pg, DATABASE,
             "CREATE TABLE t (v int, id int REFERENCES parent) PARTITION BY RANGE (v)", nullptr);
@@ -137,6 +145,94 @@ START_TEST(a_part_is_not_guarded_alone)
 }
 END_TEST
 
+START_TEST(a_token_of_another_namespace_or_cluster_is_refused)
+{
+    PGconn *session = open_session("9");
+
+    ck_assert_str_eq(run(session, "SELECT apm2_fence.enter('r', 7)"), "");
+    ck_assert_str_eq(run(session, "SELECT apm2_fence.enter('r', 6, 'other', 'c2')"), "APM75");
+    ck_assert_str_eq(run(session, "SELECT apm2_fence.enter('r', 8, 'shop', 'c1')"), "");
+    ck_assert_str_eq(run(session, "SELECT apm2_fence.enter('r', 9, '', '')"), "");
+    ck_assert_str_eq(run(session, "SELECT apm2_fence.enter('r', 90, 'other')"), "APM75");
+    ck_assert_str_eq(run(session, "SELECT apm2_fence.enter('r', 90, 'shop', 'c2')"), "APM75");
+    ck_assert_str_eq(run(session, "INSERT INTO t VALUES (1)"), "");
+    PQfinish(session);
+}
+END_TEST
+
+/* Each adds a table `later` below t or `base`. */
+static const char *const additions[] = {
+    "CREATE TABLE later PARTITION OF t FOR VALUES FROM (100) TO (200)",
+    ("CREATE TABLE later (LIKE t);"
+     "ALTER TABLE t ATTACH PARTITION later FOR VALUES FROM (100) TO (200)"),
+    ("CREATE TABLE middle (LIKE t) PARTITION BY RANGE (v);"
+     "CREATE TABLE later PARTITION OF middle DEFAULT;"
+     "ALTER TABLE t ATTACH PARTITION middle FOR VALUES FROM (100) TO (200)"),
+    "CREATE TABLE later () INHERITS (base)",
+    "CREATE TABLE later (v int); ALTER TABLE later INHERIT base",
+};
+static const char *const later_writes[] = {"INSERT INTO later VALUES (150)",
+                                           "UPDATE later SET v = 151", "DELETE FROM later",
+                                           "TRUNCATE later"};
+
+START_TEST(a_later_part_is_guarded)
+{
+    PGconn *old = open_session("7"), *new = open_session("12");
+
+    ck_assert_str_eq(run(new, "CREATE TABLE base (v int)"), "");
+    ck_assert_str_eq(run(new, "SELECT apm2_fence.guard_table('base', 'r')"), "");
+    ck_assert_str_eq(run(new, "SELECT apm2_fence.enter('r', 12)"), "");
+    ck_assert_str_eq(run(new, additions[_i]), "");
+    for (size_t i = 0; i < N_ELEMENTS(later_writes); i++) {
+        ck_assert_str_eq(run(old, later_writes[i]), "APM75");
+        ck_assert_str_eq(run(new, later_writes[i]), "");
+    }
+    PQfinish(old);
+    PQfinish(new);
+}
+END_TEST
+
+START_TEST(a_guarded_table_does_not_become_a_part_of_another_fence_or_of_none)
+{
+    PGconn *session = open_session(nullptr);
+
+    ck_assert_str_eq(run(session, "CREATE TABLE u (LIKE t) PARTITION BY LIST (v);"
+                                  "CREATE TABLE own (LIKE t);"
+                                  "SELECT apm2_fence.guard_table('own', 'other')"),
+                     "");
+    ck_assert_str_eq(run(session, "ALTER TABLE u ATTACH PARTITION own DEFAULT"), "P0001");
+    ck_assert_str_eq(run(session, "ALTER TABLE t ATTACH PARTITION own DEFAULT"), "P0001");
+    PQfinish(session);
+}
+END_TEST
+
+/* Only a superuser can create an event trigger. */
+START_TEST(a_later_partition_is_guarded_without_a_superuser)
+{
+    PGconn *session = open_session("7");
+
+    ck_assert_str_eq(run(session, "DROP SCHEMA apm2_fence CASCADE; DROP ROLE IF EXISTS plain;"
+                                  "CREATE ROLE plain; GRANT ALL ON DATABASE " DATABASE " TO plain;"
+                                  "GRANT ALL ON SCHEMA public TO plain; SET ROLE plain"),
+                     "");
+    install(session);
+    ck_assert_str_eq(run(session, "CREATE TABLE u (v int) PARTITION BY LIST (v);"
+                                  "SELECT apm2_fence.guard_table('u', 'r');"
+                                  "SELECT apm2_fence.enter('r', 7);"
+                                  "CREATE TABLE later PARTITION OF u DEFAULT;"
+                                  "INSERT INTO later VALUES (1), (2); UPDATE later SET v = 2 * v;"
+                                  "DELETE FROM later WHERE v = 2; SET apm2.token = 6"),
+                     "");
+    ck_assert_int_eq(pg_number(&pg, DATABASE, "SELECT sum(v) FROM u"), 4);
+    for (size_t i = 0; i + 1 < N_ELEMENTS(later_writes); i++)
+        ck_assert_str_eq(run(session, later_writes[i]), "APM75");
+    ck_assert_str_eq(run(session, "SELECT apm2_fence.enter('r', 12)"), "");
+    ck_assert_str_eq(run(session, "TRUNCATE later"), "APM75");
+    ck_assert_str_eq(run(session, "RESET ROLE; DROP OWNED BY plain CASCADE; DROP ROLE plain"), "");
+    PQfinish(session);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *fence = suite_create("fence");
@@ -146,6 +242,10 @@ static Suite *suite(void)
     tcase_add_test(tc, a_newer_token_waits_for_the_transactions_of_older_ones);
     tcase_add_test(tc, a_writer_cannot_change_what_the_fence_remembers);
     tcase_add_test(tc, a_part_is_not_guarded_alone);
+    tcase_add_test(tc, a_token_of_another_namespace_or_cluster_is_refused);
+    tcase_add_loop_test(tc, a_later_part_is_guarded, 0, N_ELEMENTS(additions));
+    tcase_add_test(tc, a_guarded_table_does_not_become_a_part_of_another_fence_or_of_none);
+    tcase_add_test(tc, a_later_partition_is_guarded_without_a_superuser);
     return fence;
 }
 

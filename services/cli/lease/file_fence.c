@@ -2,27 +2,42 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "common/platform/os/file.h"
 #include "common/pure/event/event.h"
+#include "services/cli/lease/fence_host.h"
 
 #define FENCE_FILE ".apm2-fence"
 /* The token with leading zeros, twice: a write that a power cut tore shows. */
 constexpr int TOKEN_DIGITS = 20;
-constexpr int FILE_BYTES = 2 * TOKEN_DIGITS + 2;
+constexpr int HEAD_BYTES = 2 * TOKEN_DIGITS + 2;
+
+/* What a token was granted for. Tokens are comparable only if all of these are the same. */
+static const struct {
+    const char *variable, *words;
+} origins[] = {{"APM2_LEASE_RESOURCE", "on"},
+               {"APM2_LEASE_NAMESPACE", "in the namespace"},
+               {"APM2_LEASE_CLUSTER", "of the cluster"}};
+
+/* In the file, these texts follow the token in this order, each ended by a zero byte or by the
+ * file's end. An empty or missing one is not known. */
+struct fence_use {
+    char origin[N_ELEMENTS(origins)][EVENT_RESOURCE_MAX + 1];
+    struct fence_host host;
+};
+
+constexpr size_t FILE_BYTES_MAX = HEAD_BYTES + sizeof(struct fence_use);
 
 struct fence {
     char path[4096];
     int fd;
-    uint64_t newest;      /* 0: none was used */
-    const char *resource; /* that the token was granted for; "": not known */
+    uint64_t newest; /* 0: none was used */
+    struct fence_use stored, own;
 };
 
 static enum apm_err fail(const struct fence *fence, struct command_error *error)
@@ -40,38 +55,101 @@ static bool parse(const char *text, uint64_t *ret_token)
     return end == text + TOKEN_DIGITS;
 }
 
+/* Returns what follows it. */
+static const char *take_text(const char *at, const char *end, char *ret_text, size_t capacity)
+{
+    const size_t size = at < end ? strlen(at) : 0, kept = min_u64(size, capacity - 1);
+
+    memcpy(ret_text, at, kept);
+    ret_text[kept] = 0;
+    return at < end ? at + size + 1 : end;
+}
+
+static void parse_use(const char *at, const char *end, struct fence_use *ret_use)
+{
+    for (size_t i = 0; i < N_ELEMENTS(origins); i++)
+        at = take_text(at, end, ret_use->origin[i], sizeof(ret_use->origin[i]));
+    at = take_text(at, end, ret_use->host.boot, FENCE_HOST_TEXT_BYTES);
+    at = take_text(at, end, ret_use->host.name, FENCE_HOST_TEXT_BYTES);
+    (void)take_text(at, end, ret_use->host.network, FENCE_HOST_TEXT_BYTES);
+}
+
+static enum apm_err check_use(const struct fence *fence, struct command_error *error)
+{
+    const struct fence_host *host = &fence->own.host, *earlier = &fence->stored.host;
+
+    for (size_t i = 0; i < N_ELEMENTS(origins); i++) {
+        const char *stored = fence->stored.origin[i], *own = fence->own.origin[i];
+        if (stored[0] != 0 && own[0] != 0 && strcmp(stored, own) != 0)
+            return command_fail(error, APM_ERR_REJECTED,
+                                "%s is for leases %s %s, and this one is %s %s", fence->path,
+                                origins[i].words, stored, origins[i].words, own);
+    }
+    if (fence_host_may_follow(host, earlier))
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "%s is used by another host, %s, and a lock on %s does not keep two hosts "
+                       "apart: run all fenced commands there",
+                       fence->path,
+                       earlier->name[0] != 0 ? earlier->name : "or by this one before a reboot",
+                       host->network[0] != 0 ? host->network : earlier->network);
+    command_hint(error, "to move the fence here, stop all its users and remove the file; in a "
+                        "container, set APM2_FENCE_HOST to its host's name");
+    return error->err;
+}
+
 static enum apm_err load(struct fence *fence, struct command_error *error)
 {
-    char text[FILE_BYTES + EVENT_RESOURCE_MAX + 1] = "";
+    char text[FILE_BYTES_MAX + 1] = "";
     ssize_t size = pread(fence->fd, text, sizeof(text) - 1, 0);
-    const char *resource = text + FILE_BYTES;
 
     if (size < 0)
         return fail(fence, error);
     fence->newest = 0;
-    if (size > FILE_BYTES && fence->resource[0] != 0 && strcmp(resource, fence->resource) != 0)
-        return command_fail(error, APM_ERR_REJECTED,
-                            "%s is for leases on %s, and this one is on %s", fence->path, resource,
-                            fence->resource);
+    parse_use(text + HEAD_BYTES, text + size, &fence->stored);
     if (size == 0 || parse(text, &fence->newest))
-        return APM_OK;
+        return check_use(fence, error);
     (void)command_fail(error, APM_ERR_CORRUPT, "%s does not hold a token", fence->path);
     command_hint(error, "look which lease is in force, and remove the file");
     return APM_ERR_CORRUPT;
 }
 
+/* What this user does not know stays as it is stored. */
+static char *put_text(char *at, const char *own, const char *stored)
+{
+    return stpcpy(at, own[0] != 0 ? own : stored) + 1;
+}
+
 static enum apm_err save(struct fence *fence, uint64_t token, struct command_error *error)
 {
-    char text[FILE_BYTES + EVENT_RESOURCE_MAX + 1];
-    unsigned long long value = token;
-    int size = snprintf(text, sizeof(text), "%0*llu %0*llu\n%s", TOKEN_DIGITS, value, TOKEN_DIGITS,
-                        value, fence->resource);
+    const struct fence_use *own = &fence->own, *stored = &fence->stored;
+    const bool is_same_boot = strcmp(own->host.boot, stored->host.boot) == 0;
+    const unsigned long long value = token;
+    char text[FILE_BYTES_MAX], *at = text + HEAD_BYTES;
 
-    if (size >= (int)sizeof(text) || pwrite(fence->fd, text, (size_t)size, 0) != size ||
-        fsync(fence->fd) != 0)
+    (void)snprintf(text, sizeof(text), "%0*llu %0*llu\n", TOKEN_DIGITS, value, TOKEN_DIGITS, value);
+    for (size_t i = 0; i < N_ELEMENTS(origins); i++)
+        at = put_text(at, own->origin[i], stored->origin[i]);
+    at = put_text(at, own->host.boot, "");
+    at = put_text(at, own->host.name, is_same_boot ? stored->host.name : "");
+    at = put_text(at, own->host.network, "");
+    if (pwrite(fence->fd, text, (size_t)(at - text), 0) != at - text ||
+        ftruncate(fence->fd, at - text) != 0 || fsync(fence->fd) != 0)
         return fail(fence, error);
     fence->newest = token;
     return APM_OK;
+}
+
+/* Writing needs the lock alone, for which a step within a step would wait for ever. So a user of
+ * the newest token writes only if the file names no host yet. */
+static bool must_save(const struct fence *fence, uint64_t token)
+{
+    const struct fence_host *own = &fence->own.host, *stored = &fence->stored.host;
+    const bool adds_host =
+        stored->boot[0] == 0 && stored->name[0] == 0 && (own->boot[0] != 0 || own->name[0] != 0);
+
+    return fence->newest < token ||
+           (fence->newest == token && adds_host && (token == 0 || own->network[0] != 0));
 }
 
 static enum apm_err lock(const struct fence *fence, int kind, struct command_error *error)
@@ -89,11 +167,11 @@ static enum apm_err enter(struct fence *fence, uint64_t token, struct command_er
     enum apm_err err = lock(fence, LOCK_SH, error);
     if (err == APM_OK)
         err = load(fence, error);
-    while (err == APM_OK && fence->newest < token) {
+    while (err == APM_OK && must_save(fence, token)) {
         err = lock(fence, LOCK_EX, error);
         if (err == APM_OK)
             err = load(fence, error);
-        if (err == APM_OK && fence->newest < token)
+        if (err == APM_OK && must_save(fence, token))
             err = save(fence, token, error);
         /* Another process may have the lock in between, so what it wrote is read. */
         if (err == APM_OK)
@@ -113,36 +191,15 @@ static bool is_in_place(const struct fence *fence)
            locked.st_dev == named.st_dev && locked.st_ino == named.st_ino;
 }
 
-/* Their servers take the lock from a host that is silent for a while, and the host's programs go on
- * writing when it wakes. Users on a single host are still kept apart, so this is no refusal. */
-static void warn_of_network(const struct fence *fence, const char *dir)
-{
-    static const struct {
-        uint32_t type;
-        const char *name;
-    } shared[] = {
-        {NFS_SUPER_MAGIC, "NFS"},  {SMB_SUPER_MAGIC, "SMB"},     {SMB2_SUPER_MAGIC, "SMB"},
-        {CIFS_SUPER_MAGIC, "SMB"}, {CEPH_SUPER_MAGIC, "CephFS"}, {AFS_FS_MAGIC, "AFS"},
-        {AFS_SUPER_MAGIC, "AFS"},  {V9FS_MAGIC, "9P"},           {FUSE_SUPER_MAGIC, "FUSE"},
-    };
-    struct statfs status;
-
-    if (fstatfs(fence->fd, &status) != 0)
-        return;
-    for (size_t i = 0; i < N_ELEMENTS(shared); i++)
-        if ((uint32_t)status.f_type == shared[i].type)
-            (void)fprintf(stderr,
-                          "warning: \"%s\" is on %s, where the fence does not keep out a former "
-                          "holder on another host. Run all fenced commands on one host, such as "
-                          "the file server.\n",
-                          dir, shared[i].name);
-}
-
 enum apm_err file_fence_enter(const char *dir, uint64_t token, struct command_error *ret_error)
 {
-    const char *resource = getenv("APM2_LEASE_RESOURCE");
-    struct fence fence = {.fd = -1, .resource = resource != nullptr ? resource : ""};
+    struct fence fence = {.fd = -1};
 
+    for (size_t i = 0; i < N_ELEMENTS(origins); i++) {
+        const char *given = getenv(origins[i].variable);
+        (void)snprintf(fence.own.origin[i], sizeof(fence.own.origin[i]), "%s",
+                       given != nullptr ? given : "");
+    }
     if (snprintf(fence.path, sizeof(fence.path), "%s/" FENCE_FILE, dir) >= (int)sizeof(fence.path))
         return command_fail(ret_error, APM_ERR_USAGE, "%s: path too long", dir);
     enum apm_err err = APM_OK;
@@ -153,6 +210,7 @@ enum apm_err file_fence_enter(const char *dir, uint64_t token, struct command_er
         fence.fd = open(fence.path, O_RDWR | O_CREAT, 0660);
         if (fence.fd < 0)
             return fail(&fence, ret_error);
+        fence.own.host = fence_host_of(fence.fd);
         err = enter(&fence, token, ret_error);
     } while (err == APM_OK && !is_in_place(&fence));
     if (err == APM_OK && fence.newest > token) {
@@ -164,9 +222,7 @@ enum apm_err file_fence_enter(const char *dir, uint64_t token, struct command_er
         command_hint(ret_error, "apm2 event get --token %llu  # add the lease's --namespace",
                      (unsigned long long)fence.newest);
     }
-    if (err == APM_OK)
-        warn_of_network(&fence, dir);
-    else
+    if (err != APM_OK)
         (void)close(fence.fd);
     return err;
 }

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -231,6 +232,7 @@ void keeper_run(struct job_watch *watch, struct kept_lease *lease)
     (void)prctl(PR_SET_PDEATHSIG, SIGCONT);
     pid_t guard = job_watch_begin(watch, ROLE_KEEPER) ? fork() : -1;
     if (guard == 0) {
+        (void)setenv("APM2_LEASE_CLUSTER", kept_lease_cluster(lease).text, 1);
         kept_lease_close(lease);
         guard_run(watch);
     }

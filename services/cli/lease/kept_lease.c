@@ -57,6 +57,14 @@ enum apm_err kept_lease_open(const struct hold_task *task, struct kept_lease **r
     return APM_OK;
 }
 
+struct hash_text kept_lease_cluster(const struct kept_lease *lease)
+{
+    struct hash_text id;
+
+    hex_encode(apm2_cluster_chain(lease->call.session.plan.chain), APM2_HASH_BYTES, id.text);
+    return id;
+}
+
 void kept_lease_close(struct kept_lease *lease)
 {
     lease_call_close(&lease->call);

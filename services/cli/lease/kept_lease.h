@@ -7,6 +7,7 @@
 #ifndef APM2_CLI_KEPT_LEASE_H
 #define APM2_CLI_KEPT_LEASE_H
 
+#include "common/pure/base/hash.h"
 #include "services/cli/lease/hold_task.h"
 #include "services/cli/lease/hold_times.h"
 #include "services/cli/lease/lease_call.h"
@@ -45,6 +46,8 @@ struct holder_label kept_lease_blocker(const struct kept_lease *lease);
 [[nodiscard]] enum apm_err kept_lease_open(const struct hold_task *task,
                                            struct kept_lease **ret_lease,
                                            struct command_error *ret_error);
+/* The chain's id. */
+struct hash_text kept_lease_cluster(const struct kept_lease *lease);
 /* Only when the lease is neither asked for nor held. */
 void kept_lease_close(struct kept_lease *lease);
 
