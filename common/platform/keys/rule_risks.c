@@ -230,10 +230,16 @@ bool rule_admits_strangers(const struct oidc_rule *rule, bool is_voter, struct r
                  is_entra(rule) ? "require the claim oid" : "require the claim sub");
 }
 
+static bool names_ref(const char *subject)
+{
+    return strstr(subject, ":ref:") != nullptr;
+}
+
 bool rule_admits_any_branch(const struct oidc_rule *rule, struct rule_risk *ret_risk)
 {
     return mentions(rule, NAMES("environment")) && is_for_jobs(rule) &&
            !mentions(rule, NAMES("ref", "ref_path", "ref_protected", "environment_protected")) &&
+           !demands(rule, NAMES("sub"), names_ref) &&
            found(ret_risk, "admits a job on any branch, unless its environment is protected",
                  "require the claim ref too, or ref=* for any branch");
 }

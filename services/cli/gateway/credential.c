@@ -155,8 +155,8 @@ static void print_grant(const struct caller_grant *grant)
     print_field("capability", "%s", grant->capability);
 }
 
-static void print_report(const struct invocation *invocation, const struct caller_file *file,
-                         const char *token)
+void credential_report(const struct invocation *invocation, const struct caller_file *file,
+                       const char *token)
 {
     if (say_is_json(invocation)) {
         json_t *json = credential_describe(file);
@@ -204,20 +204,11 @@ enum apm_err credential_check_rule(const struct caller_file *file, bool is_voter
 {
     struct rule_risk risk;
 
-    if (!rule_has_slip(&file->oidc, &risk) && !rule_admits_strangers(&file->oidc, is_voter, &risk))
+    if (!rule_has_slip(&file->oidc, &risk) &&
+        !rule_admits_strangers(&file->oidc, is_voter, &risk) &&
+        !rule_admits_any_branch(&file->oidc, &risk))
         return APM_OK;
     (void)command_fail(ret_error, APM_ERR_USAGE, "this rule %s", risk.what);
     command_hint(ret_error, "%s", risk.cure);
     return ret_error->err;
-}
-
-void credential_report(const struct invocation *invocation, const struct caller_file *file,
-                       const char *token)
-{
-    struct rule_risk risk;
-
-    print_report(invocation, file, token);
-    (void)fflush(stdout);
-    if (rule_admits_any_branch(&file->oidc, &risk))
-        (void)fprintf(stderr, "apm2: note: %s %s; %s\n", file->name, risk.what, risk.cure);
 }

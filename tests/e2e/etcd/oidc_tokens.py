@@ -154,6 +154,9 @@ class Tokens(unittest.TestCase):
         self.assertIn("admits every account", crowd.stderr)
         self.cannot_add("admits every account", "--claim", "ref=refs/heads/main")
         self.cannot_add("another account", "--claim", "preferred_username=bob")
+        deploys = ["--claim", "project_id=77", "--claim", "environment=live"]
+        self.cannot_add("any branch", *deploys)
+        self.add(*deploys, "--claim", "ref=*", name="deploys")
         for slip in "project_id = 4", "ref!=main", "project_id=5,ref=main", 'project_id="6"':
             self.cannot_add(f"requires `{slip}` literally", "--claim", slip)
 

@@ -35,6 +35,8 @@ static const struct {
     {.issuer = GITHUB, {"sub=repo:*", MAIN}, "repositories"},
     {.issuer = GITHUB, {"repository_id=42", "repository_id=4*", "ref=x"}, "repositories"},
     {.issuer = GITHUB, {"repository_id=42", "environment=live"}, "any branch"},
+    {.issuer = GITHUB, {"repository_id=42", "environment=live", "ref=*"}},
+    {.issuer = GITLAB, {"sub=project_path:acme/shop:ref_type:branch:ref:main", "environment=live"}},
     {.issuer = GITHUB, {"repository_id=42", "ref!=main"}, "literally"},
     {.issuer = GITLAB, {"project_id=7", "ref_protected=true"}},
     {.issuer = GITLAB, {"sub=project_path:acme/*", "ref_protected=true"}},
