@@ -20,7 +20,7 @@ struct hash lease_id(const struct hash *bundle, uint64_t position);
 /* The holder of the library's sessions, which check each of their leases themselves. */
 #define LEASE_LIBRARY_HOLDER "session"
 /* Before the holder's name, in the lease that keeps others out after a recall. */
-#define LEASE_RECALLED "recalled:"
+#define LEASE_RECALL_LABEL "recalled:"
 
 bool lease_name_is_of_session(struct span resource);
 

@@ -13,17 +13,17 @@
 #include "services/cli/cluster/reading.h"
 #include "common/pure/base/quantity.h"
 
-#define RECALLED_SIZE (sizeof(LEASE_RECALLED) - 1)
+#define RECALLED_SIZE (sizeof(LEASE_RECALL_LABEL) - 1)
 
 bool recall_made(const uint8_t actor[APM2_HASH_BYTES], const struct apm2_lease *lease)
 {
-    return strncmp(lease->holder, LEASE_RECALLED, RECALLED_SIZE) == 0 &&
+    return strncmp(lease->holder, LEASE_RECALL_LABEL, RECALLED_SIZE) == 0 &&
            memcmp(lease->issuer, actor, sizeof(lease->issuer)) == 0;
 }
 
 static void name_place_keeper(const char *recalled, char ret_name[EVENT_HOLDER_MAX + 1])
 {
-    (void)snprintf(ret_name, EVENT_HOLDER_MAX + 1, LEASE_RECALLED "%s", recalled);
+    (void)snprintf(ret_name, EVENT_HOLDER_MAX + 1, LEASE_RECALL_LABEL "%s", recalled);
 }
 
 bool recall_is_of(const char *holder, const char *recalled)
@@ -52,7 +52,7 @@ static struct release_command release_now_text(const struct lease_call *call, co
 void recall_hint(const struct lease_call *call, const char *holder, const char *id,
                  struct command_error *error)
 {
-    if (strncmp(holder, LEASE_RECALLED, RECALLED_SIZE) == 0)
+    if (strncmp(holder, LEASE_RECALL_LABEL, RECALLED_SIZE) == 0)
         command_hint(error, "if %s has stopped: %s", holder + RECALLED_SIZE,
                      release_now_text(call, id).text);
 }

@@ -113,7 +113,7 @@ static struct session_lease *begin(struct apm2_session *session,
     (void)snprintf(lease->name.resource + kept, sizeof(lease->name.resource) - kept, "#%s", suffix);
     const struct take_plan plan = {.options = {.space = lease->name.space,
                                                .resource = lease->name.resource,
-                                               .holder = "session",
+                                               .holder = LEASE_LIBRARY_HOLDER,
                                                .ttl_ms = need->ttl_ms,
                                                .is_standalone = true},
                                    .terms = need->terms,

@@ -125,7 +125,7 @@ static bool is_recall_waiting(const struct authority *authority, const struct qu
 {
     return queue != nullptr &&
            span_begins_with(place_holder(&authority->queues.places[queue->first]),
-                            span_of_text(LEASE_RECALLED));
+                            span_of_text(LEASE_RECALL_LABEL));
 }
 
 enum outcome lease_release(const struct act *act)

@@ -117,7 +117,7 @@ void lease_clear_way(const struct act *act)
 static bool is_recall(const struct act *act, const struct hash *key)
 {
     return act->vacancy->is_open && hash_eq(&act->vacancy->resource, key) &&
-           span_begins_with(act->payload->LeaseIssued.holder, span_of_text(LEASE_RECALLED));
+           span_begins_with(act->payload->LeaseIssued.holder, span_of_text(LEASE_RECALL_LABEL));
 }
 
 /* A bundle may replace the lease that it has released: the resource was never free for others. A
