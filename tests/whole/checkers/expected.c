@@ -2,6 +2,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
+#include "tests/oracle/model/reads.h"
 #include "tests/support/fake_sig.h"
 #include "tests/whole/run/run.h"
 
@@ -147,6 +148,20 @@ static json_t *parameters_row(const struct model_parameters *parameters)
     return row;
 }
 
+/* The user of this host sees only its own. */
+static void add_namespaces(json_t *rows, const struct model *model)
+{
+    const struct user *user = run.users;
+
+    while (user->host != this_host())
+        user++;
+    EACH (space, model->spaces)
+        if (model_may_read(model, (struct model_read){READS_CLUSTER, user->key,
+                                                      .space = INDEX(model->spaces, space)}))
+            set(rows, phrase("%.*s", SPAN_ARGS(space->name)).text,
+                json_pack("{s:s}", "clock", space->has_wall_clock ? "wall" : "hlc"));
+}
+
 json_t *expected_rows(const struct model *model, const struct selection *selection)
 {
     json_t *rows = json_object();
@@ -159,9 +174,7 @@ json_t *expected_rows(const struct model *model, const struct selection *selecti
                 selection_has(selection, row.values[0].bytes))
                 add_row(rows, &row);
     } else if (selection->subject == OF_NAMESPACE) {
-        EACH (space, model->spaces)
-            set(rows, phrase("%.*s", SPAN_ARGS(space->name)).text,
-                json_pack("{s:s}", "clock", space->has_wall_clock ? "wall" : "hlc"));
+        add_namespaces(rows, model);
     } else if (selection->subject == OF_PARAMETERS) {
         set(rows, "", parameters_row(&model->parameters));
     } else {
