@@ -67,8 +67,9 @@ void caller_scope_fit(const struct invocation *invocation, const struct caller_f
     const bool needs_place = file->is_voter && !has_option(invocation, OPTION_prefix) &&
                              caller_grant_is_voters_place(&plan->grants.list[0]);
     struct submit_session session;
+    const bool may_narrow = plan->grants.n > 1 || strchr(plan->optional[0], '*') != nullptr;
 
-    if ((plan->grants.n == 1 && !needs_place) ||
+    if ((!may_narrow && !needs_place) ||
         submit_session_open(invocation, &session, &(struct command_error){0}) != APM_OK)
         return;
     json_t *held = find_parents(invocation, file, session.plan.key);

@@ -7,8 +7,9 @@
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/gateway/grant_plan.h"
 
-/* With several prefixes, leaves out what the signer cannot give (grant_plan_narrow). If the cluster
- * does not answer, the plan stays, and the grant reports that. */
+/* With several prefixes or default rights, leaves out what the signer cannot give
+ * (grant_plan_narrow). If the cluster does not answer, the plan stays, and the grant reports that.
+ */
 void caller_scope_fit(const struct invocation *invocation, const struct caller_file *file,
                       struct grant_plan *plan);
 

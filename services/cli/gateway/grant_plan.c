@@ -135,36 +135,53 @@ enum apm_err grant_plan_read(const struct invocation *invocation,
 
 struct division {
     char kept[RIGHTS_BYTES_MAX], left_out[RIGHTS_BYTES_MAX];
-    uint32_t n_kept;
+    uint32_t worth; /* two for each right that is kept whole, and one for each that is in part */
 };
+
+/* Of a right with a star, it keeps those that are held. False: none is. */
+static bool keep_parts(const char *held, struct span right, struct division *division)
+{
+    bool has_kept = false;
+
+    for (struct span part; next_right(&held, &part);)
+        has_kept |= rights_text_covers(right, part) && append(division->kept, part);
+    return has_kept;
+}
 
 /* Of the rights of one prefix, for a grant below `parent`. Nothing is kept if it cannot be one. */
 static struct division divide(const struct grant_plan *plan, uint32_t index, const json_t *parent)
 {
     const struct caller_grant *grant = &plan->grants.list[index];
-    const struct span held = span_of_text(json_text(parent, "rights"));
-    const char *rest = grant->rights;
-    struct division division = {.n_kept = 0};
+    const char *held = json_text(parent, "rights"), *rest = grant->rights;
+    struct division division = {.worth = 0};
 
     if (grant->prefix[0] != 0 &&
         !span_begins_with(span_of_text(grant->prefix),
                           span_of_text(json_text(parent, "resource_prefix"))))
         return division;
     for (struct span right; next_right(&rest, &right);) {
-        const bool is_held = rights_text_covers(held, right) || lists(RIGHT_TO_READ, right);
+        const bool is_held =
+            rights_text_covers(span_of_text(held), right) || lists(RIGHT_TO_READ, right);
         if (!is_held && !lists(plan->optional[index], right))
-            return (struct division){.n_kept = 0};
+            return (struct division){.worth = 0};
+        if (!is_held && keep_parts(held, right, &division)) {
+            division.worth++;
+            continue;
+        }
         (void)append(is_held ? division.kept : division.left_out, right);
-        division.n_kept += is_held;
+        division.worth += 2 * is_held;
     }
     return division;
 }
 
 static bool is_granted_somewhere(const struct caller_grants *grants, struct span right)
 {
-    for (uint32_t i = 0; i < grants->n; i++)
-        if (lists(grants->list[i].rights, right))
-            return true;
+    for (uint32_t i = 0; i < grants->n; i++) {
+        const char *rest = grants->list[i].rights;
+        for (struct span one; next_right(&rest, &one);)
+            if (span_eq(one, right) || rights_text_covers(right, one))
+                return true;
+    }
     return false;
 }
 
@@ -173,13 +190,13 @@ void grant_plan_narrow(struct grant_plan *plan, const json_t *held)
     struct grant_plan narrowed = *plan;
 
     for (uint32_t i = 0; i < plan->grants.n; i++) {
-        struct division best = {.n_kept = 0};
+        struct division best = {.worth = 0};
         for (size_t k = 0; k < json_array_size(held); k++) {
             const struct division one = divide(plan, i, json_array_get(held, k));
-            if (one.n_kept > best.n_kept)
+            if (one.worth > best.worth)
                 best = one;
         }
-        if (best.n_kept == 0)
+        if (best.worth == 0)
             return;
         memcpy(narrowed.grants.list[i].rights, best.kept, RIGHTS_BYTES_MAX);
         memcpy(narrowed.left_out[i], best.left_out, RIGHTS_BYTES_MAX);

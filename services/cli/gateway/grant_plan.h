@@ -32,9 +32,10 @@ struct grant_defaults {
                                            struct grant_plan *ret_plan,
                                            struct command_error *ret_error);
 
-/* Moves to `left_out` the optional rights that the grantor cannot give. `held` is an array of the
- * capabilities that it may grant from, as `capability list` shows them. If a prefix would be left
- * without a right, or a right without a prefix, nothing changes, and the validators refuse it. */
+/* Moves to `left_out` the optional rights that the grantor cannot give, and shrinks those with a
+ * star to what it can. `held` is an array of the capabilities that it may grant from, as
+ * `capability list` shows them. If a prefix would be left without a right, or a right without a
+ * prefix, nothing changes, and the validators refuse it. */
 void grant_plan_narrow(struct grant_plan *plan, const json_t *held);
 
 #endif

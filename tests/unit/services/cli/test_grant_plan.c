@@ -104,7 +104,13 @@ static const char *const narrowings[][2] = {
     {"l/*,acme/:,locks/:,o/*", "acme/: l/* o/*; locks/: l/* without o/*"},
     {"deploy/:,gateway/read,locks/:,acme/:",
      "deploy/: gateway/read; locks/: l/* without o/*; acme/: l/* o/*"},
+    /* A right with a star shrinks to what the grantor has of it. */
+    {"conf/:", "conf/: l/* o/write"},
+    {"locks/:,conf/:", "locks/: l/* without o/*; conf/: l/* o/write"},
+    {"conf/all/:", "conf/all/: l/* o/*"},
     /* The validators refuse the rest. */
+    {"conf/:,o/*", "conf/: o/*"},
+    {"locks/:", "locks/: l/* o/*"},
     {"l/*,locks/:,o/*,acme/:,o/*", "locks/: l/* o/*; acme/: l/* o/*"},
     {"locks/:,deploy/:,l/*,ask/it,o/*", "locks/: l/* ask/it o/*; deploy/: l/* ask/it o/*"},
     {"locks/:,acme/:,lock:", "locks/: l/* o/*; acme/: l/* o/*; lock: l/* o/*"},
@@ -115,6 +121,8 @@ START_TEST(only_shared_rights_give_way_to_what_the_grantor_has)
     json_t *held = json_loads("[{\"resource_prefix\": \"acme/\", \"rights\": \"l/*\"},"
                               "{\"resource_prefix\": \"locks/\", \"rights\": \"l/*\"},"
                               "{\"resource_prefix\": \"acme/\", \"rights\": \"*/*\"},"
+                              "{\"resource_prefix\": \"conf/\", \"rights\": \"l/* o/write\"},"
+                              "{\"resource_prefix\": \"conf/all/\", \"rights\": \"*/*\"},"
                               "{\"resource_prefix\": \"deploy/\", \"rights\": \"ask/it\"}]",
                               0, nullptr);
 
