@@ -6,7 +6,7 @@ pure_sources = files(
   'wire/writer.c',
   'merkle/merkle.c',
   'ed25519/curve.c', 'ed25519/ed25519.c', 'ed25519/field.c', 'ed25519/field_invert.c',
-  'etcd/etcd_name.c', 'etcd/etcd_term.c',
+  'etcd/etcd_name.c', 'etcd/etcd_term.c', 'etcd/key_space.c',
   'object/object_edit.c', 'object/object_fact.c', 'stream/stream_objects.c',
   'read/row.c', 'read/typed_read.c', 'read/vouched.c',
   'event/bundle.c', 'event/bundle_check.c', 'event/cost.c', 'event/event.c', 'event/event_payload.c', 'event/outcome.c', 'event/reader.c', 'event/rights.c',

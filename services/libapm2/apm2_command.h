@@ -306,6 +306,18 @@ struct apm2_event *apm2_transaction_event(struct apm2_session *session,
                                           const struct apm2_transaction *transaction,
                                           struct apm2_error_detail *ret_detail);
 
+struct apm2_prefixes {
+    const char *const *list; /* none is empty */
+    uint32_t n;              /* 1 to 400 */
+};
+
+/* Like apm2_watch_objects, for the objects below any of these prefixes, in one order. It borrows
+ * them until it is closed. `options` has no name and no prefix, and does not begin "now". Where
+ * reads are limited, each prefix has to be exactly that of one of the key's capabilities. */
+bool apm2_watch_prefixes(struct apm2_session *session, const struct apm2_watch_options *options,
+                         struct apm2_prefixes prefixes, struct apm2_watch **ret_watch,
+                         struct apm2_error_detail *ret_detail);
+
 /* The watch's changes of objects get no `json`, `seq` and `cursor`, which saves most of their cost.
  */
 void apm2_watch_make_bare(struct apm2_watch *watch);

@@ -9,7 +9,8 @@ static void compile(struct etcd_arena *arena, const ProtobufCMessage *message)
 {
     static const struct etcd_store empty;
     static uint8_t bytes[LARGE_EVENT_BYTES_MAX];
-    struct etcd_parser parser = {.arena = arena, .prefix = "p/"};
+    const struct key_space space = key_space_of((const char *[]){"p/", "q/"}, 2, "p/");
+    struct etcd_parser parser = {.arena = arena, .prefix = "p/", .space = &space};
     const struct etcd_op *op = message != nullptr ? etcd_parse(&parser, message) : nullptr;
     struct writer writer = writer_of(bytes, sizeof(bytes));
     UNCLEARED struct object_edits edits;

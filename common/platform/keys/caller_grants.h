@@ -27,7 +27,7 @@ struct caller_grant {
     char capability[ID_BYTES_MAX + 1];
 };
 
-/* There is at least one. The first one's prefix is also the key space of etcd's API. */
+/* There is at least one. An etcd key that names no prefix lies below the first one's. */
 struct caller_grants {
     struct caller_grant list[CALLER_GRANTS_MAX];
     uint32_t n;

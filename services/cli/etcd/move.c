@@ -162,6 +162,14 @@ static enum apm_err open_caller(struct move *move, struct command_error *error)
         read_session_open(invocation, &move->cluster, move->key, &move->reading, error) != APM_OK)
         return error->err;
     move->prefix = move->caller.grants.list[0].prefix;
+    if (move->caller.grants.n > 1) {
+        (void)command_fail(error, APM_ERR_USAGE,
+                           "the caller %s has several prefixes, and a copy covers only one",
+                           move->caller.name);
+        command_hint(error, "copy each prefix with a caller that has no other: apm2 gateway add "
+                            "NAME --prefix PREFIX");
+        return error->err;
+    }
     return apm2_session_set_namespace(move->reading.session, move->caller.space, &why)
                ? APM_OK
                : command_fail_detail(error, &why);

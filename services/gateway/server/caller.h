@@ -11,6 +11,7 @@
 #include "services/gateway/server/api.h"
 #include "services/libapm2/apm2.h"
 #include "common/pure/etcd/key_rights.h"
+#include "common/pure/etcd/key_space.h"
 
 struct caller;
 
@@ -20,6 +21,8 @@ const char *caller_namespace(const struct caller *caller);
  * It may grant reads by namespace, so an API has to confine reads and watches itself. */
 const struct caller_grants *caller_grants(const struct caller *caller);
 const char *caller_prefix(const struct caller *caller); /* the first one */
+/* Its prefixes as etcd's API uses them. They stay the same for as long as the caller does. */
+const struct key_space *caller_key_space(const struct caller *caller);
 bool caller_is_voter(const struct caller *caller);
 bool caller_allows_login(const struct caller *caller);
 /* How long a login may last with its extensions. 0: it gets none. */

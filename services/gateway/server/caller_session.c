@@ -38,6 +38,11 @@ const char *caller_prefix(const struct caller *caller)
     return caller->file.grants.list[0].prefix;
 }
 
+const struct key_space *caller_key_space(const struct caller *caller)
+{
+    return &caller->key_space;
+}
+
 const struct key_rights *caller_key_rights(const struct caller *caller)
 {
     return &caller->file.key_rights;

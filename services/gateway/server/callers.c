@@ -81,6 +81,17 @@ static bool read_files(const char *dir, const char *name, struct caller_file *re
     return is_usable;
 }
 
+static struct key_space key_space_of_grants(const struct caller_grants *grants)
+{
+    static_assert(CALLER_GRANTS_MAX <= KEY_SPACE_PREFIXES_MAX);
+    const char *prefixes[CALLER_GRANTS_MAX] = {grants->list[0].prefix};
+
+    for (uint32_t i = 1; i < grants->n; i++)
+        prefixes[i] = grants->list[i].prefix;
+    return grants->n > 1 ? key_space_of(prefixes, grants->n, caller_grants_session_prefix(grants))
+                         : key_space_of(prefixes, 1, prefixes[0]);
+}
+
 static struct caller *load(struct server *server, const char *name, const struct hash *version)
 {
     struct caller *caller = mem_new(1, sizeof(*caller));
@@ -89,6 +100,8 @@ static struct caller *load(struct server *server, const char *name, const struct
     caller->version = *version;
     (void)snprintf(caller->file.name, sizeof(caller->file.name), "%s", name);
     caller->is_usable = read_files(server->callers.dir, name, &caller->file);
+    caller->first_grants = caller->file.grants;
+    caller->key_space = key_space_of_grants(&caller->first_grants);
     return caller;
 }
 

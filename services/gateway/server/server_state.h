@@ -17,6 +17,9 @@
 struct caller {
     struct server *server;
     struct caller_file file;
+    /* It borrows from a copy, which the library's thread can read while `file` is replaced. */
+    struct key_space key_space;
+    struct caller_grants first_grants;
     struct hash version; /* of its two files */
     bool is_usable;      /* otherwise it is only kept so that its fault is logged once */
     bool is_seen;        /* by the present look at the folder */

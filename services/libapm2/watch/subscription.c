@@ -205,6 +205,8 @@ uint32_t subscription_n_keys(const struct subscription *subscription)
 {
     const struct subscription_plan *plan = &subscription->plan;
 
+    if (plan->n_prefixes > 0)
+        return plan->n_prefixes;
     return plan->name[0] != 0 ? 1 : event_set_count(&plan->types);
 }
 
@@ -213,6 +215,10 @@ void subscription_add_keys(const struct subscription *subscription, struct strea
     const struct subscription_plan *plan = &subscription->plan;
     const struct span name = name_of(subscription);
 
+    for (uint32_t i = 0; i < plan->n_prefixes; i++)
+        stream_filter_add_prefix(filter, span_of_text(plan->prefixes[i]));
+    if (plan->n_prefixes > 0)
+        return;
     if (name.size > 0 && plan->is_prefix)
         stream_filter_add_prefix(filter, name);
     else if (name.size > 0)
@@ -226,9 +232,12 @@ bool subscription_plan_covers(const struct subscription_plan *plan, struct span 
 {
     const struct span wanted = span_of(plan->name, strlen(plan->name));
 
+    for (uint32_t i = 0; i < plan->n_prefixes; i++)
+        if (span_begins_with(name, span_of_text(plan->prefixes[i])))
+            return true;
     if (plan->is_prefix && name.size > wanted.size)
         name.size = wanted.size;
-    return wanted.size == 0 || span_eq(wanted, name);
+    return plan->n_prefixes == 0 && (wanted.size == 0 || span_eq(wanted, name));
 }
 
 uint64_t subscription_step_key(struct span name)

@@ -35,6 +35,10 @@ struct subscription_plan {
     enum stream_kind kind;
     char name[OBJECT_NAME_MAX + 1]; /* empty: any resource or object, or none */
     bool is_prefix;
+    /* Only for objects: the names have to begin with one of these too, which all begin with `name`.
+     * They are borrowed. */
+    const char *const *prefixes;
+    uint32_t n_prefixes;
     struct event_set types; /* empty: any */
     /* With EVENT_NONE in the set: the wanted steps of types, by subscription_step_key. */
     uint64_t steps[SUBSCRIPTION_STEPS_MAX];

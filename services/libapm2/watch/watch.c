@@ -363,6 +363,16 @@ static struct apm2_watch *new_watch(struct apm2_session *session, const struct w
     return watch;
 }
 
+static bool add_watch(struct apm2_session *session, const struct watch_plan *plan,
+                      struct apm2_watch **ret_watch, struct apm2_error_detail *ret_detail)
+{
+    if (watches_of(session->engine)->n >= APM2_WATCHES_MAX)
+        return apm2_fail(ret_detail, APM_ERR_BUSY,
+                         "this process has 16384 watches; close some, or watch a prefix");
+    *ret_watch = new_watch(session, plan);
+    return true;
+}
+
 static bool open_watch(struct apm2_session *session, const struct apm2_watch_options *options,
                        enum stream_kind kind, struct apm2_watch **ret_watch,
                        struct apm2_error_detail *ret_detail)
@@ -371,12 +381,25 @@ static bool open_watch(struct apm2_session *session, const struct apm2_watch_opt
 
     if (!session_enter(session, ret_detail))
         return false;
-    bool is_good = watch_options_read(session, options, kind, &plan, ret_detail);
-    if (is_good && watches_of(session->engine)->n >= APM2_WATCHES_MAX)
-        is_good = apm2_fail(ret_detail, APM_ERR_BUSY,
-                            "this process has 16384 watches; close some, or watch a prefix");
-    if (is_good)
-        *ret_watch = new_watch(session, &plan);
+    const bool is_good = watch_options_read(session, options, kind, &plan, ret_detail) &&
+                         add_watch(session, &plan, ret_watch, ret_detail);
+    engine_unlock(session->engine);
+    return is_good;
+}
+
+bool apm2_watch_prefixes(struct apm2_session *session, const struct apm2_watch_options *options,
+                         struct apm2_prefixes prefixes, struct apm2_watch **ret_watch,
+                         struct apm2_error_detail *ret_detail)
+{
+    struct watch_plan plan;
+
+    if (!session_enter(session, ret_detail))
+        return false;
+    bool is_good = watch_options_read(session, options, STREAM_OBJECTS, &plan, ret_detail);
+    if (is_good) {
+        watch_options_narrow(&plan, prefixes);
+        is_good = add_watch(session, &plan, ret_watch, ret_detail);
+    }
     engine_unlock(session->engine);
     return is_good;
 }

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "common/pure/base/must.h"
 #include "services/libapm2/cluster/build_objects.h"
 #include "services/libapm2/lease/lease_event.h"
 
@@ -140,4 +141,21 @@ bool watch_options_read(const struct apm2_session *session, const struct apm2_wa
         return false;
     *ret_plan = plan;
     return true;
+}
+
+/* Validators judge a stream by the beginning that its names share, or else by each of its keys. So
+ * the loss of one prefix ends the watch, and it must not take other watches with it. */
+void watch_options_narrow(struct watch_plan *plan, struct apm2_prefixes prefixes)
+{
+    struct subscription_plan *of = &plan->subscription;
+
+    MUST(!plan->is_from_now && prefixes.n > 0 && prefixes.n <= STREAM_KEYS_MAX);
+    struct span shared = span_of_text(prefixes.list[0]);
+    for (uint32_t i = 1; i < prefixes.n; i++)
+        while (!span_begins_with(span_of_text(prefixes.list[i]), shared))
+            shared.size--;
+    (void)snprintf(of->name, sizeof(of->name), "%.*s", (int)shared.size, prefixes.list[0]);
+    of->prefixes = prefixes.list;
+    of->n_prefixes = prefixes.n;
+    of->is_apart = true;
 }

@@ -22,5 +22,7 @@ struct watch_plan {
 bool watch_options_read(const struct apm2_session *session, const struct apm2_watch_options *given,
                         enum stream_kind kind, struct watch_plan *ret_plan,
                         struct apm2_error_detail *ret_detail);
+/* To the objects below these prefixes; see apm2_watch_prefixes. */
+void watch_options_narrow(struct watch_plan *plan, struct apm2_prefixes prefixes);
 
 #endif

@@ -115,8 +115,9 @@ void etcd_kv_compact(struct exchange *exchange)
         etcd_request_read(&job->request, &etcd__compaction_request__descriptor);
     if (asked == nullptr)
         return;
+    const char *prefix = caller_prefix(job->request.caller);
     struct etcd_name room[2];
-    const struct etcd_range all = etcd_range_below(job->request.parser.prefix, room);
+    const struct etcd_range all = etcd_range_below(prefix, room);
     if (!etcd_request_may(&job->request, &all, true)) {
         etcd_request_fail(
             &job->request,
@@ -125,7 +126,6 @@ void etcd_kv_compact(struct exchange *exchange)
         return;
     }
     job->revision = asked->revision;
-    (void)snprintf(job->name.text, sizeof(job->name.text), "%s" ETCD_COMPACTED_NAME,
-                   job->request.parser.prefix);
+    (void)snprintf(job->name.text, sizeof(job->name.text), "%s" ETCD_COMPACTED_NAME, prefix);
     read_floor(job);
 }

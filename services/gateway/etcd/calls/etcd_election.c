@@ -145,7 +145,7 @@ static void tell(struct job *job, Etcd__KeyValue *kv, uint64_t revision)
     Etcd__LeaderResponse response = ETCD__LEADER_RESPONSE__INIT;
 
     response.kv = kv;
-    (void)etcd_name_of_key(job->queue.request.parser.prefix, etcd_span(kv->key), &job->leader);
+    (void)key_space_name(job->queue.request.parser.space, etcd_span(kv->key), &job->leader);
     if (kv->mod_revision != job->told_revision)
         etcd_request_send(&job->queue.request, &response, revision);
     job->told_revision = kv->mod_revision;
@@ -162,7 +162,9 @@ static bool take_change(struct job *job, const struct etcd_version *change)
         return true;
     if (change->is_delete)
         return false;
-    Etcd__KeyValue kv = etcd_message_kv(&arena, job->queue.request.parser.prefix, &change->object);
+    const struct key_form form =
+        key_space_form_of_key(job->queue.request.parser.space, etcd_span(job->queue.all.key));
+    Etcd__KeyValue kv = etcd_message_kv(&arena, &form, &change->object);
     tell(job, &kv, change->object.revision);
     etcd_arena_release(&arena);
     return true;

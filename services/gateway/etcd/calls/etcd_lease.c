@@ -14,6 +14,9 @@ struct job {
     struct pending read;
     struct timer pause;
     bool wants_keys;
+    uint32_t n_listed; /* of the caller's prefixes, which are searched for the lease's keys */
+    ProtobufCBinaryData *keys;
+    size_t n_keys;
 };
 
 static void release(void *state)
@@ -23,6 +26,7 @@ static void release(void *state)
     etcd_grant_cancel(&job->grant);
     pending_cancel(&job->read);
     timer_cancel(&job->pause);
+    free(job->keys);
     etcd_request_release(&job->request);
 }
 
@@ -39,10 +43,18 @@ static struct job *begin(struct exchange *exchange, void (*done)(void *state))
 
 static void list_keys(struct job *job, pending_fn *done)
 {
-    const struct apm2_selection keys = {
-        .prefix = job->request.parser.prefix, .lease = job->grant.resource, .omits_values = true};
+    const struct apm2_selection keys = {.prefix =
+                                            job->request.parser.space->prefixes[job->n_listed],
+                                        .lease = job->grant.resource,
+                                        .omits_values = true};
 
     etcd_request_list(&job->request, keys, (struct etcd_sequel){&job->read, done, job});
+}
+
+/* False: that was the last one. */
+static bool go_to_next_prefix(struct job *job)
+{
+    return ++job->n_listed < job->request.parser.space->n_prefixes;
 }
 
 /* The same ID may have been granted again. */
@@ -93,7 +105,10 @@ static void on_keys_left(void *state, struct apm2_call *call)
 
     while (keys != nullptr && i < keys->n && !is_of_grant(job, keys->list[i]))
         i++;
-    if (keys != nullptr && i == keys->n) {
+    const bool are_gone = keys != nullptr && i == keys->n;
+    if (are_gone && go_to_next_prefix(job)) {
+        look_for_keys(job);
+    } else if (are_gone) {
         Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
         etcd_request_answer(&job->request, &response, keys->revision);
     } else if (etcd_request_is_late(&job->request)) {
@@ -124,24 +139,28 @@ void etcd_lease_revoke(struct exchange *exchange)
 
 /* ---- time to live ---- */
 
-static void answer_time_to_live(struct job *job, const struct apm2_objects *keys)
+static void answer_time_to_live(struct job *job)
 {
     Etcd__TimeToLiveResponse response = ETCD__TIME_TO_LIVE_RESPONSE__INIT;
     const struct etcd_grant *grant = &job->grant;
     struct etcd_request *request = &job->request;
-    size_t n = keys != nullptr ? keys->n : 0;
 
     response.id = grant->lease.id;
     response.ttl = grant->is_there
                        ? etcd_term_left_s(grant->lease.ttl_s, grant->expires_ms, clock_wall_ms())
                        : -1;
     response.grantedttl = grant->is_there ? grant->lease.ttl_s : 0;
-    response.keys = etcd_arena_new(&request->arena, n, sizeof(*response.keys));
-    for (size_t i = 0; i < n; i++)
-        if (is_of_grant(job, keys->list[i]))
-            response.keys[response.n_keys++] =
-                etcd_message_key(&request->arena, request->parser.prefix, keys->list[i]->name);
+    response.keys = job->keys;
+    response.n_keys = job->n_keys;
     etcd_request_answer(request, &response, request->memory->revision);
+}
+
+static void keep_key(struct job *job, const char *name)
+{
+    struct etcd_arena *arena = &job->request.arena;
+    const struct key_form form = key_space_form_of_name(job->request.parser.space, name);
+
+    job->keys[job->n_keys++] = etcd_message_key(arena, &form, etcd_arena_text(arena, name));
 }
 
 static void on_keys(void *state, struct apm2_call *call)
@@ -151,14 +170,20 @@ static void on_keys(void *state, struct apm2_call *call)
     if (!etcd_request_check(&job->request, call))
         return;
     const struct apm2_objects *keys = apm2_call_objects(call);
+    job->keys = mem_resize(job->keys, (job->n_keys + keys->n + 1) * sizeof(*job->keys));
     for (size_t i = 0; i < keys->n; i++) {
         const struct etcd_range key = {ETCD_RANGE_ONE, keys->list[i]->name, ""};
         if (!etcd_request_may(&job->request, &key, false)) {
             etcd_request_refuse(&job->request, ETCD_DENIED);
             return;
         }
+        if (is_of_grant(job, keys->list[i]))
+            keep_key(job, keys->list[i]->name);
     }
-    answer_time_to_live(job, keys);
+    if (go_to_next_prefix(job))
+        list_keys(job, on_keys);
+    else
+        answer_time_to_live(job);
 }
 
 static void on_found(void *state)
@@ -168,7 +193,7 @@ static void on_found(void *state)
     if (job->wants_keys && job->grant.is_there)
         list_keys(job, on_keys);
     else
-        answer_time_to_live(job, nullptr);
+        answer_time_to_live(job);
 }
 
 void etcd_lease_time_to_live(struct exchange *exchange)

@@ -124,7 +124,7 @@ static void wait_for(struct job *job, struct span key, uint64_t revision)
     if (etcd_request_count_waiter(request))
         etcd_queue_follow(
             &job->queue,
-            etcd_range_of(request->parser.prefix, key, span_of(nullptr, 0), job->before), revision,
+            key_space_range(request->parser.space, key, span_of(nullptr, 0), job->before), revision,
             on_news);
 }
 
@@ -231,7 +231,7 @@ static void enter(void *state)
     buf_text(&key, etcd_entry_suffix(job->own.lease).text);
     job->own.key = etcd_bytes(etcd_arena_copy(&request->arena, key.data, key.size), key.size);
     buf_release(&key);
-    (void)etcd_name_of_key(request->parser.prefix, etcd_span(job->own.key), &job->name);
+    (void)key_space_name(request->parser.space, etcd_span(job->own.key), &job->name);
     job->adoption = (struct etcd_adoption){.request = request, .again = write_new_key};
     write_new_key(job);
 }

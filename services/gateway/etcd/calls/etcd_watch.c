@@ -467,11 +467,14 @@ static void wish_to_create(struct job *job, const Etcd__WatchCreate *asked)
 
     if (end.size > 0 && !span_eq(end, span_of("", 1)) && span_cmp(etcd_span(asked->key), end) >= 0)
         wish.flaw = "mvcc: watcher range is empty";
-    if (asked->start_revision < 0)
-        wish.flaw = negative.detail;
-    if (asked->start_revision < 0 &&
-        job->request.n_messages == 1) /* JSON can still give a status */
-        etcd_request_fail(&job->request, &negative);
+    const struct etcd_arena *parsed = &wish.watcher->arena;
+    const struct etcd_error *error = asked->start_revision < 0    ? &negative
+                                     : etcd_arena_is_good(parsed) ? nullptr
+                                                                  : &parsed->error;
+    if (error != nullptr)
+        wish.flaw = error->detail;
+    if (error != nullptr && job->request.n_messages == 1) /* JSON can still give a status */
+        etcd_request_fail(&job->request, error);
     add_wish(job, wish);
 }
 

@@ -115,28 +115,31 @@ void etcd_header_set_revision(Etcd__ResponseHeader *header, uint64_t revision)
     header->revision = (int64_t)revision;
 }
 
-ProtobufCBinaryData etcd_message_key(struct etcd_arena *arena, const char *prefix, const char *name)
+ProtobufCBinaryData etcd_message_key(struct etcd_arena *arena, const struct key_form *form,
+                                     const char *name)
 {
-    const char *plain = name + strlen(prefix);
+    const size_t prefix_size = strlen(form->prefix), n_kept = form->has_prefix ? prefix_size : 0;
+    const char *plain = name + prefix_size;
     size_t size = strcspn(plain, "!~");
-    UNCLEARED uint8_t key[ETCD_NAME_MAX];
+    UNCLEARED uint8_t key[EVENT_RESOURCE_MAX + ETCD_NAME_MAX];
 
     if (plain[size] == 0)
-        return etcd_bytes(plain, size);
-    size = etcd_name_to_key(prefix, name, key);
+        return etcd_bytes(plain - n_kept, n_kept + size);
+    memcpy(key, name, n_kept);
+    size = n_kept + etcd_name_to_key(form->prefix, name, key + n_kept);
     return etcd_bytes(etcd_arena_copy(arena, key, size), size);
 }
 
-Etcd__KeyValue etcd_message_kv(struct etcd_arena *arena, const char *prefix,
+Etcd__KeyValue etcd_message_kv(struct etcd_arena *arena, const struct key_form *form,
                                const struct apm2_object *object)
 {
     Etcd__KeyValue kv = ETCD__KEY_VALUE__INIT;
 
-    kv.key = etcd_message_key(arena, prefix, object->name);
+    kv.key = etcd_message_key(arena, form, object->name);
     kv.create_revision = (int64_t)object->created_revision;
     kv.mod_revision = (int64_t)object->revision;
     kv.version = (int64_t)object->n_changes;
     kv.value = etcd_bytes(object->value, object->value_size);
-    kv.lease = object->lease != nullptr ? etcd_name_to_lease(prefix, object->lease) : 0;
+    kv.lease = object->lease != nullptr ? etcd_name_to_lease(form->lease_prefix, object->lease) : 0;
     return kv;
 }

@@ -9,6 +9,7 @@
 #include "services/gateway/etcd/message/etcd.pb-c.h"
 #include "common/platform/os/buf.h"
 #include "common/pure/etcd/etcd_limit.h"
+#include "common/pure/etcd/key_space.h"
 #include "services/libapm2/apm2_objects.h"
 #include "services/gateway/etcd/message/etcd_arena.h"
 
@@ -35,9 +36,9 @@ static inline ProtobufCBinaryData etcd_bytes(const void *bytes, size_t size)
 void etcd_header_set_revision(Etcd__ResponseHeader *header, uint64_t revision);
 
 /* The key for which the name stands. It borrows from the name or from the arena. */
-ProtobufCBinaryData etcd_message_key(struct etcd_arena *arena, const char *prefix,
+ProtobufCBinaryData etcd_message_key(struct etcd_arena *arena, const struct key_form *form,
                                      const char *name);
-Etcd__KeyValue etcd_message_kv(struct etcd_arena *arena, const char *prefix,
+Etcd__KeyValue etcd_message_kv(struct etcd_arena *arena, const struct key_form *form,
                                const struct apm2_object *object);
 
 #endif

@@ -13,13 +13,16 @@ bool etcd_follower_start(struct etcd_follower *follower, uint64_t revision,
                          struct apm2_error_detail *ret_why)
 {
     const struct etcd_range *range = follower->range;
+    const struct key_space *space = caller_key_space(follower->caller);
+    const struct apm2_prefixes all = {space->prefixes, space->n_prefixes};
+    struct apm2_session *session = caller_session(follower->caller);
     struct etcd_name stem;
     char from[24];
     struct apm2_watch_options options = {
         .size = sizeof(options), .from = from, .lag_max_ms = APM2_FOREVER};
 
     if (range == nullptr) {
-        options.prefix = caller_prefix(follower->caller);
+        options.prefix = all.n == 1 ? all.list[0] : nullptr;
     } else if (range->kind == ETCD_RANGE_MANY) {
         stem = etcd_range_stem(range);
         options.prefix = stem.text;
@@ -30,7 +33,9 @@ bool etcd_follower_start(struct etcd_follower *follower, uint64_t revision,
     follower->revision = follower->store.floor = revision;
     follower->open_until = follower->reached = 0;
     follower->store.index.random = apm2_nonce();
-    if (!apm2_watch_objects(caller_session(follower->caller), &options, &follower->watch, ret_why))
+    if (range == nullptr && all.n > 1
+            ? !apm2_watch_prefixes(session, &options, all, &follower->watch, ret_why)
+            : !apm2_watch_objects(session, &options, &follower->watch, ret_why))
         return false;
     apm2_watch_make_bare(follower->watch);
     return true;

@@ -14,7 +14,7 @@
 /* Zeroed, it is idle. Set the first four members before the start. */
 struct etcd_follower {
     struct caller *caller;
-    const struct etcd_range *range; /* nullptr: all below the caller's prefix */
+    const struct etcd_range *range; /* nullptr: all below the caller's prefixes */
     void (*wake)(void *state);      /* it should be pumped */
     void *state;
 

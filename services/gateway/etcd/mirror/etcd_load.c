@@ -41,14 +41,23 @@ void etcd_load_stop(struct etcd_load *load)
     load->follower = nullptr;
 }
 
+static const char *present_prefix(const struct etcd_load *load)
+{
+    return caller_key_space(load->follower->caller)->prefixes[load->n_listed];
+}
+
+static void begin_prefix(struct etcd_load *load)
+{
+    const char *prefix = present_prefix(load);
+
+    (void)snprintf(load->rest.text, sizeof(load->rest.text), "%s",
+                   prefix[0] != 0 ? prefix : LOWEST_NAME);
+}
+
 void etcd_load_start(struct etcd_load *load, struct etcd_follower *follower)
 {
-    struct etcd_name room[2];
-    const char *first = etcd_range_below(caller_prefix(follower->caller), room).from;
-
     *load = (struct etcd_load){.follower = follower, .limit = PART_KEYS_FIRST};
-    (void)snprintf(load->rest.text, sizeof(load->rest.text), "%s",
-                   first[0] != 0 ? first : LOWEST_NAME);
+    begin_prefix(load);
     for (size_t i = 0; i < ETCD_LOAD_LANES; i++)
         load->lanes[i].load = load;
     follower->store.index.random = apm2_nonce();
@@ -159,7 +168,7 @@ static bool ask(struct etcd_lane *lane, struct apm2_error_detail *ret_why)
     struct etcd_load *load = lane->load;
     struct caller *caller = load->follower->caller;
     struct etcd_name room[2];
-    const char *end = etcd_range_below(caller_prefix(caller), room).to;
+    const char *end = etcd_range_below(present_prefix(load), room).to;
     const bool has_range = is_set(&lane->from);
     struct apm2_selection selection = {
         .size = sizeof(selection),
@@ -181,7 +190,7 @@ static bool ask(struct etcd_lane *lane, struct apm2_error_detail *ret_why)
     return true;
 }
 
-/* ETCD_PUMP_ARRIVED: all keys are listed. */
+/* ETCD_PUMP_ARRIVED: all keys of the prefix are listed. */
 static enum etcd_pump keep_lanes_busy(struct etcd_load *load, struct apm2_error_detail *ret_why)
 {
     enum etcd_pump result = ETCD_PUMP_ARRIVED;
@@ -199,6 +208,18 @@ static enum etcd_pump keep_lanes_busy(struct etcd_load *load, struct apm2_error_
     return result;
 }
 
+static enum etcd_pump list_prefixes(struct etcd_load *load, struct apm2_error_detail *ret_why)
+{
+    const enum etcd_pump result = keep_lanes_busy(load, ret_why);
+
+    if (result != ETCD_PUMP_ARRIVED ||
+        load->n_listed + 1 == caller_key_space(load->follower->caller)->n_prefixes)
+        return result;
+    load->n_listed++;
+    begin_prefix(load);
+    return keep_lanes_busy(load, ret_why);
+}
+
 enum etcd_pump etcd_load_step(struct etcd_load *load, struct apm2_error_detail *ret_why)
 {
     struct etcd_follower *follower = load->follower;
@@ -210,7 +231,7 @@ enum etcd_pump etcd_load_step(struct etcd_load *load, struct apm2_error_detail *
     if (load->is_paused)
         return ETCD_PUMP_DRAINED;
     if (follower->watch == nullptr) {
-        result = keep_lanes_busy(load, ret_why);
+        result = list_prefixes(load, ret_why);
         if (result != ETCD_PUMP_ARRIVED)
             return result;
         if (!etcd_follower_start(follower, load->first_revision, ret_why))

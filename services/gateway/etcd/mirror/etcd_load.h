@@ -24,7 +24,7 @@ struct etcd_bound {
 struct etcd_lane {
     struct etcd_load *load;
     struct etcd_bound from; /* empty: the lane has no range */
-    struct etcd_bound to;   /* empty: the range ends with the caller's keys */
+    struct etcd_bound to;   /* empty: the range ends with the prefix */
     uint64_t asked_at;      /* the load's `last_revision` when the list began */
     struct pending list;
 };
@@ -35,6 +35,7 @@ struct etcd_load {
     uint64_t n_keys;                /* listed or still to come; 0 before the first part */
     uint64_t first_revision, last_revision;
     bool has_first_part;
+    uint32_t n_listed;      /* of the caller's prefixes, which are listed one after the other */
     uint64_t limit;         /* of keys in the next part */
     bool has_large_values;  /* in the last part */
     struct etcd_bound rest; /* no lane has the names from here on; empty: none are left */

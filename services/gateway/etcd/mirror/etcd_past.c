@@ -164,9 +164,16 @@ static void add_search(struct etcd_past *past, const char *name, bool is_folder)
 
 static void add_common_folder(struct etcd_past *past, const char *first, const char *last)
 {
-    size_t size = strlen(caller_prefix(past->mirror->caller));
+    const struct key_space *space = caller_key_space(past->mirror->caller);
+    const char *prefix = key_space_form_of_name(space, first).prefix;
+    size_t size = strlen(prefix);
     struct etcd_name folder;
 
+    if (strncmp(prefix, last, size) != 0) {
+        add_search(past, prefix, true);
+        past->searches[0].follower.range = nullptr; /* all of the caller's prefixes */
+        return;
+    }
     for (size_t i = size; first[i] != 0 && first[i] == last[i]; i++)
         if (first[i] == '/')
             size = i + 1;

@@ -138,6 +138,17 @@ static void estimate(struct etcd_survey *survey, struct etcd_amount listed, uint
     survey->counted = (struct etcd_amount){n_keys, (uint64_t)(share * (double)listed.n_bytes)};
 }
 
+/* False: there is none. */
+static bool list_next_prefix(struct etcd_survey *survey)
+{
+    if (survey->n_prefixes_done + 1 == caller_key_space(caller_of(survey))->n_prefixes)
+        return false;
+    survey->n_prefixes_done++;
+    survey->from[0] = 0;
+    list_part(survey);
+    return true;
+}
+
 static void take_part(struct etcd_survey *survey, const struct apm2_objects *part)
 {
     const uint64_t n_unlisted = part->count - part->n;
@@ -147,6 +158,8 @@ static void take_part(struct etcd_survey *survey, const struct apm2_objects *par
         n_bytes += strlen(part->list[i]->name) + part->list[i]->value_size;
     survey->listed.n_bytes += n_bytes;
     survey->listed.n_keys += part->n;
+    if (n_unlisted == 0 && list_next_prefix(survey))
+        return;
     if (n_unlisted == 0 || survey->counted.n_keys == 0)
         estimate(survey, survey->listed, survey->listed.n_keys + n_unlisted);
     if (n_unlisted == 0 || !needs_lists(survey))
@@ -168,7 +181,9 @@ static void on_listed(void *state, struct apm2_call *call)
     if (survey->limit > 0)
         survey->due_ms = now_ms + PAUSE_FACTOR * (now_ms - survey->began_ms);
     if (is_good && survey->limit == 0) {
-        estimate(survey, survey->listed, apm2_call_objects(call)->count);
+        survey->n_keys_done += apm2_call_objects(call)->count;
+        if (!list_next_prefix(survey))
+            estimate(survey, survey->listed, survey->n_keys_done);
     } else if (is_good) {
         take_part(survey, apm2_call_objects(call));
     } else if (apm_err_named(why.error) == APM_ERR_TOO_LARGE && survey->limit > 1) {
@@ -181,7 +196,8 @@ static void on_listed(void *state, struct apm2_call *call)
 static void list_part(struct etcd_survey *survey)
 {
     struct etcd_name room[2];
-    const struct etcd_range all = etcd_range_below(caller_prefix(caller_of(survey)), room);
+    const struct etcd_range all = etcd_range_below(
+        caller_key_space(caller_of(survey))->prefixes[survey->n_prefixes_done], room);
     const struct apm2_selection part = {.size = sizeof(part),
                                         .from = survey->from[0] != 0 ? survey->from : all.from,
                                         .to =
@@ -202,7 +218,7 @@ static void count(struct etcd_survey *survey)
     if (!needs_lists(survey) || survey->list.call != nullptr)
         return;
     survey->from[0] = 0;
-    survey->limit = 0;
+    survey->limit = survey->n_keys_done = survey->n_prefixes_done = 0;
     if (survey->listed.n_keys == 0 || clock_mono_ms() >= survey->due_ms) {
         survey->began_ms = clock_mono_ms();
         survey->listed = (struct etcd_amount){0, 0};

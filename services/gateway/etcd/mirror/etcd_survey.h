@@ -25,6 +25,8 @@ struct etcd_survey {
 
     struct etcd_amount counted, listed;
     struct pending list;
+    uint32_t n_prefixes_done;
+    uint64_t n_keys_done; /* below those prefixes, if it only counts */
     char from[ETCD_NAME_MAX + 2];
     uint64_t limit; /* of the next part; 0: it only counts */
     uint64_t began_ms, due_ms;

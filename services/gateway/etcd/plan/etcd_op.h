@@ -7,7 +7,7 @@
 #ifndef APM2_GATEWAY_ETCD_OP_H
 #define APM2_GATEWAY_ETCD_OP_H
 
-#include "common/pure/etcd/etcd_name.h"
+#include "common/pure/etcd/key_space.h"
 #include "services/libapm2/apm2_command.h"
 
 /* The values of these four enums are etcd's. */
@@ -55,6 +55,7 @@ enum etcd_op_kind { ETCD_OP_GET, ETCD_OP_PUT, ETCD_OP_DELETE, ETCD_OP_TXN };
 struct etcd_op {
     enum etcd_op_kind kind;
     struct etcd_range range; /* of a leaf; ETCD_RANGE_ONE for a put */
+    struct key_form form;    /* of the keys in a leaf's answer */
     bool is_open_ended;      /* the range was given as "all keys from this one on" */
     bool wants_previous;     /* of a put or a delete */
     struct etcd_get get;
@@ -78,7 +79,7 @@ bool etcd_op_is_serializable(const struct etcd_op *op);
 /* Whether either branch has a put or a delete. */
 bool etcd_op_may_write(const struct etcd_op *op);
 
-/* `object` is nullptr if the key does not exist. */
+/* `object` is nullptr if the key does not exist. `prefix` is that of the caller's leases. */
 bool etcd_compare_holds(const struct etcd_compare *compare, const struct apm2_object *object,
                         const char *prefix);
 

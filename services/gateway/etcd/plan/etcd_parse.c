@@ -5,10 +5,20 @@
 struct etcd_range etcd_parse_range(struct etcd_parser *parser, struct span key, struct span end)
 {
     UNCLEARED struct etcd_name room[2];
-    const struct etcd_range range = etcd_range_of(parser->prefix, key, end, room);
+    const struct etcd_range range = key_space_range(parser->space, key, end, room);
 
     if (key.size == 0)
         etcd_arena_fail(parser->arena, ETCD_EMPTY_KEY);
+    else if (!key_space_holds(parser->space, key, end))
+        (void)ETCD_ARENA_EXPLAIN(parser->arena, ETCD_UNIMPLEMENTED,
+                                 "a range has to lie within one of this caller's prefixes; ask for "
+                                 "each by itself, as for all keys that begin with \"%s\"",
+                                 parser->space->first);
+    else if (end.size == 0 && key_space_is_bare_prefix(parser->space, key))
+        (void)ETCD_ARENA_EXPLAIN(parser->arena, ETCD_UNIMPLEMENTED,
+                                 "\"%.*s\" is one of this caller's prefixes, and no key; ask for "
+                                 "the keys that begin with it",
+                                 (int)key.size, (const char *)key.data);
     return (struct etcd_range){range.kind, etcd_arena_text(parser->arena, range.from),
                                end.size > 0 ? etcd_arena_text(parser->arena, range.to) : ""};
 }
@@ -35,12 +45,19 @@ static unsigned choice_of(struct etcd_parser *parser, const char *name, unsigned
     return 0;
 }
 
+static void parse_keys(struct etcd_parser *parser, struct span key, struct span end,
+                       struct etcd_op *op)
+{
+    op->range = etcd_parse_range(parser, key, end);
+    op->form = key_space_form_of_key(parser->space, key);
+}
+
 static void parse_get(struct etcd_parser *parser, const Etcd__RangeRequest *asked,
                       struct etcd_op *op)
 {
     parser->names_revision |= asked->revision > 0;
     op->kind = ETCD_OP_GET;
-    op->range = etcd_parse_range(parser, etcd_span(asked->key), etcd_span(asked->range_end));
+    parse_keys(parser, etcd_span(asked->key), etcd_span(asked->range_end), op);
     op->get = (struct etcd_get){
         .limit = asked->limit,
         .revision = asked->revision,
@@ -59,7 +76,7 @@ static void parse_get(struct etcd_parser *parser, const Etcd__RangeRequest *aske
 static void parse_put(struct etcd_parser *parser, const Etcd__PutRequest *asked, struct etcd_op *op)
 {
     op->kind = ETCD_OP_PUT;
-    op->range = etcd_parse_range(parser, etcd_span(asked->key), span_of(nullptr, 0));
+    parse_keys(parser, etcd_span(asked->key), span_of(nullptr, 0), op);
     op->wants_previous = asked->prev_kv;
     if (asked->ignore_value && asked->value.len > 0)
         etcd_arena_fail(parser->arena, ETCD_VALUE_PROVIDED);
@@ -69,7 +86,8 @@ static void parse_put(struct etcd_parser *parser, const Etcd__PutRequest *asked,
         (void)ETCD_ARENA_EXPLAIN(parser->arena, ETCD_UNIMPLEMENTED,
                                  "a key of this caller can have at most %zu bytes, where each byte "
                                  "outside 0x22 to 0x7d counts three times",
-                                 ETCD_NAME_MAX - strlen(parser->prefix));
+                                 ETCD_NAME_MAX -
+                                     (op->form.has_prefix ? 0 : strlen(op->form.prefix)));
     op->put =
         (struct etcd_put){etcd_span(asked->value),
                           asked->lease != 0 ? etcd_parse_lease(parser, asked->lease) : nullptr,
@@ -80,7 +98,7 @@ static void parse_delete(struct etcd_parser *parser, const Etcd__DeleteRequest *
                          struct etcd_op *op)
 {
     op->kind = ETCD_OP_DELETE;
-    op->range = etcd_parse_range(parser, etcd_span(asked->key), etcd_span(asked->range_end));
+    parse_keys(parser, etcd_span(asked->key), etcd_span(asked->range_end), op);
     op->is_open_ended = span_eq(etcd_span(asked->range_end), span_of("", 1));
     op->wants_previous = asked->prev_kv;
 }

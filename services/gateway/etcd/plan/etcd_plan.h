@@ -42,7 +42,7 @@ enum etcd_verdict {
 struct etcd_plan {
     /* Given. `reads` has room for one read for each compare and leaf of the request, and one more.
      * Reads keep their places from call to call. */
-    const char *prefix;
+    const char *prefix; /* of the caller's leases */
     struct etcd_read *reads;
     size_t n_reads, reads_max;
     bool is_small;   /* the limits of rules 3 hold */

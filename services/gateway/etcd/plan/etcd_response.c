@@ -27,7 +27,7 @@ static Etcd__RangeResponse select_rows(struct etcd_response *response, const str
     found.kvs = etcd_arena_new(response->arena, found.n_kvs, sizeof(Etcd__KeyValue *));
     Etcd__KeyValue *kvs = etcd_arena_new(response->arena, found.n_kvs, sizeof(*kvs));
     for (size_t i = 0; i < found.n_kvs; i++) {
-        kvs[i] = etcd_message_kv(response->arena, response->plan->prefix, rows.list[i]);
+        kvs[i] = etcd_message_kv(response->arena, &op->form, rows.list[i]);
         kvs[i].value.len = op->get.is_keys_only ? 0 : kvs[i].value.len;
         found.kvs[i] = &kvs[i];
     }

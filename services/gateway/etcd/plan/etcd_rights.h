@@ -2,7 +2,7 @@
  * etcd_rights - which keys a caller may read and write, where several share one key space.
  *
  * Pure. As in etcd, a range has to lie wholly within the caller's rights, and a transaction needs
- * the rights for both of its branches. `prefix` is the caller's.
+ * the rights for both of its branches. `prefix` is the caller's first.
  */
 #ifndef APM2_ETCD_RIGHTS_H
 #define APM2_ETCD_RIGHTS_H

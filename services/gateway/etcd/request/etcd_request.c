@@ -44,13 +44,15 @@ uint64_t etcd_member_id(const char *url)
 void etcd_request_begin(struct etcd_request *request, struct exchange *exchange)
 {
     struct caller *caller = exchange_caller(exchange);
-    const char *prefix = caller != nullptr ? caller_prefix(caller) : "";
+    const struct key_space *space = caller != nullptr ? caller_key_space(caller) : nullptr;
 
     *request = (struct etcd_request){
         .exchange = exchange,
         .caller = caller,
         .memory = exchange_caller_state(exchange),
-        .parser = {.arena = &request->arena, .prefix = prefix},
+        .parser = {.arena = &request->arena,
+                   .prefix = space != nullptr ? space->lease_prefix : "",
+                   .space = space},
         .header = ETCD__RESPONSE_HEADER__INIT,
         .deadline_ms = exchange_arrived_ms(exchange) + exchange_timeout_ms(exchange),
     };
@@ -81,8 +83,8 @@ bool etcd_request_is_valid(struct etcd_request *request)
 bool etcd_request_may(const struct etcd_request *request, const struct etcd_range *range,
                       bool is_write)
 {
-    return etcd_rights_cover(caller_key_rights(request->caller), request->parser.prefix, range,
-                             is_write);
+    return etcd_rights_cover(caller_key_rights(request->caller), caller_prefix(request->caller),
+                             range, is_write);
 }
 
 /* The library adds the same to the timeout of each call. */

@@ -544,7 +544,8 @@ void etcd_run_start(struct etcd_run *run, struct etcd_request *request, const vo
     etcd_run_cancel(run);
     run->request = request;
     run->done = done;
-    run->parser = (struct etcd_parser){.arena = &run->arena, .prefix = request->parser.prefix};
+    run->parser = (struct etcd_parser){
+        .arena = &run->arena, .prefix = request->parser.prefix, .space = request->parser.space};
     run->reads =
         (struct etcd_reads){.request = request, .plan = plan, .done = on_fetched, .state = run};
     run->wait.state = run;
@@ -553,7 +554,7 @@ void etcd_run_start(struct etcd_run *run, struct etcd_request *request, const vo
         fail(run, &run->arena.error);
         return;
     }
-    if (!etcd_rights_allow(caller_key_rights(request->caller), run->parser.prefix, run->op)) {
+    if (!etcd_rights_allow(caller_key_rights(request->caller), run->parser.space->first, run->op)) {
         fail(run,
              &(struct etcd_error){ETCD_DENIED,
                                   "a key is outside the caller's rights; see `apm2 gateway list`"});

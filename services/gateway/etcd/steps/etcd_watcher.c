@@ -10,7 +10,10 @@ constexpr unsigned TURN_MESSAGES = 64;
 struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__WatchCreate *asked)
 {
     struct etcd_watcher *watcher = mem_new(1, sizeof(*watcher));
-    struct etcd_parser parser = {.arena = &watcher->arena, .prefix = request->parser.prefix};
+    struct etcd_parser parser = {.arena = &watcher->arena, .space = request->parser.space};
+    const struct span key = asked->key.len > 0 ? etcd_span(asked->key) : span_of("", 1);
+
+    watcher->form = key_space_form_of_key(parser.space, key);
     watcher->request = request;
     watcher->id = asked->watch_id;
     watcher->start_revision = asked->start_revision;
@@ -22,9 +25,7 @@ struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__
     }
     watcher->feed =
         (struct etcd_feed){.memory = request->memory,
-                           .range = etcd_parse_range(
-                               &parser, asked->key.len > 0 ? etcd_span(asked->key) : span_of("", 1),
-                               etcd_span(asked->range_end)),
+                           .range = etcd_parse_range(&parser, key, etcd_span(asked->range_end)),
                            .wants_previous = asked->prev_kv,
                            .state = watcher};
     return watcher;
@@ -49,15 +50,13 @@ struct event {
 static void describe(const struct etcd_watcher *watcher, struct etcd_arena *arena,
                      const struct etcd_version *change, struct event *event)
 {
-    const char *prefix = watcher->request->parser.prefix;
-
     etcd__event__init(&event->message);
     event->message.type = change->is_delete ? ETCD__EVENT__TYPE__DELETE : ETCD__EVENT__TYPE__PUT;
-    event->kv = etcd_message_kv(arena, prefix, &change->object);
+    event->kv = etcd_message_kv(arena, &watcher->form, &change->object);
     event->message.kv = &event->kv;
     if (!watcher->feed.wants_previous || change->older == nullptr || change->older->is_delete)
         return;
-    event->previous = etcd_message_kv(arena, prefix, &change->older->object);
+    event->previous = etcd_message_kv(arena, &watcher->form, &change->older->object);
     event->message.prev_kv = &event->previous;
 }
 

@@ -19,6 +19,7 @@ struct etcd_watcher {
     bool has_sent;       /* since the stream last cleared it */
     uint64_t sent_up_to; /* no event was newer; fit for etcd_feed_reach */
     struct etcd_arena arena;
+    struct key_form form;
     struct etcd_feed feed;
 };
 

@@ -308,7 +308,7 @@ static bool lacks_older(const struct etcd_store *past, const struct etcd_version
  * compacted revision, so that object has none. */
 static uint64_t end_of_gap(const struct etcd_store *past, const struct etcd_key *key)
 {
-    if (strcmp(key->name + past->prefix_size, ETCD_COMPACTED_NAME) == 0 &&
+    if (strcmp(key->name + strnlen(key->name, past->prefix_size), ETCD_COMPACTED_NAME) == 0 &&
         !lacks_value(key->newest))
         return 0;
     for (const struct etcd_version *version = key->newest; version != nullptr;

@@ -25,7 +25,7 @@ struct etcd_version {
 struct etcd_store {
     struct etcd_pool *pool;
     bool is_past;       /* the pool counts all of it as history */
-    size_t prefix_size; /* of the caller's prefix, in a store of the past */
+    size_t prefix_size; /* of the caller's first prefix, in a store of the past */
     struct etcd_index index;
     struct etcd_version **log;
     size_t log_first, log_end, log_capacity;

@@ -153,7 +153,8 @@ static void serve(struct run *run, struct etcd_read *read, uint64_t revision)
 /* The first read is answered at revision 10, and each further one `drift` later. */
 static void run_txn(struct run *run, const char *request, uint64_t drift)
 {
-    struct etcd_parser parser = {.arena = &run->arena, .prefix = PREFIX};
+    const struct key_space space = key_space_of((const char *[]){PREFIX}, 1, PREFIX);
+    struct etcd_parser parser = {.arena = &run->arena, .prefix = PREFIX, .space = &space};
     char *text = mem_strdup(request);
 
     for (char *at = strchr(text, '\''); at != nullptr; at = strchr(at, '\''))
