@@ -107,7 +107,9 @@ def post(client, path, **body):
     with connection_errors():
         status, text = client.text("POST", path, body)
     if status != 200:
-        raise (Lost if status in (404, 409) else NoAnswer)(f"{path}: {status} {text}")
+        # etcd's services for locks and elections give all their errors the status 500.
+        is_lost = status in (404, 409) or "requested lease not found" in text
+        raise (Lost if is_lost else NoAnswer)(f"{path}: {status} {text}")
     return json.loads(text)
 
 

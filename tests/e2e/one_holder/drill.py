@@ -35,6 +35,7 @@ class Contender:
         self.has_asked = kind == "command"  # which does not say so
         self.may_fail = False  # its gateway or the cluster has gone away while it waited
         self.n_passed = 0  # grants to others since it asked
+        self.back_at = -math.inf  # after a restart, it has until then to ask again
         self.unsure = -math.inf  # when the last renewal without a definite answer was sent
         self.is_revoked = False
 
@@ -208,7 +209,7 @@ class Drill:
         holder = self.successor()
         self.waiting.remove(holder)
         for other in self.waiting:
-            other.n_passed += 1
+            other.n_passed += now() > other.back_at
             if other.n_passed > 3 * len(self.plan):
                 raise Failure(f"{other.name} starves: others got the lock {other.n_passed} times")
         return holder
@@ -245,7 +246,7 @@ class Drill:
         turns_max = 4 * len(self.plan) * (1 + max(map(len, self.plan.values())))
         while any(self.plan.values()):
             if len(self.tenures()) > turns_max:
-                raise Failure(f"holders lose the lock before their endings: {self.plan}")
+                raise Failure(f"these kinds do not get or keep the lock: {self.plan}")
             self.turn()
         self.turn()  # the last ending needs a successor, too
 
@@ -320,7 +321,7 @@ class Drill:
 
     def excuse(self, waiters):
         for waiter in waiters:
-            waiter.may_fail, waiter.n_passed = True, 0
+            waiter.may_fail, waiter.n_passed, waiter.back_at = True, 0, now() + 2 * BRIEF_TTL_S
 
     def gateway(self, holder):
         near = [each for each in self.waiting if each.node == holder.node]
@@ -343,6 +344,7 @@ class Drill:
             tenure.void, tenure.taken = min(tenure.void, now()), min(tenure.taken, now())
         apm2("dev", "restart")
         self.await_gateways(NODES)
+        self.excuse(self.waiting)
 
 
 def read_options():
