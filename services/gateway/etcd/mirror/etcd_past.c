@@ -169,7 +169,7 @@ static void add_common_folder(struct etcd_past *past, const char *first, const c
     size_t size = strlen(prefix);
     struct etcd_name folder;
 
-    if (strncmp(prefix, last, size) != 0) {
+    if (!span_begins_with(span_of_text(last), span_of_text(prefix))) {
         add_search(past, prefix, true);
         past->searches[0].follower.range = nullptr; /* all of the caller's prefixes */
         return;
