@@ -249,8 +249,8 @@ struct etcd_lock_name etcd_name_of_lock(struct span name, struct span lease)
     while (n <= n_max && n < name.size && name.data[name.size - 1 - n] != '/')
         n++;
     const struct span last = span_of(name.data + name.size - n, n);
-    if (n > n_max || n == name.size || name.size - 1 - n > EVENT_RESOURCE_MAX ||
-        !names_lease(last, lease))
+    lock.is_key = n <= n_max && n < name.size && names_lease(last, lease);
+    if (!lock.is_key || name.size - 1 - n > EVENT_RESOURCE_MAX)
         return lock;
     lock.resource = span_of(name.data, name.size - 1 - n);
     memcpy(lock.holder + n_label, last.data, n);

@@ -73,6 +73,7 @@ bool etcd_name_is_of_stand_in(struct span name);
 
 /* A key NAME/ID on the lease ID, in hex or decimal, belongs to the lock or election NAME. */
 struct etcd_lock_name {
+    bool is_key;
     struct span resource; /* NAME; empty: the key is no lock's, or no lease can have that name */
     char holder[sizeof("etcd:-9223372036854775808")]; /* "etcd:ID" */
 };

@@ -13,18 +13,10 @@ struct etcd_entry_suffix etcd_entry_suffix(int64_t lease)
     return suffix;
 }
 
-/* Some clients print the ID in decimal. */
-static bool is_named_after_lease(const char *prefix, const struct etcd_op *op)
+static bool is_named_after_lease(const struct etcd_op *op)
 {
-    const int64_t lease = op->kind == ETCD_OP_PUT ? etcd_name_to_lease(prefix, op->put.lease) : 0;
-    const char *slash = lease != 0 ? strrchr(op->range.from, '/') : nullptr;
-    struct etcd_entry_suffix decimal;
-
-    if (slash == nullptr)
-        return false;
-    (void)snprintf(decimal.text, sizeof(decimal.text), "%" PRId64, lease);
-    return strcmp(slash + 1, etcd_entry_suffix(lease).text) == 0 ||
-           strcmp(slash + 1, decimal.text) == 0;
+    return op->kind == ETCD_OP_PUT && op->put.lease != nullptr &&
+           etcd_name_of_lock(span_of_text(op->range.from), span_of_text(op->put.lease)).is_key;
 }
 
 static const struct apm2_object *find_present(const struct etcd_plan *plan, const char *name)
@@ -63,7 +55,7 @@ struct etcd_entry etcd_entry_in_the_way(const struct etcd_plan *plan, const stru
     for (size_t i = 0; i < missed->n; i++) {
         const struct etcd_op *op = &missed->ops[i];
         const struct apm2_object *found =
-            is_named_after_lease(plan->prefix, op) ? find_present(plan, op->range.from) : nullptr;
+            is_named_after_lease(op) ? find_present(plan, op->range.from) : nullptr;
         if (found != nullptr && has_decided(plan, request, found))
             return (struct etcd_entry){found, op->put.lease};
     }
