@@ -60,7 +60,9 @@ struct era eras_find_token(const struct eras *eras, uint64_t token)
     for (uint32_t i = eras->n; i > 0; i--) {
         const struct era *era = &eras->list[i - 1];
         const bool cuts_nothing = i > 1 && era->offset < ERAS_FAR;
-        if (token < (cuts_nothing ? era[-1].offset + era->first_seq : era->offset))
+        /* A leap may be shorter than the number of records before it. */
+        const uint64_t end_before = i > 1 ? era[-1].offset + era->first_seq : 0;
+        if (token < end_before || (!cuts_nothing && token < era->offset))
             continue;
         const uint64_t seq = token > era->offset ? token - era->offset : 0;
         return (struct era){era->offset, seq > era->first_seq ? seq : era->first_seq};

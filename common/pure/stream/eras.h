@@ -1,5 +1,5 @@
 /*
- * eras - the parts into which recoveries divide a namespace's records.
+ * eras - the parts into which jumps of the tokens divide a namespace's records.
  *
  * Pure. A recovery may cut history, and record numbers are then used a second time. It also raises
  * the offset of fencing tokens above that of every earlier recovery, cut or not. So a number and
@@ -14,7 +14,7 @@
 #define ERAS_BYTES_MAX (ERAS_MAX * 18u)
 
 /* No namespace has so many records. A recovery's offset is higher. An era with a lower offset comes
- * from T0's `revisions=N`, which cuts nothing. */
+ * from T0's `revisions=N` or from a leap, which are not known to cut anything. */
 #define ERAS_FAR (UINT64_C(1) << 48)
 
 struct era {
@@ -22,7 +22,7 @@ struct era {
     uint64_t first_seq;
 };
 
-/* Oldest first, and at least one. After many recoveries the first ones are forgotten. */
+/* Oldest first, and at least one. After many jumps the first ones are forgotten. */
 struct eras {
     uint32_t n;
     struct era list[ERAS_MAX];

@@ -13,6 +13,11 @@ bool token_view_applies(const struct eras *eras)
     return offset > 0 && offset < ERAS_FAR;
 }
 
+bool token_view_has_made(const struct eras *eras, uint64_t next)
+{
+    return token_view_applies(eras) && next >= eras->list[eras->list[0].offset == 0].offset;
+}
+
 uint64_t token_view_number(const struct eras *eras, uint64_t seq)
 {
     return eras_offset_of(eras, seq) + seq;

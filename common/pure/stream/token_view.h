@@ -17,6 +17,9 @@
 
 /* After a recovery or `revisions=raise`, those libraries recognise tokens again. */
 bool token_view_applies(const struct eras *eras);
+/* Does a cursor without an offset count in tokens? Otherwise it counts the records of the first
+ * era, some of which may be lost. */
+bool token_view_has_made(const struct eras *eras, uint64_t next);
 uint64_t token_view_number(const struct eras *eras, uint64_t seq);
 /* Replaces the record numbers in an encoded item, and returns its new size. */
 size_t token_view_renumber(const struct eras *eras, enum stream_kind kind, uint8_t *item,

@@ -3,17 +3,19 @@
 
 #include "common/platform/json/json_show.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/parameter.h"
 #include "services/libapm2/api/approval_call.h"
 #include "services/libapm2/confirm/quorum_read.h"
 
 /* The step has taken effect by then, and the caller may have to act on it. */
 constexpr unsigned NUMBER_MS = 2000;
 
-/* A revision is a token plus one. Tokens equal their records' numbers until a recovery or a raise,
- * and both begin an epoch. The library may not have heard of that yet, so it asks first. */
+/* A revision is a token plus one. Tokens equal their records' numbers until they jump. A leap makes
+ * them very large, and other jumps begin an epoch. The library may not have heard of that epoch
+ * yet, so it asks first. */
 static bool can_derive_number(const struct apm2_call *call, const struct approval *approval)
 {
-    return approval->revision != 0 && approval->revision <= ERAS_FAR &&
+    return approval->revision != 0 && approval->revision <= PARAMETER_REVISIONS_SAFE &&
            call->task.engine->cluster->epoch == 1;
 }
 

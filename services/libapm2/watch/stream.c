@@ -538,21 +538,28 @@ static uint64_t ask_ms(const struct stream *stream, uint32_t seat)
     return at_ms > witness->ask_ms ? at_ms : witness->ask_ms;
 }
 
-/* The validator that could settle a difference may be one that is not asked. */
+/* The validator that could settle a difference may be one that is not asked. It may also be one
+ * whose unconfirmed page is older than a leap, of which it could tell by now. */
 static void widen_if_stuck(struct stream *stream, uint64_t now_ms)
 {
+    bool do_eras_differ = false;
+    uint64_t overdue = 0;
+
     for (uint32_t i = 0; i < stream->tally.n; i++) {
         const struct stream_witness *witness = &stream->witnesses[i];
-        if (witness->is_set_aside && stream->eras.n > 0)
-            ask_all(stream, now_ms);
+        do_eras_differ |= witness->is_set_aside && stream->eras.n > 0;
         if (!stream_tally_is_waiting(&stream->tally, i))
             continue;
         if (now_ms >= witness->page_ms + UNCONFIRMED_MS + seats_of(stream)->distance_ms)
-            ask_all(stream, now_ms);
+            overdue |= seat_bit(i);
         else
             task_at(stream->owner,
                     witness->page_ms + UNCONFIRMED_MS + seats_of(stream)->distance_ms);
     }
+    if (do_eras_differ || overdue != 0)
+        ask_all(stream, now_ms);
+    if (do_eras_differ)
+        stream_tally_forget(&stream->tally, overdue);
 }
 
 void stream_ask(struct stream *stream, bool is_hurried, uint64_t now_ms)

@@ -287,8 +287,8 @@ static void fail_as_cut(struct subscription *subscription)
     struct apm2_error_detail why;
 
     (void)apm2_fail(&why, APM_ERR_HISTORY_CUT,
-                    "a recovery has cut records that this reader has passed; discard what it has "
-                    "concluded from them, and begin anew");
+                    "a restore or a recovery has cut records that this reader has passed; discard "
+                    "what it has concluded from them, and begin anew");
     subscription_fail(subscription, &why, false);
 }
 
@@ -300,7 +300,7 @@ static bool starts_at_token(const struct subscription *subscription, const struc
     const uint64_t number = plan->from.next;
 
     if (plan->start == START_AT_CURSOR) /* an older library may have made it */
-        return plan->from.offset == 0 && token_view_applies(eras);
+        return plan->from.offset == 0 && token_view_has_made(eras, number);
     if (plan->start != START_AT_NUMBER || subscription->has_begun)
         return plan->start == START_AT_TOKEN;
     const struct era rest = eras_find_token(eras, number);

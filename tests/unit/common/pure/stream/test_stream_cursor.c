@@ -107,6 +107,27 @@ START_TEST(a_small_raise_cuts_no_token)
 }
 END_TEST
 
+/* After a recovery, a leap by 10 that follows 100 records. */
+START_TEST(a_short_leap_hides_no_record)
+{
+    const struct eras leapt = {3, {{0, 0}, {ERAS_FAR, 5}, {ERAS_FAR + 10, 100}}};
+
+    ck_assert_uint_eq(eras_find_token(&leapt, ERAS_FAR + 50).first_seq, 50);
+    ck_assert_uint_eq(eras_find_token(&leapt, ERAS_FAR + 100).first_seq, 100);
+    ck_assert_uint_eq(eras_find_token(&leapt, ERAS_FAR + 111).first_seq, 101);
+}
+END_TEST
+
+START_TEST(a_cursor_of_lost_records_is_no_token)
+{
+    const struct eras leapt = {2, {{0, 0}, {ERAS_FAR / 4, 100}}};
+
+    ck_assert(!token_view_has_made(&leapt, 150));
+    ck_assert_int_eq(eras_judge(&leapt, 0, 150), ERA_CUT);
+    ck_assert(token_view_has_made(&leapt, ERAS_FAR / 4 + 100));
+}
+END_TEST
+
 START_TEST(old_readers_get_tokens_for_numbers)
 {
     const struct eras raised = {2, {{0, 0}, {ERAS_FAR / 4, 100}}};
@@ -147,6 +168,8 @@ UNIT_MAIN("stream_cursor", nullptr, nullptr, {
     tcase_add_test(tc, only_a_reader_beyond_the_cut_is_refused);
     tcase_add_test(tc, records_and_tokens_find_their_era);
     tcase_add_test(tc, a_small_raise_cuts_no_token);
+    tcase_add_test(tc, a_short_leap_hides_no_record);
+    tcase_add_test(tc, a_cursor_of_lost_records_is_no_token);
     tcase_add_test(tc, old_readers_get_tokens_for_numbers);
     tcase_add_test(tc, eras_travel_whole_and_in_order);
 })
