@@ -3,7 +3,7 @@ core_sources = files(
   'core/certificate.c', 'core/judge.c', 'core/vote.c', 'core/vote_set.c', 'core/propose.c', 'core/handoff.c', 'core/renew.c',
   'core/leader_delay.c',
   'core/pacemaker.c', 'core/heartbeat.c', 'core/admission.c', 'core/epoch.c', 'core/epoch_enter.c',
-  'core/block_time.c', 'core/steady_clock.c',
+  'core/block_time.c', 'core/cold_start.c', 'core/steady_clock.c',
   # What the signer child shares.
   'core/safety.c', 'core/safety_codec.c', 'core/safety_start.c', 'core/safety_step.c',
 )

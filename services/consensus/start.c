@@ -96,7 +96,7 @@ static void set_tip(struct node *node, const struct wire_header *header, const s
         .height = header->height,
         .time_ms = header->time_ms,
         .author = header->author,
-        .handoff = header->handoff,
+        .handoff = header_handoff(header),
         .next_set = header->next_set,
     };
 }

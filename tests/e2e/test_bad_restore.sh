@@ -40,7 +40,6 @@ must restore_host n1 ledger.db
 must restore_host n1 ledger.db
 APM2_PASSPHRASE_FILE='' must restore_host n2 older.db # it gets the rest from n1
 must on n2 consensus resume
-grep -q 'resuming is no recovery' "$WORK/said" || fail "resume does not warn: $(<"$WORK/said")"
 must restore_host n2 older.db
 start_host n1
 APM2_PASSPHRASE_FILE='' start_host n2

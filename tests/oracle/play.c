@@ -63,8 +63,10 @@ static void approve_root_acts(struct player *player)
 
 static const char *end_block(struct player *player, bool is_config)
 {
+    const bool leaps = (player->draw.seed + player->trial.height) % 23 == 0;
     const struct trial_block block = {player->draw.time_ms, player->bundles, player->n_bundles,
-                                      is_config};
+                                      is_config,
+                                      leaps && player->draw.model->parameters.rules_version >= 7};
 
     approve_root_acts(player);
     EXPECT_SAME(trial_apply(&player->trial, &block, player->draw));

@@ -33,6 +33,7 @@ static const struct model *model_of_genesis(const struct authority_genesis *gene
         .rules_version = genesis->parameters.rules_version,
         .reads_open = genesis->parameters.reads_open,
         .time_ahead_max_ms = genesis->time_ahead_max_ms,
+        .created_ms = genesis->created_ms,
         .expiry_heights_max = limits->expiry_heights_max,
         .limits = {limits->leases, limits->capabilities, limits->actors, limits->objects,
                    limits->object_cells},
@@ -253,6 +254,7 @@ const char *trial_apply(struct trial *trial, const struct trial_block *block, st
                                            trial_model(trial)->parameters.rules_version,
                                        .height = trial->height + 1,
                                        .time_ms = block->time_ms,
+                                       .handoff = block->leaps ? HEADER_LEAPS : 0,
                                        .next_set = {{block->is_config}}};
     const struct forecast forecast =
         block->n_bundles > 0 ? make_forecast(trial, block) : (struct forecast){0};

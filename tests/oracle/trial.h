@@ -22,6 +22,7 @@ struct trial_block {
     const struct bundle_view *bundles;
     uint32_t n_bundles;
     bool is_config;
+    bool leaps; /* as after a cold start */
 };
 
 void trial_begin(struct trial *trial, const struct script *script, bool traces);

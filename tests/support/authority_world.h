@@ -36,6 +36,7 @@ struct world {
     struct executed executed;
     uint64_t random;      /* state of authority_blocks.h */
     struct hash next_set; /* of the next block alone */
+    bool leaps;           /* likewise */
     struct hash last_block;
 
     /* The block being put together. */
@@ -258,6 +259,7 @@ static inline const struct executed *world_apply(struct world *world)
     const struct wire_header header = {.rules_version = world->rules,
                                        .height = world->height + 1,
                                        .time_ms = world->time_ms,
+                                       .handoff = world->leaps ? HEADER_LEAPS : 0,
                                        .next_set = world->next_set};
     const struct twin_block block = {&header, world->bundles, world->n_bundles};
 
@@ -271,6 +273,7 @@ static inline const struct executed *world_apply(struct world *world)
     world->height++;
     world->last_block = header_id(&header);
     world->next_set = (struct hash){{0}};
+    world->leaps = false;
     world->n_bundles = world->n_events = 0;
     world->n_bytes = 0;
     return &world->executed;

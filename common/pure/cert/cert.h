@@ -210,4 +210,19 @@ uint64_t schedule_offset(const struct hash *root, uint32_t n);
 size_t header_encode(const struct wire_header *header, uint8_t out[HEADER_BYTES_MAX]);
 struct hash header_id(const struct wire_header *header);
 
+/* This bit of a header's `handoff` makes the tokens leap (LEAP 2). A field of its own would keep
+ * released clients from reading the header in an epoch's proof. */
+#define HEADER_LEAPS UINT64_C(0x100)
+
+static inline bool header_leaps(const struct wire_header *header)
+{
+    return (header->handoff & HEADER_LEAPS) != 0;
+}
+
+/* The next leader's index + 1; 0: the block does not hand off. */
+static inline uint64_t header_handoff(const struct wire_header *header)
+{
+    return header->handoff & ~HEADER_LEAPS;
+}
+
 #endif

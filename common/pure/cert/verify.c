@@ -238,9 +238,9 @@ static enum cert_verdict handoff_verify(const struct validator_set *set, const s
         return CERT_INCONSISTENT;
     if (!rank_eq(header->rank, qc->rank) || !hash_eq(&header->parent, &qc->parent))
         return CERT_INCONSISTENT;
-    if (header->handoff == 0)
+    if (header_handoff(header) == 0)
         return CERT_INCONSISTENT;
-    if (header->handoff > set->n)
+    if (header_handoff(header) > set->n)
         return CERT_STRANGER;
     return qc_verify(set, qc);
 }

@@ -42,14 +42,7 @@ static enum apm_err set(const struct invocation *about, bool is_paused, json_t *
     if (err != APM_OK)
         return err;
     const char *data_dir = conf_str(conf, SETTING_data_dir);
-    bool ends_restore = !is_paused && pause_file_is_of_restore(data_dir);
     err = pause_file_set(data_dir, is_paused);
-    if (err == APM_OK && ends_restore)
-        (void)fprintf(stderr,
-                      "warning: %s was restored from a backup, and resuming is no recovery. Unless "
-                      "the other validators kept running, it cannot vote or may grant old tokens "
-                      "again.\nnext: apm2 consensus pause, then apm2 consensus recover\n",
-                      node.name);
     if (err != APM_OK)
         (void)command_fail(error, err, "%s: %s", data_dir, file_write_err_text(err));
     conf_destroy(&conf);

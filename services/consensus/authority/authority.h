@@ -57,6 +57,7 @@ struct authority_genesis {
     /* How far block time may be ahead of the voters' clocks (VOTE 6). Others get a resource so much
      * after its lease has expired. */
     uint64_t time_ahead_max_ms;
+    uint64_t created_ms;
     const struct authority_grant *grants; /* namespaces are those named here, and kernel */
     uint32_t n_grants;
     const struct authority_schema *schemas;
@@ -203,8 +204,8 @@ struct lease_view {
 
 enum token_origin {
     TOKEN_OF_RECORD, /* which need not exist yet, nor be a grant */
-    TOKEN_CUT,       /* only history that a recovery has cut can have granted it */
-    TOKEN_FORGOTTEN, /* it is from too many recoveries ago */
+    TOKEN_CUT,       /* only history that is lost can have granted it */
+    TOKEN_FORGOTTEN, /* it is from too many jumps ago */
 };
 
 /* Which record a token of the namespace stands for. */
@@ -213,7 +214,7 @@ enum token_origin authority_find_token(const struct authority *authority, struct
 /* Whether it was granted before the last recovery. */
 bool authority_is_lease_recovered(const struct authority *authority,
                                   const struct lease_view *lease);
-/* Where recoveries have raised the tokens of the namespace, which exists (MUST). */
+/* Where the tokens of the namespace, which exists (MUST), have jumped. */
 void authority_list_eras(const struct authority *authority, struct span space,
                          struct eras *ret_eras);
 /* What a token exceeds its record's number by. A `revisions=N` that is due counts already. */

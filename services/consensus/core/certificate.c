@@ -13,7 +13,7 @@ struct opening entry_opening(const struct core *core, const struct entry *entry)
     case ENTRY_HANDOFF:
         opening.term = rank_term(entry->handoff_qc.rank);
         opening.term.term++;
-        opening.leader = (uint32_t)entry->handoff_header.handoff - 1;
+        opening.leader = (uint32_t)header_handoff(&entry->handoff_header) - 1;
         break;
     case ENTRY_NONE:
     case ENTRY_ROOT:
@@ -149,7 +149,8 @@ void observe_handoff(struct core *core)
         return;
     const struct block *block = chain_find(core, &high->block);
     /* A handoff ends the term that it was proposed in, not one that certifies it again. */
-    if (block == nullptr || block->header.handoff == 0 || !rank_eq(block->header.rank, high->rank))
+    if (block == nullptr || header_handoff(&block->header) == 0 ||
+        !rank_eq(block->header.rank, high->rank))
         return;
     struct entry entry = {
         .kind = ENTRY_HANDOFF, .handoff_qc = *high, .handoff_header = block->header};

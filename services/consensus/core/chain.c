@@ -85,7 +85,7 @@ bool chain_parent(struct core *core, const struct hash *id, struct tip *ret_pare
         .height = block->header.height,
         .time_ms = block->header.time_ms,
         .author = block->header.author,
-        .handoff = block->header.handoff,
+        .handoff = header_handoff(&block->header),
         .next_set = block->header.next_set,
     };
     return true;

@@ -69,6 +69,7 @@ static void commit_block(struct core *core, const struct block *block,
     action->commit.proof = proof;
     compare_state(core, block);
     note_served(core, block);
+    cold_start_on_commit(core, &block->header);
     if (!hash_is_zero(&block->header.next_set))
         core->tip_header = block->header;
     if (block->payload != PAYLOAD_READY)
@@ -79,7 +80,7 @@ static void commit_block(struct core *core, const struct block *block,
         .height = block->header.height,
         .time_ms = block->header.time_ms,
         .author = block->header.author,
-        .handoff = block->header.handoff,
+        .handoff = header_handoff(&block->header),
         .next_set = block->header.next_set,
     };
 }

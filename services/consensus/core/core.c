@@ -63,6 +63,7 @@ void core_init(struct core *core, const struct core_config *config,
         core->config.time_behind_max_ms = TIME_BEHIND_MAX_MS;
     core->record = *record;
     core->committed = *committed;
+    cold_start_init(core);
     epoch_restore(core);
     vote_set_init(&core->votes, core->config.set.n);
     vote_set_init(&core->commit_votes, core->config.set.n);
@@ -97,6 +98,7 @@ void core_configure(struct core *core, const struct core_config *config)
 static void start_clocks(struct core *core)
 {
     core->is_started = true;
+    core->started_ms = core->now_ms;
     core->entered_ms = core->now_ms;
     core->leader_seen_ms = core->now_ms;
     core->last_commit_ms = core->now_ms;

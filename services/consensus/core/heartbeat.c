@@ -39,7 +39,7 @@ void heartbeat_send(struct core *core, uint32_t to, enum heartbeat_kind kind)
     struct action *action = emit_send(core, SEND_HEARTBEAT, to);
 
     action->send.heartbeat = (struct wire_heartbeat){
-        .reply = kind,
+        .reply = kind | (cold_start_is_announced(core) ? HEARTBEAT_COLD : 0),
         .epoch = core->cur.epoch,
         .term = core->cur.term,
         .high = core->record.high_qc.rank,
@@ -201,14 +201,16 @@ void heartbeat_received(struct core *core, const struct input *input)
         epoch_on_other(core, input->from, beat->epoch);
         return;
     }
-    if (beat->reply == HEARTBEAT_LEADER) {
+    if (is_member)
+        cold_start_on_heartbeat(core, input->from, beat);
+    if (heartbeat_is(beat, HEARTBEAT_LEADER)) {
         bool is_leader = beat->term == core->cur.term && input->from == core->leader;
         if (is_leader) {
             core->leader_seen_ms = core->now_ms;
             resend_votes(core, beat->high, beat->committed);
         }
         heartbeat_send(core, input->from, HEARTBEAT_ANSWER);
-    } else if (!is_member && beat->reply == HEARTBEAT_PRESENCE) {
+    } else if (!is_member && heartbeat_is(beat, HEARTBEAT_PRESENCE)) {
         /* Our broadcasts do not reach it, so this is how it learns how far we are. */
         heartbeat_send(core, input->from, HEARTBEAT_ANSWER);
     }

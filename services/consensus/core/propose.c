@@ -8,6 +8,7 @@ struct plan {
     struct rank rank;
     bool opens_term;    /* our first block of it: carries the entry */
     bool renews;        /* before that, the parent is certified again */
+    bool leaps;         /* LEAP 2 */
     bool must_be_empty; /* a config block stands between it and what is committed */
     struct tip parent;
     const struct entry *entry;
@@ -78,6 +79,10 @@ static bool make_plan(struct core *core, struct plan *ret_plan)
         plan.rank.seq == 1 && high->rank.seq == 1 && !hash_eq(&high->block, &core->committed.block);
     if (plan.opens_term && !plan.renews && rank_cmp(plan.rank, core->record.last_vote) <= 0)
         return false; /* we voted for the other leader's */
+    const enum leap_course leap = cold_start_course(core, &high->block);
+    if (leap == LEAP_UNKNOWN && !plan.renews)
+        return false;
+    plan.leaps = leap == LEAP_DUE;
     plan.must_be_empty = epoch_has_config(core, &high->block);
     *ret_plan = plan;
     return true;
@@ -178,6 +183,8 @@ static struct wire_header make_header(const struct core *core, const struct plan
         .time_ms = block_time_next_ms(core, &plan->parent),
         .author = core->config.self,
     };
+    if (plan->leaps)
+        header.handoff |= HEADER_LEAPS;
     header.prev_root = *commit_root_at(core, core->executed_height);
     return header;
 }

@@ -12,6 +12,6 @@ void on_heartbeat(struct node *node, uint32_t from, const struct wire_heartbeat 
     else
         input.rtt_ms = (uint32_t)node->peers.watch.peers[from].rtt_ms;
     driver_input(&node->driver, &input);
-    if (message->reply == HEARTBEAT_PRESENCE) /* the core answers the leader */
+    if (heartbeat_is(message, HEARTBEAT_PRESENCE)) /* the core answers the leader */
         probe_answer(&node->peers, from, status_duty(&node->status));
 }

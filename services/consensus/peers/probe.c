@@ -95,7 +95,7 @@ void probe_send_heartbeat(struct peers *peers, uint32_t to, const struct wire_he
     *beat = *heartbeat;
     beat->stamp_ms = clock_mono_ms();
     beat->sent_ms = steady_clock_own(&peers->driver->clock, clock_boot_ms());
-    if (beat->reply == HEARTBEAT_ANSWER) {
+    if (heartbeat_is(beat, HEARTBEAT_ANSWER)) {
         beat->stamp_ms = to < VALIDATORS_MAX ? peers->watch.peers[to].stamp_ms : 0;
         send_wall_clock(peers, to, beat->sent_ms);
     } else {
@@ -122,7 +122,7 @@ void probe_answer(struct peers *peers, uint32_t to, enum duty duty)
     peer->answered_ms = now_ms;
     if (beat.epoch == 0)
         return; /* none was sent yet */
-    beat.reply = HEARTBEAT_ANSWER;
+    beat.reply = HEARTBEAT_ANSWER | (beat.reply & HEARTBEAT_COLD);
     probe_send_heartbeat(peers, to, &beat, duty);
 }
 
@@ -185,7 +185,7 @@ static void measure(struct peers *peers, uint32_t from, const struct wire_heartb
 
 void probe_received(struct peers *peers, uint32_t from, const struct wire_heartbeat *heartbeat)
 {
-    if (heartbeat->reply == HEARTBEAT_ANSWER)
+    if (heartbeat_is(heartbeat, HEARTBEAT_ANSWER))
         measure(peers, from, heartbeat);
     else
         peers->watch.peers[from].stamp_ms = heartbeat->stamp_ms;

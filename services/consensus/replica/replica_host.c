@@ -71,6 +71,7 @@ static enum apm_err begin(struct replica_host *host, const struct genesis *genes
                    .object_cells = (uint32_t)genesis->parameters.object_cells_max,
                    .expiry_heights_max = (uint32_t)genesis->parameters.bundle_expiry_heights_max},
         .time_ahead_max_ms = genesis->parameters.time_ahead_max_ms,
+        .created_ms = genesis->created_ms,
         .grants = grants,
         .n_grants = genesis->n_actors,
         .schemas = schemas,

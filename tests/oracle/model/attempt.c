@@ -153,7 +153,9 @@ static const struct model *freeze(const struct model *model, const struct model 
 const struct model *model_new(const struct model_parameters *parameters,
                               const struct model_root *roots, uint32_t n_roots)
 {
-    const struct model empty = {.parameters = *parameters};
+    const struct model empty = {.parameters = *parameters,
+                                .pace_offset = REVISIONS_END / 10,
+                                .pace_ms = parameters->created_ms};
     struct model model = thaw(&empty);
 
     *APPEND(model.spaces) = (struct model_space){.name = span_of_text(NAMESPACE_KERNEL)};

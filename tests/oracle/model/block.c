@@ -278,12 +278,44 @@ static void execute_bundle(struct attempt *attempt, const struct bundle_view *bu
 
 /* ---- blocks ---- */
 
+/* LEAP 4: 100 a millisecond for 20 years, 10 up to 80 years, and 1 up to 330 years. */
+static uint64_t pace(const struct model *model, uint64_t time_ms)
+{
+    const uint64_t year_ms = UINT64_C(31536000000), age_ms = minus_u64(time_ms, model->pace_ms);
+
+    return model->pace_offset + 90 * min_u64(age_ms, 20 * year_ms) +
+           9 * min_u64(age_ms, 80 * year_ms) + min_u64(age_ms, 330 * year_ms);
+}
+
+/* The model still has the time of the block's parent. */
+static void move_tokens(struct model *model, const struct wire_header *header)
+{
+    const bool has_leaps = model->parameters.rules_version >= 7;
+    const bool may_raise = model->raised_offset < (model->rules < 5 ? 1 : REVISIONS_END);
+
+    if (model->chosen_revisions > model->token_offset)
+        model->token_offset = model->raised_offset = model->chosen_revisions;
+    if (has_leaps && model->height > 0 &&
+        (pace(model, model->time_ms) < model->token_offset || model->time_ms < model->pace_ms)) {
+        model->pace_offset = larger(model->token_offset, model->pace_offset);
+        model->pace_ms = model->time_ms;
+    }
+    if (model->raises_revisions && may_raise) {
+        model->token_offset = larger(model->token_offset, header->time_ms * 1000);
+        model->raised_offset = model->token_offset;
+    }
+    model->raises_revisions = false;
+    if (has_leaps && (header->handoff & 0x100) != 0)
+        model->token_offset = larger(model->token_offset, pace(model, header->time_ms));
+}
+
 static void begin_block(struct attempt *attempt)
 {
     struct model *model = attempt->model;
     const uint64_t time_ms = attempt->block->header->time_ms, old_rules = model->rules;
     const bool goes_back = time_ms < model->time_ms;
 
+    move_tokens(model, attempt->block->header);
     model_note_outage(model, time_ms);
     model->rewound_ms += goes_back ? model->time_ms - time_ms : 0;
     model->height++;
@@ -295,10 +327,6 @@ static void begin_block(struct attempt *attempt)
     struct model_minute *minute = mem_new(1, sizeof(*minute));
     *minute = (struct model_minute){model->minutes, model->height, time_ms / 60000};
     model->minutes = minute;
-    if (model->raises_revisions && model->token_offset < (old_rules < 5 ? 1 : REVISIONS_END))
-        model->token_offset = larger(model->token_offset, time_ms * 1000);
-    model->token_offset = larger(model->token_offset, model->chosen_revisions);
-    model->raises_revisions = false;
     model_expire_capabilities(attempt);
     EACH (version, model->versions)
         for (uint32_t i = 0; old_rules < 4 && i < definition_approvers(version->definition).n_keys;

@@ -220,6 +220,7 @@ struct model_companies {
 struct model_parameters {
     const struct model_companies *companies; /* may be nullptr */
     uint64_t rules_version, reads_open, time_ahead_max_ms, expiry_heights_max;
+    uint64_t created_ms;
     uint64_t limits[LIMITS];
     struct span t0_keys;
     uint64_t t0_threshold;
@@ -243,7 +244,9 @@ struct model {
     bool raises_revisions;  /* with the next block */
     uint32_t backed_tables; /* these two are for quota_check.c */
     uint64_t n_type_parts;
-    uint64_t chosen_revisions; /* the N of the last revisions=N */
+    uint64_t chosen_revisions;     /* the N of the last revisions=N */
+    uint64_t pace_offset, pace_ms; /* where the pace begins (LEAP 4) */
+    uint64_t raised_offset;        /* after T0's last raise, without later leaps */
 };
 
 /* ---- making states ---- */

@@ -199,12 +199,24 @@ void check_view_at(struct view *view, uint64_t first_height, uint64_t n_records)
     while (from < history.height && history_count_records(view->of.space, from) < n_records)
         from++;
     if (history_count_records(view->of.space, from) != n_records)
-        violation("linearizable", "no block from %" PRIu64 " on ends at revision %" PRIu64,
+        violation("linearizable", "no block from %" PRIu64 " on ends after %" PRIu64 " records",
                   first_height, n_records);
     uint64_t to = from;
     while (to < history.height && history_count_records(view->of.space, to + 1) == n_records)
         to++;
     check_view(view, from, to);
+}
+
+void check_view_at_revision(struct view *view, uint64_t first_height, uint64_t revision)
+{
+    uint64_t height = first_height;
+
+    while (height < history.height && history_revision_at(view->of.space, height) < revision)
+        height++;
+    if (history_revision_at(view->of.space, height) != revision)
+        violation("linearizable", "no block from %" PRIu64 " on ends at revision %" PRIu64,
+                  first_height, revision);
+    check_view_at(view, height, history_count_records(view->of.space, height));
 }
 
 /* ---- records and changes ---- */
@@ -263,14 +275,14 @@ bool is_same_change(const struct past_change *change, const struct apm2_item *it
 
 /* ---- grants ---- */
 
-/* A token is the number of its grant's record, so the ledger's tokens grow. */
+/* The model's tokens grow with the numbers of their records. */
 struct past_change *check_grant(const char *resource, const char *holder, uint64_t token,
                                 uint64_t n_records)
 {
     struct past_change *grant = history_grant(KERNEL, token);
 
     trace_count("checked", "grants");
-    if (token < n_records)
+    if (grant != nullptr && grant->is->lease.seq < n_records)
         violation("growing tokens", "%s gets the old token %" PRIu64, holder, token);
     if (grant == nullptr || strcmp(grant->name, resource) != 0 ||
         !span_eq(grant->is->lease.holder, span_of_text(holder)))

@@ -30,6 +30,7 @@ const char *subject_name(enum subject subject);
 void check_view(struct view *view, uint64_t first_height, uint64_t last_height);
 /* The same for an answer that claims to be the state after `n_records`. */
 void check_view_at(struct view *view, uint64_t first_height, uint64_t n_records);
+void check_view_at_revision(struct view *view, uint64_t first_height, uint64_t revision);
 
 void check_record(uint32_t space, uint64_t seq, const char *json);
 bool is_same_change(const struct past_change *change, const struct apm2_item *item);

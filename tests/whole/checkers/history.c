@@ -34,6 +34,7 @@ void history_begin(void)
         .rules_version = run.rules,
         .reads_open = given->reads_open,
         .time_ahead_max_ms = given->time_ahead_max_ms,
+        .created_ms = genesis->created_ms,
         .expiry_heights_max = given->bundle_expiry_heights_max,
         .limits = {given->leases_max, given->capabilities_max, given->actors_max, 65536, 262144},
         .t0_keys = span_of(genesis->t0, genesis->n_t0 * sizeof(struct key)),
@@ -51,6 +52,15 @@ void history_begin(void)
     }
     history.blocks[0].model = model_new(&parameters, roots, genesis->n_actors);
     free(roots);
+}
+
+uint64_t history_revision_of_record(uint32_t space, uint64_t seq)
+{
+    uint64_t height = history.height;
+
+    while (height > 0 && history_count_records(space, height - 1) > seq)
+        height--;
+    return history.blocks[height].model->token_offset + seq + 1;
 }
 
 struct past_change *history_grant(uint32_t space, uint64_t token)
@@ -158,6 +168,7 @@ static void add_block(const struct replica *replica, const struct replica_block 
     const struct model *model = model_apply(history_model(), &result, &difference);
     if (model == nullptr)
         violation("right results", "block %" PRIu64 ": %s", header->height, difference);
+    situation("the tokens leap", header_leaps(header));
     history.blocks[++history.height] =
         (struct past_block){header_id(header), executed->state_root, header->time_ms, model};
     history.lead_ms = most(true_wall_ms() + history.lead_ms, header->time_ms) - true_wall_ms();

@@ -63,6 +63,15 @@ static inline uint64_t history_count_records(uint32_t space, uint64_t height)
     return history.blocks[height].model->spaces.at[space].n_records;
 }
 
+/* The revision of the namespace after this block. */
+static inline uint64_t history_revision_at(uint32_t space, uint64_t height)
+{
+    return history.blocks[height].model->token_offset + history_count_records(space, height);
+}
+
+/* The revision of a change in this record. For the next record, as if tokens did not jump. */
+uint64_t history_revision_of_record(uint32_t space, uint64_t seq);
+
 /* nullptr: this record grants no lease. */
 struct past_change *history_grant(uint32_t space, uint64_t token);
 /* Writes the outcomes that the bundle got in its first block, and returns its first record there.

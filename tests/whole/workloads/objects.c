@@ -60,7 +60,7 @@ void step_write_objects(struct worker *worker)
     const struct apm2_change changes[] = {new_put(name.text),
                                           {.name = other.text, .is_delete = true}};
     const struct apm2_range_expectation range = {PLAIN_PREFIX "0", PLAIN_PREFIX "2", 2,
-                                                 history.of[KERNEL].n_records};
+                                                 history_revision_at(KERNEL, history.height)};
     struct apm2_expectation expectation = {name.text, 0};
     struct apm2_transaction transaction = {.size = sizeof(transaction),
                                            .expectations = &expectation,
@@ -209,5 +209,5 @@ void step_read_objects(struct worker *worker)
     }
     MUST(objects->count == objects->n &&
          (objects->n > 8 || apm2_call_json(worker->call) != nullptr));
-    check_view_at(&view, height, objects->revision);
+    check_view_at_revision(&view, height, objects->revision);
 }

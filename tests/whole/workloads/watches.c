@@ -150,8 +150,9 @@ static bool follow(struct watcher *watcher)
             return false;
     const uint64_t n_records = watcher->past->n_records;
     if (!watcher->is_of_records && watcher->present.of.subject == OF_OBJECT && one_in(2))
-        (void)apm2_call_watch_reach(watcher->watch, n_records, 0, worker_next_call(watcher->worker),
-                                    nullptr);
+        (void)apm2_call_watch_reach(watcher->watch,
+                                    history_revision_at(watcher->worker->space, history.height), 0,
+                                    worker_next_call(watcher->worker), nullptr);
     while (due_seq(watcher) < n_records)
         if (!read_on(watcher))
             return false;
@@ -190,7 +191,10 @@ void step_follow_watch(struct worker *worker)
                  watcher.is_of_records
                      ? draw(0, (uint32_t)watcher.past->n_records)
                      : history_count_records(worker->space, draw(0, (uint32_t)history.height)));
-        open_watch(&watcher, phrase("%" PRIu64, watcher.seq + (subject == OF_OBJECT)).text);
+        const uint64_t from = subject == OF_OBJECT
+                                  ? history_revision_of_record(worker->space, watcher.seq)
+                                  : watcher.seq;
+        open_watch(&watcher, phrase("%" PRIu64, from).text);
     }
     while (follow(&watcher) && run.phase == PHASE_TROUBLE && one_in(2)) {
         const struct phrase cursor = phrase("%s", apm2_watch_cursor(watcher.watch));
@@ -212,7 +216,7 @@ void step_large_values(struct worker *worker)
                               .present.of = {OF_OBJECT, KERNEL, name.text, false}};
 
     begin_at(&watcher, watcher.past->n_records);
-    open_watch(&watcher, phrase("%" PRIu64, watcher.seq + 1).text);
+    open_watch(&watcher, phrase("%" PRIu64, history_revision_of_record(KERNEL, watcher.seq)).text);
     for (uint32_t n = draw(1, 3); n > 0; n--) {
         put_large_value(worker, name.text);
         (void)read_object(worker, name.text);

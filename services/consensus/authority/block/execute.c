@@ -315,6 +315,7 @@ void execution_begin(struct execution *execution, const struct wire_header *head
         .block = {header->height, bundles, n_bundles},
     };
     execution->is_running = true;
+    token_plan_leap(&execution->authority, header);
     run->rewind = rewind_begin(&execution->authority, header->time_ms);
     lease_grace_begin_block(&execution->authority, header->time_ms);
     execution->authority.time_ms = header->time_ms;
@@ -393,12 +394,9 @@ const struct executed *execution_go_on(struct execution *execution, uint32_t n)
 
 static const struct executed *finish(struct execution *execution)
 {
-    const struct executed *executed;
-
-    do
-        executed = execution_go_on(execution, UINT32_MAX);
-    while (executed == nullptr);
-    return executed;
+    while (execution_go_on(execution, UINT32_MAX) == nullptr)
+        continue;
+    return &execution->executed;
 }
 
 void execution_apply(struct execution *execution, const struct wire_header *header,

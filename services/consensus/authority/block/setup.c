@@ -5,6 +5,7 @@
 #include "services/consensus/authority/capability/capability_tree.h"
 #include "services/consensus/authority/apply/key_name.h"
 #include "services/consensus/authority/governance/limit.h"
+#include "services/consensus/authority/state/token.h"
 #include "services/consensus/authority/type/seat.h"
 #include "services/consensus/authority/capability/share_count.h"
 #include "services/consensus/authority/governance/validator.h"
@@ -73,6 +74,7 @@ bool authority_prepare(struct authority *authority, const struct authority_genes
 {
     authority->time_ahead_max_ms = genesis->time_ahead_max_ms;
     authority->parameters = genesis->parameters;
+    token_prepare(authority, genesis->created_ms);
     authority->first_ended = authority->last_ended = SLOT_NONE;
     authority->first_unmarked = authority->first_root = SLOT_NONE;
     authority->first_dirty = authority->cleanup.first_orphan = SLOT_NONE;

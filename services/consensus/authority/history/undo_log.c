@@ -25,7 +25,7 @@ void undo_begin_block(struct authority *authority, uint64_t height, const struct
     }
     log->height = of_objects->height = height;
     /* A namespace's revision at an earlier height would need the offset of that time. */
-    if (authority->recovered->raises_tokens || authority->tokens->is_raise_due)
+    if (authority->recovered->raises_tokens || token_is_jump_due(authority))
         of_objects->store.complete_from = height;
     memcpy(log->n_records, derived->next_number, sizeof(log->n_records));
 }

@@ -6,7 +6,7 @@
 #include "services/consensus/authority/state/token.h"
 
 CODEC_COVERS(struct authority, 22600);
-CODEC_COVERS(struct tokens, 33320);
+CODEC_COVERS(struct tokens, 2130000);
 CODEC_COVERS(struct ledger_head, 2176);
 
 static void rules_codec(struct codec *codec, struct authority *authority)
@@ -89,15 +89,54 @@ static void ledger_codec(struct codec *codec, const struct authority *authority,
     }
 }
 
-static void tokens_codec(struct codec *codec, struct tokens *tokens, uint32_t n_spaces)
+static void era_codec(struct codec *codec, struct authority *authority, uint64_t number)
 {
-    codec_u64(codec, &tokens->offset);
-    codec_u64(codec, &tokens->n_eras);
-    for (uint32_t i = 0; i < tokens->n_eras && i < TOKEN_ERAS_MAX; i++) {
-        codec_u64(codec, &tokens->eras[i].offset);
-        for (uint32_t space = 0; space < n_spaces; space++)
-            codec_u64(codec, &tokens->eras[i].first_number[space]);
+    struct token_era *era = &authority->tokens->eras[number % TOKEN_ERAS_MAX];
+
+    codec_u64(codec, &era->offset);
+    for (uint32_t space = 0; space < authority->n_spaces; space++)
+        codec_u64(codec, &era->first_number[space]);
+}
+
+/* Before the leaps, a state lists its eras in the order of a smaller ring. */
+static void early_eras_codec(struct codec *codec, struct authority *authority)
+{
+    struct tokens *tokens = authority->tokens;
+    const uint64_t n = tokens->n_eras;
+
+    for (uint64_t i = 0; i < n && i < TOKEN_EARLY_ERAS_MAX; i++)
+        era_codec(codec, authority, i + (n - 1 - i) / TOKEN_EARLY_ERAS_MAX * TOKEN_EARLY_ERAS_MAX);
+    if (codec_loads(codec)) {
+        tokens->n_forgotten = minus_u64(n, TOKEN_EARLY_ERAS_MAX);
+        tokens->decided_offset = tokens->offset;
     }
+}
+
+static void leaps_codec(struct codec *codec, struct authority *authority)
+{
+    struct tokens *tokens = authority->tokens;
+
+    codec_u64(codec, &tokens->decided_offset);
+    codec_u64(codec, &tokens->pace.offset);
+    codec_u64(codec, &tokens->pace.since_ms);
+    codec_u64(codec, &tokens->n_forgotten);
+    if (!codec_expect(codec,
+                      tokens->n_forgotten <= tokens->n_eras &&
+                          tokens->n_eras - tokens->n_forgotten <= TOKEN_ERAS_MAX,
+                      "it has too many eras"))
+        return;
+    for (uint64_t i = tokens->n_forgotten; i < tokens->n_eras; i++)
+        era_codec(codec, authority, i);
+}
+
+static void tokens_codec(struct codec *codec, struct authority *authority)
+{
+    codec_u64(codec, &authority->tokens->offset);
+    codec_u64(codec, &authority->tokens->n_eras);
+    if (authority->rules >= RULES_TOKEN_LEAPS)
+        leaps_codec(codec, authority);
+    else
+        early_eras_codec(codec, authority);
 }
 
 static void table_sizes_codec(struct codec *codec, struct authority *authority)
@@ -127,7 +166,7 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
     if (!codec_is_good(codec))
         return;
     ledger_codec(codec, authority, ledger);
-    tokens_codec(codec, authority->tokens, authority->n_spaces);
+    tokens_codec(codec, authority);
     if (authority->rules >= RULES_RAISED_REVISIONS) {
         codec_bool(codec, &authority->tokens->is_raise_due);
         codec_u64(codec, &authority->tokens->raised_offset);

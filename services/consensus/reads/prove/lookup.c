@@ -252,9 +252,10 @@ static enum apm_err resolve_token(struct lookup *lookup, bool is_token)
         return APM_OK;
     }
     refuse(lookup, APM_ERR_NOT_FOUND,
-           origin == TOKEN_CUT
-               ? "no record has this token: if it was granted, a recovery has cut that history"
-               : "this token is from too many recoveries ago: name the record by its number");
+           origin == TOKEN_CUT ? "no record has this token: if it was granted, a recovery or a "
+                                 "restore has cut that history"
+                               : "this token is from too many restarts or recoveries ago: name the "
+                                 "record by its number");
     return APM_ERR_NOT_FOUND;
 }
 

@@ -1,10 +1,12 @@
-/* recovered, token: what a recovery by T0 does to the seats and to the tokens (EPOCH 7). */
+/* recovered, token: what a recovery by T0 does to the seats and to the tokens (EPOCH 7), and how
+ * far tokens leap (LEAP 4). */
 #include "services/consensus/authority/state/token.h"
 
 #include "common/pure/cert/epoch_proof.h"
 #include "tests/support/validators_world.h"
 
 constexpr unsigned TTL_MS = 1000000;
+constexpr uint64_t YEAR_MS = UINT64_C(365) * 24 * 3600 * 1000;
 
 static struct member member_of(unsigned int n, unsigned int generation)
 {
@@ -218,14 +220,114 @@ START_TEST(only_the_newest_eras_are_listed)
     struct world *world = world_of_validators(4);
     static struct eras eras;
 
-    for (uint32_t n = 1; n <= TOKEN_ERAS_MAX + 2; n++) {
+    world->rules = RULES_TOKEN_LEAPS - 1;
+    for (uint32_t n = 1; n <= ERAS_MAX + 2; n++) {
         recover(world);
         world->time_ms++;
         (void)world_apply(world);
         authority_list_eras(world->authority, text("kernel"), &eras);
-        ck_assert_uint_eq(eras.n, n <= TOKEN_ERAS_MAX ? n + 1 : TOKEN_ERAS_MAX);
+        ck_assert_uint_eq(eras.n, n < ERAS_MAX ? n + 1 : TOKEN_EARLY_ERAS_MAX);
         ck_assert_uint_eq(eras.list[eras.n - 1].offset, world->time_ms * 1000);
     }
+}
+END_TEST
+
+/* ---- leaps ---- */
+
+static struct lease_view issue_after_leap(struct world *world, const char *resource, uint64_t ms)
+{
+    world->time_ms += ms;
+    world->leaps = true;
+    return issue(world, resource);
+}
+
+START_TEST(a_leap_depends_only_on_the_time)
+{
+    struct world *once = world_of_validators(4), *often = world_of_validators(4);
+
+    (void)issue_after_leap(often, "a", 1000);
+    (void)issue_after_leap(often, "b", 1000);
+    const struct lease_view lost = issue_after_leap(often, "c", 1000);
+    const struct lease_view lease = issue_after_leap(once, "c", 3001);
+
+    ck_assert_uint_eq(lease.token, PARAMETER_REVISIONS_SAFE + 100 * once->time_ms + lease.number);
+    ck_assert_uint_gt(lease.token, lost.token);
+}
+END_TEST
+
+START_TEST(no_clock_takes_a_leap_beyond_14_digits)
+{
+    struct world *world = world_of_validators(4);
+    uint64_t last = 0;
+
+    for (unsigned int i = 0; i < 32; i++) {
+        const uint64_t token = issue_after_leap(world, "a", 10 * YEAR_MS).token;
+        ck_assert_uint_gt(token, last + YEAR_MS);
+        last = token;
+    }
+    ck_assert_uint_lt(issue_after_leap(world, "a", 9999 * YEAR_MS).token, PARAMETER_REVISIONS_MAX);
+}
+END_TEST
+
+START_TEST(a_leap_is_no_recovery)
+{
+    struct world *world = world_of_validators(4);
+    const struct lease_view first = issue(world, "a"), second = issue_after_leap(world, "b", 1);
+    const union event_payload renewal = {
+        .LeaseRenewed = {.resource = text("a"), .lease_id = first.id, .ttl_ms = TTL_MS}};
+
+    ck_assert_int_eq(world_do(world, 0, EVENT_LeaseRenewedWithGrace, &renewal), OUTCOME_APPLIED);
+    recover(world);
+    world->time_ms = 57 * YEAR_MS;
+    const struct lease_view third = issue_after_leap(world, "c", 1);
+    const struct lease_view fourth = issue_after_leap(world, "d", 7);
+
+    ck_assert_uint_eq(fourth.token, third.token + 1 + 700);
+    ck_assert(authority_is_lease_recovered(world->authority, &first));
+    ck_assert(authority_is_lease_recovered(world->authority, &second));
+    ck_assert(!authority_is_lease_recovered(world->authority, &third));
+    ck_assert(!authority_is_lease_recovered(world->authority, &fourth));
+}
+END_TEST
+
+START_TEST(leaps_without_records_push_no_era_out)
+{
+    struct world *world = world_of_validators(4);
+    const struct lease_view first = issue(world, "a"), second = issue_after_leap(world, "b", 1);
+    static struct eras eras;
+
+    for (unsigned int i = 0; i < 10 * ERAS_MAX; i++) {
+        world->time_ms++;
+        world->leaps = true;
+        (void)world_apply(world);
+    }
+    const struct lease_view last = issue_after_leap(world, "c", 1);
+    authority_list_eras(world->authority, text("kernel"), &eras);
+    const struct lease_view leases[] = {first, second, last};
+    for (const struct lease_view *lease = leases; lease < leases + N_ELEMENTS(leases); lease++) {
+        ck_assert_uint_eq(record_of(world, lease->token), lease->number);
+        ck_assert_uint_eq(eras_offset_of(&eras, lease->number) + lease->number, lease->token);
+        ck_assert_int_eq(eras_judge(&eras, lease->token - lease->number, lease->number + 1),
+                         ERA_KEPT);
+    }
+}
+END_TEST
+
+START_TEST(a_token_leads_to_its_record_when_its_era_is_no_longer_listed)
+{
+    struct world *world = world_of_validators(4);
+    const struct lease_view first = issue_after_leap(world, "a", 1);
+    static struct eras eras;
+
+    for (unsigned int i = 0; i < 2 * ERAS_MAX; i++) {
+        world->time_ms++;
+        world->leaps = true;
+        ck_assert_int_eq(do_renew(world, 0, "a", TTL_MS), OUTCOME_APPLIED);
+    }
+    authority_list_eras(world->authority, text("kernel"), &eras);
+    ck_assert_uint_eq(eras.n, ERAS_MAX);
+    ck_assert_uint_eq(eras.list[ERAS_MAX - 1].offset, authority_token_offset(world->authority));
+    ck_assert_uint_eq(record_of(world, first.token), first.number);
 }
 END_TEST
 
@@ -240,4 +342,9 @@ UNIT_MAIN("recovered", nullptr, worlds_end, {
     tcase_add_test(tc, only_the_last_recovery_on_a_block_counts);
     tcase_add_test(tc, a_recovered_lease_gets_no_grace);
     tcase_add_test(tc, only_the_newest_eras_are_listed);
+    tcase_add_test(tc, a_leap_depends_only_on_the_time);
+    tcase_add_test(tc, no_clock_takes_a_leap_beyond_14_digits);
+    tcase_add_test(tc, a_leap_is_no_recovery);
+    tcase_add_test(tc, leaps_without_records_push_no_era_out);
+    tcase_add_test(tc, a_token_leads_to_its_record_when_its_era_is_no_longer_listed);
 })
