@@ -3,7 +3,7 @@ sim_sources = files(
   'sim.c', 'checkers/check_accuse.c', 'checkers/check_block.c', 'checkers/check_bounded.c',
   'checkers/check_cert.c', 'checkers/check_chain.c', 'checkers/check_cut.c',
   'checkers/check_epoch.c', 'checkers/check_lease.c', 'checkers/check_queue.c', 'checkers/check_sign.c',
-  'checkers/check_clock.c', 'checkers/check_object.c', 'plans/plan_clocks.c', 'world/clocks.c',
+  'checkers/check_clock.c', 'checkers/check_object.c', 'plans/plan_story.c', 'world/clocks.c',
   'faults/forge.c', 'faults/liar.c',
   'faults/mutate.c', 'faults/strike.c', 'faults/strike_text.c', 'faults/withhold.c',
   'plans/idle.c', 'plans/plan.c', 'plans/plan_draw.c', 'plans/plan_text.c', 'plans/report.c',
@@ -12,6 +12,7 @@ sim_sources = files(
   'world/disaster.c', 'world/executor.c',
   'world/host.c', 'world/member.c', 'world/meter.c', 'world/net.c', 'world/node.c',
   'world/pool.c', 'world/roster.c', 'world/serve.c', 'world/shipped.c', 'world/sign.c',
+  'world/snapshots.c',
   'world/sparse.c', 'world/store.c', 'world/world.c',
 )
 # tests/whole uses these too.
@@ -26,6 +27,7 @@ test('sim wan', sim, args: ['--wan', '--validators', '16'], suite: 'sim', timeou
 test('sim twins', sim, args: ['--twins', '2'], suite: 'sim', timeout: hang_s)
 test('sim scenarios', sim, suite: 'sim', timeout: hang_s,
   args: files('scenarios/all_observe_and_recover.txt', 'scenarios/another_chain.txt',
+    'scenarios/back_at_the_snapshots.txt',
     'scenarios/asking_again.txt', 'scenarios/body_behind_a_certificate.txt',
     'scenarios/commit_vote_after_timeout.txt', 'scenarios/database_from_before_the_epoch.txt',
     'scenarios/faulty_leaders_in_turn.txt', 'scenarios/indexes_move.txt', 'scenarios/joining_a_timeout.txt',

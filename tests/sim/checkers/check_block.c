@@ -31,7 +31,7 @@ static const char *first_block_fault(const struct world *world, const struct pro
                 return "it is below what its TC cites";
         break;
     case ENTRY_HANDOFF:
-        scheduled = entry->handoff_header.handoff - 1;
+        scheduled = header_handoff(&entry->handoff_header) - 1;
         if (entry->handoff_qc.rank.term + 1 != header->rank.term)
             return "a handoff of another term";
         break;

@@ -214,7 +214,7 @@ static void check_first_qc(struct world *world, uint32_t block)
     check_certified(world, block);
     check_config(world, block);
     world->stats->checks[CHECK_HANDOFF_LAST]++;
-    if (continues && header_of(world, parent)->handoff != 0)
+    if (continues && header_handoff(header_of(world, parent)) != 0)
         check_fail(world, CHECK_HANDOFF_LAST, "a block follows a handoff in term %" PRIu64,
                    header->rank.term);
     world->stats->checks[CHECK_ONE_AUTHOR]++;

@@ -21,16 +21,20 @@ static void forget_commits(struct world *world, uint32_t root)
     checkers->n_committed = n;
 }
 
+void check_keep_tokens(const struct checkers *lost, struct checkers *kept)
+{
+    kept->cut_token = lost->cut_token;
+    for (uint32_t i = 0; i < N_RESOURCES; i++)
+        kept->cut_token = max_u64(kept->cut_token, lost->leases.resources[i].token);
+    kept->cut_revision = max_u64(lost->cut_revision, lost->leases.objects.revision);
+}
+
 void check_cut(struct world *world, uint32_t root)
 {
     struct checkers *checkers = &world->checkers;
 
     forget_commits(world, root);
-    for (uint32_t i = 0; i < N_RESOURCES; i++)
-        if (checkers->leases.resources[i].token > checkers->cut_token)
-            checkers->cut_token = checkers->leases.resources[i].token;
-    if (checkers->leases.objects.revision > checkers->cut_revision)
-        checkers->cut_revision = checkers->leases.objects.revision;
+    check_keep_tokens(checkers, checkers);
     checkers->leases = checkers->past_leases[world->disaster.height % PAST_LEASES];
     world->stats->leases[LEASE_DISASTERS]++;
 }

@@ -29,6 +29,14 @@ struct walk {
     const uint64_t *revisions;
 };
 
+/* History was lost, and this block was made afterwards. */
+static bool is_new(const struct walk *walk)
+{
+    const struct world *world = walk->world;
+
+    return world->disaster.epoch != 0 || snapshots_are_older(world, walk->block);
+}
+
 static void object(const struct walk *walk, enum check what, uint32_t resource, const char *why)
 {
     check_fail(walk->world, what, "height %" PRIu64 ", resource %" PRIu32 ": %s", walk->height,
@@ -281,7 +289,8 @@ static void judge_objects(struct walk *walk, const struct request *request, enum
         return;
     uint64_t revision = walk->revisions[walk->n_events];
     walk->world->stats->checks[CHECK_TOKENS]++;
-    if (revision <= objects->revision || revision <= walk->world->checkers.cut_revision)
+    if (revision <= objects->revision ||
+        (is_new(walk) && revision <= walk->world->checkers.cut_revision))
         note_object_fault(walk, CHECK_TOKENS, "a later change of objects has no higher revision");
     checked_objects_apply(objects, &request->objects, revision, leases.of);
 }
@@ -337,9 +346,8 @@ static void judge_shown(struct walk *walk, uint32_t resource, const struct shown
         object(walk, CHECK_TOKENS, resource, "the token of a lease has changed");
     if (!is_same && !hash_is_zero(&lease->token_grant) && shown->token <= lease->token)
         object(walk, CHECK_TOKENS, resource, "a later grant has no higher token");
-    if (!is_same && walk->world->disaster.epoch != 0 &&
-        shown->token <= walk->world->checkers.cut_token)
-        object(walk, CHECK_TOKENS, resource, "a grant after a recovery has a token from before");
+    if (!is_same && is_new(walk) && shown->token <= walk->world->checkers.cut_token)
+        object(walk, CHECK_TOKENS, resource, "a new grant has a token of the lost history");
     lease->token = shown->token;
     lease->token_grant = shown->grant;
 }

@@ -101,7 +101,7 @@ struct checkers {
 
     struct checked_leases leases;
     struct checked_leases past_leases[PAST_LEASES]; /* after the newest blocks, by height */
-    uint64_t cut_token;                             /* the highest that a disaster has seen */
+    uint64_t cut_token;                             /* the highest of a lost history */
     uint64_t cut_revision;                          /* likewise */
 
     uint32_t n_committed, n_certified, n_tcs;
@@ -160,6 +160,8 @@ void check_config(struct world *world, uint32_t block);
 
 /* check_cut.c: a disaster goes back to this block. */
 void check_cut(struct world *world, uint32_t root);
+/* No token or revision that `lost` has seen may come again. */
+void check_keep_tokens(const struct checkers *lost, struct checkers *kept);
 /* A host commits or executes the block: is it a cut one? Only an old machine may. */
 bool check_is_cut(struct world *world, const struct host *host, uint32_t block);
 /* A host enters an epoch by this proof. */

@@ -46,6 +46,7 @@ enum fault {
     FAULT_ENDLESS_LIES, /* liars go on when everything else has healed */
     FAULT_SLOW_BLOCK,   /* a leader's proposal leaves before its block is stored */
     FAULT_CLOCKS,       /* wall clocks are an hour or a year wrong (world/clocks.h) */
+    FAULT_SNAPSHOTS,    /* all machines go back together (world/snapshots.h) */
     FAULTS_END,
 };
 

@@ -110,7 +110,7 @@ static bool forge_jump(struct world *world, const struct host *liar, struct forg
     for (uint32_t i = pool->n_qcs; i > 0; i--) {
         const struct qc *qc = &pool->qcs[i - 1];
         uint32_t block = pool_find_block(pool, &qc->block);
-        if (header_of(world, block)->handoff != liar->key + 1 || qc->rank.term + 1 >= term)
+        if (header_handoff(header_of(world, block)) != liar->key + 1 || qc->rank.term + 1 >= term)
             continue;
         begin(world, liar, forgery);
         world->forged_entry.kind = ENTRY_HANDOFF;
@@ -139,6 +139,10 @@ static void change_field(struct world *world, struct wire_header *header)
 {
     struct rng *rng = &world->rng;
 
+    if (world_has(world, FAULT_SNAPSHOTS)) {
+        header->handoff ^= HEADER_LEAPS;
+        return;
+    }
     switch (rng_below(rng, 6)) {
     case 0:
         header->height += 1 + rng_below(rng, 3);
@@ -236,6 +240,9 @@ static bool change(struct world *world, const struct host *liar, enum lie lie,
         forgery->header.handoff = liar->key + 1;
         return true;
     case LIE_FIELD:
+        if (world_has(world, FAULT_SNAPSHOTS) && !header_leaps(&forgery->header) &&
+            rng_chance(&world->rng, 900))
+            return false; /* so the liar mostly still leads when a leap is due */
         change_field(world, &forgery->header);
         return true;
     case LIE_BODY:

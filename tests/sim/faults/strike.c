@@ -255,6 +255,8 @@ void strike_do(struct world *world, const struct strike *strike)
         [STRIKE_CLOCKS_BEHIND] = clocks_set,
         [STRIKE_ACCEPT_CLOCK] = clocks_accept,
         [STRIKE_REWIND] = member_rewind,
+        [STRIKE_SNAPSHOT_ALL] = snapshots_take,
+        [STRIKE_RESTORE_ALL] = snapshots_restore,
     };
 
     MUST(strike->kind < STRIKES_END && strike->who < world->n_hosts);

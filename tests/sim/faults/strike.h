@@ -58,6 +58,8 @@ enum strike_kind {
     STRIKE_CLOCKS_BEHIND, /* or behind it */
     STRIKE_ACCEPT_CLOCK,  /* the operators of from say that their clocks are right */
     STRIKE_REWIND,        /* block time is to go back, once in a run and if all clocks are right */
+    STRIKE_SNAPSHOT_ALL,  /* snapshots.h */
+    STRIKE_RESTORE_ALL,
     STRIKES_END,
 };
 

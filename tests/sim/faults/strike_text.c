@@ -62,6 +62,8 @@ static const struct form {
     [STRIKE_RESTORE_MACHINE] = {"restore-machine", "restore-machine HOST", ARGUMENT_WHO, {{0}}},
     [STRIKE_CLONE] = {"clone", "clone HOST", ARGUMENT_WHO, {{0}}},
     [STRIKE_POWER] = {"power-cut", "power-cut", ARGUMENT_NONE, {{0}}},
+    [STRIKE_SNAPSHOT_ALL] = {"snapshot-all", "snapshot-all", ARGUMENT_NONE, {{0}}},
+    [STRIKE_RESTORE_ALL] = {"restore-all", "restore-all", ARGUMENT_NONE, {{0}}},
     [STRIKE_DROP] = {"drop",
                      "drop KIND|any [term T] [seq S] [from SET] [to SET]",
                      ARGUMENT_MESSAGE,

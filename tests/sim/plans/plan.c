@@ -63,6 +63,7 @@ void plan_begin(struct world *world, const struct plan *plan)
         .first_leader = plan->first_leader,
         .has_real_signatures = plan->has_real_signatures,
         .has_steady_clocks = plan->level[FAULT_CLOCKS] != 0,
+        .has_leaps = plan->level[FAULT_SNAPSHOTS] != 0,
     };
 
     world_reset(world, &setup);

@@ -46,9 +46,9 @@ static inline bool plan_is_lasting(uint64_t seed)
     return seed % PLAN_LASTING_EVERY == 0;
 }
 
-/* One seed of 47 is a run with wrong clocks. The plan has its seed and its number of validators. */
-#define PLAN_CLOCKS_EVERY 47u
-void plan_draw_clocks(struct plan *plan);
+/* One seed of 47 is a run with wrong clocks, and in one of 53 all hosts go back to their snapshots.
+ * The plan has its seed and its number of validators. False: this seed is neither. */
+bool plan_draw_story(struct plan *plan);
 
 uint32_t plan_n_hosts(const struct plan *plan);
 /* Keys that are made while it runs are fake ones. */

@@ -562,11 +562,9 @@ void plan_draw(struct plan *plan, uint64_t seed, uint32_t n_validators)
     plan_init(plan);
     plan->seed = seed;
     plan->n_validators = n_validators != 0 ? n_validators : 4 + rng_below(rng, 4);
-    if (seed % PLAN_CLOCKS_EVERY == PLAN_CLOCKS_EVERY - 1 && !plan_is_lasting(seed)) {
-        plan_draw_clocks(plan);
+    if (!plan_is_lasting(seed) && plan_draw_story(plan))
         return;
-    }
-    draw.faults_on = rng_next(rng) & (fault_bit(FAULTS_END) - 1);
+    draw.faults_on = rng_next(rng) & (fault_bit(FAULT_SNAPSHOTS) - 1);
     /* Half of the runs have few classes, which then come to more. */
     if (rng_chance(rng, 500))
         draw.faults_on &= rng_next(rng);

@@ -146,7 +146,7 @@ static void check_finality(struct world *world)
         uint32_t node = node_at(world, header->rank.epoch, (uint32_t)header->author);
         n += node != VALIDATOR_NONE && !world_is_faulty(world, node) &&
              world->pool.blocks[i].made_ms > from_ms && header->rank.seq > 2 &&
-             header->handoff == 0 && world->pool.blocks[i].requests == 0;
+             header_handoff(header) == 0 && world->pool.blocks[i].requests == 0;
     }
     if (n > world->stats->n_flushes_max)
         world->stats->n_flushes_max = n;

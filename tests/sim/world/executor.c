@@ -1,7 +1,6 @@
 #include "tests/sim/world/executor.h"
 
 #include "common/pure/base/must.h"
-#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/query/object_query.h"
 #include "services/consensus/replica/replica_state.h"
 #include "tests/sim/world/sparse.h"
@@ -114,6 +113,7 @@ static void make_genesis(const struct world *world, struct executors *all)
         all->cards[i] = make_card(&members->list[i], i, all->card_bytes[i]);
     all->genesis = (struct authority_genesis){.limits = limits,
                                               .time_ahead_max_ms = world->clients.grace_ms,
+                                              .created_ms = WALL_START_MS,
                                               .grants = all->grants,
                                               .n_grants = N_CLIENTS,
                                               .schemas = all->schemas,
@@ -200,7 +200,7 @@ static struct replica_block prepare(struct world *world, const struct host *host
     }
     executor->header = *header;
     /* One version for the whole run, whatever a recovery names: the checkers follow one. */
-    executor->header.rules_version = world->clients.has_queues ? RULES_QUEUES : world->set.rules;
+    executor->header.rules_version = world->set.rules;
     return (struct replica_block){&executor->header, executor->bundles, result->n_requests,
                                   (int64_t)header->time_ms - (int64_t)WALL_START_MS};
 }

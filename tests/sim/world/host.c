@@ -22,7 +22,7 @@ struct tip tip_of(const struct pool *pool, uint32_t block)
         .height = proposal->header.height,
         .time_ms = proposal->header.time_ms,
         .author = proposal->header.author,
-        .handoff = proposal->header.handoff,
+        .handoff = header_handoff(&proposal->header),
         .next_set = proposal->header.next_set,
     };
 }

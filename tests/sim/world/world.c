@@ -52,6 +52,7 @@ const char *fault_name(enum fault fault)
         [FAULT_ENDLESS_LIES] = "endless lies",
         [FAULT_SLOW_BLOCK] = "slow block",
         [FAULT_CLOCKS] = "wrong clocks",
+        [FAULT_SNAPSHOTS] = "snapshots",
     };
     return names[fault];
 }
@@ -157,7 +158,7 @@ void world_print(const struct world *world, uint32_t host, const char *format, .
 
 static bool follows_newest_rules(const struct world_setup *setup)
 {
-    return setup->seed / 16 % 2 == 1 || setup->has_steady_clocks;
+    return setup->seed / 16 % 2 == 1 || setup->has_steady_clocks || setup->has_leaps;
 }
 
 static struct validator_set make_set(struct world *world, const struct world_setup *setup)
@@ -166,6 +167,8 @@ static struct validator_set make_set(struct world *world, const struct world_set
                                 .n = setup->n_validators,
                                 .rules = follows_newest_rules(setup) ? RULES_TIME : 1};
 
+    if (setup->has_leaps)
+        set.rules = RULES_TOKEN_LEAPS;
     /* Term t is led by (t + offset) mod n. */
     set.offset = (setup->first_leader + set.n - 1 % set.n) % set.n;
     for (size_t i = 0; i < sizeof(set.chain.b); i++) {
@@ -214,6 +217,7 @@ void world_reset(struct world *world, const struct world_setup *setup)
     world->is_healed = false;
     world->healed_ms = 0;
     world->disaster = (struct disaster){.epoch = 0};
+    world->snapshots.are_taken = world->snapshots.are_restored = false;
     world->set = make_set(world, setup);
     roster_reset(world);
     clients_reset(&world->clients, fake_mix(setup->seed, setup->clients_seed),

@@ -26,6 +26,7 @@
 #include "tests/sim/world/rng.h"
 #include "tests/sim/world/roster.h"
 #include "tests/sim/world/sign.h"
+#include "tests/sim/world/snapshots.h"
 
 /* Validators, the second copies of those that have a twin, and joiners. */
 #define HOSTS_MAX NET_HOSTS_MAX
@@ -110,6 +111,7 @@ struct world {
     struct clients clients;
     struct clocks clocks;
     struct disaster disaster;
+    struct snapshots snapshots;
 
     bool is_real; /* its signatures */
     uint8_t secrets[VALIDATORS_MAX][64];
@@ -150,6 +152,7 @@ struct world_setup {
     uint64_t round_timeout_ms; /* 0 = the default */
     bool has_real_signatures;
     bool has_steady_clocks;
+    bool has_leaps;
     bool shares_replica; /* one replica executes each block once, for all hosts */
 };
 

@@ -1,7 +1,10 @@
-/* Plans in which clocks are an hour or a year wrong, and little else is. */
+/* Plans that tell a story, in which little else is wrong: clocks are an hour or a year wrong, or
+ * all hosts go back to their snapshots. */
 #include "tests/sim/plans/plan.h"
 #include "tests/sim/world/world.h"
 
+constexpr unsigned CLOCKS_EVERY = 47;
+constexpr unsigned SNAPSHOTS_EVERY = 53;
 constexpr unsigned HOUR_S = 3600;
 constexpr unsigned YEAR_S = 365u * 24u * HOUR_S;
 
@@ -125,7 +128,7 @@ static void jump_and_rewind(struct story *story)
     live(story);
 }
 
-void plan_draw_clocks(struct plan *plan)
+static void draw_clocks(struct plan *plan)
 {
     static void (*const stories[])(struct story *) = {step_while_running, start_one_wrong,
                                                       jump_and_rewind, jump_and_rewind};
@@ -140,4 +143,60 @@ void plan_draw_clocks(struct plan *plan)
     plan->end_ms = 1;
     live(&story);
     stories[rng_below(rng, N_ELEMENTS(stories))](&story);
+}
+
+/* Single restarts and power cuts come in between, so that the lost history has leaps too. */
+static void live_with_restarts(struct story *story)
+{
+    for (uint32_t n = 1 + rng_below(&story->rng, 2); n > 0; n--) {
+        live(story);
+        if (rng_chance(&story->rng, 300))
+            cut_power(story);
+        for (uint32_t i = rng_below(&story->rng, 3); i > 0; i--)
+            crash(story, any_host(story), rng_below(&story->rng, 20));
+    }
+}
+
+/* In half of the runs, the first leader lies about the leap or its time. */
+static void draw_snapshots(struct plan *plan)
+{
+    struct story story = {.plan = plan, .rng = {.state = plan->seed ^ UINT64_C(0x1ea9)}};
+    struct rng *rng = &story.rng;
+
+    plan->first_leader = any_host(&story);
+    plan->level[FAULT_SNAPSHOTS] = 1;
+    plan->level[FAULT_DELAY] = rng_chance(rng, 500) ? (uint32_t)rng_between(rng, 20, 100) : 0;
+    plan->level[FAULT_LOSS] = rng_chance(rng, 300) ? (uint32_t)rng_between(rng, 5, 100) : 0;
+    plan->level[FAULT_SKEW] = rng_chance(rng, 300);
+    if (plan->n_validators >= 4 && rng_chance(rng, 500)) {
+        plan->liar_keys = UINT64_C(1) << plan->first_leader;
+        plan->lies[plan->first_leader] =
+            1u << LIE_FIELD | (rng_chance(rng, 500) ? 1u << LIE_TIME | 1u << LIE_MUTATE : 0);
+    }
+    plan->end_ms = 1000;
+    live_with_restarts(&story);
+    add(&story, (struct strike){.fault = FAULT_TRANSFER,
+                                .kind = STRIKE_TRANSFER,
+                                .who = any_host(&story),
+                                .n = plan->first_leader});
+    plan->end_ms += rng_chance(rng, 700) ? 1000 : 1;
+    add(&story, (struct strike){.fault = FAULTS_END, .kind = STRIKE_SNAPSHOT_ALL});
+    for (uint32_t i = 0; i < 2; i++) {
+        plan->end_ms += 2000;
+        live_with_restarts(&story);
+        add(&story, (struct strike){.fault = FAULT_SNAPSHOTS, .kind = STRIKE_RESTORE_ALL});
+        plan->end_ms += 6000;
+    }
+    live(&story);
+}
+
+bool plan_draw_story(struct plan *plan)
+{
+    if (plan->seed % CLOCKS_EVERY == CLOCKS_EVERY - 1)
+        draw_clocks(plan);
+    else if (plan->seed % SNAPSHOTS_EVERY == SNAPSHOTS_EVERY - 1)
+        draw_snapshots(plan);
+    else
+        return false;
+    return true;
 }
