@@ -27,7 +27,7 @@ test('sim wan', sim, args: ['--wan', '--validators', '16'], suite: 'sim', timeou
 test('sim twins', sim, args: ['--twins', '2'], suite: 'sim', timeout: hang_s)
 test('sim scenarios', sim, suite: 'sim', timeout: hang_s,
   args: files('scenarios/all_observe_and_recover.txt', 'scenarios/another_chain.txt',
-    'scenarios/back_at_the_snapshots.txt',
+    'scenarios/back_at_the_snapshots.txt', 'scenarios/leader_leaves_out_the_leap.txt',
     'scenarios/asking_again.txt', 'scenarios/body_behind_a_certificate.txt',
     'scenarios/commit_vote_after_timeout.txt', 'scenarios/database_from_before_the_epoch.txt',
     'scenarios/faulty_leaders_in_turn.txt', 'scenarios/indexes_move.txt', 'scenarios/joining_a_timeout.txt',

@@ -135,14 +135,21 @@ static void forge_own(const struct world *world, struct forgery *forgery, uint32
     forgery->requests = block->requests;
 }
 
-static void change_field(struct world *world, struct wire_header *header)
+/* It seldom adds a leap, so that the liar mostly still leads when one is due. */
+static bool change_leap(struct world *world, struct wire_header *header)
+{
+    if (!header_leaps(header) && rng_chance(&world->rng, 900))
+        return false;
+    header->handoff ^= HEADER_LEAPS;
+    return true;
+}
+
+static bool change_field(struct world *world, struct wire_header *header)
 {
     struct rng *rng = &world->rng;
 
-    if (world_has(world, FAULT_SNAPSHOTS)) {
-        header->handoff ^= HEADER_LEAPS;
-        return;
-    }
+    if (world_has(world, FAULT_SNAPSHOTS))
+        return change_leap(world, header);
     switch (rng_below(rng, 6)) {
     case 0:
         header->height += 1 + rng_below(rng, 3);
@@ -163,6 +170,7 @@ static void change_field(struct world *world, struct wire_header *header)
         header->chain.b[0] ^= 1;
         break;
     }
+    return true;
 }
 
 static void change_time(struct world *world, struct forgery *forgery)
@@ -240,11 +248,7 @@ static bool change(struct world *world, const struct host *liar, enum lie lie,
         forgery->header.handoff = liar->key + 1;
         return true;
     case LIE_FIELD:
-        if (world_has(world, FAULT_SNAPSHOTS) && !header_leaps(&forgery->header) &&
-            rng_chance(&world->rng, 900))
-            return false; /* so the liar mostly still leads when a leap is due */
-        change_field(world, &forgery->header);
-        return true;
+        return change_field(world, &forgery->header);
     case LIE_BODY:
         forgery->requests |= UINT64_C(1) << (PRIVATE_REQUEST + rng_below(&world->rng, 2));
         return true;
