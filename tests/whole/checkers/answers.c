@@ -8,14 +8,12 @@ constexpr unsigned SKEW_MS = 500;
 
 static const struct {
     const char *name, *key;
-} subjects[] = {[OF_LEASE] = {"leases", "resource"},
-                [OF_CAPABILITY] = {"capabilities", "id"},
-                [OF_ACTOR] = {"actors", "key"},
-                [OF_OBJECT] = {"objects", "name"},
-                [OF_PROVEN_OBJECT] = {"proven objects", "name"},
-                [OF_APPROVAL] = {"approvals", "id"},
-                [OF_NAMESPACE] = {"namespaces", "name"},
-                [OF_PARAMETERS] = {"parameters", nullptr}};
+} subjects[] = {
+    [OF_LEASE] = {"leases", "resource"},      [OF_CAPABILITY] = {"capabilities", "id"},
+    [OF_ACTOR] = {"actors", "key"},           [OF_OBJECT] = {"objects", "name"},
+    [OF_READ_OBJECT] = {"objects", "name"},   [OF_PROVEN_OBJECT] = {"proven objects", "name"},
+    [OF_APPROVAL] = {"approvals", "id"},      [OF_NAMESPACE] = {"namespaces", "name"},
+    [OF_PARAMETERS] = {"parameters", nullptr}};
 
 const char *subject_name(enum subject subject)
 {
@@ -126,7 +124,8 @@ static bool is_same_member(const struct view *view, const char *member, const js
 {
     const json_t *a = json_object_get(shown, member), *b = json_object_get(due, member);
 
-    if (view->members != nullptr && !is_among(member, view->members))
+    if (strcmp(member, "later") == 0 ||
+        (view->members != nullptr && !is_among(member, view->members)))
         return true;
     if (strcmp(member, "details") == 0)
         return has_true_end(view, text_at(due, "resource"), shown, due);
@@ -141,6 +140,10 @@ static bool is_same_member(const struct view *view, const char *member, const js
 
 static bool is_same_row(const struct view *view, const json_t *shown, json_t *due)
 {
+    json_t *later = json_object_get(due, "later");
+
+    if (later != nullptr && is_same_row(view, shown, later))
+        return true;
     for (void *at = json_object_iter(due); at != nullptr && shown != nullptr;
          at = json_object_iter_next(due, at))
         if (!is_same_member(view, json_object_iter_key(at), shown, due))

@@ -3,7 +3,9 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "tests/oracle/model/reads.h"
+#include "tests/oracle/model/steps.h"
 #include "tests/support/fake_sig.h"
+#include "tests/whole/checkers/history.h"
 #include "tests/whole/run/run.h"
 
 bool selection_has(const struct selection *selection, struct span name)
@@ -121,16 +123,41 @@ static json_t *approval_row(const struct model *model, const struct model_object
                      "no", __builtin_popcountll(request.no));
 }
 
+/* A read leaves out the yeses of revoked approvers. A watch shows what is stored. */
+static json_t *read_row(const struct model *model, const struct model_object *object)
+{
+    struct object_fact fact = object->fact;
+
+    if (fact.typed.yes != 0 && model_remaining_yeses(model, object) != fact.typed.yes) {
+        fact.typed.yes = model_remaining_yeses(model, object);
+        fact.typed.state = model_request(model, object).state;
+    }
+    return object_row(&fact);
+}
+
+static json_t *row_of(const struct model *model, const struct model_object *object,
+                      enum subject subject)
+{
+    if (subject == OF_OBJECT)
+        return object_row(&object->fact);
+    if (subject == OF_READ_OBJECT) {
+        json_t *row = read_row(model, object);
+        /* The library asks for the approvers' standing after it has read the object. */
+        if (object->fact.typed.yes != 0 &&
+            model_type(history_model(), object->space, object->fact.name) != nullptr)
+            set(row, "later", read_row(history_model(), object));
+        return row;
+    }
+    return subject == OF_APPROVAL ? approval_row(model, object) : proven_row(model, object);
+}
+
 static void add_objects(json_t *rows, const struct model *model, const struct selection *selection)
 {
     EACH (object, model->objects) {
         const struct span name = object->fact.name;
         if (object->space == selection->space && selection_has(selection, name))
             (void)json_object_setn_new(rows, (const char *)name.data, name.size,
-                                       selection->subject == OF_OBJECT ? object_row(&object->fact)
-                                       : selection->subject == OF_APPROVAL
-                                           ? approval_row(model, object)
-                                           : proven_row(model, object));
+                                       row_of(model, object, selection->subject));
     }
 }
 

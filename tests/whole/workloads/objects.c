@@ -36,7 +36,7 @@ uint64_t read_object(struct worker *worker, const char *name)
                      apm2_object_get(worker->session, name, &object, &worker->detail), ""))
         return 0;
     const uint64_t revision = object != nullptr ? object->revision : 0;
-    struct view view = view_new((struct selection){OF_OBJECT, worker->space, name, false});
+    struct view view = view_new((struct selection){OF_READ_OBJECT, worker->space, name, false});
     if (object != nullptr)
         view_add_object(&view, object);
     check_view(&view, height, history.height);
@@ -201,7 +201,7 @@ void step_read_objects(struct worker *worker)
             ""))
         return;
     const struct apm2_objects *objects = apm2_call_objects(worker->call);
-    struct view view = view_new((struct selection){OF_OBJECT, worker->space, prefix, true});
+    struct view view = view_new((struct selection){OF_READ_OBJECT, worker->space, prefix, true});
     for (size_t i = 0; i < objects->n; i++) {
         if (i > 0 && strcmp(objects->list[i - 1]->name, objects->list[i]->name) >= 0)
             violation("true answers", "a list is out of order at %s", objects->list[i]->name);

@@ -111,7 +111,8 @@ static void prove_record(struct worker *worker, uint64_t seq)
         record->is->outcome == OUTCOME_APPLIED && !hash_is_zero(id) && one_in(2);
     const struct apm2_proof_options options = {.bundle = is_of_bundle ? bundle.text : nullptr,
                                                .seq = is_of_bundle ? 0 : seq,
-                                               .with_content = one_in(2)};
+                                               .with_content = one_in(2),
+                                               .flags = APM2_PROOF_WHOLE_BUNDLE};
     json_t *report =
         fetch(worker, options, phrase("record %" PRIu64, seq).text, "PRUNED NOT_FOUND");
     const json_t *claim = json_object_get(report, is_of_bundle ? "bundle" : "record");
