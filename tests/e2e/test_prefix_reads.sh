@@ -48,7 +48,7 @@ END
 sed -i 's|key/rotate\]}\]|key/rotate]}, {prefix: board/, rights: [object/write]}]|' port.yaml
 sed -i 's|{prefix: board/|{prefix: pub/, rights: [object/write, capability/*]}, &|' port.yaml
 cat >>port.yaml <<END
-readers: [{all: true, keys: [audit.pub]}, {prefix: locks/, keys: [viewer.pub]}]
+readers: [{prefix: "", keys: [audit.pub]}, {prefix: locks/, keys: [viewer.pub]}]
 END
 joint_apply port
 

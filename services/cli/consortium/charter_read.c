@@ -133,8 +133,9 @@ static bool read_quotas(struct entry row, struct terms *terms)
            entry_read_number(entry_field(row, "actors_max"), EVENT_ROOM_MAX, &terms->actors_max);
 }
 
-/* An empty prefix may come from a variable that is not set, so all names are asked for by name. */
-static bool read_prefix(struct entry row, const char **ret_prefix)
+/* An empty prefix may come from a variable that is not set, so all names are asked for by name.
+ * Readers are the exception: an empty prefix is the usual way to name an auditor. */
+static bool read_prefix(struct entry row, enum grant_kind kind, const char **ret_prefix)
 {
     const struct entry prefix = entry_field(row, "prefix");
     bool is_all = false;
@@ -145,7 +146,7 @@ static bool read_prefix(struct entry row, const char **ret_prefix)
     if (is_all)
         return prefix.json == nullptr || REFUSE(row, "has both `prefix` and `all`; remove one");
     return entry_read_text(prefix, ret_prefix) &&
-           ((*ret_prefix)[0] != 0 ||
+           ((*ret_prefix)[0] != 0 || kind == GRANT_READER ||
             REFUSE(prefix, "is empty; for all names, write `all: true` in its place"));
 }
 
@@ -156,7 +157,7 @@ static bool read_grants(struct entry list, enum grant_kind kind)
         struct charter_grant grant = {.kind = kind};
         if (!entry_has_only(row, NAMES("prefix", "all", "rights", "members", "leases_max",
                                        "actors_max", "lease_ttl_max")) ||
-            !read_prefix(row, &grant.terms.prefix) ||
+            !read_prefix(row, grant.kind, &grant.terms.prefix) ||
             !entry_read_rights(entry_field(row, "rights"), &grant.terms.rights) ||
             !read_quotas(row, &grant.terms) ||
             !read_duration(entry_field(row, "lease_ttl_max"), &grant.terms.lease_ttl_max_ms) ||
@@ -208,7 +209,7 @@ static bool read_readers(struct entry list)
                            members = entry_field(row, "members");
         struct charter_grant grant = {.kind = GRANT_READER, .terms = {.rights = RIGHT_TO_READ}};
         if (!entry_has_only(row, NAMES("prefix", "all", "keys", "members")) ||
-            !read_prefix(row, &grant.terms.prefix))
+            !read_prefix(row, grant.kind, &grant.terms.prefix))
             return false;
         if (entry_is_empty(keys) && members.json == nullptr)
             return REFUSE(row, "needs `keys: [audit.pub, ...]` or `members: [acme, ...]`");
