@@ -69,5 +69,6 @@ for how in '' --now; do
     gateway_expect 200 "a renewal" "${renewal[@]}"
     must apm2 lease release "shard$how" --holder web $how
     gateway_expect 409 "a renewal after lease release $how" "${renewal[@]}"
+    grep -q 'one of its leases' body || fail "the refusal names no cause: $(<body)"
 done
 pass

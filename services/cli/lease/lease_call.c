@@ -267,7 +267,12 @@ static int refuse_lost(const struct lease_call *call)
     struct command_error error = {0};
     char until[LEASE_TIME_BYTES], id[GRANT_ID_BYTES];
 
-    if (lease == nullptr || is_ours(call, lease)) {
+    if (lease != nullptr && is_ours(call, lease) && lease->expires_ms > clock_wall_ms()) {
+        (void)command_fail(&error, APM_ERR_REJECTED,
+                           "LEASE_LOST: %s can no longer be renewed, as when somebody else has "
+                           "ended one of the leases that have it as their session",
+                           call->resource);
+    } else if (lease == nullptr || is_ours(call, lease)) {
         (void)command_fail(&error, APM_ERR_REJECTED,
                            "LEASE_LOST: this lease on %s has ended; nobody else has it",
                            call->resource);

@@ -142,6 +142,11 @@ static void fail_call(struct job *job, json_t *more)
 {
     const bool is_content = apm_err_named(job->why.error) == APM_ERR_BAD_INPUT;
 
+    if (job->operation->is_renewal && job_has(job, "session") &&
+        error_code_of(job->why.error).outcome == OUTCOME_LEASE_LOST)
+        (void)snprintf(job->why.text, sizeof(job->why.text),
+                       "the session has ended, or somebody else has ended one of its leases: stop "
+                       "your work, close it, and open a new one");
     fail_with(job, is_content ? outcome_name(OUTCOME_BAD_PAYLOAD) : job->why.error, job->why.text,
               more);
 }
