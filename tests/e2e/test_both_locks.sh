@@ -45,7 +45,8 @@ expect 0 apm2 proof verify proof.json --genesis "$DIR/genesis.json"
 grep -q 'etcd:1' out || fail "the proof names no holder: $(<out)"
 etcd lock/unlock "{\"key\": $(b prod/1)}"
 token_of_key 2
-sort -cnu tokens && (($(wc -l <tokens) == 4)) || fail "the tokens are $(<tokens)"
+[[ $(wc -l <tokens) == 4 && $(sort -nu tokens) == "$(<tokens)" ]] ||
+    fail "the tokens are $(<tokens)"
 
 # A recall ends the keep-alives, and keeps the others out until the holder has left.
 lock 3
