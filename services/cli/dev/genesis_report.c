@@ -5,6 +5,7 @@
 #include "common/platform/keys/genesis.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/joint.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -24,6 +25,8 @@ static json_t *parameters_json(const struct genesis *genesis)
     (void)json_object_set_new(json, #name, json_integer((json_int_t)genesis->parameters.name));
     GENESIS_PARAMETERS(ADD)
 #undef ADD
+    if (genesis->rules_version >= RULES_CLOSED_READS) /* they ignore what the file says */
+        (void)json_object_set_new(json, "reads_open", json_integer(0));
     return json;
 }
 
