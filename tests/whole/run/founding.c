@@ -199,7 +199,7 @@ static void draw_observation_settings(void)
 static uint64_t draw_rules(void)
 {
     chance_use("rules");
-    if (run.has_rival_gateways)
+    if (run.has_rival_gateways || run.has_shared_lock)
         return rules_known;
     if (run.has_gateways)
         return run_has("old rules", 3) ? draw(RULES_OBJECTS, RULES_TRANSACTIONS) : rules_known;
@@ -214,7 +214,8 @@ void found_cluster(void)
 
     run.has_gateways = run_has("gateways", 0);
     run.has_rival_gateways = has_by_turns("rival gateways", RIVAL_SEEDS, run.has_gateways);
-    run.has_gateways |= run.has_rival_gateways;
+    run.has_shared_lock = run_has("shared lock", run.has_gateways ? 3 : 0);
+    run.has_gateways |= run.has_rival_gateways || run.has_shared_lock;
     run.has_observations = has_by_turns("observations", OBSERVING_SEEDS, !run.has_gateways);
     if (run.has_observations)
         draw_observation_settings();

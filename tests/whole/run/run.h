@@ -81,6 +81,7 @@ extern struct run {
     char *genesis_text;
     uint64_t rules;          /* in force */
     bool has_rival_gateways; /* members of the joint namespace share etcd's locks */
+    bool has_shared_lock;    /* the library and etcd's clients contend for one lock */
     uint32_t joint_space;    /* the number of the joint namespace; 0: there is none */
     uint32_t state_interval;
     uint64_t far_us; /* the further one-way delay of the first user */

@@ -1,5 +1,4 @@
 #include "common/platform/os/mem.h"
-#include "common/pure/governance/rules.h"
 #include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/reports.h"
 
@@ -328,9 +327,7 @@ static void draw_etcd_clients(void)
         add_client(rivals.name, last);
     if (run.only == nullptr && !run.raises_revisions && one_in(2))
         add_client(draw_workload(workloads, N_ELEMENTS(workloads)), last);
-    if (run.rules < RULES_LOCK_KEYS || !run_draws("shared_lock", 2))
-        return;
-    for (uint32_t i = 0; i < 4; i++)
+    for (uint32_t i = 0; run.has_shared_lock && i < 4; i++)
         add_client(i < 2 ? "shared_lock" : "etcd_shared_lock", i);
 }
 

@@ -138,7 +138,7 @@ void step_member(struct worker *worker);
 void step_frozen_release(struct worker *worker);
 /* A run with rival gateways has two more workers for this. */
 void step_etcd_rivals(struct worker *worker);
-/* Half of the runs with gateways and the newest rules have two more workers for each of these. */
+/* A run with a shared lock has two more workers for each of these. */
 void step_shared_lock(struct worker *worker);
 void step_etcd_shared_lock(struct worker *worker);
 /* Has T0 give the key all rights below the prefix in the joint namespace, unless it has them. False
