@@ -10,7 +10,7 @@
 
 static struct {
     uint64_t token, until_us;
-    bool is_of_etcd;
+    bool exists, is_of_etcd;
 } holder;
 
 static void note_grant(uint64_t token, uint64_t until_us, bool is_of_etcd)
@@ -20,13 +20,13 @@ static void note_grant(uint64_t token, uint64_t until_us, bool is_of_etcd)
     if (holder.until_us > true_us)
         violation("one holder", "token %" PRIu64 " holds the lock beside token %" PRIu64, token,
                   holder.token);
-    if (token <= holder.token)
+    if (holder.exists && token <= holder.token)
         violation("growing tokens", "token %" PRIu64 " holds the lock after token %" PRIu64, token,
                   holder.token);
     situation("a lock passes from a lease to a key",
-              holder.token > 0 && is_of_etcd > holder.is_of_etcd);
+              holder.exists && is_of_etcd > holder.is_of_etcd);
     situation("a lock passes from a key to a lease", is_of_etcd < holder.is_of_etcd);
-    holder = (typeof(holder)){token, until_us, is_of_etcd};
+    holder = (typeof(holder)){token, until_us, true, is_of_etcd};
 }
 
 static void note_renewal(uint64_t token, uint64_t left_ms)
@@ -141,6 +141,7 @@ void step_etcd_shared_lock(struct worker *worker)
     }
     if (one_in(6)) /* it has died */
         return;
-    note_release(token);
+    if (token > 0)
+        note_release(token);
     (void)kv_call(client, delete_of(bytes_of(key.text)));
 }
