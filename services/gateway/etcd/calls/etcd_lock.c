@@ -139,6 +139,25 @@ static void answer(struct job *job, uint64_t revision)
                         revision);
 }
 
+/* Was its key the only one when it was written? `listed` is the revision at which it is first. If
+ * other records lie between the two, one of them may have freed the lock. */
+static bool was_free(const struct job *job, uint64_t listed)
+{
+    const struct etcd_mirror *mirror = &job->queue.request.memory->mirror;
+    const struct etcd_store *store = &mirror->follower.store;
+    const struct etcd_range *all = &job->queue.run.op->range;
+
+    if (listed <= job->entered_until)
+        return true;
+    /* The validators list as of a block's end, and a hand-over takes more records than a grant. */
+    if (!job->queue.run.plan.has_mirror)
+        return job->own.rev == (int64_t)job->revision &&
+               listed == job->entered_until + RECORDS_OF_GRANT &&
+               exchange_rules(job->queue.request.exchange) >= RULES_LOCK_KEYS;
+    return store->floor <= job->revision && job->revision <= mirror->follower.revision &&
+           etcd_store_count(store, all->from, all->to, job->revision) == 1;
+}
+
 static void on_contenders(void *state, const struct etcd_result *result)
 {
     const Etcd__RangeResponse *all = result->response;
@@ -158,9 +177,8 @@ static void on_contenders(void *state, const struct etcd_result *result)
     } else if (i > 0) {
         wait_for(job, etcd_span(all->kvs[i - 1]->key), result->revision);
     } else {
-        /* As in etcd, a free lock's header has the revision at which its key was written. If other
-         * records have followed, one of them may have freed the lock. */
-        answer(job, result->revision > job->entered_until ? result->revision : job->revision);
+        /* As in etcd, a free lock's header has the revision at which its key was written. */
+        answer(job, was_free(job, result->revision) ? job->revision : result->revision);
     }
 }
 
@@ -188,8 +206,6 @@ static void on_entered(void *state, const struct etcd_result *result)
         /* A second record follows a transaction that the validators have evaluated. */
         job->entered_until =
             result->revision + (run->plan.is_for_validators && !run->plan.is_small);
-        if (job->own.rev == 0 && exchange_rules(job->queue.request.exchange) >= RULES_LOCK_KEYS)
-            job->entered_until += RECORDS_OF_GRANT;
         job->own.rev = job->own.rev != 0 ? job->own.rev : (int64_t)result->revision;
         list_contenders(job);
     } else {
