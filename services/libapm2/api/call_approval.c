@@ -119,6 +119,7 @@ static json_t *foresee(const struct approval_view *view, enum apm2_approval_verb
     (void)snprintf(state, sizeof(state), "%.*s",
                    SCHEMA_NAME(definition_state(definition, target).name));
     object.state = state;
+    object.yes_votes = approval_view_counting_yes(view, &(struct span){nullptr, 0});
     later.object = &object;
     json_t *json = approval_view_json(&later);
     (void)json_object_del(json, "lapses_ms");
