@@ -141,6 +141,7 @@ static void pry_by_proof(struct worker *worker, const struct target *target)
     }
     options.seq = draw_seq_of(target);
     options.with_content = true;
+    options.flags |= APM2_PROOF_WHOLE_BUNDLE;
     if (worker_note(worker, "prove a record as a rival",
                     apm2_session_proof(worker->session, &options, &text, &worker->detail),
                     "DENIED PRUNED NOT_FOUND"))
