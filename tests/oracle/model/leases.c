@@ -59,7 +59,8 @@ bool model_is_session(const struct model *model, const struct key *key, const st
     const struct model_lease *session = model_lease_by_id(model, id);
 
     return session != nullptr && hash_is_zero(&session->session) &&
-           !model_is_lost(model, session) && may_renew(model, key, session);
+           hash_is_zero(&session->key_lease) && !model_is_lost(model, session) &&
+           may_renew(model, key, session);
 }
 
 /* ---- new leases ---- */

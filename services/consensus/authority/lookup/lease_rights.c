@@ -39,6 +39,13 @@ bool lease_is_own(const struct act *act, const struct lease *lease)
     return holds_payer(act, lease) || is_issuer_or_holder(act, lease);
 }
 
+/* Such a lease can end with that key, which lists of earlier heights could not follow. */
+static bool keeps_recalled_key(const struct authority *authority, const struct lease *lease)
+{
+    return lease->key != KEY_NONE && lease->key != KEY_DELETED &&
+           authority->objects.all[lease->key - 1].lease_size > 0;
+}
+
 bool lease_is_session(const struct act *act, const struct hash *id)
 {
     const struct authority *authority = act->authority;
@@ -46,6 +53,7 @@ bool lease_is_session(const struct act *act, const struct hash *id)
 
     return slot != SLOT_NONE && hash_is_zero(&authority->leases[slot].session) &&
            !lease_has_run_out(authority, &authority->leases[slot], act->time_ms) &&
+           !keeps_recalled_key(authority, &authority->leases[slot]) &&
            lease_is_own(act, &authority->leases[slot]);
 }
 

@@ -142,6 +142,9 @@ START_TEST(a_recalled_key_stays_until_its_holder_has_stopped)
     EXPECT(EDIT(world, ACME, KEY_B), APPLIED);
     recall(world, BOLT, "recalled:etcd:2a");
     EXPECT(do_renew(world, ACME, LEASE_A, TTL_MS), LEASE_LOST);
+    EXPECT(world_do(world, BOLT,
+                    EVENT(LeaseIssued, text("other"), text("h"), TTL_MS, grant_of(world, LOCK))),
+           LEASE_NO_SESSION);
     pass_time(world, TTL_MS - 1);
     expect_holder(world, "recalled:etcd:2a");
     ck_assert_uint_ne(created(world, LOCK "/2a"), 0);
