@@ -168,6 +168,8 @@ static void add_block(const struct replica *replica, const struct replica_block 
     const struct model *model = model_apply(history_model(), &result, &difference);
     if (model == nullptr)
         violation("right results", "block %" PRIu64 ": %s", header->height, difference);
+    for (uint32_t i = 0; i < block->n_bundles; i++)
+        history.n_bytes += block->bundles[i].bytes.size;
     situation("the tokens leap", header_leaps(header));
     history.blocks[++history.height] =
         (struct past_block){header_id(header), executed->state_root, header->time_ms, model};

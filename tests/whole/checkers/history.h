@@ -44,6 +44,7 @@ struct past_space {
 
 extern struct history {
     uint64_t height;
+    uint64_t n_bytes; /* of all bundles */
     uint64_t lead_ms; /* the most that the time of a block was ahead of the true time */
     uint64_t n_applied[EVENT_NONE + 1]; /* in all namespaces; steps count as EVENT_NONE */
     struct past_block blocks[HISTORY_MAX];

@@ -5,6 +5,7 @@
 #include "tests/whole/etcd/gateways.h"
 #include "tests/whole/faults/faults.h"
 #include "tests/whole/faults/liars.h"
+#include "tests/whole/faults/links.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/disk.h"
 
@@ -450,10 +451,10 @@ void faults_run(void)
         job_wait(nullptr, least(began_us + line->at_ms * MS, run.trouble_until_us));
         if (true_us >= run.trouble_until_us)
             break;
-        if (line->kind == LINE_FAULT)
-            strike_with(line);
-        else
+        if (line->kind != LINE_FAULT)
             liars_begin(line);
+        else if (!links_strike(line))
+            strike_with(line);
     }
     job_wait(nullptr, run.trouble_until_us);
     chance_use("healing");
@@ -527,6 +528,7 @@ void faults_draw(void)
             add_fault(death.name, site->host->name, draw(0, (uint32_t)run.script->until_ms), 0);
     if (run.has_liars)
         liars_draw(2 * pause_max_ms);
+    links_draw();
     if (run.has_gateways && run_draws("long pause", 16))
         add_long_pause();
 }

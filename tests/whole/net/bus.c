@@ -4,10 +4,15 @@
 #include "common/platform/net/bus.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "tests/whole/checkers/traffic.h"
 #include "tests/whole/faults/liars.h"
 #include "tests/whole/net/net.h"
 
 enum lane { LANE_URGENT, LANE_BULK, LANES };
+
+/* As in bus_line.c. */
+constexpr uint32_t QUEUE_FRAMES_MAX = 1000;
+static const uint64_t lane_bytes_max[LANES] = {BUS_URGENT_BYTES_MAX, BUS_BULK_BYTES_MAX};
 
 struct slot {
     struct bus_peer peer;
@@ -147,18 +152,33 @@ void bus_message_release(struct bus_message *message)
     (void)zmq_msg_close(&message->frame);
 }
 
+static uint64_t room_on(const struct slot *slot, enum lane lane)
+{
+    const struct net_connection *connection = slot->lanes[lane].connection;
+    const uint64_t held = connection != nullptr ? connection->flows[NET_LISTENER].held_bytes : 0;
+
+    return lane_bytes_max[lane] - least(held, lane_bytes_max[lane]);
+}
+
 static bool send_on(struct slot *slot, enum lane lane, struct span body)
 {
     MUST(body.size <= FRAME_BYTES_MAX);
     if (slot == nullptr)
         return false;
     const bool is_up = net_is_up(&slot->lanes[lane]);
+    struct net_connection *connection = slot->lanes[lane].connection;
+    const uint64_t room = room_on(slot, lane);
+    const bool is_taken = is_up && connection->flows[NET_LISTENER].n_held < QUEUE_FRAMES_MAX &&
+                          (body.size <= room || room == lane_bytes_max[lane]);
 
-    if (is_up)
-        liar_send(slot->lanes[lane].connection, body);
-    slot->counters.sent += is_up;
-    slot->counters.dropped += !is_up;
-    return is_up;
+    situation("a full queue drops a frame", is_up && !is_taken);
+    if (is_taken)
+        liar_send(connection, body);
+    if (is_taken && connection->noticed_us == NEVER)
+        traffic_note(slot->lanes[lane].host, body);
+    slot->counters.sent += is_taken;
+    slot->counters.dropped += !is_taken;
+    return is_taken;
 }
 
 bool bus_send(struct bus *bus, uint32_t to, struct span body)
@@ -189,7 +209,9 @@ uint64_t bus_send_bulk(struct bus *bus, uint64_t peers, struct span body)
 
 uint64_t bus_bulk_room(const struct bus *bus, uint32_t to)
 {
-    return slot_at(bus, to) != nullptr ? BUS_BULK_BYTES_MAX : 0;
+    const struct slot *slot = slot_at(bus, to);
+
+    return slot != nullptr ? room_on(slot, LANE_BULK) : 0;
 }
 
 struct bus_counters bus_counters(const struct bus *bus, uint32_t peer)

@@ -70,11 +70,14 @@ bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_
     return net_receive(client->dialer.socket, ret_frame) != nullptr;
 }
 
-/* Half of the connections to a liar seem to carry an endless message. */
+/* Half of the connections to a liar also seem to carry an endless message. */
 bool client_connection_is_receiving(const struct client_connection *client)
 {
     const struct site *site = site_of(client->dialer.host);
+    const struct net_connection *connection = client->dialer.connection;
 
+    if (connection != nullptr && true_us < connection->flows[NET_DIALER].receiving_until_us)
+        return true;
     return site != nullptr && site->has_lied && client->dialer.socket->key.b[0] % 2 == 0 &&
            (run.phase == PHASE_TROUBLE || run.has_lasting_faults);
 }

@@ -21,7 +21,7 @@ WRAP(int, greeting_fetch, const struct endpoint *from, int timeout_ms,
     const struct host *host = host_named(name);
     const struct net_path *path = &net_paths[this_host()->index][host->index];
 
-    if (host->is_off || true_us < host->frozen_until_us || true_us < path->cut_until_us) {
+    if (host->is_off || true_us < host->frozen_until_us || net_is_blocked(this_host(), host)) {
         job_sleep((uint64_t)timeout_ms * MS);
         return ETIMEDOUT;
     }

@@ -6,6 +6,10 @@
 #define RETRANSMIT_US (200 * MS)
 /* TCP gives a connection up after so long a silence. */
 #define GIVE_UP_US (10 * SECOND)
+/* Its keepalive finds out within this time that an idle connection is gone. */
+#define KEEPALIVE_US (25 * SECOND)
+/* A longer frame needs a packet that a tunnel may be unable to carry. */
+constexpr size_t SHORT_FRAME_BYTES = 1200;
 constexpr unsigned HANDSHAKE_ROUND_TRIPS = 3;
 constexpr unsigned BYTES_PER_US = 100;
 
@@ -23,8 +27,9 @@ static const struct net_path *path_of(const struct host *from, const struct host
 /* Each kind of message has its own delays on each path. 0 stands for what TCP itself sends. */
 static struct rng chance_on(const struct net_path *path, uint16_t kind)
 {
-    return chance_now("link",
-                      (uint64_t)((const char *)path - (const char *)net_paths) << 16 | kind);
+    const size_t number = (size_t)((const char *)path - (const char *)net_paths) / sizeof(*path);
+
+    return chance_now("link", number << 16 | kind);
 }
 
 /* A frame begins with the number of its fields and its id. */
@@ -77,8 +82,10 @@ static uint64_t draw_round_trip_us(const struct net_dialer *dialer)
 {
     if (dialer->host == nullptr)
         return 0;
-    return draw_delay_us(path_of(dialer->socket->host, dialer->host), 0) +
-           draw_delay_us(path_of(dialer->host, dialer->socket->host), 0);
+    const struct host *here = dialer->socket->host, *there = dialer->host;
+
+    return draw_delay_us(path_of(here, there), 0) + lines_wait_us(here, there) +
+           draw_delay_us(path_of(there, here), 0) + lines_wait_us(there, here);
 }
 
 static void try_again(struct net_dialer *dialer, enum connection_state state, uint64_t pause_us)
@@ -102,13 +109,20 @@ void net_dial(struct net_dialer *dialer, struct net_socket *socket,
     try_again(dialer, CONNECTION_DIALING, 0);
 }
 
+bool net_is_blocked(const struct host *from, const struct host *to)
+{
+    const struct net_path *path = path_of(from, to);
+
+    return true_us < most(path->cut_until_us, path->blocks_dialer_until_us);
+}
+
 static bool is_silent(const struct net_dialer *dialer)
 {
     const struct host *here = dialer->socket->host, *there = dialer->host;
 
-    return there != nullptr && (there->is_off || true_us < there->frozen_until_us ||
-                                true_us < path_of(here, there)->cut_until_us ||
-                                true_us < path_of(there, here)->cut_until_us);
+    return there != nullptr &&
+           (there->is_off || true_us < there->frozen_until_us || net_is_blocked(here, there) ||
+            true_us < path_of(there, here)->cut_until_us);
 }
 
 static void connect_to(struct net_dialer *dialer, struct net_socket *listener)
@@ -117,6 +131,9 @@ static void connect_to(struct net_dialer *dialer, struct net_socket *listener)
 
     *connection = (struct net_connection){
         .id = ++n_connections, .ends = {dialer->socket, listener}, .noticed_us = NEVER};
+    for (enum net_end to = NET_DIALER; to <= NET_LISTENER; to++)
+        connection->flows[to] = (struct flow){
+            .connection = connection, .from = connection->ends[!to], .to = connection->ends[to]};
     connections = (struct net_connection **)mem_resize((void *)connections,
                                                        n_connections * sizeof(*connections));
     connections[n_connections - 1] = connection;
@@ -207,14 +224,41 @@ static void trace_frame(const struct host *to, const char *fate, struct span fra
     trace("%s %s: %s", fate, to->name, text);
 }
 
-void net_send(struct net_connection *connection, enum net_end to, struct span frame)
+static const struct net_path *path_of_flow(const struct flow *flow)
 {
-    const struct net_socket *receiver = connection->ends[to];
-    const struct net_path *path =
-        path_of(is_local(connection) ? receiver->host : this_host(), receiver->host);
+    return path_of(is_local(flow->connection) ? flow->to->host : flow->from->host, flow->to->host);
+}
 
+uint64_t net_draw_delay_us(const struct flow *flow, struct span frame)
+{
+    return draw_delay_us(path_of_flow(flow), kind_of(frame));
+}
+
+uint64_t net_await_path(struct flow *flow, size_t frame_size)
+{
+    struct net_connection *connection = flow->connection;
+    const struct net_path *path = path_of_flow(flow);
+    const struct net_path *dialled = path_of_flow(&connection->flows[NET_LISTENER]);
+    const uint64_t stalled_us =
+        most(dialled->blocks_dialer_until_us,
+             frame_size > SHORT_FRAME_BYTES ? path->loses_long_until_us : 0);
+
+    situation("a long frame is lost",
+              frame_size > SHORT_FRAME_BYTES && true_us < path->loses_long_until_us);
     if (path->cut_until_us > true_us + GIVE_UP_US)
         break_within(connection, GIVE_UP_US);
+    if (stalled_us > true_us + GIVE_UP_US ||
+        (connection->is_forgotten && flow == &connection->flows[NET_LISTENER]))
+        connection->noticed_us = least(connection->noticed_us, true_us + GIVE_UP_US);
+    return most(true_us, most(path->cut_until_us, stalled_us));
+}
+
+void net_send(struct net_connection *connection, enum net_end to, struct span frame)
+{
+    struct flow *flow = &connection->flows[to];
+    struct net_socket *receiver = flow->to;
+    const struct net_path *path = path_of_flow(flow);
+    const uint64_t open_us = net_await_path(flow, frame.size);
     struct rng rng = chance_on(path, kind_of(frame));
     /* A host loses nothing on the way to itself. */
     if (true_us < path->lossy_until_us && path->loss_one_in != 0 &&
@@ -222,13 +266,30 @@ void net_send(struct net_connection *connection, enum net_end to, struct span fr
         break_within(connection, SECOND);
     if (trace_level == TRACE_MESSAGES)
         trace_frame(receiver->host, connection->noticed_us == NEVER ? "to" : "lost to", frame);
-    if (connection->noticed_us != NEVER)
-        return;
-    const uint64_t arrival_us =
-        most(true_us, path->cut_until_us) + draw_delay_us(path, kind_of(frame));
-    connection->arrival_us[to] =
-        most(connection->arrival_us[to], arrival_us) + frame.size / BYTES_PER_US;
-    descriptor_post(receiver->inbox, connection->arrival_us[to], connection, frame);
+    if (connection->noticed_us != NEVER) {
+        flow->held_bytes += frame.size;
+        flow->n_held++;
+    } else if (is_local(connection) || !flow_take(flow, frame)) {
+        flow->arrival_us = most(flow->arrival_us, open_us + net_draw_delay_us(flow, frame)) +
+                           frame.size / BYTES_PER_US;
+        receiver->posted_bytes[flow->from->host->index] += frame.size;
+        descriptor_post(receiver->inbox, flow->arrival_us, connection, frame);
+    }
+}
+
+/* Without a narrow line, a frame is posted when it is sent, and arrives in one piece. */
+uint64_t net_arrived_bytes(const struct net_socket *socket, const struct host *from)
+{
+    uint64_t n_bytes = socket->posted_bytes[from->index];
+
+    for (const struct packet *packet = socket->inbox->first; packet != nullptr;
+         packet = packet->next) {
+        const struct net_connection *connection = packet->tag;
+        if (packet->arrival_us > true_us &&
+            connection->ends[connection->ends[NET_DIALER] == socket]->host == from)
+            n_bytes -= packet->size;
+    }
+    return n_bytes;
 }
 
 struct net_connection *net_receive(struct net_socket *socket, zmq_msg_t *ret_frame)
@@ -251,5 +312,19 @@ void net_reset(const struct host *host)
         if (!is_local(connection) && (connection->ends[NET_DIALER]->host == host ||
                                       connection->ends[NET_LISTENER]->host == host))
             break_within(connection, SECOND);
+    }
+}
+
+void net_forget(const struct host *host, const struct host *other)
+{
+    for (size_t i = 0; i < n_connections; i++) {
+        struct net_connection *connection = connections[i];
+        const struct host *a = connection->ends[NET_DIALER]->host,
+                          *b = connection->ends[NET_LISTENER]->host;
+        if (is_local(connection) || a == b || (a != host && b != host) ||
+            (other != nullptr && a != other && b != other) || connection->noticed_us != NEVER)
+            continue;
+        connection->is_forgotten = true;
+        connection->noticed_us = true_us + KEEPALIVE_US;
     }
 }

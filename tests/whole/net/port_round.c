@@ -17,7 +17,7 @@ static enum port_cause cause_at(const struct port_probe *probe)
 
     if (host == nullptr)
         return PORT_NO_NAME;
-    if (host->is_off || true_us < net_paths[this_host()->index][host->index].cut_until_us)
+    if (host->is_off || net_is_blocked(this_host(), host))
         return PORT_DROPPED;
     const struct net_socket *listener = net_listener_at(phrase("%s:%u", target->host, port).text);
     if (listener == nullptr)

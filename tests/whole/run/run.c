@@ -6,10 +6,12 @@
 #include "tests/whole/checkers/history.h"
 #include "tests/whole/checkers/nodes.h"
 #include "tests/whole/checkers/retention.h"
+#include "tests/whole/checkers/traffic.h"
 #include "tests/whole/database/server.h"
 #include "tests/whole/etcd/trials.h"
 #include "tests/whole/etcd/writes.h"
 #include "tests/whole/faults/faults.h"
+#include "tests/whole/net/flow.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/workloads/reports.h"
 
@@ -87,6 +89,12 @@ static void expect_known_words(void)
         violation("the simulator", "the feature of --with is unknown");
 }
 
+/* A node behind a narrow line may have to get the whole ledger, or to send it to all others. */
+static uint64_t progress_deadline_us(void)
+{
+    return true_us + PROGRESS_US + lines_lasting_us(history.n_bytes * (run.n_sites - 1));
+}
+
 static bool has_caught_up(const struct site *site, uint64_t height, bool must_sign)
 {
     const struct tables *tables = server_committed(server_of(site->host));
@@ -142,7 +150,7 @@ static void *look_after_nodes(void *unused)
 /* While a change of the validators is open, a node may have to observe. */
 static void await_nodes(bool must_sign)
 {
-    const uint64_t height = history.height, until_us = true_us + PROGRESS_US;
+    const uint64_t height = history.height, until_us = progress_deadline_us();
 
     for (uint32_t i = 0; i < run.n_sites; i++) {
         while (!has_caught_up(&run.sites[i], height, must_sign)) {
@@ -156,7 +164,7 @@ static void await_nodes(bool must_sign)
 
 static void await_history(void)
 {
-    const uint64_t until_us = true_us + PROGRESS_US;
+    const uint64_t until_us = progress_deadline_us();
 
     for (const struct site *site = run.sites; site < run.sites + run.n_sites; site++) {
         while (find_missing_block(site) > 0) {
@@ -208,14 +216,15 @@ void *run_main(void *unused)
 
     enter_phase(PHASE_HEALING, "the faults have ended");
     await_nodes(false);
+    check_traffic();
     if (!governance->is_over)
-        job_wait(governance, true_us + PROGRESS_US);
+        job_wait(governance, progress_deadline_us());
     if (!governance->is_over)
         violation("progress", "the operator's change does not take effect");
     await_nodes(true);
 
     enter_phase(PHASE_CALM, "all nodes have caught up");
-    workers_finish(true_us + PROGRESS_US + WORKER_TRIPS_MAX * run.far_us);
+    workers_finish(progress_deadline_us() + WORKER_TRIPS_MAX * run.far_us);
     chance_use("trials");
     if (run.has_observations)
         try_tenants();
@@ -226,7 +235,7 @@ void *run_main(void *unused)
     await_nodes(true);
     await_history();
     if (run.has_observations)
-        audits_finish(true_us + PROGRESS_US);
+        audits_finish(progress_deadline_us());
     if (run.has_gateways)
         writes_check();
     check_databases();

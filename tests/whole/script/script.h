@@ -29,8 +29,10 @@ enum line_kind {
 struct line {
     enum line_kind kind;
     char name[COUNT_NAME_BYTES], host[16];
+    char other[16]; /* the second host of a link's fault; or empty */
     uint64_t at_ms, for_ms;
-    uint64_t n_times; /* of LINE_REACH */
+    uint64_t kbit_per_s; /* of a narrow line; 0: it is drawn */
+    uint64_t n_times;    /* of LINE_REACH */
 };
 
 struct script {

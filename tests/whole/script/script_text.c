@@ -61,6 +61,11 @@ static bool read_detail(char *word, struct line *line)
         return false;
     if (strcmp(word, "on") == 0)
         return (size_t)snprintf(line->host, sizeof(line->host), "%s", value) < sizeof(line->host);
+    if (strcmp(word, "to") == 0)
+        return (size_t)snprintf(line->other, sizeof(line->other), "%s", value) <
+               sizeof(line->other);
+    if (strcmp(word, "kbit/s") == 0)
+        return read_count(value, &line->kbit_per_s) && line->kbit_per_s > 0;
     if (strcmp(word, "at") == 0)
         return read_seconds(value, &line->at_ms);
     if (strcmp(word, "for") == 0)
@@ -132,6 +137,10 @@ static void print_line(const struct line *line)
     printf("%s: %s", kind_names[line->kind], line->name);
     if (line->host[0] != 0)
         printf(", on %s", line->host);
+    if (line->other[0] != 0)
+        printf(", to %s", line->other);
+    if (line->kbit_per_s > 0)
+        printf(", kbit/s %" PRIu64, line->kbit_per_s);
     if (line->at_ms > 0)
         printf(", at %.10g", (double)line->at_ms / 1000);
     if (line->for_ms > 0)

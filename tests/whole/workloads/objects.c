@@ -140,9 +140,9 @@ static void write_large(struct worker *worker)
     free(value);
 }
 
-void put_large_value(struct worker *worker, const char *name)
+void put_value_of_size(struct worker *worker, const char *name, uint32_t size)
 {
-    char *value = mem_printf("%-*s", (int)draw_scale(3500, 24000), unique_name().text);
+    char *value = mem_printf("%-*s", (int)size, unique_name().text);
     const struct apm2_change put = {.name = name, .value = value, .value_size = strlen(value)};
     struct apm2_transaction transaction = {
         .size = sizeof(transaction), .changes = &put, .n_changes = 1};
@@ -151,6 +151,11 @@ void put_large_value(struct worker *worker, const char *name)
 
     check_write(worker, value, is_ok, revision);
     free(value);
+}
+
+void put_large_value(struct worker *worker, const char *name)
+{
+    put_value_of_size(worker, name, draw_scale(3500, 24000));
 }
 
 /* Many calls at once from an event loop, so that the library merges them. */

@@ -6,6 +6,9 @@
 
 #define PROMISE "complete and ordered watches"
 
+/* Further values would only make a run slow. */
+constexpr uint64_t BULKY_LEDGER_BYTES = UINT64_C(6) * MIB;
+
 struct watcher {
     struct worker *worker;
     const struct past_space *past;
@@ -207,9 +210,9 @@ void step_follow_watch(struct worker *worker)
 }
 
 /* Writes, gets and watches values that only one validator sends. */
-void step_large_values(struct worker *worker)
+static void write_and_watch(struct worker *worker, struct phrase name,
+                            void (*put)(struct worker *worker, const char *name))
 {
-    const struct phrase name = draw_object();
     struct watcher watcher = {.worker = worker,
                               .past = &history.of[KERNEL],
                               .options = {.size = sizeof(watcher.options), .resource = name.text},
@@ -218,11 +221,29 @@ void step_large_values(struct worker *worker)
     begin_at(&watcher, watcher.past->n_records);
     open_watch(&watcher, phrase("%" PRIu64, history_revision_of_record(KERNEL, watcher.seq)).text);
     for (uint32_t n = draw(1, 3); n > 0; n--) {
-        put_large_value(worker, name.text);
+        put(worker, name.text);
         (void)read_object(worker, name.text);
     }
     (void)follow(&watcher);
     apm2_watch_close(&watcher.watch);
+}
+
+void step_large_values(struct worker *worker)
+{
+    write_and_watch(worker, draw_object(), put_large_value);
+}
+
+/* The values get small when the faults have ended, so that a narrow line can catch up. */
+static void put_bulky_value(struct worker *worker, const char *name)
+{
+    const bool is_bulky = run.phase == PHASE_TROUBLE && history.n_bytes < BULKY_LEDGER_BYTES;
+
+    put_value_of_size(worker, name, is_bulky ? draw_scale(128 * KIB, MIB) : 8 * KIB);
+}
+
+void step_bulky_values(struct worker *worker)
+{
+    write_and_watch(worker, phrase(PLAIN_PREFIX "bulky"), put_bulky_value);
 }
 
 /* With only two nodes in reach, a stream waits at pruned records, and so does a watch of new ones.

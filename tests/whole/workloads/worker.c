@@ -23,11 +23,9 @@ static const struct workload etcd_workloads[] = {ETCD_WORKLOADS(WORKLOAD_ROW)};
 
 /* These come with a feature or from a script, and are not drawn by weight. */
 static const struct workload special_workloads[] = {
-    {"random_events", 1, 0, step_random_events},
-    {"member", 5, 0, step_member},
-    {"greedy_neighbour", 4, 0, step_greedy_neighbour},
-    {"frozen_release", 1, 0, step_frozen_release},
-    {"shared_lock", 7, 0, step_shared_lock},
+    {"random_events", 1, 0, step_random_events},       {"member", 5, 0, step_member},
+    {"greedy_neighbour", 4, 0, step_greedy_neighbour}, {"bulky_values", 4, 0, step_bulky_values},
+    {"frozen_release", 1, 0, step_frozen_release},     {"shared_lock", 7, 0, step_shared_lock},
     {"etcd_shared_lock", 7, 0, step_etcd_shared_lock},
 };
 static const struct workload observers[] = {
@@ -37,7 +35,7 @@ static const struct workload observers[] = {
 };
 static const struct workload rivals = {"etcd_rivals", 6, 0, step_etcd_rivals};
 
-static struct worker workers[USERS_MAX * WORKERS_OF_USER + 3];
+static struct worker workers[USERS_MAX * WORKERS_OF_USER + 4];
 static uint32_t n_workers;
 
 /* ---- for the steps ---- */
@@ -344,6 +342,8 @@ static void draw_library_clients(void)
         add_client("member", last);
     if (run_draws("greedy_neighbour", run.has_observations ? 0 : 8))
         add_client("greedy_neighbour", last);
+    if (run_draws("bulky_values", run.has_small_limits ? 0 : 8))
+        add_client("bulky_values", last);
 }
 
 void workers_draw(void)

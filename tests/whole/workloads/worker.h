@@ -80,6 +80,7 @@ uint64_t draw_seq(const struct worker *worker);
 uint64_t read_object(struct worker *worker, const char *name);
 /* Puts a value that witnesses replace by its digest, or one just below that size. */
 void put_large_value(struct worker *worker, const char *name);
+void put_value_of_size(struct worker *worker, const char *name, uint32_t size);
 void prove_object(struct worker *worker, const char *name);
 /* Returns the verifier's report on a proof, which is made with genesis alone. */
 json_t *verify_proof(const char *text);
@@ -134,6 +135,8 @@ void step_random_events(struct worker *worker);
 void step_greedy_neighbour(struct worker *worker);
 /* So has a run with both the lab and a joint namespace. */
 void step_member(struct worker *worker);
+/* So has one run in eight, for values of up to a MiB. */
+void step_bulky_values(struct worker *worker);
 /* Only a script asks for this one. */
 void step_frozen_release(struct worker *worker);
 /* A run with rival gateways has two more workers for this. */
