@@ -24,7 +24,7 @@ pure_sources = files(
   'observe/report.c', 'observe/pending.c', 'observe/space_set.c', 'observe/witness.c',
   'governance/electorate.c', 'governance/headcount.c', 'governance/limit.c', 'governance/parameter.c',
   'governance/binding.c', 'governance/room.c', 'governance/rules.c',
-  'fetch/block_fetch.c', 'fetch/history.c', 'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
+  'fetch/block_fetch.c', 'fetch/history.c', 'fetch/inflow.c', 'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
   'ledger/anchor.c', 'ledger/backup_copy.c', 'ledger/backup_fate.c', 'ledger/prune_goal.c',
   'health/port_cause.c', 'health/port_survey.c', 'health/verdict_ports.c',
   'health/db_cause.c', 'health/db_holder.c', 'health/disk_cause.c', 'health/verdict_services.c',
