@@ -408,6 +408,19 @@ uint64_t bus_bulk_room(const struct bus *bus, uint32_t to)
     return bus->slots[to] != nullptr ? bus_line_room(&bus->slots[to]->lines[LINE_BULK]) : 0;
 }
 
+void bus_measure(struct bus *bus)
+{
+    struct guard_arrivals arrivals[VALIDATORS_MAX] = {};
+
+    guard_tell_arrivals(bus->guard, arrivals, VALIDATORS_MAX);
+    for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
+        if (bus->slots[i] == nullptr)
+            continue;
+        bus->slots[i]->counters.arrived_bytes += arrivals[i].new_bytes;
+        bus->slots[i]->counters.unfinished_bytes = arrivals[i].untaken_bytes;
+    }
+}
+
 struct bus_counters bus_counters(const struct bus *bus, uint32_t peer)
 {
     MUST(peer < VALIDATORS_MAX);

@@ -131,7 +131,12 @@ struct bus_counters {
     /* Grows whenever the peer's first frame comes over a new connection, as after its restart. */
     uint64_t newest_connection;
     bool is_cut_off; /* a connection to the peer was missing at the last look */
+    /* As of the last bus_measure. A connection counts from its first whole frame on. */
+    uint64_t arrived_bytes;    /* from the peer, over all its connections */
+    uint64_t unfinished_bytes; /* of those, in frames that have not been taken yet */
 };
+/* Costs a system call for each connection. */
+void bus_measure(struct bus *bus);
 struct bus_counters bus_counters(const struct bus *bus, uint32_t peer);
 /* Frames on live connections of keys that are no peer's any more. */
 uint64_t bus_strangers(const struct bus *bus);

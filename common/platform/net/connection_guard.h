@@ -76,6 +76,14 @@ void guard_blame(struct connection_guard *guard, uint64_t ticket);
 bool guard_is_good(struct connection_guard *guard, uint64_t ticket);
 bool guard_is_faulty(struct connection_guard *guard, uint64_t ticket);
 
+struct guard_arrivals {
+    uint64_t new_bytes; /* since the last call */
+    uint64_t untaken_bytes;
+};
+/* Asks the kernel, and adds what the connections of each owner below `n` have received. */
+void guard_tell_arrivals(struct connection_guard *guard, struct guard_arrivals *by_owner,
+                         uint32_t n);
+
 /* Returns how many connections were cut off. */
 uint32_t guard_turn(struct connection_guard *guard, uint64_t now_ms);
 /* When the next turn is due; sooner during a flood. CLOCK_NEVER while next to nothing waits and

@@ -39,6 +39,7 @@ struct connection {
     uint32_t owner;       /* whose message it was */
     uint64_t taken_bytes; /* of all it received, what is not held against it */
     uint64_t untaken_bytes;
+    uint64_t told_bytes; /* of all it received, what guard_tell_arrivals has reported */
     uint64_t held_bytes; /* of those, in libzmq when the round began; 0 once a message is taken */
     uint64_t unfinished_bytes; /* still incomplete after every connection had a turn */
     uint64_t heard_bytes;      /* of the messages that were taken since the last check */

@@ -220,3 +220,7 @@ struct bus_counters bus_counters(const struct bus *bus, uint32_t peer)
 
     return slot != nullptr ? slot->counters : (struct bus_counters){0};
 }
+
+void bus_measure(struct bus *bus)
+{
+}
