@@ -12,10 +12,9 @@ constexpr unsigned RETRY_MS = 10;
 
 static void send(struct state_server *server, uint32_t to, enum wire_id id, const void *message)
 {
-    struct span frame = peers_encode(server->peers, id, message);
-
-    serve_charge(server->server, to, (struct serve_cost){.n_reads = 1, .bytes = frame.size});
-    (void)bus_send_bulk(server->peers->bus, UINT64_C(1) << to, frame); /* or it is asked again */
+    serve_charge(server->server, to,
+                 (struct serve_cost){.n_reads = 1, .bytes = wire_encoded_max(id, message)});
+    (void)peers_send_bulk(server->peers, bit_u64(to), id, message); /* or it is asked again */
 }
 
 /* ---- offers ---- */

@@ -30,7 +30,8 @@ static bool is_taken(const struct node *node, uint32_t from, enum wire_id id)
         state_intake_is_installing(&node->state_intake))
         return false;
     if (id == WIRE_state_query || id == WIRE_state_offer || id == WIRE_piece_request ||
-        id == WIRE_piece || id == WIRE_history_request || id == WIRE_history)
+        id == WIRE_piece || id == WIRE_history_request || id == WIRE_history ||
+        id == WIRE_line_test || id == WIRE_line_filler || id == WIRE_bundle_held)
         return true;
     return !is_backlogged(node) || id == WIRE_range || id == WIRE_range_request ||
            id == WIRE_outline_request || id == WIRE_block_request || id == WIRE_bundle_request ||

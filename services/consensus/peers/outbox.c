@@ -110,8 +110,7 @@ static bool send_bodies(struct outbox *outbox)
         struct batch batch = gather(outbox, peers, next);
         /* A peer that does not take it now is not connected, and gets an offer later. */
         if (batch.message.bundles.n > 0)
-            (void)bus_send_bulk(outbox->peers->bus, batch.peers,
-                                peers_encode(outbox->peers, WIRE_bundles, &batch.message));
+            (void)peers_send_bulk(outbox->peers, batch.peers, WIRE_bundles, &batch.message);
         for (; peers != 0; peers &= peers - 1)
             outbox->next[__builtin_ctzll(peers)] = batch.end;
     }
@@ -248,8 +247,7 @@ static struct wire_bundles gather_answer(struct outbox *outbox, struct answer *a
 
 static bool send_bulk(struct outbox *outbox, uint32_t to, enum wire_id id, const void *message)
 {
-    return bus_send_bulk(outbox->peers->bus, UINT64_C(1) << to,
-                         peers_encode(outbox->peers, id, message)) != 0;
+    return peers_send_bulk(outbox->peers, bit_u64(to), id, message) != 0;
 }
 
 void outbox_answer(struct outbox *outbox, uint32_t to, struct span ids, bool is_lost)

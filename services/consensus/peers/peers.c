@@ -7,6 +7,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
+constexpr unsigned ANNOUNCED_BYTES_MIN = 32 * KIB;
+
 /* ---- connections ---- */
 
 enum apm_err peers_start(struct peers *peers, const struct bus_config *config,
@@ -49,6 +51,10 @@ void peers_renumber(struct peers *peers, const uint32_t was[VALIDATORS_MAX])
         peers->watch.peers[i].hears = UINT64_MAX; /* it named others by their old numbers */
     }
     free(old);
+    peers->inflow = (struct inflow){};
+    peers->line_test = 0;
+    for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
+        peers->holders.of[i].n = 0;
     steady_clock_renumber(&peers->driver->clock, was);
 }
 
@@ -82,6 +88,16 @@ void peers_send_frame(struct peers *peers, uint32_t to, struct span frame)
 void peers_send(struct peers *peers, uint32_t to, enum wire_id id, const void *message)
 {
     peers_send_frame(peers, to, peers_encode(peers, id, message));
+}
+
+/* The receiver learns whose a connection is from its first whole frame. An empty message therefore
+ * goes before a large one, or the receiver could not see who is sending it. */
+uint64_t peers_send_bulk(struct peers *peers, uint64_t to, enum wire_id id, const void *message)
+{
+    if (wire_encoded_max(id, message) >= ANNOUNCED_BYTES_MIN)
+        (void)bus_send_bulk(peers->bus, to,
+                            peers_encode(peers, WIRE_bundles, &(struct wire_bundles){}));
+    return bus_send_bulk(peers->bus, to, peers_encode(peers, id, message));
 }
 
 /* ---- what they send ---- */
@@ -146,6 +162,7 @@ void peers_begin_watch(struct peers *peers)
 void peers_turn(struct peers *peers, uint64_t now_ms)
 {
     peer_watch_turn(&peers->watch, now_ms, peers_silence_ms(peers));
+    line_turn(peers, now_ms);
     for (uint32_t i = 0; i < peers->roster->members->n; i++) {
         uint64_t away_ms =
             i == peers->roster->self

@@ -2,8 +2,8 @@
  * peers - the connections to the other validators, and what this node has observed of each.
  *
  * peers.c sends, counts what is refused, and says who is heard. probe.c shows the others that this
- * validator can still sign and store (PROBE 1), and checks their proofs of the same. Validators are
- * named by their place in the roster.
+ * validator can still sign and store (PROBE 1), and checks their proofs of the same. line.c watches
+ * what is arriving from them. Validators are named by their place in the roster.
  */
 #ifndef APM2_PEERS_H
 #define APM2_PEERS_H
@@ -11,10 +11,12 @@
 #include "common/platform/metric/metric.h"
 #include "common/platform/net/bus.h"
 #include "common/platform/net/port_watch.h"
+#include "common/pure/fetch/inflow.h"
 #include "common/pure/health/verdict.h"
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/peers/check_budget.h"
 #include "services/consensus/peers/echo_watch.h"
+#include "services/consensus/peers/holders.h"
 #include "services/consensus/peers/peer_watch.h"
 #include "services/consensus/peers/serve_budget.h"
 #include "services/consensus/roster/roster.h"
@@ -42,6 +44,9 @@ struct peers {
     struct echo_watch echoes;
     struct check_budget checks;
     struct serve_budget served;
+    struct inflow inflow;
+    uint64_t line_test; /* the number of the open one; 0: none */
+    struct holders holders;
     uint64_t n_dropped[VALIDATORS_MAX]; /* by the bus, as last counted */
     struct prober prober;
     struct wire_heartbeat beat; /* our last one */
@@ -66,6 +71,9 @@ void peers_count_drops(struct peers *peers);
 struct span peers_encode(struct peers *peers, enum wire_id id, const void *message);
 void peers_send_frame(struct peers *peers, uint32_t to, struct span frame);
 void peers_send(struct peers *peers, uint32_t to, enum wire_id id, const void *message);
+/* On the connection for large messages. `to` and the result have a bit for each peer; the result
+ * names those that took it. */
+uint64_t peers_send_bulk(struct peers *peers, uint64_t to, enum wire_id id, const void *message);
 
 /* ---- what they send ---- */
 
@@ -107,6 +115,19 @@ void peers_saw_vote(struct peers *peers, uint32_t voter);
 /* A block was committed. `is_here`: this node works, so it would have seen the votes. */
 void peers_count_unvoted(struct peers *peers, bool is_here);
 void peers_count_missed(struct peers *peers, uint32_t voter);
+
+/* ---- line.c ---- */
+
+/* Measures what arrives, and asks for a line test when one is due. */
+void line_turn(struct peers *peers, uint64_t now_ms);
+/* Measured just now, for a decision to wait or to ask again. */
+const struct inflow *line_inflow(struct peers *peers);
+/* The other validators whose programs know line_test and bundle_held. */
+uint64_t line_knowers(const struct peers *peers);
+/* True if a validator that holds this large bundle is delivering, so it is probably arriving. */
+bool line_is_bringing(struct peers *peers, const struct hash *bundle);
+void line_on_test(struct peers *peers, uint32_t from, const struct wire_line_test *test);
+void line_on_filler(struct peers *peers, uint32_t from, const struct wire_line_filler *filler);
 
 /* ---- probe.c ---- */
 

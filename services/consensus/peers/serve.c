@@ -77,8 +77,7 @@ static void send_range(void *context, enum apm_err err)
         range_answer_message(&serving->answer, server->driver->view.executed_height);
 
     if (err == APM_OK || err == APM_ERR_NOT_FOUND)
-        (void)bus_send_bulk(server->peers->bus, UINT64_C(1) << serving->to,
-                            peers_encode(server->peers, WIRE_range, &range));
+        (void)peers_send_bulk(server->peers, bit_u64(serving->to), WIRE_range, &range);
     else if (err == APM_ERR_PRUNED)
         tell_floor(server, serving->to, range.request);
     end_read(server, serving->to);

@@ -26,8 +26,7 @@ static void answer(void *context, enum apm_err err)
                                                                                 : ANSWER_BYTES_MAX);
     serve_charge(history->server, history->to,
                  (struct serve_cost){.n_reads = 1, .bytes = all.size});
-    (void)bus_send_bulk(peers->bus, UINT64_C(1) << history->to,
-                        peers_encode(peers, WIRE_history, &message));
+    (void)peers_send_bulk(peers, bit_u64(history->to), WIRE_history, &message);
     buf_release(&history->bytes);
     history->is_reading = false;
 }

@@ -36,16 +36,10 @@ bool bus_send(struct bus *bus, uint32_t to, struct span body)
     return true;
 }
 
-uint64_t bus_send_bulk(struct bus *bus, uint64_t peers, struct span body)
+uint64_t peers_send_bulk(struct peers *peers, uint64_t to, enum wire_id id, const void *message)
 {
-    (void)bus, (void)peers, (void)body;
+    (void)peers, (void)to, (void)id, (void)message;
     return 0;
-}
-
-struct span peers_encode(struct peers *peers, enum wire_id id, const void *message)
-{
-    (void)peers, (void)id, (void)message;
-    return span_of(nullptr, 0);
 }
 
 struct pooled_block *block_pool_find(struct block_pool *pool, const struct hash *id)

@@ -1,0 +1,78 @@
+/* What is arriving from the other validators, and the line test (common/pure/fetch/inflow.h). */
+#include "services/consensus/peers/peers.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "common/platform/net/bus_inflow.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
+
+/* A measurement of this age is good enough for a decision. */
+constexpr unsigned FRESH_MS = 10;
+
+const struct inflow *line_inflow(struct peers *peers)
+{
+    bus_inflow_look(peers->bus, &peers->inflow, peers->roster->members->n, clock_mono_ms(),
+                    FRESH_MS);
+    return &peers->inflow;
+}
+
+uint64_t line_knowers(const struct peers *peers)
+{
+    uint64_t knowers = 0;
+
+    for (uint32_t i = 0; i < peers->roster->members->n; i++)
+        if (i != peers->roster->self && peers->watch.peers[i].rules >= RULES_LINES_KNOWN)
+            knowers |= bit_u64(i);
+    return knowers;
+}
+
+bool line_is_bringing(struct peers *peers, const struct hash *bundle)
+{
+    return holders_among(&peers->holders, line_inflow(peers)->delivering, bundle) != 0;
+}
+
+/* The request's number is random, so that a liar cannot send its answer in advance. */
+void line_turn(struct peers *peers, uint64_t now_ms)
+{
+    struct wire_line_test test;
+    uint32_t to;
+
+    bus_inflow_look(peers->bus, &peers->inflow, peers->roster->members->n, now_ms, INFLOW_LOOK_MS);
+    if (!peers->inflow.test.is_due)
+        return;
+    test.n_bytes =
+        inflow_begin_test(&peers->inflow, line_knowers(peers) & peers_heard_set(peers), &to);
+    if (test.n_bytes == 0)
+        return;
+    test.request = peers->line_test = UINT64_C(1) << 32 | randombytes_random();
+    peers_send(peers, to, WIRE_line_test, &test);
+}
+
+void line_on_test(struct peers *peers, uint32_t from, const struct wire_line_test *test)
+{
+    const uint64_t now_ms = clock_mono_ms();
+    const size_t size = min_u64(test->n_bytes, INFLOW_TEST_BYTES_MAX);
+
+    if (!serve_budget_allows_range(&peers->served, from, now_ms))
+        return;
+    serve_budget_charge(&peers->served, from, &(struct serve_cost){.n_reads = 1, .bytes = size},
+                        now_ms);
+    uint8_t *padding = mem_new(1, size + 1);
+    const struct wire_line_filler filler = {test->request, span_of(padding, size)};
+    (void)peers_send_bulk(peers, bit_u64(from), WIRE_line_filler, &filler);
+    free(padding);
+}
+
+void line_on_filler(struct peers *peers, uint32_t from, const struct wire_line_filler *filler)
+{
+    if (peers->line_test == 0 || filler->request != peers->line_test ||
+        from != peers->inflow.test.peer)
+        return;
+    peers->line_test = 0;
+    inflow_end_test(&peers->inflow, filler->padding.size,
+                    peer_watch_nearest_ms(&peers->watch, peers->roster->members->n),
+                    clock_mono_ms());
+}
