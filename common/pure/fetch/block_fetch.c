@@ -4,9 +4,6 @@
 
 #include "common/pure/base/must.h"
 
-/* If this many bytes arrived meanwhile, a missing answer may only have waited behind them. */
-#define CROWDED_BYTES (2u * MIB)
-
 static bool is_last_resort(const struct block_fetch *fetch)
 {
     return fetch->role == BLOCK_FETCH_LAST_RESORT;
@@ -27,7 +24,7 @@ void block_fetch_begin(struct block_fetch *fetch, uint64_t committed)
     fetch->started_ms = fetch->now_ms;
     fetch->started_height = fetch->planned = committed;
     fetch->n_overdue = fetch->n_failures = 0;
-    fetch->is_outline = fetch->is_line_slow = false;
+    fetch->is_outline = false;
 }
 
 void block_fetch_end(struct block_fetch *fetch)
@@ -73,17 +70,18 @@ struct range_slot *block_fetch_want(struct block_fetch *fetch, uint64_t from, ui
             wanted = slot;
         }
     }
-    MUST(wanted != nullptr && sources_n_open(&fetch->sources) == 0);
+    MUST(wanted != nullptr && sources_n_awaited(&fetch->sources) == 0);
     *wanted = (struct range_slot){.state = RANGE_WANTED, .from = from, .to = from + n_blocks - 1};
     return wanted;
 }
 
-/* The slot that still waits for this range; nullptr: another peer was faster. */
+/* The slot that still waits for this range; nullptr: another peer was faster. The last resort may
+ * have asked again for another number of blocks. */
 static struct range_slot *find_slot(struct block_fetch *fetch, const struct source_request *asked)
 {
     for (struct range_slot *slot = fetch->slots; slot < fetch->slots + BLOCK_FETCH_SLOTS; slot++)
         if ((slot->state == RANGE_REQUESTED || slot->state == RANGE_WANTED) &&
-            slot->from == asked->from && slot->to == asked->to)
+            slot->from == asked->from && (slot->to == asked->to || is_last_resort(fetch)))
             return slot;
     return nullptr;
 }
@@ -101,7 +99,7 @@ static void want_again(struct block_fetch *fetch, const struct source_request *a
 struct range_slot *block_fetch_choose(struct block_fetch *fetch, uint32_t *ret_peer)
 {
     for (struct range_slot *slot = fetch->slots; slot < fetch->slots + BLOCK_FETCH_SLOTS; slot++) {
-        if (slot->state != RANGE_WANTED || fetch->is_line_slow)
+        if (slot->state != RANGE_WANTED)
             continue;
         const uint32_t peer = sources_choose(&fetch->sources, slot->from, fetch->now_ms);
         if (peer != SOURCE_NONE) {
@@ -118,7 +116,7 @@ struct wire_range_request block_fetch_ask(struct block_fetch *fetch, struct rang
     const struct source_request asked = {.from = slot->from,
                                          .to = slot->to,
                                          .asked_ms = fetch->now_ms,
-                                         .received_bytes = fetch->received_bytes};
+                                         .is_outline = fetch->is_outline};
 
     slot->state = RANGE_REQUESTED;
     return (struct wire_range_request){sources_ask(&fetch->sources, peer, &asked), slot->from,
@@ -132,7 +130,7 @@ void block_fetch_fail(struct block_fetch *fetch, uint32_t peer)
     if (peer != SOURCE_NONE && (!is_last_resort(fetch) || block_fetch_is_stuck(fetch)))
         sources_pause(&fetch->sources, peer, fetch->now_ms);
     if (is_last_resort(fetch))
-        sources_drop(&fetch->sources);
+        sources_drop_awaited(&fetch->sources);
     fetch->is_outline = false;
     fetch->n_failures++;
 }
@@ -146,16 +144,12 @@ void block_fetch_unsent(struct block_fetch *fetch, uint32_t peer, uint64_t reque
     block_fetch_fail(fetch, peer);
 }
 
-/* A request is lost. If no answer arrived at all, the line is too slow for several at a time. */
-static bool was_withheld(struct block_fetch *fetch, uint32_t peer,
+/* A request is lost. If no answer arrived at all, the fault may be this node's line. */
+static bool was_withheld(const struct block_fetch *fetch, uint32_t peer,
                          const struct source_request *asked)
 {
-    if ((fetch->sources.heard >> peer & 1) == 0 || asked->is_excused)
-        return false;
-    if (fetch->answered_ms >= asked->asked_ms)
-        return fetch->received_bytes < asked->received_bytes + CROWDED_BYTES;
-    fetch->is_line_slow = true;
-    return false;
+    return (fetch->sources.heard >> peer & 1) != 0 && !asked->is_excused &&
+           fetch->answered_ms >= asked->asked_ms;
 }
 
 uint32_t block_fetch_expire(struct block_fetch *fetch)
@@ -165,11 +159,14 @@ uint32_t block_fetch_expire(struct block_fetch *fetch)
     uint32_t peer;
 
     while ((due = sources_due(&fetch->sources, fetch->now_ms, &peer, &asked)) != SOURCE_NOT_DUE) {
-        want_again(fetch, &asked);
-        fetch->n_overdue++;
-        if (is_last_resort(fetch)) {
+        if (!asked.is_late) {
+            want_again(fetch, &asked);
+            fetch->n_overdue++;
+        }
+        if (is_last_resort(fetch) && !asked.is_late) {
             block_fetch_fail(fetch, peer);
-        } else if (due == SOURCE_LOST && was_withheld(fetch, peer, &asked)) {
+        } else if (!is_last_resort(fetch) && due == SOURCE_LOST &&
+                   was_withheld(fetch, peer, &asked)) {
             strikes_add(fetch->sources.config.strikes, peer, STRIKE_WITHHELD, fetch->now_ms);
             return peer;
         }
@@ -197,7 +194,6 @@ struct range_slot *block_fetch_take(struct block_fetch *fetch, uint32_t from,
     if (!sources_answered(&fetch->sources, from, range->request, fetch->now_ms, &asked))
         return nullptr;
     fetch->answered_ms = fetch->now_ms;
-    fetch->received_bytes += range->blocks.raw.size;
     if (!is_last_resort(fetch) && is_short(fetch, &asked, range))
         sources_pause(&fetch->sources, from, fetch->now_ms);
     struct range_slot *slot = find_slot(fetch, &asked);
@@ -205,9 +201,10 @@ struct range_slot *block_fetch_take(struct block_fetch *fetch, uint32_t from,
         return nullptr;
     slot->state = RANGE_READY;
     slot->peer = from;
+    slot->to = asked.to;
     slot->last = slot->from + range->blocks.n - 1;
     slot->asked_ms = asked.asked_ms;
-    slot->is_outline = fetch->is_outline;
+    slot->is_outline = asked.is_outline;
     fetch->is_outline = false;
     return slot;
 }
@@ -220,7 +217,8 @@ void block_fetch_pruned(struct block_fetch *fetch, uint32_t from, const struct w
     if (!sources_take_back(&fetch->sources, from, pruned->request, &asked))
         return;
     fetch->is_outline = false;
-    want_again(fetch, &asked);
+    if (!asked.is_late)
+        want_again(fetch, &asked);
     sources_note_floor(&fetch->sources, from, pruned->floor, fetch->now_ms);
     if (pruned->floor < asked.from)
         block_fetch_fail(fetch, from);

@@ -8,7 +8,8 @@
  *
  * The user sets `now_ms` whenever something happens, and then:
  *   - fills the window, with block_fetch_slide or block_fetch_want;
- *   - calls block_fetch_expire, and sends a request for each slot that block_fetch_choose returns;
+ *   - calls sources_watch and block_fetch_expire, and sends a request for each slot that
+ *     block_fetch_choose returns;
  *   - hands each answer to block_fetch_take, and keeps its blocks while the slot is ready;
  *   - reports what became of them, with block_fetch_settle or block_fetch_refuse.
  */
@@ -20,8 +21,7 @@
 #define BLOCK_FETCH_SLOTS 12u
 
 enum block_fetch_role {
-    /* Asks all peers at once. It can afford to strike a peer or to give up on a slow link, because
-     * the last resort remains. */
+    /* Asks all peers at once. It can afford to strike a peer, because the last resort remains. */
     BLOCK_FETCH_PARALLEL,
     /* Asks for one range at a time, and has to succeed on any link. It strikes nobody, and pauses a
      * failing peer only while it is stuck. */
@@ -52,8 +52,8 @@ struct block_fetch {
     enum block_fetch_role role;
     struct sources sources;
     struct range_slot slots[BLOCK_FETCH_SLOTS];
-    uint64_t tip;                         /* as peers claim it: a hint, certificates decide */
-    uint64_t received_bytes, answered_ms; /* of all answers, and when the last one came */
+    uint64_t tip;         /* as peers claim it: a hint, certificates decide */
+    uint64_t answered_ms; /* when the last answer came */
 
     /* Of the run from block_fetch_begin to block_fetch_end. */
     bool is_active;
@@ -62,7 +62,6 @@ struct block_fetch {
     uint32_t n_failures; /* since the last range that was of use */
     uint64_t n_overdue;  /* answers that were late, or did not come */
     bool is_outline;     /* the next request is for blocks without their bundles (RESEND 3) */
-    bool is_line_slow;   /* nothing more is asked: the run is left to the last resort */
 };
 
 /* On zeros, or again when the peers have changed places, which forgets the open requests. */
@@ -77,7 +76,7 @@ bool block_fetch_is_stuck(const struct block_fetch *fetch);
 
 /* Drops what is committed from the window, and during a run fills it with the next ranges. */
 void block_fetch_slide(struct block_fetch *fetch, uint64_t committed, uint64_t tip);
-/* Wants this range in place of all that are not ready. No request may be open. */
+/* Wants this range in place of all that are not ready. No request may be awaited. */
 struct range_slot *block_fetch_want(struct block_fetch *fetch, uint64_t from, uint64_t n_blocks);
 
 /* ---- requests ---- */

@@ -21,6 +21,8 @@
 
 /* While a peer is sending, the user looks at least this often. */
 #define INFLOW_LOOK_MS 200u
+/* A look of this age is good enough for a decision. */
+#define INFLOW_FRESH_MS 10u
 #define INFLOW_TEST_BYTES_MAX (1u * MIB)
 
 /* What the connections of one peer show. */

@@ -17,7 +17,7 @@ constexpr unsigned HOLDER_MS = 60000;
 constexpr unsigned UNHEARD_MS = 10000;
 
 const struct sources_limits planner_serial_limits = {
-    .per_peer = 1, .in_all = 1, .patience_min_ms = 1000, .patience_max_ms = 32000};
+    .per_peer = 1, .in_all = 1, .patience_min_ms = 1000, .patience_max_ms = 32000, .lost_ms = 2000};
 
 const struct sources_limits planner_parallel_limits = {.per_peer = 3,
                                                        .in_all = 12,
@@ -98,13 +98,18 @@ static bool is_recent(const struct position *position, uint64_t then_ms)
     return then_ms != 0 && position->now_ms < then_ms + FED_MS;
 }
 
+bool planner_wants_offers(const struct position *position)
+{
+    return position->has_asked && !position->is_line_slow;
+}
+
 /* A false tip costs at most BEGIN_MS. */
 static bool is_fed(const struct position *position)
 {
     uint64_t wait_ms = is_recent(position, position->polled_ms) ? BEGIN_MS : APPEAR_MS;
 
-    if (planner_is_wide(position->committed, position->tip) && position->supply.n_pruned == 0 &&
-        position->now_ms < position->started_ms + wait_ms)
+    if (planner_wants_offers(position) && planner_is_wide(position->committed, position->tip) &&
+        position->supply.n_pruned == 0 && position->now_ms < position->started_ms + wait_ms)
         return true;
     return position->is_offer_held || is_recent(position, position->fed_ms);
 }
@@ -115,8 +120,8 @@ static bool takes_new_blocks(const struct position *position)
 }
 
 /* Consensus always fetches the bundles that execution waits for: offers do not bring them, and a
- * busy node stays busy without them. It also asks for one block before it waits for offers, to
- * learn whether the peers have pruned. */
+ * busy node stays busy without them. It also asks for the first range itself, to learn whether the
+ * peers have pruned, and how fast the line is. */
 enum way planner_way(const struct position *position)
 {
     if (position->is_state_chosen)
@@ -141,8 +146,10 @@ uint64_t planner_next_height(const struct position *position, const struct wire_
                              uint64_t asked_ms)
 {
     uint64_t next = range->from_height + range->blocks.n;
-    bool is_quick = position->now_ms < asked_ms + planner_serial_limits.patience_min_ms;
-    bool has_more = range->blocks.n == RANGE_ASKED && next <= range->tip_height;
+    bool is_quick = position->now_ms < asked_ms + RANGE_QUICK_MS;
+    bool is_full =
+        range->blocks.n == RANGE_ASKED || range->blocks.raw.size >= RANGE_ANSWER_READ_MAX / 2;
 
-    return is_quick && has_more && takes_new_blocks(position) ? next : 0;
+    return is_quick && is_full && next <= range->tip_height && takes_new_blocks(position) ? next
+                                                                                          : 0;
 }

@@ -14,10 +14,12 @@
 /* In one request. The core commits a range in one step, whose actions must fit (ACTIONS_MAX). */
 #define RANGE_ASKED 128u
 
-/* Consensus asks for one range at a time. A full frame takes its longest patience on a link of
- * 1.3 Mbit/s. */
+/* A range that takes longer shows a slow line. */
+#define RANGE_QUICK_MS 1000u
+
+/* Consensus asks for one range at a time. */
 extern const struct sources_limits planner_serial_limits;
-/* Anti-entropy asks all peers at once, and leaves slow links to consensus. Its peers have no
+/* Anti-entropy asks all peers at once. Its peers have no
  * heartbeats, so silence says little. */
 extern const struct sources_limits planner_parallel_limits;
 /* The pieces of a state come from all peers at once, on any link. */
@@ -50,10 +52,11 @@ struct position {
     uint64_t now_ms;
     uint64_t started_ms; /* it began to catch up */
     uint64_t committed;
-    uint64_t wanted; /* the first height whose block or bundles are missing */
-    uint64_t tip;    /* as any peer claims it */
-    bool is_busy;    /* it has no room for more committed blocks */
-    bool has_asked;  /* a request of this run has been answered or has failed */
+    uint64_t wanted;   /* the first height whose block or bundles are missing */
+    uint64_t tip;      /* as any peer claims it */
+    bool is_busy;      /* it has no room for more committed blocks */
+    bool has_asked;    /* a request of this run has been answered or has failed */
+    bool is_line_slow; /* its last range was not quick, or the open one is not */
 
     struct keeping keeping;
     struct supply supply;
@@ -62,7 +65,7 @@ struct position {
 
     /* Of this node's anti-entropy. 0: never. */
     uint64_t polled_ms; /* it asked for the height */
-    uint64_t fed_ms;    /* it brought blocks */
+    uint64_t fed_ms;    /* it brought blocks, or said that they are arriving */
     bool is_offer_held;
 };
 
@@ -85,6 +88,9 @@ enum state_need planner_need(const struct position *position);
 /* The lowest height of a state that is of use. */
 uint64_t planner_state_height(const struct position *position);
 
+/* May anti-entropy ask for ranges? Over a slow line, several peers are no faster than one, and each
+ * range would only arrive later. */
+bool planner_wants_offers(const struct position *position);
 enum way planner_way(const struct position *position);
 /* How many blocks to ask for, from `wanted` on, by WAY_BLOCKS. */
 uint64_t planner_n_blocks(const struct position *position);

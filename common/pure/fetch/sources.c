@@ -4,6 +4,9 @@
 
 #include "common/pure/base/must.h"
 
+/* While other peers fill the line, an answer may take this long to begin. */
+constexpr unsigned CROWDED_MS = 4000;
+
 void sources_init(struct sources *sources, const struct sources_config *config)
 {
     MUST(config->limits.per_peer <= SOURCE_REQUESTS_MAX && config->n > 0);
@@ -31,6 +34,36 @@ void sources_hear(struct sources *sources, uint64_t heard)
     for (uint32_t peer = 0; newly != 0; peer++, newly >>= 1)
         for (uint32_t i = 0; i < SOURCE_REQUESTS_MAX && (newly & 1) != 0; i++)
             sources->peers[peer].open[i].is_excused = true;
+}
+
+/* A peer that sends more than all its answers and one other frame can hold is not answering. */
+static void hold_times(const struct sources *sources, uint32_t peer, struct source_request *asked,
+                       const struct inflow *inflow)
+{
+    const uint64_t bytes_max = (sources->config.limits.per_peer + 1) * (uint64_t)FRAME_BYTES_MAX;
+    const bool may_answer = inflow->peers[peer].arrived_bytes < asked->arrived_bytes + bytes_max;
+    uint64_t until_ms = 0;
+
+    if (may_answer && (inflow->delivering & bit_u64(peer)) != 0)
+        until_ms = inflow->looked_ms;
+    else if ((inflow->delivering & ~bit_u64(peer)) != 0)
+        until_ms = min_u64(inflow->looked_ms, asked->asked_ms + CROWDED_MS);
+    asked->late_from_ms = max_u64(asked->late_from_ms, until_ms);
+    if (may_answer && (inflow->sending & bit_u64(peer)) != 0)
+        until_ms = inflow->looked_ms;
+    asked->lost_from_ms = max_u64(asked->lost_from_ms, until_ms);
+}
+
+void sources_watch(struct sources *sources, const struct inflow *inflow)
+{
+    sources->left = inflow_left(inflow);
+    for (uint32_t peer = 0; peer < sources->config.n; peer++) {
+        struct source *source = &sources->peers[peer];
+        source->arrived_bytes = inflow->peers[peer].arrived_bytes;
+        for (uint32_t i = 0; i < SOURCE_REQUESTS_MAX; i++)
+            if (source->open[i].request != 0)
+                hold_times(sources, peer, &source->open[i], inflow);
+    }
 }
 
 void sources_pause(struct sources *sources, uint32_t peer, uint64_t now_ms)
@@ -73,15 +106,14 @@ uint32_t sources_n_open(const struct sources *sources)
     return n;
 }
 
-/* Late requests do not count, or silent peers could take all the room. */
-static bool has_room(const struct sources *sources)
+uint32_t sources_n_awaited(const struct sources *sources)
 {
     uint32_t n = 0;
 
     for (uint32_t peer = 0; peer < VALIDATORS_MAX; peer++)
         for (uint32_t i = 0; i < SOURCE_REQUESTS_MAX; i++)
             n += sources->peers[peer].open[i].request != 0 && !sources->peers[peer].open[i].is_late;
-    return n < sources->config.limits.in_all;
+    return n;
 }
 
 static bool may_ask(const struct sources *sources, uint32_t peer, uint64_t from, uint64_t now_ms)
@@ -98,21 +130,42 @@ static bool may_ask(const struct sources *sources, uint32_t peer, uint64_t from,
            count_open(source) < sources->config.limits.per_peer;
 }
 
+/* A peer that was left is still better than one that is away. */
+static uint32_t merit_of(const struct sources *sources, uint32_t peer)
+{
+    if (!is_heard(sources, peer) && !sources->config.limits.asks_silent)
+        return 1;
+    return (sources->left & bit_u64(peer)) != 0 ? 2 : 3;
+}
+
+static bool has_better_peer_at_work(const struct sources *sources, uint32_t than)
+{
+    for (uint32_t peer = 0; peer < sources->config.n; peer++)
+        for (uint32_t i = 0; i < SOURCE_REQUESTS_MAX; i++)
+            if (sources->peers[peer].open[i].request != 0 &&
+                !sources->peers[peer].open[i].is_late &&
+                merit_of(sources, peer) > merit_of(sources, than))
+                return true;
+    return false;
+}
+
+/* Late requests take no room, or silent peers could take all of it. */
 uint32_t sources_choose(struct sources *sources, uint64_t from, uint64_t now_ms)
 {
-    uint32_t n = has_room(sources) ? sources->config.n : 0, chosen = SOURCE_NONE;
+    const bool has_room = sources_n_awaited(sources) < sources->config.limits.in_all;
+    uint32_t n = has_room ? sources->config.n : 0, chosen = SOURCE_NONE, best = 0;
 
     for (uint32_t i = 0; i < n; i++) {
         uint32_t peer = (sources->next + i) % n;
-        bool is_preferred = is_heard(sources, peer) || sources->config.limits.asks_silent;
-        if (!may_ask(sources, peer, from, now_ms) || (!is_preferred && chosen != SOURCE_NONE))
-            continue;
-        chosen = peer;
-        if (is_preferred)
-            break;
+        if (merit_of(sources, peer) > best && may_ask(sources, peer, from, now_ms)) {
+            chosen = peer;
+            best = merit_of(sources, peer);
+        }
     }
-    if (chosen != SOURCE_NONE)
-        sources->next = chosen + 1;
+    if (chosen == SOURCE_NONE ||
+        ((sources->left & bit_u64(chosen)) != 0 && has_better_peer_at_work(sources, chosen)))
+        return SOURCE_NONE;
+    sources->next = chosen + 1;
     return chosen;
 }
 
@@ -125,6 +178,8 @@ uint64_t sources_ask(struct sources *sources, uint32_t peer, const struct source
         open++;
     *open = *asked;
     open->request = ++sources->n_asked;
+    open->arrived_bytes = sources->peers[peer].arrived_bytes;
+    open->late_from_ms = open->lost_from_ms = asked->asked_ms;
     return open->request;
 }
 
@@ -136,7 +191,7 @@ static void learn(struct sources *sources, const struct source_request *asked, u
     const struct sources_limits *limits = &sources->config.limits;
     uint64_t most_ms =
         asked->asked_ms < sources->overtaken_ms ? sources->patience_ms : limits->patience_max_ms;
-    uint64_t next_ms = 2 * (now_ms - asked->asked_ms);
+    uint64_t next_ms = 2 * (now_ms - min_u64(asked->lost_from_ms, now_ms));
 
     if (next_ms < sources->patience_ms / 2)
         next_ms = sources->patience_ms / 2;
@@ -176,25 +231,35 @@ void sources_drop(struct sources *sources)
         memset(sources->peers[peer].open, 0, sizeof(sources->peers[peer].open));
 }
 
+void sources_drop_awaited(struct sources *sources)
+{
+    for (uint32_t peer = 0; peer < VALIDATORS_MAX; peer++)
+        for (uint32_t i = 0; i < SOURCE_REQUESTS_MAX; i++)
+            if (!sources->peers[peer].open[i].is_late)
+                sources->peers[peer].open[i] = (struct source_request){.request = 0};
+}
+
 /* ---- time ---- */
 
-/* Only the answer of a peer that is heard can be on its way over a slow link. */
+/* Only the answer of a peer that is heard can be on its way over a long link. */
+static uint64_t patience_for(const struct sources *sources, uint32_t peer)
+{
+    return is_heard(sources, peer) ? sources->patience_ms : sources->config.limits.patience_min_ms;
+}
+
 static uint64_t late_ms(const struct sources *sources, uint32_t peer,
                         const struct source_request *asked)
 {
-    return asked->asked_ms + (is_heard(sources, peer) ? sources->patience_ms
-                                                      : sources->config.limits.patience_min_ms);
+    return asked->late_from_ms + patience_for(sources, peer);
 }
 
 static uint64_t lost_ms(const struct sources *sources, uint32_t peer,
                         const struct source_request *asked)
 {
-    uint64_t least_ms = asked->asked_ms + sources->config.limits.lost_ms;
-    uint64_t late = late_ms(sources, peer, asked);
-
     if (asked->is_excused)
-        return asked->asked_ms + SOURCE_EXCUSED_MS;
-    return late > least_ms ? late : least_ms;
+        return asked->lost_from_ms + SOURCE_EXCUSED_MS;
+    return asked->lost_from_ms +
+           max_u64(patience_for(sources, peer), sources->config.limits.lost_ms);
 }
 
 static uint64_t due_ms(const struct sources *sources, uint32_t peer,

@@ -29,9 +29,11 @@ static void ask_peers(struct block_fetcher *fetcher)
     struct range_slot *slot;
     uint32_t peer;
 
+    sources_watch(&fetch->sources, data_peers_inflow(fetcher->peers));
     while ((peer = block_fetch_expire(fetch)) != SOURCE_NONE)
         data_peers_report_strike(fetcher->peers, peer, STRIKE_WITHHELD, "range of blocks");
-    while ((slot = block_fetch_choose(fetch, &peer)) != nullptr) {
+    while (catch_up_may_ask(&fetcher->run) &&
+           (slot = block_fetch_choose(fetch, &peer)) != nullptr) {
         const struct wire_range_request request = block_fetch_ask(fetch, slot, peer);
         if (!data_peers_send(fetcher->peers, peer, WIRE_range_request, &request))
             block_fetch_unsent(fetch, peer, request.request);
@@ -41,7 +43,9 @@ static void ask_peers(struct block_fetcher *fetcher)
 static bool ask_consensus(struct block_fetcher *fetcher)
 {
     const struct range_slot *slot = fetcher->run.offered;
-    struct wire_offer_range offer = {.request = fetcher->run.question};
+    struct wire_offer_range offer = {
+        .request = fetcher->run.question,
+        .from = catch_up_is_receiving(&fetcher->run, &fetcher->peers->inflow)};
 
     if (slot != nullptr) {
         const struct kept_range *kept = kept_for(fetcher, slot);

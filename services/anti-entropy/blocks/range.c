@@ -8,6 +8,9 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 
+/* How often a full queue is checked for room. */
+constexpr unsigned ROOM_MS = 10;
+
 struct serving_range {
     struct range_server *server;
     uint32_t to;
@@ -100,11 +103,17 @@ static void begin_read(struct range_server *server, uint32_t to,
     free(serving);
 }
 
+/* An answer that the peer's queue cannot take would be read in vain. */
+static bool has_room(const struct range_server *server, uint32_t to)
+{
+    return bus_bulk_room(server->peers->bus, to) >= FRAME_BYTES_MAX;
+}
+
 static void serve_next(struct range_server *server, uint32_t to, uint64_t now_ms)
 {
     struct range_line *line = &server->ranges[to];
 
-    if (line->is_reading || line->n_waiting == 0)
+    if (line->is_reading || line->n_waiting == 0 || !has_room(server, to))
         return;
     if (line->budget.per_s == 0)
         line->budget = bucket_full(RANGE_BYTES_PER_S, now_ms * 1000);
@@ -152,6 +161,8 @@ uint64_t range_deadline_ms(const struct range_server *server)
 
     for (uint32_t to = 0; to < VALIDATORS_MAX; to++) {
         uint64_t due = due_ms(&server->ranges[to]);
+        if (due != CLOCK_NEVER && !has_room(server, to))
+            due = clock_mono_ms() + ROOM_MS;
         first = due < first ? due : first;
     }
     return first;

@@ -29,6 +29,17 @@ struct catch_up_news catch_up_take_range(struct catch_up *run, uint32_t from,
     return news;
 }
 
+bool catch_up_may_ask(const struct catch_up *run)
+{
+    return !run->is_held && !planner_is_near(run->committed, run->fetch.tip);
+}
+
+bool catch_up_is_receiving(const struct catch_up *run, const struct inflow *inflow)
+{
+    return inflow->delivering != 0 && !run->is_blocked &&
+           sources_n_awaited(&run->fetch.sources) > 0;
+}
+
 /* ---- questions to consensus ---- */
 
 bool catch_up_ask(struct catch_up *run)
@@ -75,21 +86,32 @@ static struct catch_up_news settle_offer(struct catch_up *run, const struct catc
                                       .what = "range that consensus refused"};
     }
     /* A range is useless if consensus has to fetch its proof, or that of its epoch. */
-    block_fetch_settle(&run->fetch, slot,
-                       reply->committed >= slot->last ? RANGE_USED : RANGE_USELESS);
+    run->is_blocked = reply->committed < slot->last;
+    block_fetch_settle(&run->fetch, slot, run->is_blocked ? RANGE_USELESS : RANGE_USED);
     return (struct catch_up_news){.reason = STRIKE_NONE};
+}
+
+/* A few blocks may be megabytes, which consensus would have to fetch once more. */
+static bool holds_next_blocks(const struct catch_up *run, uint64_t tip)
+{
+    for (const struct range_slot *slot = run->fetch.slots;
+         slot < run->fetch.slots + BLOCK_FETCH_SLOTS; slot++)
+        if ((slot->state == RANGE_REQUESTED || slot->state == RANGE_READY) &&
+            slot->from == run->committed + 1)
+            return run->committed < tip;
+    return false;
 }
 
 static bool begin_or_end(struct catch_up *run, uint64_t tip)
 {
     struct block_fetch *fetch = &run->fetch;
 
-    if (!fetch->is_active && planner_is_wide(run->committed, tip)) {
+    if (!fetch->is_active && !run->is_held && planner_is_wide(run->committed, tip)) {
         block_fetch_begin(fetch, run->committed);
         run->bytes = 0;
         return true;
     }
-    if (fetch->is_active && planner_is_near(run->committed, tip)) {
+    if (fetch->is_active && planner_is_near(run->committed, tip) && !holds_next_blocks(run, tip)) {
         block_fetch_end(fetch);
         run->last = (struct catch_up_last){run->committed - fetch->started_height, run->bytes,
                                            fetch->now_ms - fetch->started_ms};
@@ -113,6 +135,9 @@ struct catch_up_news catch_up_take_reply(struct catch_up *run, const struct catc
         run->poll_ms = reply->beat_ms;
     if (reply->committed < run->committed)
         block_fetch_end(&run->fetch); /* consensus has started again */
+    if (run->offered == nullptr)
+        run->is_held = reply->is_busy;
+    run->is_blocked &= reply->committed == run->committed;
     run->committed = reply->committed;
     struct catch_up_news news = settle_offer(run, reply);
     news.has_begun_or_ended = begin_or_end(run, reply->tip);

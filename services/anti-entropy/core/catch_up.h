@@ -20,6 +20,8 @@
 struct catch_up {
     const struct validator_set *set; /* borrowed */
     struct block_fetch fetch;
+    bool is_held;      /* consensus fetches by itself, so no range is asked for */
+    bool is_blocked;   /* consensus could not use the last offer, and has not moved since */
     bool is_asking;    /* consensus has not replied yet */
     uint64_t question; /* the number of the last question */
     uint64_t asked_ms;
@@ -44,6 +46,11 @@ struct catch_up_news {
 struct catch_up_news catch_up_take_range(struct catch_up *run, uint32_t from,
                                          const struct wire_range *range);
 
+/* May peers be asked for more? Near the tip, only what is under way is awaited. */
+bool catch_up_may_ask(const struct catch_up *run);
+/* True: consensus should wait for the ranges that are arriving, instead of fetching them too. */
+bool catch_up_is_receiving(const struct catch_up *run, const struct inflow *inflow);
+
 /* True: send consensus the question, with the range that is offered. */
 bool catch_up_ask(struct catch_up *run);
 /* The question did not leave. */
@@ -51,7 +58,7 @@ void catch_up_unasked(struct catch_up *run);
 
 struct catch_up_reply {
     uint64_t request;
-    bool is_busy;    /* consensus had no time for the range: offer it again */
+    bool is_busy;    /* it had no time for the range, or wants none: ask or offer again */
     bool is_refused; /* it found a lie in it */
     uint64_t committed, tip;
     uint64_t beat_ms; /* the next question, if the chain is at rest; 0: the usual time */

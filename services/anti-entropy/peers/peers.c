@@ -1,8 +1,16 @@
 #include "services/anti-entropy/peers/peers.h"
 
+#include "common/platform/net/bus_inflow.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
+
+const struct inflow *data_peers_inflow(struct data_peers *peers)
+{
+    bus_inflow_look(peers->bus, &peers->inflow, peers->roster->members.members.n, clock_mono_ms(),
+                    INFLOW_FRESH_MS);
+    return &peers->inflow;
+}
 
 struct span data_peers_encode(struct data_peers *peers, enum wire_id id, const void *message)
 {

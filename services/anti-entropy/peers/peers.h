@@ -8,6 +8,7 @@
 #include "common/platform/net/bus.h"
 #include "common/platform/net/port_watch.h"
 #include "common/platform/service/service.h"
+#include "common/pure/fetch/inflow.h"
 #include "common/pure/fetch/strikes.h"
 #include "services/anti-entropy/peers/roster.h"
 
@@ -20,6 +21,7 @@ struct data_peers {
     struct zap *zap;
     struct bus *bus;
     struct port_watch *ports;
+    struct inflow inflow;
     struct traffic {
         uint64_t records_in, records_out;
         uint64_t bytes_in, bytes_out; /* of records and blocks */
@@ -33,6 +35,9 @@ void data_peers_watch_ports(struct data_peers *peers, uint64_t now_ms);
 enum port_cause data_peers_port(const struct data_peers *peers, uint32_t peer);
 /* Consensus probes these ports too, but only this service can learn that its key is refused. */
 void data_peers_report(const struct data_peers *peers, struct health_reports *reports);
+
+/* What is arriving from the peers, measured just now. */
+const struct inflow *data_peers_inflow(struct data_peers *peers);
 
 /* Encodes into peers->frame. */
 struct span data_peers_encode(struct data_peers *peers, enum wire_id id, const void *message);

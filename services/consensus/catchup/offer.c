@@ -65,7 +65,9 @@ bool offer_on_frame(struct syncer *sync, const struct client_ref *client, struct
         reply(sync, client, offer->request, APM_ERR_BUSY);
     } else if (offer->range.size == 0) {
         intake->polled_ms = clock_mono_ms();
-        reply(sync, client, offer->request, APM_OK);
+        if (offer->from != 0)
+            intake->fed_ms = intake->polled_ms;
+        reply(sync, client, offer->request, sync_wants_offers(sync) ? APM_OK : APM_ERR_BUSY);
     } else {
         intake->client = *client;
         intake->frame = mem_new(1, frame.size);

@@ -272,6 +272,7 @@ static void follow_orders(struct state_intake *intake, uint64_t now_ms)
 {
     const struct survey_view view = view_of(intake, now_ms);
 
+    sources_watch(&intake->attempt->fetch.sources, line_inflow(intake->peers));
     for (;;) {
         const struct fetch_order order = state_fetch_next(&intake->attempt->fetch, &view);
         switch (order.kind) {

@@ -7,11 +7,14 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 #include "services/consensus/query/query.h"
 
 /* How long a committed block's bodies may be under way: over a long line that takes longer. */
 constexpr unsigned FETCH_AFTER_MS = 100;
 constexpr unsigned FETCH_AFTER_ROUND_TRIPS = 10;
+/* How long small bodies may wait behind whatever else is arriving. */
+constexpr unsigned BEHIND_OTHERS_MS = 2000;
 
 static bool is_behind(struct syncer *sync)
 {
@@ -84,6 +87,13 @@ static struct supply supply_of(const struct syncer *sync, uint64_t height, uint6
     return supply;
 }
 
+static bool is_line_slow(const struct syncer *sync, uint64_t now_ms)
+{
+    return sync->was_range_slow ||
+           (sync->peers->inflow.sending != 0 && sources_n_open(&sync->fetch.sources) > 0 &&
+            now_ms >= sync->asked_ms + RANGE_QUICK_MS);
+}
+
 static struct position position_of(struct syncer *sync, uint64_t now_ms)
 {
     uint64_t tip = peers_tip_height(sync->peers), wanted = wanted_height(sync);
@@ -96,6 +106,7 @@ static struct position position_of(struct syncer *sync, uint64_t now_ms)
         .tip = tip > sync->fetch.tip ? tip : sync->fetch.tip,
         .is_busy = commit_log_is_busy(sync->log),
         .has_asked = sync->request_answered || sync->fetch.n_failures > 0,
+        .is_line_slow = is_line_slow(sync, now_ms),
         .keeping = keeping_of(sync),
         .supply = supply_of(sync, wanted, now_ms),
         .is_state_allowed = sync->is_state_allowed,
@@ -104,6 +115,14 @@ static struct position position_of(struct syncer *sync, uint64_t now_ms)
         .fed_ms = sync->offers.fed_ms,
         .is_offer_held = sync->offers.frame != nullptr,
     };
+}
+
+bool sync_wants_offers(struct syncer *sync)
+{
+    if (!sync->fetch.is_active)
+        return !planner_is_wide(sync->driver->view.committed.height, peers_tip_height(sync->peers));
+    const struct position position = position_of(sync, clock_mono_ms());
+    return planner_wants_offers(&position);
 }
 
 /* The machine, with the present time. */
@@ -119,6 +138,7 @@ static void ask(struct syncer *sync, struct range_slot *slot, uint32_t peer)
     const struct wire_outline_request outline = {range.request, range.from_height,
                                                  range.max_blocks};
 
+    sync->asked_ms = sync->fetch.now_ms;
     (void)bus_send(sync->peers->bus, peer,
                    sync->fetch.is_outline
                        ? peers_encode(sync->peers, WIRE_outline_request, &outline)
@@ -140,7 +160,7 @@ void sync_begin(struct syncer *sync, uint32_t peer)
     if (sync->fetch.is_active || epochs_unknown_rules(sync->epochs) != 0)
         return;
     block_fetch_begin(fetch_now(sync), sync->driver->view.committed.height);
-    sync->request_answered = false;
+    sync->request_answered = sync->was_range_slow = false;
     if (peer >= sync->roster->members->n || peer == sync->roster->self)
         peer = furthest_peer(sync);
     if (sync->moved_ms == 0) {
@@ -151,6 +171,38 @@ void sync_begin(struct syncer *sync, uint32_t peer)
     sync->fetch.tip = sync->driver->view.peers[peer].committed_height;
 }
 
+static uint64_t count_arrived_bytes(const struct syncer *sync)
+{
+    uint64_t n = 0;
+
+    for (uint32_t i = 0; i < sync->roster->members->n; i++)
+        n += sync->peers->inflow.peers[i].arrived_bytes;
+    return n;
+}
+
+/* The block that execution waits for may lack only what is arriving, or what waits behind that. */
+static bool are_bodies_arriving(struct syncer *sync)
+{
+    const struct commit_entry *entry = nullptr;
+
+    for (uint32_t i = sync->log->n; i-- > 0;)
+        entry = commit_log_at(sync->log, i)->n_missing > 0 ? commit_log_at(sync->log, i) : entry;
+    if (entry == nullptr || line_inflow(sync->peers)->delivering == 0)
+        return false;
+    if (sync->bodies_height != entry->height) {
+        sync->bodies_height = entry->height;
+        sync->bodies_bytes = count_arrived_bytes(sync);
+    }
+    if (count_arrived_bytes(sync) > sync->bodies_bytes + BUS_BULK_BYTES_MAX)
+        return false;
+    for (uint32_t i = 0; i < entry->n_bundles; i++) {
+        const struct hash id = hashes_at(entry->ids, i);
+        if (entry->bodies[i] == nullptr && line_is_bringing(sync->peers, &id))
+            return true;
+    }
+    return clock_mono_ms() < entry->committed_ms + BEHIND_OTHERS_MS;
+}
+
 /* Bodies that peers have dropped since can only come as part of the committed block. */
 void sync_fetch_bodies(struct syncer *sync, uint64_t now_ms)
 {
@@ -158,7 +210,9 @@ void sync_fetch_bodies(struct syncer *sync, uint64_t now_ms)
         return;
     uint64_t nearest_ms = peer_watch_nearest_ms(&sync->peers->watch, sync->roster->members->n);
     uint64_t patience_ms = FETCH_AFTER_MS + FETCH_AFTER_ROUND_TRIPS * nearest_ms;
-    if (now_ms >= commit_log_at(sync->log, 0)->committed_ms + patience_ms)
+    if (!sync->fetch.is_active &&
+        now_ms >= commit_log_at(sync->log, 0)->committed_ms + patience_ms &&
+        !are_bodies_arriving(sync))
         sync_begin(sync, VALIDATOR_NONE);
 }
 
@@ -181,7 +235,7 @@ static void ask_next(struct syncer *sync, const struct position *position)
     struct range_slot *slot = block_fetch_choose(&sync->fetch, &peer);
     if (slot != nullptr)
         ask(sync, slot, peer);
-    else if (position->supply.n_pruned == 0)
+    else if (position->supply.n_pruned == 0 && sources_n_open(&sync->fetch.sources) == 0)
         block_fetch_fail(&sync->fetch, SOURCE_NONE);
 }
 
@@ -204,7 +258,11 @@ static void watch_progress(struct syncer *sync, uint64_t now_ms)
 {
     sync->fetch.now_ms = now_ms;
     sources_hear(&sync->fetch.sources, peers_heard_set(sync->peers));
+    sources_watch(&sync->fetch.sources, line_inflow(sync->peers));
     (void)block_fetch_expire(&sync->fetch); /* the last resort strikes nobody */
+    if (sync->peers->inflow.delivering != 0 && sources_n_awaited(&sync->fetch.sources) > 0 &&
+        sync->fetch.n_failures == 0)
+        sync->moved_ms = now_ms;
     if (sync->moved_height != wanted_height(sync)) {
         sync->moved_height = wanted_height(sync);
         sync->moved_ms = now_ms;
@@ -222,14 +280,16 @@ void sync_turn(struct syncer *sync, uint64_t now_ms)
     const enum state_need need = planner_need(&position);
     const enum way way = planner_way(&position);
     state_intake_want(sync->intake, need, planner_state_height(&position));
-    if (sources_n_open(&sync->fetch.sources) > 0 || way == WAY_PAUSE || way == WAY_STATE)
+    if (sources_n_awaited(&sync->fetch.sources) > 0 || way == WAY_PAUSE || way == WAY_STATE)
         return;
     if (is_level(sync, &position)) {
         forget_absence(sync);
         end(sync, now_ms);
-    } else if (block_fetch_is_stuck(&sync->fetch) && need == NEED_NO_STATE) {
+    } else if (block_fetch_is_stuck(&sync->fetch) && need == NEED_NO_STATE &&
+               sources_n_open(&sync->fetch.sources) == 0) {
         end(sync, now_ms); /* the core begins another run if it still lacks blocks */
-    } else if (way == WAY_BLOCKS) {
+    } else if (way == WAY_BLOCKS &&
+               (sources_n_open(&sync->fetch.sources) > 0 || !are_bodies_arriving(sync))) {
         ask_next(sync, &position);
     }
 }
@@ -403,8 +463,41 @@ static void ask_ahead(struct syncer *sync, uint32_t from, const struct wire_rang
     const struct position position = position_of(sync, clock_mono_ms());
     uint64_t next = planner_next_height(&position, range, asked_ms);
 
-    if (next != 0)
+    if (next != 0 && sources_n_awaited(&sync->fetch.sources) == 0)
         ask(sync, block_fetch_want(&sync->fetch, next, RANGE_ASKED), from);
+}
+
+static void keep_unproven(struct syncer *sync, struct range_slot *slot,
+                          const struct wire_range *range)
+{
+    const struct span frame = peers_encode(sync->peers, WIRE_range, range);
+
+    sync->unproven = mem_resize(sync->unproven, frame.size);
+    sync->unproven_size = frame.size;
+    sync->unproven_from = slot->peer;
+    memcpy(sync->unproven, frame.data, frame.size);
+    block_fetch_settle(&sync->fetch, slot, RANGE_UNPROVEN);
+}
+
+/* The outline has committed the blocks, so their bundles need not cross the line again. */
+static void fill_unproven(struct syncer *sync, const struct range_slot *slot)
+{
+    struct wire_range range;
+
+    if (sync->unproven != nullptr && slot->is_outline && slot->peer == sync->unproven_from) {
+        MUST(wire_decode_as(WIRE_range, span_of(sync->unproven, sync->unproven_size), &range) ==
+             WIRE_OK);
+        (void)sync_take(sync, slot->peer, &range, false);
+    }
+    free(sync->unproven);
+    sync->unproven = nullptr;
+}
+
+void sync_stop(struct syncer *sync)
+{
+    offer_stop(sync);
+    free(sync->unproven);
+    sync->unproven = nullptr;
 }
 
 void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *range)
@@ -418,6 +511,7 @@ void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *
     const bool wants_blocks = !slot->is_outline && wanted > before;
     struct wire_range taken = *range;
     sync->request_answered = true;
+    sync->was_range_slow = fetch->now_ms >= slot->asked_ms + RANGE_QUICK_MS;
     if (slot->to <= before)
         taken.proof.size = 0; /* the log may have no room for blocks that were not asked for */
     if (wants_blocks && range->proof.size > 0)
@@ -426,6 +520,7 @@ void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *
         block_fetch_refuse(fetch, slot, STRIKE_BAD_BLOCKS);
         return;
     }
+    fill_unproven(sync, slot);
     bool is_progress = sync->driver->view.committed.height > before || wanted_height(sync) > wanted;
     if (is_progress)
         sources_note_floor(&fetch->sources, from, 0, clock_mono_ms());
@@ -434,7 +529,7 @@ void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *
     if (is_progress || !is_behind(sync))
         block_fetch_settle(fetch, slot, RANGE_USED);
     else if (wants_blocks && range->blocks.n > 0 && range->proof.size == 0)
-        block_fetch_settle(fetch, slot, RANGE_UNPROVEN);
+        keep_unproven(sync, slot, range);
     else
         block_fetch_settle(fetch, slot, RANGE_USELESS);
 }

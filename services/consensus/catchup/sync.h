@@ -39,9 +39,17 @@ struct syncer {
     struct block_fetch fetch;
     struct strikes strikes;
     bool request_answered; /* one of this run was */
+    bool was_range_slow;   /* the last of this run */
+    uint64_t asked_ms;     /* for the last range */
+    /* The block whose bodies seemed to be arriving, and the bytes from all peers until then. */
+    uint64_t bodies_height, bodies_bytes;
+    /* A range message that waits for its outline (RESEND 3); owned. */
+    uint8_t *unproven;
+    size_t unproven_size;
+    uint32_t unproven_from;
 
     /* Since the node fell behind, which may be several runs ago. */
-    uint64_t moved_ms;     /* when a block last arrived; 0: the node is not behind */
+    uint64_t moved_ms; /* when a block last arrived, or was arriving; 0: the node is not behind */
     uint64_t moved_height; /* the first missing one at that time */
     bool began_empty;
     bool is_state_allowed;
@@ -58,6 +66,9 @@ void sync_fetch_bodies(struct syncer *sync, uint64_t now_ms);
 void sync_enter_epoch(struct syncer *sync);
 void sync_turn(struct syncer *sync, uint64_t now_ms);
 uint64_t sync_deadline(const struct syncer *sync);
+void sync_stop(struct syncer *sync);
+/* False: anti-entropy is to ask for no ranges now (planner_wants_offers). */
+bool sync_wants_offers(struct syncer *sync);
 /* A range of that peer, whoever fetched it: commits the blocks that it proves, and completes those
  * that are committed. False: the peer lied. */
 bool sync_take(struct syncer *sync, uint32_t from, const struct wire_range *range, bool is_outline);

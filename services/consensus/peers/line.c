@@ -9,13 +9,10 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"
 
-/* A measurement of this age is good enough for a decision. */
-constexpr unsigned FRESH_MS = 10;
-
 const struct inflow *line_inflow(struct peers *peers)
 {
     bus_inflow_look(peers->bus, &peers->inflow, peers->roster->members->n, clock_mono_ms(),
-                    FRESH_MS);
+                    INFLOW_FRESH_MS);
     return &peers->inflow;
 }
 

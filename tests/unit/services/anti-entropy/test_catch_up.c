@@ -116,7 +116,7 @@ static void note_requests(void)
     struct range_slot *slot;
     uint32_t peer;
 
-    while ((slot = block_fetch_choose(&run.fetch, &peer)) != nullptr)
+    while (catch_up_may_ask(&run) && (slot = block_fetch_choose(&run.fetch, &peer)) != nullptr)
         note((struct action){
             .kind = DO_REQUEST, .peer = peer, .request = block_fetch_ask(&run.fetch, slot, peer)});
 }
@@ -338,11 +338,11 @@ END_TEST
 
 static const struct silence {
     bool another_answers;
-    uint64_t other_bytes;
-    bool is_struck, asks_on;
-} silences[] = {{true, 0, true, true}, {true, FRAME_BYTES_MAX, false, true}, {0}};
+    uint64_t sending;
+    bool is_struck;
+} silences[] = {{true, 0, true}, {true, 1u << 1, false}, {}};
 
-/* A line that is crowded is nobody's fault, and one that brings nothing is left to consensus. */
+/* An answer that is still arriving is nobody's fault, and neither is a line that brings nothing. */
 START_TEST(silence_is_a_strike_only_for_whom_we_hear)
 {
     const struct silence *row = &silences[_i];
@@ -354,12 +354,13 @@ START_TEST(silence_is_a_strike_only_for_whom_we_hear)
     tick(); /* what was asked before it was heard is excused */
     if (row->another_answers)
         give(&(struct action){.peer = 2, .request = {owed->request, owed->from, 1}}, TRUTH);
-    run.fetch.received_bytes += row->other_bytes;
     now_ms += planner_parallel_limits.lost_ms;
+    sources_watch(&run.fetch.sources,
+                  &(struct inflow){.looked_ms = now_ms, .sending = row->sending});
     tick();
     ck_assert((strikes.peers[1].total > 0) == row->is_struck);
     ck_assert_uint_eq(strikes.peers[2].total + strikes.peers[3].total, 0);
-    ck_assert((count(DO_REQUEST) > 0) == row->asks_on);
+    ck_assert_uint_gt(count(DO_REQUEST), 0);
 }
 END_TEST
 

@@ -154,9 +154,9 @@ END_TEST
 
 START_TEST(a_late_range_is_asked_again_and_the_first_answer_counts)
 {
-    begin(BLOCK_FETCH_PARALLEL);
+    begin((enum block_fetch_role)_i);
     const struct sent slow = ask_first();
-    fetch.now_ms += planner_parallel_limits.patience_min_ms;
+    fetch.now_ms += fetch.sources.config.limits.patience_min_ms;
     ck_assert_uint_eq(block_fetch_expire(&fetch), SOURCE_NONE);
     ck_assert_uint_eq(fetch.n_overdue, 1);
     const struct sent again = ask();
@@ -254,7 +254,7 @@ START_TEST(a_withheld_range_is_a_strike_in_parallel)
 }
 END_TEST
 
-START_TEST(only_the_last_resort_goes_on_over_a_silent_line)
+START_TEST(a_silent_line_is_no_peers_fault)
 {
     const enum block_fetch_role role = (enum block_fetch_role)_i;
 
@@ -264,10 +264,7 @@ START_TEST(only_the_last_resort_goes_on_over_a_silent_line)
     ck_assert_uint_eq(block_fetch_expire(&fetch), SOURCE_NONE);
     ck_assert_uint_eq(strikes.peers[1].total, 0);
     ck_assert_uint_eq(fetch.n_failures, role == BLOCK_FETCH_LAST_RESORT);
-    ck_assert_uint_eq(ask().peer, role == BLOCK_FETCH_LAST_RESORT ? 2 : SOURCE_NONE);
-    block_fetch_end(&fetch);
-    block_fetch_begin(&fetch, 0);
-    ck_assert_uint_ne(ask_first().peer, SOURCE_NONE);
+    ck_assert_uint_eq(ask().peer, 2);
 }
 END_TEST
 
@@ -363,12 +360,12 @@ UNIT_MAIN("block_fetch", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_peer_may_stop_at_the_tip_or_at_a_full_frame, 0,
                         N_ELEMENTS(short_rows));
     tcase_add_test(tc, nothing_is_asked_that_is_committed_or_beyond_the_tip);
-    tcase_add_test(tc, a_late_range_is_asked_again_and_the_first_answer_counts);
+    tcase_add_loop_test(tc, a_late_range_is_asked_again_and_the_first_answer_counts, 0, 2);
     tcase_add_loop_test(tc, only_the_asked_peer_can_answer_and_only_during_the_run, 0, 2);
     tcase_add_loop_test(tc, a_peer_that_has_pruned_is_passed_over_without_blame, 0, 2);
     tcase_add_loop_test(tc, after_a_failure_the_next_peer_is_asked, 0, N_ELEMENTS(failure_rows));
     tcase_add_test(tc, a_withheld_range_is_a_strike_in_parallel);
-    tcase_add_loop_test(tc, only_the_last_resort_goes_on_over_a_silent_line, 0, 2);
+    tcase_add_loop_test(tc, a_silent_line_is_no_peers_fault, 0, 2);
     tcase_add_test(tc, the_last_resort_pauses_peers_only_while_it_is_stuck);
     tcase_add_test(tc, a_peer_reads_ahead_until_one_of_its_ranges_is_refused);
     tcase_add_loop_test(tc, the_peer_of_an_unproven_range_is_asked_for_one_outline, 0, 3);

@@ -77,13 +77,27 @@ START_TEST(only_a_full_and_quick_range_is_followed_by_the_next)
 }
 END_TEST
 
-START_TEST(one_block_is_asked_for_before_anti_entropy_is_waited_for)
+START_TEST(a_range_that_has_filled_its_frame_is_followed_by_the_next)
+{
+    const struct wire_range range = {
+        .from_height = 1000, .blocks = {.n = 4, .raw.size = 4 * MIB}, .tip_height = 5000};
+
+    ck_assert_uint_eq(planner_next_height(&at, &range, at.now_ms - 400), 1004);
+}
+END_TEST
+
+START_TEST(anti_entropy_is_waited_for_after_a_first_range_that_was_quick)
 {
     at.now_ms = START_MS;
     at.has_asked = false;
     ck_assert_int_eq(planner_way(&at), WAY_BLOCKS);
-    ck_assert_uint_eq(planner_n_blocks(&at), 1);
-    at.has_asked = true;
+    ck_assert_uint_eq(planner_n_blocks(&at), RANGE_ASKED);
+    ck_assert(!planner_wants_offers(&at));
+    at.has_asked = at.is_line_slow = true;
+    ck_assert_int_eq(planner_way(&at), WAY_BLOCKS);
+    ck_assert(!planner_wants_offers(&at));
+    at.is_line_slow = false;
+    ck_assert(planner_wants_offers(&at));
     ck_assert_int_eq(planner_way(&at), WAY_OFFERS);
     at.supply.n_pruned = 1;
     ck_assert_int_eq(planner_way(&at), WAY_BLOCKS);
@@ -171,7 +185,8 @@ UNIT_MAIN("planner", setup, nullptr, {
     tcase_add_test(tc, a_short_gap_is_fetched_at_once);
     tcase_add_test(tc, a_wide_gap_is_left_to_anti_entropy_while_it_works);
     tcase_add_test(tc, without_anti_entropy_consensus_fetches_a_wide_gap);
-    tcase_add_test(tc, one_block_is_asked_for_before_anti_entropy_is_waited_for);
+    tcase_add_test(tc, a_range_that_has_filled_its_frame_is_followed_by_the_next);
+    tcase_add_test(tc, anti_entropy_is_waited_for_after_a_first_range_that_was_quick);
     tcase_add_loop_test(tc, a_state_replaces_no_block_that_the_node_keeps, 0, N_ELEMENTS(needs));
     tcase_add_test(tc, only_many_blocks_that_would_be_pruned_anyway_are_skipped);
     tcase_add_test(tc, a_busy_node_fetches_only_the_bundles_that_it_lacks);

@@ -128,8 +128,8 @@ START_TEST(one_at_a_time_means_among_all_peers)
     (void)ask(1);
     ck_assert_uint_eq(chosen(), 0);
     now_ms += PATIENCE_MIN_MS;
-    ck_assert_int_eq(due(), SOURCE_LOST);
-    ck_assert_uint_eq(chosen(), 0xe);
+    ck_assert_int_eq(due(), SOURCE_LATE);
+    ck_assert_uint_eq(chosen(), 0xc);
 }
 END_TEST
 
@@ -207,11 +207,12 @@ START_TEST(only_a_peer_that_is_heard_is_given_more_time)
     begin(&planner_serial_limits, 0x2);
     (void)ask(1);
     now_ms += PATIENCE_MIN_MS;
-    ck_assert_int_eq(due(), SOURCE_LOST);
+    ck_assert_int_eq(due(), SOURCE_LATE);
     ck_assert_uint_eq(sources.patience_ms, 2 * PATIENCE_MIN_MS);
+    sources_drop(&sources);
     (void)ask(2);
     now_ms += PATIENCE_MIN_MS;
-    ck_assert_int_eq(due(), SOURCE_LOST);
+    ck_assert_int_eq(due(), SOURCE_LATE);
     ck_assert_uint_eq(sources.patience_ms, 2 * PATIENCE_MIN_MS);
 }
 END_TEST
@@ -247,7 +248,85 @@ START_TEST(dropped_requests_are_nobodys_fault)
 }
 END_TEST
 
+/* ---- answers that are arriving ---- */
+
+static struct inflow inflow;
+
+/* Returns the first request that becomes due while the peers of `sending` send for this long. */
+static enum source_due watch(uint64_t sending, uint64_t delivering, uint64_t for_ms)
+{
+    enum source_due found = SOURCE_NOT_DUE;
+
+    inflow.sending = sending;
+    inflow.delivering = delivering;
+    for (const uint64_t end_ms = now_ms + for_ms; now_ms < end_ms && found == SOURCE_NOT_DUE;) {
+        inflow.looked_ms = now_ms += 100;
+        sources_watch(&sources, &inflow);
+        found = due();
+    }
+    return found;
+}
+
+START_TEST(an_answer_that_is_arriving_is_never_late)
+{
+    begin(_i == 0 ? &planner_serial_limits : &planner_parallel_limits, ALL_HEARD);
+    const uint64_t request = ask(1);
+    ck_assert_int_eq(watch(0x2, 0x2, 300000), SOURCE_NOT_DUE);
+    answer(1, request);
+    ck_assert_uint_eq(sources.patience_ms, PATIENCE_MIN_MS);
+}
+END_TEST
+
+START_TEST(a_peer_that_is_outpaced_is_late_but_its_answer_counts)
+{
+    begin(&planner_serial_limits, ALL_HEARD);
+    const uint64_t request = ask(1);
+    inflow.peers[1].outpaced_ms = now_ms;
+    ck_assert_int_eq(watch(0x2, 0, PATIENCE_MIN_MS), SOURCE_LATE);
+    ck_assert_int_eq(watch(0x2, 0, 30000), SOURCE_NOT_DUE);
+    answer(1, request);
+    ck_assert_uint_eq(chosen(), 0xc);
+    sources_pause(&sources, 2, now_ms);
+    sources_pause(&sources, 3, now_ms);
+    ck_assert_uint_eq(chosen(), 0x2);
+    inflow.peers[1].outpaced_ms = 0;
+}
+END_TEST
+
+START_TEST(an_outpaced_peer_gets_no_request_while_a_faster_one_works)
+{
+    sources.left = 0x6;
+    for (uint32_t i = 0; i < planner_parallel_limits.per_peer; i++)
+        (void)ask(3);
+    ck_assert_uint_eq(chosen(), 0);
+}
+END_TEST
+
+START_TEST(what_others_send_excuses_a_peer_only_for_a_while)
+{
+    (void)ask(1);
+    ck_assert_int_eq(watch(0x4, 0x4, 4000), SOURCE_NOT_DUE);
+    ck_assert_int_eq(watch(0x4, 0x4, 1000), SOURCE_LATE);
+}
+END_TEST
+
+START_TEST(endless_other_frames_are_no_answer)
+{
+    begin(&planner_serial_limits, ALL_HEARD);
+    (void)ask(1);
+    inflow.peers[1].arrived_bytes = 2 * FRAME_BYTES_MAX;
+    ck_assert_int_eq(watch(0x2, 0x2, PATIENCE_MIN_MS), SOURCE_LATE);
+    ck_assert_int_eq(watch(0x2, 0x2, LOST_MS), SOURCE_LOST);
+    inflow.peers[1].arrived_bytes = 0;
+}
+END_TEST
+
 UNIT_MAIN("sources", setup, nullptr, {
+    tcase_add_loop_test(tc, an_answer_that_is_arriving_is_never_late, 0, 2);
+    tcase_add_test(tc, a_peer_that_is_outpaced_is_late_but_its_answer_counts);
+    tcase_add_test(tc, an_outpaced_peer_gets_no_request_while_a_faster_one_works);
+    tcase_add_test(tc, what_others_send_excuses_a_peer_only_for_a_while);
+    tcase_add_test(tc, endless_other_frames_are_no_answer);
     tcase_add_test(tc, peers_take_turns_unless_paused_or_struck);
     tcase_add_test(tc, silent_peers_are_asked_only_if_no_other_can_be);
     tcase_add_test(tc, a_peer_is_not_asked_for_what_it_has_pruned);
