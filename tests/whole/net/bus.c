@@ -223,4 +223,11 @@ struct bus_counters bus_counters(const struct bus *bus, uint32_t peer)
 
 void bus_measure(struct bus *bus)
 {
+    for (struct slot *slot = bus->slots; slot < bus->slots + bus->n; slot++) {
+        const struct host *host = slot->lanes[LANE_BULK].host;
+        if (host == nullptr)
+            continue;
+        slot->counters.arrived_bytes = net_arrived_bytes(bus->socket, host);
+        slot->counters.unfinished_bytes = flows_unfinished_bytes(bus->socket, host);
+    }
 }

@@ -208,7 +208,12 @@ static uint64_t deliver_segments(struct flow *flow)
         struct flow_segment *segment = flow->oldest;
         struct flow_frame *frame = segment->completed;
         flow->oldest = segment->next;
-        flow->to->posted_bytes[flow->from->host->index] += segment->size;
+        const uint64_t n_counted = flow->posted_bytes > flow->unfinished_bytes ? segment->size
+                                   : frame != nullptr                          ? frame->size
+                                                                               : 0;
+        flow->to->posted_bytes[flow->from->host->index] += n_counted;
+        flow->posted_bytes += segment->size;
+        flow->unfinished_bytes = frame != nullptr ? 0 : flow->unfinished_bytes + segment->size;
         if (frame == nullptr || frame->size > segment->size)
             flow->receiving_until_us =
                 true_us + (frame == nullptr ? FRAME_PAUSE_US : FRAME_DELIVERY_US);
@@ -219,6 +224,17 @@ static uint64_t deliver_segments(struct flow *flow)
         free(segment);
     }
     return flow->oldest != nullptr ? flow->oldest->arrival_us : NEVER;
+}
+
+uint64_t flows_unfinished_bytes(const struct net_socket *to, const struct host *from)
+{
+    uint64_t n_bytes = 0;
+
+    for (const struct flow *flow = busy_flows; flow != nullptr; flow = flow->next_busy)
+        if (flow->to == to && flow->from->host == from &&
+            flow->posted_bytes > flow->unfinished_bytes)
+            n_bytes += flow->unfinished_bytes;
+    return n_bytes;
 }
 
 /* ---- the job that moves all segments ---- */

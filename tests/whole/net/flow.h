@@ -38,7 +38,9 @@ struct flow {
     uint64_t receiving_until_us; /* as zmq_hooks_is_receiving would say */
     uint64_t held_bytes;         /* of the frames that wait in the sender's memory */
     uint32_t n_held;
-    struct flow_frame *first, *last;      /* not completely sent */
+    uint64_t sent_bytes, posted_bytes; /* ever; on a narrow line the second follows the arrivals */
+    uint64_t unfinished_bytes;         /* of the frame that is arriving */
+    struct flow_frame *first, *last;   /* not completely sent */
     struct flow_segment *oldest, *newest; /* sent, and not arrived */
     struct flow *next_busy;
     bool is_busy, is_orphaned;
@@ -55,5 +57,8 @@ uint64_t lines_lasting_us(uint64_t n_bytes);
 
 /* Takes the frame, unless no line limits the flow and nothing of it is under way. */
 bool flow_take(struct flow *flow, struct span frame);
+/* What has arrived at the socket of that host's incomplete frames. As on the real bus, a connection
+ * counts only from its first whole frame on. */
+uint64_t flows_unfinished_bytes(const struct net_socket *to, const struct host *from);
 
 #endif

@@ -266,12 +266,14 @@ void net_send(struct net_connection *connection, enum net_end to, struct span fr
         break_within(connection, SECOND);
     if (trace_level == TRACE_MESSAGES)
         trace_frame(receiver->host, connection->noticed_us == NEVER ? "to" : "lost to", frame);
+    flow->sent_bytes += frame.size;
     if (connection->noticed_us != NEVER) {
         flow->held_bytes += frame.size;
         flow->n_held++;
     } else if (is_local(connection) || !flow_take(flow, frame)) {
         flow->arrival_us = most(flow->arrival_us, open_us + net_draw_delay_us(flow, frame)) +
                            frame.size / BYTES_PER_US;
+        flow->posted_bytes += frame.size;
         receiver->posted_bytes[flow->from->host->index] += frame.size;
         descriptor_post(receiver->inbox, flow->arrival_us, connection, frame);
     }
