@@ -89,7 +89,7 @@ consensus_parts = files(
   'replica/replica_arena.c', 'replica/replica_host.c', 'replica/voids_json.c',
   'mempool/body.c', 'mempool/mempool.c', 'mempool/mempool_age.c', 'mempool/mempool_block.c',
   'mempool/mempool_entry.c', 'mempool/mempool_pick.c', 'mempool/mempool_room.c',
-  'mempool/fair_queue.c',
+  'mempool/fair_queue.c', 'mempool/mempool_spread.c',
   'mempool/mempool_share.c', 'mempool/verify_pool.c', 'mempool/verify_queue.c',
   'store/block_pool.c', 'store/journal.c', 'store/journal_file.c', 'store/journal_format.c',
   'store/journal_image.c', 'store/lot.c',

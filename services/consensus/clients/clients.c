@@ -87,7 +87,11 @@ enum mempool_verdict clients_add(struct clients *clients, const struct verify_jo
         .received_ms = clock_mono_ms(),
     };
 
-    return mempool_add(clients->mempool, &item);
+    item.is_spreading = job->body->size >= SPREAD_BYTES_MIN && !item.is_config && !item.is_renewal;
+    const enum mempool_verdict verdict = mempool_add(clients->mempool, &item);
+    if (verdict == MEMPOOL_ADDED && item.is_spreading)
+        outbox_begin_spreading(clients->outbox, &item);
+    return verdict;
 }
 
 static enum metric_label busy_label(enum mempool_verdict verdict)

@@ -5,4 +5,5 @@ void on_bundle_held(struct node *node, uint32_t from, const struct wire_bundle_h
                     struct span)
 {
     holders_note(&node->peers.holders, from, &message->id);
+    mempool_note_holder(node->mempool, &message->id, from);
 }

@@ -65,6 +65,7 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct de
     mempool_shares_init(&pool->actors, live_max, seed);
     mempool_shares_init(&pool->tenants, live_max, seed);
     pool->debts = debts;
+    pool->n_held_back = mem_new(live_max, sizeof(*pool->n_held_back));
     pool->turns.of_keys = mem_new(live_max, sizeof(*pool->turns.of_keys));
     pool->turns.of_tenants = mem_new(live_max, sizeof(*pool->turns.of_tenants));
     pool->turns.queue.requests = mem_new(live_max, sizeof(struct fair_request));
@@ -103,6 +104,7 @@ void mempool_destroy(struct mempool **pool)
     free(it->index.config.links);
     free(it->last_id);
     free(it->listed);
+    free(it->n_held_back);
     free(it->turns.of_keys);
     free(it->turns.of_tenants);
     free(it->turns.queue.requests);
@@ -205,8 +207,11 @@ void mempool_note_holder(struct mempool *pool, const struct hash *id, uint32_t v
 {
     uint32_t slot = mempool_entry_find(pool, id);
 
-    if (slot != SLOT_NONE)
-        pool->entries[slot].holders |= UINT64_C(1) << validator;
+    if (slot == SLOT_NONE)
+        return;
+    struct mempool_entry *entry = &pool->entries[slot];
+    pool->may_release |= entry->is_spreading && (entry->holders & bit_u64(validator)) == 0;
+    entry->holders |= bit_u64(validator);
 }
 
 uint64_t mempool_sent(const struct mempool *pool, const struct hash *id)
@@ -319,6 +324,8 @@ static struct mempool_item item_of(const struct mempool *pool, const struct memp
         .cost = entry->cost,
         .is_config = entry->is_config,
         .is_renewal = entry->is_renewal,
+        .is_spreading = entry->is_spreading,
+        .is_alone = pool->actors.list[entry->actor].bundles == 1,
         .expiry_height = entry->expiry_height,
         .received_ms = entry->received_ms,
     };

@@ -77,6 +77,8 @@ struct mempool_item {
     uint32_t cost;          /* of its execution (cost.h) */
     bool is_config;         /* changes the validators: needs a block of its own */
     bool is_renewal;        /* only extends leases: has reserved room and turns of its own */
+    bool is_spreading;      /* large, and no quorum is known to hold it yet (PROPOSE 6) */
+    bool is_alone;          /* set by mempool_look: its signer has no other bundle here */
     uint64_t expiry_height; /* the highest block it may stand in */
     uint64_t received_ms;   /* monotonic, never below an earlier one's */
 };
@@ -125,6 +127,11 @@ bool mempool_is_overdrawn(const struct mempool *pool, const struct hash *id, uin
 /* Validators known to have the bundle, as bits; all of them when it does not wait here. */
 uint64_t mempool_holders(const struct mempool *pool, const struct hash *id);
 void mempool_note_holder(struct mempool *pool, const struct hash *id, uint32_t validator);
+
+/* A bundle that is spreading is *held back*: it is neither picked nor pending. So are the later
+ * bundles of its key, except renewals. This frees those that `n_needed` of `validators` hold. It
+ * visits all bundles, but only after something has happened to one that is held back. */
+void mempool_release(struct mempool *pool, uint64_t validators, uint32_t n_needed, uint64_t now_ms);
 
 /* Validators to which this node has sent the body. */
 uint64_t mempool_sent(const struct mempool *pool, const struct hash *id);
@@ -178,7 +185,7 @@ uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
 struct mempool_pending {
     bool any;           /* bundles wait that no block of the chain holds */
     struct hash oldest; /* the first of them */
-    uint64_t oldest_ms; /* it came then ... */
+    uint64_t oldest_ms; /* it came then, or was held back until then ... */
     uint64_t resent_ms; /* ... and was resent then; 0 = not yet */
     bool has_config;    /* besides, one waits that needs a block of its own: the oldest ... */
     struct hash config;

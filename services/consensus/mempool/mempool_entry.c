@@ -97,7 +97,10 @@ void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempoo
     entry->is_config = item->is_config;
     entry->is_renewal = item->is_renewal;
     entry->expiry_height = item->expiry_height;
-    entry->received_ms = item->received_ms;
+    entry->received_ms = entry->ready_ms = item->received_ms;
+    entry->is_spreading = item->is_spreading;
+    pool->may_release |= item->is_spreading;
+    mempool_entry_hold_back(pool, entry);
     entry->holders = 0;
     entry->sent = entry->repeated = 0;
     entry->n_offers = 0;
@@ -122,6 +125,9 @@ void mempool_entry_empty(struct mempool *pool, uint32_t slot)
         pool->first_unsent = mempool_next_live(pool, slot);
     ring_remove(pool->order, &pool->live, slot);
     ring_remove(pool->wheel_links, wheel_bucket(pool, entry->expiry_height), slot);
+    pool->n_held_back[entry->actor] -= entry->is_held_back;
+    pool->may_release |= entry->is_held_back;
+    entry->is_spreading = entry->is_held_back = false;
     mempool_shares_give(&pool->origins, entry->origin, entry->body->size);
     mempool_shares_give(&pool->actors, entry->actor, entry->body->size);
     mempool_shares_give(&pool->tenants, entry->tenant, entry->body->size);

@@ -18,7 +18,7 @@ static uint64_t chain_bits(const struct mempool *pool, const struct mempool_chai
 static bool may_propose(const struct mempool *pool, const struct mempool_entry *entry,
                         uint64_t excluded, uint64_t height)
 {
-    return (entry->held & excluded) == 0 && !entry->is_committed &&
+    return (entry->held & excluded) == 0 && !entry->is_committed && !entry->is_held_back &&
            bundle_may_stand_at(entry->expiry_height, height, pool->limits.expiry_heights_max);
 }
 
@@ -210,7 +210,7 @@ void mempool_look_pending(const struct mempool *pool, const struct mempool_chain
     const struct mempool_entry *oldest = &pool->entries[at];
     ret_pending->any = true;
     ret_pending->oldest = oldest->id;
-    ret_pending->oldest_ms = oldest->received_ms;
+    ret_pending->oldest_ms = oldest->ready_ms;
     ret_pending->resent_ms = oldest->resent_ms;
 }
 

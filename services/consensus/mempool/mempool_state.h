@@ -24,6 +24,7 @@ struct mempool_entry {
     enum entry_state state;
     bool is_from_peer;
     bool is_config, is_renewal;
+    bool is_spreading, is_held_back;
     bool is_committed; /* LIVE: its body is here only for blocks that list it again */
     bool is_executed;  /* likewise, and it is to be forgotten when they let go */
     uint32_t origin;   /* slots of shares */
@@ -39,6 +40,7 @@ struct mempool_entry {
     uint32_t cost;
     uint64_t expiry_height;
     uint64_t received_ms;
+    uint64_t ready_ms; /* likewise, or when it was released */
     uint64_t resent_ms;
 };
 
@@ -101,6 +103,8 @@ struct mempool {
     struct mempool_share offered; /* what has been offered at least once */
     const struct debts *debts;
     struct mempool_turns turns;
+    uint32_t *n_held_back; /* by the slot in `actors` */
+    bool may_release;
     uint32_t n_blocks;
     struct mempool_block blocks[MEMPOOL_BLOCKS_MAX];
     uint32_t *listed; /* slots of block i's bundles: from i * BLOCK_BUNDLES_MAX */
@@ -145,6 +149,9 @@ void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempoo
 void mempool_entry_empty(struct mempool *pool, uint32_t slot);
 /* No body and not remembered: WANTED while a block lists it, else free. */
 void mempool_entry_want(struct mempool *pool, uint32_t slot);
+
+/* Decides whether a live entry is held back, after all earlier ones of its key. */
+void mempool_entry_hold_back(struct mempool *pool, struct mempool_entry *entry);
 
 /* What no block lists any more, of a committed bundle: its body goes, its id is remembered. */
 void mempool_remember(struct mempool *pool, uint32_t slot);

@@ -7,6 +7,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash_many.h"
 #include "common/pure/governance/rules.h"
+#include "services/consensus/peers/outbox.h"
 
 /* Bundles whose ids are hashed together. */
 constexpr unsigned GROUP_MAX = 32;
@@ -154,6 +155,8 @@ static void take(struct payloads *payloads, uint32_t peer, struct span bytes, co
         return;
     }
     bundle.id = *id;
+    if (bytes.size >= SPREAD_BYTES_MIN)
+        line_tell_held(payloads->peers, UINT64_MAX, id);
     mempool_note_holder(payloads->mempool, &bundle.id, peer);
     if (!is_known(payloads, &bundle.id, bytes))
         sort(payloads,

@@ -4,6 +4,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
+#include "services/consensus/peers/outbox.h"
 
 /* Bodies usually overtake the proposal or follow at once: ask only for what stays away. While
  * bodies keep coming, those of the block may be among the next, but not for ever. */
@@ -181,6 +182,22 @@ static bool lacks(const struct payloads *payloads, const struct hash *id)
            !verify_pool_has(payloads->verify_pool, id);
 }
 
+/* An offer of what is here shows that the offerer has missed our word, and may be waiting for it.
+ */
+static void tell_held_again(struct payloads *payloads, uint32_t to, struct span ids)
+{
+    uint32_t n_told = 0;
+
+    for (uint32_t i = 0; i < ids.size / sizeof(struct hash) && n_told < HOLDERS_IDS_MAX; i++) {
+        const struct hash id = hashes_at(ids, i);
+        const struct body *body = mempool_body(payloads->mempool, &id);
+        if (body == nullptr || body->size < SPREAD_BYTES_MIN)
+            continue;
+        line_tell_held(payloads->peers, bit_u64(to), &id);
+        n_told++;
+    }
+}
+
 void payload_on_offer(struct payloads *payloads, uint32_t from, struct span ids)
 {
     struct hash wanted[BLOCK_BUNDLES_MAX];
@@ -191,9 +208,11 @@ void payload_on_offer(struct payloads *payloads, uint32_t from, struct span ids)
     for (uint32_t i = 0; i < ids.size / sizeof(struct hash); i++) {
         struct hash id = hashes_at(ids, i);
         mempool_note_holder(payloads->mempool, &id, from);
-        if (lacks(payloads, &id) && body_requests_take(&payloads->requests, &id, &offerer, now_ms))
+        if (lacks(payloads, &id) && !line_is_bringing(payloads->peers, &id) &&
+            body_requests_take(&payloads->requests, &id, &offerer, now_ms))
             wanted[n++] = id;
     }
+    tell_held_again(payloads, from, ids);
     verify_pool_hurry(payloads->verify_pool, ids, &payloads->roster->members->cards[from].key);
     if (n > 0)
         ask(payloads, from, wanted, n);
@@ -223,15 +242,28 @@ static uint32_t whom_to_ask(const struct payloads *payloads, const struct pooled
     return peer == payloads->roster->self ? (peer + 1) % n : peer;
 }
 
+/* A body that seems to be arriving may be a liar's trick. It is waited for only while the others do
+ * without this node's vote, or have not had the time to. */
+static bool may_wait(const struct payloads *payloads, const struct pooled_block *block,
+                     uint64_t now_ms)
+{
+    const uint64_t rtt_ms =
+        peer_watch_nearest_ms(&payloads->peers->watch, payloads->roster->members->n);
+
+    return rank_cmp(payloads->driver->view.high_qc, block->header.rank) >= 0 ||
+           now_ms < block->wanted_ms + ASK_PATIENCE_MS + 3 * rtt_ms;
+}
+
 static void ask_for_bodies(struct payloads *payloads, struct pooled_block *block, uint64_t now_ms)
 {
     static const uint32_t max = BLOCK_BUNDLES_MAX;
     struct hash ids[BLOCK_BUNDLES_MAX];
     uint32_t n_missing = mempool_missing(payloads->mempool, &block->id, ids, max);
+    const bool waits = may_wait(payloads, block, now_ms);
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < n_missing; i++) {
-        if (lacks(payloads, &ids[i]))
+        if (lacks(payloads, &ids[i]) && !(waits && line_is_bringing(payloads->peers, &ids[i])))
             ids[n++] = ids[i];
     }
     block->ask_ms = now_ms + ASK_AGAIN_MS;

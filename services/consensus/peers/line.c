@@ -26,6 +26,15 @@ uint64_t line_knowers(const struct peers *peers)
     return knowers;
 }
 
+void line_tell_held(struct peers *peers, uint64_t to, const struct hash *bundle)
+{
+    const struct span frame =
+        peers_encode(peers, WIRE_bundle_held, &(struct wire_bundle_held){*bundle});
+
+    for (to &= line_knowers(peers); to != 0; to &= to - 1)
+        peers_send_frame(peers, (uint32_t)__builtin_ctzll(to), frame);
+}
+
 bool line_is_bringing(struct peers *peers, const struct hash *bundle)
 {
     return holders_among(&peers->holders, line_inflow(peers)->delivering, bundle) != 0;

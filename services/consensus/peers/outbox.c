@@ -4,6 +4,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
 
 /* How often a full queue of a validator is checked for room. */
 constexpr unsigned ROOM_MS = 5;
@@ -17,8 +18,15 @@ constexpr unsigned BACKLOG_BUNDLES = 128;
 /* What does not fit waits for the next turn, which paces the offers. */
 constexpr unsigned OFFER_BATCH = 256;
 
+/* What may overtake in a second. It is little, so that it delays no vote. */
+constexpr unsigned RENEWAL_BYTES_PER_S = 64 * KIB;
+constexpr unsigned SMALL_BYTES_PER_S = 32 * KIB;
+constexpr unsigned SMALL_BYTES_MAX = 4 * KIB;
+
 void outbox_start(struct outbox *outbox)
 {
+    outbox->renewal_bytes = bucket_full(RENEWAL_BYTES_PER_S, clock_mono_us());
+    outbox->small_bytes = bucket_full(SMALL_BYTES_PER_S, clock_mono_us());
     outbox->ids = mem_new(MEMPOOL_BUNDLES_MAX, sizeof(*outbox->ids));
 }
 
@@ -45,6 +53,73 @@ void outbox_put(struct outbox *outbox, const struct hash *id)
         if (outbox->end - outbox->next[i] > MEMPOOL_BUNDLES_MAX)
             outbox->next[i] = outbox->end - MEMPOOL_BUNDLES_MAX; /* offered later */
     }
+}
+
+/* ---- large bundles (PROPOSE 6) ---- */
+
+static uint64_t other_validators(const struct outbox *outbox)
+{
+    const uint64_t all = bit_u64(outbox->roster->members->n) - 1;
+
+    return outbox->roster->self < VALIDATORS_MAX ? all & ~bit_u64(outbox->roster->self) : all;
+}
+
+void outbox_begin_spreading(struct outbox *outbox, const struct mempool_item *item)
+{
+    uint64_t holders = holders_among(&outbox->peers->holders, other_validators(outbox), &item->id);
+
+    for (; holders != 0; holders &= holders - 1)
+        mempool_note_holder(outbox->mempool, &item->id, (uint32_t)__builtin_ctzll(holders));
+    if (!item->is_from_peer)
+        line_tell_held(outbox->peers, other_validators(outbox), &item->id);
+}
+
+/* A program that cannot say what it holds is taken to hold everything. */
+void outbox_end_spreading(struct outbox *outbox)
+{
+    const uint32_t n = outbox->roster->members->n;
+    uint64_t telling = other_validators(outbox);
+    uint32_t n_needed = quorum_size(n) - 1;
+
+    for (uint32_t i = 0; i < n && n_needed > 0; i++) {
+        const uint64_t rules = outbox->peers->watch.peers[i].rules;
+        if (i == outbox->roster->self || rules == 0 || rules >= RULES_LINES_KNOWN)
+            continue;
+        telling &= ~bit_u64(i);
+        n_needed--;
+    }
+    mempool_release(outbox->mempool, telling, n_needed, clock_mono_ms());
+}
+
+/* ---- small bundles, first ---- */
+
+static bool may_overtake(struct outbox *outbox, const struct mempool_item *item, uint64_t now_us)
+{
+    if (item->is_renewal)
+        return bucket_take(&outbox->renewal_bytes, item->body->size, now_us);
+    return item->is_alone && item->body->size <= SMALL_BYTES_MAX &&
+           bucket_take(&outbox->small_bytes, item->body->size, now_us);
+}
+
+static void send_small(struct outbox *outbox, uint64_t now_ms)
+{
+    struct wire_bundles message = {.bundles = {.items = outbox->spans}};
+    const uint64_t others = other_validators(outbox);
+
+    outbox->next_small =
+        max_u64(outbox->next_small, outbox->end - min_u64(outbox->end, MEMPOOL_BUNDLES_MAX));
+    for (; outbox->next_small < outbox->end && message.bundles.n < BLOCK_BUNDLES_MAX;
+         outbox->next_small++) {
+        const struct hash *id = &outbox->ids[outbox->next_small % MEMPOOL_BUNDLES_MAX];
+        struct mempool_item item;
+        if (!mempool_look(outbox->mempool, id, &item) ||
+            !may_overtake(outbox, &item, now_ms * 1000))
+            continue;
+        mempool_note_sent(outbox->mempool, id, others);
+        outbox->spans[message.bundles.n++] = body_span(item.body);
+    }
+    if (message.bundles.n > 0)
+        peers_send(outbox->peers, TO_ALL, WIRE_bundles, &message);
 }
 
 /* ---- bodies, once ---- */
@@ -168,6 +243,7 @@ void outbox_turn(struct outbox *outbox, uint64_t now_ms)
     offer_old(outbox, now_ms);
     if (has_backlog && now_ms < outbox->paced_until_ms)
         return;
+    send_small(outbox, now_ms);
     if (send_bodies(outbox))
         outbox->paced_until_ms = has_backlog ? now_ms + PACE_MS : 0;
 }

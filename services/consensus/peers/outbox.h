@@ -6,12 +6,16 @@
  * queue was full, learns of the ids later: what still waits after half a stall timeout is
  * offered by its id, and a peer that lacks it asks for the body.
  *
+ * Renewals, and small bundles whose key has no other, go with the votes as far as a small allowance
+ * lasts, so that they overtake large bodies on a narrow line.
+ *
  * The outbox names what is to be sent, in order, and how far each validator has been served.
  * It holds no bodies: they stay in the mempool, and what is committed meanwhile is not sent.
  */
 #ifndef APM2_OUTBOX_H
 #define APM2_OUTBOX_H
 
+#include "common/pure/base/bucket.h"
 #include "common/pure/base/ids.h"
 #include "common/pure/base/limits.h"
 #include "services/consensus/driver/driver.h"
@@ -24,6 +28,9 @@
 /* A message and the one bundle that may overfill it. */
 #define BODIES_ROOM_MIN (BODIES_BYTES + LARGE_BUNDLE_BYTES_MAX)
 
+/* From this size on, a bundle is proposed only when a quorum holds it (PROPOSE 6). */
+#define SPREAD_BYTES_MIN (32u * KIB)
+
 struct outbox {
     /* Borrowed. */
     const struct roster *roster;
@@ -31,11 +38,13 @@ struct outbox {
     struct mempool *mempool;
     struct peers *peers;
 
-    struct hash *ids;                     /* a ring of MEMPOOL_BUNDLES_MAX */
-    uint64_t end;                         /* as many were put in since the start */
-    uint64_t next[VALIDATORS_MAX];        /* the first that this validator has not been sent */
-    uint64_t paced_until_ms;              /* behind a backlog, nothing new is sent before */
-    struct span spans[BLOCK_BUNDLES_MAX]; /* scratch: the bodies of one message */
+    struct hash *ids;              /* a ring of MEMPOOL_BUNDLES_MAX */
+    uint64_t end;                  /* as many were put in since the start */
+    uint64_t next[VALIDATORS_MAX]; /* the first that this validator has not been sent */
+    uint64_t next_small;           /* the first that has not had its chance to overtake */
+    struct bucket renewal_bytes, small_bytes; /* that may overtake */
+    uint64_t paced_until_ms;                  /* behind a backlog, nothing new is sent before */
+    struct span spans[BLOCK_BUNDLES_MAX];     /* scratch: the bodies of one message */
 };
 
 void outbox_start(struct outbox *outbox);
@@ -45,6 +54,10 @@ void outbox_stop(struct outbox *outbox);
 void outbox_renumber(struct outbox *outbox, const uint32_t was[VALIDATORS_MAX]);
 
 void outbox_put(struct outbox *outbox, const struct hash *id);
+/* A large bundle has entered the mempool: notes who has said already that it holds it. */
+void outbox_begin_spreading(struct outbox *outbox, const struct mempool_item *item);
+/* Frees the large bundles that a quorum holds by now. */
+void outbox_end_spreading(struct outbox *outbox);
 
 /* Sends those of the bodies that are here, as far as the validator's queue has room; it asks again
  * for the rest. A body that it was sent before goes again only if it `is_lost` (RESEND 2). */

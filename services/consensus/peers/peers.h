@@ -124,6 +124,8 @@ void line_turn(struct peers *peers, uint64_t now_ms);
 const struct inflow *line_inflow(struct peers *peers);
 /* The other validators whose programs know line_test and bundle_held. */
 uint64_t line_knowers(const struct peers *peers);
+/* Tells those of `to` that know the message that this node holds the large bundle. */
+void line_tell_held(struct peers *peers, uint64_t to, const struct hash *bundle);
 /* True if a validator that holds this large bundle is delivering, so it is probably arriving. */
 bool line_is_bringing(struct peers *peers, const struct hash *bundle);
 void line_on_test(struct peers *peers, uint32_t from, const struct wire_line_test *test);

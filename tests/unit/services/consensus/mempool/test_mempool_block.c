@@ -221,6 +221,50 @@ START_TEST(a_small_bundle_waits_for_only_one_above_the_budget)
 }
 END_TEST
 
+/* ---- PROPOSE 6 ---- */
+
+/* Bundle 1 is large. 2 and the renewal 3 are of its key, and 4 is of another. */
+static void add_behind_a_large_one(void)
+{
+    for (uint32_t i = 1; i <= 4; i++) {
+        struct mempool_item item = item_of(i);
+        item.actor = key_of(i < 4 ? 1 : 4);
+        item.is_spreading = i == 1;
+        item.is_renewal = i == 3;
+        ck_assert_int_eq(add_item(item, BODY_BYTES), MEMPOOL_ADDED);
+    }
+}
+
+START_TEST(a_large_bundle_and_its_key_wait_for_a_quorum_of_holders)
+{
+    const struct hash large = id_of(1);
+
+    add_behind_a_large_one();
+    mempool_note_holder(pool, &large, 1);
+    mempool_note_holder(pool, &large, 5); /* no validator */
+    mempool_release(pool, 0xe, 2, 5000);
+    expect_pick("", &plenty, "3 4");
+    mark('A', "3 4");
+    ck_assert(!pending_on("A").any);
+    mempool_note_holder(pool, &large, 2);
+    mempool_release(pool, 0xe, 2, 6000);
+    expect_pick("A", &plenty, "1 2");
+    ck_assert_uint_eq(pending_on("A").oldest_ms, 6000);
+    mark('B', "1");
+    ck_assert_uint_eq(pending_on("BA").oldest_ms, 6000);
+}
+END_TEST
+
+START_TEST(a_key_goes_on_when_its_large_bundle_is_gone)
+{
+    add_behind_a_large_one();
+    mempool_release(pool, 0xe, 2, 5000);
+    commit('A', "1");
+    mempool_release(pool, 0xe, 2, 6000);
+    expect_pick("", &plenty, "2 3 4");
+}
+END_TEST
+
 UNIT_MAIN("mempool_block", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, a_small_bundle_waits_for_only_one_above_the_budget);
     tcase_add_test(tc, a_change_of_validators_is_picked_by_nobody_else);
@@ -233,4 +277,6 @@ UNIT_MAIN("mempool_block", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, a_block_wants_what_is_not_here);
     tcase_add_test(tc, wanted_bundles_pass_the_limits_until_let_go);
     tcase_add_test(tc, only_so_many_blocks);
+    tcase_add_test(tc, a_large_bundle_and_its_key_wait_for_a_quorum_of_holders);
+    tcase_add_test(tc, a_key_goes_on_when_its_large_bundle_is_gone);
 })
