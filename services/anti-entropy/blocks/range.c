@@ -103,17 +103,12 @@ static void begin_read(struct range_server *server, uint32_t to,
     free(serving);
 }
 
-/* An answer that the peer's queue cannot take would be read in vain. */
-static bool has_room(const struct range_server *server, uint32_t to)
-{
-    return bus_bulk_room(server->peers->bus, to) >= FRAME_BYTES_MAX;
-}
-
 static void serve_next(struct range_server *server, uint32_t to, uint64_t now_ms)
 {
     struct range_line *line = &server->ranges[to];
 
-    if (line->is_reading || line->n_waiting == 0 || !has_room(server, to))
+    /* An answer that the peer's queue cannot take would be read in vain. */
+    if (line->is_reading || line->n_waiting == 0 || !data_peers_has_room(server->peers, to))
         return;
     if (line->budget.per_s == 0)
         line->budget = bucket_full(RANGE_BYTES_PER_S, now_ms * 1000);
@@ -161,7 +156,7 @@ uint64_t range_deadline_ms(const struct range_server *server)
 
     for (uint32_t to = 0; to < VALIDATORS_MAX; to++) {
         uint64_t due = due_ms(&server->ranges[to]);
-        if (due != CLOCK_NEVER && !has_room(server, to))
+        if (due != CLOCK_NEVER && !data_peers_has_room(server->peers, to))
             due = clock_mono_ms() + ROOM_MS;
         first = due < first ? due : first;
     }

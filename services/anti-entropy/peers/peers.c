@@ -12,6 +12,11 @@ const struct inflow *data_peers_inflow(struct data_peers *peers)
     return &peers->inflow;
 }
 
+bool data_peers_has_room(const struct data_peers *peers, uint32_t to)
+{
+    return bus_bulk_room(peers->bus, to) >= FRAME_BYTES_MAX;
+}
+
 struct span data_peers_encode(struct data_peers *peers, enum wire_id id, const void *message)
 {
     size_t size = wire_encode(id, message, peers->frame, FRAME_BYTES_MAX);

@@ -38,6 +38,8 @@ void data_peers_report(const struct data_peers *peers, struct health_reports *re
 
 /* What is arriving from the peers, measured just now. */
 const struct inflow *data_peers_inflow(struct data_peers *peers);
+/* Whether the queue to this peer can take the largest frame. */
+bool data_peers_has_room(const struct data_peers *peers, uint32_t to);
 
 /* Encodes into peers->frame. */
 struct span data_peers_encode(struct data_peers *peers, enum wire_id id, const void *message);

@@ -17,6 +17,7 @@ static uint32_t n_reads;
 static uint64_t n_asked[VALIDATORS_MAX], n_answered[VALIDATORS_MAX], last_answered[VALIDATORS_MAX];
 static uint64_t time_ms, floor_height, told_floor;
 static enum apm_err store_err;
+static bool is_queue_full;
 
 uint64_t clock_mono_ms(void)
 {
@@ -35,6 +36,11 @@ bool data_peers_send(struct data_peers *, uint32_t to, enum wire_id id, const vo
     last_answered[to] = range->request;
     n_answered[to]++;
     return true;
+}
+
+bool data_peers_has_room(const struct data_peers *, uint32_t)
+{
+    return !is_queue_full;
 }
 
 void data_peers_count_out(struct data_peers *peers, uint64_t bytes)
@@ -71,6 +77,7 @@ static void fixture(void)
     n_reads = 0;
     floor_height = told_floor = 0;
     store_err = APM_OK;
+    is_queue_full = false;
     time_ms = 3600000; /* an hour without requests earns no more than a second */
 }
 
@@ -193,6 +200,20 @@ START_TEST(a_read_that_cannot_begin_does_not_stop_the_line)
 }
 END_TEST
 
+START_TEST(a_request_waits_until_the_queue_has_room_for_its_answer)
+{
+    is_queue_full = true;
+    ask(HONEST, 1);
+    for (uint32_t i = 0; i < 1000; i++)
+        pass_ms(1, 1);
+    ck_assert_uint_eq(n_answered[HONEST], 0);
+
+    is_queue_full = false;
+    pass_ms(1, 1);
+    ck_assert_uint_eq(n_answered[HONEST], 1);
+}
+END_TEST
+
 /* Each request begins at height 1. */
 START_TEST(a_request_at_or_below_the_floor_is_told_the_floor)
 {
@@ -216,5 +237,6 @@ UNIT_MAIN("range", fixture, nullptr, {
     tcase_add_test(tc, within_the_budget_nobody_waits);
     tcase_add_test(tc, others_wait_for_one_read_of_a_greedy_peer_at_most);
     tcase_add_test(tc, a_read_that_cannot_begin_does_not_stop_the_line);
+    tcase_add_test(tc, a_request_waits_until_the_queue_has_room_for_its_answer);
     tcase_add_test(tc, a_request_at_or_below_the_floor_is_told_the_floor);
 })
