@@ -94,7 +94,7 @@ static void act_send(struct node *node, const struct action *action)
         peers_send(&node->peers, to, WIRE_vote, &action->send.vote);
         break;
     case SEND_COMMIT_VOTE:
-        votes_saw(&node->status, action->send.commit_vote.rank, node->roster.self);
+        votes_sent_commit_vote(&node->status, action->send.commit_vote.rank);
         peers_send(&node->peers, to, WIRE_commit_vote, &action->send.commit_vote);
         break;
     case SEND_TIMEOUT:

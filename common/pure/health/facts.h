@@ -19,13 +19,14 @@
  * as working depends on its signatures, too. */
 enum duty {
     DUTY_WORKS = 0,
-    DUTY_STARTS = 1,      /* waits for its peers to say which signatures of it they hold */
-    DUTY_OBSERVES = 2,    /* its safety record cannot be relied on, so it signs nothing */
-    DUTY_NO_DATABASE = 3, /* cannot write to it */
-    DUTY_NO_SIGNER = 4,   /* its signer does not answer */
-    DUTY_CATCHES_UP = 5,  /* lacks blocks, and votes on none until it has them */
-    DUTY_HEARS_FEW = 6,   /* less than a quorum */
-    DUTY_LACKS_RULES = 7, /* the chain goes on by rules that its program does not know */
+    DUTY_STARTS = 1,         /* waits for its peers to say which signatures of it they hold */
+    DUTY_OBSERVES = 2,       /* its safety record cannot be relied on, so it signs nothing */
+    DUTY_NO_DATABASE = 3,    /* cannot write to it */
+    DUTY_NO_SIGNER = 4,      /* its signer does not answer */
+    DUTY_CATCHES_UP = 5,     /* lacks blocks, and votes on none until it has them */
+    DUTY_HEARS_FEW = 6,      /* less than a quorum */
+    DUTY_LACKS_RULES = 7,    /* the chain goes on by rules that its program does not know */
+    DUTY_CASTS_NO_VOTES = 8, /* blocks are decided without it, although it has them */
 };
 
 struct validator_facts {
@@ -37,10 +38,15 @@ struct validator_facts {
     uint64_t vote_age_ms;  /* its last vote */
     uint64_t n_unvoted;    /* blocks committed since then, while it seemed to work */
     enum duty duty;
-    uint64_t hears;  /* whom it said it hears, a bit each */
-    bool is_ignored; /* this node was asked to remove it, and takes no votes from it */
-    bool is_double;  /* two machines speak with its key */
-    bool is_copied;  /* it is this node, and its peers answer another machine with its key */
+    uint64_t hears;   /* whom it said it hears, a bit each */
+    uint64_t deaf_to; /* whom it has not heard for several probes, although they were present */
+    uint32_t n_flaps; /* how often it has come back lately; 0: it does not flap */
+    bool is_relayed;  /* another validator passes its heartbeats on (PROBE 2) */
+    bool is_behind;   /* it has not executed what was committed `idle_ms` ago */
+    bool is_late;     /* the same for `silence_ms` */
+    bool is_ignored;  /* this node was asked to remove it, and takes no votes from it */
+    bool is_double;   /* two machines speak with its key */
+    bool is_copied;   /* it is this node, and its peers answer another machine with its key */
     bool is_clock_known;
     int64_t clock_ahead_ms;              /* of this node's clock */
     struct port_state ports[PORT_KINDS]; /* as this node finds them */
@@ -129,6 +135,7 @@ struct facts {
     uint64_t n_waiting;      /* bundles */
     uint64_t waiting_ms;     /* the oldest of them */
     uint64_t committed_ms;   /* age of the last commit */
+    uint64_t last_voters;    /* who certified that block, a bit each; 0: it was an old one */
     uint64_t lacking_ms;     /* a certified block is missing, and nobody has more; 0: none is */
     uint64_t stall_ms;       /* stall_timeout */
     uint64_t chain_ahead_ms; /* the last block's time, of the validators' clocks */

@@ -4,6 +4,7 @@
 #define APM2_REASONS_H
 
 #include "common/pure/health/reason_table.h"
+#include "common/pure/health/work.h"
 
 /* The values for a row's placeholders. Each text may be NULL. */
 struct finding {
@@ -32,6 +33,10 @@ struct detail_text detail_number(uint64_t number);
 /* verdict_catch_up.c: the node takes a certified state, or needs one. True: it cannot judge the
  * cluster, which is in a later epoch. */
 bool judge_catch_up(const struct facts *facts, struct verdict *verdict);
+
+/* verdict_links.c. judge_cuts returns the ends of the links that it has named, a bit each. */
+uint64_t judge_cuts(const struct facts *facts, const struct work *work, struct verdict *verdict);
+void judge_flapping(const struct facts *facts, struct verdict *verdict);
 
 /* verdict_ports.c. `heard` has a bit for each validator that is heard, this one included. */
 void judge_ports(const struct facts *facts, uint64_t heard, struct verdict *verdict);

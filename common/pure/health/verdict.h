@@ -4,9 +4,8 @@
  * Pure. The only place that judges health. `consensus status` and its exit code, the status page,
  * `top`, /readyz and the metric apm2_consensus_validators_active all show what stands here.
  *
- * A validator works when its work arrives: it signed and stored something new a moment ago, and
- * hears enough of the others to take part. Talking is not enough. The other limits are those of
- * the runbook's table of normal operating parameters. What is not healthy has at least one reason.
+ * work.h decides which validators work. The other limits are those of the runbook's table of normal
+ * operating parameters. What is not healthy has at least one reason.
  */
 #ifndef APM2_VERDICT_H
 #define APM2_VERDICT_H
@@ -37,7 +36,8 @@ struct reason {
 
 struct verdict {
     enum health_level level;
-    uint64_t working; /* validators, a bit each */
+    uint64_t working;       /* validators, a bit each: `counted` of struct work */
+    uint64_t steady, spare; /* as in struct work */
     uint32_t n_working;
     uint32_t quorum;
     uint32_t n;

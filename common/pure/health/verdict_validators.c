@@ -6,55 +6,25 @@
 /* Reasons about single validators; the rest of them are only counted. */
 constexpr unsigned VALIDATORS_NAMED = 8;
 
-/* More than a node may lack for a moment (CHAIN_WINDOW). */
-constexpr unsigned UNVOTED_BLOCKS = 50;
-
-/* If nothing was decided for this long, its probes are all there is to go by. */
-constexpr unsigned UNVOTED_MEMORY_MS = 60000;
-
-static uint64_t heard_set(const struct facts *facts)
+static void say_catching_up(const struct facts *facts, const struct validator_facts *it,
+                            struct verdict *verdict)
 {
-    uint64_t set = facts->self < facts->n ? bit_u64(facts->self) : 0;
-
-    for (uint32_t i = 0; i < facts->n; i++)
-        if (facts->validators[i].heard_age_ms < facts->silence_ms)
-            set |= bit_u64(i);
-    return set;
+    /* While this node takes a state, judge_catch_up has said so. */
+    if (it != &facts->validators[facts->self] || facts->state.step == STATE_STEP_NONE)
+        REASON_ADD(verdict, facts, .id = HEALTH_fetches_blocks, .validator = it->id);
 }
 
-/* With fewer than a quorum talking at all, nobody can be blamed for hearing too few. */
-static bool is_deaf(const struct facts *facts, uint32_t i, uint64_t heard)
-{
-    uint32_t quorum = quorum_size(facts->n);
-
-    return count_bits(heard) >= quorum && (facts->validators[i].duty == DUTY_HEARS_FEW ||
-                                           count_bits(facts->validators[i].hears & heard) < quorum);
-}
-
-/* False: it signs probes, and blocks were decided without a vote of its own all the while. */
-static bool is_voting(const struct facts *facts, const struct validator_facts *it)
-{
-    return it->is_ignored || it->n_unvoted < UNVOTED_BLOCKS || it->vote_age_ms < facts->idle_ms ||
-           facts->committed_ms > UNVOTED_MEMORY_MS;
-}
-
-static bool works(const struct facts *facts, uint32_t i, uint64_t heard)
-{
-    const struct validator_facts *it = &facts->validators[i];
-    bool is_able = it->duty == DUTY_WORKS || it->duty == DUTY_HEARS_FEW || it->is_double;
-
-    return (heard & bit_u64(i)) && is_able && it->work_age_ms < facts->idle_ms &&
-           (!is_deaf(facts, i, heard) || it->is_double) && is_voting(facts, it);
-}
-
+/* The validator itself names no fault. */
 static void say_idle_signer(const struct facts *facts, const struct validator_facts *it,
                             struct verdict *verdict)
 {
-    if (it->work_age_ms < facts->idle_ms)
-        REASON_ADD(verdict, facts, .id = HEALTH_never_votes, .validator = it->id,
-                   .detail = detail_number(it->n_unvoted).text);
-    else
+    if (it->work_age_ms >= facts->idle_ms)
         REASON_ADD(verdict, facts, .id = HEALTH_signs_nothing, .validator = it->id);
+    else if (it->is_behind)
+        say_catching_up(facts, it, verdict);
+    else
+        REASON_ADD(verdict, facts, .id = HEALTH_never_votes, .validator = it->id,
+                   .detail = it->n_unvoted > 0 ? detail_number(it->n_unvoted).text : nullptr);
 }
 
 static void say_duty(const struct facts *facts, const struct validator_facts *it,
@@ -65,6 +35,7 @@ static void say_duty(const struct facts *facts, const struct validator_facts *it
     switch (it->duty) {
     case DUTY_WORKS:
     case DUTY_HEARS_FEW:
+    case DUTY_CASTS_NO_VOTES:
         say_idle_signer(facts, it, verdict);
         break;
     case DUTY_STARTS:
@@ -89,20 +60,27 @@ static void say_duty(const struct facts *facts, const struct validator_facts *it
         REASON_ADD(verdict, facts, .id = HEALTH_program_too_old, .validator = it->id);
         break;
     case DUTY_CATCHES_UP:
-        /* While this node takes a state, judge_catch_up has said so. */
-        if (!is_self || facts->state.step == STATE_STEP_NONE)
-            REASON_ADD(verdict, facts, .id = HEALTH_fetches_blocks, .validator = it->id);
+        say_catching_up(facts, it, verdict);
         break;
     }
 }
 
-static void say_idle(const struct facts *facts, uint32_t i, uint64_t heard, struct verdict *verdict)
+/* Whether its lack of links is why a validator that is present does not work. One that hears few
+ * after its start signs no probes. With fewer than a quorum present, that is not its fault. */
+static bool is_deaf(const struct facts *facts, const struct work *work, uint32_t i)
+{
+    return (work->able & bit_u64(i)) != 0 || (facts->validators[i].duty == DUTY_HEARS_FEW &&
+                                              count_bits(work->present) >= quorum_size(facts->n));
+}
+
+static void say_idle(const struct facts *facts, const struct work *work, uint32_t i,
+                     struct verdict *verdict)
 {
     const struct validator_facts *it = &facts->validators[i];
 
-    if (!(heard & bit_u64(i)))
+    if (!(work->present & bit_u64(i)))
         say_unheard(facts, i, verdict);
-    else if ((it->duty == DUTY_WORKS || it->duty == DUTY_HEARS_FEW) && is_deaf(facts, i, heard))
+    else if (is_deaf(facts, work, i))
         REASON_ADD(verdict, facts, .id = HEALTH_hears_few, .validator = it->id, .detail = it->host,
                    .extra = detail_number(it->port).text);
     else
@@ -110,9 +88,10 @@ static void say_idle(const struct facts *facts, uint32_t i, uint64_t heard, stru
 }
 
 /* By a fault of its consensus port, which has a reason of its own. */
-static bool is_explained(const struct facts *facts, uint32_t i, uint64_t heard)
+static bool is_explained(const struct facts *facts, const struct work *work, uint32_t i)
 {
-    return port_explains(facts, i, heard) && (!(heard & bit_u64(i)) || is_deaf(facts, i, heard));
+    return port_explains(facts, i, work->heard) &&
+           (!(work->present & bit_u64(i)) || is_deaf(facts, work, i));
 }
 
 /* How many work, which decides whether anything can be decided. */
@@ -161,8 +140,9 @@ bool judge_outsider(const struct facts *facts, struct verdict *verdict)
                    .detail = detail_number(facts->removed_height).text);
         return true;
     }
-    if ((heard_set(facts) & ~bit_u64(facts->self)) != 0)
-        return false;
+    for (uint32_t i = 0; i < facts->n; i++)
+        if (i != facts->self && facts->validators[i].heard_age_ms < facts->silence_ms)
+            return false;
     if (facts->seat == SEAT_NONE)
         REASON_ADD(verdict, facts, .id = HEALTH_not_approved);
     return facts->seat == SEAT_NONE || facts->elsewhere != nullptr;
@@ -171,15 +151,17 @@ bool judge_outsider(const struct facts *facts, struct verdict *verdict)
 void judge_validators(const struct facts *facts, struct verdict *verdict)
 {
     const struct validator_facts *self = &facts->validators[facts->self];
-    uint64_t heard = heard_set(facts);
+    struct work work;
     uint32_t n_named = 0;
 
     if (self->duty == DUTY_LACKS_RULES) {
         say_duty(facts, self, verdict); /* the others have gone on: it can't judge them */
         return;
     }
-    for (uint32_t i = 0; i < facts->n; i++)
-        verdict->working |= works(facts, i, heard) ? bit_u64(i) : 0;
+    work_judge(facts, &work);
+    verdict->working = work.counted;
+    verdict->steady = work.steady;
+    verdict->spare = work.spare;
     for (uint32_t i = 0; i < facts->n; i++) {
         if (facts->validators[i].is_double || facts->validators[i].is_copied)
             REASON_ADD(verdict, facts, .id = HEALTH_key_used_twice,
@@ -190,13 +172,15 @@ void judge_validators(const struct facts *facts, struct verdict *verdict)
     }
     verdict->n_working = count_bits(verdict->working);
     say_quorum(facts, verdict);
-    judge_ports(facts, heard, verdict);
-    if (say_cut_off(facts, heard, verdict))
+    judge_ports(facts, work.heard, verdict);
+    judge_flapping(facts, verdict);
+    if (say_cut_off(facts, work.heard, verdict))
         return;
+    const uint64_t settled = work.working | judge_cuts(facts, &work, verdict);
     for (uint32_t i = 0; i < facts->n; i++)
-        if (!(verdict->working & bit_u64(i)) && !facts->validators[i].is_double &&
-            !is_explained(facts, i, heard) && ++n_named <= VALIDATORS_NAMED)
-            say_idle(facts, i, heard, verdict);
+        if (!(settled & bit_u64(i)) && !facts->validators[i].is_double &&
+            !is_explained(facts, &work, i) && ++n_named <= VALIDATORS_NAMED)
+            say_idle(facts, &work, i, verdict);
     if (n_named > VALIDATORS_NAMED)
         REASON_ADD(verdict, facts, .id = HEALTH_more_validators_idle,
                    .detail = detail_number(n_named - VALIDATORS_NAMED).text);

@@ -1389,6 +1389,20 @@ spec:
             description: *witnesses
             command: "apm2 doctor  # on {{ $labels.node_id }}"
             runbook: a-signer-that-fails
+        - alert: Apm2LinkCut
+          expr: |
+            apm2:reason{reason="link_cut"}
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or apm2:node_down:alert)
+              unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="link_cut"})
+            unless on (cluster) ((ALERTS{alertname=~"Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced"})
+              unless on (cluster, alertstate) apm2:reason:lasting{reason="link_cut"})
+          for: 30s # for the cause
+          labels: {severity: warning}
+          annotations:
+            summary: "a link of {{ $labels.node_id }} to another validator is cut"
+            description: *witnesses
+            command: "apm2 doctor  # on {{ $labels.node_id }}"
+            runbook: a-cut-link
         - alert: Apm2DatabaseOldSession
           expr: |
             apm2:reason{reason="database_old_session"}
@@ -1524,6 +1538,18 @@ spec:
             description: *witnesses
             command: "apm2 consensus status  # on {{ $labels.node_id }}"
             runbook: a-port-that-fails
+        - alert: Apm2Flapping
+          expr: |
+            apm2:reason{reason="flapping"}
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2NotHeard"})
+              unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="flapping"})
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.node_id }} keeps dropping out"
+            description: *witnesses
+            command: kubectl logs -l app=apm2-node -c consensus --tail 10000
+            runbook: a-validator-that-flaps
         - alert: Apm2HearsFew
           expr: |
             apm2:reason{reason="hears_few"}
@@ -1621,7 +1647,7 @@ spec:
         - alert: Apm2NoQuorum
           expr: |
             apm2:reason{reason="no_quorum"}
-            unless on (cluster) ((ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
+            unless on (cluster) ((ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="no_quorum"})
           for: 2m # the condition
           labels: {severity: warning}
@@ -1633,7 +1659,7 @@ spec:
         - alert: Apm2MoreValidatorsIdle
           expr: |
             apm2:reason{reason="more_validators_idle"}
-            unless on (cluster) ((ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
+            unless on (cluster) ((ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="more_validators_idle"})
           for: 2m # the condition
           labels: {severity: warning}
@@ -1645,7 +1671,7 @@ spec:
         - alert: Apm2Behind
           expr: |
             apm2:reason{reason="behind"}
-            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers|Apm2FetchesBlocks|Apm2SeeksState|Apm2FetchesState|Apm2InstallsState"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers|Apm2FetchesBlocks|Apm2SeeksState|Apm2FetchesState|Apm2InstallsState"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
               unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="behind"})
           for: 15m # the condition
           labels: {severity: warning}
@@ -1657,7 +1683,7 @@ spec:
         - alert: Apm2NothingDecided
           expr: |
             apm2:reason{reason="nothing_decided"}
-            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
               unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="nothing_decided"})
             unless on (cluster) ((ALERTS{alertname=~"ConsensusStalled|ConsensusQuorumLost|Apm2Paused|Apm2BlockLost"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="nothing_decided"})
@@ -1680,7 +1706,7 @@ spec:
         - alert: Apm2NoSpareValidator
           expr: |
             apm2:reason{reason="no_spare_validator"}
-            unless on (cluster) ((ALERTS{alertname=~"ConsensusNoReserve|ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
+            unless on (cluster) ((ALERTS{alertname=~"ConsensusNoReserve|ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="no_spare_validator"})
           for: 20m # the condition
           labels: {severity: warning}
@@ -1698,7 +1724,7 @@ spec:
               and on (cluster) ALERTS{alertname=~"ConsensusNoLeader|ConsensusNoLeaderPersists|ConsensusStalled|HighFinalizationLatency|HighProposalRejectionRate|Apm2GatewayFailing"}),
               "holds", "ConsensusNoLeader|ConsensusNoLeaderPersists|ConsensusStalled|HighFinalizationLatency|HighProposalRejectionRate|Apm2GatewayFailing", "", "")
             or label_replace(group by (cluster) (
-              last_over_time(ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers", alertstate="firing"}[40s])
+              last_over_time(ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers", alertstate="firing"}[40s])
               and on (cluster) ALERTS{alertname=~"ConsensusNoReserve"}),
               "holds", "ConsensusNoReserve", "", "")
             or label_replace(group by (cluster) (
@@ -1746,7 +1772,7 @@ spec:
               and on (cluster, node_id) ALERTS{alertname=~"Apm2MergeLags"}),
               "holds", "Apm2MergeLags", "", "")
             or label_replace(group by (cluster, node_id) (
-              last_over_time(ALERTS{alertname=~"Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers|Apm2MergeLags", alertstate="firing"}[40s])
+              last_over_time(ALERTS{alertname=~"Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers|Apm2MergeLags", alertstate="firing"}[40s])
               and on (cluster, node_id) ALERTS{alertname=~"Apm2AnchorsStopped"}),
               "holds", "Apm2AnchorsStopped", "", "")
             or label_replace(group by (cluster, node_id) (

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
+#include "common/pure/health/work.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/watcher_client.h"
 #include "services/cli/output/output_text.h"
@@ -69,15 +70,24 @@ static json_t *status_of(const struct cluster_node *node, struct command_error *
     return err == APM_OK ? status : nullptr;
 }
 
-uint64_t host_upgrade_notice_ms(const json_t *status)
+/* For this long, a validator that has failed may still count as working. */
+static uint64_t notice_ms(const json_t *status)
 {
-    return 2 * json_u64(json_object_get(status, "timeouts"), "round_timeout_ms") + PAUSE_MS;
+    return status == nullptr
+               ? 0
+               : work_idle_ms(json_u64(json_object_get(status, "timeouts"), "round_timeout_ms"));
 }
 
+/* The node decides (common/pure/health/work.h). One of version 0.5.0 only says how many work. */
 static bool is_needed(const json_t *status)
 {
-    return strcmp(json_text(status, "seat"), "validator") == 0 && json_flag(status, "quorum_met") &&
-           json_u64(status, "active_validators") <= json_u64(status, "quorum_threshold");
+    const json_t *can_stop = json_object_get(status, "can_stop");
+
+    if (strcmp(json_text(status, "seat"), "validator") != 0 || !json_flag(status, "quorum_met"))
+        return false;
+    return can_stop != nullptr
+               ? json_is_false(can_stop)
+               : json_u64(status, "active_validators") <= json_u64(status, "quorum_threshold");
 }
 
 enum apm_err host_upgrade_await_turn(const struct cluster_node *node, uint64_t *ret_n_working,
@@ -90,7 +100,7 @@ enum apm_err host_upgrade_await_turn(const struct cluster_node *node, uint64_t *
         json_t *status = status_of(node, &ignored);
         uint64_t n_working = json_u64(status, "active_validators");
         bool is_free = !is_needed(status);
-        bool is_sure = clock_mono_ms() > began_ms + host_upgrade_notice_ms(status);
+        bool is_sure = clock_mono_ms() > began_ms + notice_ms(status);
         json_decref(status);
         if (is_free && is_sure) {
             *ret_n_working = n_working;
@@ -98,11 +108,10 @@ enum apm_err host_upgrade_await_turn(const struct cluster_node *node, uint64_t *
         }
         if (!is_free && clock_mono_ms() > deadline_ms) {
             (void)command_fail(ret_error, APM_ERR_UNHEALTHY,
-                               "only %llu validators work, which is just a quorum: %s goes on with "
-                               "its old version",
+                               "%llu validators work, and the others are no quorum without %s: it "
+                               "goes on with its old version",
                                (unsigned long long)n_working, node->name);
-            command_hint(ret_error,
-                         "apm2 consensus validators  # once all work: apm2 node upgrade");
+            command_hint(ret_error, "apm2 node can-stop  # once it can: apm2 node upgrade");
             return ret_error->err;
         }
         clock_sleep_ms(PAUSE_MS);

@@ -22,8 +22,4 @@
                                                      uint64_t n_working, uint64_t timeout_ms,
                                                      struct command_error *ret_error);
 
-/* For this long, a validator that has stopped still counts as working. `status` is a verbose one.
- */
-uint64_t host_upgrade_notice_ms(const json_t *status);
-
 #endif

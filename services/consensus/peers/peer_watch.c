@@ -35,7 +35,27 @@ uint64_t peer_watch_heard(struct peer_watch *watch, uint32_t peer, uint64_t seen
     if (silent_ms < watch->silence_ms)
         return 0;
     them->rejoined_ms = seen_ms;
+    flaps_note_return(&them->flaps, seen_ms);
     return silent_ms;
+}
+
+void watched_peer_take_probe(struct watched_peer *peer, uint64_t hears, uint64_t present,
+                             uint64_t now_ms)
+{
+    peer->hears = hears;
+    peer->worked_ms = now_ms;
+    for (uint32_t i = DEAF_PROBES - 1; i > 0; i--)
+        peer->unheard[i] = peer->unheard[i - 1];
+    peer->unheard[0] = present & ~hears;
+}
+
+uint64_t watched_peer_deaf_to(const struct watched_peer *peer)
+{
+    uint64_t deaf_to = UINT64_MAX;
+
+    for (uint32_t i = 0; i < DEAF_PROBES; i++)
+        deaf_to &= peer->unheard[i];
+    return deaf_to;
 }
 
 bool peer_watch_measure(struct peer_watch *watch, uint32_t peer, const struct answer_times *times)

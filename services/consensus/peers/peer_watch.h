@@ -13,10 +13,17 @@
 #include "common/pure/base/ids.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/wire/wire.h"
+#include "services/consensus/peers/flaps.h"
+
+/* A link counts as cut once this many probes in a row have not named its other end. */
+constexpr uint32_t DEAF_PROBES = 3;
 
 struct watched_peer {
     uint64_t heard_ms;
     uint64_t rejoined_ms; /* heard again after a silence, or later than our start; 0 = never */
+    struct flaps flaps;
+    uint64_t relayed_ms;   /* when another validator last passed its heartbeat on; 0: never */
+    uint64_t passed_on_ms; /* when this node last did so */
 
     bool is_measured;
     uint64_t rtt_ms;
@@ -27,14 +34,17 @@ struct watched_peer {
     uint64_t stamp_ms;                 /* of its last heartbeat, which our answer returns */
     uint64_t answered_ms;
 
-    uint64_t duty;      /* enum duty, as it says */
-    uint64_t rules;     /* that its program knows, as it says */
-    uint64_t probe;     /* the highest number of a probe that counted */
-    uint64_t hears;     /* as that probe says */
-    uint64_t worked_ms; /* when it came; 0: never */
-    uint64_t voted_ms;  /* its last vote */
-    uint64_t n_unvoted; /* blocks committed since then, while it seemed to work */
-    uint64_t n_missed;  /* settled blocks without a vote of its own */
+    uint64_t duty;            /* enum duty, as it says */
+    uint64_t rules;           /* that its program knows, as it says */
+    uint64_t executed_height; /* as it says */
+    uint64_t probe;           /* the highest number of a probe that counted */
+    uint64_t hears;           /* as that probe says */
+    uint64_t worked_ms;       /* when it came; 0: never */
+    uint64_t
+        unheard[DEAF_PROBES]; /* who was present and is not named, by each of the last probes */
+    uint64_t voted_ms;        /* its last vote */
+    uint64_t n_unvoted;       /* blocks committed since then, while it seemed to work */
+    uint64_t n_missed;        /* settled blocks without a vote of its own */
 
     uint64_t floor;    /* up to which it has pruned, as it says */
     bool is_archived;  /* its archive has all of that */
@@ -62,6 +72,12 @@ void peer_watch_turn(struct peer_watch *watch, uint64_t now_ms, uint64_t silence
 /* When the peer was heard last, the same as before or newer; 0 = never. Returns how long
  * it had been away, 0 when it had not. */
 uint64_t peer_watch_heard(struct peer_watch *watch, uint32_t peer, uint64_t seen_ms);
+
+/* A new probe of the peer counts. `present`: the validators that this node knows to be running. */
+void watched_peer_take_probe(struct watched_peer *peer, uint64_t hears, uint64_t present,
+                             uint64_t now_ms);
+/* Whom the peer has not heard for DEAF_PROBES probes, a bit each. */
+uint64_t watched_peer_deaf_to(const struct watched_peer *peer);
 
 /* A longer round trip says too little about the clock at its other end. */
 #define CLOCK_RTT_MAX_MS 500u

@@ -6,6 +6,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/health/work.h"
 
 constexpr unsigned ANNOUNCED_BYTES_MIN = 32 * KIB;
 
@@ -49,6 +50,7 @@ void peers_renumber(struct peers *peers, const uint32_t was[VALIDATORS_MAX])
         peers->watch.peers[i] = was[i] == VALIDATORS_MAX ? (struct watched_peer){.heard_ms = now_ms}
                                                          : old->peers[was[i]];
         peers->watch.peers[i].hears = UINT64_MAX; /* it named others by their old numbers */
+        memset(peers->watch.peers[i].unheard, 0, sizeof(peers->watch.peers[i].unheard));
     }
     free(old);
     peers->inflow = (struct inflow){};
@@ -158,11 +160,26 @@ void peers_begin_watch(struct peers *peers)
     peer_watch_start(&peers->watch, clock_mono_ms());
 }
 
+static void watch_tip(struct peers *peers, uint64_t now_ms)
+{
+    const uint64_t others = peers_heard_set(peers) & ~bit_u64(peers->roster->self);
+    const bool is_in_touch = count_bits(others) > faulty_max(peers->roster->members->n);
+    const uint64_t tip = max_u64(peers_tip_height(peers), peers->driver->view.committed.height);
+
+    if (is_in_touch && !peers->is_in_touch)
+        peers->first_tip_height = tip;
+    peers->is_in_touch = is_in_touch;
+    /* The tip falls if the ledger is cut back, or if validators come back with less. */
+    peers->first_tip_height = min_u64(peers->first_tip_height, tip);
+    tip_history_note(&peers->tips, tip, now_ms, peers_idle_ms(peers));
+}
+
 /* A peer that went away and came back gets a log line: operators look for it first. */
 void peers_turn(struct peers *peers, uint64_t now_ms)
 {
     peer_watch_turn(&peers->watch, now_ms, peers_silence_ms(peers));
     line_turn(peers, now_ms);
+    watch_tip(peers, now_ms);
     for (uint32_t i = 0; i < peers->roster->members->n; i++) {
         uint64_t away_ms =
             i == peers->roster->self
@@ -174,11 +191,9 @@ void peers_turn(struct peers *peers, uint64_t now_ms)
     }
 }
 
-/* Every validator sends something twice per round_timeout (TIMER 1). After this long a silence
- * it counts as away. */
 uint64_t peers_silence_ms(const struct peers *peers)
 {
-    return 2 * peers->driver->config.round_timeout_ms;
+    return work_silence_ms(peers->driver->config.round_timeout_ms);
 }
 
 uint64_t peers_seen_ms(const struct peers *peers, uint32_t validator)
@@ -194,6 +209,13 @@ bool peers_is_heard(const struct peers *peers, uint32_t validator, uint64_t now_
     uint64_t seen_ms = peers_seen_ms(peers, validator);
 
     return seen_ms != 0 && now_ms < seen_ms + peers_silence_ms(peers);
+}
+
+bool peers_is_relayed(const struct peers *peers, uint32_t validator, uint64_t now_ms)
+{
+    const uint64_t relayed_ms = peers->watch.peers[validator].relayed_ms;
+
+    return relayed_ms != 0 && now_ms < relayed_ms + peers_silence_ms(peers);
 }
 
 bool peers_is_leader_heard(const struct peers *peers)
@@ -238,6 +260,13 @@ uint64_t peers_tip_height(const struct peers *peers)
     return n > f ? heights[f] : 0;
 }
 
+uint64_t peers_due_height(const struct peers *peers, uint32_t validator, uint64_t age_ms)
+{
+    const uint64_t height = tip_history_at(&peers->tips, age_ms, clock_mono_ms());
+
+    return validator == peers->roster->self ? max_u64(height, peers->first_tip_height) : height;
+}
+
 /* ---- who votes ---- */
 
 void peers_saw_vote(struct peers *peers, uint32_t voter)
@@ -246,15 +275,29 @@ void peers_saw_vote(struct peers *peers, uint32_t voter)
     peers->watch.peers[voter].n_unvoted = 0;
 }
 
+/* Whether the block has reached the voter, and its vote would have reached this node. In a large
+ * set, votes go to the leader alone (RESEND 1). */
+static bool would_see_vote(const struct peers *peers, uint32_t voter, uint32_t author,
+                           uint64_t now_ms)
+{
+    const uint32_t self = peers->roster->self;
+
+    if ((peers->watch.peers[voter].hears & bit_u64(author)) == 0)
+        return false;
+    return voter == self || (peers_is_heard(peers, voter, now_ms) &&
+                             (peers->roster->members->n <= VOTE_FANOUT_ALL_MAX || author == self));
+}
+
 /* One that was away, or is catching up, may begin anew. So may all if we are catching up. */
-void peers_count_unvoted(struct peers *peers, bool is_here)
+void peers_count_unvoted(struct peers *peers, uint32_t author, bool is_here)
 {
     uint64_t now_ms = clock_mono_ms();
 
     for (uint32_t i = 0; i < peers->roster->members->n; i++) {
         struct watched_peer *peer = &peers->watch.peers[i];
         bool seems_to_work = is_here && (i == peers->roster->self || peer->duty == DUTY_WORKS) &&
-                             now_ms < peer->worked_ms + peers_idle_ms(peers);
+                             now_ms < peer->worked_ms + peers_idle_ms(peers) &&
+                             would_see_vote(peers, i, author, now_ms);
         peer->n_unvoted = seems_to_work ? peer->n_unvoted + 1 : 0;
     }
 }

@@ -19,6 +19,7 @@
 #include "services/consensus/peers/holders.h"
 #include "services/consensus/peers/peer_watch.h"
 #include "services/consensus/peers/serve_budget.h"
+#include "services/consensus/peers/tip_history.h"
 #include "services/consensus/roster/roster.h"
 
 /* This node's own probes (PROBE 1). */
@@ -41,6 +42,9 @@ struct peers {
     uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
     struct port_watch *ports;
     struct peer_watch watch;
+    struct tip_history tips;
+    bool is_in_touch;          /* it hears more than f others, so that it knows the tip */
+    uint64_t first_tip_height; /* the tip when that last began */
     struct echo_watch echoes;
     struct check_budget checks;
     struct serve_budget served;
@@ -101,10 +105,15 @@ uint64_t peers_seen_ms(const struct peers *peers, uint32_t validator);
 bool peers_is_heard(const struct peers *peers, uint32_t validator, uint64_t now_ms);
 /* A bit for each validator that is heard, this one included. */
 uint64_t peers_heard_set(const struct peers *peers);
+/* Another validator has recently passed its heartbeat on (PROBE 2). */
+bool peers_is_relayed(const struct peers *peers, uint32_t validator, uint64_t now_ms);
 /* A heartbeat or a vote of the leader has come since its term began. */
 bool peers_is_leader_heard(const struct peers *peers);
 /* What more than f validators report as committed; 0: they have not. */
 uint64_t peers_tip_height(const struct peers *peers);
+/* What a validator has to have executed if it is at most `age_ms` late. This node cannot know the
+ * age of the blocks that it has missed, so for itself they all count as older. */
+uint64_t peers_due_height(const struct peers *peers, uint32_t validator, uint64_t age_ms);
 
 /* It has told us how far it has pruned. */
 void peers_note_floor(struct peers *peers, uint32_t from, const struct wire_pruned *notice);
@@ -112,8 +121,9 @@ void peers_note_floor(struct peers *peers, uint32_t from, const struct wire_prun
 /* ---- who votes ---- */
 
 void peers_saw_vote(struct peers *peers, uint32_t voter);
-/* A block was committed. `is_here`: this node works, so it would have seen the votes. */
-void peers_count_unvoted(struct peers *peers, bool is_here);
+/* A block of `author` was committed. `is_here`: this node works, so it would have seen the votes.
+ */
+void peers_count_unvoted(struct peers *peers, uint32_t author, bool is_here);
 void peers_count_missed(struct peers *peers, uint32_t voter);
 
 /* ---- line.c ---- */
@@ -147,5 +157,7 @@ void probe_send_heartbeat(struct peers *peers, uint32_t to, const struct wire_he
                           enum duty duty);
 void probe_answer(struct peers *peers, uint32_t to, enum duty duty);
 void probe_received(struct peers *peers, uint32_t from, const struct wire_heartbeat *heartbeat);
+void probe_take_relayed(struct peers *peers, uint32_t from,
+                        const struct wire_relayed_heartbeat *relayed);
 
 #endif

@@ -1,26 +1,34 @@
 /* PROBE 1: every few seconds a validator writes its safety record anew and signs a probe with it,
  * so that the others see that its disk, its database and its signer still work where nothing is
- * being decided. Heartbeats carry the probe. */
+ * being decided. Heartbeats carry the probe, and are passed on around a cut link (PROBE 2). */
 #include "services/consensus/peers/peers.h"
 
 #include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/governance/rules.h"
+#include "common/pure/health/work.h"
 
-constexpr unsigned PROBE_PERIOD_MS = 2000;
 /* Answers beyond those that the protocol needs, so that everybody can measure everybody. */
 constexpr unsigned ANSWER_PERIOD_MS = 2000;
 
 static uint64_t period_ms(const struct peers *peers)
 {
-    uint64_t slow_ms = 2 * peers->driver->config.round_timeout_ms;
-
-    return slow_ms > PROBE_PERIOD_MS ? slow_ms : PROBE_PERIOD_MS;
+    return work_probe_period_ms(peers->driver->config.round_timeout_ms);
 }
 
 uint64_t peers_idle_ms(const struct peers *peers)
 {
-    return 3 * period_ms(peers);
+    return work_idle_ms(peers->driver->config.round_timeout_ms);
+}
+
+static void count_probe(struct peers *peers, uint32_t validator, uint64_t hears)
+{
+    const uint64_t now_ms = clock_mono_ms();
+    uint64_t present = peers_heard_set(peers);
+
+    for (uint32_t i = 0; i < peers->roster->members->n; i++)
+        present |= peers_is_relayed(peers, i, now_ms) ? bit_u64(i) : 0;
+    watched_peer_take_probe(&peers->watch.peers[validator], hears, present, now_ms);
 }
 
 /* ---- our own ---- */
@@ -64,14 +72,12 @@ uint64_t probe_ask(struct peers *peers)
 void probe_written(struct peers *peers, uint64_t number, const struct sig *signature)
 {
     struct prober *prober = &peers->prober;
-    struct watched_peer *self = &peers->watch.peers[peers->roster->self];
 
     prober->is_under_way = false;
     prober->number = number;
     prober->said_hears = prober->hears;
     prober->signature = *signature;
-    self->worked_ms = clock_mono_ms();
-    self->hears = prober->hears;
+    count_probe(peers, peers->roster->self, prober->hears);
 }
 
 /* ---- heartbeats ---- */
@@ -126,33 +132,71 @@ void probe_answer(struct peers *peers, uint32_t to, enum duty duty)
     probe_send_heartbeat(peers, to, &beat, duty);
 }
 
-static bool is_genuine(const struct peers *peers, uint32_t from,
-                       const struct wire_heartbeat *heartbeat)
+static bool is_genuine(const struct peers *peers, const struct wire_relayed_heartbeat *said)
 {
     const struct validator_set *set = core_set(peers->driver->core);
     uint8_t statement[STATEMENT_BYTES_MAX];
-    size_t size = statement_probe(&set->chain, heartbeat->probe, heartbeat->hears, statement);
+    size_t size = statement_probe(&set->chain, said->probe, said->hears, statement);
 
-    return from < set->n &&
-           set->check(&set->keys[from], span_of(statement, size), &heartbeat->signature);
+    return said->validator < set->n &&
+           set->check(&set->keys[said->validator], span_of(statement, size), &said->signature);
 }
 
 /* Only a higher number than ever before counts, so that nobody lives on an old probe. */
-static void take_probe(struct peers *peers, uint32_t from, const struct wire_heartbeat *heartbeat)
+static void take_probe(struct peers *peers, uint32_t from,
+                       const struct wire_relayed_heartbeat *said)
 {
-    struct watched_peer *peer = &peers->watch.peers[from];
+    struct watched_peer *peer = &peers->watch.peers[said->validator];
 
-    if (heartbeat->probe <= peer->probe ||
-        !check_budget_allows(&peers->checks, from, clock_mono_ms()))
+    if (said->probe <= peer->probe || !check_budget_allows(&peers->checks, from, clock_mono_ms()))
         return;
     peers_checked(peers, from);
-    if (!is_genuine(peers, from, heartbeat)) {
+    if (!is_genuine(peers, said)) {
         peers_refuse(peers, from, LABEL_bad_signature, "probe");
         return;
     }
-    peer->probe = heartbeat->probe;
-    peer->hears = heartbeat->hears;
-    peer->worked_ms = clock_mono_ms();
+    peer->probe = said->probe;
+    count_probe(peers, (uint32_t)said->validator, said->hears);
+}
+
+/* To each validator whose last probe says that it does not hear the sender. The leader sends more
+ * heartbeats than that needs. */
+static void pass_on(struct peers *peers, const struct wire_relayed_heartbeat *said)
+{
+    struct watched_peer *sender = &peers->watch.peers[said->validator];
+    const uint64_t now_ms = clock_mono_ms();
+
+    if (now_ms < sender->passed_on_ms + peers->driver->config.round_timeout_ms / 3 ||
+        said->probe != sender->probe || said->hears != sender->hears)
+        return;
+    sender->passed_on_ms = now_ms;
+    for (uint32_t i = 0; i < peers->roster->members->n; i++) {
+        const struct watched_peer *peer = &peers->watch.peers[i];
+        if (i != peers->roster->self && i != said->validator && peer->rules >= RULES_LINES_KNOWN &&
+            now_ms < peer->worked_ms + peers_idle_ms(peers) &&
+            (peer->hears & bit_u64((uint32_t)said->validator)) == 0)
+            peers_send(peers, i, WIRE_relayed_heartbeat, said);
+    }
+}
+
+/* The sender may lie about the duty and the height, but it cannot make up a probe. */
+void probe_take_relayed(struct peers *peers, uint32_t from,
+                        const struct wire_relayed_heartbeat *relayed)
+{
+    const uint32_t n = peers->roster->members->n;
+    const uint64_t now_ms = clock_mono_ms();
+
+    if (from >= n || relayed->validator >= n || relayed->validator == peers->roster->self ||
+        relayed->epoch != core_set(peers->driver->core)->epoch ||
+        peers_is_heard(peers, (uint32_t)relayed->validator, now_ms))
+        return;
+    struct watched_peer *peer = &peers->watch.peers[relayed->validator];
+    take_probe(peers, from, relayed);
+    if (now_ms >= peer->worked_ms + peers_idle_ms(peers))
+        return;
+    peer->relayed_ms = now_ms;
+    peer->duty = relayed->duty;
+    peer->executed_height = relayed->executed_height;
 }
 
 static void measure(struct peers *peers, uint32_t from, const struct wire_heartbeat *message)
@@ -193,7 +237,17 @@ void probe_received(struct peers *peers, uint32_t from, const struct wire_heartb
         return;
     peers->watch.peers[from].duty = heartbeat->duty;
     peers->watch.peers[from].rules = heartbeat->rules;
+    peers->watch.peers[from].executed_height = heartbeat->executed_height;
     peer_watch_probe(&peers->watch, from, heartbeat->probe, clock_mono_ms());
-    if (heartbeat->epoch == core_set(peers->driver->core)->epoch)
-        take_probe(peers, from, heartbeat);
+    if (heartbeat->epoch != core_set(peers->driver->core)->epoch)
+        return;
+    const struct wire_relayed_heartbeat said = {.validator = from,
+                                                .epoch = heartbeat->epoch,
+                                                .executed_height = heartbeat->executed_height,
+                                                .duty = heartbeat->duty,
+                                                .probe = heartbeat->probe,
+                                                .hears = heartbeat->hears,
+                                                .signature = heartbeat->signature};
+    take_probe(peers, from, &said);
+    pass_on(peers, &said);
 }

@@ -9,6 +9,7 @@
 #include "common/platform/service/health_report.h"
 #include "common/platform/service/port_plan.h"
 #include "common/platform/service/verdict_json.h"
+#include "common/pure/health/work.h"
 #include "services/consensus/query/query.h"
 
 /* A write that takes longer means that its other end is stuck. */
@@ -82,6 +83,7 @@ static void add_siblings(const struct status *status, uint64_t now_ms, struct fa
 void status_start(struct status *status)
 {
     status->host = supervisor_host();
+    status->started_ms = clock_mono_ms();
     status->was_db_up = true;
     status->db_grace_ms = clock_mono_ms() + DATABASE_GRACE_MS;
     storage_start(status);
@@ -146,6 +148,39 @@ void status_turn(struct status *status, uint64_t now_ms)
     ports_turn(status, now_ms);
 }
 
+static uint64_t age(uint64_t then_ms, uint64_t now_ms)
+{
+    return then_ms == 0 ? AGE_NEVER : now_ms > then_ms ? now_ms - then_ms : 0;
+}
+
+/* Whether the validator has yet to execute a block that was committed `age_ms` ago. Until then it
+ * cannot vote (VOTE 5, VOTE 8). */
+static bool lags(const struct status *status, uint32_t i, uint64_t age_ms)
+{
+    const uint64_t height = i == status->roster->self
+                                ? status->driver->view.executed_height
+                                : status->peers->watch.peers[i].executed_height;
+
+    return height < peers_due_height(status->peers, i, age_ms);
+}
+
+static bool is_behind(const struct status *status)
+{
+    return lags(status, status->roster->self, peers_idle_ms(status->peers)) ||
+           peers_tip_height(status->peers) > status->driver->view.executed_height + CHAIN_WINDOW;
+}
+
+static bool is_voting(const struct status *status)
+{
+    const struct watched_peer *self = &status->peers->watch.peers[status->roster->self];
+    const uint64_t now_ms = clock_mono_ms();
+    const struct validator_facts facts = {.n_unvoted = self->n_unvoted,
+                                          .vote_age_ms = age(self->voted_ms, now_ms)};
+
+    return work_is_voting(&facts, age(status->driver->committed_ms, now_ms),
+                          peers_idle_ms(status->peers));
+}
+
 enum duty status_duty(const struct status *status)
 {
     const struct persister *persister = status->persister;
@@ -160,22 +195,18 @@ enum duty status_duty(const struct status *status)
         return DUTY_NO_DATABASE;
     if (is_stuck)
         return DUTY_NO_SIGNER;
-    if ((uint32_t)__builtin_popcountll(peers_heard_set(status->peers)) <
-        quorum_size(status->roster->members->n))
-        return DUTY_HEARS_FEW;
+    const bool hears_few =
+        count_bits(peers_heard_set(status->peers)) < quorum_size(status->roster->members->n);
     if (!status->driver->view.is_admitted)
-        return DUTY_STARTS;
-    return peers_tip_height(status->peers) <= status->driver->view.executed_height + CHAIN_WINDOW
-               ? DUTY_WORKS
-               : DUTY_CATCHES_UP;
+        return hears_few ? DUTY_HEARS_FEW : DUTY_STARTS;
+    if (is_behind(status))
+        return DUTY_CATCHES_UP;
+    if (!is_voting(status))
+        return DUTY_CASTS_NO_VOTES;
+    return hears_few ? DUTY_HEARS_FEW : DUTY_WORKS;
 }
 
 /* ---- the validators ---- */
-
-static uint64_t age(uint64_t then_ms, uint64_t now_ms)
-{
-    return then_ms == 0 ? AGE_NEVER : now_ms > then_ms ? now_ms - then_ms : 0;
-}
 
 static void describe_validator(const struct status *status, uint32_t i, uint64_t now_ms,
                                struct validator_facts *validator)
@@ -194,6 +225,11 @@ static void describe_validator(const struct status *status, uint32_t i, uint64_t
         .n_unvoted = peer->n_unvoted,
         .duty = is_self ? status_duty(status) : (enum duty)peer->duty,
         .hears = peer->hears,
+        .deaf_to = watched_peer_deaf_to(peer),
+        .n_flaps = flaps_count(&peer->flaps, now_ms),
+        .is_relayed = peers_is_relayed(status->peers, i, now_ms),
+        .is_behind = lags(status, i, peers_idle_ms(status->peers)),
+        .is_late = lags(status, i, peers_silence_ms(status->peers)),
         .is_ignored = (status->ignored->now >> i & 1) != 0,
         .is_double = !is_self && peer_watch_is_double(&status->peers->watch, i, now_ms),
         .is_copied = is_self && echo_watch_is_copied(&status->peers->echoes,
@@ -372,6 +408,7 @@ static void describe_node(const struct status *status, char replaced[REPLACED_BY
         .waiting_ms = size.oldest_ms == 0 ? 0 : age(size.oldest_ms, now_ms),
         .lacking_ms = status->lacking_ms == 0 ? 0 : age(status->lacking_ms, now_ms),
         .committed_ms = age(status->driver->committed_ms, now_ms),
+        .last_voters = status->last_voters,
         .stall_ms = status->driver->config.stall_timeout_ms,
         .chain_ahead_ms = status_ahead_ms(status),
         .clock_step_ms = steady_clock_step_ms(&status->driver->clock),
@@ -447,11 +484,15 @@ void status_health(const struct status *status, struct health *health)
     health_add(health, "quorum", verdict.n_working >= verdict.quorum && verdict.quorum > 0,
                "%u of %u validators work, %u are needed", verdict.n_working,
                status->roster->members->n, quorum_size(status->roster->members->n));
-    health_add(health, "caught_up", tip <= height + CHAIN_WINDOW, "height %llu of %llu",
+    /* The cluster may decide through another validator, but a read here needs a quorum (READ 2). */
+    const uint32_t n_heard = count_bits(peers_heard_set(status->peers));
+    health_add(health, "peers", n_heard >= verdict.quorum || verdict.n_working < verdict.quorum,
+               "hears %u of %u validators", n_heard, status->roster->members->n);
+    health_add(health, "caught_up", !is_behind(status), "height %llu of %llu",
                (unsigned long long)height, (unsigned long long)tip);
     health_add(health, "signing", works, "%s",
                status->roster->self >= status->roster->members->n ? "it is no validator"
                : status->driver->view.is_observing                ? status_why_observing(status)
                : works ? "signs and stores"
-                       : "has signed nothing for some seconds");
+                       : "does not vote: apm2 consensus status says why");
 }

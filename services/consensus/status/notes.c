@@ -110,6 +110,7 @@ void notes_take(struct status *status, const struct action *action)
                   F_U64("seq", action->note.rank.seq), F_HASH("block", &action->note.block));
         break;
     case NOTE_REFUSED:
+        status->refused_ms = clock_mono_ms();
         count_refused(status, action);
         LOG_WARN("proposal_rejected", F_U64("height", action->note.height), F_STR("author", who),
                  F_STR("reason", reason), F_HASH("block", &action->note.block),

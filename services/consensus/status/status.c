@@ -243,6 +243,9 @@ enum apm_err query_status(const struct status *status, struct query_args *args,
     json_object_set_new(body, "active_validators", json_integer(verdict.n_working));
     json_object_set_new(body, "quorum_threshold", json_integer(quorum_size(n)));
     json_object_set_new(body, "quorum_met", json_boolean(verdict.n_working >= quorum_size(n)));
+    json_object_set_new(body, "can_stop",
+                        json_boolean(status_seat(status) != SEAT_VALIDATOR ||
+                                     (verdict.spare & bit_u64(status->roster->self)) != 0));
     json_object_set_new(body, "notices", notices_json(status));
     json_object_set_new(body, "ready_services", ready_services_json(&status->siblings));
     json_object_set_new(body, "disk", disk_use_json(status));
@@ -285,6 +288,8 @@ static json_t *validator_json(const struct status *status, const struct verdict 
 
     json_object_set_new(json, "index", json_integer(i));
     json_object_set_new(json, "active", json_boolean(works(verdict, i)));
+    json_object_set_new(json, "steady", json_boolean((verdict->steady & bit_u64(i)) != 0));
+    json_object_set_new(json, "can_stop", json_boolean((verdict->spare & bit_u64(i)) != 0));
     json_object_set_new(json, "height", json_integer((json_int_t)height));
     json_object_set_new(json, "missed_votes",
                         json_integer((json_int_t)status->peers->watch.peers[i].n_missed));

@@ -121,6 +121,9 @@ struct status {
     uint64_t keys_missing_at_start;
     bool has_data_disk_failed; /* it has refused writes, and taken none since */
     struct vote_strip strip;
+    uint64_t started_ms;
+    uint64_t last_voters; /* as in struct facts */
+    uint64_t refused_ms;  /* when this node last refused a proposal; 0: never */
     struct trace trace;
     struct hash traced_qc; /* the newest that the trace has */
     uint64_t gauges_ms;    /* when the gauges were last set */
@@ -207,6 +210,7 @@ void notes_forgotten(struct status *status, const struct hash *block);
 
 /* A verified vote or commit vote, our own included. */
 void votes_saw(struct status *status, struct rank rank, uint64_t voter);
+void votes_sent_commit_vote(struct status *status, struct rank rank);
 /* `proof` is nullptr for a block that was committed as an ancestor. */
 void votes_committed(struct status *status, const struct wire_header *header,
                      const struct commit_proof *proof);

@@ -2,6 +2,7 @@
  * and shown for each of the last blocks. */
 #include "services/consensus/status/status.h"
 
+#include "common/platform/os/clock.h"
 #include "services/consensus/query/query.h"
 
 /* A validator may sign any rank it likes, so only ranks near ours count. */
@@ -17,6 +18,7 @@ static bool is_near(const struct status *status, struct rank rank)
 void votes_enter_epoch(struct status *status)
 {
     status->strip = (struct vote_strip){.n = 0};
+    status->last_voters = 0;
 }
 
 void votes_saw(struct status *status, struct rank rank, uint64_t voter)
@@ -25,6 +27,15 @@ void votes_saw(struct status *status, struct rank rank, uint64_t voter)
         return;
     vote_strip_saw(&status->strip, rank, (uint32_t)voter);
     peers_saw_vote(status->peers, (uint32_t)voter);
+}
+
+/* A distant validator may send only commit votes, because the others are done before it has judged
+ * a block. But so does one that refuses every block, and only it can tell the difference. */
+void votes_sent_commit_vote(struct status *status, struct rank rank)
+{
+    if (status->refused_ms == 0 ||
+        clock_mono_ms() >= status->refused_ms + peers_idle_ms(status->peers))
+        votes_saw(status, rank, status->roster->self);
 }
 
 static void count_missed(struct status *status, const struct strip_block *block)
@@ -49,8 +60,16 @@ void votes_committed(struct status *status, const struct wire_header *header,
     vote_strip_commit(&status->strip, &block);
     count_missed(status, vote_strip_settled(&status->strip));
     /* An old block was fetched, as after a repair: its votes were sent long ago. */
-    if (driver_now_ms(status->driver) < header->time_ms + peers_silence_ms(status->peers))
-        peers_count_unvoted(status->peers, status_duty(status) == DUTY_WORKS);
+    const uint64_t now_ms = driver_now_ms(status->driver);
+    const uint64_t age_ms = now_ms - min_u64(now_ms, header->time_ms);
+    const bool is_recent =
+        age_ms < min_u64(TIME_BEHIND_MAX_MS, clock_mono_ms() - status->started_ms);
+    status->last_voters = is_recent ? core_high_qc(status->driver->core)->signers : 0;
+    if (age_ms < peers_silence_ms(status->peers)) {
+        const enum duty duty = status_duty(status);
+        peers_count_unvoted(status->peers, block.author,
+                            duty == DUTY_WORKS || duty == DUTY_CASTS_NO_VOTES);
+    }
 }
 
 static json_t *row_json(const struct status *status, uint32_t validator)

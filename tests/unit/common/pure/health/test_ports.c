@@ -151,6 +151,7 @@ START_TEST(a_port_that_is_blocked_explains_why_its_validator_hears_too_few)
 {
     begin(7);
     facts.validators[3].duty = DUTY_HEARS_FEW;
+    facts.validators[3].hears = 1 << 3;
     facts.validators[3].ports[PORT_CONSENSUS].cause = PORT_DROPPED;
     verdict_reach(&facts, &verdict);
     ck_assert_uint_eq(verdict.n, 1);

@@ -105,12 +105,51 @@ static void catching_up(void)
 
 static void deaf(void)
 {
-    facts.validators[2].hears = 1 << 2 | 1 << 0;
+    facts.validators[2].hears = 1 << 2;
 }
 
 static void says_deaf(void)
 {
     facts.validators[2].duty = DUTY_HEARS_FEW;
+    facts.validators[2].work_age_ms = AGE_NEVER;
+}
+
+/* As a validator of version 0.5.0 does while it lacks the bodies of a few blocks. */
+static void behind_without_saying_so(void)
+{
+    facts.validators[2].is_behind = true;
+}
+
+static void refusing(void)
+{
+    facts.validators[2].duty = DUTY_CASTS_NO_VOTES;
+}
+
+static void cut(void)
+{
+    facts.validators[1].hears &= ~(facts.validators[1].deaf_to = 1 << 3);
+    facts.validators[3].hears &= ~(facts.validators[3].deaf_to = 1 << 1);
+}
+
+static void cut_one_way(void)
+{
+    facts.validators[3].hears &= ~(facts.validators[3].deaf_to = 1 << 1);
+}
+
+static void just_started(void)
+{
+    facts.validators[3].hears &= ~UINT64_C(2);
+}
+
+static void flapping(void)
+{
+    facts.validators[2].n_flaps = 5;
+}
+
+static void itself_flapping(void)
+{
+    for (uint32_t i = 1; i < facts.n; i++)
+        facts.validators[i].n_flaps = 4;
 }
 
 static void clock_ahead(void)
@@ -220,6 +259,17 @@ static const struct row {
     {"no signer", without_signer, LEVEL_DEGRADED, {LAST, "its disk or its signer"}, "status"},
     {"asks its peers", asking, LEVEL_DEGRADED, {LAST, "n3 has started"}, "why"},
     {"catches up", catching_up, LEVEL_DEGRADED, {LAST, "n3 lacks blocks"}, "sync status"},
+    {"is behind", behind_without_saying_so, LEVEL_DEGRADED, {LAST, "n3 lacks blocks"}, "sync"},
+    {"refuses", refusing, LEVEL_DEGRADED, {LAST, "none of the last blocks"}, "journalctl"},
+    {"cut", cut, LEVEL_DEGRADED, {"between n2 and n4 is cut in both directions"}, "# on n2"},
+    {"cut one way", cut_one_way, LEVEL_DEGRADED, {"one direction: n4 does not hear n2"}, "# on n4"},
+    {"not yet cut", just_started, LEVEL_HEALTHY, {nullptr}, nullptr},
+    {"flaps",
+     flapping,
+     LEVEL_DEGRADED,
+     {"n3 keeps dropping out: n1 has lost and regained it 5"},
+     "# on n3"},
+    {"itself flaps", itself_flapping, LEVEL_DEGRADED, {"n1 keeps dropping out"}, "# on n1"},
     {"deaf",
      deaf,
      LEVEL_DEGRADED,

@@ -1,0 +1,138 @@
+#include "common/pure/health/work.h"
+
+#include "common/pure/cert/cert.h"
+
+constexpr unsigned PROBE_PERIOD_LEAST_MS = 2000;
+constexpr unsigned IDLE_PERIODS = 3;
+
+/* More than a node may lack for a moment (CHAIN_WINDOW). */
+constexpr unsigned UNVOTED_BLOCKS = 50;
+
+/* If nothing was decided for this long, missed votes no longer say anything. */
+constexpr unsigned UNVOTED_MEMORY_MS = 60000;
+
+uint64_t work_silence_ms(uint64_t round_timeout_ms)
+{
+    return 2 * round_timeout_ms;
+}
+
+uint64_t work_probe_period_ms(uint64_t round_timeout_ms)
+{
+    return max_u64(2 * round_timeout_ms, PROBE_PERIOD_LEAST_MS);
+}
+
+uint64_t work_idle_ms(uint64_t round_timeout_ms)
+{
+    return IDLE_PERIODS * work_probe_period_ms(round_timeout_ms);
+}
+
+/* ---- each validator by itself ---- */
+
+bool work_is_voting(const struct validator_facts *validator, uint64_t committed_ms,
+                    uint64_t idle_ms)
+{
+    return validator->is_ignored || validator->n_unvoted < UNVOTED_BLOCKS ||
+           validator->vote_age_ms < idle_ms || committed_ms > UNVOTED_MEMORY_MS;
+}
+
+/* Two machines with one key contradict each other, so only their signatures count. */
+static bool is_able(const struct facts *facts, const struct validator_facts *it)
+{
+    const bool says_so = (it->duty == DUTY_WORKS || it->duty == DUTY_HEARS_FEW) && !it->is_behind;
+
+    return (says_so || it->is_double) && it->work_age_ms < facts->idle_ms &&
+           work_is_voting(it, facts->committed_ms, facts->idle_ms);
+}
+
+/* An overdue probe may hide that the validator has lost a link or its disk since the last one. */
+static bool is_steady(const struct facts *facts, const struct validator_facts *it)
+{
+    return !it->is_late && !it->is_double && it->n_flaps == 0 &&
+           it->work_age_ms < facts->idle_ms - facts->idle_ms / IDLE_PERIODS;
+}
+
+/* ---- leaders and their quorums ---- */
+
+static uint64_t hears_of(const struct facts *facts, const struct work *work, uint32_t i)
+{
+    const struct validator_facts *it = &facts->validators[i];
+
+    if (it->is_double)
+        return UINT64_MAX;
+    return (i == facts->self ? work->heard : it->hears) | bit_u64(i);
+}
+
+static void find_links(const struct facts *facts, struct work *work)
+{
+    for (uint32_t a = 0; a < facts->n; a++)
+        for (uint32_t b = 0; b < facts->n; b++)
+            if ((work->able >> a & work->able >> b & hears_of(facts, work, a) >> b &
+                 hears_of(facts, work, b) >> a & 1) != 0)
+                work->links[a] |= bit_u64(b);
+}
+
+/* Those among `voters` that one of them could lead to a decision; 0: none of them has a quorum. */
+static uint64_t find_led(const struct facts *facts, const struct work *work, uint64_t voters)
+{
+    uint64_t led = 0;
+
+    for (uint32_t leader = 0; leader < facts->n; leader++) {
+        const uint64_t followers = work->links[leader] & voters;
+        if ((voters & bit_u64(leader)) != 0 && count_bits(followers) >= quorum_size(facts->n))
+            led |= followers;
+    }
+    return led;
+}
+
+/* Of groups of one size, that around this node is preferred. */
+static uint64_t find_largest_group(const struct facts *facts, const struct work *work)
+{
+    uint64_t largest = facts->self < facts->n ? work->links[facts->self] : 0;
+
+    for (uint32_t leader = 0; leader < facts->n; leader++)
+        if (count_bits(work->links[leader]) > count_bits(largest))
+            largest = work->links[leader];
+    return largest;
+}
+
+/* The voters of a block that was just committed have worked, whatever else is known of them. That
+ * proves nothing of one that has fallen silent since. */
+static uint64_t find_proven(const struct facts *facts)
+{
+    uint64_t proven = 0;
+
+    for (uint32_t i = 0; i < facts->n && facts->committed_ms < facts->idle_ms; i++) {
+        const uint64_t silent_ms = facts->validators[i].heard_age_ms;
+        if (silent_ms < facts->silence_ms ||
+            silent_ms >= facts->committed_ms + facts->silence_ms / 2)
+            proven |= facts->last_voters & bit_u64(i);
+    }
+    return proven;
+}
+
+void work_judge(const struct facts *facts, struct work *ret_work)
+{
+    struct work work = {.heard = 0};
+
+    for (uint32_t i = 0; i < facts->n; i++) {
+        const struct validator_facts *it = &facts->validators[i];
+        if (i == facts->self || it->heard_age_ms < facts->silence_ms)
+            work.heard |= bit_u64(i);
+        else if (!it->is_relayed)
+            continue;
+        work.present |= bit_u64(i);
+        work.able |= is_able(facts, it) ? bit_u64(i) : 0;
+        work.steady |= is_steady(facts, it) ? bit_u64(i) : 0;
+    }
+    find_links(facts, &work);
+    work.counted = work.working = find_led(facts, &work, work.able);
+    if (work.working == 0) {
+        const uint64_t proven = find_proven(facts);
+        work.working = find_largest_group(facts, &work);
+        work.counted = count_bits(proven) >= quorum_size(facts->n) ? proven : work.working;
+    }
+    work.steady &= work.working;
+    for (uint32_t i = 0; i < facts->n; i++)
+        work.spare |= find_led(facts, &work, work.steady & ~bit_u64(i)) != 0 ? bit_u64(i) : 0;
+    *ret_work = work;
+}
