@@ -27,7 +27,7 @@ pure_sources = files(
   'fetch/block_fetch.c', 'fetch/history.c', 'fetch/inflow.c', 'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
   'ledger/anchor.c', 'ledger/backup_copy.c', 'ledger/backup_fate.c', 'ledger/prune_goal.c',
   'health/port_cause.c', 'health/port_survey.c', 'health/verdict_ports.c',
-  'health/verdict_links.c', 'health/work.c',
+  'health/verdict_links.c', 'health/work.c', 'health/progress.c',
   'health/db_cause.c', 'health/db_holder.c', 'health/disk_cause.c', 'health/verdict_services.c',
   'health/growth.c', 'health/reason_table.c', 'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_catch_up.c', 'health/verdict_validators.c',
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',

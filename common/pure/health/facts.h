@@ -29,6 +29,17 @@ enum duty {
     DUTY_CASTS_NO_VOTES = 8, /* blocks are decided without it, although it has them */
 };
 
+/* How well a validator's lines serve it, as it finds itself. All zero: it keeps up. */
+struct line_facts {
+    uint64_t awaits_long; /* the validators whose long packets are overdue, a bit each */
+    uint64_t loses_long;  /* of those, the ones for which that has gone on for long */
+    uint64_t bytes_per_s; /* at which it catches up; 0: not known */
+    uint64_t load_per_s;  /* the bytes by which the chain grows meanwhile */
+    uint64_t left_ms;     /* until it has caught up; 0: not known, or never */
+    uint64_t stalled_ms;  /* it is behind, and nothing has arrived for so long; 0: something has */
+    bool is_narrow;       /* blocks arrive, but too slowly for it to keep up */
+};
+
 struct validator_facts {
     const char *id;
     const char *host; /* where the others try to reach it */
@@ -47,6 +58,7 @@ struct validator_facts {
     bool is_ignored;  /* this node was asked to remove it, and takes no votes from it */
     bool is_double;   /* two machines speak with its key */
     bool is_copied;   /* it is this node, and its peers answer another machine with its key */
+    struct line_facts line;
     bool is_clock_known;
     int64_t clock_ahead_ms;              /* of this node's clock */
     struct port_state ports[PORT_KINDS]; /* as this node finds them */

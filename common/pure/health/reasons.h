@@ -33,10 +33,19 @@ struct detail_text detail_number(uint64_t number);
 /* verdict_catch_up.c: the node takes a certified state, or needs one. True: it cannot judge the
  * cluster, which is in a later epoch. */
 bool judge_catch_up(const struct facts *facts, struct verdict *verdict);
+/* True: the validator is behind and gets nothing, and the verdict says so. */
+bool say_stalled(const struct facts *facts, const struct validator_facts *it,
+                 struct verdict *verdict);
 
 /* verdict_links.c. judge_cuts returns the ends of the links that it has named, a bit each. */
 uint64_t judge_cuts(const struct facts *facts, const struct work *work, struct verdict *verdict);
 void judge_flapping(const struct facts *facts, struct verdict *verdict);
+void judge_long_packets(const struct facts *facts, const struct work *work,
+                        struct verdict *verdict);
+void judge_narrow_lines(const struct facts *facts, const struct work *work,
+                        struct verdict *verdict);
+/* " at 2.0 Mbit/s, with about 40 s left", or as much of that as is known. */
+struct detail_text detail_progress(const struct line_facts *line);
 
 /* verdict_ports.c. `heard` has a bit for each validator that is heard, this one included. */
 void judge_ports(const struct facts *facts, uint64_t heard, struct verdict *verdict);

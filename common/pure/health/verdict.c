@@ -184,6 +184,22 @@ static void judge_branch(const struct facts *facts, struct verdict *verdict)
         REASON_ADD(verdict, facts, .id = HEALTH_dead_branch);
 }
 
+/* For a validator, judge_validators says how it gets on. */
+static void say_behind(const struct facts *facts, struct verdict *verdict)
+{
+    const struct validator_facts *self = &facts->validators[facts->self];
+    const bool is_joining = facts->self >= facts->n && facts->state.step == STATE_STEP_NONE;
+    const bool has_rate = is_joining && self->line.bytes_per_s > 0;
+
+    REASON_ADD(
+        verdict, facts, .id = HEALTH_behind,
+        .detail = detail_printf("%" PRIu64 " of %" PRIu64, facts->height, facts->tip_height).text,
+        .extra = has_rate ? detail_printf(", fetching%s", detail_progress(&self->line).text).text
+                          : nullptr);
+    if (is_joining)
+        (void)say_stalled(facts, self, verdict);
+}
+
 static void judge_position(const struct facts *facts, struct verdict *verdict)
 {
     if (facts->is_loading && facts->stored_height > 0)
@@ -194,10 +210,7 @@ static void judge_position(const struct facts *facts, struct verdict *verdict)
     else if (facts->is_loading)
         REASON_ADD(verdict, facts, .id = HEALTH_starting);
     else if (facts->tip_height > facts->height + BEHIND_BLOCKS)
-        REASON_ADD(
-            verdict, facts, .id = HEALTH_behind,
-            .detail =
-                detail_printf("%" PRIu64 " of %" PRIu64, facts->height, facts->tip_height).text);
+        say_behind(facts, verdict);
 }
 
 /* At most f validators lie. If more of them differ, an honest one has another state. */

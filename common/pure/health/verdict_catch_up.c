@@ -3,8 +3,32 @@
 
 #include <inttypes.h>
 
+#include "common/pure/base/quantity.h"
+
 /* A state is certified again within a moment after the validators have changed. */
 constexpr unsigned SEEK_MS = 10000;
+
+bool say_stalled(const struct facts *facts, const struct validator_facts *it,
+                 struct verdict *verdict)
+{
+    if (it->line.stalled_ms > 0)
+        REASON_ADD(verdict, facts, .id = HEALTH_catch_up_stalled, .validator = it->id,
+                   .detail = duration_roughly(it->line.stalled_ms).text);
+    return it->line.stalled_ms > 0;
+}
+
+static void say_fetching(const struct facts *facts, struct verdict *verdict)
+{
+    const struct validator_facts *self = &facts->validators[facts->self];
+    const struct state_facts *state = &facts->state;
+
+    REASON_ADD(verdict, facts, .id = HEALTH_fetches_state,
+               .detail = detail_number(state->height).text,
+               .extra = detail_printf("%" PRIu32 " of %" PRIu32 " pieces%s", state->n_here,
+                                      state->n_pieces, detail_progress(&self->line).text)
+                            .text);
+    (void)say_stalled(facts, self, verdict);
+}
 
 static void say_seeking(const struct facts *facts, struct verdict *verdict)
 {
@@ -40,9 +64,7 @@ static void say_step(const struct facts *facts, struct verdict *verdict)
         say_seeking(facts, verdict);
         break;
     case STATE_STEP_FETCH:
-        REASON_ADD(
-            verdict, facts, .id = HEALTH_fetches_state, .detail = detail_number(state->height).text,
-            .extra = detail_printf("%" PRIu32 " of %" PRIu32, state->n_here, state->n_pieces).text);
+        say_fetching(facts, verdict);
         break;
     case STATE_STEP_INSTALL:
         REASON_ADD(verdict, facts, .id = HEALTH_installs_state,

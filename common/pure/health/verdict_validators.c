@@ -10,8 +10,11 @@ static void say_catching_up(const struct facts *facts, const struct validator_fa
                             struct verdict *verdict)
 {
     /* While this node takes a state, judge_catch_up has said so. */
-    if (it != &facts->validators[facts->self] || facts->state.step == STATE_STEP_NONE)
-        REASON_ADD(verdict, facts, .id = HEALTH_fetches_blocks, .validator = it->id);
+    if (it == &facts->validators[facts->self] && facts->state.step != STATE_STEP_NONE)
+        return;
+    if (!say_stalled(facts, it, verdict))
+        REASON_ADD(verdict, facts, .id = HEALTH_fetches_blocks, .validator = it->id,
+                   .detail = detail_progress(&it->line).text);
 }
 
 /* The validator itself names no fault. */
@@ -176,6 +179,8 @@ void judge_validators(const struct facts *facts, struct verdict *verdict)
     judge_flapping(facts, verdict);
     if (say_cut_off(facts, work.heard, verdict))
         return;
+    judge_long_packets(facts, &work, verdict);
+    judge_narrow_lines(facts, &work, verdict);
     const uint64_t settled = work.working | judge_cuts(facts, &work, verdict);
     for (uint32_t i = 0; i < facts->n; i++)
         if (!(settled & bit_u64(i)) && !facts->validators[i].is_double &&

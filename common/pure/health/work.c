@@ -47,7 +47,7 @@ static bool is_able(const struct facts *facts, const struct validator_facts *it)
 /* An overdue probe may hide that the validator has lost a link or its disk since the last one. */
 static bool is_steady(const struct facts *facts, const struct validator_facts *it)
 {
-    return !it->is_late && !it->is_double && it->n_flaps == 0 &&
+    return !it->is_late && !it->is_double && it->n_flaps == 0 && !it->line.is_narrow &&
            it->work_age_ms < facts->idle_ms - facts->idle_ms / IDLE_PERIODS;
 }
 
@@ -72,12 +72,12 @@ static void find_links(const struct facts *facts, struct work *work)
 }
 
 /* Those among `voters` that one of them could lead to a decision; 0: none of them has a quorum. */
-static uint64_t find_led(const struct facts *facts, const struct work *work, uint64_t voters)
+static uint64_t find_led(const struct facts *facts, const uint64_t *links, uint64_t voters)
 {
     uint64_t led = 0;
 
     for (uint32_t leader = 0; leader < facts->n; leader++) {
-        const uint64_t followers = work->links[leader] & voters;
+        const uint64_t followers = links[leader] & voters;
         if ((voters & bit_u64(leader)) != 0 && count_bits(followers) >= quorum_size(facts->n))
             led |= followers;
     }
@@ -110,6 +110,22 @@ static uint64_t find_proven(const struct facts *facts)
     return proven;
 }
 
+/* A link that may lose long packets does for small blocks, but maintenance must not rely on it. */
+static uint64_t find_spare(const struct facts *facts, const struct work *work)
+{
+    uint64_t sound_links[VALIDATORS_MAX], spare = 0;
+
+    for (uint32_t a = 0; a < facts->n; a++) {
+        sound_links[a] = work->links[a] & ~facts->validators[a].line.awaits_long;
+        for (uint32_t b = 0; b < facts->n; b++)
+            if ((facts->validators[b].line.awaits_long & bit_u64(a)) != 0)
+                sound_links[a] &= ~bit_u64(b);
+    }
+    for (uint32_t i = 0; i < facts->n; i++)
+        spare |= find_led(facts, sound_links, work->steady & ~bit_u64(i)) != 0 ? bit_u64(i) : 0;
+    return spare;
+}
+
 void work_judge(const struct facts *facts, struct work *ret_work)
 {
     struct work work = {.heard = 0};
@@ -125,14 +141,13 @@ void work_judge(const struct facts *facts, struct work *ret_work)
         work.steady |= is_steady(facts, it) ? bit_u64(i) : 0;
     }
     find_links(facts, &work);
-    work.counted = work.working = find_led(facts, &work, work.able);
+    work.counted = work.working = find_led(facts, work.links, work.able);
     if (work.working == 0) {
         const uint64_t proven = find_proven(facts);
         work.working = find_largest_group(facts, &work);
         work.counted = count_bits(proven) >= quorum_size(facts->n) ? proven : work.working;
     }
     work.steady &= work.working;
-    for (uint32_t i = 0; i < facts->n; i++)
-        work.spare |= find_led(facts, &work, work.steady & ~bit_u64(i)) != 0 ? bit_u64(i) : 0;
+    work.spare = find_spare(facts, &work);
     *ret_work = work;
 }

@@ -1303,6 +1303,30 @@ spec:
             description: *witnesses
             command: "apm2 consensus status  # on {{ $labels.node_id }}"
             runbook: a-signer-that-fails
+        - alert: Apm2LongPacketsLost
+          expr: |
+            apm2:reason{reason="long_packets_lost"}
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or apm2:node_down:alert)
+              unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="long_packets_lost"})
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: "long packets are lost between {{ $labels.node_id }} and another validator, while short ones arrive: check the MTU of the way"
+            description: *witnesses
+            command: "apm2 consensus status  # on a node that reports this"
+            runbook: lost-long-packets
+        - alert: Apm2LineTooNarrow
+          expr: |
+            apm2:reason{reason="line_too_narrow"}
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or apm2:node_down:alert)
+              unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="line_too_narrow"})
+          for: 30s # for the cause
+          labels: {severity: warning}
+          annotations:
+            summary: "the line to {{ $labels.node_id }} is too narrow for the cluster's load"
+            description: *witnesses
+            command: "apm2 consensus metrics  # on {{ $labels.node_id }}"
+            runbook: a-line-that-is-too-narrow
         - alert: Apm2PortBlocked
           expr: |
             apm2:reason{reason="port_blocked"}
@@ -1515,7 +1539,7 @@ spec:
         - alert: Apm2FetchesBlocks
           expr: |
             apm2:reason{reason="fetches_blocks"}
-            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2SeeksState|Apm2FetchesState|Apm2InstallsState"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2LongPacketsLost|Apm2LineTooNarrow|Apm2SeeksState|Apm2FetchesState|Apm2InstallsState"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
               unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="fetches_blocks"})
           for: 15m # the condition
           labels: {severity: warning}
@@ -1644,10 +1668,24 @@ spec:
             description: *witnesses
             command: "apm2 consensus why  # on {{ $labels.node_id }}"
             runbook: a-validator-that-does-not-work
+        - alert: Apm2CatchUpStalled
+          expr: |
+            apm2:reason{reason="catch_up_stalled"}
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2HearsNobody|Apm2ReachesNobody"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
+              unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="catch_up_stalled"})
+            unless on (cluster) ((ALERTS{alertname=~"Apm2LongPacketsLost|ConsensusQuorumLost"})
+              unless on (cluster, alertstate) apm2:reason:lasting{reason="catch_up_stalled"})
+          for: 60s # for the cause
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.node_id }} is behind and stands still: nothing that it lacks has arrived"
+            description: *witnesses
+            command: "apm2 sync status  # on {{ $labels.node_id }}"
+            runbook: a-node-that-is-behind
         - alert: Apm2NoQuorum
           expr: |
             apm2:reason{reason="no_quorum"}
-            unless on (cluster) ((ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
+            unless on (cluster) ((ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2LongPacketsLost|Apm2LineTooNarrow|Apm2CatchUpStalled|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="no_quorum"})
           for: 2m # the condition
           labels: {severity: warning}
@@ -1659,7 +1697,7 @@ spec:
         - alert: Apm2MoreValidatorsIdle
           expr: |
             apm2:reason{reason="more_validators_idle"}
-            unless on (cluster) ((ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
+            unless on (cluster) ((ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2LongPacketsLost|Apm2LineTooNarrow|Apm2CatchUpStalled|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="more_validators_idle"})
           for: 2m # the condition
           labels: {severity: warning}
@@ -1671,7 +1709,7 @@ spec:
         - alert: Apm2Behind
           expr: |
             apm2:reason{reason="behind"}
-            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers|Apm2FetchesBlocks|Apm2SeeksState|Apm2FetchesState|Apm2InstallsState"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2LongPacketsLost|Apm2LineTooNarrow|Apm2CatchUpStalled|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers|Apm2FetchesBlocks|Apm2SeeksState|Apm2FetchesState|Apm2InstallsState"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
               unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="behind"})
           for: 15m # the condition
           labels: {severity: warning}
@@ -1683,7 +1721,7 @@ spec:
         - alert: Apm2NothingDecided
           expr: |
             apm2:reason{reason="nothing_decided"}
-            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
+            unless on (cluster, node_id) ((ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2LongPacketsLost|Apm2LineTooNarrow|Apm2CatchUpStalled|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"} or apm2:node_down:alert)
               unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="nothing_decided"})
             unless on (cluster) ((ALERTS{alertname=~"ConsensusStalled|ConsensusQuorumLost|Apm2Paused|Apm2BlockLost"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="nothing_decided"})
@@ -1706,7 +1744,7 @@ spec:
         - alert: Apm2NoSpareValidator
           expr: |
             apm2:reason{reason="no_spare_validator"}
-            unless on (cluster) ((ALERTS{alertname=~"ConsensusNoReserve|ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
+            unless on (cluster) ((ALERTS{alertname=~"ConsensusNoReserve|ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2LongPacketsLost|Apm2LineTooNarrow|Apm2CatchUpStalled|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers"} or ALERTS{alertname=~"Apm2ServiceDown|Apm2CrashLoop", service="consensus"} or ALERTS{alertname=~"Apm2DiskFull", severity="critical"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="no_spare_validator"})
           for: 20m # the condition
           labels: {severity: warning}
@@ -1724,7 +1762,7 @@ spec:
               and on (cluster) ALERTS{alertname=~"ConsensusNoLeader|ConsensusNoLeaderPersists|ConsensusStalled|HighFinalizationLatency|HighProposalRejectionRate|Apm2GatewayFailing"}),
               "holds", "ConsensusNoLeader|ConsensusNoLeaderPersists|ConsensusStalled|HighFinalizationLatency|HighProposalRejectionRate|Apm2GatewayFailing", "", "")
             or label_replace(group by (cluster) (
-              last_over_time(ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers", alertstate="firing"}[40s])
+              last_over_time(ALERTS{alertname=~"ConsensusQuorumLost|Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2LongPacketsLost|Apm2LineTooNarrow|Apm2CatchUpStalled|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers", alertstate="firing"}[40s])
               and on (cluster) ALERTS{alertname=~"ConsensusNoReserve"}),
               "holds", "ConsensusNoReserve", "", "")
             or label_replace(group by (cluster) (
@@ -1772,7 +1810,7 @@ spec:
               and on (cluster, node_id) ALERTS{alertname=~"Apm2MergeLags"}),
               "holds", "Apm2MergeLags", "", "")
             or label_replace(group by (cluster, node_id) (
-              last_over_time(ALERTS{alertname=~"Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers|Apm2MergeLags", alertstate="firing"}[40s])
+              last_over_time(ALERTS{alertname=~"Apm2NodeDown|Apm2PostgresDown|Apm2DiskIsFull|Apm2DiskHangs|Apm2DiskReadOnly|Apm2DiskFails|Apm2DatabaseRefuses|Apm2DatabaseDenies|Apm2DatabaseConnections|Apm2DatabaseReadOnly|Apm2DatabaseFull|Apm2DatabaseStandby|Apm2DatabaseLock|Apm2DatabaseIo|Apm2DatabaseSilent|Apm2DatabaseForeign|Apm2DatabaseReplaced|Apm2DatabaseFails|Apm2SignerHangs|Apm2SignerDead|Apm2NoStateOffered|Apm2StateNotStored|Apm2BlocksPruned|Apm2RulesUnknown|Apm2ProgramTooOld|Apm2DeadBranch|Apm2LeftOut|Apm2Restored|Apm2OtherKeyRegistered|Apm2SignerSilent|Apm2Observes|Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced|Apm2NotHeard|Apm2ReachedButSilent|Apm2HearsFew|Apm2HearsNobody|Apm2ReachesNobody|Apm2LinkCut|Apm2Flapping|Apm2LongPacketsLost|Apm2LineTooNarrow|Apm2CatchUpStalled|Apm2NoDatabase|Apm2PeerCannotSign|Apm2SignsNothing|Apm2NeverVotes|Apm2AwaitsPeers|Apm2MergeLags", alertstate="firing"}[40s])
               and on (cluster, node_id) ALERTS{alertname=~"Apm2AnchorsStopped"}),
               "holds", "Apm2AnchorsStopped", "", "")
             or label_replace(group by (cluster, node_id) (

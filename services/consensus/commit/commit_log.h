@@ -100,6 +100,7 @@ struct commit_log {
     uint64_t bytes;            /* of what waits: proposals and bodies */
     struct executed_row *rows; /* COMMIT_LOG_MAX, oldest first */
     uint32_t n_rows, n_rows_sent;
+    uint64_t executed_bytes;  /* of all proposals and bodies since the start */
     uint64_t recorded_height; /* of the newest row that the database has confirmed */
     struct kept_rows kept;
 };

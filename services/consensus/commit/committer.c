@@ -209,6 +209,7 @@ static void note_executed(struct committer *committer, const struct executed *ex
     const struct commit_log *log = committer->log;
     struct metrics *metrics = committer->metrics;
 
+    committer->log->executed_bytes += log->running.entry.proposal_size + log->running.bytes;
     metric_observe(metrics, METRIC_execute, (double)log->running.spent_us / 1e6);
     /* An empty block only carries the time or a certificate, and would hide the payloads' sizes. */
     if (log->running.entry.n_bundles > 0) {

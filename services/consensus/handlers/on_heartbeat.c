@@ -7,6 +7,7 @@ void on_heartbeat(struct node *node, uint32_t from, const struct wire_heartbeat 
     struct input input = {.kind = INPUT_HEARTBEAT, .from = from, .heartbeat = *message};
 
     probe_received(&node->peers, from, message);
+    lines_tell_backlog(&node->status, from, message);
     if (from >= node->roster.members->n)
         seating_guest_heard(&node->epochs, from, message->epoch);
     else

@@ -71,11 +71,14 @@ static void take(struct node *node, const struct bus_message *frame)
     struct wire_message message;
     enum wire_verdict verdict = wire_decode(frame->body, &message);
 
-    if (verdict != WIRE_OK)
+    if (verdict != WIRE_OK) {
         peers_refuse(&node->peers, frame->from, LABEL_malformed, wire_verdict_text(verdict));
-    else if (is_taken(node, frame->from, message.id) &&
-             peers_may_be_checked(&node->peers, frame->from, message.id) &&
-             !handle(node, frame, &message))
+        return;
+    }
+    lines_saw_frame(&node->status, frame->from, message.id, frame->body.size);
+    if (is_taken(node, frame->from, message.id) &&
+        peers_may_be_checked(&node->peers, frame->from, message.id) &&
+        !handle(node, frame, &message))
         peers_refuse(&node->peers, frame->from, LABEL_malformed, wire_name(message.id));
 }
 

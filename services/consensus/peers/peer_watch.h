@@ -12,8 +12,10 @@
 
 #include "common/pure/base/ids.h"
 #include "common/pure/base/limits.h"
+#include "common/pure/health/progress.h"
 #include "common/pure/wire/wire.h"
 #include "services/consensus/peers/flaps.h"
+#include "services/consensus/peers/long_packets.h"
 
 /* A link counts as cut once this many probes in a row have not named its other end. */
 constexpr uint32_t DEAF_PROBES = 3;
@@ -54,6 +56,14 @@ struct watched_peer {
     uint64_t back_ms;    /* when it last said a lower number than before */
     uint64_t first_back_ms;
     uint32_t n_back; /* since then */
+
+    /* For status/lines.c. */
+    struct long_packets long_packets;
+    struct meter told_load;      /* the chain's growth while the peer is behind */
+    struct wire_backlog backlog; /* of this node, as the peer said at backlog_ms */
+    uint64_t backlog_ms;
+    struct line_facts line; /* as it said at reported_ms */
+    uint64_t reported_ms;
 
     /* When its ports were last planned (status/ports.c). */
     bool was_heard;

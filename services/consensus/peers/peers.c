@@ -50,6 +50,7 @@ void peers_renumber(struct peers *peers, const uint32_t was[VALIDATORS_MAX])
         peers->watch.peers[i] = was[i] == VALIDATORS_MAX ? (struct watched_peer){.heard_ms = now_ms}
                                                          : old->peers[was[i]];
         peers->watch.peers[i].hears = UINT64_MAX; /* it named others by their old numbers */
+        peers->watch.peers[i].line = (struct line_facts){};
         memset(peers->watch.peers[i].unheard, 0, sizeof(peers->watch.peers[i].unheard));
     }
     free(old);

@@ -146,6 +146,7 @@ void status_turn(struct status *status, uint64_t now_ms)
     storage_turn(status, now_ms);
     disk_use_turn(status, now_ms);
     ports_turn(status, now_ms);
+    lines_turn(status, now_ms);
 }
 
 static uint64_t age(uint64_t then_ms, uint64_t now_ms)
@@ -153,20 +154,18 @@ static uint64_t age(uint64_t then_ms, uint64_t now_ms)
     return then_ms == 0 ? AGE_NEVER : now_ms > then_ms ? now_ms - then_ms : 0;
 }
 
-/* Whether the validator has yet to execute a block that was committed `age_ms` ago. Until then it
- * cannot vote (VOTE 5, VOTE 8). */
-static bool lags(const struct status *status, uint32_t i, uint64_t age_ms)
+bool status_lags(const struct status *status, uint32_t validator, uint64_t age_ms)
 {
-    const uint64_t height = i == status->roster->self
+    const uint64_t height = validator == status->roster->self
                                 ? status->driver->view.executed_height
-                                : status->peers->watch.peers[i].executed_height;
+                                : status->peers->watch.peers[validator].executed_height;
 
-    return height < peers_due_height(status->peers, i, age_ms);
+    return height < peers_due_height(status->peers, validator, age_ms);
 }
 
-static bool is_behind(const struct status *status)
+bool status_is_behind(const struct status *status)
 {
-    return lags(status, status->roster->self, peers_idle_ms(status->peers)) ||
+    return status_lags(status, status->roster->self, peers_idle_ms(status->peers)) ||
            peers_tip_height(status->peers) > status->driver->view.executed_height + CHAIN_WINDOW;
 }
 
@@ -199,7 +198,7 @@ enum duty status_duty(const struct status *status)
         count_bits(peers_heard_set(status->peers)) < quorum_size(status->roster->members->n);
     if (!status->driver->view.is_admitted)
         return hears_few ? DUTY_HEARS_FEW : DUTY_STARTS;
-    if (is_behind(status))
+    if (status_is_behind(status))
         return DUTY_CATCHES_UP;
     if (!is_voting(status))
         return DUTY_CASTS_NO_VOTES;
@@ -228,8 +227,9 @@ static void describe_validator(const struct status *status, uint32_t i, uint64_t
         .deaf_to = watched_peer_deaf_to(peer),
         .n_flaps = flaps_count(&peer->flaps, now_ms),
         .is_relayed = peers_is_relayed(status->peers, i, now_ms),
-        .is_behind = lags(status, i, peers_idle_ms(status->peers)),
-        .is_late = lags(status, i, peers_silence_ms(status->peers)),
+        .is_behind = status_lags(status, i, peers_idle_ms(status->peers)),
+        .is_late = status_lags(status, i, peers_silence_ms(status->peers)),
+        .line = lines_describe(status, i, now_ms),
         .is_ignored = (status->ignored->now >> i & 1) != 0,
         .is_double = !is_self && peer_watch_is_double(&status->peers->watch, i, now_ms),
         .is_copied = is_self && echo_watch_is_copied(&status->peers->echoes,
@@ -488,7 +488,7 @@ void status_health(const struct status *status, struct health *health)
     const uint32_t n_heard = count_bits(peers_heard_set(status->peers));
     health_add(health, "peers", n_heard >= verdict.quorum || verdict.n_working < verdict.quorum,
                "hears %u of %u validators", n_heard, status->roster->members->n);
-    health_add(health, "caught_up", !is_behind(status), "height %llu of %llu",
+    health_add(health, "caught_up", !status_is_behind(status), "height %llu of %llu",
                (unsigned long long)height, (unsigned long long)tip);
     health_add(health, "signing", works, "%s",
                status->roster->self >= status->roster->members->n ? "it is no validator"

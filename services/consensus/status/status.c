@@ -255,6 +255,7 @@ enum apm_err query_status(const struct status *status, struct query_args *args,
     saved_add_json(status, body);
     verified_add_json(status, body);
     add_state_fetch(status, body);
+    json_object_set_new(body, "catch_up", lines_json(status));
     json_object_set_new(body, "loading", json_boolean(status->driver->phase == NODE_LOADING));
     if (status->driver->phase == NODE_LOADING)
         blank_unknown(body);

@@ -22,6 +22,7 @@
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/epochs/epochs.h"
 #include "services/consensus/mempool/mempool.h"
+#include "services/consensus/peers/chain_sizes.h"
 #include "services/consensus/peers/ignored.h"
 #include "services/consensus/peers/peers.h"
 #include "services/consensus/pruning/pruner.h"
@@ -73,6 +74,17 @@ struct disk_use {
     struct growth growth;
 };
 
+struct lines {
+    struct chain_sizes sizes;
+    struct progress progress;
+    struct line_facts own;
+    struct flaps lags; /* the times that this node fell behind while blocks were arriving */
+    uint64_t last_bytes_per_s;
+    uint64_t sampled_ms;
+    bool has_received;         /* a part of a large message, since the last sample */
+    bool was_behind, had_news; /* at the last sample */
+};
+
 struct status {
     /* Borrowed. */
     const struct service_env *env;
@@ -116,6 +128,7 @@ struct status {
         enum note_reason reason;
     } replaced; /* by the last timeout */
 
+    struct lines lines;
     struct disk_use disk;
     struct disk_watch disks[PLACES];
     uint64_t keys_missing_at_start;
@@ -138,6 +151,11 @@ void status_note_start(struct status *status, enum safety_start_reason reason);
 void status_turn(struct status *status, uint64_t now_ms);
 /* What this node says of itself in its heartbeats. */
 enum duty status_duty(const struct status *status);
+/* Whether the validator has yet to execute a block that was committed `age_ms` ago. Until then it
+ * cannot vote (VOTE 5, VOTE 8). */
+bool status_lags(const struct status *status, uint32_t validator, uint64_t age_ms);
+/* This node is too late to count as working. */
+bool status_is_behind(const struct status *status);
 enum seat status_seat(const struct status *status);
 void status_judge(const struct status *status, struct verdict *ret_verdict);
 /* Cheaper, for callers that need only `working`, `n_working` and `quorum` of the verdict. */
@@ -159,6 +177,19 @@ void notice_add(json_t *notices, const char *subject, const char *text, const ch
 
 void disk_use_turn(struct status *status, uint64_t now_ms);
 json_t *disk_use_json(const struct status *status);
+
+/* ---- lines.c: catching up, narrow lines and lost long packets ---- */
+
+void lines_turn(struct status *status, uint64_t now_ms);
+/* Each frame of a peer, also one that this node has no time for. */
+void lines_saw_frame(struct status *status, uint32_t from, enum wire_id id, size_t size);
+/* Only if the heartbeat shows that its sender is behind. */
+void lines_tell_backlog(struct status *status, uint32_t to, const struct wire_heartbeat *heartbeat);
+void lines_take_backlog(struct status *status, uint32_t from, const struct wire_backlog *backlog);
+void lines_take_report(struct status *status, uint32_t from, const struct wire_line_report *report);
+struct line_facts lines_describe(const struct status *status, uint32_t i, uint64_t now_ms);
+/* How this node catches up; null: it is not behind. */
+json_t *lines_json(const struct status *status);
 
 /* ---- ports.c ---- */
 

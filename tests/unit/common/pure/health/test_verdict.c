@@ -152,6 +152,35 @@ static void itself_flapping(void)
         facts.validators[i].n_flaps = 4;
 }
 
+static void fetching_slowly(void)
+{
+    catching_up();
+    facts.validators[2].line = (struct line_facts){.bytes_per_s = 250000, .left_ms = 40000};
+}
+
+static void standing_still(void)
+{
+    catching_up();
+    facts.validators[2].line.stalled_ms = 25000;
+}
+
+static void narrow(void)
+{
+    facts.validators[2].line =
+        (struct line_facts){.bytes_per_s = 62500, .load_per_s = 250000, .is_narrow = true};
+}
+
+static void awaiting_long_packets(void)
+{
+    facts.validators[3].line.awaits_long = 1 << 1;
+}
+
+static void sending_no_long_packets(void)
+{
+    for (uint32_t i = 0; i < 3; i++)
+        facts.validators[i].line.loses_long = 1 << 3;
+}
+
 static void clock_ahead(void)
 {
     facts.validators[2].clock_ahead_ms = 1400;
@@ -260,6 +289,23 @@ static const struct row {
     {"asks its peers", asking, LEVEL_DEGRADED, {LAST, "n3 has started"}, "why"},
     {"catches up", catching_up, LEVEL_DEGRADED, {LAST, "n3 lacks blocks"}, "sync status"},
     {"is behind", behind_without_saying_so, LEVEL_DEGRADED, {LAST, "n3 lacks blocks"}, "sync"},
+    {"rate",
+     fetching_slowly,
+     LEVEL_DEGRADED,
+     {LAST, "at 2.0 Mbit/s, with about 40 s left"},
+     "sync"},
+    {"stalled", standing_still, LEVEL_DEGRADED, {LAST, "n3 is behind and stands still"}, "sync"},
+    {"narrow",
+     narrow,
+     LEVEL_DEGRADED,
+     {"500 kbit/s arrive, and the chain grows by 2.0 Mbit/s"},
+     "# on n3"},
+    {"a late test", awaiting_long_packets, LEVEL_HEALTHY, {nullptr}, nullptr},
+    {"long packets",
+     sending_no_long_packets,
+     LEVEL_DEGRADED,
+     {"between n4 and n1, n2, n3"},
+     "ping"},
     {"refuses", refusing, LEVEL_DEGRADED, {LAST, "none of the last blocks"}, "journalctl"},
     {"cut", cut, LEVEL_DEGRADED, {"between n2 and n4 is cut in both directions"}, "# on n2"},
     {"cut one way", cut_one_way, LEVEL_DEGRADED, {"one direction: n4 does not hear n2"}, "# on n4"},
