@@ -12,22 +12,29 @@
 #include "common/pure/fetch/history.h"
 
 constexpr int LOOK_MS = 200;
-/* For an anchor or stamps. */
+/* For an anchor or stamps. This and the next time do not run while an answer may be arriving. */
 constexpr unsigned SHORT_PATIENCE_MS = 8000;
-/* For all blocks of a source together. Each byte earns a little of it back. */
+/* For all blocks of a source together. Each byte earns a little of it back, to pay for distance. */
 constexpr unsigned PATIENCE_MS = 30000;
-constexpr unsigned SLOWEST_BYTES_PER_MS = 16;
+constexpr unsigned EARNING_BYTES_PER_MS = 256;
+constexpr unsigned LAST_RESORT_BYTES_PER_MS = 16;
+/* A peer that has sent this much without answering is not answering. */
+constexpr unsigned ARRIVING_BYTES_MAX = 2 * FRAME_BYTES_MAX;
 
 struct history_answer {
     uint64_t first, size;
     struct buf bytes;
+    uint64_t arrived_bytes,
+        asked_bytes; /* the loop's own: from this peer, until now and until asked */
 };
 
 struct history_fetch {
     const struct prune_progress *progress;
     uint32_t n_faulty;
     int loop_fd, thread_fd;
-    _Atomic uint64_t peers;
+    _Atomic uint64_t peers, outpaced;
+    _Atomic uint64_t held_ms; /* for how long answers have been arriving, in all */
+    uint64_t looked_ms;       /* the loop's own */
 
     pthread_mutex_t lock; /* of the next four; an answer does not change until the next request */
     struct wire_history_request request;
@@ -36,6 +43,7 @@ struct history_fetch {
 
     /* The thread's own. */
     uint32_t source;
+    bool is_last_resort;
     uint64_t patience_ms;
     struct stamp_tally tally;
 };
@@ -79,9 +87,24 @@ int history_fetch_fd(const struct history_fetch *fetch)
     return fetch->loop_fd;
 }
 
-void history_fetch_set_peers(struct history_fetch *fetch, uint64_t peers)
+void history_fetch_watch(struct history_fetch *fetch, uint64_t peers, const struct inflow *inflow)
 {
+    uint64_t arriving = 0;
+
     fetch->peers = peers;
+    fetch->outpaced = inflow_left(inflow);
+    for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
+        struct history_answer *answer = &fetch->answers[i];
+        answer->arrived_bytes = inflow->peers[i].arrived_bytes;
+        if (answer->arrived_bytes < answer->asked_bytes + ARRIVING_BYTES_MAX)
+            arriving |= inflow->delivering & bit_u64(i);
+    }
+    MUST(pthread_mutex_lock(&fetch->lock) == 0);
+    arriving &= fetch->awaited & ~fetch->unsent;
+    MUST(pthread_mutex_unlock(&fetch->lock) == 0);
+    if (arriving != 0)
+        fetch->held_ms += min_u64(inflow->looked_ms - fetch->looked_ms, 2 * INFLOW_LOOK_MS);
+    fetch->looked_ms = inflow->looked_ms;
 }
 
 uint64_t history_fetch_take(struct history_fetch *fetch, struct wire_history_request *ret_request)
@@ -92,6 +115,8 @@ uint64_t history_fetch_take(struct history_fetch *fetch, struct wire_history_req
     fetch->unsent = 0;
     *ret_request = fetch->request;
     MUST(pthread_mutex_unlock(&fetch->lock) == 0);
+    for (uint32_t i = 0; i < VALIDATORS_MAX && to != 0; i++)
+        fetch->answers[i].asked_bytes = fetch->answers[i].arrived_bytes;
     return to;
 }
 
@@ -116,6 +141,19 @@ void history_fetch_hear(struct history_fetch *fetch, uint32_t from,
 
 /* ---- the thread ---- */
 
+/* A clock that stands still while an answer is arriving. */
+static uint64_t waited_ms(const struct history_fetch *fetch)
+{
+    const uint64_t held_ms = fetch->held_ms;
+
+    return clock_mono_ms() - held_ms;
+}
+
+static bool is_source_left(const struct history_fetch *fetch)
+{
+    return !fetch->is_last_resort && (fetch->outpaced & bit_u64(fetch->source)) != 0;
+}
+
 static void ask(struct history_fetch *fetch, uint64_t to, struct wire_history_request request)
 {
     MUST(pthread_mutex_lock(&fetch->lock) == 0);
@@ -138,7 +176,8 @@ static const struct history_answer *next_answer(struct history_fetch *fetch, uin
         if (unread != 0)
             return &fetch->answers[__builtin_ctzll(unread)];
         if ((awaited & fetch->peers) == 0 || fetch->progress->is_cancelled ||
-            clock_mono_ms() >= until_ms)
+            waited_ms(fetch) >= until_ms ||
+            (awaited == bit_u64(fetch->source) && is_source_left(fetch)))
             return nullptr;
         (void)poll(&(struct pollfd){.fd = fetch->thread_fd, .events = POLLIN}, 1, LOOK_MS);
         (void)eventfd_read(fetch->thread_fd, &(eventfd_t){0});
@@ -150,23 +189,26 @@ static const struct history_answer *ask_source(struct history_fetch *fetch,
                                                struct wire_history_request request,
                                                struct ledger_error *error)
 {
-    const uint64_t began_ms = clock_mono_ms();
+    const uint64_t began_ms = waited_ms(fetch);
 
     ask(fetch, UINT64_C(1) << fetch->source, request);
     const struct history_answer *answer =
         next_answer(fetch, began_ms + (request.kind == HISTORY_BLOCKS ? fetch->patience_ms
                                                                       : SHORT_PATIENCE_MS));
     if (answer == nullptr) {
-        (void)ledger_fail(error, APM_ERR_TIMED_OUT, "it does not answer in time");
+        (void)ledger_fail(error, APM_ERR_TIMED_OUT,
+                          is_source_left(fetch) ? "it is much slower than another peer"
+                                                : "it does not answer in time");
         return nullptr;
     }
     if (answer->first == 0) {
         (void)ledger_fail(error, APM_ERR_NOT_FOUND, "it lacks these blocks");
         return nullptr;
     }
-    const uint64_t took_ms = clock_mono_ms() - began_ms;
+    const uint64_t took_ms = max_u64(waited_ms(fetch), began_ms) - began_ms;
     const uint64_t left_ms = (fetch->patience_ms > took_ms ? fetch->patience_ms - took_ms : 0) +
-                             answer->bytes.size / SLOWEST_BYTES_PER_MS;
+                             answer->bytes.size / (fetch->is_last_resort ? LAST_RESORT_BYTES_PER_MS
+                                                                         : EARNING_BYTES_PER_MS);
     fetch->patience_ms = left_ms < PATIENCE_MS ? left_ms : PATIENCE_MS;
     return answer;
 }
@@ -174,7 +216,7 @@ static const struct history_answer *ask_source(struct history_fetch *fetch,
 static enum apm_err confirm_stamps(struct history_fetch *fetch, struct ledger_error *error)
 {
     struct stamp_tally *tally = &fetch->tally;
-    const uint64_t until_ms = clock_mono_ms() + SHORT_PATIENCE_MS;
+    const uint64_t until_ms = waited_ms(fetch) + SHORT_PATIENCE_MS;
 
     ask(fetch, ~(UINT64_C(1) << fetch->source),
         (struct wire_history_request){0, HISTORY_STAMPS, tally->first, tally->first + tally->n - 1,
@@ -248,9 +290,11 @@ static enum apm_err read_page(void *context, uint64_t first, uint64_t last, stru
     return confirm_stamps(fetch, error);
 }
 
-struct history_source history_fetch_from(struct history_fetch *fetch, uint32_t peer)
+struct history_source history_fetch_from(struct history_fetch *fetch, uint32_t peer,
+                                         bool is_last_resort)
 {
     fetch->source = peer;
+    fetch->is_last_resort = is_last_resort;
     fetch->patience_ms = PATIENCE_MS;
     return (struct history_source){fetch, begin, read_page};
 }

@@ -11,6 +11,7 @@
 
 #include "common/platform/ledger/refill/history_source.h"
 #include "common/platform/ledger/prune/ledger_prune.h"
+#include "common/pure/fetch/inflow.h"
 
 struct history_fetch;
 
@@ -21,15 +22,17 @@ void history_fetch_destroy(struct history_fetch **fetch);
 
 /* ---- for the thread ---- */
 
-/* One source at a time. Its failures include TIMED_OUT. */
-struct history_source history_fetch_from(struct history_fetch *fetch, uint32_t peer);
+/* One source at a time. It fails with TIMED_OUT if it does not answer, and unless it is the last
+ * resort, also if it is much slower than another peer. */
+struct history_source history_fetch_from(struct history_fetch *fetch, uint32_t peer,
+                                         bool is_last_resort);
 
 /* ---- for the loop ---- */
 
 /* Readable when there is a request to take. */
 int history_fetch_fd(const struct history_fetch *fetch);
-/* The peers that are heard and know these messages, a bit each. Nobody waits for the others. */
-void history_fetch_set_peers(struct history_fetch *fetch, uint64_t peers);
+/* In every turn. `peers` are heard and know these messages. Nobody waits for the others. */
+void history_fetch_watch(struct history_fetch *fetch, uint64_t peers, const struct inflow *inflow);
 /* Returns the peers to which the request is to be sent; 0 if there is none. */
 uint64_t history_fetch_take(struct history_fetch *fetch, struct wire_history_request *ret_request);
 void history_fetch_hear(struct history_fetch *fetch, uint32_t from,

@@ -49,7 +49,27 @@ static enum apm_err try_source(struct prune_job *job, struct ledger_refill *refi
     return APM_ERR_NOT_FOUND;
 }
 
-/* The peers take turns, so that a slow one does not set the pace. */
+/* The peers take turns, so that a slow one does not set the pace. Those that ran out of time stay
+ * in *to_try. */
+static enum apm_err try_peers(struct prune_job *job, struct ledger_refill *refill, uint64_t *to_try,
+                              bool is_last_resort)
+{
+    enum apm_err err = APM_ERR_NOT_FOUND;
+
+    for (uint32_t i = 0;
+         i < VALIDATORS_MAX && err == APM_ERR_NOT_FOUND && ledger_refill_is_needed(refill); i++) {
+        job->peer = (job->peer + 1) % VALIDATORS_MAX;
+        if ((*to_try & bit_u64(job->peer)) == 0)
+            continue;
+        const struct history_source peer =
+            history_fetch_from(job->fetch, job->peer, is_last_resort);
+        err = try_source(job, refill, &peer, job->peer);
+        if (job->error.err != APM_ERR_TIMED_OUT)
+            *to_try &= ~bit_u64(job->peer);
+    }
+    return err;
+}
+
 static enum apm_err refill_some(struct prune_job *job, const struct ledger_prune *plan)
 {
     struct ledger_refill refill = {.plan = plan, .rule = &job->rule, .raised = &job->raised};
@@ -63,13 +83,11 @@ static enum apm_err refill_some(struct prune_job *job, const struct ledger_prune
         err = try_source(job, &refill, &archive, VALIDATORS_MAX);
         history_files_close(&archive);
     }
-    for (uint32_t i = 0;
-         i < VALIDATORS_MAX && err == APM_ERR_NOT_FOUND && ledger_refill_is_needed(&refill); i++) {
-        job->peer = (job->peer + 1) % VALIDATORS_MAX;
-        const struct history_source peer = history_fetch_from(job->fetch, job->peer);
-        if ((job->peers >> job->peer & 1) != 0)
-            err = try_source(job, &refill, &peer, job->peer);
-    }
+    uint64_t to_try = job->peers;
+    if (err == APM_ERR_NOT_FOUND)
+        err = try_peers(job, &refill, &to_try, false);
+    if (err == APM_ERR_NOT_FOUND)
+        err = try_peers(job, &refill, &to_try, true);
     job->n_refilled = refill.n_stored + refill.n_archived;
     return err;
 }

@@ -165,7 +165,7 @@ static enum apm_err begin_attempt(struct pruner *pruner, struct ledger_error *er
     job->peer = pruner->refill.peer;
     job->fetch = history_fetch_new(&job->progress, faulty_max(pruner->roster->members->n));
     if (job->fetch != nullptr)
-        history_fetch_set_peers(job->fetch, job->peers);
+        history_fetch_watch(job->fetch, job->peers, line_inflow(pruner->peers));
     if (!pruner_start_job(pruner, job, PASS_REFILLING))
         return ledger_fail(error, APM_ERR_NO_DESCRIPTORS, "%s",
                            apm_err_text(APM_ERR_NO_DESCRIPTORS));
@@ -197,7 +197,7 @@ void refill_turn(struct pruner *pruner, uint64_t now_ms)
     struct ledger_error error;
 
     if (pruner->stage == PASS_REFILLING) {
-        history_fetch_set_peers(pruner->job->fetch, able_peers(pruner));
+        history_fetch_watch(pruner->job->fetch, able_peers(pruner), line_inflow(pruner->peers));
         if (blocking_call_is_done(pruner->call))
             end_attempt(pruner, now_ms);
     } else if (now_ms >= refill_deadline(pruner)) {
