@@ -65,7 +65,7 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct de
     mempool_shares_init(&pool->actors, live_max, seed);
     mempool_shares_init(&pool->tenants, live_max, seed);
     pool->debts = debts;
-    pool->n_held_back = mem_new(live_max, sizeof(*pool->n_held_back));
+    pool->held_back = mem_new(live_max, sizeof(*pool->held_back));
     pool->turns.of_keys = mem_new(live_max, sizeof(*pool->turns.of_keys));
     pool->turns.of_tenants = mem_new(live_max, sizeof(*pool->turns.of_tenants));
     pool->turns.queue.requests = mem_new(live_max, sizeof(struct fair_request));
@@ -104,7 +104,7 @@ void mempool_destroy(struct mempool **pool)
     free(it->index.config.links);
     free(it->last_id);
     free(it->listed);
-    free(it->n_held_back);
+    free(it->held_back);
     free(it->turns.of_keys);
     free(it->turns.of_tenants);
     free(it->turns.queue.requests);
@@ -210,7 +210,7 @@ void mempool_note_holder(struct mempool *pool, const struct hash *id, uint32_t v
     if (slot == SLOT_NONE)
         return;
     struct mempool_entry *entry = &pool->entries[slot];
-    pool->may_release |= entry->is_spreading && (entry->holders & bit_u64(validator)) == 0;
+    pool->may_release |= entry->is_held_back && (entry->holders & bit_u64(validator)) == 0;
     entry->holders |= bit_u64(validator);
 }
 

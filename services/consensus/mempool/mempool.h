@@ -129,8 +129,9 @@ uint64_t mempool_holders(const struct mempool *pool, const struct hash *id);
 void mempool_note_holder(struct mempool *pool, const struct hash *id, uint32_t validator);
 
 /* A bundle that is spreading is *held back*: it is neither picked nor pending. So are the later
- * bundles of its key, except renewals. This frees those that `n_needed` of `validators` hold. It
- * visits all bundles, but only after something has happened to one that is held back. */
+ * bundles of its key, except renewals and those that somebody holds without it. This frees those
+ * that `n_needed` of `validators` hold. It visits all bundles, but only after something has
+ * happened to one that is held back. */
 void mempool_release(struct mempool *pool, uint64_t validators, uint32_t n_needed, uint64_t now_ms);
 
 /* Validators to which this node has sent the body. */

@@ -100,8 +100,8 @@ void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempoo
     entry->received_ms = entry->ready_ms = item->received_ms;
     entry->is_spreading = item->is_spreading;
     pool->may_release |= item->is_spreading;
-    mempool_entry_hold_back(pool, entry);
     entry->holders = 0;
+    mempool_entry_hold_back(pool, entry);
     entry->sent = entry->repeated = 0;
     entry->n_offers = 0;
     entry->resent_ms = 0;
@@ -125,7 +125,7 @@ void mempool_entry_empty(struct mempool *pool, uint32_t slot)
         pool->first_unsent = mempool_next_live(pool, slot);
     ring_remove(pool->order, &pool->live, slot);
     ring_remove(pool->wheel_links, wheel_bucket(pool, entry->expiry_height), slot);
-    pool->n_held_back[entry->actor] -= entry->is_held_back;
+    pool->held_back[entry->actor].n -= entry->is_held_back;
     pool->may_release |= entry->is_held_back;
     entry->is_spreading = entry->is_held_back = false;
     mempool_shares_give(&pool->origins, entry->origin, entry->body->size);

@@ -103,7 +103,10 @@ struct mempool {
     struct mempool_share offered; /* what has been offered at least once */
     const struct debts *debts;
     struct mempool_turns turns;
-    uint32_t *n_held_back; /* by the slot in `actors` */
+    struct held_back {
+        uint32_t n;
+        uint64_t holders; /* of all those among them that are spreading */
+    } *held_back;         /* by the slot in `actors` */
     bool may_release;
     uint32_t n_blocks;
     struct mempool_block blocks[MEMPOOL_BLOCKS_MAX];

@@ -255,6 +255,21 @@ START_TEST(a_large_bundle_and_its_key_wait_for_a_quorum_of_holders)
 }
 END_TEST
 
+START_TEST(a_bundle_that_has_overtaken_the_large_one_somewhere_does_not_wait)
+{
+    const struct hash large = id_of(1), later = id_of(2);
+
+    add_behind_a_large_one();
+    mempool_note_holder(pool, &large, 1);
+    mempool_note_holder(pool, &later, 1);
+    mempool_release(pool, 0xe, 2, 5000);
+    expect_pick("", &plenty, "3 4");
+    mempool_note_holder(pool, &later, 2);
+    mempool_release(pool, 0xe, 2, 6000);
+    expect_pick("", &plenty, "2 3 4");
+}
+END_TEST
+
 START_TEST(a_key_goes_on_when_its_large_bundle_is_gone)
 {
     add_behind_a_large_one();
@@ -278,5 +293,6 @@ UNIT_MAIN("mempool_block", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, wanted_bundles_pass_the_limits_until_let_go);
     tcase_add_test(tc, only_so_many_blocks);
     tcase_add_test(tc, a_large_bundle_and_its_key_wait_for_a_quorum_of_holders);
+    tcase_add_test(tc, a_bundle_that_has_overtaken_the_large_one_somewhere_does_not_wait);
     tcase_add_test(tc, a_key_goes_on_when_its_large_bundle_is_gone);
 })
