@@ -147,6 +147,8 @@ static void act_need_block(struct node *node, const struct action *action)
     struct wire_block_request request = {.block = action->need.block};
     uint32_t from = place_of(action->need.from);
 
+    if (node->sync.fetch.is_active && line_is_far_behind(&node->peers))
+        return;
     if (from < VALIDATORS_MAX && from != node->roster.self) {
         peers_send(&node->peers, from, WIRE_block_request, &request);
         return;

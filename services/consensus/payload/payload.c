@@ -172,7 +172,8 @@ static void ask(struct payloads *payloads, uint32_t to, const struct hash *ids, 
     struct wire_bundle_request request = {.ids = span_of(ids, n * sizeof(*ids))};
     struct span frame = peers_encode(payloads->peers, WIRE_bundle_request, &request);
 
-    (void)bus_send(payloads->peers->bus, to, frame); /* asked again if it is lost */
+    if (!line_is_far_behind(payloads->peers))
+        (void)bus_send(payloads->peers->bus, to, frame); /* asked again if it is lost */
 }
 
 /* The body is neither here nor being checked. */

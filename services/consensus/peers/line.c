@@ -9,6 +9,10 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"
 
+constexpr unsigned FAR_BLOCKS = 2 * CHAIN_WINDOW;
+/* What a peer has said of its height may be this old. */
+constexpr unsigned REPORT_AGE_MS = 2000;
+
 const struct inflow *line_inflow(struct peers *peers)
 {
     bus_inflow_look(peers->bus, &peers->inflow, peers->roster->members->n, clock_mono_ms(),
@@ -33,6 +37,22 @@ void line_tell_held(struct peers *peers, uint64_t to, const struct hash *bundle)
 
     for (to &= line_knowers(peers); to != 0; to &= to - 1)
         peers_send_frame(peers, (uint32_t)__builtin_ctzll(to), frame);
+}
+
+bool line_is_far_behind(const struct peers *peers)
+{
+    return peers_tip_height(peers) > peers->driver->view.committed.height + FAR_BLOCKS;
+}
+
+uint64_t line_far_behind_set(const struct peers *peers)
+{
+    const uint64_t due = tip_history_at(&peers->tips, REPORT_AGE_MS, clock_mono_ms());
+    uint64_t behind = 0;
+
+    for (uint32_t i = 0; i < peers->roster->members->n; i++)
+        if (peers->driver->view.peers[i].committed_height + FAR_BLOCKS < due)
+            behind |= bit_u64(i);
+    return behind & peers_heard_set(peers);
 }
 
 bool line_is_bringing(struct peers *peers, const struct hash *bundle)

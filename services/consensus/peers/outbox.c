@@ -182,7 +182,7 @@ static bool send_bodies(struct outbox *outbox)
     bool has_sent = false;
 
     for (; (peers = pick_peers(outbox, &next)) != 0; has_sent = true) {
-        struct batch batch = gather(outbox, peers, next);
+        struct batch batch = gather(outbox, peers & ~line_far_behind_set(outbox->peers), next);
         /* A peer that does not take it now is not connected, and gets an offer later. */
         if (batch.message.bundles.n > 0)
             (void)peers_send_bulk(outbox->peers, batch.peers, WIRE_bundles, &batch.message);

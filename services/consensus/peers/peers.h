@@ -132,6 +132,11 @@ void peers_count_missed(struct peers *peers, uint32_t voter);
 void line_turn(struct peers *peers, uint64_t now_ms);
 /* Measured just now, for a decision to wait or to ask again. */
 const struct inflow *line_inflow(struct peers *peers);
+/* A node that is far behind gets the newest blocks with their bundles as ranges. If they came one
+ * by one too, they would cross its line twice. The first is about this node, the second about
+ * others. */
+bool line_is_far_behind(const struct peers *peers);
+uint64_t line_far_behind_set(const struct peers *peers);
 /* The other validators whose programs know line_test and bundle_held. */
 uint64_t line_knowers(const struct peers *peers);
 /* Tells those of `to` that know the message that this node holds the large bundle. */
