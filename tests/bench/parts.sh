@@ -85,3 +85,20 @@ distance() {
     "$root/tests/bench/draw" distance <"$dir/rows" >"$picture"
     echo "$picture"
 }
+
+lines() {
+    local phase delay_ms
+    ((EUID == 0)) || refuse "--lines needs root: each node gets a network of its own"
+    "$root/scripts/packages" bench
+    for phase in "${phases[@]}"; do
+        has_cell ours "$phase" || continue
+        delay_ms=0
+        ! is_one_of "$phase" leases leader || delay_ms=50
+        WAN_BUILD=$build APM2_E2E_NET=$net PYTHONPATH=$root/services/libapm2/python \
+            APM2_LIBRARY=$build/services/libapm2/libapm2.so.0 \
+            "$root/tests/e2e/wan" 1gbit "$delay_ms" -- at_n1 python3 -B \
+            "$root/tests/bench/lines.py" "$dir/c" "$net" "$phase" "$seconds" ||
+            n_failures=$((n_failures + 1))
+        rm -rf "$dir/c"
+    done
+}
