@@ -210,6 +210,30 @@ START_TEST(a_short_gap_is_left_to_consensus)
 }
 END_TEST
 
+START_TEST(nothing_is_fetched_until_consensus_wants_it)
+{
+    tick();
+    reply(0, true);
+    now_ms = catch_up_deadline_ms(&run);
+    tick();
+    ck_assert_uint_eq(count(DO_REQUEST), 0);
+    reply(0, false);
+    tick();
+    ck_assert_uint_gt(count(DO_REQUEST), 0);
+}
+END_TEST
+
+START_TEST(consensus_waits_only_for_ranges_that_are_arriving)
+{
+    const struct inflow arriving = {.sending = 2, .delivering = 2}, outpaced = {.sending = 2};
+
+    ck_assert(!catch_up_is_receiving(&run, &arriving));
+    (void)begin();
+    ck_assert(catch_up_is_receiving(&run, &arriving));
+    ck_assert(!catch_up_is_receiving(&run, &outpaced));
+}
+END_TEST
+
 START_TEST(ranges_are_offered_in_order)
 {
     const struct actions asked = begin();
@@ -497,6 +521,8 @@ END_TEST
 UNIT_MAIN("catch_up", setup, nullptr, {
     tcase_add_test(tc, a_short_gap_is_left_to_consensus);
     tcase_add_loop_test(tc, a_chain_at_rest_is_asked_about_on_the_beat, 0, N_ELEMENTS(rest_rows));
+    tcase_add_test(tc, nothing_is_fetched_until_consensus_wants_it);
+    tcase_add_test(tc, consensus_waits_only_for_ranges_that_are_arriving);
     tcase_add_test(tc, ranges_are_offered_in_order);
     tcase_add_test(tc, a_request_that_cannot_leave_goes_to_another_at_once);
     tcase_add_test(tc, who_sends_what_does_not_link_is_struck);
