@@ -4,6 +4,7 @@
 #include "common/pure/governance/rules.h"
 #include "tests/whole/etcd/gateways.h"
 #include "tests/whole/net/net.h"
+#include "tests/e2e/honest.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/disk.h"
 #include "tests/whole/workloads/lab.h"
@@ -19,6 +20,7 @@ static void add_user(struct genesis *plan, struct user *user, struct host *host)
 
     chance_use("host %s", host->name);
     user->host = host;
+    host->variable = host->value = HONEST_VARIABLE; /* the library shares code with the nodes */
     visit(host);
     MUST(key_new(KEY_PATH, nullptr, &user->key, nullptr) == APM_OK);
     visit(nullptr);
