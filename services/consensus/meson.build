@@ -108,7 +108,7 @@ consensus_parts = files(
   'clients/reply_batches.c',
   'clients/admission.c',
   'clients/denials.c', 'clients/recheck.c',
-  'clients/clients.c', 'clients/outcome_leases.c', 'clients/overload.c', 'clients/past_line.c',
+  'clients/clients.c', 'clients/outcome_leases.c', 'clients/line_test.c', 'clients/overload.c', 'clients/past_line.c',
   'clients/roll_call.c', 'clients/awaited.c',
   'clients/past_outcome.c', 'clients/quorum_guard.c', 'clients/recent_outcome.c', 'clients/replies.c',
   'clients/root_change.c', 'clients/waiters.c',

@@ -23,7 +23,7 @@ whole_sources = files(
   'workloads/prying.c',
   'workloads/member.c', 'workloads/neighbour.c', 'checkers/expected.c', 'checkers/turns.c',
   'workloads/authors.c', 'workloads/reports.c', 'workloads/observed.c', 'workloads/trials.c',
-  'workloads/joining.c', 'workloads/shared_lock.c',
+  'workloads/joining.c', 'workloads/shared_lock.c', 'workloads/transfers.c',
   'checkers/audits.c', 'checkers/feeds.c', 'checkers/values.c',
   'checkers/answers.c', 'checkers/history.c', 'checkers/nodes.c', 'checkers/retention.c',
   'checkers/situations.c', 'checkers/traffic.c',

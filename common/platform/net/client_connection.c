@@ -274,7 +274,16 @@ bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_
     return true;
 }
 
-bool client_connection_is_receiving(const struct client_connection *client)
+struct arrival client_connection_arrival(const struct client_connection *client)
 {
-    return zmq_hooks_is_receiving(client->last_fd);
+    return zmq_hooks_arrival(client->last_fd);
+}
+
+uint64_t client_connection_delivered_bytes(const struct client_connection *client)
+{
+    struct traffic traffic;
+
+    return client->last_fd > 0 && connection_traffic_of(client->last_fd, &traffic)
+               ? traffic.delivered_bytes
+               : 0;
 }

@@ -8,6 +8,7 @@
 #ifndef APM2_CLIENT_CONNECTION_H
 #define APM2_CLIENT_CONNECTION_H
 
+#include "common/platform/net/arrival.h"
 #include "common/platform/net/client_listener.h"
 
 struct client_connection;
@@ -61,7 +62,8 @@ struct connection_status {
 struct connection_status client_connection_status(struct client_connection *client);
 /* Notices a lost connection without sending. It takes a system call. */
 void client_connection_check(struct client_connection *client);
-/* Is a frame arriving slowly, as a large one does over a narrow link? */
-bool client_connection_is_receiving(const struct client_connection *client);
+struct arrival client_connection_arrival(const struct client_connection *client);
+/* What the other end has acknowledged since it was connected. It takes a system call. */
+uint64_t client_connection_delivered_bytes(const struct client_connection *client);
 
 #endif

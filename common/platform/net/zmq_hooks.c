@@ -184,8 +184,7 @@ struct stream {
     ino_t inode;   /* tells a new connection from the last one with this descriptor */
     bool is_local; /* not filtered; the probe's connection does not count as local */
     struct zmtp_filter filter;
-    uint64_t frame_began_ms;             /* of a frame that one read did not complete */
-    _Atomic uint64_t receiving_until_ms; /* any thread may read it */
+    _Atomic uint64_t received_bytes, lacking_bytes; /* any thread may read them */
 };
 
 /* By descriptor. Each is used by the one thread of libzmq that reads the connection. */
@@ -199,28 +198,11 @@ static bool is_local(int fd)
     return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX;
 }
 
-/* A frame that takes longer than this to arrive is slow. */
-constexpr unsigned SLOW_FRAME_MS = 10;
-/* The longest pause within it, which covers a lost packet. */
-constexpr unsigned FRAME_PAUSE_MS = 1000;
-/* From its last byte until its receiver has it. */
-constexpr unsigned FRAME_DELIVERY_MS = 100;
-
-/* `n_read` bytes have come, and a frame lacked `n_lacked` before. */
-static void note_pace(struct stream *stream, uint64_t n_lacked, size_t n_read)
+struct arrival zmq_hooks_arrival(int fd)
 {
-    const uint64_t now_ms = clock_mono_ms();
-
-    if (n_lacked > 0 && now_ms >= stream->frame_began_ms + SLOW_FRAME_MS)
-        stream->receiving_until_ms =
-            now_ms + (n_read < n_lacked ? FRAME_PAUSE_MS : FRAME_DELIVERY_MS);
-    if (n_read >= n_lacked)
-        stream->frame_began_ms = now_ms;
-}
-
-bool zmq_hooks_is_receiving(int fd)
-{
-    return fd > 0 && fd < DESCRIPTORS_MAX && clock_mono_ms() < streams[fd].receiving_until_ms;
+    if (fd <= 0 || fd >= DESCRIPTORS_MAX)
+        return (struct arrival){0, 0};
+    return (struct arrival){streams[fd].received_bytes, streams[fd].lacking_bytes};
 }
 
 static bool allows(int fd, struct span bytes)
@@ -231,19 +213,20 @@ static bool allows(int fd, struct span bytes)
         return false;
     struct stream *stream = &streams[fd];
     if (stream->inode != status.st_ino) {
-        /* Assigning the whole struct would not write its atomic member atomically. */
+        /* Assigning the whole struct would not write its atomic members atomically. */
         stream->inode = status.st_ino;
         stream->is_local = probed_hooks == nullptr && is_local(fd);
         stream->filter = (struct zmtp_filter){0};
-        stream->frame_began_ms = 0;
-        stream->receiving_until_ms = 0;
+        stream->received_bytes = stream->lacking_bytes = 0;
     }
     note_call(HOOK_RECV);
     if (stream->is_local)
         return true;
     count_read(bytes.size);
-    note_pace(stream, stream->filter.body_bytes, bytes.size);
-    return zmtp_filter_allows(&stream->filter, bytes);
+    const bool is_allowed = zmtp_filter_allows(&stream->filter, bytes);
+    stream->received_bytes += bytes.size;
+    stream->lacking_bytes = stream->filter.body_bytes;
+    return is_allowed;
 }
 
 static ssize_t filtered_recv(int fd, void *bytes, size_t size, int flags)

@@ -10,6 +10,7 @@
 #ifndef APM2_ZMQ_HOOKS_H
 #define APM2_ZMQ_HOOKS_H
 
+#include "common/platform/net/arrival.h"
 #include <stdint.h>
 
 #include "common/platform/os/explain.h"
@@ -39,7 +40,7 @@ int zmq_hooks_open_alarm(void);
 uint64_t zmq_hooks_n_alarms(void);
 /* From the network, by all our contexts. */
 uint64_t zmq_hooks_read_bytes(void);
-/* Is a message arriving slowly on this connection? libzmq shows only whole messages. */
-bool zmq_hooks_is_receiving(int fd);
+/* What has come over this connection. libzmq shows only whole messages. */
+struct arrival zmq_hooks_arrival(int fd);
 
 #endif

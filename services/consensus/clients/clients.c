@@ -340,14 +340,26 @@ bool clients_submit_batch(struct clients *clients, const struct client_ref *from
     return n > 0;
 }
 
+static bool is_large_and_near(const struct clients *clients, const struct hash *id)
+{
+    struct mempool_item item;
+
+    if (mempool_look(clients->mempool, id, &item))
+        return item.body->size >= SPREAD_BYTES_MIN;
+    return line_is_bringing(clients->outbox->peers, id);
+}
+
 void clients_await(struct clients *clients, const struct client_ref *from,
                    const struct wire_await_outcome *message)
 {
     struct client_ref client = *from;
 
     client.request = message->request;
-    if (clients_is_admitted(clients, from))
-        awaited_add(clients->awaited, &message->bundle, &client);
+    if (!clients_is_admitted(clients, from))
+        return;
+    awaited_add(clients->awaited, &message->bundle, &client);
+    if (is_large_and_near(clients, &message->bundle))
+        clients_reply(clients, &client, &message->bundle, APM_OK, "");
 }
 
 enum outcome clients_judge(const struct clients *clients, const struct wire_bundle_body *body)

@@ -50,6 +50,10 @@ struct clients {
     struct denials denials;
     uint64_t refusals_paid_us[4096]; /* by delegate (admission.c) */
     uint64_t all_refusals_paid_us;   /* the latest of them */
+    struct {
+        uint64_t next_ms[1024]; /* by connection (line_test.c) */
+        uint64_t paid_ms;
+    } line_tests;
     struct hash forced; /* the change that the operator exempts from the quorum guard */
     uint64_t forced_until_ms;
     struct root_change *root_change; /* waits for its pieces or the signer; may be nullptr */
@@ -88,7 +92,8 @@ void clients_submit(struct clients *clients, const struct client_ref *from,
 /* The same for all bundles of a batch. False, and none is taken: it is no good batch. */
 bool clients_submit_batch(struct clients *clients, const struct client_ref *from,
                           const struct key *origin, const struct wire_batch *batch);
-/* Only an admitted connection is served. */
+/* Only an admitted connection is served. It gets an acceptance if a large bundle is here or is
+ * arriving, so that the client sends no further copy. */
 void clients_await(struct clients *clients, const struct client_ref *from,
                    const struct wire_await_outcome *message);
 void clients_take(struct clients *clients, const struct verify_job *job, uint64_t working);
@@ -142,6 +147,10 @@ void clients_send(struct clients *clients, const struct client_ref *client, stru
 /* Sends what has been collected for clients that read batches. Each turn ends with it. */
 void clients_flush(struct clients *clients);
 bool clients_owe_flush(const struct clients *clients);
+
+/* line_test.c: answers with padding. Only an admitted connection gets any. */
+void clients_test_line(struct clients *clients, const struct client_ref *from,
+                       const struct wire_line_test *test);
 
 /* overload.c: why a bundle of this size is answered with "busy" before it is hashed. nullptr: it is
  * not. */

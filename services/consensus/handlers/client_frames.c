@@ -227,6 +227,10 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
         on_quiet_submit(node, *client, origin, &message.submit_quietly);
     else if (message.id == WIRE_await_outcome)
         clients_await(&node->clients, client, &message.await_outcome);
+    else if (message.id == WIRE_line_test)
+        clients_test_line(&node->clients, client, &message.line_test);
+    else if (message.id == WIRE_line_filler)
+        return; /* a line_test follows, whose answer shows that the padding has arrived */
     else if (message.id == WIRE_batch)
         on_batch(node, client, origin, &message.batch);
     else if (read_request_of(&message, &request))

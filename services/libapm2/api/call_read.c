@@ -440,6 +440,7 @@ struct apm2_call *call_list(struct apm2_session *session, const struct apm2_sele
         *read_of(call) = (struct call_read){.timeout_ms = timeout_ms,
                                             .listing = listing_start(&call->task, &plan)};
         read_of(call)->is_stale = selection->is_stale;
+        call->has_default_timeout = selection->timeout_ms == 0;
     }
     engine_unlock(session->engine);
     return call;

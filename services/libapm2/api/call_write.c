@@ -122,6 +122,7 @@ static struct apm2_call *new_write(struct apm2_session *session, const struct wr
     struct apm2_call *call = call_new(
         session, terms->mode, &kind, terms->timeout_ms != 0 ? terms->timeout_ms : WRITE_TIMEOUT_MS);
 
+    call->has_default_timeout = terms->timeout_ms == 0;
     if (terms->request_id != nullptr)
         write_of(call)->request_id = mem_strdup(terms->request_id);
     return call;

@@ -112,9 +112,14 @@ bool io_receive(struct io_socket *socket, struct span *ret_frame)
     return socket->has_frame;
 }
 
-bool io_is_receiving(const struct io_socket *socket)
+struct arrival io_arrival(const struct io_socket *socket)
 {
-    return client_connection_is_receiving(socket->connection);
+    return client_connection_arrival(socket->connection);
+}
+
+uint64_t io_delivered_bytes(const struct io_socket *socket)
+{
+    return client_connection_delivered_bytes(socket->connection);
 }
 
 struct connection_status io_status(struct io_socket *socket)

@@ -38,7 +38,8 @@ void io_network_close(struct io_network *network);
 bool io_send(struct io_socket *socket, struct span frame);
 /* The frame is valid until the next call. False: none has arrived. */
 bool io_receive(struct io_socket *socket, struct span *ret_frame);
-bool io_is_receiving(const struct io_socket *socket);
+struct arrival io_arrival(const struct io_socket *socket);
+uint64_t io_delivered_bytes(const struct io_socket *socket);
 struct connection_status io_status(struct io_socket *socket);
 const struct curve_key *io_key(const struct io_socket *socket);
 /* For apm2_client_fd. */
@@ -55,7 +56,7 @@ const struct greeting *io_greeting_result(const struct io_greeting *fetch);
 /* At any time. nullptr is fine. */
 void io_greeting_end(struct io_greeting **fetch);
 
-#define IO_WAIT_MAX (2u * VALIDATORS_MAX)
+#define IO_WAIT_MAX (3u * VALIDATORS_MAX)
 /* Waits until a socket has a frame, has connected or has room again, or `fd` (-1: none) is
  * readable. Returns true in the last case. A caller with an `fd` has to call it again whenever
  * io_receive finds nothing. */

@@ -16,8 +16,6 @@ constexpr unsigned SLACK_MAX_MS = 200;
 constexpr unsigned OVERDUE_MS = 2000;
 /* An honest validator that is connected says something within 4 s (READ 5). */
 constexpr unsigned SILENT_MS = 4500;
-/* For a sender whose page is arriving slowly, before others are asked for it too. */
-constexpr unsigned ARRIVING_MS = 1000;
 constexpr unsigned LINGER_MS = 40;
 constexpr unsigned HEARING_ROUND_MS = 150;
 /* A hearing delays its read, and on a busy resource most find no liar. */
@@ -43,14 +41,14 @@ struct quorum_read {
     uint64_t began_ms, overdue_ms;
     uint64_t latency_ms; /* of the first answer; CLOCK_NEVER: there was none */
     uint64_t next_ms;    /* when the present round or phase is over */
-    uint64_t next_senders_ms;
     uint32_t n_rounds;
     bool was_answered, was_split;
 
     enum apm2_read_end end;
     struct agreed_answer agreed;
     uint64_t agreeing, suspects;
-    uint64_t laggards;                 /* had not done their part when more seats had to be asked */
+    uint64_t clogged;  /* their links were busy with other transfers when the read began */
+    uint64_t laggards; /* had not done their part when more seats had to be asked */
     struct answer_digest *first_round; /* of the hearing */
 };
 
@@ -236,29 +234,41 @@ static void add_senders(struct quorum_read *quorum, uint32_t n, uint64_t now_ms)
     const uint64_t added = seats_fill(seats_of(quorum), proven, others, n);
 
     witnesses->senders |= added;
-    quorum->next_senders_ms = now_ms + ARRIVING_MS;
     fanout_cancel(&witnesses->fanout, added);
     fanout_call(&witnesses->fanout, added, now_ms);
 }
 
-/* Over a narrow link, each further copy slows down those that are arriving. One of f + 1 senders is
- * honest, so all are asked only when senders have failed or differed. */
+/* One of f + 1 senders is honest, so all are asked only when senders have failed or differed. A
+ * sender that was outpaced gets one successor. */
 static void ask_for_content(struct quorum_read *quorum, uint64_t now_ms)
 {
     struct witnesses *witnesses = &quorum->witnesses;
     const uint64_t senders = witnesses->senders, told = witnesses_told(witnesses);
     const uint32_t n_needed = witnesses->fanout.n_needed;
-    const uint32_t n_sending =
-        seats_count(senders & seats_where(seats_of(quorum), link_is_receiving));
+    const uint64_t sending = senders & ~told & seats_where(seats_of(quorum), link_is_transferring);
 
-    if (n_sending > 0) {
-        if (n_sending < n_needed && now_ms >= quorum->next_senders_ms)
-            add_senders(quorum, n_needed - n_sending, now_ms);
+    if (sending != 0 && sending == senders) {
+        add_senders(quorum, 1, now_ms);
+        quorum->n_rounds = UINT8_MAX; /* the longest slack, for its answer to begin */
     } else if (seats_count(senders) > 1 || (senders & (told | failing_seats(quorum))) != 0) {
         witnesses->senders = UINT64_MAX;
     } else if (told != 0) {
         add_senders(quorum, n_needed - 1, now_ms);
     }
+}
+
+/* True: all that is missing may be crossing a narrow line, where each further copy would slow it
+ * down. Of a page only the content is large, so other nodes can still be asked for its digest. */
+static bool is_travelling(const struct quorum_read *quorum, const struct tally *tally)
+{
+    const struct witnesses *witnesses = &quorum->witnesses;
+    const uint64_t travelling = fanout_travelling(&witnesses->fanout);
+
+    if (form_is_page(quorum->plan.form))
+        return !tally_has_content(tally) && (travelling & witnesses->senders) != 0;
+    return quorum->witnesses.context.form == ANSWER_IN_JSON && travelling != 0 &&
+           (travelling & quorum->clogged) == 0 &&
+           seats_count(travelling | witnesses_told(witnesses)) >= witnesses->fanout.n_needed;
 }
 
 /* First the seats that were not asked, and then again those whose answers settle nothing. */
@@ -272,6 +282,11 @@ static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint
 
     if (!needs_spare && now_ms < quorum->next_ms)
         return;
+    if (is_travelling(quorum, tally)) {
+        fanout_call(&witnesses->fanout, form_is_page(quorum->plan.form) ? spare : 0, now_ms);
+        quorum->next_ms = now_ms + LINK_TRANSFER_POLL_MS;
+        return;
+    }
     if (seats_count(witnesses->senders) == 1)
         quorum->laggards = (witnesses->fanout.called & ~told) |
                            (witnesses->senders & tally_without_content(tally));
@@ -335,12 +350,14 @@ static void gather(struct quorum_read *quorum, uint64_t now_ms)
 static void ask_first(struct quorum_read *quorum, uint64_t now_ms)
 {
     const struct seats *seats = seats_of(quorum);
-    uint64_t chosen = seats_best(seats, seats_all(seats), seats->n_needed);
+    const uint64_t idle = seats_all(seats) & ~seats_where(seats, link_is_transferring);
+    const uint64_t chosen = seats_best(
+        seats, seats_count(idle) > seats->n_needed ? idle : seats_all(seats), seats->n_needed);
 
+    quorum->clogged = ~idle;
     quorum->witnesses.senders = seats_best(seats, chosen, 1);
     fanout_widen(&quorum->witnesses.fanout, quorum->plan.asks_all ? UINT64_MAX : chosen);
     quorum->laggards = 0;
-    quorum->next_senders_ms = now_ms + ARRIVING_MS;
     quorum->latency_ms = quorum->overdue_ms = CLOCK_NEVER;
     quorum->next_ms = now_ms + FIRST_ANSWER_MS + allowance_ms(quorum);
 }
@@ -432,6 +449,14 @@ struct request *quorum_request(struct task *owner, const char *verb, json_t *arg
     quorum->delegate = (struct request_delegate){explain_request, release_request};
     quorum->request = request_delegated(owner, verb, &quorum->delegate);
     return quorum->request;
+}
+
+struct request *quorum_request_urgently(struct task *owner, const char *verb, json_t *args)
+{
+    struct request *request = quorum_request(owner, verb, args);
+
+    OWNER_OF(request->delegate, struct quorum_read, delegate)->witnesses.fanout.is_urgent = true;
+    return request;
 }
 
 void quorum_read_free(struct quorum_read **quorum)

@@ -30,6 +30,8 @@ struct quorum_read_plan {
 struct quorum_read *quorum_read_start(struct task *owner, const struct quorum_read_plan *plan);
 /* A request that a quorum read answers. Consumes `args`, which holds only valid text. */
 struct request *quorum_request(struct task *owner, const char *verb, json_t *args);
+/* The same for a small answer on which a lease depends. */
+struct request *quorum_request_urgently(struct task *owner, const char *verb, json_t *args);
 /* nullptr is fine. */
 void quorum_read_free(struct quorum_read **quorum);
 

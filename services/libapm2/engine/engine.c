@@ -168,6 +168,9 @@ static void judge_first(struct engine *engine, const struct failover_nodes *node
     failover->owes = engine->requests.n_owed > 0;
     if (seats->n > 1 && seats_where(seats, link_is_up) == 0)
         failover->heard_ms = now_ms; /* nobody can have been silent yet */
+    if (link_is_delivering(first))
+        failover->heard_ms = now_ms;
+    failover->heard_ms = max_u64(failover->heard_ms, engine->panel->copying_ms);
     failover->is_failing |= engine->panel->is_first_useless ||
                             (failover->owes && is_gone && seats_have(nodes->down, nodes->present) &&
                              now_ms >= failover->turned_ms + BLOCKED_SLEEP_MS) ||

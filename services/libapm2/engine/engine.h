@@ -172,10 +172,11 @@ static inline uint64_t engine_allowance_ms(const struct engine *engine)
     return engine_seats(engine)->allowance_ms;
 }
 
-/* What a default deadline adds, so that a distant client has time to connect and to ask. */
+/* What a default deadline adds, so that a distant client has time to connect and to ask, and one
+ * behind a narrow line has time for its transfers. */
 static inline uint64_t engine_stretch_ms(const struct engine *engine)
 {
-    return 6 * engine_allowance_ms(engine);
+    return 6 * engine_allowance_ms(engine) + line_delay_ms(&engine_seats(engine)->line);
 }
 
 /* What the thread waits for between two turns. */

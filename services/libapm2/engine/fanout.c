@@ -31,6 +31,18 @@ bool fanout_is_seated(const struct fanout *fanout)
     return fanout->generation == seats_of(fanout)->generation;
 }
 
+uint64_t fanout_travelling(const struct fanout *fanout)
+{
+    uint64_t seats = 0;
+
+    for (uint32_t i = 0; i < fanout->n_seats && !fanout->is_urgent; i++) {
+        const struct request *request = fanout->seats[i].request;
+        if (request != nullptr && link_brings(seats_of(fanout)->seated[i], request->moved_bytes))
+            seats |= seat_bit(i);
+    }
+    return seats;
+}
+
 void fanout_call(struct fanout *fanout, uint64_t seats, uint64_t at_ms)
 {
     for (uint32_t i = 0; i < fanout->n_seats; i++) {
@@ -62,7 +74,8 @@ void fanout_release(struct fanout *fanout)
     fanout_cancel(fanout, UINT64_MAX);
     list_remove(&fanout->on_seats.link);
     free(fanout->seats);
-    *fanout = (struct fanout){.owner = fanout->owner, .rules = fanout->rules};
+    *fanout = (struct fanout){
+        .owner = fanout->owner, .rules = fanout->rules, .is_urgent = fanout->is_urgent};
 }
 
 void fanout_retry(struct fanout *fanout, uint32_t seat, uint64_t now_ms)
@@ -96,11 +109,13 @@ static uint64_t due_ms(const struct fanout *fanout, uint32_t i)
 {
     const struct fanout_seat *seat = &fanout->seats[i];
     const struct link *link = seats_of(fanout)->seated[i];
+    const bool is_upload = fanout->report.size >= LARGE_COPY_BYTES_MIN;
     uint32_t n_timeouts = seats_have(fanout->silent, i) ? seat->n_failures : 0;
 
     if (link->client == nullptr || link->changed_ms > seat->asked_ms)
         return seat->asked_ms + CONNECT_MAX_MS;
-    return seat->asked_ms + seat->hold_ms + seat_allowance_ms(seats_of(fanout), i) +
+    return max_u64(seat->asked_ms + seat->hold_ms, is_upload ? link->clogged_ms : 0) +
+           seat_allowance_ms(seats_of(fanout), i) +
            retry_pause_ms(fanout->rules->patience_ms, n_timeouts, PATIENCE_MAX_MS);
 }
 
@@ -128,11 +143,12 @@ static void hear(struct fanout *fanout, uint32_t i, uint64_t now_ms)
  * replaced, because times in its answer count from its beginning. */
 static void time_out(struct fanout *fanout, uint32_t i, uint64_t now_ms)
 {
+    const struct link *link = seats_of(fanout)->seated[i];
     struct fanout_seat *seat = &fanout->seats[i];
 
-    fanout->failing |= seat_bit(i);
-    if (link_is_receiving(seats_of(fanout)->seated[i])) {
-        seat->excused_until_ms = now_ms + LINK_RECEIVING_POLL_MS;
+    fanout->failing |= seat_bit(i) & ~fanout_travelling(fanout);
+    if (link_is_transferring(link) && !(fanout->is_urgent && link_express(link) != nullptr)) {
+        seat->excused_until_ms = now_ms + LINK_TRANSFER_POLL_MS;
         return;
     }
     seat->n_failures = seats_have(fanout->silent, i) ? seat->n_failures + 1 : 1;
@@ -171,6 +187,7 @@ static void ask(struct fanout *fanout, uint32_t i, uint64_t now_ms)
     bool was_unsent = seats_have(fanout->unsent, i);
 
     seat->request = request_for_seat(fanout->owner, i, query.verb, query.args);
+    seat->request->flags |= fanout->is_urgent ? REQUEST_URGENT : 0;
     seat->request->report = fanout->report;
     seat->request->read = query.read;
     if (!request_send(seat->request)) {

@@ -45,10 +45,11 @@ struct fanout_seat {
     uint64_t excused_until_ms; /* it is late, but its answer may be arriving */
 };
 
-/* The user sets the first two members, and zeroes the rest. */
+/* The user sets the first three members, and zeroes the rest. */
 struct fanout {
     struct task *owner;
     const struct fanout_rules *rules;
+    bool is_urgent;     /* a lease depends on it */
     struct span report; /* `query` may set it: a signed report to send in place of the query */
 
     struct task_link on_seats;
@@ -78,6 +79,8 @@ void fanout_send(struct fanout *fanout, uint64_t now_ms);
 /* It may be used again afterwards. */
 void fanout_release(struct fanout *fanout);
 
+/* The seats whose query or answer seems to be crossing a narrow line (link_brings). */
+uint64_t fanout_travelling(const struct fanout *fanout);
 /* False: fanout_collect is about to reset it. */
 bool fanout_is_seated(const struct fanout *fanout);
 /* Consumes `args`, which holds only valid text. */

@@ -296,6 +296,7 @@ bool request_send(struct request *request)
 
     if (!panel_send(engine->panel, &message, nullptr))
         return false;
+    request->moved_bytes = engine_seats(engine)->seated[message.seat]->moved_bytes;
     if (request->receipt.sent_us == 0)
         request->receipt.sent_us = io_now_us();
     if (request->carries != nullptr)
@@ -360,6 +361,19 @@ static void begin(struct request *request, uint64_t now_ms)
     put_in_line(request);
 }
 
+/* A small bundle does not wait behind a transfer, because another node can take it at once. */
+static bool is_travelling(const struct request *request)
+{
+    const struct engine *engine = request->task.engine;
+    const struct link *first = engine_seats(engine)->seated[engine_seats(engine)->first];
+
+    if (request->state != REQUEST_SENT)
+        return false;
+    if (request->verb != nullptr || engine_seats(engine)->n == 1)
+        return !has_flag(request, REQUEST_URGENT) && link_brings(first, request->moved_bytes);
+    return panel_awaits_copy(engine->panel, request->entry.key);
+}
+
 static void step(struct task *task, uint64_t now_ms)
 {
     struct request *request = OWNER_OF(task, struct request, task);
@@ -371,7 +385,7 @@ static void step(struct task *task, uint64_t now_ms)
     if (request->state == REQUEST_PAUSED)
         task_at(task, request->resume_ms);
     if (now_ms >= overdue_ms(request)) {
-        task->engine->failover.is_failing = true;
+        task->engine->failover.is_failing |= !is_travelling(request);
         request->since_ms = now_ms;
     }
     task_at(task, overdue_ms(request));

@@ -65,6 +65,7 @@ struct request {
     uint64_t resume_ms;   /* PAUSED */
     uint64_t deadline_ms; /* of its call; 0: not known. It is not sent just before that. */
     uint64_t key_changes; /* the key's n_changes when it was signed or sent */
+    uint64_t moved_bytes; /* those of its link when it was sent */
     uint32_t n_pauses, n_signatures;
     bool confirms_refusal;
     bool is_actor_doubted; /* a node has said that the key is unknown */

@@ -105,7 +105,7 @@ static void finish_renewal(struct apm2_held *held, uint64_t now_ms)
 
 struct request *held_ask(const struct apm2_held *held, struct task *owner)
 {
-    return quorum_request(owner, "leases", lease_question_args(&held->name));
+    return quorum_request_urgently(owner, "leases", lease_question_args(&held->name));
 }
 
 void held_hear(struct apm2_held *held, const struct request *look)

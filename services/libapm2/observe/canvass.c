@@ -139,6 +139,13 @@ void canvass_release(struct canvass *canvass)
 void canvass_collect(struct canvass *canvass, uint64_t now_ms)
 {
     fanout_collect(&canvass->fanout, now_ms);
+    if (canvass->report.size > 0 && canvass->report.size < CANVASS_SMALL_BYTES)
+        return; /* it only waits behind a transfer, so another node should get it */
+    const uint64_t travelling = fanout_travelling(&canvass->fanout);
+    for (uint64_t left = travelling; left != 0; left &= left - 1)
+        canvass->seats[seats_first(left)].moved_ms = now_ms;
+    if (travelling != 0)
+        task_at(canvass->fanout.owner, now_ms + LINK_TRANSFER_POLL_MS);
 }
 
 /* The seats that may still answer within `patience` times the usual. */
@@ -152,7 +159,8 @@ static uint64_t find_awaited(const struct canvass *canvass, uint32_t patience, u
         const struct fanout_seat *seat = &fanout->seats[i];
         const bool is_sent = seat->request != nullptr && !seats_have(canvass->busy, i);
         const uint64_t since_ms =
-            is_sent ? seat->asked_ms + seat->hold_ms : canvass->seats[i].called_ms;
+            is_sent ? max_u64(seat->asked_ms + seat->hold_ms, canvass->seats[i].moved_ms)
+                    : canvass->seats[i].called_ms;
         const bool is_suspect = now_ms < *suspicion_of(canvass, i);
         const uint64_t until_ms = since_ms + patience * ((is_suspect ? SUSPECT_SLOW_MS : SLOW_MS) +
                                                          seats_of(canvass)->allowance_ms);
@@ -176,8 +184,8 @@ static uint64_t choose_next(const struct canvass *canvass, uint64_t now_ms)
 {
     const struct seats *seats = seats_of(canvass);
     const uint64_t left = seats_all(seats) & ~canvass->fanout.called & ~canvass->shunned;
-    uint64_t good =
-        left & ~seats_where(seats, link_is_failing) & ~seats_where(seats, has_left_the_validators);
+    uint64_t good = left & ~seats_where(seats, link_is_of_little_use) &
+                    ~seats_where(seats, has_left_the_validators);
 
     for (uint32_t i = 0; i < seats->n; i++) {
         if (seats_have(good, i) && strcmp(canvass_node(canvass, i), canvass->preferred) == 0)

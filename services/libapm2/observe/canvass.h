@@ -9,6 +9,8 @@
 
 #include "services/libapm2/engine/fanout.h"
 
+#define CANVASS_SMALL_BYTES (16u * KIB) /* such a report crosses any line soon */
+
 /* Zeroed, then begun. The owner may set the members down to `shunned` between steps. */
 struct canvass {
     json_t *args;                     /* owned */
@@ -25,6 +27,7 @@ struct canvass {
     struct canvass_seat {
         json_t *answer;
         uint64_t called_ms, heard_ms;
+        uint64_t moved_ms; /* its request or answer was last seen crossing a narrow line */
         struct apm2_error_detail why; /* its last refusal */
     } *seats;
 };

@@ -12,9 +12,9 @@
 /* Of one engine. Others wait their turn, so that a burst is not taken for a slow node. */
 constexpr unsigned UNDER_WAY_MAX = 64;
 #define UNDER_WAY_BYTES_MAX (2u * MIB)
-/* The slowest link on which a large report is not sent twice. */
-constexpr unsigned BYTES_PER_MS = 100;
-#define SMALL_BYTES_MAX (16u * KIB)
+/* For a node to check and store a large report, and for a proxy that hides the upload's progress.
+ */
+constexpr unsigned BYTES_PER_MS = 500;
 
 struct reporter {
     uint64_t writer, next_stamp;
@@ -110,7 +110,7 @@ static bool sign(struct delivery *self, struct apm2_error_detail *why)
     memcpy(self->bytes.data + self->bytes.size - sizeof(signature), &signature, sizeof(signature));
     self->canvass.report = buf_span(&self->bytes);
     self->canvass.hold_ms =
-        self->bytes.size > SMALL_BYTES_MAX ? self->bytes.size / BYTES_PER_MS : 0;
+        self->bytes.size >= CANVASS_SMALL_BYTES ? self->bytes.size / BYTES_PER_MS : 0;
     return true;
 }
 

@@ -95,7 +95,7 @@ struct io_socket *client_socket(const struct apm2_client *client)
     return client->socket;
 }
 
-const struct client_traffic *client_traffic(const struct apm2_client *client)
+struct client_traffic *client_traffic(struct apm2_client *client)
 {
     return &client->traffic;
 }
@@ -122,11 +122,13 @@ static bool transmit(struct apm2_client *client, enum wire_id id, const void *me
     if (size == 0)
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, nullptr);
     struct client_traffic *traffic = &client->traffic;
+    traffic_note_sending(traffic, client->socket, size);
     if (!io_send(client->socket, span_of(client->out, size))) {
         client->timed_ms = client->typed_until_ms = traffic->unanswered_ms = 0;
+        traffic->upload.to -= traffic->upload.to > traffic->upload.at ? size : 0;
         return apm2_fail(ret_detail, APM_ERR_BUSY, nullptr);
     }
-    if (traffic->unanswered_ms == 0 && id != WIRE_await_outcome)
+    if (traffic->unanswered_ms == 0 && id != WIRE_await_outcome && id != WIRE_line_test)
         traffic->unanswered_ms = io_now_ms();
     traffic->unanswered_bytes += size;
     return true;
@@ -352,6 +354,16 @@ bool client_report(struct apm2_client *client, uint64_t request, struct span rep
     return transmit(client, WIRE_observe_report, &message, ret_detail);
 }
 
+void client_test_line(struct apm2_client *client, uint64_t request, size_t n_sent, size_t n_asked)
+{
+    uint8_t *padding = mem_new(1, n_sent + 1);
+
+    if (n_sent == 0 || transmit(client, WIRE_line_filler,
+                                &(struct wire_line_filler){0, span_of(padding, n_sent)}, nullptr))
+        (void)transmit(client, WIRE_line_test, &(struct wire_line_test){request, n_asked}, nullptr);
+    free(padding);
+}
+
 void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms)
 {
     if (signed_ms == 0 || reply->kind != APM2_REFUSED)
@@ -489,6 +501,9 @@ static bool take(struct apm2_client *client, struct span bytes, struct apm2_repl
         take_submit_reply(client, &message.submit_reply, reply);
         return true;
     }
+    if (message.id == WIRE_line_filler)
+        client->traffic.filler = (struct client_filler){
+            message.line_filler.request, message.line_filler.padding.size, io_now_ms()};
     if (message.id == WIRE_outcome) {
         take_outcome(client, &message.outcome, reply);
         return true;

@@ -6,6 +6,7 @@
 
 #include "common/pure/read/typed_read.h"
 #include "services/libapm2/transport/inquiry.h"
+#include "services/libapm2/transport/traffic.h"
 
 /* What a reply holds beyond its public fields. */
 struct apm2_leases {
@@ -53,14 +54,9 @@ bool client_await_outcome(struct apm2_client *client, uint64_t request,
                           const struct apm2_bundle *bundle);
 struct io_socket *client_socket(const struct apm2_client *client);
 
-struct client_traffic {
-    struct round_trip trip; /* of requests that a node answers at once */
-    uint64_t heard_ms;
-    uint64_t unanswered_ms; /* the first send since then; 0: there was none */
-    uint64_t unanswered_bytes;
-};
-
-const struct client_traffic *client_traffic(const struct apm2_client *client);
+struct client_traffic *client_traffic(struct apm2_client *client);
+/* Sends padding, and asks for some. The answer shows in the traffic. */
+void client_test_line(struct apm2_client *client, uint64_t request, size_t n_sent, size_t n_asked);
 
 /* Like apm2_client_query. The read goes as a typed message if the node is known to take those. */
 bool client_read(struct apm2_client *client, uint64_t request, const struct typed_read *read,

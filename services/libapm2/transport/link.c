@@ -21,12 +21,16 @@ constexpr unsigned SLOWEST_BYTES_PER_MS = 8;
 constexpr unsigned ABANDONED_MS = 15000;
 constexpr unsigned CLOSED_MIN_MS = 1000;
 constexpr unsigned CLOSED_MAX_MS = 8000;
-constexpr unsigned HOLDER_MS = 60000;
 /* A node without a quorum takes 2 s to say so. */
 constexpr unsigned ANSWERING_MS = 2500;
 constexpr unsigned MUTE_MS = 6000;
 /* Round trips that differ by less count as equal, as do those between the zones of one region. */
 constexpr unsigned NEAR_US = 2000;
+/* The express is opened when a transfer has lasted this long. It is used in the pauses between
+ * transfers too, and is closed some time after the last one. */
+constexpr unsigned CLOGGED_MS = 300;
+constexpr unsigned EXPRESS_USED_MS = 3000;
+constexpr unsigned EXPRESS_KEPT_MS = 20000;
 
 static struct hash endpoint_of(const struct link *link)
 {
@@ -72,10 +76,23 @@ static void end_probe(struct link *link)
     link->probed_ms = 0;
 }
 
+static void forget_transfers(struct link *link)
+{
+    apm2_client_close(&link->express);
+    link->down = link->up = (struct link_way){.is_moving = false};
+}
+
+void link_unseat(struct link *link)
+{
+    link->seat = SEAT_NONE;
+    forget_transfers(link);
+}
+
 void link_close(struct link *link)
 {
     end_probe(link);
     apm2_client_close(&link->client);
+    forget_transfers(link);
     link->status = (struct connection_status){.state = CONNECTION_DIALING};
     link->changed_ms = 0;
 }
@@ -135,10 +152,56 @@ static uint64_t allowance_ms(const struct link *link)
     return round_trip_allowance_ms(&trip);
 }
 
-bool link_is_receiving(const struct link *link)
+bool link_is_transferring(const struct link *link)
 {
-    return link_is_up(link) && io_is_receiving(client_socket(link->client));
+    return link_is_up(link) && (link->down.is_moving || link->up.is_moving);
 }
+
+bool link_is_delivering(const struct link *link)
+{
+    return link_is_up(link) && (link->down.is_delivering || link->up.is_delivering);
+}
+
+bool link_brings(const struct link *link, uint64_t moved_bytes)
+{
+    return link_is_delivering(link) &&
+           link->moved_bytes - moved_bytes < 2 * (uint64_t)LARGE_JSON_BYTES_MAX;
+}
+
+/* ---- the express ---- */
+
+static bool is_express_up(const struct link *link)
+{
+    return link->express != nullptr &&
+           io_status(client_socket(link->express)).state == CONNECTION_UP;
+}
+
+uint64_t link_maintain_express(struct link *link, bool keeps_leases, uint64_t now_ms)
+{
+    const bool is_clogged = max_u64(link->down.moving_ms, link->up.moving_ms) >= CLOGGED_MS;
+
+    if (is_clogged)
+        link->clogged_ms = now_ms;
+    if (link->express != nullptr) {
+        const uint64_t owed_ms = client_traffic(link->express)->unanswered_ms;
+        if (now_ms >= link->clogged_ms + EXPRESS_KEPT_MS ||
+            (owed_ms != 0 && now_ms >= owed_ms + MUTE_MS + allowance_ms(link)))
+            apm2_client_close(&link->express);
+    }
+    if (link->express == nullptr && is_clogged && keeps_leases && link_is_up(link))
+        (void)client_open(link->cluster, member_index(&link->cluster->members, link->node),
+                          (struct client_options){false, link->key}, &link->express, nullptr);
+    return link->express == nullptr || is_express_up(link) ? CLOCK_NEVER
+                                                           : now_ms + LINK_TRANSFER_POLL_MS;
+}
+
+struct apm2_client *link_express(const struct link *link)
+{
+    return io_now_ms() < link->clogged_ms + EXPRESS_USED_MS && is_express_up(link) ? link->express
+                                                                                   : nullptr;
+}
+
+/* ---- dead connections ---- */
 
 static bool is_dead(const struct link *link, uint64_t now_ms)
 {
@@ -152,9 +215,10 @@ static bool is_dead(const struct link *link, uint64_t now_ms)
                now_ms >= max_u64(traffic->heard_ms, max_u64(link->changed_ms, link->opened_ms)) +
                              ABANDONED_MS;
     return traffic->unanswered_ms != 0 &&
-           now_ms >= traffic->unanswered_ms + upload_ms + 4 * allowance_ms(link) +
+           now_ms >= max_u64(traffic->unanswered_ms + upload_ms, link->clogged_ms) +
+                         4 * allowance_ms(link) +
                          retry_pause_ms(STALLED_MS, link->n_stalls, STALLED_MAX_MS) &&
-           !link_is_receiving(link);
+           !link_is_transferring(link);
 }
 
 void link_probe(struct link *link)
@@ -177,7 +241,7 @@ static bool is_bypassed(struct link *link, uint64_t now_ms)
     const uint32_t index = member_index(members, link->node);
     struct scout *trial = &link->trial;
 
-    if (!link_is_up(link) || traffic->heard_ms >= link->probed_ms || link_is_receiving(link) ||
+    if (!link_is_up(link) || traffic->heard_ms >= link->probed_ms || link_is_transferring(link) ||
         index == members->n) {
         end_probe(link);
         return false;
@@ -226,7 +290,7 @@ void link_hear(struct link *link, const struct apm2_reply *reply)
     if (!link->is_over_limit)
         link->n_closings = 0;
     else if (link->closed_until_ms == 0 &&
-             (link->urgent_ms == 0 || io_now_ms() >= link->urgent_ms + HOLDER_MS))
+             (link->urgent_ms == 0 || io_now_ms() >= link->urgent_ms + LINK_HOLDER_MS))
         link->closed_until_ms =
             io_now_ms() + backoff_ms(CLOSED_MIN_MS, link->n_closings++, CLOSED_MAX_MS);
 }
@@ -259,12 +323,18 @@ bool link_is_failing(const struct link *link)
     return was_lost || link->is_over_limit || link_is_refused(link) || link_is_out_of_reach(link);
 }
 
+bool link_is_of_little_use(const struct link *link)
+{
+    return link->is_outpaced || link_is_failing(link);
+}
+
 bool link_is_mute(const struct link *link)
 {
     const uint64_t since_ms = link_is_up(link) ? client_traffic(link->client)->unanswered_ms : 0;
 
-    return since_ms != 0 && io_now_ms() >= since_ms + MUTE_MS + allowance_ms(link) &&
-           !link_is_receiving(link);
+    return since_ms != 0 &&
+           io_now_ms() >= max_u64(since_ms, link->clogged_ms) + MUTE_MS + allowance_ms(link) &&
+           !link_is_transferring(link);
 }
 
 uint64_t link_lost_ms(const struct link *link)
@@ -284,9 +354,10 @@ bool link_has_departed(const struct link *link)
 
 uint64_t link_silence_ms(const struct link *link)
 {
-    if (!link_is_up(link) || link_is_receiving(link))
+    if (!link_is_up(link) || link_is_transferring(link))
         return 0;
-    return io_now_ms() - max_u64(client_traffic(link->client)->heard_ms, link->changed_ms);
+    return io_now_ms() - max_u64(client_traffic(link->client)->heard_ms,
+                                 max_u64(link->changed_ms, link->clogged_ms));
 }
 
 static bool is_answering(const struct link *link)
@@ -310,8 +381,9 @@ const char *link_trouble(const struct link *link)
 
     if (link_is_over_limit(link))
         return "at its limit of client connections";
-    if (link_is_receiving(link))
-        return "its answer is still arriving";
+    if (link_is_transferring(link))
+        return link->down.is_moving ? "its answer is still arriving"
+                                    : "the request is still being sent";
     if (link->client == nullptr || (link_is_up(link) && is_answering(link)))
         return nullptr;
     if (link_is_refused(link) && link->scout.finding == SCOUT_OTHER_CLUSTER)

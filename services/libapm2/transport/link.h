@@ -4,6 +4,9 @@
  * A link is opened when it is first needed, and kept however slow it is. It is replaced only when
  * the node's address or key has changed, after a much longer silence than any round trip, or if it
  * stays silent while its node answers on a new connection, as when a NAT has forgotten it.
+ *
+ * A large frame holds up all that follows it on a connection. While one takes long, a client that
+ * keeps leases opens a second connection to the node, the *express*, for what they depend on.
  */
 #ifndef APM2_LINK_H
 #define APM2_LINK_H
@@ -11,6 +14,15 @@
 #include "services/libapm2/transport/scout.h"
 
 #define SEAT_NONE UINT32_MAX
+/* For so long after its last urgent request, a client counts as one that keeps leases. */
+#define LINK_HOLDER_MS 60000u
+
+/* The large frames in one direction, as line.h has judged them. */
+struct link_way {
+    bool is_moving;
+    bool is_delivering; /* and no other node would be much faster */
+    uint64_t moving_ms; /* for how long, without a pause */
+};
 
 /* The caller sets the first four members, and zeroes the rest. */
 struct link {
@@ -35,10 +47,18 @@ struct link {
     uint64_t probed_ms; /* see link_probe; 0: the node has been heard since */
     struct scout trial; /* the new connection of that probe */
     bool is_forgotten;  /* the last link_maintain has replaced it after a probe */
+
+    struct link_way down, up;
+    uint64_t moved_bytes;        /* in both directions; it begins anew with a new connection */
+    bool is_outpaced;            /* lately */
+    struct apm2_client *express; /* nullptr: closed */
+    uint64_t clogged_ms;         /* when a large frame last held up the first connection */
 };
 
 bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_detail);
 void link_close(struct link *link);
+/* The seats are numbered anew. */
+void link_unseat(struct link *link);
 /* Closes it if the node's card names another address or key by now, and then returns true. */
 bool link_check_card(struct link *link);
 /* Reads the connection's state. Returns true if it has come up. */
@@ -48,6 +68,10 @@ bool link_observe(struct link *link);
 void link_probe(struct link *link);
 /* Replaces a dead connection. Returns when to observe it again. No reply may be in use. */
 uint64_t link_maintain(struct link *link, uint64_t now_ms);
+/* Opens and closes the express. Returns when to call it again. No reply may be in use. */
+uint64_t link_maintain_express(struct link *link, bool keeps_leases, uint64_t now_ms);
+/* nullptr: it is not connected, or not needed. */
+struct apm2_client *link_express(const struct link *link);
 void link_hear(struct link *link, const struct apm2_reply *reply);
 
 static inline bool link_is_up(const struct link *link)
@@ -63,17 +87,24 @@ bool link_is_over_limit(const struct link *link);
 bool link_is_out_of_reach(const struct link *link);
 /* It is down, and not just making its first connection. */
 bool link_is_failing(const struct link *link);
+/* It is failing, or was much slower than another lately. */
+bool link_is_of_little_use(const struct link *link);
 /* It is up, but has owed an answer for longer than any query waits at a node. */
 bool link_is_mute(const struct link *link);
 /* Since when it has been failing or mute. 0: it is neither, or its node is only full. */
 uint64_t link_lost_ms(const struct link *link);
 /* Its node is no validator any more. */
 bool link_has_departed(const struct link *link);
-/* A message of this node is arriving slowly, so asking it again would only add to the queue. A liar
- * can keep this up for ever, so it is no reason to wait long before asking others. */
-bool link_is_receiving(const struct link *link);
-/* Nothing announces the end of that state, so a waiting task looks again after this time. */
-#define LINK_RECEIVING_POLL_MS 100u
+/* A large frame is under way to or from this node, so asking it again would only add to the queue.
+ * A liar can keep this up for ever, so it is no reason to wait before asking others. */
+bool link_is_transferring(const struct link *link);
+/* Likewise, and asking another node would gain nothing, because the line is what takes the time. */
+bool link_is_delivering(const struct link *link);
+/* Likewise, and the transfer may be that of a request which was sent when `moved_bytes` had this
+ * value. Otherwise a liar could fill the line with other frames in place of the answer. */
+bool link_brings(const struct link *link, uint64_t moved_bytes);
+/* Nothing announces the end of these states, so a waiting task looks again after this time. */
+#define LINK_TRANSFER_POLL_MS 100u
 /* Since its last reply, or since it came up. 0 while it is down. */
 uint64_t link_silence_ms(const struct link *link);
 /* Before the first reply, this comes from the handshake. */

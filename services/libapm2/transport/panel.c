@@ -114,6 +114,11 @@ static bool send_to(struct apm2_panel *panel, const struct panel_request *reques
 
     if (!link_open(link, request->is_urgent, ret_detail))
         return false;
+    if (request->is_urgent)
+        seats_note_holder(&panel->seats);
+    struct apm2_client *express = request->is_urgent ? link_express(link) : nullptr;
+    if (express != nullptr && transmit(express, request, is_quiet, nullptr))
+        return true;
     bool is_sent = transmit(link->client, request, is_quiet, ret_detail);
     if (is_sent != link_is_up(link) && !cluster_is_inherited(link->cluster))
         panel->seats.n_connects += link_observe(link);
@@ -134,8 +139,27 @@ static uint64_t repeat_ms(const struct apm2_panel *panel, const struct pending *
                           pending->is_urgent ? 2 * REPEAT_MS : REPEAT_MAX_MS);
 }
 
-static void note_sent(struct pending_seat *seat)
+static bool awaits_copy(struct apm2_panel *panel, struct pending *pending)
 {
+    if (pending == nullptr || !large_copy_is_awaited(&pending->copy))
+        return false;
+    panel->copying_ms = io_now_ms();
+    return true;
+}
+
+bool panel_awaits_copy(struct apm2_panel *panel, uint64_t request)
+{
+    return awaits_copy(panel, pending_find(&panel->pending, request));
+}
+
+static void note_sent(const struct apm2_panel *panel, struct pending *pending, uint32_t i)
+{
+    struct pending_seat *seat = &pending->seats[i];
+
+    if (!pending->is_urgent)
+        large_copy_sent(&pending->copy, panel->seats.seated[i], pending->bundle->size);
+    if (pending->copy.link != nullptr)
+        pending->watch_ms = io_now_ms() + LINK_TRANSFER_POLL_MS;
     seat->n_repeats += seat->sent_ms != 0;
     seat->sent_ms = io_now_ms();
     seat->ask_ms = CLOCK_NEVER;
@@ -221,8 +245,9 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
                 struct apm2_error_detail *ret_detail)
 {
     struct pending *pending = pending_find(&panel->pending, request->number);
-    bool is_deferred = request->may_defer && pending != nullptr &&
-                       io_now_ms() < repeat_ms(panel, pending, request->seat);
+    bool is_deferred =
+        request->may_defer && pending != nullptr &&
+        (awaits_copy(panel, pending) || io_now_ms() < repeat_ms(panel, pending, request->seat));
     bool is_quiet = pending == nullptr && panel->is_prompt && has_shortcut(panel, request) &&
                     request->bundle->size <= QUIET_BYTES_MAX;
 
@@ -245,7 +270,7 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
     if (is_deferred || is_quiet)
         pending_ask(pending, seat_bit(request->seat), is_quiet ? io_now_ms() + QUIET_MS : 0);
     else
-        note_sent(&pending->seats[request->seat]);
+        note_sent(panel, pending, request->seat);
     pending_schedule(&panel->pending, pending);
     return true;
 }
@@ -265,6 +290,10 @@ static void ask_seat(struct apm2_panel *panel, struct pending *pending, uint32_t
                                           .is_urgent = pending->is_urgent};
     struct pending_seat *seat = &pending->seats[i];
 
+    if (awaits_copy(panel, pending)) {
+        seat->ask_ms = now_ms + ABSENT_MS;
+        return;
+    }
     seat->ask_ms = repeat_ms(panel, pending, i);
     if (now_ms < seat->ask_ms)
         return;
@@ -274,7 +303,7 @@ static void ask_seat(struct apm2_panel *panel, struct pending *pending, uint32_t
             (now_ms < panel->seats.seated[i]->opened_ms + ABSENT_MS ? CONNECT_MS : ABSENT_MS);
         return;
     }
-    note_sent(seat);
+    note_sent(panel, pending, i);
     if (!pending->is_spread && i != pending->first)
         pending->shown |= seat_bit(i);
 }
@@ -306,12 +335,30 @@ static void spread_unless_in_line(const struct apm2_panel *panel, struct pending
     spread(panel, pending);
 }
 
+/* The first node is not late while its copy travels. */
+static void watch_copy(struct apm2_panel *panel, struct pending *pending, uint64_t now_ms)
+{
+    pending->watch_ms = CLOCK_NEVER;
+    if (!awaits_copy(panel, pending))
+        return;
+    pending->watch_ms = now_ms + LINK_TRANSFER_POLL_MS;
+    pending->spread_ms = max_u64(pending->spread_ms, pending->watch_ms + LINK_TRANSFER_POLL_MS);
+    if (panel->seats.cluster->newest->members.set.rules < RULES_AWAITED_OUTCOMES)
+        return;
+    for (uint32_t i = 0; i < pending->n_seats; i++)
+        if (large_copy_asks(&pending->copy, panel->seats.seated[i]))
+            (void)client_await_outcome(panel->seats.seated[i]->client, pending->request.key,
+                                       pending->bundle);
+}
+
 static void ask_due(struct apm2_panel *panel)
 {
     uint64_t now_ms = io_now_ms();
 
     for (struct pending *pending;
          (pending = pending_take_due(&panel->pending, now_ms)) != nullptr;) {
+        if (now_ms >= pending->watch_ms)
+            watch_copy(panel, pending, now_ms);
         if (!pending->is_spread && now_ms >= pending->spread_ms)
             spread_unless_in_line(panel, pending, now_ms);
         if (now_ms >= pending->round_ms)
@@ -485,6 +532,7 @@ static bool take(struct apm2_panel *panel, struct link *link, struct apm2_reply 
         return true;
     }
     reply_resolve_pruned(reply, pending->signed_ms);
+    large_copy_hear(&pending->copy, link, reply, panel->seats.n_needed);
     bool is_told = hear_of_bundle(panel, pending, link->seat, reply);
     pending = pending_find(&panel->pending, reply->request); /* an agreement has ended it */
     if (pending != nullptr)
@@ -501,7 +549,8 @@ bool panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
     for (uint32_t i = 0; i <= panel->seats.n_links; i++) {
         struct link *link = panel->seats.links[panel->speaker];
         while (link->client != nullptr && io_now_ms() < panel->speaker_until_ms &&
-               apm2_client_next(link->client, &reply)) {
+               ((link->express != nullptr && apm2_client_next(link->express, &reply)) ||
+                apm2_client_next(link->client, &reply))) {
             if (!take(panel, link, &reply))
                 continue;
             *ret_reply = reply;

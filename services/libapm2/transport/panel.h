@@ -14,6 +14,7 @@ struct apm2_panel {
     uint32_t speaker; /* the link that is being read */
     uint64_t speaker_until_ms;
     uint64_t progress_ms, progress_rank; /* of the newest outcome that the first has told */
+    uint64_t copying_ms;                 /* when a large bundle was last seen travelling */
     bool is_prompt; /* the last outcome came quickly, and no bundle has been sent since */
     /* The first node takes bundles and tells no outcome, as when it was removed from the
      * validators. Or it has refused what the others took. */
@@ -48,6 +49,8 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
 void panel_turn_to(struct apm2_panel *panel, uint32_t first);
 /* As apm2_panel_next, for a caller that calls seats_maintain itself. */
 bool panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply);
+/* True: the request is a large bundle that is still travelling (large_copy.h). */
+bool panel_awaits_copy(struct apm2_panel *panel, uint64_t request);
 /* When a node has to be asked or a link observed. */
 uint64_t panel_due_ms(const struct apm2_panel *panel);
 

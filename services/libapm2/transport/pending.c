@@ -15,7 +15,7 @@ struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint6
 
     pending->request.key = request;
     pending->age_rank = ++table->last_rank;
-    pending->round_ms = pending->spread_ms = CLOCK_NEVER;
+    pending->round_ms = pending->spread_ms = pending->watch_ms = CLOCK_NEVER;
     pending->n_seats = n_seats;
     pending->opinions = mem_new(n_seats, sizeof(*pending->opinions));
     for (uint32_t i = 0; i < n_seats; i++)
@@ -56,7 +56,7 @@ void pending_ask(struct pending *pending, uint64_t seats, uint64_t at_ms)
 
 void pending_schedule(struct pending_table *table, struct pending *pending)
 {
-    uint64_t due_ms = pending->round_ms;
+    uint64_t due_ms = min_u64(pending->round_ms, pending->watch_ms);
 
     if (!pending->is_spread && pending->spread_ms < due_ms)
         due_ms = pending->spread_ms;

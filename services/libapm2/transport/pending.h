@@ -8,6 +8,7 @@
 #include "common/platform/os/timer_heap.h"
 #include "common/pure/base/list.h"
 #include "services/libapm2/transport/agreement.h"
+#include "services/libapm2/transport/large_copy.h"
 #include "services/libapm2/transport/seats.h"
 
 /* When a lasting refusal of a bundle counts. */
@@ -45,6 +46,8 @@ struct pending {
     uint64_t spread_ms; /* when they are, if the first has accepted it and tells no outcome */
     uint64_t round_ms;  /* when all are asked again; CLOCK_NEVER until it is spread */
     uint32_t n_rounds;
+    struct large_copy copy;
+    uint64_t watch_ms; /* when to look at that copy again */
 
     uint32_t n_seats;
     struct opinion *opinions; /* by seat */

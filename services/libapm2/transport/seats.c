@@ -38,7 +38,7 @@ static struct link *link_for(struct seats *seats, const char *node)
 
     if (link != nullptr)
         return link;
-    MUST(seats->n_links < IO_WAIT_MAX);
+    MUST(seats->n_links < SEATS_LINKS_MAX);
     link = seats->links[seats->n_links++] = mem_new(1, sizeof(*link));
     *link = (struct link){.cluster = seats->cluster, .key = seats->key, .seat = SEAT_NONE};
     (void)snprintf(link->node, sizeof(link->node), "%s", node);
@@ -73,13 +73,14 @@ static void assign(struct seats *seats, uint32_t first)
     const struct membership *members = &cluster->members;
 
     for (uint32_t i = seats->n_links; i-- > 0;) {
-        seats->links[i]->seat = SEAT_NONE;
+        link_unseat(seats->links[i]);
         (void)link_check_card(seats->links[i]);
         if (link_has_departed(seats->links[i]) &&
             strcmp(seats->links[i]->node, members->cards[first].id) != 0)
             drop_link(seats, i);
     }
     seats->generation++;
+    seats->line = (struct client_line){.busy_from_ms = 0};
     seats->epoch = cluster->epoch;
     seats->n = seats->first = 0;
     seats->n_needed = seats->trusts_first ? 1
@@ -228,6 +229,16 @@ static void search(struct seats *seats, bool needs_others, uint64_t now_ms)
     }
 }
 
+static uint64_t watch_line(struct seats *seats, uint64_t now_ms)
+{
+    uint64_t due_ms = line_look(&seats->line, seats->seated, seats->n, seats->distance_ms);
+
+    for (uint32_t i = 0; i < seats->n; i++)
+        due_ms = min_u64(due_ms, link_maintain_express(seats->seated[i],
+                                                       now_ms < seats->holder_until_ms, now_ms));
+    return due_ms;
+}
+
 void seats_maintain(struct seats *seats)
 {
     const struct link *first = seats->seated[seats->first];
@@ -235,7 +246,7 @@ void seats_maintain(struct seats *seats)
     uint64_t now_ms = io_now_ms();
     bool needs_spare = false;
 
-    seats->maintain_ms = CLOCK_NEVER;
+    seats->maintain_ms = watch_line(seats, now_ms);
     for (uint32_t i = 0; i < seats->n_links; i++) {
         struct link *link = seats->links[i];
         bool is_new = link_observe(link);
@@ -260,6 +271,11 @@ void seats_maintain(struct seats *seats)
            now_ms);
 }
 
+void seats_note_holder(struct seats *seats)
+{
+    seats->holder_until_ms = io_now_ms() + LINK_HOLDER_MS;
+}
+
 void seats_probe(const struct seats *seats)
 {
     for (uint32_t i = 0; i < seats->n_links; i++)
@@ -270,9 +286,12 @@ uint32_t seats_clients(const struct seats *seats, struct apm2_client **ret_clien
 {
     uint32_t n = 0;
 
-    for (uint32_t i = 0; i < seats->n_links; i++)
+    for (uint32_t i = 0; i < seats->n_links; i++) {
         if (seats->links[i]->client != nullptr)
             ret_clients[n++] = seats->links[i]->client;
+        if (seats->links[i]->express != nullptr)
+            ret_clients[n++] = seats->links[i]->express;
+    }
     return n;
 }
 
@@ -346,7 +365,8 @@ static uint32_t best_of(const struct seats *seats, uint64_t candidates)
 uint64_t seats_best(const struct seats *seats, uint64_t candidates, uint32_t n)
 {
     const uint64_t trusted = candidates & ~seats_doubted(seats);
-    const uint64_t ranks[] = {trusted & ~seats_where(seats, link_is_failing), trusted, candidates};
+    const uint64_t ranks[] = {trusted & ~seats_where(seats, link_is_of_little_use), trusted,
+                              candidates};
     uint64_t chosen = 0;
 
     for (size_t i = 0; i < N_ELEMENTS(ranks); i++)

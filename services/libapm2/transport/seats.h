@@ -3,13 +3,18 @@
  *
  * Each validator has a seat. Bundles go to the first seat, which changes at a failover. Seats keep
  * their numbers until `generation` changes, so a failover disturbs no read and no watch. Only
- * functions with a const argument may be called outside the thread that uses the connections.
+ * seats_note_holder and functions with a const argument may be called outside the thread that uses
+ * the connections.
  */
 #ifndef APM2_SEATS_H
 #define APM2_SEATS_H
 
 #include "services/libapm2/base/seat_set.h"
+#include "services/libapm2/transport/line.h"
 #include "services/libapm2/transport/search.h"
+
+/* The others of IO_WAIT_MAX connections are those of the seats' expresses. */
+#define SEATS_LINKS_MAX (IO_WAIT_MAX - VALIDATORS_MAX)
 
 struct seats {
     struct apm2_cluster *cluster;
@@ -22,13 +27,15 @@ struct seats {
     uint32_t n_needed; /* to agree: f + 1 */
     uint32_t first;
     struct link *seated[VALIDATORS_MAX];
-    struct link *links[IO_WAIT_MAX]; /* also to nodes without a seat */
+    struct link *links[SEATS_LINKS_MAX]; /* also to nodes without a seat */
     uint32_t n_links;
 
     uint64_t n_connects; /* grows when a link comes up */
     /* Of the slowest of the f + 1 fastest nodes, so that no liar can lengthen a time-out. */
     uint64_t allowance_ms, distance_ms;
     uint64_t maintain_ms;
+    struct client_line line;
+    uint64_t holder_until_ms; /* the client counts as one that keeps leases */
 
     uint64_t n_cards_taken; /* the cluster's, when the links were last compared with the cards */
     struct search search;
@@ -43,9 +50,11 @@ void seats_sign_in(struct seats *seats, const struct apm2_key *key);
 void seats_release(struct seats *seats);
 /* Observes the links. Call it after each wait, and at `maintain_ms`. No reply may be in use. */
 void seats_maintain(struct seats *seats);
+/* The client has a lease, or wants one, so clogged links get an express (link.h). */
+void seats_note_holder(struct seats *seats);
 /* An answer is overdue: see link_probe. A NAT forgets all connections at once. */
 void seats_probe(const struct seats *seats);
-/* Of the open links; at most IO_WAIT_MAX. */
+/* Of the open connections; at most IO_WAIT_MAX. */
 uint32_t seats_clients(const struct seats *seats, struct apm2_client **ret_clients);
 
 uint64_t seats_all(const struct seats *seats);
@@ -58,8 +67,8 @@ uint64_t seats_usual(const struct seats *seats);
  * reads prefer all others, so that a faulty node does not cost each of them a retry. */
 void seats_demote(const struct seats *seats, uint64_t which);
 /* The `n` candidates that a read should rely on. Nodes that have lied come last, after those that
- * cannot be reached. Among equals, the one whose demotion is longest ago comes first, and then a
- * much nearer one. */
+ * cannot be reached or were outpaced. Among equals, the one whose demotion is longest ago comes
+ * first, and then a much nearer one. */
 uint64_t seats_best(const struct seats *seats, uint64_t candidates, uint32_t n);
 /* The first seat, unless another is connected while the first is much farther away or has not even
  * taken the connection. Then the next seat that is about as near as the nearest. */

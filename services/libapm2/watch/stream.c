@@ -486,8 +486,7 @@ static bool may_body_come(const struct stream *stream)
 }
 
 /* All that vouch for the item are asked for it. One of them is honest, so one retry is enough.
- * While a copy is arriving over a narrow link, further ones would slow it down. Then only one more
- * is asked at a time, until f + 1 are sending. */
+ * A sender that is much slower than others gets only one successor, as the line may be narrow. */
 static void fetch_missing_body(struct stream *stream, uint64_t now_ms)
 {
     const struct stream_missing missing = stream_tally_missing(&stream->tally);
@@ -500,17 +499,17 @@ static void fetch_missing_body(struct stream *stream, uint64_t now_ms)
         task_at(stream->owner, due_ms);
         return;
     }
-    const uint32_t n_sending =
-        seats_count(seats_where(seats_of(stream), link_is_receiving) & ~missing.vouchers);
-    if (n_sending >= stream->tally.needed) {
-        task_at(stream->owner, now_ms + LINK_RECEIVING_POLL_MS);
+    if ((fanout_travelling(&stream->fanout) & ~seats_doubted(seats_of(stream)) &
+         stream_witnesses_owing(stream->witnesses, stream->tally.n, stream->tally.next)) != 0) {
+        task_at(stream->owner, now_ms + LINK_TRANSFER_POLL_MS);
         return;
     }
+    const bool is_slow = link_is_transferring(seats_of(stream)->seated[stream->sender]);
     seats_demote(seats_of(stream), seat_bit(stream->sender));
     choose_sender(stream, missing.vouchers);
-    if (n_sending == 0)
+    if (!is_slow)
         stream->all_send_below = stream->tally.next + 1;
-    const uint64_t asked = n_sending == 0 ? missing.vouchers : seat_bit(stream->sender);
+    const uint64_t asked = is_slow ? seat_bit(stream->sender) : missing.vouchers;
     stream_tally_forget(&stream->tally, asked);
     fanout_call(&stream->fanout, asked, now_ms);
 }

@@ -318,7 +318,9 @@ static uint64_t begin_by_ms(const struct apm2_watch *watch)
 {
     const struct engine *engine = watch->task.engine;
 
-    return after_ms(watch->begin_by_ms, min_u64(engine->stretch_max_ms, engine_stretch_ms(engine)));
+    const uint64_t max_ms = watch->plan.has_default_timeout ? CLOCK_NEVER : engine->stretch_max_ms;
+
+    return after_ms(watch->begin_by_ms, min_u64(max_ms, engine_stretch_ms(engine)));
 }
 
 static void step(struct task *task, uint64_t now_ms)

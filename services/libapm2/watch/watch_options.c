@@ -131,6 +131,7 @@ bool watch_options_read(const struct apm2_session *session, const struct apm2_wa
         .is_stale = given->is_stale,
         .n_before = given->n_before,
         .timeout_ms = given->timeout_ms != 0 ? given->timeout_ms : TIMEOUT_DEFAULT_MS,
+        .has_default_timeout = given->timeout_ms == 0,
         .silence_max_ms = given->silence_max_ms != 0 ? given->silence_max_ms : APM2_FOREVER,
     };
 

@@ -16,6 +16,7 @@ struct watch_plan {
     bool is_from_now, ends_at_newest, is_stale;
     uint64_t n_before;
     uint64_t timeout_ms, silence_max_ms;
+    bool has_default_timeout;
 };
 
 /* Needs the engine's mutex. False: BAD_INPUT. */

@@ -70,16 +70,27 @@ bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_
     return net_receive(client->dialer.socket, ret_frame) != nullptr;
 }
 
-/* Half of the connections to a liar also seem to carry an endless message. */
-bool client_connection_is_receiving(const struct client_connection *client)
+/* Half of the connections to a liar also seem to carry an endless message, at 2 KB/s. */
+struct arrival client_connection_arrival(const struct client_connection *client)
 {
     const struct site *site = site_of(client->dialer.host);
     const struct net_connection *connection = client->dialer.connection;
 
-    if (connection != nullptr && true_us < connection->flows[NET_DIALER].receiving_until_us)
-        return true;
-    return site != nullptr && site->has_lied && client->dialer.socket->key.b[0] % 2 == 0 &&
-           (run.phase == PHASE_TROUBLE || run.has_lasting_faults);
+    if (connection == nullptr)
+        return (struct arrival){0, 0};
+    const struct flow *flow = &connection->flows[NET_DIALER];
+    const uint64_t n_trickled = true_us / 500;
+    if (site != nullptr && site->has_lied && client->dialer.socket->key.b[0] % 2 == 0 &&
+        (run.phase == PHASE_TROUBLE || run.has_lasting_faults))
+        return (struct arrival){flow->posted_bytes + n_trickled, 4 * MIB - n_trickled % MIB};
+    return (struct arrival){flow->posted_bytes, flow->lacking_bytes};
+}
+
+uint64_t client_connection_delivered_bytes(const struct client_connection *client)
+{
+    const struct net_connection *connection = client->dialer.connection;
+
+    return connection != nullptr ? connection->flows[NET_LISTENER].posted_bytes : 0;
 }
 
 struct connection_status client_connection_status(struct client_connection *client)

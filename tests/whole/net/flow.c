@@ -9,9 +9,6 @@ constexpr uint64_t PACKET_BYTES = 1448;
 constexpr uint64_t SEGMENT_US = 10 * MS;
 /* The kernel still sends so much after its process has closed the socket. */
 constexpr uint64_t SEND_BUFFER_BYTES = UINT64_C(128) * KIB;
-/* As in zmq_hooks.c. */
-constexpr uint64_t FRAME_PAUSE_US = SECOND;
-constexpr uint64_t FRAME_DELIVERY_US = 100 * MS;
 constexpr size_t ROUTE_LINES = 3;
 
 struct flow_frame {
@@ -24,7 +21,7 @@ struct flow_segment {
     struct flow_segment *next;
     uint64_t left_us; /* when it has left the last queue */
     uint64_t arrival_us;
-    size_t size;
+    size_t size, n_following;     /* of its frame's bytes */
     struct flow_frame *completed; /* the frame whose last segment this is; or nullptr */
 };
 
@@ -101,6 +98,7 @@ static uint64_t enqueue(const struct route *route, uint64_t n_bytes)
         line->busy_until_us =
             most(line->busy_until_us, true_us) +
             (n_bytes + n_packets * PACKET_OVERHEAD_BYTES) * SECOND / bandwidth_of(line).bytes_per_s;
+        line->carried_bytes += n_bytes;
         left_us = most(left_us, line->busy_until_us);
     }
     return left_us;
@@ -134,6 +132,7 @@ static const struct flow_segment *send_segment(struct flow *flow, const struct r
     flow->held_bytes -= is_first * frame->size;
     flow->n_held -= is_first;
     frame->n_sent += segment->size;
+    segment->n_following = frame->size - frame->n_sent;
     if (frame->n_sent == frame->size) {
         segment->completed = frame;
         flow->first = frame->next;
@@ -214,9 +213,7 @@ static uint64_t deliver_segments(struct flow *flow)
         flow->to->posted_bytes[flow->from->host->index] += n_counted;
         flow->posted_bytes += segment->size;
         flow->unfinished_bytes = frame != nullptr ? 0 : flow->unfinished_bytes + segment->size;
-        if (frame == nullptr || frame->size > segment->size)
-            flow->receiving_until_us =
-                true_us + (frame == nullptr ? FRAME_PAUSE_US : FRAME_DELIVERY_US);
+        flow->lacking_bytes = segment->n_following;
         if (frame != nullptr)
             descriptor_post(flow->to->inbox, true_us, flow->connection,
                             span_of(frame->bytes, frame->size));

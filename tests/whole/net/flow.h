@@ -23,6 +23,7 @@ struct net_line {
     uint64_t passing_until_us;
     uint64_t busy_until_us; /* when its queue is empty */
     uint32_t n_flows;       /* that have something to send */
+    uint64_t carried_bytes; /* while it was narrow, without the packets' headers */
 };
 
 enum direction { OUTWARD, INWARD };
@@ -34,14 +35,13 @@ struct flow {
     struct net_connection *connection;
     struct net_socket *from, *to;
 
-    uint64_t arrival_us;         /* of the last byte that is on its way */
-    uint64_t receiving_until_us; /* as zmq_hooks_is_receiving would say */
-    uint64_t held_bytes;         /* of the frames that wait in the sender's memory */
+    uint64_t arrival_us; /* of the last byte that is on its way */
+    uint64_t held_bytes; /* of the frames that wait in the sender's memory */
     uint32_t n_held;
     uint64_t sent_bytes, posted_bytes; /* ever; on a narrow line the second follows the arrivals */
-    uint64_t unfinished_bytes;         /* of the frame that is arriving */
-    struct flow_frame *first, *last;   /* not completely sent */
-    struct flow_segment *oldest, *newest; /* sent, and not arrived */
+    uint64_t unfinished_bytes, lacking_bytes; /* of the frame that is arriving */
+    struct flow_frame *first, *last;          /* not completely sent */
+    struct flow_segment *oldest, *newest;     /* sent, and not arrived */
     struct flow *next_busy;
     bool is_busy, is_orphaned;
 };

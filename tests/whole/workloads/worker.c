@@ -23,10 +23,15 @@ static const struct workload etcd_workloads[] = {ETCD_WORKLOADS(WORKLOAD_ROW)};
 
 /* These come with a feature or from a script, and are not drawn by weight. */
 static const struct workload special_workloads[] = {
-    {"random_events", 1, 0, step_random_events},       {"member", 5, 0, step_member},
-    {"greedy_neighbour", 4, 0, step_greedy_neighbour}, {"bulky_values", 4, 0, step_bulky_values},
-    {"frozen_release", 1, 0, step_frozen_release},     {"shared_lock", 7, 0, step_shared_lock},
+    {"random_events", 1, 0, step_random_events},
+    {"member", 5, 0, step_member},
+    {"greedy_neighbour", 4, 0, step_greedy_neighbour},
+    {"bulky_values", 4, 0, step_bulky_values},
+    {"frozen_release", 1, 0, step_frozen_release},
+    {"shared_lock", 7, 0, step_shared_lock},
     {"etcd_shared_lock", 7, 0, step_etcd_shared_lock},
+    {"timed_values", 7, 0, step_timed_values},
+    {"timed_file", 7, 0, step_timed_file},
 };
 static const struct workload observers[] = {
     {"observe_as_node", 1, 0, step_observe_as_node},
@@ -241,6 +246,7 @@ static const struct workload *workload_of(const struct line *line, bool *ret_has
     run_require(found != nullptr, line, "the name of a workload");
     run_require(found->step != step_random_events || run.has_lab, line, "that feature");
     run_require(found->step != step_etcd_shared_lock || run.has_gateways, line, "gateways");
+    run_require(found->step != step_timed_file || run.has_observations, line, "observations");
     run_require(found->step != step_member || (run.has_lab && run.joint_space != KERNEL), line,
                 "rivals");
     return found;

@@ -137,8 +137,10 @@ void step_greedy_neighbour(struct worker *worker);
 void step_member(struct worker *worker);
 /* So has one run in eight, for values of up to a MiB. */
 void step_bulky_values(struct worker *worker);
-/* Only a script asks for this one. */
+/* Only a script asks for these. */
 void step_frozen_release(struct worker *worker);
+void step_timed_values(struct worker *worker);
+void step_timed_file(struct worker *worker);
 /* A run with rival gateways has two more workers for this. */
 void step_etcd_rivals(struct worker *worker);
 /* A run with a shared lock has two more workers for each of these. */

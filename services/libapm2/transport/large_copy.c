@@ -1,0 +1,69 @@
+#include "services/libapm2/transport/large_copy.h"
+
+#include "services/libapm2/base/seat_set.h"
+
+/* For the nodes to answer, beside the allowance for a round trip. */
+constexpr unsigned ANSWER_MS = 2000;
+constexpr unsigned ROUND_MS = 500;
+
+static void put_off(struct large_copy *copy)
+{
+    const struct round_trip trip = link_round_trip(copy->link);
+
+    copy->until_ms = io_now_ms() + ANSWER_MS + round_trip_allowance_ms(&trip);
+    copy->vouchers = 0;
+}
+
+void large_copy_sent(struct large_copy *copy, const struct link *link, uint64_t size)
+{
+    if (size < LARGE_COPY_BYTES_MIN)
+        return;
+    *copy = (struct large_copy){
+        .link = link, .end_bytes = client_traffic(link->client)->upload.to, .sent_ms = io_now_ms()};
+    put_off(copy);
+}
+
+/* After the outcome from the copy's node, the others get as long again as it has taken so far. */
+void large_copy_hear(struct large_copy *copy, const struct link *from,
+                     const struct apm2_reply *reply, uint32_t n_needed)
+{
+    if (copy->link == nullptr)
+        return;
+    if (reply->kind == APM2_ACCEPTED) {
+        copy->vouchers |= seat_bit(from->seat);
+        if (seats_count(copy->vouchers) >= n_needed || (from == copy->link && !copy->has_arrived))
+            put_off(copy);
+    } else if (from == copy->link && reply->kind == APM2_OUTCOME && reply->height != 0) {
+        copy->until_ms = min_u64(copy->until_ms, 2 * io_now_ms() - copy->sent_ms);
+    } else if (from == copy->link) {
+        copy->link = nullptr;
+    }
+    copy->has_arrived |= from == copy->link;
+}
+
+bool large_copy_is_awaited(struct large_copy *copy)
+{
+    const struct link *link = copy->link;
+
+    if (link == nullptr || !link_is_up(link) || link->changed_ms > copy->sent_ms ||
+        (link->is_outpaced && link->up.is_moving && !copy->has_arrived))
+        return false;
+    if (!copy->has_arrived && link->up.is_delivering &&
+        client_traffic(link->client)->upload.at < copy->end_bytes)
+        put_off(copy);
+    return io_now_ms() < copy->until_ms;
+}
+
+/* During the upload one question is enough, which makes the node tell the outcome. */
+bool large_copy_asks(struct large_copy *copy, const struct link *link)
+{
+    if (copy->has_arrived && io_now_ms() >= copy->round_ms) {
+        copy->round_ms = io_now_ms() + ROUND_MS;
+        copy->asked = 0;
+    }
+    if (!link_is_up(link) || seats_have(copy->asked, link->seat) ||
+        (link == copy->link && !copy->has_arrived))
+        return false;
+    copy->asked |= seat_bit(link->seat);
+    return true;
+}
