@@ -32,6 +32,7 @@ static void anti_entropy_turn(void *state, uint64_t now_ms)
     conflict_tally_turn(&entropy->conflicts, now_ms);
     (void)bus_turn(entropy->peers.bus, now_ms);
     data_peers_watch_ports(&entropy->peers, now_ms);
+    data_peers_watch_line(&entropy->peers, now_ms);
     registry_relay_turn(&entropy->relay, now_ms);
     if (!feed_store_is_loaded(entropy->store))
         return;
@@ -60,7 +61,7 @@ static uint64_t anti_entropy_deadline_ms(void *state)
         catch_up_deadline_ms(&entropy->fetcher.run), ledger_diff_deadline_ms(&entropy->diff),
         ledger_copy_deadline_ms(&entropy->copy),     registry_relay_deadline_ms(&entropy->relay),
         feed_audit_deadline_ms(&entropy->audit),     range_deadline_ms(&entropy->ranges),
-        bus_deadline_ms(entropy->peers.bus)};
+        bus_deadline_ms(entropy->peers.bus),         inflow_deadline_ms(&entropy->peers.inflow)};
     for (size_t i = 0; i < N_ELEMENTS(others); i++)
         first = others[i] < first ? others[i] : first;
     return first;

@@ -23,6 +23,8 @@ FOR_PART(digest, replicator, replicator)
 FOR_PART(frontier, replicator, replicator)
 FOR_PART(want, replicator, replicator)
 FOR_PART(chunk, replicator, replicator)
+FOR_PART(line_test, data_peers, peers)
+FOR_PART(line_filler, data_peers, peers)
 FOR_PART(range_request, range, ranges)
 FOR_PART(ledger_query, ledger_serve, server)
 FOR_PART(records_query, ledger_serve, server)
@@ -64,6 +66,8 @@ static bool dispatch(struct anti_entropy *entropy, const struct bus_message *fra
         DISPATCH(0, range_request)
         DISPATCH(0, range)
         DISPATCH(0, pruned)
+        DISPATCH(0, line_test)
+        DISPATCH(0, line_filler)
     }
     return false; /* a message of another service, or a record */
 }

@@ -30,6 +30,7 @@ struct worker_config {
     uint64_t interval_ms, horizon_ms, share, quota;
     uint64_t keep_ms, keep_bytes; /* both 0: all history is kept */
     uint64_t fence;
+    struct senders senders;
 };
 
 struct worker_status {

@@ -4,8 +4,8 @@
 #include "common/pure/base/must.h"
 
 constexpr unsigned ANSWER_MS = 2000;
-/* A request for records must be served completely within this time: a byte a second is no
- * service. */
+/* A request for records must be served completely within this time, apart from the time in which
+ * its peer is delivering. */
 constexpr unsigned FETCH_MS = 5000;
 #define ADVERTISED "records that it had advertised"
 
@@ -27,7 +27,7 @@ static void stop(struct exchange *exchange, uint32_t peer)
     release_feeds(exchange, peer);
     pull->state = PULL_IDLE;
     pull->is_waiting = false;
-    pull->is_useful = false;
+    pull->is_useful = pull->is_late = false;
     pull->n_theirs = 0;
     pull->dispute.feed = nullptr;
 }
@@ -149,7 +149,8 @@ static void want(struct exchange *exchange, uint32_t peer, const struct wire_fee
     pull->request = ++exchange->last_request;
     pull->deadline_ms = exchange->input->now_ms + FETCH_MS;
     pull->received = 0;
-    pull->is_waiting = false;
+    pull->asked_ms = exchange->input->now_ms;
+    pull->is_waiting = pull->is_late = false;
     action->message.id = WIRE_want;
     action->message.want = (struct wire_want){
         .request = pull->request,
@@ -343,6 +344,17 @@ static bool is_wanted(const struct exchange *exchange, const struct feed *feed,
            exchange->pulls[from].received <= EXCHANGE_CREDIT + CHUNK_ROOM_BYTES;
 }
 
+/* A late peer's chunk is of use if it continues a feed that no other peer has been asked for. */
+static bool claim_late(struct exchange *exchange, struct feed *feed, const struct wire_chunk *chunk)
+{
+    if (feed == nullptr || feed->is_asked || feed->is_own || feed->is_frozen || feed->is_damaged ||
+        chunk->from_seq != feed->edge.tree.n + 1 || believe_is_share_full(exchange, feed))
+        return false;
+    feed->is_asked = true;
+    feed->asked_of = exchange->input->from;
+    return true;
+}
+
 static bool take(struct exchange *exchange, uint32_t from, const struct wire_chunk *chunk)
 {
     struct pull *pull = &exchange->pulls[from];
@@ -351,10 +363,13 @@ static bool take(struct exchange *exchange, uint32_t from, const struct wire_chu
                                     .what = "chunk that was not requested"};
 
     pull->received += chunk->records.size;
+    if (pull->is_late && !claim_late(exchange, feed, chunk))
+        return true;
     if (is_wanted(exchange, feed, chunk))
         finding = believe_chunk(exchange, feed, chunk);
     if (finding.reason == STRIKE_NONE && !finding.is_unjudged) {
         pull->is_useful = true;
+        feed->is_asked = !pull->is_late;
         return true;
     }
     if (finding.is_unjudged ||
@@ -377,6 +392,8 @@ static void on_last(struct exchange *exchange, uint32_t from, bool is_unreadable
         turn_away(exchange, from);
     } else if (pull->received == 0) {
         give_up(exchange, from, STRIKE_WITHHELD, ADVERTISED);
+    } else if (pull->is_late) {
+        finish(exchange, from);
     } else if (pull->dispute.feed != nullptr) {
         want_from_the_first(exchange, from);
     } else {
@@ -401,10 +418,32 @@ void ask_on_chunk(struct exchange *exchange, const struct wire_chunk *chunk)
 
 /* ---- silence ---- */
 
+/* The time of a request for records stands still while they may be arriving. */
+static void follow_sender(struct exchange *exchange, uint32_t peer)
+{
+    const struct senders *senders = &exchange->input->senders;
+    const uint64_t now_ms = exchange->input->now_ms;
+    struct pull *pull = &exchange->pulls[peer];
+    const bool is_delivering = (senders->delivering & bit_u64(peer)) != 0;
+
+    if (pull->state != PULL_FETCHING || pull->is_waiting || (senders->all & bit_u64(peer)) == 0 ||
+        now_ms > pull->asked_ms + SENDER_MAX_MS ||
+        (!is_delivering && pull->dispute.feed != nullptr))
+        return;
+    pull->deadline_ms =
+        min_u64(pull->deadline_ms + now_ms - exchange->ticked_ms, now_ms + FETCH_MS);
+    if (is_delivering || pull->is_late)
+        return;
+    pull->is_late = true;
+    release_feeds(exchange, peer);
+    exchange_hurry(exchange);
+}
+
 static void check_deadline(struct exchange *exchange, uint32_t peer)
 {
     const struct pull *pull = &exchange->pulls[peer];
 
+    follow_sender(exchange, peer);
     if (pull->state == PULL_IDLE || exchange->input->now_ms < pull->deadline_ms)
         return;
     if (pull->is_waiting)
@@ -419,4 +458,5 @@ void ask_check_deadlines(struct exchange *exchange)
 {
     for (uint32_t i = 0; i < exchange->config.n; i++)
         check_deadline(exchange, i);
+    exchange->ticked_ms = exchange->input->now_ms;
 }

@@ -7,8 +7,10 @@
  * actions with sockets and a database, the simulator (tests/exchange) with fakes.
  *
  * One exchange with each peer at a time, and each feed from one peer at a time. Every request has
- * a deadline; what is not answered completely by then is asked of another peer. What is requested
- * is computed from what is here, never from what a peer said earlier.
+ * a deadline, which is put off while its peer is delivering. What is not answered completely by
+ * then is asked of another peer. If the first one is still sending, it is only *late*: its records
+ * are taken unless another peer has been asked for them. What is requested is computed from what is
+ * here, never from what a peer said earlier.
  *
  * Spans in an input are borrowed for the step and until its actions are done. What an action
  * points to stays good until the next step.
@@ -18,6 +20,7 @@
 
 #include "common/pure/base/err.h"
 #include "services/anti-entropy/core/feeds.h"
+#include "services/anti-entropy/core/senders.h"
 #include "common/pure/fetch/strikes.h"
 #include "common/pure/observe/cut.h"
 
@@ -51,7 +54,8 @@ struct exchange_input {
     bool is_store_up;   /* it answers */
     bool has_room;      /* it takes another chunk */
     uint64_t share_max; /* the setting author_share */
-    uint32_t from;      /* the peer */
+    struct senders senders;
+    uint32_t from; /* the peer */
     union {
         const struct wire_digest *digest;
         const struct wire_frontier *frontier;
@@ -136,9 +140,10 @@ struct dispute {
 struct pull {
     enum pull_state state;
     uint64_t request;
-    uint64_t deadline_ms;
+    uint64_t asked_ms, deadline_ms;
     uint64_t received;
     bool is_waiting;    /* for room in the store */
+    bool is_late;       /* its feeds may be requested from other peers */
     bool is_useful;     /* this exchange brought records */
     struct hash after;  /* the page of the frontier asked for; zero: the first */
     struct hash digest; /* of that page here, when it was asked for */
@@ -198,6 +203,7 @@ struct exchange {
     uint32_t n_quiet;      /* exchanges in a row that brought nothing */
     uint64_t converged_ms; /* when an exchange last ended equal; 0: never */
     uint64_t random;
+    uint64_t ticked_ms;
     uint64_t began_ms; /* the first step; 0: none yet */
     uint64_t met;      /* whose whole frontier came since then, a bit each */
     bool has_met_all;  /* or waited long enough */

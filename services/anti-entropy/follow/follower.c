@@ -195,7 +195,8 @@ static void ask_for_entries(struct follower *follower)
 
     for (uint32_t i = fetch->bucket; i < ENTRY_BUCKETS; i++)
         buckets[i / 8] |= (uint8_t)(is_wanted(fetch, i) << i % 8);
-    fetch->deadline_ms = merged_now_ms(follower->state) + ENTRIES_MS;
+    fetch->requested_ms = merged_now_ms(follower->state);
+    fetch->deadline_ms = fetch->requested_ms + ENTRIES_MS;
     merged_send(follower->state, fetch->peer, WIRE_entries_request,
                 &(struct wire_entries_request){++fetch->request, fetch->target.id,
                                                span_of(buckets, sizeof(buckets)),
@@ -387,8 +388,7 @@ static bool reproduce(struct follower *follower)
         return false;
     follower->lacks_records = cut_lacks(state, &follower->ledger, &may_come) != 0;
     if (follower->lacks_records) {
-        const bool waits =
-            may_come && merged_now_ms(state) < follower->ledger.came_ms + MERGED_LACK_MS;
+        const bool waits = may_come && merged_may_still_come(state, follower->ledger.came_ms);
         if (waits)
             merged_emit(state, (struct to_loop){.kind = TO_LOOP_HURRY});
         return waits;
@@ -425,6 +425,35 @@ static void check_start(struct follower *follower)
         follower_survey(follower);
 }
 
+static bool has_other_offer(const struct follower *follower)
+{
+    for (uint32_t i = 0; i < follower->state->config.n; i++)
+        if (i != follower->fetch.peer &&
+            hash_eq(&follower->peers[i].offered, &follower->fetch.target.id))
+            return true;
+    return false;
+}
+
+/* A page that may be arriving is waited for, unless another peer could send it much faster. */
+static void await_entries(struct follower *follower, uint64_t now_ms)
+{
+    const struct senders *senders = &follower->state->config.senders;
+    struct fetch *fetch = &follower->fetch;
+    const uint64_t peer = bit_u64(fetch->peer);
+
+    if (fetch->deadline_ms == 0 || (senders->all & peer) == 0 || follower->is_importing ||
+        now_ms > fetch->requested_ms + SENDER_MAX_MS)
+        return;
+    if ((senders->delivering & peer) == 0) {
+        if (has_other_offer(follower)) {
+            fetch->deadline_ms = 0;
+            return;
+        }
+        follower_survey(follower);
+    }
+    fetch->deadline_ms = max_u64(fetch->deadline_ms, now_ms + ENTRIES_MS / 2);
+}
+
 void follower_turn(struct follower *follower, bool is_anchor_near)
 {
     struct merged_state *state = follower->state;
@@ -438,6 +467,7 @@ void follower_turn(struct follower *follower, bool is_anchor_near)
     for (uint32_t i = 0; i < state->config.n; i++)
         serve(follower, i);
     if (is_fetching(follower)) {
+        await_entries(follower, now_ms);
         if (now_ms >= follower->fetch.deadline_ms && !follower->is_importing)
             turn_to_next_peer(follower);
     } else if (follower_is_behind(follower)) {

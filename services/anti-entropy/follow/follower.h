@@ -23,7 +23,7 @@ struct fetch {
     uint64_t size;
     struct entry_key last;
     uint32_t peer;
-    uint64_t request, deadline_ms, ask_ms;
+    uint64_t request, requested_ms, deadline_ms, ask_ms;
 };
 
 struct follower {

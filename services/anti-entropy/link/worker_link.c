@@ -72,6 +72,7 @@ static void tell_config(struct worker_link *link)
     config->feed_keys = members->ever;
     config->has_unlisted_key = members->has_unlisted_key;
     config->cut_bytes_max = room > fixed ? room - fixed : 0;
+    config->senders = data_peers_senders(link->peers);
     config->fence = feed_store_fence(link->store);
     for (; config->n < members->n; config->n++) {
         const struct card *card = &members->cards[config->n];
@@ -204,10 +205,12 @@ static void import(struct worker_link *link, struct span chunks)
 
 static void send_to_peer(struct worker_link *link, const struct peer_frame *to)
 {
+    struct wire_message message;
+
     if (to->peer == EXCHANGE_TO_ALL)
         (void)bus_send_all(link->peers->bus, to->frame);
-    else
-        (void)bus_send_bulk(link->peers->bus, UINT64_C(1) << to->peer, to->frame);
+    else if (wire_decode(to->frame, &message) == WIRE_OK)
+        (void)data_peers_send_frame(link->peers, to->peer, message.id, to->frame);
 }
 
 static void take(struct worker_link *link, const struct to_loop *message)

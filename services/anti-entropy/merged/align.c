@@ -36,7 +36,7 @@ static void align_unanchored(struct merged_state *state, struct merged_feed *fee
 static void align_short(struct merged_state *state, struct merged_feed *feed, uint64_t now_ms)
 {
     const bool is_stalled =
-        now_ms > state->progress_ms + MERGED_LACK_MS ||
+        !merged_may_still_come(state, state->progress_ms) ||
         (now_ms > state->adopted_ms + HISTORY_WAIT_MAX_MS && feed->merged == feed->anchored_size);
 
     if (feed->fork_at != 0 || (feed->is_telemetry && is_stalled))

@@ -123,8 +123,19 @@ static void check_space(const struct worker_config *config, struct merged_feed *
         !space_set_has(&config->spaces, span_of(feed->space_name, strlen(feed->space_name)));
 }
 
+bool merged_may_still_come(const struct merged_state *state, uint64_t since_ms)
+{
+    const uint64_t now_ms = merged_now_ms(state);
+
+    return now_ms < since_ms + SENDER_MAX_MS &&
+           (state->config.senders.delivering != 0 ||
+            now_ms < max_u64(since_ms, state->delivered_ms) + MERGED_LACK_MS);
+}
+
 void merged_take_config(struct merged_state *state, const struct worker_config *config)
 {
+    if (state->config.senders.delivering != 0)
+        state->delivered_ms = merged_now_ms(state);
     state->config = *config;
     for (uint32_t i = 0; i < state->n_feeds; i++)
         check_space(config, state->feeds[i]);

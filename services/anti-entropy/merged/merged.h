@@ -73,7 +73,8 @@ struct merged_state {
     struct merged_feed *feeds[2 * FEEDS_MAX]; /* by id */
     struct manifest base;
     uint64_t adopted_ms, align_ms, progress_ms, scrub_ms;
-    uint64_t n_adopted; /* since the start */
+    uint64_t delivered_ms; /* when a peer was last known to be delivering */
+    uint64_t n_adopted;    /* since the start */
     bool damaged[ENTRY_BUCKETS];
 
     struct cache live;
@@ -136,6 +137,8 @@ void merged_strike(struct merged_state *state, uint32_t peer, const char *what);
 struct merged_feed *merged_find(const struct merged_state *state, const struct hash *id);
 /* Known or new. nullptr: there are too many. */
 struct merged_feed *merged_feed(struct merged_state *state, const struct wire_feed_head *head);
+/* Whether records that have been missing since then are still worth waiting for. */
+bool merged_may_still_come(const struct merged_state *state, uint64_t since_ms);
 void merged_take_config(struct merged_state *state, const struct worker_config *config);
 void merged_take_feed(struct merged_state *state, const struct durable_feed *durable);
 /* True if the feed has records that a later anchor can take. */

@@ -25,10 +25,26 @@ struct span data_peers_encode(struct data_peers *peers, enum wire_id id, const v
     return span_of(peers->frame, size);
 }
 
+/* The size does not decide, because a short last chunk must not overtake those before it. */
+static bool is_urgent(enum wire_id id)
+{
+    return id == WIRE_digest || id == WIRE_frontier || id == WIRE_want || id == WIRE_line_test ||
+           id == WIRE_range_request || id == WIRE_entries_request || id == WIRE_manifest_offer ||
+           id == WIRE_anchor_vote;
+}
+
+bool data_peers_send_frame(struct data_peers *peers, uint32_t to, enum wire_id id,
+                           struct span frame)
+{
+    if (is_urgent(id))
+        return bus_send(peers->bus, to, frame);
+    data_peers_announce(peers, to, frame.size);
+    return bus_send_bulk(peers->bus, bit_u64(to), frame) != 0;
+}
+
 bool data_peers_send(struct data_peers *peers, uint32_t to, enum wire_id id, const void *message)
 {
-    /* All on one connection: a short last chunk must not overtake those before it. */
-    return bus_send_bulk(peers->bus, UINT64_C(1) << to, data_peers_encode(peers, id, message)) != 0;
+    return data_peers_send_frame(peers, to, id, data_peers_encode(peers, id, message));
 }
 
 void data_peers_count_in(struct data_peers *peers, uint64_t bytes)

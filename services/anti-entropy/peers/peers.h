@@ -10,6 +10,7 @@
 #include "common/platform/service/service.h"
 #include "common/pure/fetch/inflow.h"
 #include "common/pure/fetch/strikes.h"
+#include "services/anti-entropy/core/senders.h"
 #include "services/anti-entropy/peers/roster.h"
 
 struct data_peers {
@@ -22,6 +23,8 @@ struct data_peers {
     struct bus *bus;
     struct port_watch *ports;
     struct inflow inflow;
+    uint64_t line_test; /* the number of the open one; 0: none */
+    uint64_t next_filler_ms[VALIDATORS_MAX];
     struct traffic {
         uint64_t records_in, records_out;
         uint64_t bytes_in, bytes_out; /* of records and blocks */
@@ -41,8 +44,22 @@ const struct inflow *data_peers_inflow(struct data_peers *peers);
 /* Whether the queue to this peer can take the largest frame. */
 bool data_peers_has_room(const struct data_peers *peers, uint32_t to);
 
+/* line.c: looks at the arrivals, and tests the line if a peer may be trickling. */
+void data_peers_watch_line(struct data_peers *peers, uint64_t now_ms);
+/* Before a frame of this size is sent as bulk. */
+void data_peers_announce(struct data_peers *peers, uint32_t to, size_t size);
+/* As of the last look. */
+struct senders data_peers_senders(const struct data_peers *peers);
+void data_peers_on_line_test(struct data_peers *peers, uint32_t from,
+                             const struct wire_line_test *test);
+void data_peers_on_line_filler(struct data_peers *peers, uint32_t from,
+                               const struct wire_line_filler *filler);
+
 /* Encodes into peers->frame. */
 struct span data_peers_encode(struct data_peers *peers, enum wire_id id, const void *message);
+/* Requests and votes overtake what the peer has asked for. */
+bool data_peers_send_frame(struct data_peers *peers, uint32_t to, enum wire_id id,
+                           struct span frame);
 bool data_peers_send(struct data_peers *peers, uint32_t to, enum wire_id id, const void *message);
 /* Bytes that came from peers (in) or went to them. */
 void data_peers_count_in(struct data_peers *peers, uint64_t bytes);

@@ -191,6 +191,7 @@ static void step(struct replicator *replicator, struct exchange_input *input, st
     input->now_ms = clock_mono_ms();
     input->is_store_up = feed_store_is_up(replicator->store);
     input->has_room = feed_store_has_room(replicator->store);
+    input->senders = data_peers_senders(replicator->peers);
     input->share_max = conf_bytes(replicator->env->conf, SETTING_author_share);
     exchange_step(&replicator->exchange, input, &replicator->actions);
     for (uint32_t i = 0; i < replicator->actions.n; i++)
