@@ -27,6 +27,7 @@ const struct sources_limits planner_parallel_limits = {.per_peer = 3,
                                                        .asks_silent = true};
 
 const struct sources_limits planner_piece_limits = {.per_peer = 2,
+                                                    .at_least = 2,
                                                     .in_all = 12,
                                                     .patience_min_ms = 500,
                                                     .patience_max_ms = 120000,

@@ -6,12 +6,17 @@
 
 /* While other peers fill the line, an answer may take this long to begin. */
 constexpr unsigned CROWDED_MS = 4000;
+/* Many senders on one narrow line lose packets, and some stand still for so long that their answers
+ * are requested again. So the window holds only what the line carries in about this time. */
+constexpr unsigned WINDOW_MS = 1500;
 
 void sources_init(struct sources *sources, const struct sources_config *config)
 {
     MUST(config->limits.per_peer <= SOURCE_REQUESTS_MAX && config->n > 0);
     sources->config = *config;
     memset(sources->peers, 0, sizeof(sources->peers));
+    sources->window =
+        config->limits.at_least != 0 ? config->limits.at_least : config->limits.in_all;
     if (sources->patience_ms < config->limits.patience_min_ms)
         sources->patience_ms = config->limits.patience_min_ms;
 }
@@ -152,7 +157,7 @@ static bool has_better_peer_at_work(const struct sources *sources, uint32_t than
 /* Late requests take no room, or silent peers could take all of it. */
 uint32_t sources_choose(struct sources *sources, uint64_t from, uint64_t now_ms)
 {
-    const bool has_room = sources_n_awaited(sources) < sources->config.limits.in_all;
+    const bool has_room = sources_n_awaited(sources) < sources->window;
     uint32_t n = has_room ? sources->config.n : 0, chosen = SOURCE_NONE, best = 0;
 
     for (uint32_t i = 0; i < n; i++) {
@@ -200,6 +205,18 @@ static void learn(struct sources *sources, const struct source_request *asked, u
     sources->patience_ms = next_ms < most_ms ? next_ms : most_ms;
 }
 
+static void adapt_window(struct sources *sources, uint64_t took_ms)
+{
+    const struct sources_limits *limits = &sources->config.limits;
+
+    if (limits->at_least == 0)
+        return;
+    if (took_ms < WINDOW_MS)
+        sources->window = (uint32_t)min_u64(2 * sources->window, limits->in_all);
+    else if (sources->window > limits->at_least)
+        sources->window--;
+}
+
 bool sources_take_back(struct sources *sources, uint32_t peer, uint64_t request,
                        struct source_request *ret_request)
 {
@@ -220,6 +237,7 @@ bool sources_answered(struct sources *sources, uint32_t peer, uint64_t request, 
     if (!sources_take_back(sources, peer, request, ret_request))
         return false;
     learn(sources, ret_request, now_ms);
+    adapt_window(sources, now_ms - ret_request->asked_ms);
     if (sources->overtaken_ms < ret_request->asked_ms)
         sources->overtaken_ms = ret_request->asked_ms;
     return true;

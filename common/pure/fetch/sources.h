@@ -30,6 +30,7 @@
 struct sources_limits {
     uint32_t per_peer; /* open requests; at most SOURCE_REQUESTS_MAX */
     uint32_t in_all;
+    uint32_t at_least; /* not 0: only so many in all, and more only while answers are quick */
     uint64_t patience_min_ms, patience_max_ms;
     uint64_t lost_ms; /* a request is lost after this long, or when it is late if that is later */
     bool asks_silent; /* peers that are not heard take their turns, too */
@@ -60,6 +61,7 @@ struct sources {
     uint64_t left;  /* and for each that was outpaced lately */
     uint32_t next;  /* whose turn it is */
     uint64_t n_asked;
+    uint32_t window; /* how many requests may be awaited now */
     uint64_t patience_ms;
     uint64_t overtaken_ms; /* a request of this time has been answered */
     struct source {

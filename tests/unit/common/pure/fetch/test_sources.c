@@ -321,7 +321,32 @@ START_TEST(endless_other_frames_are_no_answer)
 }
 END_TEST
 
+/* Asks as many as may be, and lets all answer after this time. Returns how many that were. */
+static uint32_t ask_all(uint64_t took_ms)
+{
+    uint64_t requests[2 * N];
+    uint32_t peers[2 * N], n = 0;
+
+    for (; (peers[n] = sources_choose(&sources, 7, now_ms)) != SOURCE_NONE; n++)
+        requests[n] = ask(peers[n]);
+    now_ms += took_ms;
+    for (uint32_t i = 0; i < n; i++)
+        answer(peers[i], requests[i]);
+    return n;
+}
+
+START_TEST(many_pieces_are_asked_for_only_while_they_come_quickly)
+{
+    begin(&planner_piece_limits, ALL_HEARD);
+    ck_assert_uint_eq(ask_all(8000), 2);
+    ck_assert_uint_eq(ask_all(QUICK_MS), 2);
+    ck_assert_uint_eq(ask_all(8000), (N - 1) * planner_piece_limits.per_peer);
+    ck_assert_uint_eq(ask_all(8000), 2);
+}
+END_TEST
+
 UNIT_MAIN("sources", setup, nullptr, {
+    tcase_add_test(tc, many_pieces_are_asked_for_only_while_they_come_quickly);
     tcase_add_loop_test(tc, an_answer_that_is_arriving_is_never_late, 0, 2);
     tcase_add_test(tc, a_peer_that_is_outpaced_is_late_but_its_answer_counts);
     tcase_add_test(tc, an_outpaced_peer_gets_no_request_while_a_faster_one_works);
