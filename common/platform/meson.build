@@ -24,6 +24,7 @@ platform_sources = files(
   'json/json_show.c', 'json/party_json.c', 'json/read_json.c', 'schema/policy_json.c',
   'net/bus.c', 'net/bus_held.c', 'net/bus_line.c', 'net/bus_proof.c', 'net/bus_socket.c',
   'net/client_connection.c', 'net/client_listener.c', 'net/connection_guard.c',
+  'net/connection_budget.c',
   'net/connection_kernel.c', 'net/connection_rank.c', 'net/dialer.c', 'net/endpoint.c', 'net/greeting.c',
   'net/curve_handshake.c', 'net/port_probe.c', 'net/port_round.c', 'net/port_watch.c',
   'net/name_lookup.c', 'net/zap.c', 'net/zmq_hooks.c', 'net/zmq_probe.c', 'net/zmtp_filter.c',

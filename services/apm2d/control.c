@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/wire/wire.h"
@@ -228,7 +229,7 @@ static bool read_clients(void *arg, short)
 static bool accept_client(void *arg, short)
 {
     struct control *control = arg;
-    int fd = accept4(control->listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    int fd = descriptors_accept(control->listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (fd < 0)
         return false;
     for (uint32_t i = 0; i < CONTROL_CLIENTS_MAX; i++) {

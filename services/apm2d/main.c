@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/supervisor.h"
 #include "services/apm2d/host.h"
@@ -38,6 +39,9 @@ int main(int argc, char **argv)
         return apm_err_exit(APM_ERR_USAGE);
     }
     log_init("apm2d", "");
+    descriptors_raise_limit();
+    if (descriptors_check_limit() != APM_OK)
+        return apm_err_exit(APM_ERR_NO_DESCRIPTORS);
     if (is_dev)
         (void)setenv(SUPERVISOR_DEVELOPMENT, "1", 1);
     return is_dev ? watcher_run(source.dir, &source) : host_run(config, service);

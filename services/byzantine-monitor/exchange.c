@@ -274,13 +274,14 @@ static void look(struct monitor *monitor, uint64_t now_ms)
 
 /* ---- life ---- */
 
-void exchange_start(struct monitor *monitor)
+enum apm_err exchange_start(struct monitor *monitor)
 {
     const struct observation_client_events events = {monitor, on_put, on_record, on_page};
 
     monitor->exchange.page = mem_new(1, sizeof(*monitor->exchange.page));
     monitor->exchange.observe = observation_client_new(monitor->env->zmq, monitor->env->loop,
                                                        monitor->env->run_dir, &events);
+    return monitor->exchange.observe != nullptr ? APM_OK : APM_ERR_NO_DESCRIPTORS;
 }
 
 void exchange_stop(struct monitor *monitor)

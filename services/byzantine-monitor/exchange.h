@@ -58,7 +58,7 @@ struct exchange {
     struct exchange_page *page; /* being read */
 };
 
-void exchange_start(struct monitor *monitor);
+[[nodiscard]] enum apm_err exchange_start(struct monitor *monitor);
 void exchange_stop(struct monitor *monitor);
 /* This node's consensus received it, and it is not in the chain. */
 void exchange_lost(struct monitor *monitor, struct span message);

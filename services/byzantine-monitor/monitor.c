@@ -90,8 +90,7 @@ enum apm_err monitor_start(void *state, struct service_env *env)
     randombytes_buf(&config.seed, sizeof(config.seed));
     const struct store_events events = {monitor, on_up, on_counted, on_failed, on_epoch};
     monitor->store = store_new(&config, &events, env->loop);
-    exchange_start(monitor);
-    return APM_OK;
+    return exchange_start(monitor);
 }
 
 void monitor_stop(void *state)

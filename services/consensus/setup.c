@@ -372,8 +372,10 @@ enum apm_err node_start(void *state, struct service_env *env)
     store_attach(node->store, env->loop);
     attach(node);
     greet(node);
-    inviting_start(&node->inviter);
-    relay_start(&node->relay);
-    start_load(node);
-    return APM_OK;
+    err = inviting_start(&node->inviter);
+    if (err == APM_OK)
+        err = relay_start(&node->relay);
+    if (err == APM_OK)
+        start_load(node);
+    return err;
 }

@@ -1,6 +1,7 @@
 #include "common/platform/http/http.h"
 #include "common/platform/http/http_guard.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/listener.h"
 #include "common/platform/os/mem.h"
@@ -221,25 +222,24 @@ static void on_answered(void *arg, struct MHD_Connection *connection, void **,
 
 /* ---- turns ---- */
 
-static bool is_full(const struct http *http)
+static unsigned count_connections(const struct http *http)
 {
-    const union MHD_DaemonInfo *info =
-        MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS);
-    return info->num_connections >= HTTP_CONNECTIONS_MAX;
+    return MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)->num_connections;
 }
 
-/* A run that begins with all places taken stops listening, and only the next run listens again.
- * If the last connection has closed, nothing else would cause that run. */
+/* The library stops listening when all places are taken or descriptors have run out. It listens
+ * again only in the run after a connection has closed, and nothing else might cause that run. */
 static void run(struct http *http)
 {
-    bool was_full;
+    unsigned n_before;
     http->is_running = true;
     do {
-        was_full = is_full(http);
+        n_before = count_connections(http);
         (void)MHD_run(http->daemon);
-    } while (was_full && !is_full(http));
+    } while (count_connections(http) < n_before);
     http->is_running = false;
-    if (http_guard_is_busy(&http->guard, clock_mono_us())) {
+    /* A connection that cannot be accepted keeps the socket readable. */
+    if (http_guard_is_busy(&http->guard, clock_mono_us()) || !descriptors_are_free(1)) {
         http->paused_until_ms = clock_mono_ms() + PAUSE_MS;
         loop_set_events(http->config.loop, http->epoll_fd, 0);
     }

@@ -62,6 +62,7 @@ static enum apm_err open_router(struct client_listener *listener,
     if (!zap_guard(listener->router, domain, &config->curve))
         return explain(ret_detail, APM_ERR_DENIED, "this libzmq cannot tell clients apart");
     listener->port = config->port;
+    zmq_hooks_set_client_port(config->port);
     listener->admitted_max = CLIENT_LISTENER_ADMITTED_DEFAULT;
     const struct guard_bounds bounds = bounds_of(listener);
     listener->guard =

@@ -10,6 +10,7 @@
 #include "common/platform/net/greeting.h"
 #include "common/platform/net/name_lookup.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
@@ -237,7 +238,7 @@ static bool turn(struct attempt *attempts, uint32_t n)
     }
     if (due_ms == CLOCK_NEVER)
         return false;
-    (void)poll(fds, n, due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
+    (void)descriptors_poll(fds, n, due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
     for (uint32_t i = 0; i < n; i++) {
         if (fds[i].revents != 0 && attempts[i].step == PORT_STEP_CONNECTION)
             on_connected(&attempts[i]);

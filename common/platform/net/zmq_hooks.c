@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <zmq.h>
 
+#include "common/platform/net/connection_kernel.h"
 #include "common/platform/net/zmq_probe.h"
 #include "common/platform/net/zmtp_filter.h"
 #include "common/platform/os/clock.h"
@@ -150,15 +151,6 @@ static void count_read(size_t size)
         ring_alarm();
 }
 
-static int accept_and_ring(int listener, struct sockaddr *address, socklen_t *size, int flags)
-{
-    int fd = accept4(listener, address, size, flags);
-
-    if (fd >= 0 && is_our_thread)
-        ring_alarm();
-    return fd;
-}
-
 int zmq_hooks_open_alarm(void)
 {
     if (alarm_fd >= 0 || !sees_accepts)
@@ -178,6 +170,60 @@ uint64_t zmq_hooks_read_bytes(void)
     return atomic_load(&read_bytes);
 }
 
+/* ---- new connections ---- */
+
+static _Atomic uint16_t client_port;
+static _Atomic uint64_t n_unaccepted;
+
+static bool is_local(int fd)
+{
+    int domain = 0;
+    socklen_t size = sizeof(domain);
+
+    return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX;
+}
+
+static bool is_within_share(int fd)
+{
+    const enum descriptor_user user = is_local(fd) ? DESCRIPTORS_OF_HOST
+                                      : connection_port_of(fd) == atomic_load(&client_port)
+                                          ? DESCRIPTORS_OF_CLIENTS
+                                          : DESCRIPTORS_OF_VALIDATORS;
+
+    return (uint64_t)fd < descriptors_ceiling(descriptors_limit(), user);
+}
+
+/* When descriptors run out, libzmq aborts at a Unix socket and spins at a TCP port. The probe is
+ * exempt from the shares, because it also runs in programs that use their descriptors otherwise. */
+static int accept_within_share(int listener, struct sockaddr *address, socklen_t *size, int flags)
+{
+    if (!is_our_thread)
+        return accept4(listener, address, size, flags);
+    const int fd = descriptors_accept(listener, address, size, flags);
+
+    if (fd < 0 && !descriptors_have_run_out(errno))
+        return -1;
+    if (fd >= 0 && (probed_hooks != nullptr || is_within_share(fd))) {
+        ring_alarm();
+        return fd;
+    }
+    if (fd >= 0)
+        (void)close(fd);
+    atomic_fetch_add(&n_unaccepted, 1);
+    errno = ECONNABORTED;
+    return -1;
+}
+
+void zmq_hooks_set_client_port(uint16_t port)
+{
+    atomic_store(&client_port, port);
+}
+
+uint64_t zmq_hooks_take_unaccepted(void)
+{
+    return atomic_exchange(&n_unaccepted, 0);
+}
+
 /* ---- what stands outside the encryption ---- */
 
 struct stream {
@@ -189,14 +235,6 @@ struct stream {
 
 /* By descriptor. Each is used by the one thread of libzmq that reads the connection. */
 static struct stream streams[DESCRIPTORS_MAX];
-
-static bool is_local(int fd)
-{
-    int domain = 0;
-    socklen_t size = sizeof(domain);
-
-    return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX;
-}
 
 struct arrival zmq_hooks_arrival(int fd)
 {
@@ -320,13 +358,14 @@ static bool is_libzmq_shared(void)
     return strncmp(import_table_soname(inside_libzmq()), "libzmq", strlen("libzmq")) == 0;
 }
 
-/* These only save time, so a libzmq that does not import them is no error. */
+/* The filters do not depend on these, so a libzmq that does not import them is no error. */
 static void set_optional_hooks(void)
 {
     note_process_id();
     if (pthread_atfork(nullptr, nullptr, note_process_id) == 0)
         (void)import_table_replace(inside_libzmq(), "getpid", (void *)recall_process_id);
-    sees_accepts = import_table_replace(inside_libzmq(), "accept4", (void *)accept_and_ring) ==
+    (void)import_table_replace(inside_libzmq(), "poll", (void *)descriptors_poll);
+    sees_accepts = import_table_replace(inside_libzmq(), "accept4", (void *)accept_within_share) ==
                    IMPORT_REPLACED;
 }
 

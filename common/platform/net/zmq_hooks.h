@@ -28,6 +28,12 @@
 /* For assertions: false for a context that plain zmq_ctx_new has made. */
 bool zmq_hooks_hold_for(void *context);
 
+/* Our contexts close a new connection at once if its descriptor lies beyond its user's share
+ * (descriptors.h). Connections to this port are clients', and those to other ports validators'. */
+void zmq_hooks_set_client_port(uint16_t port);
+/* How often a connection was closed like this, or could not be accepted, since the last call. */
+uint64_t zmq_hooks_take_unaccepted(void);
+
 /* libzmq's threads accept connections and read unfinished messages without waking anybody. The
  * alarm tells of that, so that connection_guard need not poll while nothing happens. It rings for
  * each connection that a context of ours accepts, and after every ZMQ_HOOKS_ALARM_BYTES that they

@@ -8,6 +8,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/platform/os/descriptors.h"
+
 #define TCP_TYPE (SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK)
 constexpr int PATIENCE_S = 5;
 constexpr int BACKLOG = 16;
@@ -122,8 +124,9 @@ int socket_loan_serve(const char *path)
     bool is_serving = bind(listener, (const struct sockaddr *)&address, sizeof(address)) == 0 &&
                       listen(listener, BACKLOG) == 0;
     while (is_serving) {
-        int channel = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
-        is_serving = channel >= 0 || errno == EINTR || errno == ECONNABORTED;
+        int channel = descriptors_accept(listener, nullptr, nullptr, SOCK_CLOEXEC);
+        is_serving = channel >= 0 || errno == EINTR || errno == ECONNABORTED ||
+                     descriptors_have_run_out(errno);
         if (channel >= 0) {
             lend(channel);
             (void)close(channel);

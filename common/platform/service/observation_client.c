@@ -208,7 +208,10 @@ struct observation_client *observation_client_new(void *zmq, struct loop *loop, 
     observe->events = *events;
     /* The bound on run_dir leaves room for this socket's name. */
     MUST(admin_path(run_dir, "apm2-anti-entropy", path) == APM_OK);
-    MUST(sibling_open(&config, &observe->sibling) == APM_OK);
+    if (sibling_open(&config, &observe->sibling) != APM_OK) {
+        free(observe);
+        return nullptr;
+    }
     loop_add_hook(loop, (struct loop_hook){turn, deadline_ms, observe});
     return observe;
 }

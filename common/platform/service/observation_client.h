@@ -66,6 +66,7 @@ struct observation_client_events {
     void (*page)(void *context, uint64_t request, enum apm_err err, uint64_t next, bool is_end);
 };
 
+/* nullptr: no descriptors are left. */
 struct observation_client *observation_client_new(void *zmq, struct loop *loop, const char *run_dir,
                                                   const struct observation_client_events *events);
 void observation_client_destroy(struct observation_client **observe);

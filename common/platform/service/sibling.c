@@ -11,6 +11,7 @@
 
 #include "common/platform/net/bus_socket.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
@@ -114,7 +115,7 @@ enum apm_err sibling_open(const struct sibling_config *config, struct sibling_cl
     void *socket = zmq_socket(config->zmq, ZMQ_DEALER);
 
     if (socket == nullptr)
-        return APM_ERR_IO;
+        return APM_ERR_NO_DESCRIPTORS;
     configure(socket, config);
     struct sibling_client *sibling = mem_new(1, sizeof(*sibling));
     *sibling = (struct sibling_client){.config = *config, .socket = socket};
@@ -122,7 +123,7 @@ enum apm_err sibling_open(const struct sibling_config *config, struct sibling_cl
                     (struct loop_fn){on_readable, sibling});
     if (config->keeps_last_frames && !add_monitor(sibling)) {
         sibling_close(&sibling);
-        return APM_ERR_IO;
+        return APM_ERR_NO_DESCRIPTORS;
     }
     if (!connect_to(socket, config->path)) {
         sibling_close(&sibling);
@@ -167,7 +168,7 @@ enum apm_err sibling_probe(const char *path)
     (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
-        return APM_ERR_IO;
+        return err_of_errno(errno);
     }
     enum apm_err err = APM_OK;
     if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0) {
@@ -261,6 +262,10 @@ static enum apm_err choose_path(const struct admin_exchange *exchange,
     return sibling_probe(ret_path);
 }
 
+/* libzmq aborts if it cannot open the pollers of a context's threads. An exchange needs half as
+ * many; the rest is for what other threads open meanwhile. */
+constexpr unsigned EXCHANGE_DESCRIPTORS = 18;
+
 enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_once,
                               struct buf *ret_frame)
 {
@@ -269,10 +274,10 @@ enum apm_err sibling_exchange(const struct admin_exchange *exchange, bool is_onc
     if (err != APM_OK) {
         return err;
     }
-    void *context = zmq_ctx_new();
+    void *context = descriptors_are_free(EXCHANGE_DESCRIPTORS) ? zmq_ctx_new() : nullptr;
     void *socket = context == nullptr ? nullptr : zmq_socket(context, ZMQ_DEALER);
     void *monitor = socket != nullptr && is_once ? monitor_new(context, socket) : nullptr;
-    err = APM_ERR_IO; /* no descriptors left */
+    err = APM_ERR_NO_DESCRIPTORS;
     if (socket != nullptr && (monitor != nullptr || !is_once)) {
         err = exchange_over(socket, monitor, path, exchange, ret_frame);
     }

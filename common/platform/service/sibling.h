@@ -30,7 +30,7 @@ struct sibling_config {
     void *arg;
 };
 
-/* The service need not run yet. IO: no descriptors are left. CONFIG: the path is unusable. */
+/* The service need not run yet. NO_DESCRIPTORS, or CONFIG: the path is unusable. */
 [[nodiscard]] enum apm_err sibling_open(const struct sibling_config *config,
                                         struct sibling_client **ret_sibling);
 /* Drops the frames that still wait. Accepts a sibling that is nullptr. */

@@ -29,7 +29,7 @@ static const char *const commands[REMEDY_END][KINDS] = {
                          "apm2 dev logs NODE postgresql",
                          "# look whether the PostgreSQL of NODE runs"},
     [REMEDY_DESCRIPTORS] = {"systemctl edit apm2d  # [Service] LimitNOFILE=65536, on NODE",
-                            "ulimit -n 65536 && apm2 dev restart NODE",
+                            "ulimit -n 65536 && apm2 dev down && apm2 dev up",
                             "# allow the containers of NODE 65536 open files"},
     [REMEDY_CLOCK] = {"apt install chrony && systemctl enable --now chrony  # on NODE",
                       "apt install chrony", "# keep the clock of the containers' host by NTP"},

@@ -8,9 +8,9 @@ static void examine(struct doctor *doctor)
 {
     doctor_versions(doctor);
     doctor_clock(doctor);
-    doctor_limits(doctor);
     doctor_disk(doctor);
     doctor_keys(doctor);
+    doctor_limits(doctor);
     doctor_record(doctor);
     doctor_confinement(doctor);
     doctor_card(doctor);

@@ -1,11 +1,13 @@
 /* The machine: its clock, its limits, and the programs that run. */
 #include "services/cli/doctor/doctor.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/timex.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/net/connection_budget.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/service/admin.h"
 #include "common/platform/service/program.h"
@@ -15,9 +17,6 @@
 
 /* Blocks must not be dated further from the validators' clocks than this allows. */
 constexpr int CLOCK_ERROR_WARN_US = 100000;
-
-/* Sockets of 64 peers, 512 clients and as many that are shaking hands, files and threads. */
-constexpr unsigned DESCRIPTORS_MIN = 4096;
 
 constexpr unsigned SETTLED_MS = 2000;
 constexpr unsigned SETTLING_POLL_MS = 100;
@@ -49,7 +48,7 @@ void doctor_clock(struct doctor *doctor)
 static uint64_t descriptor_limit(const struct doctor *doctor)
 {
     char path[CLUSTER_PATH_MAX + 64], line[256];
-    unsigned long long soft = 0, hard = 0;
+    uint64_t soft = 0;
     struct rlimit own;
     long pid = 0;
     (void)snprintf(path, sizeof(path), "%s/apm2-consensus.lock", doctor->node->run_dir);
@@ -60,29 +59,35 @@ static uint64_t descriptor_limit(const struct doctor *doctor)
         (void)fclose(file);
     (void)snprintf(path, sizeof(path), "/proc/%ld/limits", pid);
     file = pid > 0 ? fopen(path, "re") : nullptr;
-    while (file != nullptr && hard == 0 && fgets(line, sizeof(line), file) != nullptr) {
-        char *at = nullptr;
-        if (strncmp(line, "Max open files", 14) != 0)
-            continue;
-        soft = strtoull(line + 14, &at, 10);
-        hard = strtoull(at, nullptr, 10);
+    while (file != nullptr && soft == 0 && fgets(line, sizeof(line), file) != nullptr) {
+        if (strncmp(line, "Max open files", 14) == 0)
+            soft = strtoull(line + 14, nullptr, 10);
     }
     if (file != nullptr)
         (void)fclose(file);
-    if (hard == 0 && getrlimit(RLIMIT_NOFILE, &own) == 0)
-        return own.rlim_max;
-    return soft > hard ? soft : hard;
+    return soft == 0 && getrlimit(RLIMIT_NOFILE, &own) == 0 ? own.rlim_max : soft;
 }
 
 void doctor_limits(struct doctor *doctor)
 {
-    uint64_t n = descriptor_limit(doctor);
+    const struct connection_budget budget = {
+        .open_files = descriptor_limit(doctor),
+        .n_validators = doctor->members != nullptr ? doctor->members->members.n : 1,
+        .clients = (uint32_t)conf_u64(doctor->conf, SETTING_client_connections_max)};
+    const uint32_t possible = connection_budget_clients(&budget);
+    const uint64_t needed = connection_budget_needed(&budget);
 
-    doctor_report(doctor, n < DESCRIPTORS_MIN ? FINDING_BAD : FINDING_OK, "limits",
-                  "%llu open files are allowed, %u are needed", (unsigned long long)n,
-                  DESCRIPTORS_MIN);
-    if (n < DESCRIPTORS_MIN)
-        doctor_next(doctor, "%s", cluster_remedy(doctor->node, REMEDY_DESCRIPTORS).text);
+    if (possible == budget.clients) {
+        doctor_report(doctor, FINDING_OK, "limits",
+                      "%" PRIu64 " open files are allowed, %" PRIu64 " are needed",
+                      budget.open_files, needed);
+        return;
+    }
+    doctor_report(doctor, possible > 0 ? FINDING_WARN : FINDING_BAD, "limits",
+                  "%" PRIu64 " open files are allowed, which is enough for %u connections of "
+                  "clients; client_connections_max is %u, and needs %" PRIu64,
+                  budget.open_files, possible, budget.clients, needed);
+    doctor_next(doctor, "%s", cluster_remedy(doctor->node, REMEDY_DESCRIPTORS).text);
 }
 
 static void say_down(struct doctor *doctor, enum node_service service, const char *why)

@@ -1,10 +1,14 @@
 /* Bundles of clients: they go through the verifier threads into the mempool. */
 #include "services/consensus/clients/clients.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "common/platform/net/connection_budget.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/descriptors.h"
+#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash_many.h"
 #include "common/pure/event/outcome.h"
@@ -16,11 +20,25 @@
 #define WAITERS_MAX (2u * MEMPOOL_BUNDLES_MAX)
 constexpr unsigned EXPIRY_BATCH = 16;
 
+static struct connection_budget budget_of(const struct clients *clients)
+{
+    return (struct connection_budget){
+        .open_files = descriptors_limit(),
+        .n_validators = clients->roster->members->n,
+        .clients = (uint32_t)conf_u64(clients->env->conf, SETTING_client_connections_max)};
+}
+
 enum apm_err clients_start(struct clients *clients, const struct client_listener_config *config,
                            struct error_detail *ret_detail)
 {
+    const struct connection_budget budget = budget_of(clients);
     struct slot_seed seed;
 
+    if (connection_budget_clients(&budget) == 0)
+        return explain(ret_detail, APM_ERR_NO_DESCRIPTORS,
+                       "%" PRIu64 " open files are allowed, %" PRIu64
+                       " are needed; " DESCRIPTORS_ADVICE,
+                       budget.open_files, connection_budget_needed(&budget));
     randombytes_buf(&seed, sizeof(seed));
     clients->waiters = waiters_new(WAITERS_MAX, &seed);
     clients->awaited = awaited_new(&seed);
@@ -32,10 +50,17 @@ enum apm_err clients_start(struct clients *clients, const struct client_listener
 
 void clients_configure(struct clients *clients)
 {
+    const struct connection_budget budget = budget_of(clients);
+    const uint32_t possible = connection_budget_clients(&budget);
+
+    clients->connections_max = possible > 0 ? possible : 1;
+    if (possible < budget.clients)
+        LOG_WARN("fewer_connections", F_U64("connections", clients->connections_max),
+                 F_U64("open_files", budget.open_files),
+                 F_U64("needed", connection_budget_needed(&budget)),
+                 F_STR("hint", DESCRIPTORS_ADVICE "; or lower client_connections_max"));
     if (clients->listener != nullptr)
-        client_listener_set_limit(
-            clients->listener,
-            (uint32_t)conf_u64(clients->env->conf, SETTING_client_connections_max));
+        client_listener_set_limit(clients->listener, clients->connections_max);
 }
 
 void clients_stop(struct clients *clients)

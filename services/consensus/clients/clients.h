@@ -42,6 +42,7 @@ struct clients {
     struct statements *statements;
 
     struct client_listener *listener;
+    uint32_t connections_max; /* the setting, or what the limit on open files allows */
     struct waiters *waiters;
     struct awaited *awaited;
     struct past_line past_line;

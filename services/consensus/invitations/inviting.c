@@ -400,7 +400,7 @@ uint64_t inviting_deadline(const struct inviter *inviter)
 
 /* ---- life ---- */
 
-void inviting_start(struct inviter *inviter)
+enum apm_err inviting_start(struct inviter *inviter)
 {
     const struct observation_client_events events = {.context = inviter, .put = on_put};
     struct error_detail detail = {""};
@@ -410,6 +410,7 @@ void inviting_start(struct inviter *inviter)
         LOG_WARN("invitations_lost", F_STR("detail", detail.text));
     inviter->board = observation_client_new(inviter->env->zmq, inviter->env->loop,
                                             inviter->env->run_dir, &events);
+    return inviter->board != nullptr ? APM_OK : APM_ERR_NO_DESCRIPTORS;
 }
 
 void inviting_stop(struct inviter *inviter)

@@ -32,7 +32,7 @@ struct inviter {
     uint64_t put_ms;                  /* not before */
 };
 
-void inviting_start(struct inviter *inviter);
+[[nodiscard]] enum apm_err inviting_start(struct inviter *inviter);
 void inviting_stop(struct inviter *inviter);
 void inviting_turn(struct inviter *inviter, uint64_t now_ms);
 uint64_t inviting_deadline(const struct inviter *inviter);

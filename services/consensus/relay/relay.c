@@ -91,7 +91,7 @@ static void on_answer(void *arg, struct span frame)
                        answer.body);
 }
 
-void relay_start(struct relay *relay)
+enum apm_err relay_start(struct relay *relay)
 {
     const struct service_env *env = relay->reads->env;
     char path[ADMIN_PATH_MAX + 1];
@@ -106,7 +106,7 @@ void relay_start(struct relay *relay)
                                           .arg = relay};
 
     MUST(admin_path(env->run_dir, "apm2-anti-entropy", path) == APM_OK);
-    MUST(sibling_open(&config, &relay->anti_entropy) == APM_OK);
+    return sibling_open(&config, &relay->anti_entropy);
 }
 
 void relay_stop(struct relay *relay)

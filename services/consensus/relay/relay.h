@@ -25,7 +25,7 @@ struct relay {
     struct anchor_bundle *submitted; /* waits for the signer; nullptr: none does */
 };
 
-void relay_start(struct relay *relay);
+[[nodiscard]] enum apm_err relay_start(struct relay *relay);
 void relay_stop(struct relay *relay);
 void relay_report(struct relay *relay, const struct client_ref *client,
                   const struct key *connection, const struct wire_observe_report *message);

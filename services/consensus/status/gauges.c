@@ -105,8 +105,7 @@ static void set_gauges(struct status *status, uint64_t now_ms)
     metric_set(metrics, METRIC_mempool_bytes, (double)size.bytes);
     metric_set(metrics, METRIC_pending_transactions, size.bundles);
     metric_set(metrics, METRIC_client_connections, clients_count_admitted(status->clients));
-    metric_set(metrics, METRIC_client_connections_max,
-               (double)conf_u64(status->env->conf, SETTING_client_connections_max));
+    metric_set(metrics, METRIC_client_connections_max, status->clients->connections_max);
     metric_set(metrics, METRIC_pg_up, store_is_up(status->store));
     metric_set(metrics, METRIC_clock_step,
                (double)steady_clock_step_ms(&status->driver->clock) / 1e3);

@@ -449,7 +449,7 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
     collect_reports(status, &reports);
     facts.own_reports = &reports;
     facts.n_connections = clients_count_admitted(status->clients);
-    facts.connections_max = conf_u64(status->env->conf, SETTING_client_connections_max);
+    facts.connections_max = status->clients->connections_max;
     add_history(status, &facts);
     verdict_reach(&facts, ret_verdict);
 }

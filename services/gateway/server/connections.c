@@ -4,10 +4,10 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/epoll.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "services/gateway/server/caller_lookup.h"
@@ -317,19 +317,16 @@ static bool start_daemon(struct server *server, unsigned kind)
 /* Connections must not take the descriptors that the sessions need. */
 static uint64_t connections_max(const struct conf *conf)
 {
-    uint64_t wanted = conf_u64(conf, SETTING_gateway_connections);
-    struct rlimit limit;
+    const uint64_t wanted = conf_u64(conf, SETTING_gateway_connections);
+    const uint64_t limit = descriptors_limit();
+    const uint64_t possible = limit > 2 * DESCRIPTORS_SPARE ? limit - DESCRIPTORS_SPARE : limit / 2;
 
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted + DESCRIPTORS_SPARE)
-        return wanted;
-    uint64_t possible = limit.rlim_cur > 2 * DESCRIPTORS_SPARE ? limit.rlim_cur - DESCRIPTORS_SPARE
-                                                               : limit.rlim_cur / 2;
     if (possible >= wanted)
         return wanted;
     if (possible < STRANGERS_MAX ||
         strcmp(conf_origin(conf, SETTING_gateway_connections), "default") != 0)
-        LOG_WARN("fewer_connections", F_U64("connections", possible),
-                 F_STR("hint", "raise the limit on open files, or lower gateway_connections"));
+        LOG_WARN("fewer_connections", F_U64("connections", possible), F_U64("open_files", limit),
+                 F_STR("hint", DESCRIPTORS_ADVICE "; or lower gateway_connections"));
     return possible;
 }
 
@@ -339,7 +336,7 @@ enum apm_err connections_start(struct server *server, struct error_detail *ret_d
 
     connections->peers_fd = epoll_create1(EPOLL_CLOEXEC);
     if (connections->peers_fd < 0)
-        return explain(ret_detail, APM_ERR_NO_DESCRIPTORS, "raise the limit on open files");
+        return explain(ret_detail, APM_ERR_NO_DESCRIPTORS, DESCRIPTORS_ADVICE);
     connections->max = connections_max(server->env->conf);
     loop_add_fd(server->env->loop, connections->peers_fd, POLLIN,
                 (struct loop_fn){on_peers, server});

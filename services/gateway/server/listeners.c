@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/listener.h"
 #include "common/platform/os/log.h"
 #include "services/gateway/server/connections.h"
@@ -103,7 +104,7 @@ static void end_pause(void *state)
 static void pause_for_shortage(struct listener *listener)
 {
     LOG_WARN("cannot_accept", F_STR("detail", strerror(errno)),
-             F_STR("hint", "raise the limit on open files, or lower gateway_connections"));
+             F_U64("open_files", descriptors_limit()), F_STR("hint", DESCRIPTORS_ADVICE));
     loop_set_events(listener->server->env->loop, listener->fd, 0);
     timer_set(&listener->pause, listener->server, PAUSE_MS, end_pause, listener);
 }
@@ -116,7 +117,7 @@ static bool on_connections(void *state, short)
         union socket_address peer = {0};
         socklen_t size = sizeof(peer);
         int fd = accept4(listener->fd, &peer.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM))
+        if (fd < 0 && descriptors_have_run_out(errno))
             pause_for_shortage(listener);
         if (fd < 0)
             break;

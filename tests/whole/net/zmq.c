@@ -30,6 +30,15 @@ int zmq_hooks_open_alarm(void)
     return -1;
 }
 
+void zmq_hooks_set_client_port(uint16_t port)
+{
+}
+
+uint64_t zmq_hooks_take_unaccepted(void)
+{
+    return 0;
+}
+
 enum apm_err zap_new(void *context, struct zap **ret_zap)
 {
     return APM_OK;
