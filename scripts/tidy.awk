@@ -122,6 +122,9 @@ function check_static(text) {
     # A process has one environment, one set of inherited pipes and one ssh-agent.
     if (FILENAME ~ /\/(keys\/ssh_agent|line\/key_source|line\/say|cluster\/session_key)\.c$/)
         return
+    # A process has one supervisor, which has to hear it when no descriptor is free.
+    if (FILENAME == "common/platform/os/supervisor.c")
+        return
     # Sessions that know nothing of one another find their common engine there.
     if (FILENAME ~ /^services\/libapm2\/(engine\/engine_pool|base\/process_id)\.c$/)
         return

@@ -24,7 +24,8 @@ starve() { # FREE SECONDS COMMAND...
     must "$E2E_HERE/descriptors.py" starve "$1" "$2" "${pids[@]}" -- "${@:3}"
 }
 
-starve 0 3 "$APM2_BIN" --node n2 object put starved 1
+# This lasts longer than apm2d waits for a sign of life.
+starve 0 17 "$APM2_BIN" --node n2 object put starved 1
 starve -1 2 "$APM2_BIN" --node n2 object put starved 2
 starve 0 2 kill -HUP "${pids[@]:0:6}"
 starve 0 4 sh -c "psql -Xq -h $DIR/n1/pgsock -U postgres apm2 -c \"SELECT pg_terminate_backend(pid)

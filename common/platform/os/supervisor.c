@@ -25,6 +25,9 @@ static socklen_t find_supervisor(struct sockaddr_un *ret_address)
     return (socklen_t)(offsetof(struct sockaddr_un, sun_path) + size);
 }
 
+/* It stays open, so that a process without a free descriptor is not taken for hung. */
+static int line = -1;
+
 bool supervisor_tell(const char *format, ...)
 {
     char words[SUPERVISOR_WORDS_MAX];
@@ -37,14 +40,11 @@ bool supervisor_tell(const char *format, ...)
     va_start(arguments, format);
     int size = vsnprintf(words, sizeof(words), format, arguments);
     va_end(arguments);
-    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return false;
-    size_t length = strnlen(words, sizeof(words));
-    bool is_heard = size > 0 && sendto(fd, words, length, MSG_DONTWAIT | MSG_NOSIGNAL,
-                                       (const struct sockaddr *)&address, address_size) >= 0;
-    (void)close(fd);
-    return is_heard;
+    if (line < 0)
+        line = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    return line >= 0 && size > 0 &&
+           sendto(line, words, strnlen(words, sizeof(words)), MSG_DONTWAIT | MSG_NOSIGNAL,
+                  (const struct sockaddr *)&address, address_size) >= 0;
 }
 
 static bool is_named_like_host(void)

@@ -11,7 +11,7 @@
 #include "common/pure/health/remedy.h"
 
 /* "READY=1", "STATUS=...": as in sd_notify(3), SUPERVISOR_WORDS_MAX bytes at most. False:
- * not heard, or there is no supervisor ($NOTIFY_SOCKET). */
+ * not heard, or there is no supervisor ($NOTIFY_SOCKET). Only for the main thread. */
 #define SUPERVISOR_WORDS_MAX 4096u
 bool supervisor_tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -48,6 +49,20 @@ START_TEST(a_supervisor_that_is_stopped_stops_nobody)
 }
 END_TEST
 
+START_TEST(a_process_without_free_descriptors_is_still_heard)
+{
+    struct rlimit before, none;
+
+    ck_assert(supervisor_tell("READY=1"));
+    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &before), 0);
+    none = (struct rlimit){.rlim_cur = 0, .rlim_max = before.rlim_max};
+    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &none), 0);
+    const bool is_heard = supervisor_tell("WATCHDOG=1");
+    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &before), 0);
+    ck_assert(is_heard);
+}
+END_TEST
+
 START_TEST(without_a_supervisor_nothing_is_said)
 {
     ck_assert_int_eq(unsetenv("NOTIFY_SOCKET"), 0);
@@ -58,5 +73,6 @@ END_TEST
 UNIT_MAIN("supervisor", a_supervisor, it_goes, {
     tcase_add_test(tc, words_arrive);
     tcase_add_test(tc, a_supervisor_that_is_stopped_stops_nobody);
+    tcase_add_test(tc, a_process_without_free_descriptors_is_still_heard);
     tcase_add_test(tc, without_a_supervisor_nothing_is_said);
 })
