@@ -1,7 +1,10 @@
 #include "common/platform/metric/metric_family.h"
 
+#include <float.h>
 #include <inttypes.h>
 #include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 static const char *const kind_names[] = {"counter", "gauge", "histogram"};
 
@@ -12,7 +15,11 @@ static void metric_print_number(double value, struct buf *ret_text)
     } else if (isinf(value)) {
         buf_text(ret_text, value > 0 ? "+Inf" : "-Inf");
     } else {
-        buf_printf(ret_text, "%.10g", value);
+        /* A sample reads back as the same float64. The shorter form keeps 0.1 as it is written. */
+        char text[32];
+        (void)snprintf(text, sizeof(text), "%.*g", DBL_DIG, value);
+        buf_printf(ret_text, "%.*g", strtod(text, nullptr) == value ? DBL_DIG : DBL_DECIMAL_DIG,
+                   value);
     }
 }
 

@@ -53,6 +53,24 @@ START_TEST(text_is_as_recorded)
 }
 END_TEST
 
+static const struct {
+    double value;
+    const char *line;
+} samples[] = {
+    {0.1, "} 0.1\n"},
+    {0.1 + 0.2, "} 0.30000000000000004\n"},
+    {1800000000.125, "} 1800000000.125\n"},
+    {10000000000021, "} 10000000000021\n"},
+    {9007199254740991, "} 9007199254740991\n"},
+};
+
+START_TEST(a_sample_loses_no_digit)
+{
+    metric_set(metrics, METRIC_mempool_bytes, samples[_i].value);
+    ck_assert(prints(samples[_i].line, METRIC_FORMAT_TEXT));
+}
+END_TEST
+
 START_TEST(counters_count)
 {
     metric_add(metrics, METRIC_proposals_total, LABEL_committed, 2);
@@ -474,6 +492,7 @@ END_TEST
 UNIT_MAIN("metric", consensus_of_two, nullptr, {
     tcase_add_test(tc, text_is_as_recorded);
     tcase_add_test(tc, counters_count);
+    tcase_add_loop_test(tc, a_sample_loses_no_digit, 0, N_ELEMENTS(samples));
     tcase_add_test(tc, a_family_can_have_two_labels);
     tcase_add_test(tc, gauges_hold);
     tcase_add_test(tc, a_labelled_gauge_is_read_as_its_sum);
