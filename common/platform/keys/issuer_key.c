@@ -12,7 +12,7 @@
 #include "common/pure/base/must.h"
 
 /* Outside these bounds a key is weak, or so costly that tokens could stall a gateway. */
-constexpr unsigned MODULUS_BYTES_MIN = 256;
+constexpr unsigned MODULUS_BITS_MIN = 2048;
 constexpr unsigned MODULUS_BYTES_MAX = 1024;
 constexpr unsigned EXPONENT_BYTES_MAX = 8;
 constexpr unsigned COORDINATE_BYTES_MAX = 66;
@@ -107,14 +107,14 @@ static struct number number_of(const json_t *key, const char *name)
     return number;
 }
 
-/* nullptr: without its leading zeros, its size is out of bounds. */
-static BIGNUM *integer_of(const json_t *key, const char *name, size_t size_min, size_t size_max)
+/* nullptr: it has fewer bits, or without its leading zeros more bytes. */
+static BIGNUM *integer_of(const json_t *key, const char *name, size_t bits_min, size_t size_max)
 {
     const struct number number = number_of(key, name);
     BIGNUM *integer = BN_bin2bn(number.bytes, (int)number.size, nullptr);
 
     MUST(integer != nullptr);
-    if ((size_t)BN_num_bytes(integer) >= size_min && (size_t)BN_num_bytes(integer) <= size_max)
+    if ((size_t)BN_num_bits(integer) >= bits_min && (size_t)BN_num_bytes(integer) <= size_max)
         return integer;
     BN_free(integer);
     return nullptr;
@@ -137,7 +137,7 @@ static EVP_PKEY *import(const char *type, OSSL_PARAM_BLD *builder)
 
 static EVP_PKEY *open_rsa(const json_t *key)
 {
-    BIGNUM *modulus = integer_of(key, "n", MODULUS_BYTES_MIN, MODULUS_BYTES_MAX);
+    BIGNUM *modulus = integer_of(key, "n", MODULUS_BITS_MIN, MODULUS_BYTES_MAX);
     BIGNUM *exponent = integer_of(key, "e", 1, EXPONENT_BYTES_MAX);
     EVP_PKEY *public = nullptr;
 

@@ -232,11 +232,23 @@ static bool counts_with_number(const char *name, size_t n_zeros, size_t size)
     return counts_with(members);
 }
 
+static bool counts_with_modulus_from(uint8_t first_byte)
+{
+    json_t *members = json_object();
+    uint8_t bytes[256];
+
+    memset(bytes, 0xc1, sizeof(bytes));
+    bytes[0] = first_byte;
+    made_set(members, "n", span_of(bytes, sizeof(bytes)));
+    return counts_with(members);
+}
+
 START_TEST(a_key_is_neither_weak_nor_costly)
 {
     use_key("RSA");
     ck_assert(counts_with_number("n", 0, 256) && counts_with_number("n", 1, 1024));
     ck_assert(!counts_with_number("n", 1, 255) && !counts_with_number("n", 0, 1025));
+    ck_assert(counts_with_modulus_from(0x80) && !counts_with_modulus_from(0x7f));
     ck_assert(counts_with_number("e", 0, 1) && counts_with_number("e", 0, 8));
     ck_assert(!counts_with_number("e", 1, 0) && !counts_with_number("e", 0, 9));
     ck_assert(!counts_with(json_pack("{s:s}", "e", "AQ")));
