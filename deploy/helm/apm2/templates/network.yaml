@@ -51,7 +51,16 @@ spec:
     {{- end }}
     {{- include "apm2.peerRule" . | indent 4 }}
     {{- if .Values.backup.command }}
-    {{- include "apm2.portRule" (dig "egressPorts" (list 443) .Values.backup) | indent 4 }}
+    {{- with dig "egressPorts" (list 443) .Values.backup }}
+    {{- include "apm2.portRule" . | indent 4 }}
+    # The agents that give a pod its identity for the store, on EKS and on GKE.
+    - {ports: [{port: 80}], to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: "fd00:ec2::23/128"}}]}
+    - {ports: [{port: 988}], to: [{ipBlock: {cidr: 169.254.169.252/32}}]}
+    {{- /* Dataplane V2 needs this address. Other clouds serve the host's own credentials there. */}}
+    {{- if contains "-gke" $.Capabilities.KubeVersion.Version }}
+    - {ports: [{port: 80}], to: [{ipBlock: {cidr: 169.254.169.254/32}}]}
+    {{- end }}
+    {{- end }}
     {{- end }}
     {{- include "apm2.items" .Values.extraEgress | indent 4 }}
 {{- end }}
