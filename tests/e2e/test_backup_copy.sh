@@ -134,6 +134,7 @@ cp "$etc/backup/rclone.conf" .
 name=$(eval "$(block 2 | head -n 1)")
 made_s=$(apm2 --node n1 ledger verify-chain "$backup" --json | jq '.time_ms / 1000 | floor')
 [[ $name == "n1-$(date -ud "@$made_s" +%Y%m%dT%H%M%SZ).db" ]] || fail "the store has: $name"
+! eval "$(block 2 | sed "1d; s/NAME/mistyped.db/")" 2>/dev/null || fail "a wrong name is no error"
 must eval "$(block 2 | sed "1d; s/NAME/$name/")"
 must cmp ledger.db "$backup"
 install_host n2
