@@ -55,6 +55,7 @@ answers 200 true "$plain" kv/put '{"key": "YQ==", "value": "Yg=="}'
 
 reads "$secure" --etcd-cacert ca.crt "${client[@]}"
 reads "$secure" --etcd-cacert <(cat ca.crt) --etcd-cert both.pem
+reads "$secure" --etcd-cacert middle.crt "${client[@]}" # as etcdctl and kubectl do
 ETCDCTL_USER=not:needed reads "$plain"
 SSL_CERT_FILE=ca.crt reads "$secure" "${client[@]}"
 SSL_CERT_FILE=ca.crt SSL_CERT_DIR='' reads "$secure" "${client[@]}"
@@ -65,7 +66,6 @@ SSLKEYLOGFILE=keys.log reads "$secure" --etcd-cacert ca.crt "${client[@]}"
 fails 69 certificate "$secure" "${client[@]}"
 fails 69 certificate "$secure" --etcd-cacert stranger.crt "${client[@]}"
 SSL_CERT_FILE=ca.crt fails 69 certificate "$secure" --etcd-cacert stranger.crt "${client[@]}"
-fails 69 certificate "$secure" --etcd-cacert middle.crt "${client[@]}"
 fails 69 certificate "https://$other:2379" --etcd-cacert ca.crt "${client[@]}"
 fails 69 'may need --etcd-cacert, --etcd-cert' "$secure" --etcd-cacert ca.crt
 fails 1 "does not answer as etcd's JSON API" "$peer"

@@ -130,8 +130,9 @@ static void trust_named(const struct library *curl, CURL *handle)
         (void)curl->easy_setopt(handle, CURLOPT_CAPATH, folder);
 }
 
-/* The server is verified as OpenSSL does by default: up to a root, and with its two variables. Any
- * bytes count as an answer, so that the caller can tell a foreign server from a silent one. */
+/* As with etcdctl and kubectl, OpenSSL's two variables apply, and a trusted certificate need not be
+ * a root. Any bytes count as an answer, so that the caller can tell a foreign server from a silent
+ * one. */
 static void set_peer(const struct library *curl, CURL *handle, const struct http_peer *peer)
 {
     const char *file = getenv("SSL_CERT_FILE"), *folder = getenv("SSL_CERT_DIR");
@@ -140,8 +141,9 @@ static void set_peer(const struct library *curl, CURL *handle, const struct http
         (void)curl->easy_setopt(handle, CURLOPT_CAINFO, has_content(file) ? file : nullptr);
     if (folder != nullptr)
         (void)curl->easy_setopt(handle, CURLOPT_CAPATH, folder[0] != 0 ? folder : nullptr);
-    (void)curl->easy_setopt(handle, CURLOPT_SSL_OPTIONS, (long)CURLSSLOPT_NO_PARTIALCHAIN);
-    (void)curl->easy_setopt(handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    (void)curl->easy_setopt(
+        handle, CURLOPT_HTTP_VERSION,
+        (long)(peer->is_http2 ? CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE : CURL_HTTP_VERSION_1_1));
     (void)curl->easy_setopt(handle, CURLOPT_HTTP09_ALLOWED, 1L);
     (void)curl->easy_setopt(handle, CURLOPT_CONNECTTIMEOUT, (long)peer->connect_s);
     (void)curl->easy_setopt(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
