@@ -24,6 +24,7 @@ struct http_peer {
     const char *authorization;     /* the whole value of that header; may be nullptr */
     uint32_t connect_s;            /* for all attempts to connect, with the TLS handshake */
     uint32_t silence_s;            /* a request fails if nothing arrives for so long */
+    bool is_http2;                 /* in place of HTTP/1.1 */
     void *handle;
 };
 

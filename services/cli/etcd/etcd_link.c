@@ -16,6 +16,7 @@
 #include "services/cli/etcd/etcd_answer.h"
 
 constexpr int CONNECT_TIMEOUT_S = 10;
+constexpr int PROBE_TIMEOUT_S = 3;
 constexpr int READ_TIMEOUT_S = 60;
 #define ANSWER_BYTES_MAX (64u * MIB)
 constexpr unsigned REPEAT_FOR_MS = 30000;
@@ -147,6 +148,20 @@ static void explain_refusal(struct etcd_link *link, const char *path, const char
     }
 }
 
+/* A server of gRPC alone drops a connection in HTTP/1. In HTTP/2 it refuses JSON with status 415.
+ */
+static bool serves_only_grpc(const struct etcd_link *link)
+{
+    struct etcd_link probe = etcd_link_another(link);
+
+    probe.peer.is_http2 = true;
+    probe.peer.connect_s = probe.peer.silence_s = PROBE_TIMEOUT_S;
+    struct reply reply = fetch(&probe, "v3/", "maintenance/status", "{}");
+    buf_release(&reply.text);
+    etcd_link_close(&probe);
+    return reply.err == APM_OK && reply.status == 415;
+}
+
 static void explain_silence(struct etcd_link *link, const char *path, const struct reply *reply,
                             struct command_error *error)
 {
@@ -157,6 +172,11 @@ static void explain_silence(struct etcd_link *link, const char *path, const stru
     } else if (reply->err == APM_ERR_TOO_LARGE) {
         link->refusal = ETCD_REFUSAL_LARGE_ANSWER;
         (void)command_fail(error, reply->err, "etcd's answer to %s exceeds 64 MiB", path);
+    } else if (!has_answered && serves_only_grpc(link)) {
+        (void)command_fail(error, APM_ERR_FAILED,
+                           "%s:%s serves only gRPC, and this command needs etcd's JSON API",
+                           link->host, link->port);
+        command_hint(error, "give one of the URLs of etcd's --listen-client-http-urls");
     } else if (reply->err == APM_ERR_UNREACHABLE || (reply->err != APM_OK && has_answered)) {
         link->refusal = has_answered ? ETCD_REFUSAL_FOR_NOW : ETCD_REFUSAL_NONE;
         (void)command_fail(error, APM_ERR_UNREACHABLE, "etcd at %s:%s: %s", link->host, link->port,
