@@ -253,6 +253,26 @@ START_TEST(a_list_leads_past_a_silent_host)
 }
 END_TEST
 
+/* ---- other systems ---- */
+
+/* Two functions in front of the catalog's answer as they do on Windows. */
+START_TEST(a_server_on_windows_is_accepted)
+{
+    struct login bob;
+
+    sql("CREATE SCHEMA AUTHORIZATION bob; ALTER ROLE bob SET search_path = bob, pg_catalog;"
+        " CREATE FUNCTION bob.version() RETURNS text"
+        " RETURN 'PostgreSQL 17.5 on x86_64-windows, compiled by msvc-19.44.35209, 64-bit';"
+        " CREATE FUNCTION bob.set_config(name text, value text, is_local bool) RETURNS text"
+        " RETURN pg_catalog.set_config(name, CASE name WHEN 'client_connection_check_interval'"
+        " THEN 'refused' ELSE value END, is_local)");
+    log_in("", "bob", &bob);
+    migrate(&bob);
+    struct db *db = start_service(&bob);
+    db_destroy(&db);
+}
+END_TEST
+
 /* ---- time-outs ---- */
 
 static void on_answer(void *context, enum apm_err err, const struct db_rows *)
@@ -325,6 +345,7 @@ int main(void)
     tcase_add_test(tc, a_schema_made_later_does_not_hide_the_ledger);
     tcase_add_test(tc, nodes_share_a_database);
     tcase_add_test(tc, a_list_leads_past_a_read_only_server);
+    tcase_add_test(tc, a_server_on_windows_is_accepted);
     tcase_add_test(tc, a_read_only_server_can_still_be_read);
     tcase_add_test(timed, a_list_leads_past_a_silent_host);
     tcase_add_test(tc, the_settings_of_a_role_do_not_reach_our_sessions);

@@ -36,7 +36,8 @@ void db_session_start(struct db *db)
            " current_setting('fsync'), current_setting('full_page_writes'),"
            " set_config('idle_in_transaction_session_timeout', '10s', false),"
            " set_config('idle_session_timeout', '30s', false),"
-           " set_config('client_connection_check_interval', '5s', false),"
+           " CASE WHEN version() ~ 'linux|bsd|darwin'" /* a server on Windows refuses it */
+           " THEN set_config('client_connection_check_interval', '5s', false) END,"
            " set_config('tcp_keepalives_idle', '10', false),"
            " set_config('tcp_keepalives_interval', '5', false),"
            " set_config('tcp_keepalives_count', '3', false),"

@@ -27,10 +27,12 @@ static enum db_cause cause_of_state(const char *state, enum db_cause otherwise)
     return begins(state, "25006") ? DB_CAUSE_READ_ONLY : otherwise;
 }
 
-/* While one session writes the log, the others wait for it on a lightweight lock. */
+/* While one session writes the log, the others wait for it on a lightweight lock. PostgreSQL 17 has
+ * changed the spelling of BufferIO. */
 static bool waits_for_disk(const struct db_wait *wait)
 {
     return strcmp(wait->type, "IO") == 0 || strcmp(wait->event, "BufferIO") == 0 ||
+           strcmp(wait->event, "BufferIo") == 0 ||
            (strcmp(wait->type, "LWLock") == 0 && begins(wait->event, "WAL"));
 }
 

@@ -44,6 +44,8 @@ static const struct row {
     {SLOW, SEES(IO), DB_CAUSE_IO, "WALSync"},
     {SLOW, SEES({.waited_ms = 9000, .type = "LWLock", .event = "WALWrite"}), DB_CAUSE_IO, ""},
     /* The session that waits for a standby or a disk holds the lock. */
+    {SLOW, SEES({.waited_ms = 9000, .type = "IPC", .event = "BufferIO"}), DB_CAUSE_IO, ""},
+    {SLOW, SEES({.waited_ms = 9000, .type = "IPC", .event = "BufferIo"}), DB_CAUSE_IO, ""},
     {SLOW, SEES(LOCK, STANDBY, IO), DB_CAUSE_STANDBY, "synchronous standby"},
     {SLOW, SEES(LOCK, IO), DB_CAUSE_IO, ""},
     {{.known = DB_CAUSE_OLD_SESSION}, SEES(STANDBY), DB_CAUSE_STANDBY, ""},
