@@ -9,6 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/platform/db/db_inspect.h"
 #include "common/platform/db/migrate.h"
 #include "common/platform/ledger/scan/ledger_pages.h"
 #include "common/platform/ledger/restore/ledger_restore.h"
@@ -219,6 +220,70 @@ START_TEST(a_list_leads_past_a_read_only_server)
 }
 END_TEST
 
+static enum db_cause cause_for(const struct login *login)
+{
+    struct db_sight sight;
+    struct db_finding finding = {.cause = DB_CAUSE_NONE};
+    struct db_console *console = db_inspect(&login->setup, "n1", &sight);
+
+    db_diagnose(&(struct db_symptoms){.known = DB_CAUSE_NONE}, &sight, &finding);
+    db_console_close(&console);
+    return finding.cause;
+}
+
+/* The second list has an empty port, and the third is in a service file. */
+static void list_after(const struct pg *first, unsigned form, struct login *ret_login)
+{
+    char path[80], hosts[80];
+
+    (void)snprintf(hosts, sizeof(hosts), "%s,", first->dir);
+    log_in(hosts, "bob", ret_login);
+    if (form == 1)
+        (void)snprintf(ret_login->conninfo, sizeof(ret_login->conninfo),
+                       "postgresql:///" DATABASE "?user=bob&host=%s,%s&port=5432,", first->dir,
+                       pg.dir);
+    if (form != 2)
+        return;
+    (void)snprintf(path, sizeof(path), "%s/services", first->dir);
+    FILE *file = fopen(path, "we");
+    ck_assert(file != nullptr && fprintf(file, "[site]\nhost=%s,%s\n", first->dir, pg.dir) > 0);
+    ck_assert(fclose(file) == 0 && setenv("PGSERVICEFILE", path, 1) == 0);
+    (void)snprintf(ret_login->conninfo, sizeof(ret_login->conninfo),
+                   "service=site user=bob dbname=" DATABASE);
+}
+
+/* The other server lacks the role, then the database, and then a free connection. */
+START_TEST(a_list_leads_past_a_server_that_answers_with_an_error)
+{
+    static const char *const steps[] = {"SELECT", "CREATE ROLE bob LOGIN",
+                                        "CREATE DATABASE " DATABASE " CONNECTION LIMIT 0"};
+    struct pg other;
+    struct login login;
+    struct migrate_report report;
+    enum apm_err err = APM_OK;
+
+    sql("CREATE SCHEMA AUTHORIZATION bob");
+    ck_assert(pg_create(&other));
+    for (unsigned i = 0; i < N_ELEMENTS(steps) && err == APM_OK; i++) {
+        pg_exec(&other, "postgres", steps[i], nullptr);
+        list_after(&other, i, &login);
+        err = db_migrate(login.conninfo, nullptr, nullptr, &report);
+    }
+    const enum db_cause with_primary = cause_for(&login);
+    /* Now the full server may be the primary. The other one must not hide that. */
+    sql("ALTER ROLE bob SET default_transaction_read_only = on");
+    const enum db_cause with_standby = cause_for(&login);
+    struct db_console *console = nullptr;
+    const enum apm_err read = db_console_open(&login.setup, &console, nullptr);
+    db_console_close(&console);
+    pg_destroy(&other);
+    ck_assert_msg(err == APM_OK, "%s", report.detail);
+    ck_assert_int_eq(with_primary, DB_CAUSE_NONE);
+    ck_assert_int_eq(with_standby, DB_CAUSE_CONNECTIONS);
+    ck_assert_int_eq(read, APM_OK);
+}
+END_TEST
+
 START_TEST(a_read_only_server_can_still_be_read)
 {
     struct login login;
@@ -345,6 +410,7 @@ int main(void)
     tcase_add_test(tc, a_schema_made_later_does_not_hide_the_ledger);
     tcase_add_test(tc, nodes_share_a_database);
     tcase_add_test(tc, a_list_leads_past_a_read_only_server);
+    tcase_add_test(tc, a_list_leads_past_a_server_that_answers_with_an_error);
     tcase_add_test(tc, a_server_on_windows_is_accepted);
     tcase_add_test(tc, a_read_only_server_can_still_be_read);
     tcase_add_test(timed, a_list_leads_past_a_silent_host);

@@ -288,17 +288,85 @@ bool conninfo_get(const char *text, const char *keyword, char *ret_value, size_t
     return is_shown;
 }
 
+/* ---- lists of hosts ---- */
+
+static uint32_t n_items(const char *list)
+{
+    uint32_t n = list != nullptr && list[0] != 0;
+
+    while (list != nullptr && *list != 0)
+        n += *list++ == ',';
+    return n;
+}
+
+static uint32_t n_hosts_in(const PQconninfoOption *options)
+{
+    const uint32_t n_names = n_items(value_of(options, "host"));
+
+    return n_names > 0 ? n_names : n_items(value_of(options, "hostaddr"));
+}
+
 uint32_t conninfo_n_hosts(const char *text)
 {
     PQconninfoOption *options = parse(text, nullptr);
-    const char *list = value_of(options, "host");
-    uint32_t n = 1;
+    const uint32_t n = n_hosts_in(options);
 
-    for (list = list != nullptr ? list : value_of(options, "hostaddr");
-         list != nullptr && *list != 0;)
-        n += *list++ == ',';
     PQconninfoFree(options);
-    return n;
+    return n > 0 ? n : 1;
+}
+
+/* A list of one item, as of ports, applies to all hosts. */
+static struct span item_at(const char *list, uint32_t i)
+{
+    for (; i > 0 && strchr(list, ',') != nullptr; i--)
+        list = strchr(list, ',') + 1;
+    return span_of(list, strcspn(list, ","));
+}
+
+/* An empty item stands for the default, but libpq ignores an option whose whole value is empty. So
+ * a host with such an item is listed twice. */
+static void select_host(const char *const lists[3], uint32_t i, struct conninfo_host *ret_host)
+{
+    char **const values[] = {&ret_host->host, &ret_host->hostaddr, &ret_host->port};
+    bool has_default = false;
+
+    for (size_t j = 0; j < N_ELEMENTS(values); j++)
+        has_default |= n_items(lists[j]) > 0 && item_at(lists[j], i).size == 0;
+    for (size_t j = 0; j < N_ELEMENTS(values); j++) {
+        *values[j] = nullptr;
+        if (n_items(lists[j]) == 0)
+            continue;
+        const struct span item = item_at(lists[j], i);
+        const char *text = (const char *)item.data;
+        const int size = (int)item.size;
+        *values[j] = has_default ? mem_printf("%.*s,%.*s", size, text, size, text)
+                                 : mem_printf("%.*s", size, text);
+    }
+}
+
+bool conninfo_host_at(const char *text, struct pg_conn *conn, uint32_t i,
+                      struct conninfo_host *ret_host)
+{
+    PQconninfoOption *options = conn != nullptr ? PQconninfo(conn) : parse(text, nullptr);
+    const char *const lists[] = {value_of(options, "host"), value_of(options, "hostaddr"),
+                                 value_of(options, "port")};
+    const uint32_t n = n_hosts_in(options), n_addresses = n_items(lists[1]),
+                   n_ports = n_items(lists[2]);
+    const bool is_listed =
+        n > 1 && i < n && (n_addresses == 0 || n_addresses == n) && (n_ports <= 1 || n_ports == n);
+
+    if (is_listed)
+        select_host(lists, i, ret_host);
+    PQconninfoFree(options);
+    return is_listed;
+}
+
+void conninfo_host_release(struct conninfo_host *host)
+{
+    free(host->host);
+    free(host->hostaddr);
+    free(host->port);
+    *host = (struct conninfo_host){};
 }
 
 const char *conninfo_doubt(struct pg_conn *conn)

@@ -27,10 +27,22 @@ bool conninfo_get(const char *text, const char *keyword, char *ret_value, size_t
 /* How many hosts it lists; at least 1. */
 uint32_t conninfo_n_hosts(const char *text);
 
+/* The values of these options that select one host of a list. nullptr: the option is not given. */
+struct conninfo_host {
+    char *host, *hostaddr, *port;
+};
+
+/* For db_open: host number `i` of the list that `conn` was given in any way, or without a `conn` of
+ * the list in the text. False: the list is shorter, has only one host, or its options differ in
+ * length. Otherwise release the result. */
+struct pg_conn;
+bool conninfo_host_at(const char *text, struct pg_conn *conn, uint32_t i,
+                      struct conninfo_host *ret_host);
+void conninfo_host_release(struct conninfo_host *host);
+
 /* For db_open: the keyword of an option whose value may hold a misplaced password, so that the
  * messages of libpq and the server, which quote values, must not be shown. NULL: there is none.
  * This covers what the connection took from PG* variables and service files. */
-struct pg_conn;
 const char *conninfo_doubt(struct pg_conn *conn);
 
 #endif

@@ -37,7 +37,8 @@ struct db_open {
 };
 
 /* Ours come before `dbname`, so that the operator's connection string overrides them. */
-static PGconn *connect_to(const struct db_open *open, const char *kind_of_session)
+static PGconn *connect_to(const struct db_open *open, const char *kind_of_session,
+                          const struct conninfo_host *only)
 {
     char timeout[24];
     (void)snprintf(timeout, sizeof(timeout), "%" PRIu64, open->target.host_timeout_s);
@@ -52,6 +53,9 @@ static PGconn *connect_to(const struct db_open *open, const char *kind_of_sessio
         {"client_encoding", open->target.encoding},
         {"dbname", open->conninfo},
         {"application_name", open->name},
+        {"host", only->host},
+        {"hostaddr", only->hostaddr},
+        {"port", only->port},
     };
     const char *keywords[N_ELEMENTS(pairs) + 1] = {nullptr},
                                              *values[N_ELEMENTS(pairs) + 1] = {nullptr};
@@ -79,26 +83,26 @@ static bool set_up_session(PGconn *conn)
     return is_set;
 }
 
-/* libpq has a line for each host, and indents its general advice, which is left out. */
-static void note_failure(struct db_open *open)
+/* Adds one host's failure to the detail. libpq indents its general advice, which is left out. */
+static void note_failure(struct db_open *open, PGconn *conn)
 {
-    const char *doubt = conninfo_doubt(open->conn);
+    const char *doubt = conninfo_doubt(conn);
+    const bool is_full = strstr(PQerrorMessage(conn), NO_ROOM_FOR_SESSION) != nullptr;
     struct buf lines;
 
-    open->err = strstr(PQerrorMessage(open->conn), NO_ROOM_FOR_SESSION) != nullptr
-                    ? APM_ERR_NO_SPACE
-                    : APM_ERR_DB_UNREACHABLE;
-    if (doubt != nullptr) {
-        (void)snprintf(open->detail, sizeof(open->detail),
-                       "the connection failed, and the reason is withheld because the connection's "
-                       "`%s` may hold a misplaced password; psql shows the reason",
-                       doubt);
-        return;
-    }
+    if (is_full)
+        open->err = APM_ERR_NO_SPACE;
     buf_init(&lines, 16u * KIB);
-    if (open->err == APM_ERR_NO_SPACE)
+    if (open->detail[0] != 0)
+        buf_printf(&lines, "%s\n", open->detail);
+    if (doubt != nullptr)
+        buf_printf(&lines,
+                   "the connection failed, and the reason is withheld because the connection's "
+                   "`%s` may hold a misplaced password; psql shows the reason",
+                   doubt);
+    else if (is_full)
         buf_printf(&lines, "PostgreSQL needs 1 MiB free on its disk to start a session: ");
-    for (const char *line = PQerrorMessage(open->conn); *line != 0;) {
+    for (const char *line = doubt == nullptr ? PQerrorMessage(conn) : ""; *line != 0;) {
         size_t size = strcspn(line, "\n");
         size += line[size] == '\n';
         if (line[0] != '\t')
@@ -119,27 +123,85 @@ static bool tells_of_silence(const char *message)
 
 /* The server translates its messages, and libpq gives the SQLSTATE of a failed connection only as
  * a part of the message, if it was told so before. libpq's own messages are English here. */
-static void note_refusal(struct db_open *open)
+static struct db_refusal refusal_of(PGconn *conn)
 {
-    const char *message = PQerrorMessage(open->conn);
-    char *state = open->refusal.state;
+    const char *message = PQerrorMessage(conn);
+    struct db_refusal refusal = {};
 
-    if (open->err == APM_ERR_NO_SPACE) {
-        one_line("53100", state, DB_STATE_BYTES);
+    if (strstr(message, NO_ROOM_FOR_SESSION) != nullptr) {
+        one_line("53100", refusal.state, DB_STATE_BYTES);
     } else if (strstr(message, "session is read-only") != nullptr ||
                strstr(message, "server is in hot standby mode") != nullptr) {
-        one_line("25006", state, DB_STATE_BYTES);
-    } else if (PQconnectionNeedsPassword(open->conn)) {
-        one_line("28P01", state, DB_STATE_BYTES);
+        one_line("25006", refusal.state, DB_STATE_BYTES);
+    } else if (PQconnectionNeedsPassword(conn)) {
+        one_line("28P01", refusal.state, DB_STATE_BYTES);
     } else if (tells_of_silence(message)) {
-        open->refusal.is_silent = true;
+        refusal.is_silent = true;
     } else {
-        (void)PQsetErrorVerbosity(open->conn, PQERRORS_SQLSTATE);
-        PQreset(open->conn);
-        for (const char *at = PQerrorMessage(open->conn); (at = strstr(at, ":  ")) != nullptr; at++)
+        (void)PQsetErrorVerbosity(conn, PQERRORS_SQLSTATE);
+        PQreset(conn);
+        for (const char *at = PQerrorMessage(conn); (at = strstr(at, ":  ")) != nullptr; at++)
             if (strcspn(at + 3, "\n") == DB_STATE_BYTES - 1)
-                memcpy(state, at + 3, DB_STATE_BYTES - 1);
+                memcpy(refusal.state, at + 3, DB_STATE_BYTES - 1);
     }
+    return refusal;
+}
+
+/* What best explains the failure of a whole list. A server that rejects us may be the primary. */
+enum weight { WEIGHT_NONE, WEIGHT_SILENT, WEIGHT_NO_PRIMARY, WEIGHT_REJECTS };
+
+static enum weight weight_of(const struct db_refusal *refusal)
+{
+    if (refusal->state[0] == 0)
+        return refusal->is_silent ? WEIGHT_SILENT : WEIGHT_NONE;
+    return strcmp(refusal->state, "25006") == 0 || strcmp(refusal->state, "57P03") == 0
+               ? WEIGHT_NO_PRIMARY
+               : WEIGHT_REJECTS;
+}
+
+/* Keeps the connection if it works. Otherwise it notes why not, and ends it. */
+static void try_connection(struct db_open *open, PGconn *conn)
+{
+    if (PQstatus(conn) == CONNECTION_OK && (open->target.is_trial || set_up_session(conn))) {
+        open->conn = conn;
+        open->err = APM_OK;
+        return;
+    }
+    note_failure(open, conn);
+    const struct db_refusal refusal =
+        open->target.wants_refusal ? refusal_of(conn) : (struct db_refusal){};
+    if (weight_of(&refusal) > weight_of(&open->refusal))
+        open->refusal = refusal;
+    PQfinish(conn);
+}
+
+/* libpq gives up a whole list when one server answers with an error, such as "too many clients", so
+ * it gets one host at a time. False: there is no list. */
+static bool try_each_host(struct db_open *open, const char *kind_of_session, PGconn *failed)
+{
+    struct conninfo_host host;
+    uint32_t n = 0;
+
+    for (; open->conn == nullptr && conninfo_host_at(open->conninfo, failed, n, &host); n++) {
+        try_connection(open, connect_to(open, kind_of_session, &host));
+        conninfo_host_release(&host);
+    }
+    return n > 0;
+}
+
+/* A list from a service file or from PGHOST is known only after an attempt. */
+static void find_session(struct db_open *open, const char *kind_of_session)
+{
+    open->err = APM_ERR_DB_UNREACHABLE;
+    open->detail[0] = 0;
+    open->refusal = (struct db_refusal){};
+    if (try_each_host(open, kind_of_session, nullptr))
+        return;
+    PGconn *conn = connect_to(open, kind_of_session, &(struct conninfo_host){});
+    if (PQstatus(conn) != CONNECTION_OK && try_each_host(open, kind_of_session, conn))
+        PQfinish(conn);
+    else
+        try_connection(open, conn);
 }
 
 static void run(void *work)
@@ -152,17 +214,11 @@ static void run(void *work)
         (void)snprintf(open->detail, sizeof(open->detail), "%s", flaw.text);
         return;
     }
-    open->conn = connect_to(open, "read-write");
-    if (PQstatus(open->conn) != CONNECTION_OK && open->target.accepts_read_only) {
-        PQfinish(open->conn);
-        open->conn = connect_to(open, "any");
-    }
-    if (PQstatus(open->conn) == CONNECTION_OK &&
-        (open->target.is_trial || set_up_session(open->conn)))
-        return;
-    note_failure(open);
-    if (open->target.wants_refusal)
-        note_refusal(open);
+    find_session(open, "read-write");
+    /* Whoever asks for the cause must not get a standby in place of the primary's rejection. */
+    if (open->conn == nullptr && open->target.accepts_read_only &&
+        weight_of(&open->refusal) != WEIGHT_REJECTS)
+        find_session(open, "any");
 }
 
 static void release(void *work)
