@@ -97,6 +97,9 @@ static void on_past(void *context, enum apm_err err, const struct db_rows *rows)
     if (err == APM_OK && db_rows_n(rows) == 1)
         store->events.up(store->events.context, db_get_u64(rows, 0, 0), db_get_u64(rows, 0, 1),
                          db_get_u64(rows, 0, 2));
+    else if (err == APM_OK)
+        db_group_fail(&store->group, APM_ERR_SCHEMA_VERSION,
+                      DB_ROW_DELETED("evidence_source or evidence_cursor"));
 }
 
 static void on_count(void *context, enum apm_err err, const struct db_rows *rows)

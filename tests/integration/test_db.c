@@ -160,6 +160,66 @@ START_TEST(a_dropped_table_of_schemas_is_made_anew)
 }
 END_TEST
 
+/* It also fails if a new migration inserts rows that db_removed.c does not know. */
+START_TEST(all_rows_of_the_migrations_are_put_back)
+{
+#define OUR_TABLES " FROM pg_tables WHERE schemaname = 'public' AND tablename <> 'schema_migration'"
+    static const char count_sql[] =
+        "SELECT sum(substring(query_to_xml('SELECT count(*) FROM ' || tablename, false, true, '')"
+        "::text FROM '<count>(\\d+)')::int)" OUR_TABLES;
+
+    migrated();
+    const long n_rows = pg_number(&pg, DATABASE, count_sql);
+    pg_exec(&pg, DATABASE,
+            "DO $$ BEGIN EXECUTE (SELECT 'TRUNCATE ' || string_agg(tablename, ',')" OUR_TABLES
+            "); END $$",
+            nullptr);
+    ck_assert_int_eq(pg_number(&pg, DATABASE, count_sql), 0);
+    migrated();
+    ck_assert_int_eq(pg_number(&pg, DATABASE, count_sql), n_rows);
+}
+END_TEST
+
+START_TEST(every_table_or_view_that_is_gone_is_named)
+{
+#define OUR_RELATIONS                                                                              \
+    " FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v')"         \
+    " AND relname NOT IN ('schema_migration', 'schema_text')"
+    struct migrate_report report;
+    char sql[512], name[256], wanted[300];
+
+    migrated();
+    for (long i = pg_number(&pg, DATABASE, "SELECT count(*)" OUR_RELATIONS); i-- > 0;) {
+        (void)snprintf(sql, sizeof(sql), "SELECT relname" OUR_RELATIONS " ORDER BY 1 OFFSET %ld",
+                       i);
+        pg_exec(&pg, DATABASE, sql, name);
+        (void)snprintf(sql, sizeof(sql), "ALTER TABLE %s RENAME TO aside", name);
+        pg_exec(&pg, DATABASE, sql, nullptr);
+        ck_assert_msg(db_migrate(conninfo, nullptr, nullptr, &report) == APM_OK, "%s",
+                      report.detail);
+        (void)snprintf(wanted, sizeof(wanted), " %s was dropped", name);
+        ck_assert_msg(strstr(report.dropped.text, wanted) != nullptr, "%s: %s", name,
+                      report.dropped.text);
+        (void)snprintf(sql, sizeof(sql), "ALTER TABLE aside RENAME TO %s", name);
+        pg_exec(&pg, DATABASE, sql, nullptr);
+    }
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_OK);
+    ck_assert_str_eq(report.dropped.text, "");
+}
+END_TEST
+
+START_TEST(a_lost_record_of_the_migrations_is_named)
+{
+    struct migrate_report report;
+
+    migrated();
+    pg_exec(&pg, DATABASE, _i == 0 ? "TRUNCATE schema_migration" : "DROP TABLE schema_migration",
+            nullptr);
+    ck_assert_int_eq(db_migrate(conninfo, nullptr, nullptr, &report), APM_ERR_DB_FAILED);
+    ck_assert_str_eq(report.detail, DB_MIGRATIONS_LOST ": " DB_NEW_DATABASE);
+}
+END_TEST
+
 START_TEST(a_changed_migration_is_refused)
 {
     struct migrate_report report;
@@ -441,6 +501,9 @@ static Suite *suite(void)
     tcase_add_test(tc, a_changed_migration_is_refused);
     tcase_add_test(tc, an_earlier_program_bears_newer_tables);
     tcase_add_test(tc, a_failed_migration_leaves_nothing);
+    tcase_add_test(tc, all_rows_of_the_migrations_are_put_back);
+    tcase_add_test(tc, every_table_or_view_that_is_gone_is_named);
+    tcase_add_loop_test(tc, a_lost_record_of_the_migrations_is_named, 0, 2);
     tcase_add_test(tc, readers_see_views_alone);
     tcase_add_test(tc, an_absent_server_is_named);
     tcase_add_test(tc, an_unmigrated_database_is_refused);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/platform/db/db_inspect.h"
+#include "common/platform/db/migrate.h"
 #include "tests/support/store_rig.h"
 
 #define DATABASE "faults"
@@ -192,6 +193,61 @@ START_TEST(an_empty_database_is_not_taken_for_another_process)
 }
 END_TEST
 
+static const struct removal {
+    const char *fault, *cure, *part;
+} removals[] = {
+    {"ALTER TABLE block RENAME TO aside", "ALTER TABLE aside RENAME TO block", "\"block\""},
+    {"ALTER TABLE fence RENAME TO aside", "ALTER TABLE aside RENAME TO fence", "\"fence\""},
+    {"ALTER TABLE safety RENAME record TO aside", "ALTER TABLE safety RENAME aside TO record",
+     "\"record\""},
+    {"ALTER TABLE schema_migration RENAME TO aside", "ALTER TABLE aside RENAME TO schema_migration",
+     "schema_migration was emptied or dropped"},
+    {"CREATE TABLE aside AS TABLE schema_migration; TRUNCATE schema_migration",
+     "INSERT INTO schema_migration TABLE aside", "schema_migration was emptied or dropped"},
+};
+
+START_TEST(what_was_dropped_is_named_and_waited_for)
+{
+    pg_exec(&pg, DATABASE, removals[_i].fault, nullptr);
+    end_sessions();
+    rig_persist_start(&rig, 2, BLOCK_BYTES);
+    expect(DB_CAUSE_INCOMPLETE, removals[_i].part);
+    ck_assert_int_eq(rig.failure, APM_OK);
+    pg_exec(&pg, DATABASE, removals[_i].cure, nullptr);
+    expect_cure(2);
+}
+END_TEST
+
+static void start_again(void)
+{
+    rig_close(&rig);
+    end_sessions();
+    rig_open_as(&rig, &pg, DATABASE, "service");
+    rig_load(&rig);
+}
+
+/* No later owner may get an epoch that an earlier one still holds. */
+START_TEST(migrating_puts_a_deleted_row_back)
+{
+    const uint64_t epoch = store_fence(rig.store);
+    struct migrate_report report;
+    char owner[256];
+
+    pg_exec(&pg, DATABASE, _i == 0 ? "DELETE FROM fence" : "DELETE FROM safety", nullptr);
+    start_again();
+    ck_assert(rig_turn_until(&rig, rig_has_failed));
+    ck_assert_int_eq(rig.failure, APM_ERR_SCHEMA_VERSION);
+    ck_assert_msg(strstr(rig.detail, "was deleted: `apm2 db migrate`") != nullptr, "%s",
+                  rig.detail);
+    pg_conninfo(&pg, DATABASE, owner, sizeof(owner));
+    ck_assert_msg(db_migrate(owner, nullptr, nullptr, &report) == APM_OK, "%s", report.detail);
+    start_again();
+    ck_assert_msg(rig_turn_until(&rig, rig_is_loaded), "%s", rig.detail);
+    ck_assert_uint_gt(store_fence(rig.store), epoch);
+    rig_persist(&rig, 2, BLOCK_BYTES);
+}
+END_TEST
+
 /* Even if its fence has the same epoch. */
 START_TEST(another_nodes_database_gets_no_write)
 {
@@ -239,6 +295,8 @@ static Suite *suite(void)
     tcase_add_test(tc, the_holder_of_a_lock_is_named);
     tcase_add_loop_test(tc, an_older_copy_gets_no_write, 0, 2);
     tcase_add_loop_test(tc, an_empty_database_is_not_taken_for_another_process, 0, 2);
+    tcase_add_loop_test(tc, what_was_dropped_is_named_and_waited_for, 0, N_ELEMENTS(removals));
+    tcase_add_loop_test(tc, migrating_puts_a_deleted_row_back, 0, 2);
     tcase_add_test(tc, another_nodes_database_gets_no_write);
     tcase_add_test(tc, an_idle_store_finds_a_lost_standby_and_so_does_the_next_start);
     tcase_add_test(tc, a_full_queue_of_connections_is_silence);

@@ -119,6 +119,9 @@ const char *db_reason(const PGresult *result)
     /* A statement that we prepared is unknown, or one that we did not is known. */
     if (state != nullptr && (strcmp(state, "26000") == 0 || strcmp(state, "42P05") == 0))
         return DB_POOLED_TEXT;
+    /* A table or column is gone. The whole message would go on to quote our statement. */
+    if (state != nullptr && (strcmp(state, "42P01") == 0 || strcmp(state, "42703") == 0))
+        return PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
     return PQresultErrorMessage(result);
 }
 
@@ -131,6 +134,14 @@ void db_give_up(struct db *db, enum apm_err err, const char *detail)
     one_line(detail, db->detail, sizeof(db->detail));
     db->symptoms = (struct db_symptoms){.known = DB_CAUSE_NONE};
     one_line(detail, db->symptoms.detail, sizeof(db->symptoms.detail));
+}
+
+void db_give_up_for(struct db *db, enum db_cause cause, enum apm_err err, const char *detail)
+{
+    if (db->must_drop)
+        return;
+    db_give_up(db, err, detail);
+    db->symptoms.known = cause;
 }
 
 static void drop(struct db *db)

@@ -123,7 +123,8 @@ struct db_query {
                        sizeof((struct db_param[]){__VA_ARGS__}) / sizeof(struct db_param),         \
                        {__VA_ARGS__}})
 
-#define DB_FENCED_TEXT "another process has taken this node's database"
+#define DB_FENCED_TEXT                                                                             \
+    "another process has taken this node's database, or the fence's row was deleted"
 
 /* True while the epoch $1 is the newest of this service. Each writing statement checks it, so
  * that a process that lost the database to another one writes nothing. */
@@ -139,6 +140,11 @@ int64_t db_fence_lock(const char *service);
 
 /* What to do about a table that is gone: no migration runs twice. */
 #define DB_NEW_DATABASE "give the node a new database: see \"A damaged ledger\" in the runbook"
+/* For a row that a migration has inserted. With SCHEMA_VERSION, apm2d runs that command itself. */
+#define DB_ROW_DELETED(table)                                                                      \
+    "this service's row of the table " table " was deleted: `apm2 db migrate` puts it back"
+#define DB_MIGRATIONS_LOST                                                                         \
+    "the table schema_migration was emptied or dropped, so the other tables' version is unknown"
 
 /* For services that bear the migrations to come: those only add what others write. */
 #define DB_SCHEMA_MAX 99u

@@ -71,6 +71,8 @@ struct db {
     bool is_heap_wide;  /* of the session's server process: see db_pipeline.c */
     char detail[DB_DETAIL_MAX];
 
+    bool has_tables; /* db_session.c: this session has found the table of the fence */
+
     /* db_fence.c */
     uint64_t birth_us;                      /* unless the setup names a shared one */
     bool is_stranger, is_older, lacks_lock; /* what this session has found */
@@ -99,6 +101,8 @@ struct db_rows {
 
 /* Marks the connection to be dropped, with the reason. The first reason stands. */
 void db_give_up(struct db *db, enum apm_err err, const char *detail);
+/* The same, if the cause is known. */
+void db_give_up_for(struct db *db, enum db_cause cause, enum apm_err err, const char *detail);
 /* Why the server refused, in words that help. */
 const char *db_reason(const PGresult *result);
 void db_set_up(struct db *db);

@@ -401,3 +401,13 @@ enum apm_err db_console_error(const struct db_console *console, const PGresult *
     const char *text = PQerrorMessage(console->conn);
     return explain(ret_detail, err_of_state(state), "%.*s", (int)strcspn(text, "\n"), text);
 }
+
+bool db_console_is_true(struct db_console *console, const char *sql)
+{
+    PGresult *result = db_console_run(console, sql);
+    const bool is_true = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1 &&
+                         strcmp(PQgetvalue(result, 0, 0), "t") == 0;
+
+    PQclear(result);
+    return is_true;
+}

@@ -84,4 +84,7 @@ const struct db_wait *db_console_last_wait(const struct db_console *console);
 enum apm_err db_console_error(const struct db_console *console, const PGresult *result,
                               struct error_detail *ret_detail);
 
+/* False also if the query fails. */
+bool db_console_is_true(struct db_console *console, const char *sql);
+
 #endif

@@ -41,27 +41,19 @@ static void ask_about_lock(struct db *db, enum db_pending_kind kind, const char 
 
 /* ---- is it the same database? ---- */
 
-static void give_up_for(struct db *db, enum db_cause cause, enum apm_err err, const char *detail)
-{
-    if (db->must_drop)
-        return;
-    db_give_up(db, err, detail);
-    db->symptoms.known = cause;
-}
-
 /* What the service holds in memory does not fit such a database, so it has to start again. With
  * this error, its supervisor first runs the migrations. */
 void db_fence_find_empty(struct db *db)
 {
-    give_up_for(db, DB_CAUSE_REPLACED, APM_ERR_SCHEMA_VERSION, EMPTY_TEXT);
+    db_give_up_for(db, DB_CAUSE_REPLACED, APM_ERR_SCHEMA_VERSION, EMPTY_TEXT);
 }
 
 /* A restart would adopt that database, so the service stays and waits for its own. */
 static void find_foreign(struct db *db)
 {
-    give_up_for(db, DB_CAUSE_FOREIGN, APM_ERR_DB_UNREACHABLE,
-                "it is not the one with which this service started, and another node or cluster "
-                "has used it");
+    db_give_up_for(db, DB_CAUSE_FOREIGN, APM_ERR_DB_UNREACHABLE,
+                   "it is not the one with which this service started, and another node or cluster "
+                   "has used it");
 }
 
 void db_fence_on_birth(struct db *db, uint64_t birth_us)
@@ -82,8 +74,7 @@ static void on_epoch(struct db *db, const PGresult *result)
     else if (db->is_stranger)
         find_foreign(db);
     else if (PQntuples(result) != 1)
-        db_give_up(db, APM_ERR_SCHEMA_VERSION,
-                   "no fence row for this service: run `apm2 db migrate`");
+        db_give_up(db, APM_ERR_SCHEMA_VERSION, DB_ROW_DELETED("fence"));
     else if (db->epoch != 0 && epoch > db->epoch)
         db_give_up(db, APM_ERR_FENCED, DB_FENCED_TEXT);
     else if (epoch < db->epoch)
@@ -106,7 +97,7 @@ void db_fence_on_promoted(struct db *db, bool is_promoted)
                    "the server has failed over to a replica that lacks the newest writes, so this "
                    "service starts again");
     else
-        give_up_for(db, DB_CAUSE_REPLACED, APM_ERR_SCHEMA_VERSION, OLDER_TEXT);
+        db_give_up_for(db, DB_CAUSE_REPLACED, APM_ERR_SCHEMA_VERSION, OLDER_TEXT);
 }
 
 /* ---- who holds the lock? ---- */
@@ -118,7 +109,7 @@ static void await_holder(struct db *db, uint64_t pid)
     (void)snprintf(detail, sizeof(detail),
                    "session %" PRIu64 " holds this service's lock, and has shown no sign of life",
                    pid);
-    give_up_for(db, DB_CAUSE_OLD_SESSION, APM_ERR_DB_UNREACHABLE, detail);
+    db_give_up_for(db, DB_CAUSE_OLD_SESSION, APM_ERR_DB_UNREACHABLE, detail);
 }
 
 static void refuse_for_holder(struct db *db, const PGresult *result)

@@ -46,7 +46,8 @@ void db_session_start(struct db *db)
            " set_config('enable_seqscan', 'off', false),"
            " set_config('enable_bitmapscan', 'off', false),"
            " set_config('enable_hashjoin', 'off', false),"
-           " set_config('enable_mergejoin', 'off', false), pg_backend_pid()",
+           " set_config('enable_mergejoin', 'off', false),"
+           " to_regclass('fence') IS NOT NULL, pg_backend_pid()",
            db->setup.plans_once ? "force_generic_plan" : "auto");
     /* The time of the first migration identifies a database, also in its replicas and dumps. */
     db_ask(db, DB_ASKED_VERSION,
@@ -77,6 +78,8 @@ static bool is_pooled(const struct db *db, const PGresult *result)
 static void on_settings(struct db *db, const PGresult *result)
 {
     bool is_durable = db_is_text_at(result, 0, "on") || db_is_text_at(result, 0, "remote_apply");
+
+    db->has_tables = db_is_text_at(result, PQnfields(result) - 2, "t");
     if (!is_durable)
         db_give_up(db, APM_ERR_CONFIG,
                    "the server does not grant synchronous_commit = on to this session");
@@ -103,9 +106,12 @@ static void bad_version(struct db *db, uint64_t version)
     db_give_up(db, APM_ERR_SCHEMA_VERSION, detail);
 }
 
+/* The first migration creates the fence and records itself in one transaction. */
 static void on_version(struct db *db, uint64_t version, uint64_t birth_us)
 {
-    if (version >= db->setup.schema_min && version <= db->setup.schema_max)
+    if (version == 0 && db->has_tables)
+        db_give_up_for(db, DB_CAUSE_INCOMPLETE, APM_ERR_DB_UNREACHABLE, DB_MIGRATIONS_LOST);
+    else if (version >= db->setup.schema_min && version <= db->setup.schema_max)
         db_fence_on_birth(db, birth_us);
     else if (*db->setup.birth_us != 0 && birth_us != *db->setup.birth_us)
         db_fence_find_empty(db); /* its migrations may be under way */
@@ -113,16 +119,7 @@ static void on_version(struct db *db, uint64_t version, uint64_t birth_us)
         bad_version(db, version);
 }
 
-/* Somebody dropped it. Only that of the schemas is made anew by `apm2 db migrate`. */
-static void missing_table(struct db *db, const char *reason)
-{
-    char detail[DB_DETAIL_MAX];
-    (void)snprintf(detail, sizeof(detail), "%s: %s", reason,
-                   strstr(reason, "schema_text") != nullptr ? "run `apm2 db migrate`"
-                                                            : DB_NEW_DATABASE);
-    db_give_up(db, APM_ERR_SCHEMA_VERSION, detail);
-}
-
+/* After any other table was dropped, the service stays, so that the status can name the cause. */
 static void refused(struct db *db, enum db_pending_kind kind, const PGresult *result)
 {
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
@@ -131,8 +128,9 @@ static void refused(struct db *db, enum db_pending_kind kind, const PGresult *re
         on_version(db, 0, 0);
     else if (kind == DB_ASKED_PROMOTED)
         db_fence_on_promoted(db, false);
-    else if (is_undefined && kind == DB_ASKED_PREPARE)
-        missing_table(db, db_reason(result));
+    else if (is_undefined && strstr(db_reason(result), "schema_text") != nullptr)
+        db_give_up(db, APM_ERR_SCHEMA_VERSION,
+                   "the table schema_text was dropped: `apm2 db migrate` makes it anew");
     else if (state != nullptr && strcmp(state, "42501") == 0)
         db_probe_note_error(db, APM_ERR_DENIED, result);
     else

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/platform/db/db.h"
+#include "common/platform/db/db_removed.h"
 #include "common/platform/db/db_schema.h"
 #include "common/pure/base/hash.h"
 
@@ -69,23 +70,15 @@ static enum apm_err open_database(struct migrator *m, const struct db_console_se
     return run(m, "cannot prepare the session", session_sql, nullptr);
 }
 
-static bool is_true(struct migrator *m, const char *sql)
-{
-    PGresult *result = db_console_run(m->console, sql);
-    bool is_yes = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1 &&
-                  strcmp(PQgetvalue(result, 0, 0), "t") == 0;
-    PQclear(result);
-    return is_yes;
-}
-
 /* Since PostgreSQL 15, only the database's owner may create tables in `public`. */
 static void advise_own_schema(struct migrator *m)
 {
     char *detail = m->report->detail;
     size_t size = strlen(detail);
 
-    if (is_true(m, "SELECT to_regclass('schema_migration') IS NULL"
-                   " AND has_schema_privilege(current_schema(), 'CREATE') IS NOT TRUE"))
+    if (db_console_is_true(m->console,
+                           "SELECT to_regclass('schema_migration') IS NULL"
+                           " AND has_schema_privilege(current_schema(), 'CREATE') IS NOT TRUE"))
         (void)snprintf(detail + size, sizeof(m->report->detail) - size,
                        "; let the user own the database, or give it a schema: "
                        "CREATE SCHEMA AUTHORIZATION name_of_user");
@@ -213,9 +206,10 @@ static enum apm_err check_version(struct migrator *m)
 /* The development version is known by its text of migration 4, which no release has. */
 static enum apm_err refuse_development(struct migrator *m)
 {
-    if (!is_true(m, "SELECT EXISTS (SELECT 1 FROM schema_migration WHERE version = 4 AND"
-                    " encode(digest, 'hex') ="
-                    " '91cafe295c740ac6bb85d1399af723d8f96f835446fd9c0d65616028c56da131')"))
+    if (!db_console_is_true(m->console,
+                            "SELECT EXISTS (SELECT 1 FROM schema_migration WHERE version = 4 AND"
+                            " encode(digest, 'hex') ="
+                            " '91cafe295c740ac6bb85d1399af723d8f96f835446fd9c0d65616028c56da131')"))
         return APM_OK;
     return fail(m, APM_ERR_SCHEMA_VERSION,
                 "this database was made by a development version before 0.1.0 and is left as it is",
@@ -239,11 +233,12 @@ static enum apm_err grant(struct migrator *m)
     char *missing = m->report->missing_roles;
     size_t n_missing = 0;
 
-    bool may_create = is_true(m, "SELECT rolsuper OR rolcreaterole FROM pg_roles"
-                                 " WHERE rolname = current_user");
+    bool may_create =
+        db_console_is_true(m->console, "SELECT rolsuper OR rolcreaterole FROM pg_roles"
+                                       " WHERE rolname = current_user");
     enum apm_err err = run(m, "cannot set up roles", "BEGIN;" MIGRATE_LOCK, nullptr);
     for (size_t i = 0; i < N_ELEMENTS(roles) && err == APM_OK; i++) {
-        if (!is_true(m, roles[i].is_missing))
+        if (!db_console_is_true(m->console, roles[i].is_missing))
             continue;
         const size_t size = strlen(missing);
         if (may_create)
@@ -281,8 +276,9 @@ static enum apm_err renew_schemas(struct migrator *m)
 {
     enum apm_err err = APM_OK;
 
-    if (is_true(m, "SELECT to_regclass('schema_text') IS NULL AND EXISTS"
-                   " (SELECT 1 FROM schema_migration WHERE name = '0005_schemas')"))
+    if (db_console_is_true(m->console,
+                           "SELECT to_regclass('schema_text') IS NULL AND EXISTS"
+                           " (SELECT 1 FROM schema_migration WHERE name = '0005_schemas')"))
         err = run(m, "cannot make the schemas' table anew",
                   "BEGIN;" MIGRATE_LOCK ";"
                   "DELETE FROM schema_migration WHERE name = '0005_schemas';"
@@ -290,9 +286,11 @@ static enum apm_err renew_schemas(struct migrator *m)
                   "COMMIT",
                   "COMMIT");
     if (err == APM_OK &&
-        is_true(m, "SELECT EXISTS (SELECT 1 FROM schema_migration WHERE name = '0013_definitions')"
-                   " AND NOT EXISTS (SELECT 1 FROM pg_attribute WHERE attname = 'definition'"
-                   " AND attrelid = to_regclass('schema_text'))"))
+        db_console_is_true(
+            m->console,
+            "SELECT EXISTS (SELECT 1 FROM schema_migration WHERE name = '0013_definitions')"
+            " AND NOT EXISTS (SELECT 1 FROM pg_attribute WHERE attname = 'definition'"
+            " AND attrelid = to_regclass('schema_text'))"))
         err = run(m, "cannot make the schemas' table anew",
                   "DELETE FROM schema_migration WHERE name = '0013_definitions'", nullptr);
     return err;
@@ -323,7 +321,20 @@ static enum apm_err migrate_all(struct migrator *m, migrate_progress *progress, 
         if (progress != nullptr)
             progress(context, &migrations[i]);
     }
-    return grant(m);
+    return APM_OK;
+}
+
+/* A dropped table is no failure, because the services that do not need it have to start. */
+static enum apm_err mend(struct migrator *m)
+{
+    struct error_detail why;
+    const enum apm_err err = db_removed_put_back(m->console, &why);
+
+    if (err != APM_OK)
+        return fail(m, err, "cannot put deleted rows back; repeat this as the tables' owner",
+                    why.text);
+    (void)db_removed_table(m->console, &m->report->dropped);
+    return APM_OK;
 }
 
 enum apm_err db_migrate(const char *conninfo, migrate_progress *progress, void *context,
@@ -340,6 +351,8 @@ enum apm_err db_migrate_by(const struct db_console_setup *setup, migrate_progres
     *ret_report = (struct migrate_report){.n_applied = 0};
     struct migrator m = {.report = ret_report};
     enum apm_err err = open_database(&m, setup);
+    if (err == APM_OK && db_removed_migrations(m.console))
+        err = fail(&m, APM_ERR_DB_FAILED, DB_MIGRATIONS_LOST, DB_NEW_DATABASE);
     if (err == APM_OK)
         err = ensure_table(&m);
     if (err == APM_OK)
@@ -351,6 +364,10 @@ enum apm_err db_migrate_by(const struct db_console_setup *setup, migrate_progres
         err = check_version(&m);
     if (err == APM_OK && !may_not)
         err = migrate_all(&m, progress, context);
+    if (err == APM_OK)
+        err = mend(&m);
+    if (err == APM_OK && !may_not && ret_report->dropped.text[0] == 0)
+        err = grant(&m);
     if (err == APM_OK && ret_report->n_applied > 0)
         analyse_catalogues(&m);
     if (err == APM_OK)

@@ -4,7 +4,8 @@
  * The files schemas/sql/<number>_<name>.sql are compiled in. Each runs once, in a transaction
  * of its own under an advisory lock, and is recorded in schema_migration with the BLAKE2b-256
  * of its text. A text that changed after it was applied is refused, and so is a database of the
- * development version before 0.1.0. Blocks: for the command line, not for services.
+ * development version before 0.1.0. Deleted rows that a migration had inserted are put back.
+ * Blocks: for the command line, not for services.
  */
 #ifndef APM2_MIGRATE_H
 #define APM2_MIGRATE_H
@@ -30,6 +31,7 @@ struct migrate_report {
     char detail[512];   /* what went wrong, for people; "" = nothing */
     /* Nothing was granted to the roles that exist, because these do not; "" = all exist, or none */
     char missing_roles[128];
+    struct error_detail dropped; /* names a table that is gone, so nothing was granted; or "" */
 };
 
 /* Called after each migration that was applied. NULL = no progress. */

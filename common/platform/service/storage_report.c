@@ -20,6 +20,7 @@ void report_database(struct health_reports *reports, const struct db_finding *fi
         [DB_CAUSE_OLD_SESSION] = HEALTH_database_old_session,
         [DB_CAUSE_FOREIGN] = HEALTH_database_foreign,
         [DB_CAUSE_REPLACED] = HEALTH_database_replaced,
+        [DB_CAUSE_INCOMPLETE] = HEALTH_database_incomplete,
         [DB_CAUSE_FAILS] = HEALTH_database_fails,
     };
 

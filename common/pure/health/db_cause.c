@@ -24,6 +24,8 @@ static enum db_cause cause_of_state(const char *state, enum db_cause otherwise)
         return DB_CAUSE_CONNECTIONS;
     if (begins(state, "53100"))
         return DB_CAUSE_FULL;
+    if (begins(state, "42P01") || begins(state, "42703"))
+        return DB_CAUSE_INCOMPLETE;
     return begins(state, "25006") ? DB_CAUSE_READ_ONLY : otherwise;
 }
 

@@ -30,6 +30,7 @@ enum db_cause {
     DB_CAUSE_OLD_SESSION, /* the service's earlier session still holds its lock */
     DB_CAUSE_FOREIGN,     /* somebody else's database answers at the address */
     DB_CAUSE_REPLACED,    /* an empty one does, or an older copy */
+    DB_CAUSE_INCOMPLETE,  /* a table, a view or a column was dropped */
     DB_CAUSE_FAILS,       /* any other error */
     DB_CAUSE_END,
 };

@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "common/platform/db/conninfo.h"
+#include "common/platform/db/db.h"
 #include "common/platform/db/migrate.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/node_conf.h"
@@ -40,6 +41,9 @@ static int report(const struct invocation *invocation, const struct migrate_repo
                       "have PostgreSQL's administrator run CREATE ROLE NAME for each, and repeat "
                       "this command\n",
                       report->missing_roles);
+    if (report->dropped.text[0] != 0)
+        (void)fprintf(stderr, "warning: %s, and no migration brings it back\n" DB_NEW_DATABASE "\n",
+                      report->dropped.text);
     if (arrival->is_there)
         (void)fprintf(stderr, "%s\n", arrival->text);
     if (say_is_json(invocation))

@@ -7,9 +7,11 @@
 
 #include "common/platform/db/conninfo.h"
 #include "common/platform/db/db_inspect.h"
+#include "common/platform/db/db_removed.h"
 #include "common/platform/db/migrate.h"
 #include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/service/storage_report.h"
+#include "common/pure/base/one_line.h"
 #include "services/cli/cluster/programs.h"
 
 /* The services hold 8. The rest is for pruning, a backup, commands, and one for each service that
@@ -105,6 +107,13 @@ static void check_schema(struct doctor *doctor, struct db_console *console)
     uint64_t version = is_there ? strtoull(PQgetvalue(found, 0, 0), nullptr, 10) : 0;
     uint64_t newest = migrations[n_migrations - 1].version;
     PQclear(found);
+    const char *emptied = version >= newest ? db_removed_row(console) : nullptr;
+    if (emptied != nullptr) {
+        doctor_report(doctor, FINDING_BAD, "database", "a row of the table %s was deleted",
+                      emptied);
+        doctor_next(doctor, "apm2 db migrate");
+        return;
+    }
     if (version >= newest && version <= DB_SCHEMA_MAX) {
         doctor_report(doctor, FINDING_OK, "database", "answers, schema version %llu",
                       (unsigned long long)version);
@@ -144,6 +153,17 @@ static void check_rules(struct doctor *doctor, const struct db_console_setup *se
     }
 }
 
+static struct db_finding find_removed(struct db_console *console)
+{
+    struct db_finding finding = {.cause = DB_CAUSE_INCOMPLETE};
+    struct error_detail why = {DB_MIGRATIONS_LOST};
+
+    if (!db_removed_migrations(console) && !db_removed_table(console, &why))
+        return (struct db_finding){.cause = DB_CAUSE_NONE};
+    one_line(why.text, finding.detail, sizeof(finding.detail));
+    return finding;
+}
+
 /* Without its tables there is nothing to write to, which check_schema reports. */
 static struct db_finding diagnose(struct db_console *console, struct db_sight *sight)
 {
@@ -156,7 +176,7 @@ static struct db_finding diagnose(struct db_console *console, struct db_sight *s
     symptoms = db_inspect_write(console, "apm2-consensus", sight);
     if (strcmp(symptoms.state, "42P01") != 0)
         db_diagnose(&symptoms, sight, &finding);
-    return finding;
+    return finding.cause != DB_CAUSE_NONE ? finding : find_removed(console);
 }
 
 void doctor_database(struct doctor *doctor)

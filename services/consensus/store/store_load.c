@@ -62,8 +62,7 @@ static void on_safety(void *context, enum apm_err err, const struct db_rows *row
     if (!is_answered(store, err))
         return;
     if (db_rows_n(rows) != 1) {
-        db_group_fail(&store->group, APM_ERR_CORRUPT,
-                      "table safety has no row: restore the database");
+        db_group_fail(&store->group, APM_ERR_SCHEMA_VERSION, DB_ROW_DELETED("safety"));
         return;
     }
     struct store_safety safety = {

@@ -367,8 +367,7 @@ static void on_reread(void *context, enum apm_err err, const struct db_rows *row
     if (err != APM_OK)
         return;
     if (db_rows_n(rows) != 1)
-        db_group_fail(&store->group, APM_ERR_CORRUPT,
-                      "table safety has no row: restore the database");
+        db_group_fail(&store->group, APM_ERR_SCHEMA_VERSION, DB_ROW_DELETED("safety"));
     else if (is_what_we_wrote(sent_lot(&store->persist), rows))
         settle(store); /* the blocks went in the same transaction */
     else if (store->persist.is_refused)

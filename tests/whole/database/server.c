@@ -259,7 +259,7 @@ static bool run_on_session(struct backend *backend, const char *text, struct pg_
         backend->has_failed = true;
         finish(backend);
     } else if (begins(text, "SELECT current_setting(")) {
-        sql_emit(&call, TUPLE(on, on, on, log_text(mem_printf("%d", SERVER_PID))));
+        sql_emit(&call, TUPLE(on, on, on, log_text("t"), log_text(mem_printf("%d", SERVER_PID))));
     } else if (begins(text, "SELECT coalesce(max(version), 0)")) {
         sql_emit(&call, TUPLE(log_text(mem_printf("%u", (unsigned)n_migrations)),
                               log_text(mem_printf("%u", (unsigned)server->n_wipes + 1))));
