@@ -43,8 +43,8 @@ wait_until 60 "health after the shortage" has_no_complaint n1
 prlimit --pid "$consensus" --nofile=1024:
 echo "client_connections_max: 5000" >"$DIR/n1/conf.d/many.yaml"
 kill -HUP "$consensus"
-wait_until 10 "a warning" \
-    grep -q 'event=fewer_connections connections=346 open_files=1024 needed=7424 .*LimitNOFILE' "$log"
+wait_until 10 "a warning" grep -q \
+    'event=fewer_connections connections=346 open_files=1024 needed=7424 .*LimitNOFILE' "$log"
 apm2 --node n1 doctor --json >"$WORK/out"
 shows '.[] | select(.subject == "limits") |
     (.text | test("1024 open files.* 346 connections.* needs 7424")) and (.next | test("ulimit"))'

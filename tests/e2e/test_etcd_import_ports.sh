@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# An etcd with --listen-client-http-urls serves only gRPC at its usual URLs. The import and the export
-# name that cause, with and without TLS, and work at the other URLs.
+# An etcd with --listen-client-http-urls serves only gRPC at its usual URLs. The import and the
+# export name that cause, with and without TLS, and work at the other URLs.
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/expect.sh"
 . "$E2E_HERE/etcd.sh"
