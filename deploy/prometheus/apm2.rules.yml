@@ -1332,7 +1332,7 @@ groups:
         annotations:
           summary: "the line to {{ $labels.node_id }} is too narrow for the cluster's load"
           description: *witnesses
-          command: "apm2 consensus metrics  # on {{ $labels.node_id }}"
+          command: "apm2 sync status  # on {{ $labels.node_id }}"
           runbook: a-line-that-is-too-narrow
       - alert: Apm2PortBlocked
         expr: |
@@ -1427,7 +1427,7 @@ groups:
             unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="link_cut"})
           unless on (cluster) ((ALERTS{alertname=~"Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced"})
             unless on (cluster, alertstate) apm2:reason:lasting{reason="link_cut"})
-        for: 30s # for the cause
+        for: 40s # for the cause
         labels: {severity: warning}
         annotations:
           summary: "a link of {{ $labels.node_id }} to another validator is cut"
