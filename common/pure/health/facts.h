@@ -125,6 +125,9 @@ struct facts {
     struct validator_facts validators[VALIDATORS_MAX];
     uint64_t silence_ms; /* a validator unheard for this long is away */
     uint64_t idle_ms;    /* and one without a new probe for this long does not work */
+    bool
+        has_just_woken; /* within idle_ms this node has started or stood still, and heard nothing */
+    bool is_advancing;  /* within silence_ms the chain has grown, here or at more than f others */
 
     const char *observing; /* this node: why it observes; nullptr: it does not */
     const char *database;  /* this node: what is wrong with its database; nullptr: nothing */

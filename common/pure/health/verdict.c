@@ -15,9 +15,8 @@ constexpr unsigned LATENCIES_LEAST = 200;
 /* A block waits for three of these, one after the other. */
 #define SLOW_VOTE_S 0.2
 
-/* Blocks may be timed 5 s ahead of a validator's clock (VOTE 6); one second is trouble to come. */
+/* This does no harm yet, but it is trouble to come. */
 constexpr int CLOCK_DEGRADED_MS = 1000;
-constexpr int CLOCK_CRITICAL_MS = 5000;
 
 /* A node may lack as many blocks as its peers may have in flight. */
 #define BEHIND_BLOCKS CHAIN_WINDOW
@@ -47,29 +46,9 @@ enum health_level health_level_of(const char *word)
 
 /* ---- clocks ---- */
 
-/* How far a clock is ahead of the middle one of all that are known: so everybody blames the same
- * one, and not each node all others. */
-static int64_t middle_clock_ms(const struct facts *facts)
-{
-    int64_t sorted[VALIDATORS_MAX];
-    uint32_t n = 0;
-
-    for (uint32_t i = 0; i < facts->n; i++) {
-        const struct validator_facts *it = &facts->validators[i];
-        if (i != facts->self && !it->is_clock_known)
-            continue;
-        int64_t ahead_ms = i == facts->self ? 0 : it->clock_ahead_ms;
-        uint32_t at = n++;
-        for (; at > 0 && sorted[at - 1] > ahead_ms; at--)
-            sorted[at] = sorted[at - 1];
-        sorted[at] = ahead_ms;
-    }
-    return n < 3 ? 0 : sorted[n / 2];
-}
-
 static void judge_clocks(const struct facts *facts, struct verdict *verdict)
 {
-    int64_t middle_ms = middle_clock_ms(facts);
+    int64_t middle_ms = work_middle_clock_ms(facts);
 
     for (uint32_t i = 0; i < facts->n; i++) {
         const struct validator_facts *it = &facts->validators[i];
@@ -89,7 +68,7 @@ static void judge_clocks(const struct facts *facts, struct verdict *verdict)
 /* If other clocks contradict this node's, judge_clocks names it, and nobody should accept it. */
 static void judge_step(const struct facts *facts, struct verdict *verdict)
 {
-    int64_t step_ms = facts->clock_step_ms, middle_ms = middle_clock_ms(facts);
+    int64_t step_ms = facts->clock_step_ms, middle_ms = work_middle_clock_ms(facts);
 
     if (step_ms == 0 || middle_ms >= CLOCK_DEGRADED_MS || middle_ms <= -CLOCK_DEGRADED_MS)
         return;

@@ -97,10 +97,13 @@ static bool is_explained(const struct facts *facts, const struct work *work, uin
            (!(work->present & bit_u64(i)) || is_deaf(facts, work, i));
 }
 
-/* How many work, which decides whether anything can be decided. */
+/* How many work, which decides whether anything can be decided. A count that is too low says
+ * nothing while the chain grows, or before this node has had the time to hear the others. */
 static void say_quorum(const struct facts *facts, struct verdict *verdict)
 {
     if (verdict->n_working > verdict->quorum || verdict->n_working == facts->n)
+        return;
+    if (verdict->n_working < verdict->quorum && (facts->is_advancing || facts->has_just_woken))
         return;
     REASON_ADD(verdict, facts,
                .id = verdict->n_working < verdict->quorum ? HEALTH_no_quorum

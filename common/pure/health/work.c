@@ -44,6 +44,40 @@ static bool is_able(const struct facts *facts, const struct validator_facts *it)
            work_is_voting(it, facts->committed_ms, facts->idle_ms);
 }
 
+int64_t work_middle_clock_ms(const struct facts *facts)
+{
+    int64_t sorted[VALIDATORS_MAX];
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < facts->n; i++) {
+        const struct validator_facts *it = &facts->validators[i];
+        if (i != facts->self && !it->is_clock_known)
+            continue;
+        int64_t ahead_ms = i == facts->self ? 0 : it->clock_ahead_ms;
+        uint32_t at = n++;
+        for (; at > 0 && sorted[at - 1] > ahead_ms; at--)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = ahead_ms;
+    }
+    return n < 3 ? 0 : sorted[n / 2];
+}
+
+/* They refuse the next blocks, or will after a restart. An idle cluster has no votes to show it. */
+static uint64_t find_wrong_clocks(const struct facts *facts)
+{
+    const int64_t middle_ms = work_middle_clock_ms(facts);
+    uint64_t wrong = 0;
+
+    for (uint32_t i = 0; i < facts->n; i++) {
+        const struct validator_facts *it = &facts->validators[i];
+        const int64_t ahead_ms = (i == facts->self ? 0 : it->clock_ahead_ms) - middle_ms;
+        if ((i == facts->self || it->is_clock_known) &&
+            (ahead_ms >= CLOCK_CRITICAL_MS || ahead_ms <= -CLOCK_CRITICAL_MS))
+            wrong |= bit_u64(i);
+    }
+    return wrong;
+}
+
 /* An overdue probe may hide that the validator has lost a link or its disk since the last one. */
 static bool is_steady(const struct facts *facts, const struct validator_facts *it)
 {
@@ -147,7 +181,7 @@ void work_judge(const struct facts *facts, struct work *ret_work)
         work.working = find_largest_group(facts, &work);
         work.counted = count_bits(proven) >= quorum_size(facts->n) ? proven : work.working;
     }
-    work.steady &= work.working;
+    work.steady &= work.working & ~find_wrong_clocks(facts);
     work.spare = find_spare(facts, &work);
     *ret_work = work;
 }

@@ -10,6 +10,9 @@
 
 #include "common/pure/health/facts.h"
 
+/* Blocks may be timed this far ahead of a validator's clock (VOTE 6). */
+constexpr int CLOCK_CRITICAL_MS = 5000;
+
 struct work {
     uint64_t heard;   /* by this node, which counts itself */
     uint64_t present; /* heard, or passed on by another validator */
@@ -22,6 +25,10 @@ struct work {
 };
 
 void work_judge(const struct facts *facts, struct work *ret_work);
+
+/* How far the middle one of all known clocks is ahead of this node's. Clocks are compared with it,
+ * so that all nodes blame the same one. */
+int64_t work_middle_clock_ms(const struct facts *facts);
 
 /* False: it signs probes, and yet blocks were decided without a vote of its own all the while. */
 bool work_is_voting(const struct validator_facts *validator, uint64_t committed_ms,

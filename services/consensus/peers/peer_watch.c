@@ -4,6 +4,7 @@
 
 static void hear_all(struct peer_watch *watch, uint64_t now_ms)
 {
+    watch->woken_ms = now_ms;
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         watch->peers[i].heard_ms = now_ms;
 }
@@ -14,12 +15,21 @@ void peer_watch_start(struct peer_watch *watch, uint64_t now_ms)
     hear_all(watch, now_ms);
 }
 
+/* Half of the limit, because the usual pause between two messages of a peer is added to it. */
+static bool has_stood_still(const struct peer_watch *watch, uint64_t now_ms)
+{
+    return now_ms >= watch->turned_ms + watch->silence_ms / 2;
+}
+
+uint64_t peer_watch_awake_ms(const struct peer_watch *watch, uint64_t now_ms)
+{
+    return has_stood_still(watch, now_ms) ? 0 : now_ms - watch->woken_ms;
+}
+
 void peer_watch_turn(struct peer_watch *watch, uint64_t now_ms, uint64_t silence_ms)
 {
     watch->silence_ms = silence_ms;
-    /* This node itself stood still. Half of the limit, because the usual pause between two
-     * messages of a peer is added to it. */
-    if (now_ms >= watch->turned_ms + silence_ms / 2)
+    if (has_stood_still(watch, now_ms))
         hear_all(watch, now_ms);
     watch->turned_ms = now_ms;
 }

@@ -72,6 +72,7 @@ struct watched_peer {
 
 struct peer_watch {
     uint64_t turned_ms;
+    uint64_t woken_ms;   /* when this node started, or last came out of a standstill */
     uint64_t silence_ms; /* this long unheard is away */
     struct watched_peer peers[VALIDATORS_MAX];
 };
@@ -79,6 +80,8 @@ struct peer_watch {
 void peer_watch_start(struct peer_watch *watch, uint64_t now_ms);
 /* At each turn, before peer_watch_heard. */
 void peer_watch_turn(struct peer_watch *watch, uint64_t now_ms, uint64_t silence_ms);
+/* For how long this node has been listening without a standstill of its own. */
+uint64_t peer_watch_awake_ms(const struct peer_watch *watch, uint64_t now_ms);
 /* When the peer was heard last, the same as before or newer; 0 = never. Returns how long
  * it had been away, 0 when it had not. */
 uint64_t peer_watch_heard(struct peer_watch *watch, uint32_t peer, uint64_t seen_ms);

@@ -161,11 +161,16 @@ void peers_begin_watch(struct peers *peers)
     peer_watch_start(&peers->watch, clock_mono_ms());
 }
 
+static uint64_t known_height(const struct peers *peers)
+{
+    return max_u64(peers_tip_height(peers), peers->driver->view.committed.height);
+}
+
 static void watch_tip(struct peers *peers, uint64_t now_ms)
 {
     const uint64_t others = peers_heard_set(peers) & ~bit_u64(peers->roster->self);
     const bool is_in_touch = count_bits(others) > faulty_max(peers->roster->members->n);
-    const uint64_t tip = max_u64(peers_tip_height(peers), peers->driver->view.committed.height);
+    const uint64_t tip = known_height(peers);
 
     if (is_in_touch && !peers->is_in_touch)
         peers->first_tip_height = tip;
@@ -266,6 +271,12 @@ uint64_t peers_due_height(const struct peers *peers, uint32_t validator, uint64_
     const uint64_t height = tip_history_at(&peers->tips, age_ms, clock_mono_ms());
 
     return validator == peers->roster->self ? max_u64(height, peers->first_tip_height) : height;
+}
+
+bool peers_is_chain_growing(const struct peers *peers)
+{
+    return known_height(peers) >
+           tip_history_at(&peers->tips, peers_silence_ms(peers), clock_mono_ms());
 }
 
 /* ---- who votes ---- */

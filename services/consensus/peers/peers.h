@@ -114,6 +114,8 @@ uint64_t peers_tip_height(const struct peers *peers);
 /* What a validator has to have executed if it is at most `age_ms` late. This node cannot know the
  * age of the blocks that it has missed, so for itself they all count as older. */
 uint64_t peers_due_height(const struct peers *peers, uint32_t validator, uint64_t age_ms);
+/* Within peers_silence_ms, this node or more than f others have committed a block. */
+bool peers_is_chain_growing(const struct peers *peers);
 
 /* It has told us how far it has pruned. */
 void peers_note_floor(struct peers *peers, uint32_t from, const struct wire_pruned *notice);

@@ -388,6 +388,9 @@ static void describe_node(const struct status *status, char replaced[REPLACED_BY
         .moved_port = find_moved_port(status),
         .silence_ms = peers_silence_ms(status->peers),
         .idle_ms = peers_idle_ms(status->peers),
+        .has_just_woken =
+            peer_watch_awake_ms(&status->peers->watch, now_ms) < peers_idle_ms(status->peers),
+        .is_advancing = peers_is_chain_growing(status->peers),
         .observing = status->driver->view.is_observing ? status_why_observing(status) : nullptr,
         .database = store_is_up(status->store) ? nullptr : store_detail(status->store),
         .lacks_journal = !store_has_journal(status->store),

@@ -361,6 +361,17 @@ START_TEST(each_fact_weighs)
 }
 END_TEST
 
+START_TEST(a_low_count_is_not_always_a_lost_quorum)
+{
+    facts.validators[2].heard_age_ms = facts.validators[3].heard_age_ms = AGE_NEVER;
+    facts.is_advancing = _i == 1;
+    facts.has_just_woken = _i == 2;
+    verdict_reach(&facts, &verdict);
+    ck_assert_str_eq(verdict.reasons[0].id, _i == 0 ? "no_quorum" : "not_heard");
+    ck_assert_uint_eq(verdict.spare, 0);
+}
+END_TEST
+
 #define IS(field, value) {offsetof(struct facts, field), (value)}
 
 /* The runbook's limits, on both sides of each. */
@@ -547,6 +558,7 @@ START_TEST(words_are_levels)
 END_TEST
 
 UNIT_MAIN("verdict", well, nullptr, {
+    tcase_add_loop_test(tc, a_low_count_is_not_always_a_lost_quorum, 0, 3);
     tcase_add_loop_test(tc, each_fact_weighs, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, each_limit_holds, 0, N_ELEMENTS(limits));
     tcase_add_test(tc, many_elections_name_who_was_replaced);

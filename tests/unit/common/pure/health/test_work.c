@@ -112,6 +112,8 @@ START_TEST(maintenance_relies_only_on_steady_validators)
     n4->n_flaps = _i == 1 ? 4 : 0;
     n4->work_age_ms = _i == 2 ? 4000 : 3999;
     n4->is_double = _i == 3;
+    n4->clock_ahead_ms = _i == 7 ? -5000 : 4999;
+    n4->is_clock_known = facts.validators[1].is_clock_known = true;
     n4->line.is_narrow = _i == 4;
     n4->line.awaits_long = _i == 5 ? N1 | N2 | N3 : 0;
     for (uint32_t i = 0; i < 3 && _i == 6; i++)
@@ -158,7 +160,7 @@ UNIT_MAIN("work", well, nullptr, {
     tcase_add_loop_test(tc, the_only_way_to_a_validator_must_not_stop, 0, 4);
     tcase_add_test(tc, links_count_only_in_both_directions);
     tcase_add_test(tc, seven_need_a_leader_of_five);
-    tcase_add_loop_test(tc, maintenance_relies_only_on_steady_validators, 0, 7);
+    tcase_add_loop_test(tc, maintenance_relies_only_on_steady_validators, 0, 8);
     tcase_add_test(tc, a_validator_that_is_behind_does_not_work);
     tcase_add_test(tc, commits_overrule_the_count);
     tcase_add_test(tc, a_commit_proves_nothing_of_those_that_have_stopped_since);
