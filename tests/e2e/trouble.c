@@ -6,9 +6,13 @@
  * first the milliseconds that each sync to disk takes longer, then the seconds that the clock is
  * off. The pair before them is for a node that has a host of its own. tests/e2e/lib.sh and
  * tests/accept write them while the cluster runs.
+ *
+ * With TROUBLE_OWN_ADDRESSES, node I connects from the address that ends in I, as it would from a
+ * host of its own. A firewall rule on loopback can then tell the nodes' connections apart.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,6 +31,7 @@ struct trouble {
 /* Of this process's node; without one, nothing is wrong. */
 static const struct trouble no_trouble;
 static const volatile struct trouble *trouble = &no_trouble;
+static uint32_t own_host; /* the last byte of its address; 0: the kernel chooses */
 
 /* 0: the command line names none. */
 static int node_number(void)
@@ -57,6 +62,8 @@ __attribute__((constructor)) static void begin(void)
     if (map != MAP_FAILED)
         trouble = (const struct trouble *)map + number;
     (void)close(fd);
+    if (getenv("TROUBLE_OWN_ADDRESSES") != nullptr)
+        own_host = (uint32_t)number;
 }
 
 static void wait_for_disk(void)
@@ -94,4 +101,21 @@ EXPORT int clock_gettime(clockid_t clock, struct timespec *ret_time)
     if (failed == 0 && clock == CLOCK_REALTIME)
         ret_time->tv_sec += trouble->clock_s;
     return failed;
+}
+
+/* The C library declares the address as a union of pointers, so this has another name in C. */
+EXPORT int connect_as_node(int fd, const struct sockaddr *to, socklen_t size) __asm__("connect");
+
+EXPORT int connect_as_node(int fd, const struct sockaddr *to, socklen_t size)
+{
+    typeof(connect_as_node) *real = (typeof(connect_as_node) *)dlsym(RTLD_NEXT, "connect");
+    struct sockaddr_in from;
+
+    if (own_host != 0 && to->sa_family == AF_INET) {
+        memcpy(&from, to, sizeof(from));
+        from.sin_port = 0;
+        from.sin_addr.s_addr = htonl((ntohl(from.sin_addr.s_addr) & ~0xffu) | own_host);
+        (void)bind(fd, (const struct sockaddr *)&from, sizeof(from));
+    }
+    return real(fd, to, size);
 }

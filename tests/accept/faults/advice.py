@@ -9,7 +9,7 @@ RUNBOOK = ROOT / "docs/runbook.md"
 OF_A_HOST = "systemctl", "journalctl", "chronyc", "iostat"
 # A command that looks for a fault may report one by its exit code. The other codes mean that it
 # was not found, that it was used wrongly, or that it crashed.
-REPORTING_PROGRAMS = "apm2", "nc", "getent"
+REPORTING_PROGRAMS = "apm2", "nc", "getent", "ping"
 REPORTING_CODES = 0, 1, 2
 
 

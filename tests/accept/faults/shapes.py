@@ -2,6 +2,7 @@
 
 import database
 import disks
+import lines
 import network
 import processes
 from gateway import Gateway
@@ -18,6 +19,10 @@ def seven(cluster):
 def named(cluster):
     network.write_hosts(cluster, [f"n{i}" for i in range(1, 5)])
     cluster.up("--domain", network.DOMAIN)
+
+
+def with_lines(cluster):
+    lines.make_lines(cluster)
 
 
 def with_standbys(cluster):

@@ -9,6 +9,7 @@ import database
 import disks
 import gateway
 import healthy
+import lines
 import network
 import processes
 import shapes
@@ -23,12 +24,16 @@ CAUSES = {
     "clock": r"\bclocks?\b",
     "clone": r"two machines|another machine",
     "connections": r"too many (clients|connections)|connection slots|no connection left",
+    "cut": r"\bis cut\b",
     "database": r"(its |^)database|(?<!for the )database( of|:)|PostgreSQL",
     "evidence": r"Byzantine evidence",
+    "flapping": r"keeps dropping out",
     "full": r"\bis full\b|[Nn]o space",
     "hanging disk": r"\bdisk\b[^:;]* (hangs|does not (answer|respond))",
     "lock": r"waits? for a lock",
+    "long packets": r"long packets",
     "name": r"resolve",
+    "narrow": r"too narrow",
     "observer": r"\bobserves\b",
     "read-only": r"[Rr]ead-only",
     "signer": r"its signer (does not|has|hangs|is)|the signer of",
@@ -112,6 +117,24 @@ def port_rows():
         r"another cluster",
         is_last=True,
     )
+
+
+def line_rows():
+    def row(name, fault, cause, cure, *words):
+        words = (VICTIM, *words, CAUSES[cause])
+        return Row(name, fault, words, ANY_NODE, (cause,), cure, NO_RESTART, shapes.with_lines)
+
+    one_way = f"{VICTIM} does not hear {PEER}"
+    yield row("link_cut", lines.link_cut, "cut", "firewalls", PEER, "both directions")
+    yield row("link_cut_one_way", lines.link_cut_one_way, "cut", "firewalls", one_way)
+    long_packets = row("line_long_packets", lines.long_packets_lost, "long packets", "MTU")
+    yield from (long_packets, long_packets.busy())
+    yield row("line_narrow", lines.line_narrow, "narrow", "more bandwidth")
+    yield row("line_flapping", lines.flapping, "flapping", "tunnel")
+    forgotten = Row(
+        "line_forgotten", lines.connections_forgotten, witnesses=(), shape=shapes.with_lines
+    )
+    yield from (forgotten, forgotten.busy())
 
 
 def database_rows():
@@ -275,6 +298,7 @@ ROWS = [
     Row("routine", None, shape=shapes.for_routine, course=healthy.through_routine_changes),
     *disk_rows(),
     *database_rows(),
+    *line_rows(),
     *process_rows(),
     *other_rows(),
     Row("load", None, witnesses=(), shape=shapes.for_load, course=healthy.under_load),
