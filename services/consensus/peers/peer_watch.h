@@ -17,8 +17,9 @@
 #include "services/consensus/peers/flaps.h"
 #include "services/consensus/peers/long_packets.h"
 
-/* A link counts as cut once this many probes in a row have not named its other end. */
-constexpr uint32_t DEAF_PROBES = 3;
+/* A link counts as cut once this many probes in a row have not named its other end. That is longer
+ * than the 10 s in which TCP replaces a connection that a reboot or a NAT has left dead. */
+constexpr uint32_t DEAF_PROBES = 7;
 
 struct watched_peer {
     uint64_t heard_ms;
