@@ -182,6 +182,10 @@ void work_judge(const struct facts *facts, struct work *ret_work)
         work.counted = count_bits(proven) >= quorum_size(facts->n) ? proven : work.working;
     }
     work.steady &= work.working & ~find_wrong_clocks(facts);
+    /* Only over a link of its own does this node learn of another's clock and lines. If it does not
+     * work, its stop changes nothing. */
+    if (facts->self < facts->n && (work.working & bit_u64(facts->self)) != 0)
+        work.steady &= work.links[facts->self];
     work.spare = find_spare(facts, &work);
     *ret_work = work;
 }

@@ -90,7 +90,9 @@ static void print_census(const char *node, const struct census *census)
         const char *id = json_string_value(json_array_get(census->missing, i));
         const bool is_active = json_flag(validator_rows_with_id(census->rows, id), "active");
         (void)printf("%s does not work%s\n", id,
-                     is_active ? " steadily: it is late, or has just been away" : "");
+                     is_active
+                         ? " steadily: it is late or has just been away, or its link or clock fails"
+                         : "");
     }
     if (!census->can_stop && census->n_others >= census->quorum)
         (void)printf("none of them reaches a quorum without %s: apm2 consensus status names the "

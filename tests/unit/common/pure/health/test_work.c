@@ -61,15 +61,16 @@ START_TEST(one_leader_with_a_quorum_is_enough)
 {
     facts.self = (uint32_t[]){0, 1, 3}[_i];
     cut(1, 4);
-    expect(N1 | N2 | N3 | N4, N1 | N2 | N3 | N4);
+    /* An end of the link cannot tell how steady the other end is. */
+    expect(N1 | N2 | N3 | N4, (uint64_t[]){N4, N1 | N2 | N3 | N4, N1}[_i]);
     switch_off(3);
-    expect(N1 | N2 | N4, N3);
+    expect(N1 | N2 | N4, facts.self == 1 ? N3 : 0);
 }
 END_TEST
 
 START_TEST(the_only_way_to_a_validator_must_not_stop)
 {
-    facts.self = (uint32_t)_i;
+    facts.self = 2;
     cut(1, 4);
     deafen(4, 2);
     expect(N1 | N2 | N3 | N4, N1 | N2 | N4);
@@ -90,7 +91,8 @@ END_TEST
 START_TEST(seven_need_a_leader_of_five)
 {
     well_with(7);
-    switch_off(7);
+    facts.self = 6; /* It is behind, and hears all others. */
+    facts.validators[6].is_behind = true;
     cut(1, 2);
     cut(3, 4);
     expect(N1 | N2 | N3 | N4 | N5 | N6, N1 | N2 | N3 | N4 | N5 | N6 | N7);
@@ -157,7 +159,7 @@ END_TEST
 UNIT_MAIN("work", well, nullptr, {
     tcase_add_test(tc, one_of_four_can_stop);
     tcase_add_loop_test(tc, one_leader_with_a_quorum_is_enough, 0, 3);
-    tcase_add_loop_test(tc, the_only_way_to_a_validator_must_not_stop, 0, 4);
+    tcase_add_test(tc, the_only_way_to_a_validator_must_not_stop);
     tcase_add_test(tc, links_count_only_in_both_directions);
     tcase_add_test(tc, seven_need_a_leader_of_five);
     tcase_add_loop_test(tc, maintenance_relies_only_on_steady_validators, 0, 8);
