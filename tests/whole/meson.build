@@ -26,7 +26,7 @@ whole_sources = files(
   'workloads/joining.c', 'workloads/shared_lock.c', 'workloads/transfers.c',
   'checkers/audits.c', 'checkers/feeds.c', 'checkers/values.c',
   'checkers/answers.c', 'checkers/history.c', 'checkers/nodes.c', 'checkers/retention.c',
-  'checkers/situations.c', 'checkers/traffic.c',
+  'checkers/health.c', 'checkers/situations.c', 'checkers/traffic.c',
   'net/microhttpd.c', 'net/rpc.c', 'net/streams.c',
   'etcd/allowances.c', 'etcd/client.c', 'etcd/gateways.c', 'etcd/guest.c', 'etcd/keyspace.c',
   'etcd/kv.c', 'etcd/messages.c', 'etcd/requests.c', 'etcd/semantics.c', 'etcd/trials.c',

@@ -171,8 +171,8 @@ static void add_block(const struct replica *replica, const struct replica_block 
     for (uint32_t i = 0; i < block->n_bundles; i++)
         history.n_bytes += block->bundles[i].bytes.size;
     situation("the tokens leap", header_leaps(header));
-    history.blocks[++history.height] =
-        (struct past_block){header_id(header), executed->state_root, header->time_ms, model};
+    history.blocks[++history.height] = (struct past_block){header_id(header), executed->state_root,
+                                                           header->time_ms, model, true_us};
     history.lead_ms = most(true_wall_ms() + history.lead_ms, header->time_ms) - true_wall_ms();
     EACH (record, model->records) {
         MUST(record->space < SPACES_MAX && record->seq < HISTORY_MAX);

@@ -22,6 +22,7 @@ struct past_block {
     struct hash id, root;
     uint64_t time_ms;
     const struct model *model;
+    uint64_t executed_us; /* for the first time */
 };
 
 struct past_record {

@@ -422,8 +422,7 @@ static void strike_with(const struct line *line)
     if (host == nullptr && strcmp(line->host, newcomer_name().text) == 0)
         return; /* an earlier change has kept the operator from adding it yet */
     run_require(host != nullptr && may_hit(fault->victim, host), line, "another host");
-    const struct strike strike = {host, site_of(host),
-                                  least(true_us + line->for_ms * MS, run.trouble_until_us)};
+    const struct strike strike = {host, site_of(host), run_fault_end_us(line)};
     chance_use("fault %s", script_stream_of(run.script, line).text);
     trace("FAULT %s: %s, until %.3f", fault->name, host->name, (double)strike.until_us / 1e6);
     trace_count("fault", fault->name);

@@ -118,7 +118,7 @@ bool links_strike(const struct line *line)
     if (fault == faults + N_ELEMENTS(faults))
         return false;
     const struct link_strike strike = {line, host_named(line->host), host_named(line->other),
-                                       least(true_us + line->for_ms * MS, run.trouble_until_us)};
+                                       run_fault_end_us(line)};
     const bool has_other = line->other[0] != 0;
 
     run_require(strike.host != nullptr && strike.host != strike.other &&

@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include "tests/whole/checkers/audits.h"
+#include "tests/whole/checkers/health.h"
 #include "tests/whole/checkers/history.h"
 #include "tests/whole/checkers/nodes.h"
 #include "tests/whole/checkers/retention.h"
@@ -60,6 +61,13 @@ bool run_has(const char *feature, uint32_t rarity)
     if (line != nullptr)
         is_asked[line - run.script->lines] = true;
     return line != nullptr;
+}
+
+uint64_t run_fault_end_us(const struct line *line)
+{
+    const uint64_t end_us = true_us + line->for_ms * MS;
+
+    return end_us + run.maintenance_us < run.trouble_until_us ? end_us : run.trouble_until_us;
 }
 
 void run_require(bool is_met, const struct line *line, const char *need)
@@ -200,7 +208,9 @@ void *run_main(void *unused)
     history_begin();
     if (!run.script->is_given)
         draw_script();
-    run.trouble_until_us = run.script->until_ms * MS;
+    if (run_has("maintenance", run.has_liars || run_has_more_services() ? 0 : 3))
+        run.maintenance_us = MAINTENANCE_US;
+    run.trouble_until_us = run.script->until_ms * MS + run.maintenance_us;
     chance_use("start");
     for (uint32_t i = 0; i < run.n_sites; i++)
         site_start(&run.sites[i]);
@@ -211,7 +221,9 @@ void *run_main(void *unused)
     chance_use("audits");
     if (run.has_observations)
         audits_start();
-    const struct job *governance = job_start(this_job->process, governance_main, nullptr);
+    struct job *governance = job_start(this_job->process, governance_main, nullptr);
+    if (run.maintenance_us > 0)
+        (void)job_start(this_job->process, maintenance_main, governance);
     faults_run();
 
     enter_phase(PHASE_HEALING, "the faults have ended");

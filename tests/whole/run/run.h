@@ -73,6 +73,7 @@ extern struct run {
 
     enum run_phase phase;
     uint64_t trouble_until_us, idle_until_us;
+    uint64_t maintenance_us; /* the last part of the trouble, in which no fault begins or ends */
     uint32_t n_sites, n_users;
     struct site sites[SITES_MAX];
     struct user users[USERS_MAX], admin;
@@ -112,6 +113,8 @@ bool run_has(const char *feature, uint32_t rarity);
 bool run_draws(const char *name, uint32_t rarity);
 /* Whether --only lets a seed draw this workload or lie. */
 bool run_allows(const char *name);
+/* When a fault ends that begins now. */
+uint64_t run_fault_end_us(const struct line *line);
 /* Ends a run whose script asks for something that would prove nothing about the product. */
 void run_require(bool is_met, const struct line *line, const char *need);
 
