@@ -5,6 +5,7 @@
 blocks_R   n4 lacks SECONDS of its line of R Mbit/s, and comes back
 state_R    n5 joins behind such a line, by a state of that size
 refill_R   n4 has pruned that much, and is told to keep all blocks again
+repair_R   n4 repairs that much of its ledger, which it fetches once to check and once to store
 trickle    as blocks_20, but the line of one peer has 500 kbit/s
 leases     all lines have 5 Mbit/s, n4 catches up, and 1 MiB is written three times, 20 s apart
 leader     the leader's line has 500 kbit/s, and the load needs four times that
@@ -164,6 +165,16 @@ def refill(mbit: float) -> None:
     report_transfer(4, mbit, n_bytes, partial(configure, 4), lambda: floor_of(4) == 0)
 
 
+def repair(mbit: float) -> None:
+    n_bytes = int(mbit * 125_000 * SECONDS)
+    fill(n_bytes, n_names=1)
+    wait_until("n4 is level", is_level(4))
+    damage = "UPDATE committed SET outcomes = 'x' WHERE height = 1"
+    shell("psql", "-h", CLUSTER / "n4/pgsock", "-U", "apm2", "-c", damage)
+    start = partial(command, "--node", "n4", "ledger", "repair", "--yes")
+    report_transfer(4, mbit, n_bytes, start, is_level(4))
+
+
 def report_leases(load: Callable[[], object]) -> None:
     """Holds a lease through each of three nodes beside the load."""
     with ExitStack() as stack, ThreadPoolExecutor() as pool:
@@ -240,7 +251,12 @@ def demand() -> None:
         print(f"{PHASE:<11} {10 * rate / took:3.0f}/s of {size:6} B, kbit/s in/out: {nodes}")
 
 
-TRANSFERS: dict[str, Callable[[float], None]] = {"blocks": blocks, "state": state, "refill": refill}
+TRANSFERS: dict[str, Callable[[float], None]] = {
+    "blocks": blocks,
+    "state": state,
+    "refill": refill,
+    "repair": repair,
+}
 
 
 def main() -> None:

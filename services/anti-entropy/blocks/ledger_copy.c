@@ -22,16 +22,26 @@ static void answer(struct copy_checker *checker, uint64_t ticket, enum apm_err e
     buf_release(&text);
 }
 
-/* `fault`: why the peer gave no more; empty: it may have more. */
-static void finish(struct copy_checker *checker, uint64_t height, const char *fault)
+static void tell(struct copy_checker *checker)
 {
     struct ledger_copy *copy = &checker->copy;
-    struct hash_text last = hash_to_text(&copy->last);
+    struct hash_text last = hash_to_text(&copy->reached);
 
-    copy->is_active = false;
+    copy->is_told = !copy->is_active;
+    copy->has_ticket = false;
     answer(checker, copy->ticket, APM_OK,
-           json_pack("{s:I, s:s, s:s, s:b}", "height", (json_int_t)height, "last", last.text,
-                     "fault", fault, "is_pruned", copy->is_pruned));
+           json_pack("{s:I, s:s, s:s, s:b, s:b}", "height", (json_int_t)copy->height, "last",
+                     last.text, "fault", copy->fault, "is_pruned", copy->is_pruned, "is_arriving",
+                     copy->is_active));
+}
+
+/* `fault`: why the peer gave no more; empty: it may have more. */
+static void finish(struct copy_checker *checker, const char *fault)
+{
+    checker->copy.is_active = false;
+    checker->copy.fault = fault;
+    if (checker->copy.has_ticket)
+        tell(checker);
 }
 
 static bool is_awaited(const struct ledger_copy *copy, uint32_t from, uint64_t request)
@@ -44,7 +54,7 @@ bool ledger_copy_take_floor(struct copy_checker *checker, uint32_t from,
 {
     if (is_awaited(&checker->copy, from, pruned->request)) {
         checker->copy.is_pruned = true;
-        finish(checker, checker->copy.from - 1, "has pruned it");
+        finish(checker, "has pruned it");
     }
     return pruned->request >= FIRST_REQUEST;
 }
@@ -57,12 +67,11 @@ bool ledger_copy_take(struct copy_checker *checker, uint32_t from, const struct 
         return false;
     if (!is_awaited(copy, from, range->request))
         return true; /* too late */
-    uint64_t height =
-        range_intact(&checker->roster->members.members.set, range, copy->from, &copy->last);
-    finish(checker, height,
-           height >= copy->from   ? ""
-           : range->blocks.n == 0 ? "lacks it or is being repaired"
-                                  : "has it damaged too");
+    copy->height =
+        range_intact(&checker->roster->members.members.set, range, copy->from, &copy->reached);
+    finish(checker, copy->height >= copy->from ? ""
+                    : range->blocks.n == 0     ? "lacks it or is being repaired"
+                                               : "has it damaged too");
     return true;
 }
 
@@ -83,38 +92,72 @@ static const char *read_question(const struct copy_checker *checker, struct span
     if (ret_copy->peer == checker->roster->members.members.n ||
         ret_copy->peer == checker->roster->self)
         return "the peer is no other validator";
-    return checker->copy.is_active ? "another question is under way: try again shortly" : nullptr;
+    return checker->copy.has_ticket ? "another question is under way: try again shortly" : nullptr;
+}
+
+static bool is_repeated(const struct ledger_copy *open, const struct ledger_copy *asked,
+                        uint64_t now_ms)
+{
+    return !open->is_told && now_ms < open->deadline_ms + LEDGER_COPY_ANSWER_MS &&
+           open->peer == asked->peer && open->from == asked->from &&
+           hash_eq(&open->last, &asked->last);
+}
+
+static void ask(struct copy_checker *checker)
+{
+    struct ledger_copy *copy = &checker->copy;
+    const struct wire_range_request request = {
+        .request = FIRST_REQUEST + copy->n_asked,
+        .from_height = copy->from,
+        .max_blocks = RANGE_ASKED,
+    };
+
+    copy->height = copy->from - 1;
+    copy->reached = copy->last;
+    copy->arrived_bytes = data_peers_inflow(checker->peers)->peers[copy->peer].arrived_bytes;
+    if (!data_peers_send(checker->peers, copy->peer, WIRE_range_request, &request))
+        finish(checker, "is not connected");
 }
 
 void ledger_copy_begin(struct copy_checker *checker, uint64_t ticket, struct span args)
 {
-    struct ledger_copy copy = {
-        .is_active = true, .ticket = ticket, .n_asked = checker->copy.n_asked + 1};
-    const char *why = read_question(checker, args, &copy);
+    struct ledger_copy *copy = &checker->copy;
+    struct ledger_copy asked = {.is_active = true, .fault = "", .n_asked = copy->n_asked + 1};
+    const char *why = read_question(checker, args, &asked);
+    const uint64_t now_ms = clock_mono_ms();
 
     if (why != nullptr) {
-        answer(checker, ticket, checker->copy.is_active ? APM_ERR_BUSY : APM_ERR_BAD_INPUT,
+        answer(checker, ticket, copy->has_ticket ? APM_ERR_BUSY : APM_ERR_BAD_INPUT,
                json_pack("{s:s}", "message", why));
         return;
     }
-    copy.deadline_ms = clock_mono_ms() + LEDGER_COPY_ANSWER_MS;
-    checker->copy = copy;
-    const struct wire_range_request request = {
-        .request = FIRST_REQUEST + copy.n_asked,
-        .from_height = copy.from,
-        .max_blocks = RANGE_ASKED,
-    };
-    if (!data_peers_send(checker->peers, copy.peer, WIRE_range_request, &request))
-        finish(checker, copy.from - 1, "is not connected");
+    const bool is_new = !is_repeated(copy, &asked, now_ms);
+    if (is_new)
+        *copy = asked;
+    copy->has_ticket = true;
+    copy->ticket = ticket;
+    copy->deadline_ms = now_ms + LEDGER_COPY_ANSWER_MS;
+    if (is_new)
+        ask(checker);
+    else if (!copy->is_active)
+        tell(checker);
 }
 
 uint64_t ledger_copy_deadline_ms(const struct copy_checker *checker)
 {
-    return checker->copy.is_active ? checker->copy.deadline_ms : CLOCK_NEVER;
+    return checker->copy.has_ticket ? checker->copy.deadline_ms : CLOCK_NEVER;
 }
 
 void ledger_copy_turn(struct copy_checker *checker, uint64_t now_ms)
 {
-    if (checker->copy.is_active && now_ms >= checker->copy.deadline_ms)
-        finish(checker, checker->copy.from - 1, "does not answer");
+    const struct ledger_copy *copy = &checker->copy;
+
+    if (!copy->has_ticket || now_ms < copy->deadline_ms)
+        return;
+    const struct inflow *inflow = data_peers_inflow(checker->peers);
+    if ((inflow->delivering & bit_u64(copy->peer)) != 0 &&
+        inflow->peers[copy->peer].arrived_bytes < copy->arrived_bytes + 2 * FRAME_BYTES_MAX)
+        tell(checker);
+    else
+        finish(checker, "does not answer");
 }

@@ -35,7 +35,13 @@ static void ask_peer(struct search *search, const char *peer)
     json_t *args = json_pack("{s:s, s:I, s:s}", "peer", peer, "from",
                              (json_int_t)search->height + 1, "last", last.text);
     const struct request request = {"anti-entropy", "copy", args};
-    enum apm_err err = ask_service(search->invocation, &request, &body, &error);
+    enum apm_err err;
+
+    do {
+        json_decref(body);
+        body = nullptr;
+        err = ask_service(search->invocation, &request, &body, &error);
+    } while (err == APM_OK && json_flag(body, "is_arriving"));
     uint64_t height = err == APM_OK ? json_u64(body, "height") : 0;
 
     if (height > search->height &&
