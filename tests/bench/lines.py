@@ -9,9 +9,9 @@ repair_R   n4 repairs that much of its ledger, which it fetches once to check an
 trickle    as blocks_20, but the line of one peer has 500 kbit/s
 leases     all lines have 5 Mbit/s, n4 catches up, and 1 MiB is written three times, 20 s apart
 leader     the leader's line has 500 kbit/s, and the load needs four times that
-demand     the bytes that validators send and receive for small and for large writes
+demand     the bytes that validators send and receive for writes, which enter at the leader
 
-Exits 1 if a call fails or a lease is lost.
+In the last three, the nodes are 50 ms apart. Exits 1 if a call fails or a lease is lost.
 """
 
 import json
@@ -232,23 +232,31 @@ def leader() -> None:
     report_leases(load)
 
 
-def demand() -> None:
-    def traffic() -> list[int]:
-        show = ("ip", "-j", "-s", "link", "show", "eth0")
-        links = [json.loads(shell(f"at_n{node}", *show)) for node in range(1, 5)]
-        return [link[0]["stats64"][way]["bytes"] for link in links for way in ("rx", "tx")]
+def traffic() -> list[tuple[int, int]]:
+    """Bytes in and out, of n2 and n3, on which no client runs."""
+    show = ("ip", "-j", "-s", "link", "show", "eth0")
+    counts = [json.loads(shell(f"at_n{node}", *show))[0]["stats64"] for node in (2, 3)]
+    return [(count["rx"]["bytes"], count["tx"]["bytes"]) for count in counts]
 
+
+def demand() -> None:
+    if status(1)["leader_id"] != "n2":
+        command("consensus", "transfer-leadership", "--to", "n2")
     for size, rate in (0, 0), (100, 1), (100, 10), (100, 100), (100_000, 2):
-        with connect(2) as session:
-            before, began = traffic(), time.monotonic()
+        with connect(2) as session, ThreadPoolExecutor(64) as pool:
+            before, began, puts = traffic(), time.monotonic(), []
             for i in range(10 * rate):
-                session.objects.put("load", os.urandom(size))
+                puts.append(pool.submit(timed_put, session, size))
                 time.sleep(max(0, began + (i + 1) / rate - time.monotonic()))
+            for put in puts:
+                put.result()
             time.sleep(max(0, began + 10 - time.monotonic()))
-            took = time.monotonic() - began
-            kbits = [(b - a) * 8 / 1000 / took for a, b in zip(before, traffic(), strict=True)]
-        nodes = ", ".join(f"n{i + 1} {kbits[2 * i]:.0f}/{kbits[2 * i + 1]:.0f}" for i in range(4))
-        print(f"{PHASE:<11} {10 * rate / took:3.0f}/s of {size:6} B, kbit/s in/out: {nodes}")
+            kbit = 125 * (time.monotonic() - began)
+            n2, n3 = (
+                f"{(new[0] - old[0]) / kbit:5.0f} in {(new[1] - old[1]) / kbit:5.0f} out"
+                for old, new in zip(before, traffic(), strict=True)
+            )
+        print(f"{PHASE:<11} {rate:3}/s of {size:6} B, kbit/s: leader {n2}, follower {n3}")
 
 
 TRANSFERS: dict[str, Callable[[float], None]] = {

@@ -93,7 +93,7 @@ lines() {
     for phase in "${phases[@]}"; do
         has_cell ours "$phase" || continue
         delay_ms=0
-        ! is_one_of "$phase" leases leader || delay_ms=50
+        ! is_one_of "$phase" leases leader demand || delay_ms=50
         WAN_BUILD=$build APM2_E2E_NET=$net PYTHONPATH=$root/services/libapm2/python \
             APM2_LIBRARY=$build/services/libapm2/libapm2.so.0 \
             "$root/tests/e2e/wan" 1gbit "$delay_ms" -- at_n1 python3 -B \
