@@ -156,7 +156,7 @@ static bool serves_only_grpc(const struct etcd_link *link)
 
     probe.peer.is_http2 = true;
     probe.peer.connect_s = probe.peer.silence_s = PROBE_TIMEOUT_S;
-    struct reply reply = fetch(&probe, "v3/", "maintenance/status", "{}");
+    struct reply reply = fetch(&probe, "", "version", nullptr);
     buf_release(&reply.text);
     etcd_link_close(&probe);
     return reply.err == APM_OK && reply.status == 415;
