@@ -307,6 +307,9 @@ static void fetch_content(struct proof_fetch *fetch, uint64_t now_ms)
 {
     if (fetch->piece_by_ms == 0)
         fetch->piece_by_ms = now_ms + fetch->piece_ms + engine_stretch_ms(engine_of(fetch));
+    if (now_ms >= fetch->piece_by_ms &&
+        seats_have(fanout_travelling(&fetch->fanout), fetch->source))
+        fetch->piece_by_ms = now_ms + LINK_TRANSFER_POLL_MS;
     if (now_ms >= fetch->piece_by_ms || seats_have(fetch->fanout.unsent, fetch->source)) {
         change_source(fetch, now_ms);
         return;

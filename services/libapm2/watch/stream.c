@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/stream/body_wait.h"
 #include "common/pure/stream/stream_tally.h"
@@ -268,18 +267,10 @@ static void doubt(struct stream *stream, uint32_t seat, uint64_t now_ms)
     ask_all(stream, now_ms);
 }
 
-static struct eras eras_of(const struct stream_witness *witness)
-{
-    struct eras eras;
-
-    MUST(eras_decode(witness->page.eras, &eras));
-    return eras;
-}
-
 static void count_page(struct stream *stream, uint32_t seat, uint64_t now_ms)
 {
     struct stream_witness *witness = &stream->witnesses[seat];
-    const struct eras eras = eras_of(witness);
+    const struct eras eras = stream_witness_eras(witness);
 
     witness->is_set_aside = !eras_eq(&eras, &stream->eras);
     if (!witness->is_set_aside)
@@ -301,7 +292,7 @@ static bool is_newer_and_agreed(const struct stream *stream, const struct stream
         const struct stream_witness *witness = &stream->witnesses[i];
         n_alike += witness->is_set_aside && span_eq(witness->page.eras, speaker->page.eras);
     }
-    const struct eras eras = eras_of(speaker);
+    const struct eras eras = stream_witness_eras(speaker);
     return n_alike >= stream->tally.needed &&
            (stream->eras.n == 0 || eras_are_newer(&eras, &stream->eras));
 }
@@ -316,7 +307,7 @@ static bool follow_eras(struct stream *stream, uint64_t now_ms)
         speaker++;
     if (speaker == tally->n)
         return false;
-    stream->eras = eras_of(&stream->witnesses[speaker]);
+    stream->eras = stream_witness_eras(&stream->witnesses[speaker]);
     stream_tally_begin(tally, tally->n, tally->needed, tally->next);
     for (uint32_t i = 0; i < tally->n; i++) {
         if (!stream->witnesses[i].is_set_aside)
@@ -485,31 +476,33 @@ static bool may_body_come(const struct stream *stream)
            stream_tally_from(&stream->tally, stream->sender) == stream->tally.next;
 }
 
-/* All that vouch for the item are asked for it. One of them is honest, so one retry is enough.
- * A sender that is much slower than others gets only one successor, as the line may be narrow. */
+/* All that vouch for the item are asked for it. One of them is honest, so one retry is enough. A
+ * large item is asked of one at a time, because the line may be narrow. */
 static void fetch_missing_body(struct stream *stream, uint64_t now_ms)
 {
     const struct stream_missing missing = stream_tally_missing(&stream->tally);
 
     if (missing.vouchers == 0)
         return;
-    const uint64_t due_ms =
-        body_wait_begin(&stream->body_wait, missing.size, now_ms) + seats_of(stream)->distance_ms;
-    if (now_ms < due_ms && may_body_come(stream)) {
-        task_at(stream->owner, due_ms);
-        return;
-    }
     if ((fanout_travelling(&stream->fanout) & ~seats_doubted(seats_of(stream)) &
          stream_witnesses_owing(stream->witnesses, stream->tally.n, stream->tally.next)) != 0) {
+        stream->body_wait.is_waiting = false; /* this time is the line's, and not the sender's */
         task_at(stream->owner, now_ms + LINK_TRANSFER_POLL_MS);
         return;
     }
-    const bool is_slow = link_is_transferring(seats_of(stream)->seated[stream->sender]);
+    const uint64_t due_ms =
+        body_wait_begin(&stream->body_wait, missing.size, now_ms) + seats_of(stream)->distance_ms;
+    if (now_ms < due_ms && may_body_come(stream)) {
+        task_at(stream->owner, min_u64(due_ms, now_ms + LINK_TRANSFER_POLL_MS));
+        return;
+    }
+    const bool is_large = missing.size >= LARGE_COPY_BYTES_MIN ||
+                          link_is_transferring(seats_of(stream)->seated[stream->sender]);
     seats_demote(seats_of(stream), seat_bit(stream->sender));
     choose_sender(stream, missing.vouchers);
-    if (!is_slow)
+    if (!is_large)
         stream->all_send_below = stream->tally.next + 1;
-    const uint64_t asked = is_slow ? seat_bit(stream->sender) : missing.vouchers;
+    const uint64_t asked = is_large ? seat_bit(stream->sender) : missing.vouchers;
     stream_tally_forget(&stream->tally, asked);
     fanout_call(&stream->fanout, asked, now_ms);
 }
@@ -555,7 +548,7 @@ static void widen_if_stuck(struct stream *stream, uint64_t now_ms)
             task_at(stream->owner,
                     witness->page_ms + UNCONFIRMED_MS + seats_of(stream)->distance_ms);
     }
-    if (do_eras_differ || overdue != 0)
+    if (do_eras_differ || (overdue != 0 && fanout_travelling(&stream->fanout) == 0))
         ask_all(stream, now_ms);
     if (do_eras_differ)
         stream_tally_forget(&stream->tally, overdue);
@@ -571,7 +564,8 @@ void stream_ask(struct stream *stream, bool is_hurried, uint64_t now_ms)
     for (uint32_t i = 0; i < stream->tally.n; i++) {
         const struct fanout_seat *seat = &stream->fanout.seats[i];
         /* A new query of the same stream replaces the one that waits at the node. */
-        if (is_hurried && seat->request != nullptr && seat->hold_ms > 0)
+        if (is_hurried && seat->request != nullptr && seat->hold_ms > 0 &&
+            !seats_have(fanout_travelling(&stream->fanout), i))
             fanout_cancel(&stream->fanout, seat_bit(i));
         if (!seats_have(asked, i) || seat->request != nullptr)
             continue;

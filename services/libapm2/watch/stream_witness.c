@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/pure/base/must.h"
 #include "common/pure/stream/stream_tally.h"
 
 static bool is_sound(const struct typed_reply *reply, const struct wire_stream_request *question,
@@ -51,6 +52,14 @@ enum witness_news stream_witness_hear(struct stream_witness *witness, struct req
     if (refusal.kind == REFUSAL_UNKNOWN_QUERY)
         witness->refusal = APM_ERR_PROGRAM_TOO_OLD;
     return WITNESS_REFUSAL;
+}
+
+struct eras stream_witness_eras(const struct stream_witness *witness)
+{
+    struct eras eras;
+
+    MUST(eras_decode(witness->page.eras, &eras));
+    return eras;
 }
 
 uint64_t stream_witnesses_owing(const struct stream_witness *witnesses, uint32_t n,

@@ -39,6 +39,8 @@ enum witness_news {
 enum witness_news stream_witness_hear(struct stream_witness *witness, struct request *reply,
                                       uint64_t now_ms);
 
+/* Of its page. */
+struct eras stream_witness_eras(const struct stream_witness *witness);
 /* Of `n` witnesses, those whose last question asks for this position with its body. */
 uint64_t stream_witnesses_owing(const struct stream_witness *witnesses, uint32_t n,
                                 uint64_t position);

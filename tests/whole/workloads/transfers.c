@@ -9,7 +9,7 @@
 #define PROMISE "the line's speed"
 #define PREFIX PLAIN_PREFIX "heavy/"
 
-constexpr uint32_t N_VALUES = 2;
+constexpr uint32_t N_VALUES = 3;
 constexpr uint32_t VALUE_BYTES = 1000 * KIB;
 /* For round trips through a full queue, and to leave nodes that are much slower than others. */
 constexpr uint64_t SPARE_US = 4 * SECOND;
@@ -64,13 +64,15 @@ static void meter_check(const struct meter *meter, struct worker *worker, const 
 {
     const uint64_t took_us = true_us - meter->began_us;
     const uint64_t n_carried = carried_bytes(meter->direction) - meter->carried_bytes;
+    /* A line test takes a second's worth. */
+    const uint64_t tested_bytes = took_us > SECOND ? n_bytes * SECOND / took_us : 0;
 
     trace("%s of %" PRIu64 " bytes takes %.1f s and %" PRIu64 " bytes", what, n_bytes,
           (double)took_us / 1e6, n_carried);
     if (worker->has_failed)
         violation(PROMISE, "%s fails: %s", what, worker->detail.text);
     if (took_us > allowed_us(meter->direction, n_bytes) ||
-        n_carried > n_bytes * 3 / 2 + SPARE_BYTES)
+        n_carried > n_bytes * 3 / 2 + SPARE_BYTES + tested_bytes)
         violation(PROMISE, "%s of %" PRIu64 " bytes takes %.1f s and %" PRIu64 " bytes", what,
                   n_bytes, (double)took_us / 1e6, n_carried);
     trace_count("timed", what);
