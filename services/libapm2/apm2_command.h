@@ -95,6 +95,8 @@ bool apm2_roll_call(const char *genesis_path, struct succession *validators, uin
 void apm2_session_set_stretch(struct apm2_session *session, uint64_t max_ms);
 /* What is added to the calls' timeouts at present. */
 uint64_t apm2_session_stretch_ms(struct apm2_session *session);
+/* What it adds for a write of this size, which the validators may pass on over narrow lines. */
+uint64_t apm2_session_spreading_ms(struct apm2_session *session, size_t n_bytes);
 /* What a call of several round trips may take longer than on a fast network. */
 uint64_t apm2_session_delay_ms(struct apm2_session *session);
 bool apm2_session_is_connected(struct apm2_session *session, const char *node);

@@ -89,8 +89,10 @@ static uint64_t deadline_ms(const struct apm2_call *call)
 {
     const struct engine *engine = call->task.engine;
     uint64_t max_ms = call->has_default_timeout ? CLOCK_NEVER : engine->stretch_max_ms;
+    const struct apm2_bundle *bundle = call->request != nullptr ? call->request->bundle : nullptr;
+    const uint64_t spreading_ms = bundle != nullptr ? large_copy_spreading_ms(bundle->size) : 0;
 
-    return after_ms(call->deadline_ms, min_u64(max_ms, engine_stretch_ms(engine)));
+    return after_ms(call->deadline_ms, min_u64(max_ms, engine_stretch_ms(engine) + spreading_ms));
 }
 
 bool call_is_late(const struct apm2_call *call, uint64_t now_ms)

@@ -181,6 +181,14 @@ uint64_t apm2_session_stretch_ms(struct apm2_session *session)
     return ms;
 }
 
+uint64_t apm2_session_spreading_ms(struct apm2_session *session, size_t n_bytes)
+{
+    engine_lock(session->engine);
+    uint64_t ms = min_u64(session->engine->stretch_max_ms, large_copy_spreading_ms(n_bytes));
+    engine_unlock(session->engine);
+    return ms;
+}
+
 uint64_t apm2_session_delay_ms(struct apm2_session *session)
 {
     engine_lock(session->engine);

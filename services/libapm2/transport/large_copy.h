@@ -23,6 +23,12 @@ struct large_copy {
     uint64_t round_ms; /* when the next round begins */
 };
 
+/* What a default timeout allows for the nodes to pass it on: three copies at 750 kbit/s. */
+static inline uint64_t large_copy_spreading_ms(uint64_t size)
+{
+    return size >= LARGE_COPY_BYTES_MIN ? size / 32 : 0;
+}
+
 void large_copy_sent(struct large_copy *copy, const struct link *link, uint64_t size);
 /* For any reply about the bundle. `n_needed` is f + 1. */
 void large_copy_hear(struct large_copy *copy, const struct link *from,

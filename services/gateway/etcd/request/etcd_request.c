@@ -431,6 +431,16 @@ static void note_write(const struct etcd_request *request, const struct object_e
         exchange_note_write(request->exchange, first, n);
 }
 
+/* The library adds at least as much to the timeout of the call. */
+static uint64_t spreading_ms(const struct etcd_request *request, const struct object_edits *edits)
+{
+    size_t n_bytes = 0;
+
+    for (uint32_t i = 0; i < edits->n; i++)
+        n_bytes += edits->list[i].value.size;
+    return apm2_session_spreading_ms(caller_session(request->caller), n_bytes);
+}
+
 void etcd_request_change(struct etcd_request *request, const struct object_edits *edits,
                          struct etcd_sequel sequel)
 {
@@ -439,8 +449,8 @@ void etcd_request_change(struct etcd_request *request, const struct object_edits
     struct apm2_transaction transaction = {.size = sizeof(transaction)};
 
     transaction.timeout_ms = etcd_request_left_ms(request);
-    transaction.before_ms =
-        clock_wall_ms() + transaction.timeout_ms + stretch_ms(request) + LATE_WRITE_MS;
+    transaction.before_ms = clock_wall_ms() + transaction.timeout_ms + stretch_ms(request) +
+                            spreading_ms(request, edits) + LATE_WRITE_MS;
     note_write(request, edits);
     if (apm2_call_edits(caller_session(request->caller), &transaction, edits, &call, &why))
         pending_start(sequel.pending, call, sequel.done, sequel.state);
