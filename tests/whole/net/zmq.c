@@ -8,6 +8,9 @@
 #include "tests/whole/system/disk.h"
 #include "tests/whole/system/wrap.h"
 
+/* A route that libzmq makes up begins with a zero byte, and admin.c relies on that. */
+constexpr unsigned ROUTE_SHIFT = 8;
+
 /* A ROUTER's message has two parts, and no job waits between them. */
 static const zmq_msg_t *route_part;
 static zmq_msg_t second_part;
@@ -126,8 +129,9 @@ WRAP(int, zmq_msg_recv, zmq_msg_t *ret_part, struct net_socket *socket, int flag
     const struct net_connection *connection = net_receive(socket, &second_part);
     if (connection == nullptr)
         return fail_with(EAGAIN);
-    MUST(zmq_msg_init_size(ret_part, sizeof(connection->id)) == 0);
-    memcpy(zmq_msg_data(ret_part), &connection->id, sizeof(connection->id));
+    const uint64_t route = connection->id << ROUTE_SHIFT;
+    MUST(zmq_msg_init_size(ret_part, sizeof(route)) == 0);
+    memcpy(zmq_msg_data(ret_part), &route, sizeof(route));
     route_part = ret_part;
     return 0;
 }
@@ -146,6 +150,6 @@ WRAP(int, zmq_send, void *socket, const void *bytes, size_t size, int flags)
         return 0;
     }
     memcpy(&id, bytes, sizeof(id));
-    addressee = net_connection_of(id);
+    addressee = net_connection_of(id >> ROUTE_SHIFT);
     return addressee != nullptr ? 0 : fail_with(EHOSTUNREACH);
 }
