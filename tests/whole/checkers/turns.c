@@ -108,14 +108,24 @@ static uint64_t find_oldest(const struct admitted_list *list)
     return n_tenants;
 }
 
+/* Its turns begin when a quorum holds it (PROPOSE 6). */
+static bool is_spreading(const struct mempool *pool, const struct admitted *bundle)
+{
+    struct mempool_item item;
+
+    return mempool_look(pool, &bundle->id, &item) && item.is_spreading;
+}
+
 /* Before a block is built. */
-static void check_waits(const struct admitted_list *list, const struct mempool_budget *budget)
+static void check_waits(const struct mempool *pool, const struct admitted_list *list,
+                        const struct mempool_budget *budget)
 {
     const uint64_t n_tenants = find_oldest(list);
 
     for (struct admitted *bundle = list->at; bundle < list->at + list->n; bundle++) {
         uint64_t n_keys = 0;
-        if (!bundle->is_oldest || bundle->expiry_height < budget->height)
+        if (!bundle->is_oldest || bundle->expiry_height < budget->height ||
+            is_spreading(pool, bundle))
             continue;
         for (const struct admitted *other = list->at; other < list->at + list->n; other++) {
             n_keys += other->is_oldest && share_tenant(other, bundle);
@@ -139,7 +149,7 @@ WRAP(uint32_t, mempool_pick, struct mempool *pool, const struct mempool_chain *c
      const struct mempool_budget *budget, const struct mempool_filter *filter, struct hash *ids)
 {
     forget_ordered(pool, nullptr, 0);
-    check_waits(&of_hosts[this_host()->index], budget);
+    check_waits(pool, &of_hosts[this_host()->index], budget);
     const uint32_t n = real_mempool_pick(pool, chain, budget, filter, ids);
     forget_ordered(pool, ids, n);
     return n;
