@@ -28,6 +28,9 @@ static void count_probe(struct peers *peers, uint32_t validator, uint64_t hears)
 
     for (uint32_t i = 0; i < peers->roster->members->n; i++)
         present |= peers_is_relayed(peers, i, now_ms) ? bit_u64(i) : 0;
+    /* These probes have waited while this node stood still, so it cannot tell who was running. */
+    if (peer_watch_awake_ms(&peers->watch, now_ms) < peers_silence_ms(peers))
+        present = 0;
     watched_peer_take_probe(&peers->watch.peers[validator], hears, present, now_ms);
 }
 
