@@ -76,7 +76,6 @@ WRAP(void, verdict_reach, const struct facts *facts, struct verdict *ret_verdict
 
 /* Its senders may outlive the trial, so it is never freed. */
 struct trial {
-    struct apm2_cluster *cluster;
     struct apm2_bundle *bundle;
     uint64_t until_us;
 };
@@ -99,20 +98,24 @@ static void *send_to_own_node(void *argument)
 {
     const struct trial *trial = argument;
     const struct apm2_bundle *const bundles[] = {trial->bundle};
+    struct apm2_cluster *cluster = nullptr;
     struct apm2_client *client = nullptr;
     struct apm2_reply reply;
 
-    for (uint32_t i = 0; i < apm2_cluster_n_nodes(trial->cluster); i++)
-        if (strcmp(apm2_cluster_node(trial->cluster, i), this_host()->name) == 0)
-            (void)apm2_client_new(trial->cluster, i, &client, nullptr);
+    MUST(apm2_cluster_open(GENESIS_PATH, &cluster, nullptr));
+    for (uint32_t i = 0; i < apm2_cluster_n_nodes(cluster); i++)
+        if (strcmp(apm2_cluster_node(cluster, i), this_host()->name) == 0)
+            (void)apm2_client_new(cluster, i, &client, nullptr);
     while (client != nullptr && is_open(trial)) {
         (void)apm2_client_submit_many(client, 0, bundles, 1, nullptr);
         apm2_client_wait(&client, 1, 200);
         while (apm2_client_next(client, &reply))
-            continue;
+            trace("the bundle of maintenance gets a reply of kind %d: %s", (int)reply.kind,
+                  reply.kind == APM2_REFUSED ? reply.detail : "");
         job_sleep(SECOND);
     }
     apm2_client_close(&client);
+    apm2_cluster_close(&cluster);
     return nullptr;
 }
 
@@ -124,19 +127,21 @@ static struct trial *trial_new(void)
                true_us);
     struct trial *trial = calloc(1, sizeof(*trial));
     const struct apm2_event *events[TRIAL_EVENTS];
+    struct apm2_cluster *cluster = nullptr;
     struct apm2_event *event = nullptr;
     struct apm2_key *key = nullptr;
 
-    MUST(trial != nullptr && apm2_cluster_open(GENESIS_PATH, &trial->cluster, nullptr) &&
+    MUST(trial != nullptr && apm2_cluster_open(GENESIS_PATH, &cluster, nullptr) &&
          apm2_key_read(KEY_PATH, &key, nullptr) &&
-         apm2_event_new(trial->cluster, json.text, strlen(json.text), &event, nullptr));
+         apm2_event_new(cluster, json.text, strlen(json.text), &event, nullptr));
     for (size_t i = 0; i < TRIAL_EVENTS; i++)
         events[i] = event;
     struct apm2_draft draft = {.nonce = apm2_nonce(), .events = events, .n_events = TRIAL_EVENTS};
     draft.expiry_height = history.height + run.genesis->parameters.bundle_expiry_heights_max / 2;
-    MUST(apm2_bundle_new(trial->cluster, key, &draft, &trial->bundle, nullptr));
+    MUST(apm2_bundle_new(cluster, key, &draft, &trial->bundle, nullptr));
     apm2_event_free(&event);
     apm2_key_close(&key);
+    apm2_cluster_close(&cluster);
     trial->until_us = true_us + DECISION_US;
     return trial;
 }
