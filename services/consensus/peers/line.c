@@ -9,6 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"
 
+constexpr unsigned ANNOUNCED_BYTES_MIN = 32 * KIB;
 constexpr unsigned FAR_BLOCKS = 2 * CHAIN_WINDOW;
 /* What a peer has said of its height may be this old. */
 constexpr unsigned REPORT_AGE_MS = 2000;
@@ -18,6 +19,16 @@ const struct inflow *line_inflow(struct peers *peers)
     bus_inflow_look(peers->bus, &peers->inflow, peers->roster->members->n, clock_mono_ms(),
                     INFLOW_FRESH_MS);
     return &peers->inflow;
+}
+
+/* The receiver learns whose a connection is from its first whole frame. An empty message therefore
+ * goes before a large one, or the receiver could not see who is sending it. */
+uint64_t peers_send_bulk(struct peers *peers, uint64_t to, enum wire_id id, const void *message)
+{
+    if (wire_encoded_max(id, message) >= ANNOUNCED_BYTES_MIN)
+        (void)bus_send_bulk(peers->bus, to,
+                            peers_encode(peers, WIRE_bundles, &(struct wire_bundles){}));
+    return bus_send_bulk(peers->bus, to, peers_encode(peers, id, message));
 }
 
 uint64_t line_knowers(const struct peers *peers)

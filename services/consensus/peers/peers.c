@@ -8,8 +8,6 @@
 #include "common/pure/base/must.h"
 #include "common/pure/health/work.h"
 
-constexpr unsigned ANNOUNCED_BYTES_MIN = 32 * KIB;
-
 /* ---- connections ---- */
 
 enum apm_err peers_start(struct peers *peers, const struct bus_config *config,
@@ -91,16 +89,6 @@ void peers_send_frame(struct peers *peers, uint32_t to, struct span frame)
 void peers_send(struct peers *peers, uint32_t to, enum wire_id id, const void *message)
 {
     peers_send_frame(peers, to, peers_encode(peers, id, message));
-}
-
-/* The receiver learns whose a connection is from its first whole frame. An empty message therefore
- * goes before a large one, or the receiver could not see who is sending it. */
-uint64_t peers_send_bulk(struct peers *peers, uint64_t to, enum wire_id id, const void *message)
-{
-    if (wire_encoded_max(id, message) >= ANNOUNCED_BYTES_MIN)
-        (void)bus_send_bulk(peers->bus, to,
-                            peers_encode(peers, WIRE_bundles, &(struct wire_bundles){}));
-    return bus_send_bulk(peers->bus, to, peers_encode(peers, id, message));
 }
 
 /* ---- what they send ---- */
