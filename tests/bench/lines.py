@@ -9,7 +9,7 @@ repair_R   n4 repairs that much of its ledger, which it fetches once to check an
 trickle    as blocks_20, but the line of one peer has 500 kbit/s
 leases     all lines have 5 Mbit/s, n4 catches up, and 1 MiB is written three times, 20 s apart
 leader     the leader's line has 500 kbit/s, and the load needs four times that
-demand     the bytes that validators send and receive for writes, which enter at the leader
+demand     the bytes that validators send and receive for the writes of one client
 
 In the last three, the nodes are 50 ms apart. Exits 1 if a call fails or a lease is lost.
 """
