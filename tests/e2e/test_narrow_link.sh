@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The largest value reaches a get and a watch over 3 Mbit/s, where one copy takes longer than the
-# client's patience with a silent node. No more than f + 1 validators send it.
+# client's patience with a silent node. Only one validator sends it.
 . "$(dirname "$0")/lib.sh"
 
 { [[ -c /dev/net/tun ]] && unshare -n ip tuntap add mode tun; } 2>/dev/null ||
@@ -24,7 +24,7 @@ check_arrival() { # NAME
     received=$(<"$WORK/$1.received")
     note "$1_received_bytes=$received"
     (($(tr -cd v <"$WORK/$1" | wc -c) > size - 1000)) || fail "the $1 has not got the value"
-    ((received > size && received < size * 5 / 2)) || fail "the $1 has received $received bytes"
+    ((received > size && received < size * 7 / 4)) || fail "the $1 has received $received bytes"
 }
 
 apm2 object put large --file "$WORK/value" >/dev/null || fail "no put"
