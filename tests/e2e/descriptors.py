@@ -4,6 +4,8 @@
 starve FREE SECONDS PID... -- COMMAND...
     Leaves each process FREE descriptors, connects to all its listeners and runs the command.
     After SECONDS it restores the limits. It fails if a process has ended or spun.
+limit FREE PID
+    Prints the limit that leaves the process FREE descriptors.
 crowd HOST PORT N
     Keeps N silent connections open, and replaces those that are closed, until it is ended.
 """
@@ -93,6 +95,8 @@ if __name__ == "__main__":
         case ["starve", n_free, seconds, *rest]:
             end = rest.index("--")
             starve(int(n_free), float(seconds), [int(pid) for pid in rest[:end]], rest[end + 1 :])
+        case ["limit", n_free, pid]:
+            print(limit_that_leaves(int(pid), int(n_free)))
         case ["crowd", host, port, n]:
             crowd(host, int(port), int(n))
         case _:

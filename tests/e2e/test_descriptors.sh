@@ -38,6 +38,16 @@ kill -HUP "${pids[@]:0:6}"
 settle
 wait_until 60 "health after the shortage" has_no_complaint n1
 
+# ---- the gateway can list its callers, but not read those that have changed ----
+
+gateway=$(service_pid n1 gateway)
+prlimit --pid "$gateway" --nofile="$("$E2E_HERE/descriptors.py" limit 1 "$gateway"):"
+touch "$DIR"/callers/*
+sleep 2
+prlimit --pid "$gateway" --nofile=4096:
+wait_until 60 "the gateway serves its caller" curl -sf --noproxy '*' -o /dev/null \
+    -d '{"key": "YQ=="}' "http://$E2E_NET.1:2379/v3/kv/range"
+
 # ---- a setting beyond the limit ----
 
 prlimit --pid "$consensus" --nofile=1024:

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/platform/os/descriptors.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
@@ -19,6 +20,9 @@
 #include "services/gateway/server/token_check.h"
 
 constexpr unsigned LOOK_MS = 1000;
+/* The folder, a file, and what other threads open meanwhile. A caller whose file cannot be opened
+ * would stay unusable until that file changes. */
+constexpr unsigned LOOK_DESCRIPTORS = 6;
 
 static void drop_caller(struct caller **caller)
 {
@@ -200,8 +204,9 @@ static void look(void *state)
 {
     struct server *server = state;
     struct callers *callers = &server->callers;
-    DIR *dir = opendir(callers->dir);
-    int why = dir == nullptr ? errno : 0;
+    const bool may_open = descriptors_are_free(LOOK_DESCRIPTORS);
+    DIR *dir = may_open ? opendir(callers->dir) : nullptr;
+    const int why = !may_open ? EMFILE : dir == nullptr ? errno : 0;
     char name[CALLER_NAME_MAX + 1];
     bool has_room = true;
 
