@@ -1432,7 +1432,7 @@ spec:
               unless on (cluster, node_id, alertstate) apm2:reason:lasting{reason="link_cut"})
             unless on (cluster) ((ALERTS{alertname=~"Apm2PortBlocked|Apm2PortHangs|Apm2PortTaken|Apm2NameUnresolved|Apm2MovedUnannounced"})
               unless on (cluster, alertstate) apm2:reason:lasting{reason="link_cut"})
-          for: 40s # for the cause
+          for: 30s # for the cause
           labels: {severity: warning}
           annotations:
             summary: "a link of {{ $labels.node_id }} to another validator is cut"
