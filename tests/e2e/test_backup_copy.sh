@@ -131,11 +131,12 @@ copy 0 --new --json
 shows '.copied == false'
 
 cp "$etc/backup/rclone.conf" .
-name=$(eval "$(block 2 | head -n 1)")
+name=$(eval "$(block 2 | grep -w lsf)")
 made_s=$(apm2 --node n1 ledger verify-chain "$backup" --json | jq '.time_ms / 1000 | floor')
 [[ $name == "n1-$(date -ud "@$made_s" +%Y%m%dT%H%M%SZ).db" ]] || fail "the store has: $name"
-! eval "$(block 2 | sed "1d; s/NAME/mistyped.db/")" 2>/dev/null || fail "a wrong name is no error"
-must eval "$(block 2 | sed "1d; s/NAME/$name/")"
+! eval "$(block 2 | sed "/ lsf /d; /^umask/d; s/NAME/mistyped.db/")" 2>/dev/null ||
+    fail "a wrong name is no error"
+must eval "$(block 2 | sed "/ lsf /d; /^umask/d; s/NAME/$name/")"
 must cmp ledger.db "$backup"
 install_host n2
 must restore_host n2 ledger.db
@@ -168,12 +169,16 @@ mkdir bin
 ln -s "$APM2_BIN" bin/apm2
 rm "$backup"
 while ((EPOCHSECONDS <= $(stat -c %Y before.db))); do sleep 0.1; done
-PATH=$WORK/bin:$PATH APM2_CLUSTER=$DIR APM2_BACKUP=$backup APM2_DATA_DIR=$WORK \
-    "$root/deploy/image/keep-backup" >keep.log 2>&1 &
-keeper=$!
-at_exit kill "$keeper"
-wait_until 120 "keep-backup copies, and goes on" grep -q '^verify-chain' keep.log
-kill "$keeper"
+keep_until() { # PATTERN [ARGUMENT]
+    PATH=$WORK/bin:$PATH APM2_CLUSTER=$DIR APM2_BACKUP=$backup APM2_DATA_DIR=$WORK \
+        "$root/deploy/image/keep-backup" "${@:2}" >>keep.log 2>&1 &
+    local keeper=$!
+    at_exit kill "$keeper"
+    wait_until 120 "keep-backup prints $1" grep -q "$1" keep.log
+    kill "$keeper"
+}
+keep_until '^verify-chain'
+keep_until '^copied' copy
 (($(n_copies) == 3)) || fail "the store has $(n_copies) copies, not 3: $(<keep.log)"
 
 # ---- other commands ----
