@@ -20,7 +20,7 @@
 
 #include "common/pure/base/err.h"
 #include "services/anti-entropy/core/feeds.h"
-#include "services/anti-entropy/core/senders.h"
+#include "common/pure/fetch/senders.h"
 #include "common/pure/fetch/strikes.h"
 #include "common/pure/observe/cut.h"
 

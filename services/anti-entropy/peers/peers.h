@@ -10,7 +10,7 @@
 #include "common/platform/service/service.h"
 #include "common/pure/fetch/inflow.h"
 #include "common/pure/fetch/strikes.h"
-#include "services/anti-entropy/core/senders.h"
+#include "common/pure/fetch/senders.h"
 #include "services/anti-entropy/peers/roster.h"
 
 struct data_peers {

@@ -1,8 +1,8 @@
 /*
- * senders - the peers from which large frames are arriving (common/pure/fetch/inflow.h).
+ * senders - the peers from which large frames are arriving (inflow.h).
  */
-#ifndef APM2_ANTI_ENTROPY_SENDERS_H
-#define APM2_ANTI_ENTROPY_SENDERS_H
+#ifndef APM2_SENDERS_H
+#define APM2_SENDERS_H
 
 #include <stdint.h>
 
