@@ -14,6 +14,8 @@
 constexpr int LOOK_MS = 200;
 /* For an anchor or stamps. This and the next time do not run while an answer may be arriving. */
 constexpr unsigned SHORT_PATIENCE_MS = 8000;
+/* For peers that have let their last request run out. */
+constexpr unsigned SILENT_PATIENCE_MS = 2000;
 /* For all blocks of a source together. Each byte earns a little of it back, to pay for distance. */
 constexpr unsigned PATIENCE_MS = 30000;
 constexpr unsigned EARNING_BYTES_PER_MS = 256;
@@ -32,7 +34,7 @@ struct history_fetch {
     const struct prune_progress *progress;
     uint32_t n_faulty;
     int loop_fd, thread_fd;
-    _Atomic uint64_t peers, outpaced;
+    _Atomic uint64_t peers, outpaced, silent;
     _Atomic uint64_t held_ms; /* for how long answers have been arriving, in all */
     uint64_t looked_ms;       /* the loop's own */
 
@@ -48,10 +50,12 @@ struct history_fetch {
     struct stamp_tally tally;
 };
 
-struct history_fetch *history_fetch_new(const struct prune_progress *progress, uint32_t n_faulty)
+struct history_fetch *history_fetch_new(const struct prune_progress *progress, uint32_t n_faulty,
+                                        uint64_t silent)
 {
     struct history_fetch *fetch = mem_new(1, sizeof(*fetch));
 
+    fetch->silent = silent;
     fetch->progress = progress;
     fetch->n_faulty = n_faulty;
     fetch->request.request = clock_mono_us(); /* above those of earlier jobs */
@@ -85,6 +89,11 @@ void history_fetch_destroy(struct history_fetch **fetch)
 int history_fetch_fd(const struct history_fetch *fetch)
 {
     return fetch->loop_fd;
+}
+
+uint64_t history_fetch_silent(const struct history_fetch *fetch)
+{
+    return fetch->silent;
 }
 
 void history_fetch_watch(struct history_fetch *fetch, uint64_t peers, const struct inflow *inflow)
@@ -133,6 +142,7 @@ void history_fetch_hear(struct history_fetch *fetch, uint32_t from,
         buf_clear(&kept->bytes);
         (void)buf_append_span(&kept->bytes, answer->bytes);
         fetch->awaited &= ~bit;
+        fetch->silent &= ~bit;
         fetch->unread |= bit;
         (void)eventfd_write(fetch->thread_fd, 1);
     }
@@ -165,8 +175,10 @@ static void ask(struct history_fetch *fetch, uint64_t to, struct wire_history_re
     (void)eventfd_write(fetch->loop_fd, 1);
 }
 
-/* nullptr: no further one comes in time. */
-static const struct history_answer *next_answer(struct history_fetch *fetch, uint64_t until_ms)
+/* nullptr: no further one comes in time. If only silent peers are awaited, `silent_ms` is the end.
+ */
+static const struct history_answer *next_answer(struct history_fetch *fetch, uint64_t until_ms,
+                                                uint64_t silent_ms)
 {
     for (;;) {
         MUST(pthread_mutex_lock(&fetch->lock) == 0);
@@ -176,9 +188,13 @@ static const struct history_answer *next_answer(struct history_fetch *fetch, uin
         if (unread != 0)
             return &fetch->answers[__builtin_ctzll(unread)];
         if ((awaited & fetch->peers) == 0 || fetch->progress->is_cancelled ||
-            waited_ms(fetch) >= until_ms ||
             (awaited == bit_u64(fetch->source) && is_source_left(fetch)))
             return nullptr;
+        if (waited_ms(fetch) >=
+            ((awaited & fetch->peers & ~fetch->silent) != 0 ? until_ms : silent_ms)) {
+            fetch->silent |= awaited;
+            return nullptr;
+        }
         (void)poll(&(struct pollfd){.fd = fetch->thread_fd, .events = POLLIN}, 1, LOOK_MS);
         (void)eventfd_read(fetch->thread_fd, &(eventfd_t){0});
     }
@@ -192,9 +208,10 @@ static const struct history_answer *ask_source(struct history_fetch *fetch,
     const uint64_t began_ms = waited_ms(fetch);
 
     ask(fetch, UINT64_C(1) << fetch->source, request);
-    const struct history_answer *answer =
-        next_answer(fetch, began_ms + (request.kind == HISTORY_BLOCKS ? fetch->patience_ms
-                                                                      : SHORT_PATIENCE_MS));
+    const uint64_t until_ms =
+        began_ms + (request.kind == HISTORY_BLOCKS ? fetch->patience_ms : SHORT_PATIENCE_MS);
+    const struct history_answer *answer = next_answer(
+        fetch, until_ms, fetch->is_last_resort ? until_ms : began_ms + SILENT_PATIENCE_MS);
     if (answer == nullptr) {
         (void)ledger_fail(error, APM_ERR_TIMED_OUT,
                           is_source_left(fetch) ? "it is much slower than another peer"
@@ -216,13 +233,14 @@ static const struct history_answer *ask_source(struct history_fetch *fetch,
 static enum apm_err confirm_stamps(struct history_fetch *fetch, struct ledger_error *error)
 {
     struct stamp_tally *tally = &fetch->tally;
-    const uint64_t until_ms = waited_ms(fetch) + SHORT_PATIENCE_MS;
+    const uint64_t began_ms = waited_ms(fetch);
 
     ask(fetch, ~(UINT64_C(1) << fetch->source),
         (struct wire_history_request){0, HISTORY_STAMPS, tally->first, tally->first + tally->n - 1,
                                       0});
     while (!stamp_tally_is_confirmed(tally, fetch->n_faulty)) {
-        const struct history_answer *answer = next_answer(fetch, until_ms);
+        const struct history_answer *answer =
+            next_answer(fetch, began_ms + SHORT_PATIENCE_MS, began_ms + SILENT_PATIENCE_MS);
         if (answer == nullptr)
             break;
         stamp_tally_hear(tally, answer->first, buf_span(&answer->bytes));

@@ -15,8 +15,10 @@
 
 struct history_fetch;
 
-/* Borrows the progress, to notice a cancellation. nullptr: no descriptor is to be had. */
-struct history_fetch *history_fetch_new(const struct prune_progress *progress, uint32_t n_faulty);
+/* Borrows the progress, to notice a cancellation. `silent` is from the attempt before.
+ * nullptr: no descriptor is to be had. */
+struct history_fetch *history_fetch_new(const struct prune_progress *progress, uint32_t n_faulty,
+                                        uint64_t silent);
 /* nullptr is fine. */
 void history_fetch_destroy(struct history_fetch **fetch);
 
@@ -33,6 +35,8 @@ struct history_source history_fetch_from(struct history_fetch *fetch, uint32_t p
 int history_fetch_fd(const struct history_fetch *fetch);
 /* In every turn. `peers` are heard and know these messages. Nobody waits for the others. */
 void history_fetch_watch(struct history_fetch *fetch, uint64_t peers, const struct inflow *inflow);
+/* The peers that have let their last request run out. They get less time until they answer. */
+uint64_t history_fetch_silent(const struct history_fetch *fetch);
 /* Returns the peers to which the request is to be sent; 0 if there is none. */
 uint64_t history_fetch_take(struct history_fetch *fetch, struct wire_history_request *ret_request);
 void history_fetch_hear(struct history_fetch *fetch, uint32_t from,

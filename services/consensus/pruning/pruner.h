@@ -45,6 +45,7 @@ struct refill {
     uint64_t due_ms, retry_ms;
     uint64_t began_ms;
     uint64_t peers;              /* that the last attempt could ask */
+    uint64_t silent;             /* of those, the ones that did not answer */
     uint32_t peer;               /* that served last */
     uint64_t n_blocks;           /* since the start */
     struct ledger_error trouble; /* of the last attempt */

@@ -113,6 +113,7 @@ static void end_attempt(struct pruner *pruner, uint64_t now_ms)
 
     pruner_take_floor(pruner);
     refill->peer = job->peer;
+    refill->silent = history_fetch_silent(job->fetch);
     refill->n_blocks += job->n_refilled;
     if (job->refusal.err != APM_OK)
         LOG_WARN("history_refused", F_STR("source", name_of_refused(pruner)),
@@ -163,7 +164,8 @@ static enum apm_err begin_attempt(struct pruner *pruner, struct ledger_error *er
     job->rule = rule_of(pruner);
     job->peers = pruner->refill.peers;
     job->peer = pruner->refill.peer;
-    job->fetch = history_fetch_new(&job->progress, faulty_max(pruner->roster->members->n));
+    job->fetch = history_fetch_new(&job->progress, faulty_max(pruner->roster->members->n),
+                                   pruner->refill.silent);
     if (job->fetch != nullptr)
         history_fetch_watch(job->fetch, job->peers, line_inflow(pruner->peers));
     if (!pruner_start_job(pruner, job, PASS_REFILLING))
