@@ -11,6 +11,7 @@
  * host of its own. A firewall rule on loopback can then tell the nodes' connections apart.
  */
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <stdint.h>
@@ -115,7 +116,8 @@ EXPORT int connect_as_node(int fd, const struct sockaddr *to, socklen_t size)
         memcpy(&from, to, sizeof(from));
         from.sin_port = 0;
         from.sin_addr.s_addr = htonl((ntohl(from.sin_addr.s_addr) & ~0xffu) | own_host);
-        (void)bind(fd, (const struct sockaddr *)&from, sizeof(from));
+        if (bind(fd, (const struct sockaddr *)&from, sizeof(from)) != 0 && errno != EINVAL)
+            return -1; /* EINVAL: it is bound already */
     }
     return real(fd, to, size);
 }
