@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: 14e742be6d7975ff
+# Made from the chart by deploy/helm/generate. Digest: 028e68069510cd5a
 ---
 # Source: apm2/templates/network.yaml
 # Peers and clients may be anywhere: their keys are checked.

@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: ee46bf1b79ccd298
+# Made from the chart by deploy/helm/generate. Digest: 09966e3441d6f699
 ---
 # Source: apm2/templates/toolbox.yaml
 # A client inside the cluster. No validator's pod needs an operator's key.
