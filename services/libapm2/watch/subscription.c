@@ -309,6 +309,10 @@ static bool starts_at_token(const struct subscription *subscription, const struc
             (plan->kind == STREAM_CHANGES || number > subscription->n_records));
 }
 
+/* A start beyond the records that the stream knows of may lie behind a leap that it has yet to hear
+ * of. No cluster is restored within this time, so such a leap has cut nothing. */
+constexpr unsigned ASSUMED_MS = 5000;
+
 bool subscription_judge(struct subscription *subscription, const struct eras *eras)
 {
     struct stream_cursor *cursor = &subscription->cursor;
@@ -322,6 +326,11 @@ bool subscription_judge(struct subscription *subscription, const struct eras *er
         cursor->next = subscription->first = rest.first_seq;
         has_era = true;
     }
+    if (!has_era && cursor->next > subscription->n_records)
+        subscription->assumed_until_ms = io_now_ms() + ASSUMED_MS;
+    else if (is_at_start && io_now_ms() < subscription->assumed_until_ms &&
+             eras_offset_of(eras, cursor->next) < ERAS_FAR)
+        has_era = false;
     enum era_verdict verdict = has_era ? eras_judge(eras, cursor->offset, cursor->next) : ERA_KEPT;
     if (verdict == ERA_CUT)
         fail_as_cut(subscription);

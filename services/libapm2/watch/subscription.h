@@ -65,6 +65,7 @@ struct subscription {
     uint64_t first;              /* where it began */
     uint64_t next_offset;        /* of the next record, which may be the first of its era */
     bool has_begun;
+    uint64_t assumed_until_ms; /* the era of its start is only assumed */
 
     struct buf unread;
     size_t read_bytes;  /* at the front of `unread` */

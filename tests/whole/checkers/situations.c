@@ -11,6 +11,7 @@
 #include "services/consensus/states/states.h"
 #include "services/libapm2/lease/release.h"
 #include "services/libapm2/watch/stream.h"
+#include "services/libapm2/watch/subscription.h"
 #include "tests/e2e/false_answers.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
@@ -140,6 +141,16 @@ WRAP(void, release_report_close, struct release_report *report)
     real_release_report_close(report);
     situation("the outcome of a release arrives with its deadline",
               was_open && report->receipt.fate == APM2_FATE_FINAL);
+}
+
+WRAP(bool, subscription_judge, struct subscription *subscription, const struct eras *eras)
+{
+    const struct stream_cursor *cursor = &subscription->cursor;
+
+    situation("a watch learns of a leap before its start",
+              subscription->has_begun && subscription->plan.kind != STREAM_OBJECTS &&
+                  eras_judge(eras, cursor->offset, cursor->next) == ERA_CUT);
+    return real_subscription_judge(subscription, eras);
 }
 
 WRAP(void, stream_explain, const struct stream *stream, uint64_t next,
