@@ -22,7 +22,8 @@ void block_fetch_begin(struct block_fetch *fetch, uint64_t committed)
 {
     fetch->is_active = true;
     fetch->started_ms = fetch->now_ms;
-    fetch->started_height = fetch->planned = committed;
+    fetch->started_height = committed;
+    fetch->n_planned = RANGE_ASKED;
     fetch->n_overdue = fetch->n_failures = 0;
     fetch->is_outline = false;
 }
@@ -41,22 +42,42 @@ bool block_fetch_is_stuck(const struct block_fetch *fetch)
 
 /* ---- which ranges ---- */
 
+/* The first heights above `below` that have no slot. */
+static struct range_slot first_gap(const struct block_fetch *fetch, uint64_t below)
+{
+    for (;;) {
+        const struct range_slot *next = nullptr;
+        for (const struct range_slot *slot = fetch->slots; slot < fetch->slots + BLOCK_FETCH_SLOTS;
+             slot++)
+            if (slot->state != RANGE_FREE && slot->to > below &&
+                (next == nullptr || slot->from < next->from))
+                next = slot;
+        if (next == nullptr || next->from > below + 1)
+            return (struct range_slot){
+                .state = RANGE_WANTED,
+                .from = below + 1,
+                .to = min_u64(below + fetch->n_planned, next ? next->from - 1 : UINT64_MAX)};
+        below = next->to;
+    }
+}
+
 void block_fetch_slide(struct block_fetch *fetch, uint64_t committed, uint64_t tip)
 {
     fetch->tip = tip;
-    if (fetch->planned < committed)
-        fetch->planned = committed;
     for (struct range_slot *slot = fetch->slots; slot < fetch->slots + BLOCK_FETCH_SLOTS; slot++) {
-        if (slot->to <= committed)
+        if (slot->to <= committed ||
+            (slot->state == RANGE_WANTED && slot->to - slot->from >= 4 * fetch->n_planned))
             slot->state = RANGE_FREE;
         else if (slot->state == RANGE_WANTED && slot->from <= committed)
             slot->from = committed + 1;
-        if (slot->state == RANGE_FREE && fetch->is_active && fetch->planned < tip) {
-            *slot = (struct range_slot){.state = RANGE_WANTED,
-                                        .from = fetch->planned + 1,
-                                        .to = fetch->planned + RANGE_ASKED};
-            fetch->planned = slot->to;
-        }
+    }
+    for (struct range_slot *slot = fetch->slots; slot < fetch->slots + BLOCK_FETCH_SLOTS; slot++) {
+        if (slot->state != RANGE_FREE || !fetch->is_active)
+            continue;
+        const struct range_slot gap = first_gap(fetch, committed);
+        if (gap.from > tip)
+            break;
+        *slot = gap;
     }
 }
 
@@ -186,6 +207,20 @@ static bool is_short(const struct block_fetch *fetch, const struct source_reques
                                     range->blocks.raw.size < RANGE_ANSWER_READ_MAX / 2);
 }
 
+/* If the frame was full, the rest of the range gets other slots, which can be asked for at once.
+ * Otherwise the line would stand idle while each part of the first slot is checked. */
+static void fit_to_frames(struct block_fetch *fetch, struct range_slot *slot,
+                          const struct wire_range *range)
+{
+    if (slot->last < slot->to && range->blocks.raw.size >= RANGE_ANSWER_READ_MAX / 2) {
+        slot->to = slot->last;
+        fetch->n_planned = range->blocks.n;
+    } else if (range->blocks.n >= fetch->n_planned &&
+               range->blocks.raw.size < RANGE_ANSWER_READ_MAX / 2) {
+        fetch->n_planned = min_u64(2 * fetch->n_planned, RANGE_ASKED);
+    }
+}
+
 struct range_slot *block_fetch_take(struct block_fetch *fetch, uint32_t from,
                                     const struct wire_range *range)
 {
@@ -206,6 +241,8 @@ struct range_slot *block_fetch_take(struct block_fetch *fetch, uint32_t from,
     slot->asked_ms = asked.asked_ms;
     slot->is_outline = asked.is_outline;
     fetch->is_outline = false;
+    if (!is_last_resort(fetch) && range->blocks.n > 0)
+        fit_to_frames(fetch, slot, range);
     return slot;
 }
 

@@ -58,7 +58,7 @@ struct block_fetch {
     /* Of the run from block_fetch_begin to block_fetch_end. */
     bool is_active;
     uint64_t started_ms, started_height;
-    uint64_t planned;    /* the blocks up to this height have had a slot */
+    uint64_t n_planned;  /* blocks in a new slot: about as many as fit into a frame */
     uint32_t n_failures; /* since the last range that was of use */
     uint64_t n_overdue;  /* answers that were late, or did not come */
     bool is_outline;     /* the next request is for blocks without their bundles (RESEND 3) */

@@ -115,6 +115,27 @@ START_TEST(the_rest_of_a_short_range_is_asked_of_another_peer)
 }
 END_TEST
 
+START_TEST(large_blocks_are_asked_for_in_several_frames_at_once)
+{
+    begin(BLOCK_FETCH_PARALLEL);
+    const struct sent first = ask_first();
+    assert_asks(ask(), 2, RANGE_ASKED + 1, RANGE_ASKED);
+    const struct wire_range full = {.request = first.request.request,
+                                    .blocks = {.n = 3, .raw.size = RANGE_ANSWER_READ_MAX}};
+    ck_assert_ptr_nonnull(block_fetch_take(&fetch, first.peer, &full));
+    block_fetch_slide(&fetch, 0, TIP);
+    const struct sent second = ask();
+    assert_asks(second, 3, 4, 3);
+    assert_asks(ask(), 1, 7, 3);
+    assert_asks(ask(), 2, 10, 3);
+
+    /* The ranges grow again when the blocks are small. */
+    ck_assert_ptr_nonnull(answer(second, 3));
+    block_fetch_slide(&fetch, 6, TIP);
+    assert_asks(ask(), 3, 4 + 3 * (BLOCK_FETCH_SLOTS - 2), 6);
+}
+END_TEST
+
 static const struct short_row {
     uint64_t tip;
     uint32_t n_blocks;
@@ -356,6 +377,7 @@ UNIT_MAIN("block_fetch", nullptr, nullptr, {
     tcase_add_test(tc, the_window_covers_the_gap_and_peers_take_turns);
     tcase_add_test(tc, a_full_window_moves_only_when_blocks_are_committed);
     tcase_add_test(tc, ranges_are_delivered_in_order);
+    tcase_add_test(tc, large_blocks_are_asked_for_in_several_frames_at_once);
     tcase_add_test(tc, the_rest_of_a_short_range_is_asked_of_another_peer);
     tcase_add_loop_test(tc, a_peer_may_stop_at_the_tip_or_at_a_full_frame, 0,
                         N_ELEMENTS(short_rows));
