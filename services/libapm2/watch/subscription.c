@@ -310,7 +310,8 @@ static bool starts_at_token(const struct subscription *subscription, const struc
 }
 
 /* A start beyond the records that the stream knows of may lie behind a leap that it has yet to hear
- * of. No cluster is restored within this time, so such a leap has cut nothing. */
+ * of. No cluster is restored within this time, so such a leap has cut nothing. A start at the
+ * oldest record rests on no list, and needs no such limit. */
 constexpr unsigned ASSUMED_MS = 5000;
 
 bool subscription_judge(struct subscription *subscription, const struct eras *eras)
@@ -327,7 +328,8 @@ bool subscription_judge(struct subscription *subscription, const struct eras *er
         has_era = true;
     }
     if (!has_era && cursor->next > subscription->n_records)
-        subscription->assumed_until_ms = io_now_ms() + ASSUMED_MS;
+        subscription->assumed_until_ms =
+            subscription->plan.skips_pruned ? CLOCK_NEVER : io_now_ms() + ASSUMED_MS;
     else if (is_at_start && io_now_ms() < subscription->assumed_until_ms &&
              eras_offset_of(eras, cursor->next) < ERAS_FAR)
         has_era = false;

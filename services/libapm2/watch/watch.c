@@ -15,6 +15,8 @@ constexpr unsigned ENDING_MS = 300;
 constexpr unsigned LISTINGS_FOR_ENDS = 6;
 /* No recovery fits into this time, so the list and the stream are of one history. */
 constexpr unsigned LIST_FRESH_MS = 3000;
+/* A stream does not lag behind a list by so many records. */
+constexpr unsigned LEAP_RECORDS_MIN = 100000;
 
 /* ---- the end ---- */
 
@@ -213,6 +215,14 @@ static void locate(struct apm2_watch *watch, uint64_t now_ms)
 
 /* ---- steps ---- */
 
+/* The list's revision lies behind a leap that the stream has yet to hear of, so it is not known
+ * which record it stands for. */
+static bool is_beyond_a_leap(const struct apm2_watch *watch)
+{
+    return lists_objects(watch) &&
+           watch->subscription->first > watch->subscription->n_records + LEAP_RECORDS_MIN;
+}
+
 static void await_beginning(struct apm2_watch *watch, uint64_t now_ms)
 {
     if (subscription_has_failed(watch->subscription)) {
@@ -225,6 +235,8 @@ static void await_beginning(struct apm2_watch *watch, uint64_t now_ms)
         subscription_free(&watch->subscription);
         watch->phase = WATCH_LOCATING;
         task_soon(&watch->task);
+    } else if (is_beyond_a_leap(watch)) {
+        task_at(&watch->task, now_ms + LIST_AGAIN_MS);
     } else {
         subscription_free(&watch->probe);
         watch->phase = WATCH_FOLLOWING;

@@ -148,7 +148,8 @@ WRAP(bool, subscription_judge, struct subscription *subscription, const struct e
     const struct stream_cursor *cursor = &subscription->cursor;
 
     situation("a watch learns of a leap before its start",
-              subscription->has_begun && subscription->plan.kind != STREAM_OBJECTS &&
+              subscription->has_begun &&
+                  (subscription->plan.kind != STREAM_OBJECTS || subscription->plan.skips_pruned) &&
                   eras_judge(eras, cursor->offset, cursor->next) == ERA_CUT);
     return real_subscription_judge(subscription, eras);
 }
