@@ -132,7 +132,7 @@ def floor_of(node: int) -> int:
 
 def is_pruned_above(node: int, height: int) -> bool:
     with connect(1) as session:
-        for _ in range(20):
+        for _ in range(50):
             session.objects.put("tick", b"")
     command("--node", f"n{node}", "ledger", "prune")
     return floor_of(node) >= height
@@ -140,10 +140,13 @@ def is_pruned_above(node: int, height: int) -> bool:
 
 def state(mbit: float) -> None:
     n_bytes = int(mbit * 125_000 * SECONDS)
+    interval = n_bytes // 1000 + 200  # the first state is due just after the last value
+    for node in range(1, 5):
+        configure(node, state_interval=interval)
     fill(n_bytes, n_names=n_bytes)
     height = status(1)["height"]
     for node in range(1, 5):
-        configure(node, state_interval=200, **KEEP_LITTLE)
+        configure(node, state_interval=interval, **KEEP_LITTLE)
     for node in range(1, 5):
         wait_until("the peers have pruned", partial(is_pruned_above, node, height))
         configure(node, ledger_refill="false")
