@@ -144,6 +144,17 @@ static uint64_t find_proven(const struct facts *facts)
     return proven;
 }
 
+/* One validator with a quorum can decide, but a client believes a read only from f + 1 such ones.
+ */
+static bool can_serve(const struct facts *facts, const uint64_t *links, uint64_t voters)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < facts->n; i++)
+        n += (voters & bit_u64(i)) != 0 && count_bits(links[i] & voters) >= quorum_size(facts->n);
+    return n > faulty_max(facts->n);
+}
+
 /* A link that may lose long packets does for small blocks, but maintenance must not rely on it. */
 static uint64_t find_spare(const struct facts *facts, const struct work *work)
 {
@@ -156,7 +167,7 @@ static uint64_t find_spare(const struct facts *facts, const struct work *work)
                 sound_links[a] &= ~bit_u64(b);
     }
     for (uint32_t i = 0; i < facts->n; i++)
-        spare |= find_led(facts, sound_links, work->steady & ~bit_u64(i)) != 0 ? bit_u64(i) : 0;
+        spare |= can_serve(facts, sound_links, work->steady & ~bit_u64(i)) ? bit_u64(i) : 0;
     return spare;
 }
 

@@ -20,7 +20,7 @@ struct work {
     uint64_t working; /* able, and linked to a leader that has a quorum, or else to the best one */
     uint64_t counted; /* working; if those are too few while blocks commit, also their voters */
     uint64_t steady;  /* working without any delay or doubt, so that maintenance may rely on them */
-    uint64_t spare;   /* without any one of these, a steady leader still has a steady quorum */
+    uint64_t spare;   /* without any one of these, f + 1 steady ones still have a steady quorum */
     uint64_t links[VALIDATORS_MAX]; /* with whom each able validator exchanges messages */
 };
 

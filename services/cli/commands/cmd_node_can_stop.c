@@ -95,9 +95,11 @@ static void print_census(const char *node, const struct census *census)
                          : "");
     }
     if (!census->can_stop && census->n_others >= census->quorum)
-        (void)printf("none of them reaches a quorum without %s: apm2 consensus status names the "
+        (void)printf("too few of them reach a quorum without %s: apm2 consensus status names the "
                      "links that fail\n",
                      node);
+    else if (!census->can_stop)
+        (void)printf("apm2 consensus status tells why, and how long catching up will take\n");
 }
 
 static int report(const struct invocation *invocation, const char *node,

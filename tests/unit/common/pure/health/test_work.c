@@ -61,10 +61,11 @@ START_TEST(one_leader_with_a_quorum_is_enough)
 {
     facts.self = (uint32_t[]){0, 1, 3}[_i];
     cut(1, 4);
-    /* An end of the link cannot tell how steady the other end is. */
-    expect(N1 | N2 | N3 | N4, (uint64_t[]){N4, N1 | N2 | N3 | N4, N1}[_i]);
+    /* An end of the link cannot tell how steady the other end is. Without n2 or n3, only one
+     * validator could answer reads. */
+    expect(N1 | N2 | N3 | N4, (uint64_t[]){N4, N1 | N4, N1}[_i]);
     switch_off(3);
-    expect(N1 | N2 | N4, facts.self == 1 ? N3 : 0);
+    expect(N1 | N2 | N4, 0);
 }
 END_TEST
 
@@ -73,7 +74,7 @@ START_TEST(the_only_way_to_a_validator_must_not_stop)
     facts.self = 2;
     cut(1, 4);
     deafen(4, 2);
-    expect(N1 | N2 | N3 | N4, N1 | N2 | N4);
+    expect(N1 | N2 | N3 | N4, N4);
 }
 END_TEST
 
@@ -95,10 +96,10 @@ START_TEST(seven_need_a_leader_of_five)
     facts.validators[6].is_behind = true;
     cut(1, 2);
     cut(3, 4);
-    expect(N1 | N2 | N3 | N4 | N5 | N6, N1 | N2 | N3 | N4 | N5 | N6 | N7);
+    expect(N1 | N2 | N3 | N4 | N5 | N6, N1 | N2 | N3 | N4 | N7);
     cut(5, 6);
     cut(1, 3);
-    expect(N1 | N2 | N3 | N4 | N5 | N6, N1 | N3 | N5 | N6 | N7);
+    expect(N1 | N2 | N3 | N4 | N5 | N6, N7);
     cut(2, 5);
     cut(4, 6);
     work_judge(&facts, &work);
