@@ -1,10 +1,16 @@
 #!/usr/bin/env bash
 # `node can-stop` notices a validator that has only just stopped. A client submits a change that was
 # approved elsewhere. Services work with an apm2d each and with lent sockets, as in containers.
+# shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/expect.sh"
 
 cd "$WORK" || fail "cannot enter $WORK"
+# The first probes of a new cluster may not name all links yet.
+knows_all_links() {
+    apm2 --node n1 consensus validators --json | jq -e 'all(.validators[]; .can_stop)' >/dev/null
+}
+wait_until 30 "n1 knows all links" knows_all_links
 expect 0 apm2 --node n1 node can-stop --json
 shows '.node == "n1" and .can_stop and .others_working == 3'
 must apm2 service stop --node n4
