@@ -131,7 +131,7 @@ consensus_parts = files(
   'clients/past_revisions.c',
   'epochs/announce.c', 'epochs/followers.c',
   'epochs/approve.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
-  'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/seating.c',
+  'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/epoch_roster.c',
   'epochs/kept_cards.c', 'epochs/outcasts.c', 'epochs/pause.c', 'epochs/standing.c',
   'epochs/visiting.c',
   'states/base.c', 'states/certify.c', 'states/state_book.c', 'states/state_loader.c',

@@ -114,7 +114,7 @@ static enum apm_err open_network(struct node *node, struct error_detail *detail)
         .address = conf_listen(conf),
         .port = (uint16_t)conf_u64(conf, SETTING_port),
         .peers = peers,
-        .n_peers = seating_peers(&node->epochs, peers),
+        .n_peers = epoch_roster_peers(&node->epochs, peers),
     };
     struct client_listener_config listener = {
         .context = node->env->zmq,
@@ -191,7 +191,7 @@ static void start_parts(struct node *node)
 
     node->mempool = mempool_new(&limits, replica_debts(node->replica), &seed);
     parts_connect(node);
-    seating_start(&node->epochs);
+    epoch_roster_start(&node->epochs);
     node->large_questions = bucket_full(LARGE_QUESTIONS_BYTES_PER_S, 0);
     commit_log_init(&node->log);
     outbox_start(&node->outbox);

@@ -321,7 +321,7 @@ static bool repair_file(struct node *node, const struct safety_record *record)
 /* DURABILITY 2: the file's record, the database's, or neither. */
 static bool choose_record(struct node *node, struct safety_record *ret_record)
 {
-    const struct hash instance = seating_instance(&node->epochs);
+    const struct hash instance = epoch_roster_instance(&node->epochs);
     /* A record of the key before is none of the new one. */
     bool is_same =
         node->loaded.record != nullptr && hash_eq(&node->loaded.record->instance, &instance);
@@ -531,7 +531,7 @@ static void on_loaded(void *context)
         core_restore_rewind(node->driver.core);
     config.epoch_proof = nullptr;
     driver_configure(&node->driver, &config);
-    seating_enter(&node->epochs, epoch);
+    epoch_roster_enter(&node->epochs, epoch);
     node_begin_epoch(node);
     free(epoch);
     restore_roots(node);

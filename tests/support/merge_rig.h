@@ -39,7 +39,7 @@ static inline enum entry_search map_search(void *context, struct span prefix, ui
         for (size_t i = merge_prefixes(row->key, sizes); i-- > 0;) {
             MUST(sizes[i] <= row->key.size);
             if (sizes[i] != prefix.size || entry_key_cmp(row->key, entry_key_span(key)) <= 0 ||
-                merge_due_stamp(merge.is_lawful, row->key, &row->entry) > stamp)
+                merge_due_stamp(merge.uses_rules_5, row->key, &row->entry) > stamp)
                 continue;
             entry_key_set(key, row->key);
             return SEARCH_FOUND;
@@ -53,7 +53,7 @@ static inline void map_expect(void *context, struct span key)
     (void)context, (void)key;
 }
 
-static inline void rig_begin(bool is_lawful)
+static inline void rig_begin(bool uses_rules_5)
 {
     static uint8_t marks[4 * sizeof(uint64_t)];
 
@@ -65,7 +65,7 @@ static inline void rig_begin(bool is_lawful)
         .now_ms = DRAW_BEGIN_MS,
         .due_ms = UINT64_MAX,
         .validators = {span_of(marks, sizeof(marks)), span_of(marks, sizeof(marks))}};
-    if (is_lawful)
+    if (uses_rules_5)
         merge_convert(&merge);
 }
 
@@ -221,7 +221,7 @@ static inline void derive_from(const struct map_row *row)
     derive(&key, 0, entry->file.size > 0);
     MUST(row_at(&key).value.size == entry->file_size);
     entry_key_object(&key, RANGE_SIZE, entry);
-    if (merge.is_lawful && merge.anchor != 0 && range == RANGE_VALUE &&
+    if (merge.uses_rules_5 && merge.anchor != 0 && range == RANGE_VALUE &&
         entry_key_part(row->key) != PART_UNUSABLE)
         derive(&key, 0, entry->kind.data[0] == 's' || entry->kind.data[0] == 'c');
 }

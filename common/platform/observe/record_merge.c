@@ -135,7 +135,7 @@ struct record_merge *record_merge_new(bool lists_conflicts)
     struct record_merge *self = mem_new(1, sizeof(*self));
 
     self->merge = (struct merge){.map = {.context = self, .get = get, .put = put, .expect = expect},
-                                 .is_lawful = true,
+                                 .uses_rules_5 = true,
                                  .now_ms = END_OF_TIME_MS,
                                  .displaced = lists_conflicts ? on_displaced : nullptr,
                                  .context = self,

@@ -10,7 +10,7 @@
 #include "common/pure/cert/epoch_proof.h"
 
 struct headcount {
-    bool changes_set; /* false: every validator keeps its seat, key and safety record */
+    bool changes_set; /* false: every validator stays, with its key and safety record */
     uint32_t n, n_working, quorum; /* after the change */
 };
 

@@ -84,12 +84,12 @@ struct crash_facts {
 };
 
 /* What this node is to the cluster. */
-enum seat {
-    SEAT_VALIDATOR,
-    SEAT_CANDIDATE, /* T0 approved it; it has to catch up */
-    SEAT_OTHER_KEY, /* the validator of its name has another key */
-    SEAT_REMOVED,   /* it was a validator, and the others went on without it */
-    SEAT_NONE,      /* T0 has not approved it, as far as it knows */
+enum node_role {
+    NODE_ROLE_VALIDATOR,
+    NODE_ROLE_CANDIDATE, /* T0 approved it; it has to catch up */
+    NODE_ROLE_OTHER_KEY, /* the validator of its name has another key */
+    NODE_ROLE_REMOVED,   /* it was a validator, and the others went on without it */
+    NODE_ROLE_NONE,      /* T0 has not approved it, as far as it knows */
 };
 
 /* How far a node is with taking a certified state in place of blocks. */
@@ -116,9 +116,9 @@ struct facts {
     bool is_consensus_up; /* false: of this node's own services only `services` is known */
     bool is_loading;
     uint32_t n;
-    uint32_t self; /* not below n without a seat */
-    enum seat seat;
-    uint64_t removed_height; /* of SEAT_REMOVED */
+    uint32_t self; /* not below n if this node is no validator */
+    enum node_role role;
+    uint64_t removed_height; /* of NODE_ROLE_REMOVED */
     const char *elsewhere;   /* where the others look for this node; nullptr: where it is */
     const char *moved_to;    /* the address in its settings; nullptr: that on its card */
     uint16_t moved_port; /* the consensus port that its settings advertise; 0: that on its card */

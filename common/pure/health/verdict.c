@@ -119,12 +119,12 @@ static void judge_lost_block(const struct facts *facts, struct verdict *verdict)
                    .detail = detail_number(facts->lacking_ms / 1000).text);
 }
 
-static void judge_seat(const struct facts *facts, struct verdict *verdict)
+static void judge_role(const struct facts *facts, struct verdict *verdict)
 {
     if (facts->elsewhere != nullptr)
         REASON_ADD(verdict, facts, .id = HEALTH_sought_elsewhere, .detail = facts->elsewhere);
 
-    if (facts->seat == SEAT_OTHER_KEY && !facts->is_restored)
+    if (facts->role == NODE_ROLE_OTHER_KEY && !facts->is_restored)
         REASON_ADD(verdict, facts, .id = HEALTH_other_key_registered);
 }
 
@@ -335,7 +335,7 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
         judge_awaited_recovery(facts, &verdict);
         judge_branch(facts, &verdict);
         judge_states(facts, &verdict);
-        judge_seat(facts, &verdict);
+        judge_role(facts, &verdict);
         if (!judge_catch_up(facts, &verdict) &&
             (facts->is_loading || !judge_outsider(facts, &verdict)))
             judge_cluster(facts, &verdict);

@@ -139,9 +139,9 @@ bool judge_outsider(const struct facts *facts, struct verdict *verdict)
 {
     /* A recovery is the cause or the cure, and has its own reason. */
     if ((facts->is_left_out && facts->is_on_dead_branch) ||
-        (facts->is_restored && facts->seat != SEAT_VALIDATOR))
+        (facts->is_restored && facts->role != NODE_ROLE_VALIDATOR))
         return true;
-    if (facts->seat == SEAT_REMOVED) {
+    if (facts->role == NODE_ROLE_REMOVED) {
         REASON_ADD(verdict, facts, .id = HEALTH_removed,
                    .detail = detail_number(facts->removed_height).text);
         return true;
@@ -149,9 +149,9 @@ bool judge_outsider(const struct facts *facts, struct verdict *verdict)
     for (uint32_t i = 0; i < facts->n; i++)
         if (i != facts->self && facts->validators[i].heard_age_ms < facts->silence_ms)
             return false;
-    if (facts->seat == SEAT_NONE)
+    if (facts->role == NODE_ROLE_NONE)
         REASON_ADD(verdict, facts, .id = HEALTH_not_approved);
-    return facts->seat == SEAT_NONE || facts->elsewhere != nullptr;
+    return facts->role == NODE_ROLE_NONE || facts->elsewhere != nullptr;
 }
 
 void judge_validators(const struct facts *facts, struct verdict *verdict)

@@ -24,7 +24,7 @@ static bool is_unnamed_request(const struct wire_state_entry *entry)
 
 static bool needs_origin(const struct merge *merge, const struct wire_state_entry *entry)
 {
-    return merge->is_lawful && entry_claim_mark(entry) != 0 &&
+    return merge->uses_rules_5 && entry_claim_mark(entry) != 0 &&
            (is_unnamed_request(entry) ||
             (entry->op == REPORT_PUT && fold_rule_of(entry->kind) == FOLD_COUNTER));
 }
@@ -75,7 +75,7 @@ static bool apply(struct merge *merge, struct wire_state_entry entry, const stru
         return false;
     }
     credit(&entry, origin);
-    if (!merge->is_lawful)
+    if (!merge->uses_rules_5)
         merge_rules_4_put(merge, &entry);
     else if (report_op_is_amount(entry.op))
         sum_add(merge, &entry);
@@ -160,7 +160,7 @@ static void plan(struct merge *merge, const struct wire_state_entry *entry)
     if (report_op_is_amount(entry->op)) {
         entry_key_source(&other, RANGE_KEPT, entry);
         merge_expect(merge, &other);
-    } else if (merge->is_lawful && fold_rule_of(entry->kind) != FOLD_LWW) {
+    } else if (merge->uses_rules_5 && fold_rule_of(entry->kind) != FOLD_LWW) {
         register_reserve_key(&other, entry_key_span(&key), entry);
         merge_expect(merge, &other);
     }
@@ -284,7 +284,7 @@ static void find_claim(const struct merge *merge, struct copy *copy)
     const struct key *key = &copy->is.carried->report.actor;
     size_t cursor = 0;
 
-    if (!merge->is_lawful || key_is_zero(key))
+    if (!merge->uses_rules_5 || key_is_zero(key))
         return;
     if (!blobs_next(&copy->is.carried->claims, &cursor, &copy->is.claim))
         copy->is.claim =
@@ -306,7 +306,7 @@ static struct wire_state_entry entry_of_item(const struct merge *merge, const st
     entry_number_source(&entry.source, index);
     if (report_op_is_amount(item->op) && report_has_request_id(report))
         entry.count = index + 1;
-    if (!merge->is_lawful)
+    if (!merge->uses_rules_5)
         credit(&entry, entry.actor);
     if (item->op == REPORT_PUT && fold_rule_of(item->kind) == FOLD_LWW)
         entry.seen = copy->is.carried->seen;
@@ -391,7 +391,7 @@ bool merge_report(struct merge *merge, const struct wire_feed_record *record,
     struct copy copy = {.is = {record, carried, .carrier_mark = mark_of(record->author)}};
     struct span claim;
 
-    if (!merge->is_lawful && carried_needs_rules_5(carried))
+    if (!merge->uses_rules_5 && carried_needs_rules_5(carried))
         return true;
     find_claim(merge, &copy);
     if (copy.mark != 0)
@@ -516,13 +516,13 @@ bool merge_has_carried_removal(struct entry_map map, const struct wire_state_ent
     return removal_was_carried_by(&(struct merge){.map = map}, entry, mark);
 }
 
-uint64_t merge_due_stamp(bool is_lawful, struct span key, const struct wire_state_entry *entry)
+uint64_t merge_due_stamp(bool uses_rules_5, struct span key, const struct wire_state_entry *entry)
 {
     if (key.data[0] == RANGE_PENDING && pending_is_listed(entry))
         return UINT64_MAX;
     if (key.data[0] != RANGE_VALUE)
         return entry->stamp;
-    if (!is_lawful)
+    if (!uses_rules_5)
         return merge_rules_4_is_always_due(key, entry) ? 0 : entry->stamp;
     return report_op_is_amount(entry->op) ? sum_due_stamp(entry) : entry->stamp;
 }

@@ -54,7 +54,7 @@ bool merge_has_carried_removal(struct entry_map map, const struct wire_state_ent
 /* ---- for the map's `search` ---- */
 
 /* The lowest stamp of a removal that has to visit this row. */
-uint64_t merge_due_stamp(bool is_lawful, struct span key, const struct wire_state_entry *entry);
+uint64_t merge_due_stamp(bool uses_rules_5, struct span key, const struct wire_state_entry *entry);
 /* The sizes of the prefixes by which this key may be searched. Returns their number. */
 size_t merge_prefixes(struct span key, size_t ret_sizes[3]);
 

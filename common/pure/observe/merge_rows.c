@@ -157,7 +157,7 @@ static void refer_to_file(const struct merge *merge, struct span digest, int64_t
 bool merge_size_key(const struct merge *merge, struct span key,
                     const struct wire_state_entry *entry, struct entry_key *ret_key)
 {
-    if (!merge->is_lawful || merge->anchor == 0 || key.data[0] != RANGE_VALUE)
+    if (!merge->uses_rules_5 || merge->anchor == 0 || key.data[0] != RANGE_VALUE)
         return false;
     const enum fold_rule rule = fold_rule_of(entry->kind);
     if ((rule != FOLD_SET && rule != FOLD_COUNTER) || entry_key_part(key) == PART_UNUSABLE)

@@ -79,8 +79,8 @@ typedef void merge_displaced(void *context, const struct wire_state_entry *winne
 struct merge {
     /* Set by the caller. */
     struct entry_map map;
-    bool is_lawful;  /* the rules 5 apply, and the state has been converted to them */
-    uint64_t anchor; /* that is being computed; 0: the live state */
+    bool uses_rules_5; /* the rules 5 apply, and the state has been converted to them */
+    uint64_t anchor;   /* that is being computed; 0: the live state */
     uint64_t now_ms;
     uint64_t horizon_ms, node_horizon_ms;
     /* Marks of the validators of the last anchor, and of the present ones. A removal or a claim

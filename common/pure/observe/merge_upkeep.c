@@ -14,7 +14,7 @@ struct upkeep {
 
 static bool is_counted_amount(const struct merge *merge, struct span key)
 {
-    return merge->is_lawful && key.data[0] == RANGE_KEPT && sum_is_counted(key);
+    return merge->uses_rules_5 && key.data[0] == RANGE_KEPT && sum_is_counted(key);
 }
 
 static void plan_row(void *context, struct span key, const struct wire_state_entry *entry)
@@ -154,7 +154,7 @@ void merge_convert(struct merge *merge)
 {
     struct upkeep upkeep = {merge, 0};
 
-    merge->is_lawful = true;
+    merge->uses_rules_5 = true;
     walk(&upkeep, RANGE_VALUE, convert_value);
     walk(&upkeep, RANGE_KEPT, convert_addition);
     walk(&upkeep, RANGE_SURVIVOR, convert_loser);

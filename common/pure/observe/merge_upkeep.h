@@ -16,7 +16,7 @@ void merge_expire(struct merge *merge, uint64_t horizon_ms);
 uint64_t merge_expiry_ms(struct span key, const struct wire_state_entry *entry);
 
 bool merge_is_converted(const struct merge *merge);
-/* Sets `is_lawful`. No value changes, except that sums lose their authors. */
+/* Sets `uses_rules_5`. No value changes, except that sums lose their authors. */
 void merge_convert(struct merge *merge);
 
 /* Reads `joint` and `ever_joint` from the state. */

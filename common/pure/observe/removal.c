@@ -68,7 +68,8 @@ static uint64_t witnessed_stamp(const struct merge *merge, struct span witnesses
 static void list_if_lost(struct merge *merge, struct wire_state_entry entry,
                          const struct wire_state_entry *removal)
 {
-    if (!merge->is_lawful || entry.carried <= removal->carried || entry.writer == removal->writer)
+    if (!merge->uses_rules_5 || entry.carried <= removal->carried ||
+        entry.writer == removal->writer)
         return;
     merge_list_lost(merge, entry, ENTRY_LOST_TO_REMOVAL);
 }
@@ -224,7 +225,7 @@ static bool sweep_row(struct merge *merge, const struct wire_state_entry *remova
     if (!merge_get(merge, key, &entry))
         return true; /* the map has failed */
     merge_spend(merge, &entry);
-    if (!merge->is_lawful) {
+    if (!merge->uses_rules_5) {
         merge_rules_4_sweep(merge, sweep, at, &entry);
     } else if (key->bytes[0] == RANGE_KEPT) {
         list_if_lost(merge, entry, removal);
@@ -245,7 +246,7 @@ static bool sweep_row(struct merge *merge, const struct wire_state_entry *remova
 static bool run_pass(struct merge *merge, const struct wire_state_entry *removal,
                      struct sweep *sweep, enum entry_range range)
 {
-    const uint64_t stamp = merge->is_lawful || range == RANGE_VALUE ? sweep->up_to : UINT64_MAX;
+    const uint64_t stamp = merge->uses_rules_5 || range == RANGE_VALUE ? sweep->up_to : UINT64_MAX;
     UNCLEARED struct entry_key key;
 
     if (sweep->at.size == 0) {
@@ -274,7 +275,7 @@ static bool run_sweep(struct merge *merge, const struct wire_state_entry *remova
 {
     static const uint8_t lawful[] = {RANGE_KEPT, RANGE_VALUE, 0},
                          released[] = {RANGE_VALUE, RANGE_KEPT, RANGE_SURVIVOR, 0};
-    const uint8_t *passes = merge->is_lawful ? lawful : released;
+    const uint8_t *passes = merge->uses_rules_5 ? lawful : released;
 
     for (; passes[sweep->pass] != 0; sweep->pass++, sweep->at.size = 0)
         if (!run_pass(merge, removal, sweep, passes[sweep->pass]))
@@ -334,7 +335,7 @@ bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, 
             return false;
         tombstone.total = sweep->up_to;
         sweep->up_to = 0;
-    } else if (merge->is_lawful && removed_up_to(&old) != 0) {
+    } else if (merge->uses_rules_5 && removed_up_to(&old) != 0) {
         tombstone.carried = old.carried; /* list_if_lost compares with the removal in force */
         tombstone.writer = old.writer;
     }

@@ -9,14 +9,14 @@ void stream_tally_begin(struct stream_tally *tally, uint32_t n, uint32_t needed,
     *tally = (struct stream_tally){.n = n, .needed = needed, .next = next};
 }
 
-bool stream_tally_is_waiting(const struct stream_tally *tally, uint32_t seat)
+bool stream_tally_is_waiting(const struct stream_tally *tally, uint32_t peer)
 {
-    return tally->claims[seat].item.size > 0;
+    return tally->claims[peer].item.size > 0;
 }
 
-uint64_t stream_tally_from(const struct stream_tally *tally, uint32_t seat)
+uint64_t stream_tally_from(const struct stream_tally *tally, uint32_t peer)
 {
-    uint64_t end = tally->claims[seat].end;
+    uint64_t end = tally->claims[peer].end;
 
     return end > tally->next ? end : tally->next;
 }
@@ -74,14 +74,14 @@ static void skip_to(struct stream_claim *claim, uint64_t next)
     *claim = (struct stream_claim){.end = claim->end};
 }
 
-void stream_tally_hear(struct stream_tally *tally, uint32_t seat, uint64_t from,
+void stream_tally_hear(struct stream_tally *tally, uint32_t peer, uint64_t from,
                        const struct wire_stream_page *page)
 {
-    MUST(seat < tally->n && !stream_tally_is_waiting(tally, seat));
-    if (from > stream_tally_from(tally, seat))
+    MUST(peer < tally->n && !stream_tally_is_waiting(tally, peer));
+    if (from > stream_tally_from(tally, peer))
         return;
-    tally->claims[seat] = (struct stream_claim){.end = page->end, .items = page->items};
-    skip_to(&tally->claims[seat], tally->next);
+    tally->claims[peer] = (struct stream_claim){.end = page->end, .items = page->items};
+    skip_to(&tally->claims[peer], tally->next);
 }
 
 uint64_t stream_rank(const uint64_t *values, uint32_t n, uint32_t rank)
@@ -104,10 +104,10 @@ static uint64_t quiet_until(const struct stream_claim *claim)
     return claim->item.size > 0 ? claim->position : claim->end;
 }
 
-static void refute(struct stream_tally *tally, uint32_t seat)
+static void refute(struct stream_tally *tally, uint32_t peer)
 {
-    tally->claims[seat] = (struct stream_claim){.end = 0};
-    tally->contradictors |= UINT64_C(1) << seat;
+    tally->claims[peer] = (struct stream_claim){.end = 0};
+    tally->contradictors |= UINT64_C(1) << peer;
 }
 
 static void pass_quiet_positions(struct stream_tally *tally)
@@ -141,21 +141,21 @@ static bool are_alike(struct stream_claim *one, struct stream_claim *other)
     return one->is_digest ? is_digest_of(&one->digest, other) : is_digest_of(&other->digest, one);
 }
 
-static bool has_next_item(const struct stream_tally *tally, uint32_t seat)
+static bool has_next_item(const struct stream_tally *tally, uint32_t peer)
 {
-    return stream_tally_is_waiting(tally, seat) && tally->claims[seat].position == tally->next;
+    return stream_tally_is_waiting(tally, peer) && tally->claims[peer].position == tally->next;
 }
 
 /* The validators that claim the same item at `next` as this one. 0: they are too few. */
-static uint64_t find_vouchers(struct stream_tally *tally, uint32_t seat)
+static uint64_t find_vouchers(struct stream_tally *tally, uint32_t peer)
 {
     uint64_t vouchers = 0;
     uint32_t n = 0;
 
-    if (!has_next_item(tally, seat))
+    if (!has_next_item(tally, peer))
         return 0;
     for (uint32_t i = 0; i < tally->n; i++) {
-        if (!has_next_item(tally, i) || !are_alike(&tally->claims[seat], &tally->claims[i]))
+        if (!has_next_item(tally, i) || !are_alike(&tally->claims[peer], &tally->claims[i]))
             continue;
         vouchers |= UINT64_C(1) << i;
         n++;
@@ -199,9 +199,9 @@ struct stream_missing stream_tally_missing(struct stream_tally *tally)
     return (struct stream_missing){.vouchers = 0};
 }
 
-void stream_tally_forget(struct stream_tally *tally, uint64_t seats)
+void stream_tally_forget(struct stream_tally *tally, uint64_t peers)
 {
     for (uint32_t i = 0; i < tally->n; i++)
-        if ((seats >> i & 1) != 0)
+        if ((peers >> i & 1) != 0)
             tally->claims[i] = (struct stream_claim){.end = 0};
 }

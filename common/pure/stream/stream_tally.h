@@ -38,16 +38,16 @@ struct stream_tally {
 void stream_tally_begin(struct stream_tally *tally, uint32_t n, uint32_t needed, uint64_t next);
 
 /* Does the validator's last page hold items that are not confirmed yet? Then it is not asked. */
-bool stream_tally_is_waiting(const struct stream_tally *tally, uint32_t seat);
+bool stream_tally_is_waiting(const struct stream_tally *tally, uint32_t peer);
 /* Where its next page has to begin. */
-uint64_t stream_tally_from(const struct stream_tally *tally, uint32_t seat);
+uint64_t stream_tally_from(const struct stream_tally *tally, uint32_t peer);
 
 /* Are the page's items in order, and between `from` and its end? */
 bool stream_page_is_sound(const struct wire_stream_page *page, uint64_t from);
 bool stream_page_has_digests(const struct wire_stream_page *page);
 /* A sound page of a validator that is not waiting (MUST). Its items are borrowed while that
  * validator waits. A page that would leave a gap is ignored. */
-void stream_tally_hear(struct stream_tally *tally, uint32_t seat, uint64_t from,
+void stream_tally_hear(struct stream_tally *tally, uint32_t peer, uint64_t from,
                        const struct wire_stream_page *page);
 
 /* The next confirmed item, whose position is `next` - 1. False: there is none now, although `next`
@@ -62,7 +62,7 @@ struct stream_missing {
 /* Call it when stream_tally_next has no more. */
 struct stream_missing stream_tally_missing(struct stream_tally *tally);
 /* Forgets what these validators have said from `next` on, so that they can be asked again. */
-void stream_tally_forget(struct stream_tally *tally, uint64_t seats);
+void stream_tally_forget(struct stream_tally *tally, uint64_t peers);
 
 /* The `rank`-th highest of `n` values, counted from 1: `rank` of them are at least as high. */
 uint64_t stream_rank(const uint64_t *values, uint32_t n, uint32_t rank);

@@ -41,7 +41,7 @@ static bool is_awaited(const struct merged_state *state, const struct merge_queu
 {
     uint32_t n_items_left = ITEMS_COMPARED_MAX;
 
-    if (!state->slicer.merge.is_lawful && queue->progress.sweep.up_to != 0 && serial > 1 &&
+    if (!state->slicer.merge.uses_rules_5 && queue->progress.sweep.up_to != 0 && serial > 1 &&
         backlog_job_touches(backlog_first(queue), &awaited->ids, &n_items_left))
         return true;
     for (const struct merge_job *job = backlog_first(queue); job != nullptr && job->serial < serial;

@@ -174,7 +174,7 @@ static void note_in(const struct cache *cache, struct indexed_prefix *prefix,
 
     if (decode(cell, &entry))
         due_tree_set(&prefix->keys, key_of(cell),
-                     merge_due_stamp(cache->is_lawful, key_of(cell), &entry), cell->link.key);
+                     merge_due_stamp(cache->uses_rules_5, key_of(cell), &entry), cell->link.key);
     else
         due_tree_remove(&prefix->keys, key_of(cell));
 }

@@ -19,7 +19,7 @@ struct cache_cell;
 struct cache {
     struct tables *tables;
     enum layer layer;
-    bool is_lawful;                                  /* as in struct merge */
+    bool uses_rules_5;                               /* as in struct merge */
     void (*changed)(void *context, struct span key); /* for values; once in a slice */
     void *context;
     void (*pause)(void *pauser); /* between the pages of a scan or a walk; may be nullptr */

@@ -143,7 +143,7 @@ static void finish(struct drafting *self)
     };
     struct buf bytes;
 
-    if (self->slicer.merge.is_lawful)
+    if (self->slicer.merge.uses_rules_5)
         draft_records_release(self->state, &self->slicer);
     merge_switch_joint(&self->slicer.merge, &anchor->joint.all);
     merge_expire(&self->slicer.merge, next.horizon_ms);
@@ -169,9 +169,9 @@ static bool begin(struct drafting *self)
     merge->anchor = anchor->is.number;
     merge->now_ms = anchor->is.time_ms;
     merge->validators[1] = anchor->cut.validators;
-    self->state->draft.is_lawful = anchor->is_sealed;
+    self->state->draft.uses_rules_5 = anchor->is_sealed;
     merge_found_joint(merge, &anchor->joint.founded);
-    if (merge->is_lawful)
+    if (merge->uses_rules_5)
         return anchor->is_sealed;
     if (anchor->is_sealed)
         merge_convert(merge);

@@ -117,7 +117,7 @@ uint64_t draft_records_merge(struct merged_state *state, struct slicer *slicer,
                              const struct wire_feed_cut *cut,
                              struct feed_edge ret_edges[CUT_FEEDS_MAX])
 {
-    const uint32_t n_max = slicer->merge.is_lawful ? INTERLEAVED_MAX : 1;
+    const uint32_t n_max = slicer->merge.uses_rules_5 ? INTERLEAVED_MAX : 1;
     struct anchored *listed = mem_new(cut->feeds.n + 1, sizeof(*listed));
     struct feed_reader *readers = mem_new(n_max, sizeof(*readers));
     bool is_left[CUT_FEEDS_MAX] = {false};

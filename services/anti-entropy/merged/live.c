@@ -359,7 +359,7 @@ static void convert(struct merged_state *state)
     if (state->base.is.number > 0)
         LOG_INFO("observations_converting", F_U64("rules", RULES_LAWFUL_MERGE),
                  F_STR("meaning", "reads and reports wait until this node has done it"));
-    state->live.is_lawful = true;
+    state->live.uses_rules_5 = true;
     merge_convert(begin_slice(state, true));
 }
 
@@ -368,7 +368,7 @@ static void take_new_rules(struct merged_state *state)
     tables_hide_live(state->tables);
     merged_clear(state, LAYER_LIVE);
     open_layer(state);
-    if (!state->slicer.merge.is_lawful)
+    if (!state->slicer.merge.uses_rules_5)
         convert(state);
     merge_found_joint(&state->slicer.merge, &state->joint.founded);
     commit(state);
@@ -409,7 +409,7 @@ bool live_has_old_rules(const struct merged_state *state)
     struct space_set known = state->slicer.merge.ever_joint;
 
     return state->config.rules >= RULES_LAWFUL_MERGE &&
-           (!state->slicer.merge.is_lawful ||
+           (!state->slicer.merge.uses_rules_5 ||
             space_set_unite(&known, space_set_span(&state->joint.founded)));
 }
 

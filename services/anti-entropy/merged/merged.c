@@ -55,7 +55,7 @@ void merged_begin_slicer(struct merged_state *state, struct cache *cache, struct
                                        .horizon_ms = state->base.is.horizon_ms,
                                        .node_horizon_ms = state->base.is.node_horizon_ms,
                                        .validators = {state->base.is.validators}};
-    cache->is_lawful = ret_slicer->merge.is_lawful = merge_is_converted(&ret_slicer->merge);
+    cache->uses_rules_5 = ret_slicer->merge.uses_rules_5 = merge_is_converted(&ret_slicer->merge);
     merge_load_joint(&ret_slicer->merge);
     memset(ret_slicer->recent, 0, sizeof(ret_slicer->recent));
 }

@@ -72,7 +72,7 @@ static bool merge_carried(struct slicer *slicer, struct decoded_record *decoded,
 {
     const struct carried *carried = &decoded->carried;
 
-    if (!slicer->merge.is_lawful && carried_needs_rules_5(carried))
+    if (!slicer->merge.uses_rules_5 && carried_needs_rules_5(carried))
         return true;
     if (!witness_applies(&slicer->merge, carried))
         skip_merged_items(slicer, &carried->id, progress);

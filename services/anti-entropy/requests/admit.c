@@ -86,7 +86,7 @@ static enum apm_err check_report(struct admission *self)
                       self->report))
         return explain(&self->detail, APM_ERR_DENIED,
                        "the report's signature is not its author's, or is for another cluster");
-    if (checked->summary.subtracts && !self->state->slicer.merge.is_lawful)
+    if (checked->summary.subtracts && !self->state->slicer.merge.uses_rules_5)
         return explain(&self->detail, APM_ERR_REJECTED,
                        "a counter can go down only under version 5 of the rules: see `apm2 "
                        "consensus status` and docs/upgrade.md");
@@ -332,7 +332,7 @@ static enum apm_err admit(struct admission *self)
     struct span payer = {nullptr, 0};
     size_t cursor = 0;
 
-    if (self->state->is_changing || (payers->n > 0 && !self->state->slicer.merge.is_lawful))
+    if (self->state->is_changing || (payers->n > 0 && !self->state->slicer.merge.uses_rules_5))
         return delay(self, REQUEST_PARKED, MERGED_CHANGING_TEXT);
     enum apm_err err = self->report->items.n == 0 ? check_report(self) : APM_OK;
     if (err != APM_OK)

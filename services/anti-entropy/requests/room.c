@@ -61,13 +61,13 @@ static uint64_t room_of_write(struct merged_state *state, const struct wire_stat
 {
     UNCLEARED struct entry_key key;
 
-    if (state->slicer.merge.is_lawful && report_op_is_amount(entry->op))
+    if (state->slicer.merge.uses_rules_5 && report_op_is_amount(entry->op))
         return entry_room(entry);
     entry_key_value(&key, entry);
     const struct wire_state_entry old = row_at(state, &key);
     const enum fold_rule rule = fold_rule_of(entry->kind);
     const uint64_t room = entry_room(entry);
-    const bool replaces = !state->slicer.merge.is_lawful || rule == FOLD_LWW ||
+    const bool replaces = !state->slicer.merge.uses_rules_5 || rule == FOLD_LWW ||
                           (rule == FOLD_COUNTER && entry->total >= old.total);
 
     if (old.stamp == 0 || !replaces || !has_same_payer(state, &old, payer))

@@ -51,7 +51,7 @@ static bool replaces_shown(const struct tally *tally, const struct wire_state_en
 {
     if (tally->rule != FOLD_ONCE)
         return is_older(entry, &tally->shown.is);
-    return !tally->reading->state->live.is_lawful && entry_beats(entry, &tally->shown.is);
+    return !tally->reading->state->live.uses_rules_5 && entry_beats(entry, &tally->shown.is);
 }
 
 static json_t *measured(struct tally *tally, json_t *json)

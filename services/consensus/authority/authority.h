@@ -161,7 +161,7 @@ bool authority_next_former_t0(const struct authority *authority, uint32_t *curso
 uint64_t authority_cards_version(const struct authority *authority);
 
 struct card_view {
-    struct span card; /* a card record; size 0: a recovery seated it without one */
+    struct span card; /* a card record; size 0: a recovery added it without one */
     struct member member;
     bool is_candidate;
     uint64_t expires_at_ms; /* a candidate's: it takes its place before, or never */

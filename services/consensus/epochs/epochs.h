@@ -1,13 +1,13 @@
 /*
  * epochs - how the validators change while the node runs (EPOCH 1 to EPOCH 7).
  *
- * proofs.c keeps the proof of each epoch, and gives it to peers that are behind. seating.c puts the
- * cards of the epoch in force into the roster. next_keys.c goes on with another key. visiting.c
- * contacts peers that are not heard, because they may know only old transport keys, and newest.c
- * keeps the proofs and cards that lead them back. joining.c makes a validator of a candidate that
- * has caught up. recovery.c carries out what T0 decides when the quorum or history is lost, with
- * kept_cards.c, outcasts.c, pause.c and standing.c. announce.c begins an epoch for released
- * clients, and followers.c tells clients of new cards.
+ * proofs.c keeps the proof of each epoch, and gives it to peers that are behind. epoch_roster.c
+ * puts the cards of the epoch in force into the roster. next_keys.c goes on with another key.
+ * visiting.c contacts peers that are not heard, because they may know only old transport keys, and
+ * newest.c keeps the proofs and cards that lead them back. joining.c makes a validator of a
+ * candidate that has caught up. recovery.c carries out what T0 decides when the quorum or history
+ * is lost, with kept_cards.c, outcasts.c, pause.c and standing.c. announce.c begins an epoch for
+ * released clients, and followers.c tells clients of new cards.
  */
 #ifndef APM2_EPOCHS_H
 #define APM2_EPOCHS_H
@@ -164,26 +164,26 @@ bool epochs_is_on_dead_branch(const struct epochs *epochs);
 /* What the core was not started with. */
 void epochs_give_next(struct epochs *epochs);
 
-/* ---- seating.c ---- */
+/* ---- epoch_roster.c ---- */
 
-void seating_start(struct epochs *epochs);
+void epoch_roster_start(struct epochs *epochs);
 /* The epoch of the proof is in force; nullptr: the first. */
-void seating_enter(struct epochs *epochs, const struct epoch_proof *proof);
+void epoch_roster_enter(struct epochs *epochs, const struct epoch_proof *proof);
 /* The cards anew, from what is known now. Returns whether they are others. */
-bool seating_rebuild(struct epochs *epochs);
+bool epoch_roster_rebuild(struct epochs *epochs);
 /* A block was executed: there may be other candidates now. Returns whether the cards changed. */
-bool seating_refresh(struct epochs *epochs);
+bool epoch_roster_refresh(struct epochs *epochs);
 /* A validator that left is disconnected once it knows, and is not needed any more (EPOCH 5). */
-void seating_guest_heard(struct epochs *epochs, uint32_t guest, uint64_t epoch);
-void seating_turn(struct epochs *epochs);
+void epoch_roster_guest_heard(struct epochs *epochs, uint32_t guest, uint64_t epoch);
+void epoch_roster_turn(struct epochs *epochs);
 /* The instance of this node's record, as it is pinned now. */
-struct hash seating_instance(const struct epochs *epochs);
+struct hash epoch_roster_instance(const struct epochs *epochs);
 /* For the bus. Returns how many. */
 struct bus_peer;
-uint32_t seating_peers(const struct epochs *epochs, struct bus_peer peers[VALIDATORS_MAX]);
+uint32_t epoch_roster_peers(const struct epochs *epochs, struct bus_peer peers[VALIDATORS_MAX]);
 
 /* The bus gets the peers anew. */
-void seating_reach(struct epochs *epochs);
+void epoch_roster_reach(struct epochs *epochs);
 
 /* ---- next_keys.c ---- */
 

@@ -90,13 +90,13 @@ static bool learn(struct epochs *epochs, const json_t *news)
     bool is_good = succession_read(newest, news, keep, epochs);
 
     if (newest->n_taken != n_taken)
-        (void)seating_rebuild(epochs); /* somebody moved */
+        (void)epoch_roster_rebuild(epochs); /* somebody moved */
     if (newest_epoch(epochs) == before)
         return is_good;
     LOG_INFO("validators_learned", F_U64("epoch", newest_epoch(epochs)),
              F_U64("own_epoch", core_set(epochs->driver->core)->epoch));
     next_keys_look(epochs, &newest->list);
-    seating_reach(epochs);
+    epoch_roster_reach(epochs);
     /* Peers that refused this node so far may know its card by now. */
     for (uint32_t place = 0; place < VALIDATORS_MAX; place++)
         bus_dial_again(epochs->peers->bus, place);
@@ -142,7 +142,7 @@ bool newest_hear_card(struct epochs *epochs, const json_t *hex)
         !json_hex(hex, size, record) || !card_from_record(span_of(record, size), &card))
         return true;
     enum card_verdict verdict = succession_take_card(epochs->newest, &card);
-    if (verdict == CARD_TAKEN && seating_rebuild(epochs))
+    if (verdict == CARD_TAKEN && epoch_roster_rebuild(epochs))
         LOG_INFO("validator_moved", F_STR("id", card.id), F_STR("address", card.address));
     return verdict != CARD_FORGED;
 }

@@ -37,7 +37,7 @@ void next_keys_turn(struct epochs *epochs)
 {
     if (!epochs->awaits_pin)
         return;
-    const struct hash pinned = seating_instance(epochs);
+    const struct hash pinned = epoch_roster_instance(epochs);
     if (!hash_eq(&pinned, &epochs->record_instance))
         return;
     epochs->awaits_pin = false;

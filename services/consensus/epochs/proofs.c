@@ -254,5 +254,5 @@ void epochs_enter(struct epochs *epochs, const struct epoch_proof *proof)
     if (proof->kind == EPOCH_PROOF_RECOVERY &&
         driver_now_ms(epochs->driver) < recovery_expires_at_ms(&proof->recovery))
         pause_end(epochs);
-    seating_enter(epochs, proof);
+    epoch_roster_enter(epochs, proof);
 }

@@ -9,7 +9,7 @@ void on_heartbeat(struct node *node, uint32_t from, const struct wire_heartbeat 
     probe_received(&node->peers, from, message);
     lines_tell_backlog(&node->status, from, message);
     if (from >= node->roster.members->n)
-        seating_guest_heard(&node->epochs, from, message->epoch);
+        epoch_roster_guest_heard(&node->epochs, from, message->epoch);
     else
         input.rtt_ms = (uint32_t)node->peers.watch.peers[from].rtt_ms;
     driver_input(&node->driver, &input);

@@ -113,7 +113,7 @@ static bool is_void(const struct ignored *ignored, const struct card *card, uint
                                                               .replaces = card->instance,
                                                               .expires_at_ms = until_ms}};
 
-    if (card->id[0] == 0) /* a recovery has seated it, and its card is not here yet */
+    if (card->id[0] == 0) /* a recovery has added it, and its card is not here yet */
         return false;
     const struct hash id =
         approval_content(&ignored->roster->genesis->chain, EVENT_ValidatorRemoved, &removal);

@@ -300,17 +300,17 @@ static bool is_let_in(const struct status *status)
 
 /* Who comes back with its old name and a new key finds its old key in genesis, until it has caught
  * up. The others let it in, which they do with nobody who has a wrong key. */
-enum seat status_seat(const struct status *status)
+enum node_role status_role(const struct status *status)
 {
     bool is_removed = epochs_removed_height(status->epochs) != 0;
 
     if (status->roster->self < status->roster->members->n && !is_removed)
-        return SEAT_VALIDATOR;
+        return NODE_ROLE_VALIDATOR;
     if (is_other_key_registered(status) && (is_removed || !is_let_in(status)))
-        return SEAT_OTHER_KEY;
+        return NODE_ROLE_OTHER_KEY;
     if (joining_is_candidate(status->epochs))
-        return SEAT_CANDIDATE;
-    return is_removed ? SEAT_REMOVED : SEAT_NONE;
+        return NODE_ROLE_CANDIDATE;
+    return is_removed ? NODE_ROLE_REMOVED : NODE_ROLE_NONE;
 }
 
 /* A later card with this node's key was signed on another machine, or before a restore. */
@@ -381,7 +381,7 @@ static void describe_node(const struct status *status, char replaced[REPLACED_BY
         .is_loading = status->driver->phase == NODE_LOADING,
         .n = status->roster->members->n,
         .self = status->roster->self,
-        .seat = status_seat(status),
+        .role = status_role(status),
         .removed_height = epochs_removed_height(status->epochs),
         .elsewhere = find_elsewhere(status),
         .moved_to = find_moved_to(status),

@@ -52,7 +52,7 @@ void ports_turn(struct status *status, uint64_t now_ms)
     if (!port_watch_is_due(status->peers->ports, now_ms))
         return;
     /* The others are right to refuse a node that is no validator. */
-    if (status->driver->phase == NODE_RUNNING && status_seat(status) == SEAT_VALIDATOR) {
+    if (status->driver->phase == NODE_RUNNING && status_role(status) == NODE_ROLE_VALIDATOR) {
         const uint64_t heard = peers_heard_set(status->peers);
         for (uint32_t i = 0; i < status->roster->members->n; i++)
             plan_validator(status, i, heard);

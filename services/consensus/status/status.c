@@ -186,9 +186,10 @@ static void add_verbose(const struct status *status, const struct verdict *verdi
     add_holdings(status, body);
 }
 
-static const char *const seats[] = {
-    [SEAT_VALIDATOR] = "validator", [SEAT_CANDIDATE] = "candidate", [SEAT_OTHER_KEY] = "replaced",
-    [SEAT_REMOVED] = "removed",     [SEAT_NONE] = "none",
+static const char *const roles[] = {
+    [NODE_ROLE_VALIDATOR] = "validator", [NODE_ROLE_CANDIDATE] = "candidate",
+    [NODE_ROLE_OTHER_KEY] = "replaced",  [NODE_ROLE_REMOVED] = "removed",
+    [NODE_ROLE_NONE] = "none",
 };
 
 /* The members stay, because programs expect them. */
@@ -219,7 +220,7 @@ enum apm_err query_status(const struct status *status, struct query_args *args,
     json_object_set_new(body, "node_id",
                         json_string(roster_name_of(status->roster, status->roster->self)));
     json_object_set_new(body, "chain_id", hash_json(&status->roster->genesis->chain));
-    json_object_set_new(body, "seat", json_string(seats[status_seat(status)]));
+    json_object_set_new(body, "seat", json_string(roles[status_role(status)]));
     verdict_add_to_json(&verdict, body);
     json_object_set_new(body, "epoch", json_integer((json_int_t)status->driver->view.term.epoch));
     json_object_set_new(body, "term", json_integer((json_int_t)status->driver->view.term.term));
@@ -244,7 +245,7 @@ enum apm_err query_status(const struct status *status, struct query_args *args,
     json_object_set_new(body, "quorum_threshold", json_integer(quorum_size(n)));
     json_object_set_new(body, "quorum_met", json_boolean(verdict.n_working >= quorum_size(n)));
     json_object_set_new(body, "can_stop",
-                        json_boolean(status_seat(status) != SEAT_VALIDATOR ||
+                        json_boolean(status_role(status) != NODE_ROLE_VALIDATOR ||
                                      (verdict.spare & bit_u64(status->roster->self)) != 0));
     json_object_set_new(body, "notices", notices_json(status));
     json_object_set_new(body, "ready_services", ready_services_json(&status->siblings));

@@ -156,7 +156,7 @@ enum duty status_duty(const struct status *status);
 bool status_lags(const struct status *status, uint32_t validator, uint64_t age_ms);
 /* This node is too late to count as working. */
 bool status_is_behind(const struct status *status);
-enum seat status_seat(const struct status *status);
+enum node_role status_role(const struct status *status);
 void status_judge(const struct status *status, struct verdict *ret_verdict);
 /* Cheaper, for callers that need only `working`, `n_working` and `quorum` of the verdict. */
 void status_judge_work(const struct status *status, struct verdict *ret_verdict);

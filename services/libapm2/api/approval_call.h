@@ -12,7 +12,7 @@
 #include "services/libapm2/api/approval_step.h"
 #include "services/libapm2/api/call.h"
 
-struct approval {
+struct approval_call {
     struct apm2_approval_task task; /* its texts are in `texts` */
     char *texts[8];
     size_t n_texts;
@@ -44,13 +44,13 @@ struct approval {
     uint64_t number_by_ms; /* 0: the call's request is not for the number of the write's record */
 };
 
-static inline struct approval *approval_of(const struct apm2_call *call)
+static inline struct approval_call *approval_of(const struct apm2_call *call)
 {
     return call->state;
 }
 
 /* GET goes from the newest to the oldest, so that a present request hides a removed one. */
-static inline struct policy_version *approval_version_in_turn(const struct approval *approval)
+static inline struct policy_version *approval_version_in_turn(const struct approval_call *approval)
 {
     const bool goes_back = approval->task.verb == APM2_APPROVAL_GET;
 
@@ -78,12 +78,12 @@ bool approval_has_extras(struct apm2_call *call, const struct policy_version *ve
 /* The requests of the view's type that the task means, with all that their views need. */
 bool approval_has_requests(struct apm2_call *call, const struct approval_view *of_type,
                            uint64_t now_ms);
-void approval_drop_requests(struct approval *approval);
+void approval_drop_requests(struct approval_call *approval);
 
 /* Those that were removed come first, in the order of their removal. */
-size_t approval_count_requests(const struct approval *approval,
+size_t approval_count_requests(const struct approval_call *approval,
                                const struct policy_version *version);
-struct approval_view approval_view_at(const struct approval *approval, struct approval_view view,
-                                      size_t i);
+struct approval_view approval_view_at(const struct approval_call *approval,
+                                      struct approval_view view, size_t i);
 
 #endif

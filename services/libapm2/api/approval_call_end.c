@@ -13,7 +13,7 @@ constexpr unsigned NUMBER_MS = 2000;
 /* A revision is a token plus one. Tokens equal their records' numbers until they jump. A leap makes
  * them very large, and other jumps begin an epoch. The library may not have heard of that epoch
  * yet, so it asks first. */
-static bool can_derive_number(const struct apm2_call *call, const struct approval *approval)
+static bool can_derive_number(const struct apm2_call *call, const struct approval_call *approval)
 {
     return approval->revision != 0 && approval->revision <= PARAMETER_REVISIONS_SAFE &&
            call->task.engine->cluster->epoch == 1;
@@ -21,7 +21,7 @@ static bool can_derive_number(const struct apm2_call *call, const struct approva
 
 static void end_with_result(struct apm2_call *call)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
 
     request_free(&call->request); /* so that the call keeps the write's receipt */
     if (json_object_get(approval->result, "seq") == nullptr && can_derive_number(call, approval))
@@ -34,7 +34,7 @@ static void end_with_result(struct apm2_call *call)
 
 void approval_succeed(struct apm2_call *call)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
 
     if (approval->revision == 0) {
         end_with_result(call);
@@ -50,7 +50,7 @@ void approval_succeed(struct apm2_call *call)
 /* Without an answer in time, the result may have no "seq". */
 void approval_await_number(struct apm2_call *call, uint64_t now_ms)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const bool is_done = request_is_done(call->request);
 
     if (!is_done && now_ms < approval->number_by_ms) {

@@ -29,7 +29,7 @@ void approval_ask_for(struct apm2_call *call, struct policy_version *version)
 
 static void take_definitions(struct apm2_call *call)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const char *answer = call->request->answer;
     struct apm2_error_detail why;
     bool is_read = answer != nullptr &&
@@ -50,7 +50,7 @@ static void take_definitions(struct apm2_call *call)
 /* Names and the text of a proposal are left out if they cannot be read. */
 static void take_extra(struct apm2_call *call)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     json_t *answer =
         call->request->answer != nullptr ? answer_read(call->request->answer) : nullptr;
 
@@ -71,7 +71,7 @@ static void take_extra(struct apm2_call *call)
 
 bool approval_has_extras(struct apm2_call *call, const struct policy_version *version)
 {
-    const struct approval *approval = approval_of(call);
+    const struct approval_call *approval = approval_of(call);
     json_t *seq = json_object_get(json_object_get(version->standing, "proposal"), "seq");
 
     if (version->standing != nullptr && approval->names == nullptr)
@@ -91,7 +91,7 @@ bool approval_has_extras(struct apm2_call *call, const struct policy_version *ve
 static bool has_objects(struct apm2_call *call, const struct policy_version *newest,
                         uint64_t now_ms)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const struct apm2_selection selection = {
         .size = sizeof(selection),
         .name = approval->task.id,
@@ -126,19 +126,20 @@ static bool has_objects(struct apm2_call *call, const struct policy_version *new
 }
 
 /* The objects below the prefix of a type that has left are not its own. */
-static size_t count_present(const struct approval *approval, const struct policy_version *version)
+static size_t count_present(const struct approval_call *approval,
+                            const struct policy_version *version)
 {
     return version->is_newest ? approval->objects->n : 0;
 }
 
-size_t approval_count_requests(const struct approval *approval,
+size_t approval_count_requests(const struct approval_call *approval,
                                const struct policy_version *version)
 {
     return approval->history.n + count_present(approval, version);
 }
 
-struct approval_view approval_view_at(const struct approval *approval, struct approval_view view,
-                                      size_t i)
+struct approval_view approval_view_at(const struct approval_call *approval,
+                                      struct approval_view view, size_t i)
 {
     const struct approval_history *history = &approval->history;
 
@@ -155,7 +156,7 @@ struct approval_view approval_view_at(const struct approval *approval, struct ap
     return view;
 }
 
-void approval_drop_requests(struct approval *approval)
+void approval_drop_requests(struct approval_call *approval)
 {
     apm2_objects_free(&approval->objects);
     approval_history_release(&approval->history);
@@ -169,7 +170,7 @@ void approval_drop_requests(struct approval *approval)
 static bool has_history(struct apm2_call *call, const struct policy_version *version,
                         uint64_t now_ms)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const struct apm2_approval_task *task = &approval->task;
     const struct history_search search = {&call->task,
                                           &approval->versions,
@@ -199,7 +200,7 @@ static bool has_history(struct apm2_call *call, const struct policy_version *ver
  * the list lacks was dropped. */
 static bool has_voters(struct apm2_call *call, const struct approval_view *of_type)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
 
     for (size_t i = 0; i < approval_count_requests(approval, of_type->newest); i++) {
         const uint64_t number = approval_view_at(approval, *of_type, i).object->votes_version;
@@ -218,7 +219,7 @@ static bool has_voters(struct apm2_call *call, const struct approval_view *of_ty
     return true;
 }
 
-static bool is_shown(const struct approval *approval, const struct approval_view *view)
+static bool is_shown(const struct approval_call *approval, const struct approval_view *view)
 {
     return approval->task.id != nullptr || approval->task.includes_ended ||
            !approval_view_has_ended(view);
@@ -228,7 +229,7 @@ static bool is_shown(const struct approval *approval, const struct approval_view
  * follow rotations. */
 static bool has_login_names(struct apm2_call *call, const struct approval_view *of_type)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const size_t n = approval_count_requests(approval, of_type->newest);
 
     if (!policy_version_follows_rotations(of_type->newest))
@@ -253,7 +254,7 @@ static bool has_login_names(struct apm2_call *call, const struct approval_view *
 /* Validators of older versions answer without them. */
 static bool has_parties(struct apm2_call *call, const struct approval_view *of_type)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const size_t n = count_present(approval, of_type->newest);
 
     if (!policy_version_follows_rotations(of_type->newest))
@@ -278,7 +279,7 @@ static bool has_parties(struct apm2_call *call, const struct approval_view *of_t
 
 static void take_parties(struct apm2_call *call)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     json_t *answer =
         call->request->answer != nullptr ? answer_read(call->request->answer) : nullptr;
 
@@ -290,7 +291,7 @@ static void take_parties(struct apm2_call *call)
     request_free(&call->request);
 }
 
-static struct hash_text creator_in_turn(const struct approval *approval)
+static struct hash_text creator_in_turn(const struct approval_call *approval)
 {
     struct hash_text hex;
 
@@ -300,7 +301,7 @@ static struct hash_text creator_in_turn(const struct approval *approval)
 
 /* Only the validators know whether a requester's key is a former one of the reader, or of a key
  * that has a name. */
-static bool needs_creator(const struct approval *approval, const struct approval_view *view)
+static bool needs_creator(const struct approval_call *approval, const struct approval_view *view)
 {
     if (!policy_version_follows_rotations(view->newest))
         return false;
@@ -316,7 +317,7 @@ static bool needs_creator(const struct approval *approval, const struct approval
 
 static bool has_creators(struct apm2_call *call, const struct approval_view *of_type)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
 
     for (; approval->n_looked_up < count_present(approval, of_type->newest);
          approval->n_looked_up++) {
@@ -335,7 +336,7 @@ static bool has_creators(struct apm2_call *call, const struct approval_view *of_
 /* Without an answer, the request counts as another key's. */
 static void take_creator(struct apm2_call *call)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     json_t *answer =
         call->request->answer != nullptr ? answer_read(call->request->answer) : nullptr;
 

@@ -16,8 +16,8 @@ static void copy_receipt(struct apm2_call *call, struct apm2_receipt *ret_receip
 {
     *ret_receipt = *last_receipt(call);
     if (!call->is_done && ret_receipt->is_signed && ret_receipt->fate == APM2_FATE_OPEN)
-        seats_describe(engine_seats(call->task.engine), ret_receipt->note,
-                       sizeof(ret_receipt->note));
+        peer_table_describe(engine_peers(call->task.engine), ret_receipt->note,
+                            sizeof(ret_receipt->note));
 }
 
 /* Keeps what the caller may still ask for, and ends all work. */
@@ -81,7 +81,7 @@ static void end_late(struct apm2_call *call)
     else if (call->request != nullptr)
         request_explain(call->request, &why);
     else
-        seats_fail(engine_seats(call->task.engine), APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, &why);
+        peer_table_fail(engine_peers(call->task.engine), APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, &why);
     call_end(call, &why);
 }
 

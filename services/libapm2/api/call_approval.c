@@ -20,7 +20,7 @@ constexpr unsigned TIMEOUT_MS = 30000;
 static_assert(sizeof(void *) != 8 || sizeof(struct apm2_approval_task) == 96,
               "as in release 0.3.0");
 
-static const char *keep(struct approval *approval, const char *text)
+static const char *keep(struct approval_call *approval, const char *text)
 {
     MUST(approval->n_texts < N_ELEMENTS(approval->texts));
     return text != nullptr ? (approval->texts[approval->n_texts++] = mem_strdup(text)) : nullptr;
@@ -33,7 +33,7 @@ static bool is_list(const struct apm2_approval_task *task)
 
 static void stop(struct apm2_call *call)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
 
     for (size_t i = 0; i < approval->n_texts; i++)
         free(approval->texts[i]);
@@ -51,7 +51,7 @@ static void stop(struct apm2_call *call)
 /* Consumes the step. If that is nullptr, `why` says why. */
 static void send_step(struct apm2_call *call, json_t *step, struct apm2_error_detail *why)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const struct apm2_approval_task *task = &approval->task;
     struct apm2_cluster *cluster = call->task.engine->cluster;
     const bool is_named = task->verb != APM2_APPROVAL_REQUEST && task->request_id != nullptr;
@@ -76,7 +76,7 @@ static void send_step(struct apm2_call *call, json_t *step, struct apm2_error_de
 /* A request that exists already is the same one, as its name shows. */
 static void take_outcome(struct apm2_call *call)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     struct request *request = call->request;
     const enum apm2_approval_verb verb = approval->task.verb;
     struct apm2_error_detail why;
@@ -128,7 +128,7 @@ static json_t *foresee(const struct approval_view *view, enum apm2_approval_verb
 
 /* ---- acting on what was read ---- */
 
-static void add_to_list(struct approval *approval, const struct approval_view *of_type)
+static void add_to_list(struct approval_call *approval, const struct approval_view *of_type)
 {
     for (size_t i = 0; i < approval_count_requests(approval, of_type->newest); i++) {
         const struct approval_view view = approval_view_at(approval, *of_type, i);
@@ -143,7 +143,7 @@ static void add_to_list(struct approval *approval, const struct approval_view *o
 /* An id can be used again after its removal, and then means the last request that had it. */
 static void act_on_one(struct apm2_call *call, const struct approval_view *of_type)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const struct apm2_approval_task *task = &approval->task;
     struct apm2_error_detail why;
     const size_t last = approval_count_requests(approval, of_type->newest) - 1;
@@ -191,7 +191,7 @@ static bool is_meant(const struct apm2_approval_task *task, const struct policy_
 /* True: this version is dealt with, and the next may follow. */
 static bool visit(struct apm2_call *call, struct policy_version *version, uint64_t now_ms)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
     const struct apm2_approval_task *task = &approval->task;
     struct approval_policy policy;
     const struct approval_view view = {.newest = version,
@@ -234,7 +234,7 @@ static bool visit(struct apm2_call *call, struct policy_version *version, uint64
 
 static void go_on(struct apm2_call *call, uint64_t now_ms)
 {
-    struct approval *approval = approval_of(call);
+    struct approval_call *approval = approval_of(call);
 
     if (!approval->has_versions) {
         approval_ask_for(call, nullptr);
@@ -270,7 +270,7 @@ static void advance(struct apm2_call *call, uint64_t now_ms)
 }
 
 static const struct call_kind kind = {
-    .state_size = sizeof(struct approval), .step = advance, .stop = stop};
+    .state_size = sizeof(struct approval_call), .step = advance, .stop = stop};
 
 /* ---- starting ---- */
 
@@ -294,7 +294,7 @@ static bool check(const struct apm2_approval_task *task, const char *space,
            apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a request id is not empty");
 }
 
-static void approval_init(struct approval *approval, const struct apm2_approval_task *task,
+static void approval_init(struct approval_call *approval, const struct apm2_approval_task *task,
                           const char *space)
 {
     struct apm2_approval_task *own = &approval->task;

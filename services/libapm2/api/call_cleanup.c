@@ -22,7 +22,7 @@ struct cleanup_call {
     uint64_t older_than_ms, timeout_ms;
     bool is_dry_run;
 
-    struct canvass listing;
+    struct gather listing;
     struct cleanup_plan plan;
     uint64_t spared_ms;
     bool is_removing;
@@ -33,7 +33,7 @@ static void stop(struct apm2_call *call)
 {
     struct cleanup_call *self = call->state;
 
-    canvass_release(&self->listing);
+    gather_release(&self->listing);
     delivery_release(&self->removal);
     json_decref(self->plan.values);
 }
@@ -58,7 +58,7 @@ static void ask_for_page(struct apm2_call *call)
 
     json_object_set_new(self->listing.args, "after", cursor_json(&self->plan.cursor));
     json_object_set_new(self->listing.args, "limit", json_integer(self->plan.is_in_set ? 1 : 0));
-    canvass_begin(&self->listing, &call->task);
+    gather_begin(&self->listing, &call->task);
     renew_deadline(call, OBSERVE_TIMEOUT_MS);
 }
 
@@ -134,20 +134,20 @@ static void begin_removal(struct apm2_call *call)
 static void await_pages(struct apm2_call *call, uint64_t now_ms)
 {
     struct cleanup_call *self = call->state;
-    struct canvass *listing = &self->listing;
+    struct gather *listing = &self->listing;
     struct apm2_error_detail why;
 
-    canvass_collect(listing, now_ms);
+    gather_collect(listing, now_ms);
     const uint32_t n_needed = listing->fanout.n_needed;
-    if (!canvass_gather(listing, listing->fanout.n_seats - n_needed + 1, now_ms))
+    if (!gather_gather(listing, listing->fanout.n_peers - n_needed + 1, now_ms))
         return;
     json_t *pages = json_array();
     for (uint64_t left = listing->answered; left != 0; left &= left - 1)
-        json_array_append(pages, listing->seats[seats_first(left)].answer);
+        json_array_append(pages, listing->peers[peer_set_first(left)].answer);
     const bool is_taken = cleanup_plan_take(&self->plan, pages, n_needed);
     json_decref(pages);
     if (!is_taken) {
-        if (canvass_explain(listing, &why) >= n_needed)
+        if (gather_explain(listing, &why) >= n_needed)
             call_end(call, &why);
     } else if (self->plan.is_in_set) {
         ask_for_page(call);
@@ -191,10 +191,10 @@ static void explain_cleanup(struct apm2_call *call, struct apm2_error_detail *re
     if (self->is_removing)
         delivery_explain(&self->removal, ret_detail);
     else if (self->listing.answered != 0 && self->listing.busy == 0)
-        seats_fail(engine_seats(call->task.engine), APM_ERR_UNREACHABLE,
-                   "a clean-up needs f + 1 nodes, and fewer have answered", ret_detail);
+        peer_table_fail(engine_peers(call->task.engine), APM_ERR_UNREACHABLE,
+                        "a clean-up needs f + 1 nodes, and fewer have answered", ret_detail);
     else
-        (void)canvass_explain(&self->listing, ret_detail);
+        (void)gather_explain(&self->listing, ret_detail);
 }
 
 /* An empty text, as from a variable that is not set, must never widen the selection. */

@@ -19,18 +19,19 @@ struct account_call {
 static bool settle_first(struct apm2_call *call, struct account_poll *poll, uint64_t now_ms)
 {
     struct engine *engine = call->task.engine;
-    const struct seats *seats = engine_seats(engine);
-    uint64_t until_ms = poll->answered_ms + FIRST_MS + seats->allowance_ms / 2;
+    const struct peer_table *peers = engine_peers(engine);
+    uint64_t until_ms = poll->answered_ms + FIRST_MS + peers->allowance_ms / 2;
 
-    if (seats_have(poll->answered, seats->first))
+    if (peer_set_has(poll->answered, peers->first))
         return true;
-    if (now_ms < until_ms && !seats_have(poll->fanout.failing, seats->first) &&
+    if (now_ms < until_ms && !peer_set_has(poll->fanout.failing, peers->first) &&
         !call_is_late(call, now_ms)) {
         fanout_send(&poll->fanout, now_ms);
         task_at(&call->task, until_ms);
         return false;
     }
-    const char *node = seats->seated[seats_first(seats_fill(seats, 0, poll->answered, 1))]->node;
+    const char *node =
+        peers->by_peer[peer_set_first(peer_table_fill(peers, 0, poll->answered, 1))]->node;
     engine->preferred = member_index(&engine->cluster->members, node) + 1;
     return true;
 }
@@ -92,7 +93,7 @@ struct query_call {
 
 static void reset(struct fanout *fanout, uint64_t now_ms)
 {
-    fanout_call(fanout, seat_bit(engine_seats(fanout->owner->engine)->first), now_ms);
+    fanout_call(fanout, peer_bit(engine_peers(fanout->owner->engine)->first), now_ms);
 }
 
 static struct fanout_query query(struct fanout *fanout, uint32_t)
@@ -104,10 +105,10 @@ static struct fanout_query query(struct fanout *fanout, uint32_t)
                                  0, nullptr};
 }
 
-static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
+static enum fanout_verdict hear(struct fanout *fanout, uint32_t peer, struct request **reply,
                                 uint64_t now_ms)
 {
-    (void)seat, (void)now_ms;
+    (void)peer, (void)now_ms;
     OWNER_OF(fanout, struct query_call, fanout)->call->request = *reply;
     *reply = nullptr;
     return FANOUT_HEARD;
@@ -129,9 +130,9 @@ static void step_query(struct apm2_call *call, uint64_t now_ms)
 
 static void explain_query(struct apm2_call *call, struct apm2_error_detail *ret_detail)
 {
-    const char *trouble = link_trouble(engine_seats(call->task.engine)->seated[0]);
+    const char *trouble = link_trouble(engine_peers(call->task.engine)->by_peer[0]);
 
-    seats_explain_unsent(engine_seats(call->task.engine), ret_detail);
+    peer_table_explain_unsent(engine_peers(call->task.engine), ret_detail);
     if (apm_err_named(ret_detail->error) == APM_ERR_UNREACHABLE)
         (void)apm2_fail(ret_detail, APM_ERR_UNREACHABLE,
                         trouble != nullptr ? trouble : "no reply in time");
@@ -173,7 +174,7 @@ bool apm2_session_is_connected(struct apm2_session *session, const char *node)
     engine_lock(session->engine);
     uint32_t index = member_index(members, node);
     const struct link *link =
-        index < members->n ? seats_link_of(engine_seats(session->engine), index) : nullptr;
+        index < members->n ? peer_table_link_of(engine_peers(session->engine), index) : nullptr;
     bool is_up = link != nullptr && link_is_up(link);
     engine_unlock(session->engine);
     return is_up;

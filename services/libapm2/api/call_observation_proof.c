@@ -11,7 +11,7 @@
 #include "common/platform/proof/observation_proof.h"
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/confirm/proof_fetch.h"
-#include "services/libapm2/observe/canvass.h"
+#include "services/libapm2/observe/gather.h"
 #include "services/libapm2/observe/report_build.h"
 
 /* A node may wait so long for an anchor before its first page. */
@@ -24,14 +24,14 @@ constexpr unsigned ENTRY_BYTES_LEAST = 700;
     "value with --stale (`stale` in Python and HTTP, APM2_OBSERVE_STALE in C)"
 
 struct proof_call {
-    struct canvass canvass;
+    struct gather gather;
     struct entry_key prefix; /* of the wanted keys; for a member its whole key */
     bool is_of_member, takes_stale;
-    /* The seats that have, and that have not, said that newer writes wait for an anchor. */
+    /* The peers that have, and that have not, said that newer writes wait for an anchor. */
     uint64_t outdated, current;
-    uint64_t uncounted; /* the seats whose anchor lacks the number of entries */
-    uint32_t source;    /* the seat that has sent `page` */
-    uint64_t sources;   /* all seats that have sent pages since the last fault */
+    uint64_t uncounted; /* the peers whose anchor lacks the number of entries */
+    uint32_t source;    /* the peer that has sent `page` */
+    uint64_t sources;   /* all peers that have sent pages since the last fault */
     json_t *page;
     uint32_t n_restarts;
 
@@ -50,7 +50,7 @@ static void forget_pages(struct proof_call *self)
     self->record = nullptr;
     self->entries = self->size = nullptr;
     self->n_bytes = 0;
-    json_object_del(self->canvass.args, "after");
+    json_object_del(self->gather.args, "after");
 }
 
 static void stop(struct apm2_call *call)
@@ -58,7 +58,7 @@ static void stop(struct apm2_call *call)
     struct proof_call *self = call->state;
 
     forget_pages(self);
-    canvass_release(&self->canvass);
+    gather_release(&self->gather);
     json_decref(self->page);
     proof_fetch_free(&self->fetch);
 }
@@ -67,7 +67,7 @@ static void ask_again(struct apm2_call *call)
 {
     struct proof_call *self = call->state;
 
-    canvass_begin(&self->canvass, &call->task);
+    gather_begin(&self->gather, &call->task);
     task_soon(&call->task);
 }
 
@@ -78,10 +78,10 @@ static void shun(struct apm2_call *call, enum apm_err err, const char *text)
     struct proof_call *self = call->state;
 
     forget_pages(self);
-    json_object_del(self->canvass.args, "anchor");
-    self->canvass.shunned |= seats_count(self->sources) == 1 ? self->sources : 0;
+    json_object_del(self->gather.args, "anchor");
+    self->gather.shunned |= peer_set_count(self->sources) == 1 ? self->sources : 0;
     self->sources = 0;
-    if (seats_count(self->canvass.shunned) >= self->canvass.fanout.n_seats)
+    if (peer_set_count(self->gather.shunned) >= self->gather.fanout.n_peers)
         call_fail(call, err, text);
     else
         ask_again(call);
@@ -95,7 +95,7 @@ static void shun_as_false(struct apm2_call *call)
 static void fail_as_too_large(struct apm2_call *call)
 {
     const struct proof_call *self = call->state;
-    const char *kind = json_text(self->canvass.args, "kind");
+    const char *kind = json_text(self->gather.args, "kind");
     const char *advice =
         kind[0] == 0 ? "name one kind, and of a large set one member"
         : fold_rule_of(log_text(kind)) == FOLD_SET
@@ -117,9 +117,9 @@ static void ask_for_only_kind(struct apm2_call *call)
 
     (void)entry_key_names(entry_key_span(&self->check.last), &names);
     entry_key_object(&self->prefix, RANGE_VALUE, &names);
-    json_object_set_new(self->canvass.args, "kind",
+    json_object_set_new(self->gather.args, "kind",
                         json_stringn((const char *)names.kind.data, names.kind.size));
-    json_object_set_new(self->canvass.args, "anchor", json_integer((json_int_t)self->check.anchor));
+    json_object_set_new(self->gather.args, "anchor", json_integer((json_int_t)self->check.anchor));
     forget_pages(self);
     ask_again(call);
 }
@@ -175,9 +175,9 @@ static void add_page(struct apm2_call *call)
         finish(call);
     } else {
         /* From now on no request calls for an anchor, which would make the pages useless. */
-        json_object_set_new(self->canvass.args, "anchor",
+        json_object_set_new(self->gather.args, "anchor",
                             json_integer((json_int_t)self->check.anchor));
-        json_object_set(self->canvass.args, "after", json_object_get(self->page, "next"));
+        json_object_set(self->gather.args, "after", json_object_get(self->page, "next"));
         ask_again(call);
     }
 }
@@ -202,8 +202,8 @@ static void handle_missing_size(struct apm2_call *call)
         "`apm2 consensus status` and docs/upgrade.md";
     struct proof_call *self = call->state;
 
-    self->uncounted |= seat_bit(self->source);
-    if (seats_count(self->uncounted) >= self->canvass.fanout.n_needed)
+    self->uncounted |= peer_bit(self->source);
+    if (peer_set_count(self->uncounted) >= self->gather.fanout.n_needed)
         call_fail(call, APM_ERR_REJECTED, text);
     else
         shun(call, APM_ERR_REJECTED, text);
@@ -215,13 +215,13 @@ static void add_first_page(struct apm2_call *call)
     json_t *report = proof_verify(log_text(self->record), call->task.engine->cluster->genesis,
                                   &(struct proof_demands){nullptr, 0});
     const bool is_anchor = observation_check_begin(report, &self->check);
-    const enum fold_rule rule = fold_rule_of(log_text(json_text(self->canvass.args, "kind")));
+    const enum fold_rule rule = fold_rule_of(log_text(json_text(self->gather.args, "kind")));
 
     json_decref(report);
     self->check.prefix = self->prefix;
     self->entries = json_array();
     self->size = json_incref(json_object_get(self->page, "size"));
-    if (!is_anchor || self->check.anchor < json_u64(self->canvass.args, "anchor") ||
+    if (!is_anchor || self->check.anchor < json_u64(self->gather.args, "anchor") ||
         (self->size != nullptr && observation_check_size(&self->check, self->size) != PROOF_VALID))
         shun_as_false(call);
     else if ((rule == FOLD_SET || rule == FOLD_COUNTER) && !self->is_of_member &&
@@ -259,17 +259,17 @@ static void await_record(struct apm2_call *call, uint64_t now_ms)
 static bool weigh_age(struct apm2_call *call)
 {
     struct proof_call *self = call->state;
-    struct canvass *canvass = &self->canvass;
+    struct gather *gather = &self->gather;
     const bool is_outdated = json_flag(self->page, "outdated");
 
-    *(is_outdated ? &self->outdated : &self->current) |= seat_bit(self->source);
+    *(is_outdated ? &self->outdated : &self->current) |= peer_bit(self->source);
     if (self->takes_stale || self->outdated == 0 ||
-        (!is_outdated && seats_count(self->current) >= canvass->fanout.n_needed))
+        (!is_outdated && peer_set_count(self->current) >= gather->fanout.n_needed))
         return true;
-    if (seats_count(self->outdated) >= canvass->fanout.n_needed) {
+    if (peer_set_count(self->outdated) >= gather->fanout.n_needed) {
         call_fail(call, APM_ERR_NOT_CURRENT, OUTDATED_TEXT);
     } else {
-        self->sources = seat_bit(self->source);
+        self->sources = peer_bit(self->source);
         shun(call, APM_ERR_NOT_CURRENT, OUTDATED_TEXT);
     }
     return false;
@@ -295,7 +295,7 @@ static void take_page(struct apm2_call *call, uint64_t now_ms)
         add_page(call);
     } else {
         /* The next first page has to show that there really is a newer anchor. */
-        json_object_set_new(self->canvass.args, "anchor",
+        json_object_set_new(self->gather.args, "anchor",
                             json_integer((json_int_t)self->check.anchor + 1));
         self->n_restarts++;
         forget_pages(self);
@@ -306,26 +306,26 @@ static void take_page(struct apm2_call *call, uint64_t now_ms)
 static void step(struct apm2_call *call, uint64_t now_ms)
 {
     struct proof_call *self = call->state;
-    struct canvass *canvass = &self->canvass;
+    struct gather *gather = &self->gather;
     struct apm2_error_detail why;
 
     if (self->fetch != nullptr) {
         await_record(call, now_ms);
         return;
     }
-    canvass->hold_ms = self->record == nullptr ? FIRST_PAGE_HOLD_MS : 0;
-    canvass_collect(canvass, now_ms);
-    if (!canvass_gather(canvass, 1, now_ms))
+    gather->hold_ms = self->record == nullptr ? FIRST_PAGE_HOLD_MS : 0;
+    gather_collect(gather, now_ms);
+    if (!gather_gather(gather, 1, now_ms))
         return;
-    if (canvass->answered != 0) {
-        self->source = seats_first(canvass->answered);
-        (void)snprintf(canvass->preferred, sizeof(canvass->preferred), "%s",
-                       canvass_node(canvass, self->source));
-        self->sources |= seat_bit(self->source);
+    if (gather->answered != 0) {
+        self->source = peer_set_first(gather->answered);
+        (void)snprintf(gather->preferred, sizeof(gather->preferred), "%s",
+                       gather_node(gather, self->source));
+        self->sources |= peer_bit(self->source);
         json_decref(self->page);
-        self->page = json_incref(canvass->seats[self->source].answer);
+        self->page = json_incref(gather->peers[self->source].answer);
         take_page(call, now_ms);
-    } else if (canvass_explain(canvass, &why) > 0) {
+    } else if (gather_explain(gather, &why) > 0) {
         call_end(call, &why);
     }
 }
@@ -347,7 +347,7 @@ static void explain_proof(struct apm2_call *call, struct apm2_error_detail *ret_
     } else if (self->outdated != 0 && !self->takes_stale) {
         (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT, OUTDATED_TEXT);
     } else {
-        (void)canvass_explain(&self->canvass, ret_detail);
+        (void)gather_explain(&self->gather, ret_detail);
     }
 }
 
@@ -397,13 +397,13 @@ struct apm2_call *call_observation_proof(struct apm2_session *session,
     self->prefix = prefix;
     self->takes_stale = (query->flags & APM2_OBSERVE_STALE) != 0;
     self->is_of_member = query->member != nullptr;
-    self->canvass.args = json_pack("{s:s, s:s, s:s, s:s*, s:b}", "op", "proof", "namespace", space,
-                                   "id", query->id, "kind", query->kind, "paged", 1);
+    self->gather.args = json_pack("{s:s, s:s, s:s, s:s*, s:b}", "op", "proof", "namespace", space,
+                                  "id", query->id, "kind", query->kind, "paged", 1);
     if (self->is_of_member)
         json_object_set_new(
-            self->canvass.args, "slot",
+            self->gather.args, "slot",
             json_of_hex(prefix.bytes + prefix.size - sizeof(struct hash), sizeof(struct hash)));
-    canvass_begin(&self->canvass, &call->task);
+    gather_begin(&self->gather, &call->task);
     engine_unlock(session->engine);
     return call;
 }

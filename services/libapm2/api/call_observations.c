@@ -9,7 +9,7 @@
 #include "common/platform/proof/proof.h"
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/apm2_observe.h"
-#include "services/libapm2/observe/canvass.h"
+#include "services/libapm2/observe/gather.h"
 #include "services/libapm2/observe/page_vote.h"
 #include "common/platform/proof/entry_json.h"
 
@@ -21,16 +21,16 @@ constexpr unsigned PIECE_HOLD_MS = 4000;
 constexpr unsigned PAGES_OF_ONE_MAX = 512;
 
 struct observe_call {
-    struct canvass canvass;
+    struct gather gather;
     enum apm2_observe_what what;
     uint32_t copies;
     uint64_t resume_ms;
-    uint64_t first; /* the seats that answered first */
+    uint64_t first; /* the peers that answered first */
     bool has_differed;
     struct page_vote vote;
     uint32_t n_restarts;
     json_t *result;                    /* so far */
-    uint32_t n_pages, n_nodes, source; /* the seat of the last answer */
+    uint32_t n_pages, n_nodes, source; /* the peer of the last answer */
     struct buf file;                   /* with a maximum: its pieces are being read */
 };
 
@@ -38,7 +38,7 @@ static void stop(struct apm2_call *call)
 {
     struct observe_call *self = call->state;
 
-    canvass_release(&self->canvass);
+    gather_release(&self->gather);
     page_vote_release(&self->vote);
     json_decref(self->result);
     buf_release(&self->file);
@@ -67,7 +67,7 @@ static void ask_again(struct apm2_call *call, uint64_t now_ms)
     struct observe_call *self = call->state;
 
     page_vote_release(&self->vote);
-    canvass_begin(&self->canvass, &call->task);
+    gather_begin(&self->gather, &call->task);
     begin_round(call, now_ms);
 }
 
@@ -76,8 +76,8 @@ static void shun(struct apm2_call *call, uint64_t now_ms)
 {
     struct observe_call *self = call->state;
 
-    self->canvass.shunned |= seat_bit(self->source);
-    if (seats_count(self->canvass.shunned) >= self->canvass.fanout.n_seats)
+    self->gather.shunned |= peer_bit(self->source);
+    if (peer_set_count(self->gather.shunned) >= self->gather.fanout.n_peers)
         call_fail(call, APM_ERR_CORRUPT, "no node has sent what matches the recorded hash");
     else
         ask_again(call, now_ms);
@@ -105,7 +105,7 @@ static void take_piece(struct apm2_call *call, const json_t *answer, uint64_t no
     }
     if (!is_good)
         buf_clear(&self->file);
-    json_object_set_new(self->canvass.args, "offset", json_integer((json_int_t)self->file.size));
+    json_object_set_new(self->gather.args, "offset", json_integer((json_int_t)self->file.size));
     (is_good ? ask_again : shun)(call, now_ms);
 }
 
@@ -150,10 +150,10 @@ static void choose_file(struct apm2_call *call, uint64_t now_ms)
     json_decref(self->result);
     self->result = newest;
     self->file.max = json_u64(newest, "size");
-    json_object_del(self->canvass.args, "after");
-    json_object_update_new(self->canvass.args, json_pack("{s:s, s:s}", "op", "file", "sha256",
-                                                         json_text(newest, "sha256")));
-    self->canvass.hold_ms = PIECE_HOLD_MS;
+    json_object_del(self->gather.args, "after");
+    json_object_update_new(self->gather.args, json_pack("{s:s, s:s}", "op", "file", "sha256",
+                                                        json_text(newest, "sha256")));
+    self->gather.hold_ms = PIECE_HOLD_MS;
     if (self->file.max > 0) {
         ask_again(call, now_ms);
         return;
@@ -166,7 +166,7 @@ static void choose_file(struct apm2_call *call, uint64_t now_ms)
 static bool awaits_file_holder(const struct observe_call *self)
 {
     return self->file.max > 0 &&
-           !seats_have(self->canvass.refused | self->canvass.shunned, self->source);
+           !peer_set_has(self->gather.refused | self->gather.shunned, self->source);
 }
 
 /* The file has been replaced since its value was read, so the call reads the new value. */
@@ -180,9 +180,9 @@ static void restart_file(struct apm2_call *call, uint64_t now_ms)
     self->result = nullptr;
     self->n_pages = self->n_nodes = 0;
     self->n_restarts++;
-    self->canvass.hold_ms = 0;
-    json_object_del(self->canvass.args, "offset");
-    json_object_set_new(self->canvass.args, "op", json_string("list"));
+    self->gather.hold_ms = 0;
+    json_object_del(self->gather.args, "offset");
+    json_object_set_new(self->gather.args, "op", json_string("list"));
     ask_again(call, now_ms);
 }
 
@@ -199,7 +199,7 @@ static void take_page_of_one(struct apm2_call *call, const json_t *answer, uint6
         call_fail(call, APM_ERR_TOO_LARGE,
                   "the values have more than 64 MiB: read them as a list, page by page");
     } else if (json_text(answer, "next")[0] != 0) {
-        json_object_set(self->canvass.args, "after", json_object_get(answer, "next"));
+        json_object_set(self->gather.args, "after", json_object_get(answer, "next"));
         ask_again(call, now_ms);
     } else if (self->what == APM2_OBSERVE_FILE) {
         choose_file(call, now_ms);
@@ -211,10 +211,10 @@ static void take_page_of_one(struct apm2_call *call, const json_t *answer, uint6
 static void take(struct apm2_call *call, uint32_t n_nodes, uint64_t now_ms)
 {
     struct observe_call *self = call->state;
-    json_t *answer = self->canvass.seats[self->source].answer;
-    const char *node = canvass_node(&self->canvass, self->source);
+    json_t *answer = self->gather.peers[self->source].answer;
+    const char *node = gather_node(&self->gather, self->source);
 
-    (void)snprintf(self->canvass.preferred, sizeof(self->canvass.preferred), "%s", node);
+    (void)snprintf(self->gather.preferred, sizeof(self->gather.preferred), "%s", node);
     if (self->file.max > 0) {
         take_piece(call, answer, now_ms);
         return;
@@ -233,14 +233,14 @@ static void take(struct apm2_call *call, uint32_t n_nodes, uint64_t now_ms)
  * theirs: the one that most nodes share. Returns how many do. */
 static uint32_t choose_answer(struct observe_call *self)
 {
-    const struct canvass *canvass = &self->canvass;
+    const struct gather *gather = &self->gather;
     uint32_t most = 0;
 
-    for (uint32_t i = 0; i < canvass->fanout.n_seats; i++) {
+    for (uint32_t i = 0; i < gather->fanout.n_peers; i++) {
         uint32_t n = 0;
-        for (uint32_t k = 0; seats_have(self->first, i) && k < canvass->fanout.n_seats; k++)
-            n += seats_have(canvass->known, k) &&
-                 json_equal(canvass->seats[i].answer, canvass->seats[k].answer);
+        for (uint32_t k = 0; peer_set_has(self->first, i) && k < gather->fanout.n_peers; k++)
+            n += peer_set_has(gather->known, k) &&
+                 json_equal(gather->peers[i].answer, gather->peers[k].answer);
         if (n > most)
             self->source = i;
         most = n > most ? n : most;
@@ -251,20 +251,20 @@ static uint32_t choose_answer(struct observe_call *self)
 /* For answers that differ. On success, the confirmed page takes the place of the source's. */
 static bool confirm_each_value(struct observe_call *self)
 {
-    struct canvass *canvass = &self->canvass;
+    struct gather *gather = &self->gather;
     json_t *pages = json_array();
 
     for (uint64_t left = self->first; left != 0; left &= left - 1)
-        json_array_append(pages, canvass->seats[seats_first(left)].answer);
-    for (uint64_t left = canvass->known & ~self->first; left != 0; left &= left - 1)
-        json_array_append(pages, canvass->seats[seats_first(left)].answer);
+        json_array_append(pages, gather->peers[peer_set_first(left)].answer);
+    for (uint64_t left = gather->known & ~self->first; left != 0; left &= left - 1)
+        json_array_append(pages, gather->peers[peer_set_first(left)].answer);
     json_t *page =
-        page_vote_take(&self->vote, pages, seats_count(self->first), canvass->fanout.n_needed);
+        page_vote_take(&self->vote, pages, peer_set_count(self->first), gather->fanout.n_needed);
     json_decref(pages);
     if (page == nullptr)
         return false;
-    json_decref(canvass->seats[self->source].answer);
-    canvass->seats[self->source].answer = page;
+    json_decref(gather->peers[self->source].answer);
+    gather->peers[self->source].answer = page;
     return true;
 }
 
@@ -274,48 +274,50 @@ static uint32_t n_required(const struct observe_call *self)
     if (self->file.max > 0 || (self->what != APM2_OBSERVE_LIST && self->what != APM2_OBSERVE_GET &&
                                self->what != APM2_OBSERVE_FILE))
         return 1;
-    return self->copies > 0 ? self->copies : self->canvass.fanout.n_needed;
+    return self->copies > 0 ? self->copies : self->gather.fanout.n_needed;
 }
 
 static void explain_read(struct apm2_call *call, struct apm2_error_detail *ret_detail)
 {
     const struct observe_call *self = call->state;
-    const uint32_t n_known = seats_count(self->canvass.known);
+    const uint32_t n_known = peer_set_count(self->gather.known);
     struct error_detail text;
 
     if (self->has_differed && n_known < n_required(self))
-        seats_fail(engine_seats(call->task.engine),
-                   explain(&text, APM_ERR_NOT_CURRENT,
-                           "%u of the %u nodes needed have answered: allow more time, or ask for "
-                           "fewer copies",
-                           n_known, n_required(self)),
-                   text.text, ret_detail);
+        peer_table_fail(
+            engine_peers(call->task.engine),
+            explain(&text, APM_ERR_NOT_CURRENT,
+                    "%u of the %u nodes needed have answered: allow more time, or ask for "
+                    "fewer copies",
+                    n_known, n_required(self)),
+            text.text, ret_detail);
     else if (self->has_differed)
-        seats_fail(
-            engine_seats(call->task.engine), APM_ERR_NOT_CURRENT,
+        peer_table_fail(
+            engine_peers(call->task.engine), APM_ERR_NOT_CURRENT,
             "too few nodes gave the same answer: the values keep changing, or nodes are cut off; "
             "ask again, or ask for fewer copies",
             ret_detail);
     else if (awaits_file_holder(self))
-        seats_fail(engine_seats(call->task.engine), APM_ERR_TIMED_OUT,
-                   "no node that has the file has sent it in time: allow more time", ret_detail);
+        peer_table_fail(engine_peers(call->task.engine), APM_ERR_TIMED_OUT,
+                        "no node that has the file has sent it in time: allow more time",
+                        ret_detail);
     else
-        (void)canvass_explain(&self->canvass, ret_detail);
+        (void)gather_explain(&self->gather, ret_detail);
 }
 
 static void handle_no_answer(struct apm2_call *call, uint64_t now_ms)
 {
     struct observe_call *self = call->state;
-    struct canvass *canvass = &self->canvass;
+    struct gather *gather = &self->gather;
     struct apm2_error_detail why;
 
-    if (canvass_explain(canvass, &why) == 0)
+    if (gather_explain(gather, &why) == 0)
         return;
     const bool lacks_file = self->file.max > 0 && refusal_in(&why).err == APM_ERR_NOT_FOUND;
     if (lacks_file && awaits_file_holder(self)) {
         /* The others may get the file meanwhile. */
-        fanout_call(&canvass->fanout, canvass->refused, now_ms + FILE_AGAIN_MS);
-        fanout_send(&canvass->fanout, now_ms);
+        fanout_call(&gather->fanout, gather->refused, now_ms + FILE_AGAIN_MS);
+        fanout_send(&gather->fanout, now_ms);
     } else if (lacks_file && self->n_restarts < FILE_RESTARTS_MAX) {
         restart_file(call, now_ms);
     } else {
@@ -326,33 +328,33 @@ static void handle_no_answer(struct apm2_call *call, uint64_t now_ms)
 static void step(struct apm2_call *call, uint64_t now_ms)
 {
     struct observe_call *self = call->state;
-    struct canvass *canvass = &self->canvass;
+    struct gather *gather = &self->gather;
 
     if (now_ms < self->resume_ms) {
         task_at(&call->task, self->resume_ms);
         return;
     }
-    canvass_collect(canvass, now_ms);
+    gather_collect(gather, now_ms);
     const uint32_t n_wanted = n_required(self);
-    if (n_wanted > canvass->fanout.n_seats) {
+    if (n_wanted > gather->fanout.n_peers) {
         call_fail(call, APM_ERR_BAD_INPUT, "copies: fewer nodes than that are asked");
         return;
     }
-    if (!canvass_gather(canvass, n_wanted, now_ms) && !call_is_late(call, now_ms))
+    if (!gather_gather(gather, n_wanted, now_ms) && !call_is_late(call, now_ms))
         return;
-    if (canvass->answered == 0) {
+    if (gather->answered == 0) {
         handle_no_answer(call, now_ms);
         return;
     }
-    self->first = (self->first & canvass->answered) != 0 ? self->first & canvass->answered
-                                                         : canvass->answered;
+    self->first =
+        (self->first & gather->answered) != 0 ? self->first & gather->answered : gather->answered;
     const uint32_t n_agreed = choose_answer(self);
-    if (n_agreed < n_wanted && !canvass_gather(canvass, canvass->fanout.n_seats, now_ms) &&
+    if (n_agreed < n_wanted && !gather_gather(gather, gather->fanout.n_peers, now_ms) &&
         !call_is_late(call, now_ms))
         return;
     self->has_differed = n_agreed < n_wanted && (self->copies > 0 || !confirm_each_value(self));
     if (self->has_differed) {
-        canvass_repeat(canvass);
+        gather_repeat(gather);
         begin_round(call, now_ms + AGAIN_MS);
     } else {
         take(call, n_agreed > n_wanted ? n_agreed : n_wanted, now_ms);
@@ -409,21 +411,21 @@ static struct apm2_call *begin_read(struct apm2_session *session,
     call->has_default_timeout = query->timeout_ms == 0;
     self->what = query->what;
     self->copies = query->copies;
-    self->canvass.hold_ms = wait_ms;
-    self->canvass.args = json_pack(
+    self->gather.hold_ms = wait_ms;
+    self->gather.args = json_pack(
         "{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:I, s:I, s:I}", "op", ops[query->what], "namespace",
         query->space != nullptr ? query->space : session->space, "id", query->id, "prefix",
         query->prefix, "kind", query->kind, is_watch ? "cursor" : "after",
         colon != nullptr ? colon + 1 : query->after, "limit", (json_int_t)query->limit, "since_ms",
         (json_int_t)query->since_ms, "hold_ms", (json_int_t)wait_ms);
     if (prefixes != nullptr)
-        json_object_update_new(self->canvass.args,
+        json_object_update_new(self->gather.args,
                                json_pack("{s:s+, s:o}", "op", ops[query->what], "-within",
                                          "prefixes", json_deep_copy(prefixes)));
     if (colon != nullptr)
         (void)span_to_text(span_of(query->after, (size_t)(colon - query->after)),
-                           self->canvass.preferred, sizeof(self->canvass.preferred));
-    canvass_begin(&self->canvass, &call->task);
+                           self->gather.preferred, sizeof(self->gather.preferred));
+    gather_begin(&self->gather, &call->task);
     engine_unlock(session->engine);
     return call;
 }

@@ -27,8 +27,8 @@ static void stop(struct apm2_call *call)
 
 static void explain_late(struct apm2_call *call, struct apm2_error_detail *ret_detail)
 {
-    seats_fail(engine_seats(call->task.engine), APM_ERR_TIMED_OUT,
-               "the watch has not reached the revision in time", ret_detail);
+    peer_table_fail(engine_peers(call->task.engine), APM_ERR_TIMED_OUT,
+                    "the watch has not reached the revision in time", ret_detail);
 }
 
 static const struct call_kind kind = {

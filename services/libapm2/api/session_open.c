@@ -151,10 +151,10 @@ bool apm2_session_is_in_touch(struct apm2_session *session, struct apm2_error_de
 {
     if (!session_enter(session, ret_detail))
         return false;
-    const struct seats *seats = engine_seats(session->engine);
-    const bool is_outage = seats->is_outage;
+    const struct peer_table *peers = engine_peers(session->engine);
+    const bool is_outage = peers->is_outage;
     if (is_outage && ret_detail != nullptr)
-        seats_explain_outage(seats, ret_detail);
+        peer_table_explain_outage(peers, ret_detail);
     engine_unlock(session->engine);
     return !is_outage;
 }

@@ -49,8 +49,8 @@ struct apm2_cluster {
     enum client_queue queue;    /* of each client */
     struct hlc hlc;             /* stamps of the events made here: no two alike, in order */
     struct known_types types;
-    bool is_doubted[VALIDATORS_MAX]; /* of the members: see apm2_cluster_doubts */
-    bool is_witness[VALIDATORS_MAX]; /* it had answered when a panel last agreed */
+    bool is_doubted[VALIDATORS_MAX];         /* of the members: see apm2_cluster_doubts */
+    bool has_confirmed_last[VALIDATORS_MAX]; /* it had answered when a panel last agreed */
 };
 
 struct apm2_key {

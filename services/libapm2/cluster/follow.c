@@ -9,7 +9,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_read.h"
 #include "common/platform/os/mem.h"
-#include "services/libapm2/base/seat_set.h"
+#include "services/libapm2/base/peer_set.h"
 #include "services/libapm2/cluster/cluster.h"
 
 void cluster_begin(struct apm2_cluster *cluster, const struct membership *known)
@@ -35,13 +35,13 @@ static void take(struct apm2_cluster *cluster, const struct card *card)
     uint32_t i = member_index(members, card->id);
 
     if (i == VALIDATORS_MAX)
-        i = seats_first(cluster->departed);
+        i = peer_set_first(cluster->departed);
     if (i == members->n)
         members->n++;
     if (!key_eq(&members->cards[i].key, &card->key))
         cluster->is_doubted[i] = false;
     members->cards[i] = *card;
-    cluster->departed &= ~seat_bit(i);
+    cluster->departed &= ~peer_bit(i);
 }
 
 static bool has_news(const struct apm2_cluster *cluster)
@@ -59,7 +59,7 @@ static void take_news(struct apm2_cluster *cluster)
 
     for (uint32_t i = 0; i < cluster->members.n; i++)
         if (member_index(newest, cluster->members.cards[i].id) == newest->n)
-            cluster->departed |= seat_bit(i);
+            cluster->departed |= peer_bit(i);
     for (uint32_t i = 0; i < newest->n; i++)
         take(cluster, &newest->cards[i]);
     cluster->epoch = newest->set.epoch;

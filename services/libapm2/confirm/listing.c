@@ -241,9 +241,9 @@ static void take_page(struct listing *listing, const struct wire_page *page)
 
 static void take_agreed(struct listing *listing, const struct agreed_answer *agreed)
 {
-    bool is_forgotten = apm_err_named(agreed->refusal.error) == APM_ERR_TIMED_OUT;
+    bool was_replaced = apm_err_named(agreed->refusal.error) == APM_ERR_TIMED_OUT;
 
-    if ((is_forgotten && ++listing->n_attempts < ATTEMPTS_MAX) ||
+    if ((was_replaced && ++listing->n_attempts < ATTEMPTS_MAX) ||
         (listing->has_position && listing->epoch != listing->task.engine->cluster->epoch)) {
         begin(listing);
     } else if (agreed->refusal.error[0] != 0) {

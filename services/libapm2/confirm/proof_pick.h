@@ -14,14 +14,14 @@
 #define PROOF_PICK_SPREAD_MAX_MS 5000u
 #define PROOF_PICK_CLOSE_MS 1000u
 
-/* What one seat has answered. */
+/* What one peer has answered. */
 struct proof_vote {
     const struct proof *proof; /* with its own signature, verified; nullptr: nothing */
     uint32_t n_needed;         /* f + 1 in its epoch */
 };
 
 struct proof_pick {
-    uint64_t seats; /* a bit each; 0: too few agree */
+    uint64_t peers; /* a bit each; 0: too few agree */
     bool is_close;  /* the same end, and close times */
 };
 

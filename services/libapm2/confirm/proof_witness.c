@@ -85,7 +85,7 @@ const struct lineage *proof_witness_lineage(const struct proof_witness *witness,
     return witness->epochs.n > 0 ? &witness->epochs : &cluster->lineage;
 }
 
-/* All seats are asked again at the same moments, so that they see the same holder. */
+/* All peers are asked again at the same moments, so that they see the same holder. */
 static uint64_t take_claim(struct proof_witness *witness, const struct proof_question *question,
                            uint64_t now_ms)
 {
@@ -95,11 +95,11 @@ static uint64_t take_claim(struct proof_witness *witness, const struct proof_que
     witness->answer = witness->unchecked;
     witness->unchecked = nullptr;
     witness->refusal = (struct apm2_error_detail){"", ""};
-    every_ms += engine_seats(question->owner->engine)->distance_ms / 2;
+    every_ms += engine_peers(question->owner->engine)->distance_ms / 2;
     return now_ms + every_ms - (now_ms - question->began_ms) % every_ms;
 }
 
-/* The cache may hold an epoch that a recovery has cut since, so a seat tells all from genesis. */
+/* The cache may hold an epoch that a recovery has cut since, so a peer tells all from genesis. */
 static uint64_t check(struct proof_witness *witness, const struct proof_question *question,
                       uint64_t now_ms)
 {
@@ -138,7 +138,7 @@ static bool take_value(struct proof *proof, const json_t *hex)
 static bool read_answer(struct proof_witness *witness, const struct proof_question *question,
                         const json_t *body)
 {
-    const char *node = engine_seats(question->owner->engine)->seated[witness->seat]->node;
+    const char *node = engine_peers(question->owner->engine)->by_peer[witness->peer]->node;
     struct proof *proof = proof_from_json(json_object_get(body, "signed"), nullptr);
 
     witness->unchecked = proof;

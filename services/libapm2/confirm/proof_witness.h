@@ -1,8 +1,8 @@
 /*
- * proof_witness - what one seat is asked for its part in a proof, and the check of what it says.
+ * proof_witness - what one peer is asked for its part in a proof, and the check of what it says.
  *
  * Nothing is believed: a signed claim counts once its signature holds under an epoch that follows
- * from genesis. Epochs that the cluster's cache lacks are fetched from the same seat, so that a
+ * from genesis. Epochs that the cluster's cache lacks are fetched from the same peer, so that a
  * liar can delay only its own answer.
  */
 #ifndef APM2_LIBAPM2_PROOF_WITNESS_H
@@ -20,9 +20,9 @@ struct proof_question {
     uint64_t began_ms;
 };
 
-/* All zero but for `seat` at first. */
+/* All zero but for `peer` at first. */
 struct proof_witness {
-    uint32_t seat;
+    uint32_t peer;
     const char *certificate; /* the size to ask for, as in reads/prove/prove.h; nullptr: none */
 
     struct proof *answer;    /* the newest signed claim, verified; nullptr: none */
@@ -31,13 +31,13 @@ struct proof_witness {
     bool has_failed;                  /* it has refused, or was of no use in another way */
 
     struct proof *unchecked; /* waits for its epoch, which the next query asks for */
-    struct lineage epochs;   /* those that this seat has told; n = 0: none were needed */
+    struct lineage epochs;   /* those that this peer has told; n = 0: none were needed */
     bool asks_current;
 };
 
 struct fanout_query proof_witness_query(const struct proof_witness *witness,
                                         const struct proof_question *question);
-/* Returns when to ask the seat again, or CLOCK_NEVER if it has failed. */
+/* Returns when to ask the peer again, or CLOCK_NEVER if it has failed. */
 uint64_t proof_witness_hear(struct proof_witness *witness, const struct proof_question *question,
                             const struct request *reply, uint64_t now_ms);
 /* Drops its answers. */

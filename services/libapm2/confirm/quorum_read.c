@@ -48,18 +48,18 @@ struct quorum_read {
     struct agreed_answer agreed;
     uint64_t agreeing, suspects;
     uint64_t clogged;  /* their links were busy with other transfers when the read began */
-    uint64_t laggards; /* had not done their part when more seats had to be asked */
+    uint64_t laggards; /* had not done their part when more peers had to be asked */
     struct answer_digest *first_round; /* of the hearing */
 };
 
-static const struct seats *seats_of(const struct quorum_read *quorum)
+static const struct peer_table *peers_of(const struct quorum_read *quorum)
 {
-    return engine_seats(quorum->task.engine);
+    return engine_peers(quorum->task.engine);
 }
 
-static uint64_t all_seats(const struct quorum_read *quorum)
+static uint64_t all_peers(const struct quorum_read *quorum)
 {
-    return seats_all(seats_of(quorum));
+    return peer_table_all(peers_of(quorum));
 }
 
 static struct read_history *history_of(const struct quorum_read *quorum)
@@ -71,11 +71,11 @@ static struct read_history *history_of(const struct quorum_read *quorum)
 
 static uint64_t allowance_ms(const struct quorum_read *quorum)
 {
-    return max_u64(seats_of(quorum)->allowance_ms,
+    return max_u64(peers_of(quorum)->allowance_ms,
                    round_trip_allowance_ms(&history_of(quorum)->trip));
 }
 
-static uint64_t failing_seats(const struct quorum_read *quorum)
+static uint64_t failing_peers(const struct quorum_read *quorum)
 {
     return quorum->witnesses.fanout.failing | quorum->witnesses.ignorant;
 }
@@ -95,7 +95,7 @@ static void finish(struct quorum_read *quorum, enum apm2_read_end end)
     quorum->phase = ENDED;
     quorum->end = end;
     witnesses_forget(&quorum->witnesses);
-    list_remove(&quorum->witnesses.fanout.on_seats.link);
+    list_remove(&quorum->witnesses.fanout.on_peers.link);
     task_cancel(&quorum->task);
     if (quorum->request != nullptr)
         end_request(quorum->request, &quorum->agreed);
@@ -117,17 +117,17 @@ static void begin_hearing(struct quorum_read *quorum, uint64_t now_ms)
 {
     struct engine *engine = quorum->task.engine;
     const struct tally round = witnesses_examine(&quorum->witnesses);
-    const struct answer_digest *agreed = &round.digests[seats_first(quorum->agreeing)];
+    const struct answer_digest *agreed = &round.digests[peer_set_first(quorum->agreeing)];
 
-    quorum->suspects = tally_dissenters(&round, agreed) & ~seats_doubted(engine_seats(engine));
+    quorum->suspects = tally_dissenters(&round, agreed) & ~peer_table_doubted(engine_peers(engine));
     if (quorum->suspects == 0 || now_ms < history_of(quorum)->next_hearing_ms) {
         finish(quorum, APM2_READ_CONFIRMED);
         return;
     }
     history_of(quorum)->next_hearing_ms =
-        now_ms + HEARING_EVERY_MS + 8 * seats_of(quorum)->allowance_ms;
-    quorum->first_round = mem_new(round.n_seats, sizeof(struct answer_digest));
-    memcpy(quorum->first_round, round.digests, round.n_seats * sizeof(struct answer_digest));
+        now_ms + HEARING_EVERY_MS + 8 * peers_of(quorum)->allowance_ms;
+    quorum->first_round = mem_new(round.n_peers, sizeof(struct answer_digest));
+    memcpy(quorum->first_round, round.digests, round.n_peers * sizeof(struct answer_digest));
     quorum->witnesses.senders = quorum->suspects & quorum->witnesses.senders;
     quorum->phase = HEARING;
     quorum->n_rounds = 1;
@@ -136,13 +136,13 @@ static void begin_hearing(struct quorum_read *quorum, uint64_t now_ms)
 
 static void go_on_hearing(struct quorum_read *quorum, uint64_t now_ms)
 {
-    const struct answer_digest *agreed = &quorum->first_round[seats_first(quorum->agreeing)];
+    const struct answer_digest *agreed = &quorum->first_round[peer_set_first(quorum->agreeing)];
     uint64_t awaited = quorum->agreeing | quorum->suspects;
 
     if ((awaited & ~witnesses_told(&quorum->witnesses)) != 0 && now_ms < quorum->next_ms)
         return;
     const struct tally round = witnesses_examine(&quorum->witnesses);
-    const struct tally first = {quorum->first_round, round.n_seats, round.n_needed, 0, false};
+    const struct tally first = {quorum->first_round, round.n_peers, round.n_needed, 0, false};
     quorum->suspects &= tally_dissenters(&round, agreed);
     if (quorum->suspects != 0 && quorum->n_rounds < HEARING_ROUNDS) {
         begin_hearing_round(quorum, now_ms);
@@ -150,7 +150,7 @@ static void go_on_hearing(struct quorum_read *quorum, uint64_t now_ms)
     }
     for (uint64_t guilty = tally_convict(&first, &round, agreed, quorum->suspects); guilty != 0;
          guilty &= guilty - 1)
-        seats_doubt(seats_of(quorum), seats_first(guilty));
+        peer_table_doubt(peers_of(quorum), peer_set_first(guilty));
     finish(quorum, APM2_READ_CONFIRMED);
 }
 
@@ -159,7 +159,7 @@ static void linger(struct quorum_read *quorum, uint64_t now_ms)
     const struct witnesses *witnesses = &quorum->witnesses;
     uint64_t told = witnesses_told(witnesses);
 
-    if ((told | witnesses->ignorant) != all_seats(quorum) && now_ms < quorum->next_ms)
+    if ((told | witnesses->ignorant) != all_peers(quorum) && now_ms < quorum->next_ms)
         return;
     if (told == quorum->agreeing)
         finish(quorum, APM2_READ_CONFIRMED);
@@ -167,14 +167,14 @@ static void linger(struct quorum_read *quorum, uint64_t now_ms)
         begin_hearing(quorum, now_ms);
 }
 
-static void settle(struct quorum_read *quorum, uint64_t seats, uint64_t now_ms)
+static void settle(struct quorum_read *quorum, uint64_t peers, uint64_t now_ms)
 {
     const struct witnesses *witnesses = &quorum->witnesses;
 
-    quorum->agreed = witnesses_agreed(witnesses, seats, witnesses->fanout.n_needed);
-    quorum->agreeing = seats;
-    seats_demote(seats_of(quorum), quorum->laggards);
-    seats_demote(seats_of(quorum), witnesses->fanout.called & ~seats);
+    quorum->agreed = witnesses_agreed(witnesses, peers, witnesses->fanout.n_needed);
+    quorum->agreeing = peers;
+    peer_table_demote(peers_of(quorum), quorum->laggards);
+    peer_table_demote(peers_of(quorum), witnesses->fanout.called & ~peers);
     quorum->phase = LINGERING;
     quorum->next_ms = now_ms + (quorum->plan.asks_all ? LINGER_MS : 0);
     linger(quorum, now_ms);
@@ -182,18 +182,19 @@ static void settle(struct quorum_read *quorum, uint64_t seats, uint64_t now_ms)
 
 /* ---- gathering ---- */
 
-/* A seat that has said anything at all is not absent, but only busy. */
+/* A peer that has said anything at all is not absent, but only busy. */
 static uint64_t find_absent(const struct quorum_read *quorum, uint64_t now_ms)
 {
     uint64_t silent_ms = SILENT_MS + allowance_ms(quorum);
     const struct witnesses *witnesses = &quorum->witnesses;
     uint64_t age_ms = now_ms - quorum->began_ms, absent = witnesses->ignorant;
 
-    for (uint32_t i = 0; i < witnesses->n_seats; i++) {
-        const struct link *link = seats_of(quorum)->seated[i];
-        if (link_is_out_of_reach(link) || min_u64(age_ms, link_silence_ms(link)) >=
-                                              silent_ms + seat_allowance_ms(seats_of(quorum), i))
-            absent |= seat_bit(i);
+    for (uint32_t i = 0; i < witnesses->n_peers; i++) {
+        const struct link *link = peers_of(quorum)->by_peer[i];
+        if (link_is_out_of_reach(link) ||
+            min_u64(age_ms, link_silence_ms(link)) >=
+                silent_ms + peer_table_allowance_ms(peers_of(quorum), i))
+            absent |= peer_bit(i);
     }
     return absent;
 }
@@ -202,9 +203,9 @@ static uint64_t find_absent(const struct quorum_read *quorum, uint64_t now_ms)
 static bool give_up(struct quorum_read *quorum, uint64_t absent)
 {
     const struct witnesses *witnesses = &quorum->witnesses;
-    uint64_t told = witnesses_told(witnesses), able = all_seats(quorum) & ~(absent & ~told);
-    uint64_t believed = told & ~seats_doubted(engine_seats(quorum->task.engine));
-    bool are_too_few = seats_count(able) < witnesses->fanout.n_needed;
+    uint64_t told = witnesses_told(witnesses), able = all_peers(quorum) & ~(absent & ~told);
+    uint64_t believed = told & ~peer_table_doubted(engine_peers(quorum->task.engine));
+    bool are_too_few = peer_set_count(able) < witnesses->fanout.n_needed;
 
     if (!quorum->plan.may_give_up || quorum->was_split || told != believed)
         return false;
@@ -229,9 +230,10 @@ static uint64_t slack_ms(const struct quorum_read *quorum)
 static void add_senders(struct quorum_read *quorum, uint32_t n, uint64_t now_ms)
 {
     struct witnesses *witnesses = &quorum->witnesses;
-    const uint64_t others = all_seats(quorum) & ~witnesses->senders;
-    const uint64_t proven = seats_best(seats_of(quorum), others & witnesses_told(witnesses), n);
-    const uint64_t added = seats_fill(seats_of(quorum), proven, others, n);
+    const uint64_t others = all_peers(quorum) & ~witnesses->senders;
+    const uint64_t proven =
+        peer_table_best(peers_of(quorum), others & witnesses_told(witnesses), n);
+    const uint64_t added = peer_table_fill(peers_of(quorum), proven, others, n);
 
     witnesses->senders |= added;
     fanout_cancel(&witnesses->fanout, added);
@@ -245,12 +247,13 @@ static void ask_for_content(struct quorum_read *quorum, uint64_t now_ms)
     struct witnesses *witnesses = &quorum->witnesses;
     const uint64_t senders = witnesses->senders, told = witnesses_told(witnesses);
     const uint32_t n_needed = witnesses->fanout.n_needed;
-    const uint64_t sending = senders & ~told & seats_where(seats_of(quorum), link_is_transferring);
+    const uint64_t sending =
+        senders & ~told & peer_table_where(peers_of(quorum), link_is_transferring);
 
     if (sending != 0 && sending == senders) {
         add_senders(quorum, 1, now_ms);
         quorum->n_rounds = UINT8_MAX; /* the longest slack, for its answer to begin */
-    } else if (seats_count(senders) > 1 || (senders & (told | failing_seats(quorum))) != 0) {
+    } else if (peer_set_count(senders) > 1 || (senders & (told | failing_peers(quorum))) != 0) {
         witnesses->senders = UINT64_MAX;
     } else if (told != 0) {
         add_senders(quorum, n_needed - 1, now_ms);
@@ -268,17 +271,17 @@ static bool is_travelling(const struct quorum_read *quorum, const struct tally *
         return !tally_has_content(tally) && (travelling & witnesses->senders) != 0;
     return quorum->witnesses.context.form == ANSWER_IN_JSON && travelling != 0 &&
            (travelling & quorum->clogged) == 0 &&
-           seats_count(travelling | witnesses_told(witnesses)) >= witnesses->fanout.n_needed;
+           peer_set_count(travelling | witnesses_told(witnesses)) >= witnesses->fanout.n_needed;
 }
 
-/* First the seats that were not asked, and then again those whose answers settle nothing. */
+/* First the peers that were not asked, and then again those whose answers settle nothing. */
 static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint64_t now_ms)
 {
     struct witnesses *witnesses = &quorum->witnesses;
     uint64_t told = witnesses_told(witnesses),
-             spare = all_seats(quorum) & ~witnesses->fanout.called;
-    bool are_enough = seats_count(told) >= witnesses->fanout.n_needed;
-    bool needs_spare = spare != 0 && (are_enough || failing_seats(quorum) != 0);
+             spare = all_peers(quorum) & ~witnesses->fanout.called;
+    bool are_enough = peer_set_count(told) >= witnesses->fanout.n_needed;
+    bool needs_spare = spare != 0 && (are_enough || failing_peers(quorum) != 0);
 
     if (!needs_spare && now_ms < quorum->next_ms)
         return;
@@ -287,7 +290,7 @@ static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint
         quorum->next_ms = now_ms + LINK_TRANSFER_POLL_MS;
         return;
     }
-    if (seats_count(witnesses->senders) == 1)
+    if (peer_set_count(witnesses->senders) == 1)
         quorum->laggards = (witnesses->fanout.called & ~told) |
                            (witnesses->senders & tally_without_content(tally));
     if (form_is_page(quorum->plan.form) && !tally_has_content(tally))
@@ -299,14 +302,14 @@ static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint
                       (quorum->latency_ms != CLOCK_NEVER ? 2 * quorum->latency_ms : 0);
 }
 
-static void note_first_answer(struct quorum_read *quorum, uint32_t seat, uint64_t now_ms)
+static void note_first_answer(struct quorum_read *quorum, uint32_t peer, uint64_t now_ms)
 {
     const struct fanout *fanout = &quorum->witnesses.fanout;
 
     quorum->was_answered = true;
     quorum->latency_ms =
-        min_u64(now_ms - fanout->seats[seat].asked_ms, SLACK_MAX_MS + allowance_ms(quorum));
-    quorum->overdue_ms = now_ms + OVERDUE_MS + seats_of(quorum)->allowance_ms;
+        min_u64(now_ms - fanout->peers[peer].asked_ms, SLACK_MAX_MS + allowance_ms(quorum));
+    quorum->overdue_ms = now_ms + OVERDUE_MS + peers_of(quorum)->allowance_ms;
     round_trip_add(&history_of(quorum)->trip, quorum->latency_ms);
     quorum->n_rounds = 0;
     quorum->next_ms =
@@ -322,11 +325,11 @@ static bool judge(struct quorum_read *quorum, uint64_t hopeless, uint64_t now_ms
     tally.absent = find_absent(quorum, now_ms) | hopeless;
     tally.is_overdue = now_ms >= quorum->overdue_ms;
     quorum->was_split |= tally_is_split(&tally);
-    uint64_t seats = tally_settle(&tally);
-    if (seats != 0)
-        settle(quorum, seats, now_ms);
+    uint64_t peers = tally_settle(&tally);
+    if (peers != 0)
+        settle(quorum, peers, now_ms);
     *ret_tally = tally;
-    return seats != 0 || give_up(quorum, tally.absent);
+    return peers != 0 || give_up(quorum, tally.absent);
 }
 
 /* The usual read needs no answer to be parsed: f + 1 were asked, and send the same bytes. */
@@ -334,14 +337,14 @@ static void gather(struct quorum_read *quorum, uint64_t now_ms)
 {
     const struct witnesses *witnesses = &quorum->witnesses;
     uint64_t told = witnesses_told(witnesses);
-    bool are_enough = seats_count(told) >= witnesses->fanout.n_needed;
+    bool are_enough = peer_set_count(told) >= witnesses->fanout.n_needed;
     struct tally tally;
 
     if (told != 0 && quorum->latency_ms == CLOCK_NEVER)
-        note_first_answer(quorum, seats_first(told), now_ms);
+        note_first_answer(quorum, peer_set_first(told), now_ms);
     if (are_enough && witnesses_say_alike(witnesses, told))
         settle(quorum, told, now_ms);
-    else if (!are_enough && failing_seats(quorum) == 0 && now_ms < quorum->next_ms)
+    else if (!are_enough && failing_peers(quorum) == 0 && now_ms < quorum->next_ms)
         return;
     else if (!judge(quorum, 0, now_ms, &tally))
         ask_more(quorum, &tally, now_ms);
@@ -349,13 +352,14 @@ static void gather(struct quorum_read *quorum, uint64_t now_ms)
 
 static void ask_first(struct quorum_read *quorum, uint64_t now_ms)
 {
-    const struct seats *seats = seats_of(quorum);
-    const uint64_t idle = seats_all(seats) & ~seats_where(seats, link_is_transferring);
-    const uint64_t chosen = seats_best(
-        seats, seats_count(idle) > seats->n_needed ? idle : seats_all(seats), seats->n_needed);
+    const struct peer_table *peers = peers_of(quorum);
+    const uint64_t idle = peer_table_all(peers) & ~peer_table_where(peers, link_is_transferring);
+    const uint64_t chosen = peer_table_best(
+        peers, peer_set_count(idle) > peers->n_needed ? idle : peer_table_all(peers),
+        peers->n_needed);
 
     quorum->clogged = ~idle;
-    quorum->witnesses.senders = seats_best(seats, chosen, 1);
+    quorum->witnesses.senders = peer_table_best(peers, chosen, 1);
     fanout_widen(&quorum->witnesses.fanout, quorum->plan.asks_all ? UINT64_MAX : chosen);
     quorum->laggards = 0;
     quorum->latency_ms = quorum->overdue_ms = CLOCK_NEVER;
@@ -365,12 +369,12 @@ static void ask_first(struct quorum_read *quorum, uint64_t now_ms)
 static void step(struct task *task, uint64_t now_ms)
 {
     struct quorum_read *quorum = OWNER_OF(task, struct quorum_read, task);
-    bool is_seated = fanout_is_seated(&quorum->witnesses.fanout);
+    bool is_current = fanout_is_current(&quorum->witnesses.fanout);
 
     fanout_collect(&quorum->witnesses.fanout, now_ms);
-    if (quorum->phase == GATHERING && !is_seated)
+    if (quorum->phase == GATHERING && !is_current)
         ask_first(quorum, now_ms);
-    else if (!is_seated)
+    else if (!is_current)
         finish(quorum, APM2_READ_CONFIRMED);
     if (quorum->phase == GATHERING)
         gather(quorum, now_ms);
@@ -478,13 +482,13 @@ void quorum_read_free(struct quorum_read **quorum)
 void quorum_read_hurry(struct quorum_read *quorum)
 {
     const struct witnesses *witnesses = &quorum->witnesses;
-    bool is_seated = fanout_is_seated(&witnesses->fanout);
+    bool is_current = fanout_is_current(&witnesses->fanout);
     struct tally tally;
 
-    if (quorum->phase == GATHERING && is_seated &&
+    if (quorum->phase == GATHERING && is_current &&
         !judge(quorum,
                witnesses->fanout.unsent & ~witnesses->fanout.reached &
-                   ~seats_where(seats_of(quorum), link_is_over_limit),
+                   ~peer_table_where(peers_of(quorum), link_is_over_limit),
                io_now_ms(), &tally) &&
         quorum->plan.may_end_unanswered && !quorum->was_answered)
         finish(quorum, APM2_READ_NOT_CURRENT);
@@ -507,20 +511,20 @@ void quorum_read_explain(const struct quorum_read *quorum, struct apm2_error_det
     const struct witnesses *witnesses = &quorum->witnesses;
 
     if (witnesses->put_off.error[0] != 0)
-        seats_fail(seats_of(quorum), apm_err_named(witnesses->put_off.error),
-                   witnesses->put_off.text, ret_detail);
+        peer_table_fail(peers_of(quorum), apm_err_named(witnesses->put_off.error),
+                        witnesses->put_off.text, ret_detail);
     else if (quorum->was_split)
-        seats_fail(seats_of(quorum), APM_ERR_UNDECIDED,
-                   "the validators that answer contradict each other, and too few agree",
-                   ret_detail);
+        peer_table_fail(peers_of(quorum), APM_ERR_UNDECIDED,
+                        "the validators that answer contradict each other, and too few agree",
+                        ret_detail);
     else if (witnesses->ignorant != 0 &&
-             seats_count(witnesses->ignorant) >= witnesses->fanout.n_needed)
+             peer_set_count(witnesses->ignorant) >= witnesses->fanout.n_needed)
         (void)apm2_fail(ret_detail, APM_ERR_PROGRAM_TOO_OLD,
                         "too few validators run a version that can confirm this: upgrade them");
     else if (quorum->was_answered)
-        seats_fail(seats_of(quorum), APM_ERR_UNDECIDED, TOO_FEW_TEXT, ret_detail);
+        peer_table_fail(peers_of(quorum), APM_ERR_UNDECIDED, TOO_FEW_TEXT, ret_detail);
     else if (witnesses->fanout.reached != 0 || witnesses->fanout.called == 0)
-        seats_fail(seats_of(quorum), APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
+        peer_table_fail(peers_of(quorum), APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
     else
-        seats_explain_unsent(seats_of(quorum), ret_detail);
+        peer_table_explain_unsent(peers_of(quorum), ret_detail);
 }

@@ -1,7 +1,7 @@
 /*
  * quorum_read - one question, asked until f + 1 validators agree on the fact of its answer.
  *
- * It begins with f + 1 validators, which seats_best chooses. If one of them fails, is slow or
+ * It begins with f + 1 validators, which peer_table_best chooses. If one of them fails, is slow or
  * differs, all are asked, and asked again. A validator that keeps contradicting the others is named
  * before the quorum read ends. A quorum read has no deadline; its owner is run when it has ended.
  * All functions need the engine's mutex.

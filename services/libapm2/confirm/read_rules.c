@@ -160,14 +160,14 @@ static struct answer_digest of_bytes(struct span bytes)
     const struct hash hash = hash_tagged("apm2/unread/1", &bytes, 1);
 
     return (struct answer_digest){
-        .is_told = true, .proves_nothing = true, .fact = hash, .all = hash};
+        .has_answered = true, .proves_nothing = true, .fact = hash, .all = hash};
 }
 
 static struct answer_digest of_answer(const struct read_context *context, const char *text)
 {
     const struct read_rule *rule = context->rule;
     json_t *body = answer_read(text);
-    struct answer_digest answer = {.is_told = true,
+    struct answer_digest answer = {.has_answered = true,
                                    .proves_nothing = rule->facts == nullptr ||
                                                      (context->is_stale && !rule->is_immutable)};
 
@@ -195,7 +195,7 @@ static struct answer_digest of_refusal(const struct read_context *context,
     const struct span error = log_text(statement->error);
     bool is_absence = apm_err_named(statement->error) == APM_ERR_NOT_FOUND;
     struct answer_digest answer = {
-        .is_told = true,
+        .has_answered = true,
         .is_failure = !is_absence,
         .proves_nothing = !is_absence || context->is_stale || context->is_for_bundle,
         .fact = hash_tagged("apm2/refusal/1", &error, 1),
@@ -228,7 +228,7 @@ static struct answer_digest of_position(const struct read_context *context,
     const uint64_t details[] = {reply->position.at_height,
                                 context->form == POSITION_OF_ROWS ? reply->position.time_ms : 0};
 
-    return (struct answer_digest){.is_told = true,
+    return (struct answer_digest){.has_answered = true,
                                   .is_present = true,
                                   .proves_nothing = context->is_stale,
                                   .all = hash_bytes(span_of(details, sizeof(details)))};
@@ -246,7 +246,7 @@ static struct answer_digest of_page(const struct read_context *context,
               ? vouched_details_fit(context->table, page.details, page.n_rows)
               : page.details.size == 0))
         return of_malformed();
-    struct answer_digest answer = {.is_told = true,
+    struct answer_digest answer = {.has_answered = true,
                                    .is_present = !is_of_present || page.n_rows > 0,
                                    .lacks_content = !hash_is_zero(&page.digest)};
     const uint64_t numbers[] = {is_of_present ? 0 : page.n_records, page.n_rows, page.next};

@@ -4,62 +4,62 @@
 
 static uint64_t tally_told(const struct tally *tally)
 {
-    uint64_t seats = 0;
+    uint64_t peers = 0;
 
-    for (uint32_t i = 0; i < tally->n_seats; i++)
-        if (tally->digests[i].is_told)
-            seats |= seat_bit(i);
-    return seats;
+    for (uint32_t i = 0; i < tally->n_peers; i++)
+        if (tally->digests[i].has_answered)
+            peers |= peer_bit(i);
+    return peers;
 }
 
 static uint64_t tally_supporters(const struct tally *tally, const struct hash *fact)
 {
-    uint64_t seats = 0;
+    uint64_t peers = 0;
 
-    for (uint32_t i = 0; i < tally->n_seats; i++)
-        if (tally->digests[i].is_told && hash_eq(&tally->digests[i].fact, fact))
-            seats |= seat_bit(i);
-    return seats;
+    for (uint32_t i = 0; i < tally->n_peers; i++)
+        if (tally->digests[i].has_answered && hash_eq(&tally->digests[i].fact, fact))
+            peers |= peer_bit(i);
+    return peers;
 }
 
 bool tally_is_split(const struct tally *tally)
 {
     uint64_t told = tally_told(tally);
 
-    return told != 0 && tally_supporters(tally, &tally->digests[seats_first(told)].fact) != told;
+    return told != 0 && tally_supporters(tally, &tally->digests[peer_set_first(told)].fact) != told;
 }
 
 uint64_t tally_without_content(const struct tally *tally)
 {
-    uint64_t seats = 0;
+    uint64_t peers = 0;
 
-    for (uint32_t i = 0; i < tally->n_seats; i++)
+    for (uint32_t i = 0; i < tally->n_peers; i++)
         if (tally->digests[i].lacks_content)
-            seats |= seat_bit(i);
-    return seats;
+            peers |= peer_bit(i);
+    return peers;
 }
 
 static bool is_vouched_content(const struct tally *tally, const struct answer_digest *answer)
 {
-    return answer->is_told && !answer->lacks_content &&
-           seats_count(tally_supporters(tally, &answer->fact)) >= tally->n_needed;
+    return answer->has_answered && !answer->lacks_content &&
+           peer_set_count(tally_supporters(tally, &answer->fact)) >= tally->n_needed;
 }
 
 bool tally_has_content(const struct tally *tally)
 {
-    for (uint32_t i = 0; i < tally->n_seats; i++)
+    for (uint32_t i = 0; i < tally->n_peers; i++)
         if (!tally->digests[i].is_failure && is_vouched_content(tally, &tally->digests[i]))
             return true;
     return false;
 }
 
-static bool have_equal_details(const struct tally *tally, uint64_t seats)
+static bool have_equal_details(const struct tally *tally, uint64_t peers)
 {
-    for (uint64_t left = seats; left != 0; left &= left - 1) {
-        const struct hash *all = &tally->digests[seats_first(left)].all;
+    for (uint64_t left = peers; left != 0; left &= left - 1) {
+        const struct hash *all = &tally->digests[peer_set_first(left)].all;
         uint32_t n_equal = 0;
         for (uint64_t others = left; others != 0; others &= others - 1)
-            n_equal += hash_eq(&tally->digests[seats_first(others)].all, all);
+            n_equal += hash_eq(&tally->digests[peer_set_first(others)].all, all);
         if (n_equal >= tally->n_needed)
             return true;
     }
@@ -71,28 +71,28 @@ static bool may_others_answer(const struct tally *tally, uint32_t n_reachable)
 {
     uint32_t n_failed = 0;
 
-    for (uint32_t i = 0; i < tally->n_seats; i++)
-        n_failed += tally->digests[i].is_told && tally->digests[i].is_failure;
+    for (uint32_t i = 0; i < tally->n_peers; i++)
+        n_failed += tally->digests[i].has_answered && tally->digests[i].is_failure;
     return tally->n_needed > 1 && n_reachable - n_failed >= tally->n_needed;
 }
 
 uint64_t tally_settle(const struct tally *tally)
 {
-    uint32_t n_reachable = tally->n_seats - seats_count(tally->absent & ~tally_told(tally));
+    uint32_t n_reachable = tally->n_peers - peer_set_count(tally->absent & ~tally_told(tally));
     uint32_t n_median = 2 * tally->n_needed - 1;
 
-    for (uint32_t i = 0; i < tally->n_seats; i++) {
+    for (uint32_t i = 0; i < tally->n_peers; i++) {
         const struct answer_digest *answer = &tally->digests[i];
         if (!is_vouched_content(tally, answer))
             continue;
-        uint64_t seats = tally_supporters(tally, &answer->fact);
+        uint64_t peers = tally_supporters(tally, &answer->fact);
         if (tally->is_overdue)
-            return seats;
+            return peers;
         if (answer->is_failure && may_others_answer(tally, n_reachable))
             continue;
-        if (seats_count(seats) >= n_median || n_reachable < n_median ||
-            have_equal_details(tally, seats))
-            return seats;
+        if (peer_set_count(peers) >= n_median || n_reachable < n_median ||
+            have_equal_details(tally, peers))
+            return peers;
     }
     return 0;
 }
@@ -104,19 +104,19 @@ static bool is_due_to_clocks(const struct answer_digest *one, const struct answe
 
 uint64_t tally_dissenters(const struct tally *round, const struct answer_digest *agreed)
 {
-    uint64_t supporters = tally_supporters(round, &agreed->fact), seats = 0;
+    uint64_t supporters = tally_supporters(round, &agreed->fact), peers = 0;
 
-    if (agreed->proves_nothing || seats_count(supporters) < round->n_needed)
+    if (agreed->proves_nothing || peer_set_count(supporters) < round->n_needed)
         return 0;
     for (uint64_t left = tally_told(round) & ~supporters; left != 0; left &= left - 1) {
-        const struct answer_digest *dissent = &round->digests[seats_first(left)];
+        const struct answer_digest *dissent = &round->digests[peer_set_first(left)];
         bool is_excused = dissent->proves_nothing;
         for (uint64_t others = supporters; others != 0; others &= others - 1)
-            is_excused |= is_due_to_clocks(dissent, &round->digests[seats_first(others)]);
+            is_excused |= is_due_to_clocks(dissent, &round->digests[peer_set_first(others)]);
         if (!is_excused)
-            seats |= seat_bit(seats_first(left));
+            peers |= peer_bit(peer_set_first(left));
     }
-    return seats;
+    return peers;
 }
 
 static uint64_t vouched_height(const struct tally *round, const struct hash *fact,
@@ -126,7 +126,7 @@ static uint64_t vouched_height(const struct tally *round, const struct hash *fac
     uint32_t n = 0;
 
     for (uint64_t left = tally_supporters(round, fact); left != 0; left &= left - 1)
-        heights[n++] = round->digests[seats_first(left)].height;
+        heights[n++] = round->digests[peer_set_first(left)].height;
     return vouched_number(role, heights, n, round->n_needed);
 }
 
@@ -143,9 +143,9 @@ uint64_t tally_convict(const struct tally *first, const struct tally *last,
     if (height != 0 && height >= vouched_height(last, &agreed->fact, ROLE_UPPER))
         return suspects;
     for (uint64_t left = suspects; left != 0; left &= left - 1) {
-        const struct answer_digest *claim = &first->digests[seats_first(left)];
-        if (claim->is_present && hash_eq(&claim->fact, &last->digests[seats_first(left)].fact))
-            guilty |= seat_bit(seats_first(left));
+        const struct answer_digest *claim = &first->digests[peer_set_first(left)];
+        if (claim->is_present && hash_eq(&claim->fact, &last->digests[peer_set_first(left)].fact))
+            guilty |= peer_bit(peer_set_first(left));
     }
     return guilty;
 }

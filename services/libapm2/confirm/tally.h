@@ -1,18 +1,18 @@
 /*
  * tally - what follows from the validators' answers to one read.
  *
- * Pure. Sets of seats are one bit each. Every answer was given after the read began, so one that an
+ * Pure. Sets of peers are one bit each. Every answer was given after the read began, so one that an
  * honest validator gives was true at some moment of the read.
  */
 #ifndef APM2_LIBAPM2_TALLY_H
 #define APM2_LIBAPM2_TALLY_H
 
 #include "common/pure/base/ids.h"
-#include "services/libapm2/base/seat_set.h"
+#include "services/libapm2/base/peer_set.h"
 
 /* What one validator says, as hashes. */
 struct answer_digest {
-    bool is_told;
+    bool has_answered;
     bool is_failure;     /* it cannot or will not answer; another validator might */
     bool lacks_content;  /* it sent only a digest */
     bool proves_nothing; /* honest validators may differ in this at one and the same moment */
@@ -24,8 +24,8 @@ struct answer_digest {
 };
 
 struct tally {
-    const struct answer_digest *digests; /* by seat */
-    uint32_t n_seats;
+    const struct answer_digest *digests; /* by peer */
+    uint32_t n_peers;
     uint32_t n_needed; /* f + 1 */
     uint64_t absent;   /* no answer is to be expected from these */
     bool is_overdue;   /* nor from any other */
@@ -33,12 +33,12 @@ struct tally {
 
 /* Do two state different facts? */
 bool tally_is_split(const struct tally *tally);
-/* The seats that have sent only a digest. */
+/* The peers that have sent only a digest. */
 uint64_t tally_without_content(const struct tally *tally);
 /* Has somebody sent content that f + 1 vouch for? */
 bool tally_has_content(const struct tally *tally);
 
-/* The seats whose common fact settles the read; 0: none yet. There are f + 1 that also agree on the
+/* The peers whose common fact settles the read; 0: none yet. There are f + 1 that also agree on the
  * details, or 2f + 1, whose median no liar can move. Fewer will do only if no more can be had. */
 uint64_t tally_settle(const struct tally *tally);
 

@@ -11,9 +11,9 @@ constexpr unsigned PATIENCE_MS = 2500;
 void witnesses_forget(struct witnesses *witnesses)
 {
     fanout_cancel(&witnesses->fanout, UINT64_MAX);
-    for (uint32_t i = 0; i < witnesses->n_seats; i++) {
+    for (uint32_t i = 0; i < witnesses->n_peers; i++) {
         request_free(&witnesses->said[i]);
-        witnesses->digests[i] = (struct answer_digest){.is_told = false};
+        witnesses->digests[i] = (struct answer_digest){.has_answered = false};
     }
 }
 
@@ -35,26 +35,26 @@ static void reset(struct fanout *fanout, uint64_t)
     struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
 
     free_statements(witnesses);
-    witnesses->n_seats = fanout->n_seats;
-    witnesses->said = mem_new(fanout->n_seats, sizeof(struct request *));
-    witnesses->digests = mem_new(fanout->n_seats, sizeof(*witnesses->digests));
+    witnesses->n_peers = fanout->n_peers;
+    witnesses->said = mem_new(fanout->n_peers, sizeof(struct request *));
+    witnesses->digests = mem_new(fanout->n_peers, sizeof(*witnesses->digests));
     witnesses->ignorant = witnesses->not_current = 0;
 }
 
-static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+static struct fanout_query query(struct fanout *fanout, uint32_t peer)
 {
     const struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
     struct fanout_query query = {.verb = witnesses->verb};
 
     if (witnesses->context.form != ANSWER_IN_JSON)
-        query.read = seats_have(witnesses->senders, seat) ? &witnesses->for_senders
-                                                          : &witnesses->for_witnesses;
+        query.read = peer_set_has(witnesses->senders, peer) ? &witnesses->for_senders
+                                                            : &witnesses->for_witnesses;
     else if (witnesses->args != nullptr)
         query.args = mem_strdup(witnesses->args);
     return query;
 }
 
-static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
+static enum fanout_verdict hear(struct fanout *fanout, uint32_t peer, struct request **reply,
                                 uint64_t)
 {
     struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
@@ -63,21 +63,21 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
                                        ? refusal_in(detail)
                                        : (struct refusal){.err = APM_OK};
 
-    witnesses->not_current &= ~seat_bit(seat);
+    witnesses->not_current &= ~peer_bit(peer);
     if (refusal.is_transient) {
         witnesses->put_off = *detail;
         (void)snprintf(witnesses->put_off.text, sizeof(detail->text), "%s: %.250s",
-                       engine_seats(fanout->owner->engine)->seated[seat]->node, detail->text);
-        witnesses->not_current |= refusal.err == APM_ERR_NOT_CURRENT ? seat_bit(seat) : 0;
+                       engine_peers(fanout->owner->engine)->by_peer[peer]->node, detail->text);
+        witnesses->not_current |= refusal.err == APM_ERR_NOT_CURRENT ? peer_bit(peer) : 0;
         return FANOUT_RETRY;
     }
     if (refusal.kind == REFUSAL_UNKNOWN_QUERY) {
-        witnesses->ignorant |= seat_bit(seat);
+        witnesses->ignorant |= peer_bit(peer);
         return FANOUT_HEARD;
     }
-    request_free(&witnesses->said[seat]);
-    witnesses->said[seat] = *reply;
-    witnesses->examined &= ~seat_bit(seat);
+    request_free(&witnesses->said[peer]);
+    witnesses->said[peer] = *reply;
+    witnesses->examined &= ~peer_bit(peer);
     *reply = nullptr;
     return FANOUT_HEARD;
 }
@@ -98,20 +98,20 @@ static struct statement statement_of(const struct request *said)
 
 uint64_t witnesses_told(const struct witnesses *witnesses)
 {
-    uint64_t seats = 0;
+    uint64_t peers = 0;
 
-    for (uint32_t i = 0; i < witnesses->n_seats; i++)
+    for (uint32_t i = 0; i < witnesses->n_peers; i++)
         if (witnesses->said[i] != nullptr)
-            seats |= seat_bit(i);
-    return seats;
+            peers |= peer_bit(i);
+    return peers;
 }
 
-bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t seats)
+bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t peers)
 {
-    const char *first = witnesses->said[seats_first(seats)]->answer;
+    const char *first = witnesses->said[peer_set_first(peers)]->answer;
 
-    for (; seats != 0; seats &= seats - 1) {
-        const char *answer = witnesses->said[seats_first(seats)]->answer;
+    for (; peers != 0; peers &= peers - 1) {
+        const char *answer = witnesses->said[peer_set_first(peers)]->answer;
         if (first == nullptr || answer == nullptr || strcmp(answer, first) != 0)
             return false;
     }
@@ -121,26 +121,26 @@ bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t seats)
 struct tally witnesses_examine(struct witnesses *witnesses)
 {
     witnesses->context.wall_ms = io_wall_ms();
-    for (uint32_t i = 0; i < witnesses->n_seats; i++) {
-        if (witnesses->said[i] == nullptr || seats_have(witnesses->examined, i))
+    for (uint32_t i = 0; i < witnesses->n_peers; i++) {
+        if (witnesses->said[i] == nullptr || peer_set_has(witnesses->examined, i))
             continue;
         const struct statement statement = statement_of(witnesses->said[i]);
         witnesses->digests[i] = answer_digest_of(&witnesses->context, &statement);
-        witnesses->examined |= seat_bit(i);
+        witnesses->examined |= peer_bit(i);
     }
     return (struct tally){.digests = witnesses->digests,
-                          .n_seats = witnesses->n_seats,
+                          .n_peers = witnesses->n_peers,
                           .n_needed = witnesses->fanout.n_needed};
 }
 
-struct agreed_answer witnesses_agreed(const struct witnesses *witnesses, uint64_t seats,
+struct agreed_answer witnesses_agreed(const struct witnesses *witnesses, uint64_t peers,
                                       uint32_t n_needed)
 {
     struct agreeing agreeing = {.n_needed = n_needed};
 
-    for (; seats != 0; seats &= seats - 1) {
-        agreeing.statements[agreeing.n] = statement_of(witnesses->said[seats_first(seats)]);
-        agreeing.digests[agreeing.n++] = &witnesses->digests[seats_first(seats)];
+    for (; peers != 0; peers &= peers - 1) {
+        agreeing.statements[agreeing.n] = statement_of(witnesses->said[peer_set_first(peers)]);
+        agreeing.digests[agreeing.n++] = &witnesses->digests[peer_set_first(peers)];
     }
     return agreed_answer_of(&witnesses->context, &agreeing);
 }

@@ -1,5 +1,5 @@
 /*
- * witnesses - each seat's newest statement about one query.
+ * witnesses - each peer's newest statement about one query.
  *
  * All functions need the engine's mutex.
  */
@@ -9,7 +9,7 @@
 #include "services/libapm2/confirm/agreed_answer.h"
 #include "services/libapm2/engine/fanout.h"
 
-/* Sets of seats are one bit each. The caller sets the members before `fanout`. */
+/* Sets of peers are one bit each. The caller sets the members before `fanout`. */
 struct witnesses {
     struct read_context context;
     const char *verb, *args;
@@ -18,13 +18,13 @@ struct witnesses {
     uint64_t senders;
 
     struct fanout fanout;
-    struct request **said; /* by seat */
+    struct request **said; /* by peer */
     struct answer_digest *digests;
     uint64_t examined;                /* its digest is that of `said` */
     uint64_t not_current;             /* its last query was put off for this reason */
     uint64_t ignorant;                /* it is too old for the query */
     struct apm2_error_detail put_off; /* the last reason; empty: there was none */
-    uint32_t n_seats;
+    uint32_t n_peers;
 };
 
 void witnesses_init(struct witnesses *witnesses, struct task *owner);
@@ -34,11 +34,11 @@ void witnesses_forget(struct witnesses *witnesses);
 
 uint64_t witnesses_told(const struct witnesses *witnesses);
 /* Have these answered with the very same JSON? */
-bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t seats);
+bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t peers);
 /* Nobody is absent or overdue in it. Borrows until the next change. */
 struct tally witnesses_examine(struct witnesses *witnesses);
-/* The seats agree on a fact, or say alike. */
-struct agreed_answer witnesses_agreed(const struct witnesses *witnesses, uint64_t seats,
+/* The peers agree on a fact, or say alike. */
+struct agreed_answer witnesses_agreed(const struct witnesses *witnesses, uint64_t peers,
                                       uint32_t n_needed);
 
 #endif

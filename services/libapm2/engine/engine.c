@@ -41,7 +41,7 @@ void tasks_soon(const struct list *tasks)
 
 bool engine_confirms(const struct engine *engine)
 {
-    return engine_seats(engine)->n_needed >= agreement_needed(engine->cluster->newest->members.n);
+    return engine_peers(engine)->n_needed >= agreement_needed(engine->cluster->newest->members.n);
 }
 
 void engine_disown(struct engine *engine, const uint8_t id[APM2_HASH_BYTES])
@@ -131,54 +131,55 @@ static void turn_to(struct engine *engine, uint32_t node)
     engine->node = node % apm2_cluster_n_nodes(engine->cluster);
     failover_turned(&engine->failover, io_now_ms());
     requests_send_again(engine);
-    panel_turn_to(engine->panel, engine->node);
+    panel_set_first(engine->panel, engine->node);
 }
 
 static struct failover_nodes survey(const struct engine *engine)
 {
     const struct apm2_cluster *cluster = engine->cluster;
-    const struct seats *seats = engine_seats(engine);
+    const struct peer_table *peers = engine_peers(engine);
     struct failover_nodes nodes = {
-        cluster->members.n, engine->node, cluster->is_doubted, cluster->is_witness, 0,
-        seats->allowance_ms};
+        cluster->members.n, engine->node, cluster->is_doubted, cluster->has_confirmed_last, 0,
+        peers->allowance_ms};
     bool is_any_up = false;
 
-    for (uint32_t i = 0; i < seats->n_links; i++) {
-        const struct link *link = seats->links[i];
+    for (uint32_t i = 0; i < peers->n_links; i++) {
+        const struct link *link = peers->links[i];
         uint32_t node = link_is_up(link) || (link->client == nullptr && !link->is_over_limit)
                             ? nodes.n
                             : member_index(&cluster->members, link->node);
-        nodes.down |= node < nodes.n ? seat_bit(node) : 0;
+        nodes.down |= node < nodes.n ? peer_bit(node) : 0;
         is_any_up |= link_is_up(link);
     }
     nodes.down = (is_any_up ? nodes.down : 0) | cluster->departed;
     return nodes;
 }
 
-/* Watches and reads ask each seat by itself, so no node owes them an answer. With a single seat,
+/* Watches and reads ask each peer by itself, so no node owes them an answer. With a single peer,
  * only another node can help them. */
 static void judge_first(struct engine *engine, const struct failover_nodes *nodes, uint64_t now_ms)
 {
-    const struct seats *seats = engine_seats(engine);
-    const struct link *first = seats->seated[seats->first];
+    const struct peer_table *peers = engine_peers(engine);
+    const struct link *first = peers->by_peer[peers->first];
     struct failover *failover = &engine->failover;
     bool is_gone = link_is_refused(first) || first->is_over_limit ||
                    (engine->requests.has_unsent_renewal && link_is_failing(first));
 
     failover->owes = engine->requests.n_owed > 0;
-    if (seats->n > 1 && seats_where(seats, link_is_up) == 0)
+    if (peers->n > 1 && peer_table_where(peers, link_is_up) == 0)
         failover->heard_ms = now_ms; /* nobody can have been silent yet */
     if (link_is_delivering(first))
         failover->heard_ms = now_ms;
     failover->heard_ms = max_u64(failover->heard_ms, engine->panel->copying_ms);
-    failover->is_failing |= engine->panel->is_first_useless ||
-                            (failover->owes && is_gone && seats_have(nodes->down, nodes->present) &&
-                             now_ms >= failover->turned_ms + BLOCKED_SLEEP_MS) ||
-                            (seats->n == 1 && link_is_out_of_reach(first) &&
-                             now_ms >= failover->turned_ms + RETRY_SILENCE_MS);
+    failover->is_failing |=
+        engine->panel->is_first_useless ||
+        (failover->owes && is_gone && peer_set_has(nodes->down, nodes->present) &&
+         now_ms >= failover->turned_ms + BLOCKED_SLEEP_MS) ||
+        (peers->n == 1 && link_is_out_of_reach(first) &&
+         now_ms >= failover->turned_ms + RETRY_SILENCE_MS);
     failover->is_failing |= link_is_failing(first) && link_has_departed(first);
     if (failover->is_failing || now_ms >= failover_silent_ms(failover, nodes))
-        seats_probe(seats);
+        peer_table_probe(peers);
     if (engine->is_only_node)
         failover->is_failing = failover->has_refused = false;
 }
@@ -186,11 +187,11 @@ static void judge_first(struct engine *engine, const struct failover_nodes *node
 /* True: turn to `ret_node`, which is much nearer than the present one. */
 static bool seek_near(struct engine *engine, uint32_t *ret_node)
 {
-    const struct seats *seats = engine_seats(engine);
-    const struct link *near = seats->seated[seats_near(seats)];
+    const struct peer_table *peers = engine_peers(engine);
+    const struct link *near = peers->by_peer[peer_table_near(peers)];
 
     engine->seeks_near = !link_is_up(near) || link_is_distant(near);
-    if (near->seat == seats->first || link_has_departed(near))
+    if (near->peer == peers->first || link_has_departed(near))
         return false;
     *ret_node = member_index(&engine->cluster->members, near->node);
     return true;
@@ -198,18 +199,18 @@ static bool seek_near(struct engine *engine, uint32_t *ret_node)
 
 static void choose_node(struct engine *engine)
 {
-    struct seats *seats = &engine->panel->seats;
+    struct peer_table *peers = &engine->panel->peers;
     const struct failover_nodes nodes = survey(engine);
     uint32_t node = engine->preferred > 0 ? engine->preferred - 1 : engine->node;
     const bool is_preferred = engine->preferred > 0;
-    bool must_turn = is_preferred || seats->epoch != engine->cluster->epoch;
+    bool must_turn = is_preferred || peers->epoch != engine->cluster->epoch;
     uint64_t now_ms = io_now_ms();
 
     engine->preferred = 0;
     height_follow_recovery(engine);
     if (engine->signed_in != engine->key.n_changes) {
         engine->signed_in = engine->key.n_changes;
-        seats_sign_in(seats, &engine->key.key);
+        peer_table_sign_in(peers, &engine->key.key);
         must_turn = true;
     }
     judge_first(engine, &nodes, now_ms);
@@ -222,18 +223,18 @@ static void choose_node(struct engine *engine)
     if (must_turn || (engine->seeks_near && seek_near(engine, &node)))
         turn_to(engine, node);
     if (is_preferred)
-        seats->seated[seats->first]->demotion = 0;
-    if (engine->seats_version != seats->generation + seats->n_connects) {
-        engine->seats_version = seats->generation + seats->n_connects;
-        tasks_soon(&engine->on_seats);
+        peers->by_peer[peers->first]->demotion = 0;
+    if (engine->peers_version != peers->generation + peers->n_connects) {
+        engine->peers_version = peers->generation + peers->n_connects;
+        tasks_soon(&engine->on_peers);
     }
 }
 
 static void tell_of_outage(struct engine *engine)
 {
-    if (engine->is_outage != engine_seats(engine)->is_outage && engine->outage_listener != nullptr)
+    if (engine->is_outage != engine_peers(engine)->is_outage && engine->outage_listener != nullptr)
         session_tell_news(engine->outage_listener);
-    engine->is_outage = engine_seats(engine)->is_outage;
+    engine->is_outage = engine_peers(engine)->is_outage;
 }
 
 /* These two return false if their time was over before their work. */
@@ -281,8 +282,8 @@ static void work(struct engine *engine, struct engine_sleep *ret_sleep)
     UNCLEARED struct apm2_client *clients[IO_WAIT_MAX];
     bool has_work = !receive(engine);
 
-    seats_maintain(&engine->panel->seats);
-    if (engine_seats(engine)->seated[engine_seats(engine)->first]->is_forgotten)
+    peer_table_maintain(&engine->panel->peers);
+    if (engine_peers(engine)->by_peer[engine_peers(engine)->first]->was_replaced)
         turn_to(engine, engine->node); /* sends again what the old connection has lost */
     tell_of_outage(engine);
     choose_node(engine); /* so that no step asks a node that has just refused */
@@ -293,7 +294,7 @@ static void work(struct engine *engine, struct engine_sleep *ret_sleep)
     uint64_t now_ms = io_now_ms();
     ret_sleep->ms = has_work ? 0 : idle_ms(engine, now_ms);
     engine->asleep_until_ms = ret_sleep->ms > 0 ? now_ms + ret_sleep->ms : 0;
-    ret_sleep->n_sockets = seats_clients(engine_seats(engine), clients);
+    ret_sleep->n_sockets = peer_table_clients(engine_peers(engine), clients);
     for (uint32_t i = 0; i < ret_sleep->n_sockets; i++)
         ret_sleep->sockets[i] = client_socket(clients[i]);
 }
@@ -348,12 +349,12 @@ bool engine_start(const struct apm2_setup *setup, struct engine **ret_engine,
                   struct apm2_error_detail *ret_detail)
 {
     struct engine *engine = new_engine(setup);
-    const struct seats seats = {
+    const struct peer_table peers = {
         .cluster = engine->cluster,
         .key = setup->key != nullptr || setup->local_socket != nullptr ? &engine->key.key : nullptr,
         .trusts_first = setup->trusts_node};
 
-    if (!panel_new(&seats, engine->node, &engine->panel, ret_detail) ||
+    if (!panel_new(&peers, engine->node, &engine->panel, ret_detail) ||
         !engine_thread_start(engine, ret_detail)) {
         disconnect(engine);
         engine_unref(engine);

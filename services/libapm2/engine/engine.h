@@ -113,9 +113,9 @@ struct engine {
     bool seeks_near;    /* neither the user nor a failure has chosen the node yet */
     uint64_t signed_in; /* the key's n_changes when the panel got it */
     struct failover failover;
-    uint64_t seats_version; /* the seats' generation plus n_connects, when `on_seats` last ran */
-    struct list on_seats;   /* of task_link: they run when a link comes up or the seats change */
-    bool is_outage;         /* the seats', as of the last turn */
+    uint64_t peers_version; /* the peers' generation plus n_connects, when `on_peers` last ran */
+    struct list on_peers;   /* of task_link: they run when a link comes up or the peers change */
+    bool is_outage;         /* the peers', as of the last turn */
     struct apm2_session *outage_listener; /* gets news when that changes; nullptr: nobody does */
 
     struct engine_key key;
@@ -161,22 +161,22 @@ bool engine_take_disowned(struct engine *engine, const uint8_t id[APM2_HASH_BYTE
 /* Zeroed at its first use, and freed with the engine. */
 void *engine_part(struct engine *engine, const struct engine_part *part);
 
-static inline const struct seats *engine_seats(const struct engine *engine)
+static inline const struct peer_table *engine_peers(const struct engine *engine)
 {
-    return &engine->panel->seats;
+    return &engine->panel->peers;
 }
 
 /* What a time-out for one round trip adds to its value for a fast network. */
 static inline uint64_t engine_allowance_ms(const struct engine *engine)
 {
-    return engine_seats(engine)->allowance_ms;
+    return engine_peers(engine)->allowance_ms;
 }
 
 /* What a default deadline adds, so that a distant client has time to connect and to ask, and one
  * behind a narrow line has time for its transfers. */
 static inline uint64_t engine_stretch_ms(const struct engine *engine)
 {
-    return 6 * engine_allowance_ms(engine) + line_delay_ms(&engine_seats(engine)->line);
+    return 6 * engine_allowance_ms(engine) + line_delay_ms(&engine_peers(engine)->line);
 }
 
 /* What the thread waits for between two turns. */

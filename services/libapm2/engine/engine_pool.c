@@ -10,7 +10,7 @@
 static pthread_once_t fork_handlers_once = PTHREAD_ONCE_INIT;
 static pthread_mutex_t pool_mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct list pool;
-static struct list lessons;
+static struct list validator_cache;
 /* A process id alone does not tell a child from its ancestors: ids are used again. */
 static uint64_t fork_count;
 
@@ -89,59 +89,60 @@ static struct engine *find(const struct engine_files *files)
 
 /* What engines have learned of the validators and could not write beside genesis, as in a read-only
  * folder. Later engines of the process begin with it. */
-struct lesson {
+struct cached_validators {
     struct list_link link;
     pid_t process;
     struct succession validators;
     char genesis_path[];
 };
 
-static struct lesson *find_lesson(const char *genesis_path, const struct apm2_cluster *cluster)
+static struct cached_validators *find_cached(const char *genesis_path,
+                                             const struct apm2_cluster *cluster)
 {
-    for (struct list_link *link = lessons.first; link != nullptr; link = link->next) {
-        struct lesson *lesson = OWNER_OF(link, struct lesson, link);
-        if (lesson->process == process_id() && strcmp(lesson->genesis_path, genesis_path) == 0 &&
-            hash_eq(&lesson->validators.members.set.chain, &cluster->genesis->chain))
-            return lesson;
+    for (struct list_link *link = validator_cache.first; link != nullptr; link = link->next) {
+        struct cached_validators *cached = OWNER_OF(link, struct cached_validators, link);
+        if (cached->process == process_id() && strcmp(cached->genesis_path, genesis_path) == 0 &&
+            hash_eq(&cached->validators.members.set.chain, &cluster->genesis->chain))
+            return cached;
     }
     return nullptr;
 }
 
-static void add_to_lesson(const char *genesis_path, const struct apm2_cluster *cluster)
+static void add_to_cache(const char *genesis_path, const struct apm2_cluster *cluster)
 {
     const struct membership *learned = &cluster->newest->members;
-    struct lesson *lesson = find_lesson(genesis_path, cluster);
+    struct cached_validators *cached = find_cached(genesis_path, cluster);
 
-    if (lesson == nullptr) {
-        lesson = mem_new(1, sizeof(*lesson) + strlen(genesis_path) + 1);
-        lesson->process = process_id();
-        memcpy(lesson->genesis_path, genesis_path, strlen(genesis_path) + 1);
-        list_append(&lessons, &lesson->link);
+    if (cached == nullptr) {
+        cached = mem_new(1, sizeof(*cached) + strlen(genesis_path) + 1);
+        cached->process = process_id();
+        memcpy(cached->genesis_path, genesis_path, strlen(genesis_path) + 1);
+        list_append(&validator_cache, &cached->link);
     }
-    if (learned->set.epoch > lesson->validators.members.set.epoch)
-        succession_begin(learned, &lesson->validators);
-    memset(lesson->validators.next_move_ms, 0, sizeof(lesson->validators.next_move_ms));
+    if (learned->set.epoch > cached->validators.members.set.epoch)
+        succession_begin(learned, &cached->validators);
+    memset(cached->validators.next_move_ms, 0, sizeof(cached->validators.next_move_ms));
     for (uint32_t i = 0; i < learned->n; i++)
-        (void)succession_take_card(&lesson->validators, &learned->cards[i]);
+        (void)succession_take_card(&cached->validators, &learned->cards[i]);
 }
 
-static void learn_from(struct engine *engine)
+static void cache_validators_of(struct engine *engine)
 {
     if (engine_is_inherited(engine))
         return;
     engine_lock(engine);
     if (engine->cluster->is_unkept && succession_is_complete(engine->cluster->newest))
-        add_to_lesson(engine->genesis_path, engine->cluster);
+        add_to_cache(engine->genesis_path, engine->cluster);
     engine_unlock(engine);
 }
 
-static void teach(const char *genesis_path, struct apm2_cluster *cluster)
+static void load_from_cache(const char *genesis_path, struct apm2_cluster *cluster)
 {
     for (struct list_link *link = pool.first; link != nullptr; link = link->next)
-        learn_from(OWNER_OF(link, struct engine, in_pool));
-    const struct lesson *lesson = find_lesson(genesis_path, cluster);
-    if (lesson != nullptr)
-        cluster_inherit(cluster, &lesson->validators.members);
+        cache_validators_of(OWNER_OF(link, struct engine, in_pool));
+    const struct cached_validators *cached = find_cached(genesis_path, cluster);
+    if (cached != nullptr)
+        cluster_inherit(cluster, &cached->validators.members);
 }
 
 /* A node that is drawn by lot spreads the clients over the validators. The variable may name one
@@ -153,14 +154,14 @@ static void choose_first(struct apm2_setup *setup)
     uint64_t validators = 0;
 
     for (uint32_t i = 0; i < members->n; i++)
-        validators |= seat_bit(i) & ~setup->cluster->departed;
+        validators |= peer_bit(i) & ~setup->cluster->departed;
     setup->first_node = name != nullptr ? member_index(members, name) : members->n;
-    if (setup->first_node < members->n && seats_have(validators, setup->first_node))
+    if (setup->first_node < members->n && peer_set_has(validators, setup->first_node))
         return;
     MUST(validators != 0);
-    for (uint64_t n_passed = apm2_nonce() % seats_count(validators); n_passed > 0; n_passed--)
+    for (uint64_t n_passed = apm2_nonce() % peer_set_count(validators); n_passed > 0; n_passed--)
         validators &= validators - 1;
-    setup->first_node = seats_first(validators);
+    setup->first_node = peer_set_first(validators);
     setup->seeks_near = true;
 }
 
@@ -175,7 +176,7 @@ static struct engine *start(const char *genesis_path, const char *key_path,
         apm2_key_read(key_path, &key, ret_detail)) {
         setup.key = key;
         setup.cluster->queue = CLIENT_QUEUE_FEW;
-        teach(files->genesis, setup.cluster);
+        load_from_cache(files->genesis, setup.cluster);
         choose_first(&setup);
         (void)engine_start(&setup, &engine, ret_detail);
     }
@@ -218,7 +219,7 @@ void engine_pool_leave(struct engine *engine)
     bool is_last = --engine->n_open_sessions == 0;
     if (is_last) {
         list_remove(&engine->in_pool);
-        learn_from(engine);
+        cache_validators_of(engine);
     }
     unlock_pool();
     if (!is_last)

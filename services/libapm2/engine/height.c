@@ -6,7 +6,7 @@
 #include "common/pure/cert/cert.h"
 #include "common/platform/json/json_field.h"
 
-/* Both get the allowance for a round trip on top. Until the other seats are asked: */
+/* Both get the allowance for a round trip on top. Until the other peers are asked: */
 constexpr unsigned WIDEN_MS = 50;
 /* From the first answer until fewer than a quorum will do. Calling a key unknown takes longer. */
 constexpr unsigned QUORUM_MS = 500;
@@ -19,12 +19,12 @@ static struct account_poll *poll_of(struct fanout *fanout)
 
 static void reset(struct fanout *fanout, uint64_t now_ms)
 {
-    const struct seats *seats = engine_seats(fanout->owner->engine);
+    const struct peer_table *peers = engine_peers(fanout->owner->engine);
 
     poll_of(fanout)->answered = 0;
     poll_of(fanout)->began_ms = now_ms;
-    fanout_widen(fanout, seats_fill(seats, seats_usual(seats) | seat_bit(seats->first), UINT64_MAX,
-                                    quorum_size(seats->n)));
+    fanout_widen(fanout, peer_table_fill(peers, peer_table_usual(peers) | peer_bit(peers->first),
+                                         UINT64_MAX, quorum_size(peers->n)));
 }
 
 static bool has_renewal(const struct engine *engine)
@@ -45,19 +45,19 @@ static struct fanout_query query(struct fanout *fanout, uint32_t)
                              has_renewal(fanout->owner->engine) ? json_true() : nullptr));
 }
 
-static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
+static enum fanout_verdict hear(struct fanout *fanout, uint32_t peer, struct request **reply,
                                 uint64_t now_ms)
 {
     struct account_poll *poll = poll_of(fanout);
 
     if ((*reply)->answer == nullptr) {
         poll->refusal = (*reply)->receipt.detail;
-        fanout->owner->engine->failover.has_refused |= fanout->n_seats == 1;
+        fanout->owner->engine->failover.has_refused |= fanout->n_peers == 1;
         return FANOUT_RETRY;
     }
     json_t *body = answer_read((*reply)->answer);
     uint64_t height = (uint64_t)json_integer_value(json_object_get(body, "height"));
-    uint32_t at = seats_count(poll->answered);
+    uint32_t at = peer_set_count(poll->answered);
     for (; at > 0 && poll->heights[at - 1] < height; at--)
         poll->heights[at] = poll->heights[at - 1];
     poll->heights[at] = height;
@@ -65,7 +65,7 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
     json_decref(body);
     if (poll->answered == 0)
         poll->answered_ms = now_ms;
-    poll->answered |= seat_bit(seat);
+    poll->answered |= peer_bit(peer);
     return FANOUT_HEARD;
 }
 
@@ -90,28 +90,29 @@ void account_poll_free(struct account_poll **poll)
 /* A bundle that was sent through the last free node could not be confirmed. */
 static bool are_too_many_full(const struct account_poll *poll)
 {
-    const struct seats *seats = engine_seats(poll->fanout.owner->engine);
+    const struct peer_table *peers = engine_peers(poll->fanout.owner->engine);
 
-    return seats->n - seats_count(seats_where(seats, link_is_over_limit) & ~poll->answered) <
-           seats->n_needed;
+    return peers->n -
+               peer_set_count(peer_table_where(peers, link_is_over_limit) & ~poll->answered) <
+           peers->n_needed;
 }
 
 static uint64_t done_ms(const struct account_poll *poll)
 {
     const struct fanout *fanout = &poll->fanout;
     const struct engine *engine = fanout->owner->engine;
-    const struct seats *seats = engine_seats(engine);
-    uint64_t awaited = seats_all(seats) & ~poll->answered & ~fanout->failing;
-    uint32_t n = seats_count(poll->answered);
+    const struct peer_table *peers = engine_peers(engine);
+    uint64_t awaited = peer_table_all(peers) & ~poll->answered & ~fanout->failing;
+    uint32_t n = peer_set_count(poll->answered);
 
-    if (n == 0 || (engine->is_only_node && !seats_have(poll->answered, seats->first)) ||
+    if (n == 0 || (engine->is_only_node && !peer_set_has(poll->answered, peers->first)) ||
         are_too_many_full(poll))
         return CLOCK_NEVER;
-    if (n >= quorum_size(seats->n) || (awaited == 0 && poll->is_known))
+    if (n >= quorum_size(peers->n) || (awaited == 0 && poll->is_known))
         return 0;
-    if (!poll->is_known && n < seats->n_needed && awaited != 0)
+    if (!poll->is_known && n < peers->n_needed && awaited != 0)
         return CLOCK_NEVER;
-    return poll->answered_ms + seats->allowance_ms + (poll->is_known ? QUORUM_MS : UNKNOWN_MS);
+    return poll->answered_ms + peers->allowance_ms + (poll->is_known ? QUORUM_MS : UNKNOWN_MS);
 }
 
 bool account_poll_step(struct account_poll *poll, uint64_t now_ms)
@@ -131,8 +132,8 @@ bool account_poll_step(struct account_poll *poll, uint64_t now_ms)
         return false;
     }
     /* The f highest may be made up. With fewer than a quorum, the others may all be behind. */
-    bool has_quorum = seats_count(poll->answered) >= quorum_size(fanout->n_seats);
-    uint64_t told = poll->heights[has_quorum ? faulty_max(fanout->n_seats) : 0];
+    bool has_quorum = peer_set_count(poll->answered) >= quorum_size(fanout->n_peers);
+    uint64_t told = poll->heights[has_quorum ? faulty_max(fanout->n_peers) : 0];
     engine->height.newest = told > engine->height.agreed ? told : engine->height.agreed;
     engine->height.told_ms = poll->is_known ? now_ms : 0;
     return true;
@@ -140,15 +141,15 @@ bool account_poll_step(struct account_poll *poll, uint64_t now_ms)
 
 void account_poll_explain(const struct account_poll *poll, struct apm2_error_detail *ret_detail)
 {
-    const struct seats *seats = engine_seats(poll->fanout.owner->engine);
+    const struct peer_table *peers = engine_peers(poll->fanout.owner->engine);
 
     if (poll->refusal.error[0] != 0)
         *ret_detail = poll->refusal;
     else if ((poll->fanout.reached & ~poll->answered) != 0 &&
-             seats_where(seats, link_is_over_limit) == 0)
-        seats_fail(seats, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
+             peer_table_where(peers, link_is_over_limit) == 0)
+        peer_table_fail(peers, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
     else
-        seats_explain_unsent(seats, ret_detail);
+        peer_table_explain_unsent(peers, ret_detail);
 }
 
 /* Busy nodes must not keep a renewal waiting, so it makes do with the last known height. */

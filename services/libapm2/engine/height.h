@@ -10,7 +10,7 @@
 
 #include "services/libapm2/engine/fanout.h"
 
-/* A part of its owner's task. Sets of seats are those of the fanout. */
+/* A part of its owner's task. Sets of peers are those of the fanout. */
 struct account_poll {
     struct fanout fanout;
     uint64_t heights[VALIDATORS_MAX]; /* of the answers, the highest first */

@@ -288,7 +288,7 @@ bool request_send(struct request *request)
         .read = request->read,
         .refusal_rule = refusal_rule_of(request),
         .signed_ms = request->signed_ms,
-        .seat = has_flag(request, REQUEST_ONCE) ? request->seat : engine_seats(engine)->first,
+        .peer = has_flag(request, REQUEST_ONCE) ? request->peer : engine_peers(engine)->first,
         .is_urgent = request_is_priority(request),
         .may_defer = true,
         .may_take_shortcut = true,
@@ -296,7 +296,7 @@ bool request_send(struct request *request)
 
     if (!panel_send(engine->panel, &message, nullptr))
         return false;
-    request->moved_bytes = engine_seats(engine)->seated[message.seat]->moved_bytes;
+    request->moved_bytes = engine_peers(engine)->by_peer[message.peer]->moved_bytes;
     if (request->receipt.sent_us == 0)
         request->receipt.sent_us = io_now_us();
     if (request->carries != nullptr)
@@ -318,7 +318,7 @@ void requests_flush(struct engine *engine)
     /* A connection that was closed for the node's limit opens for a renewal. */
     requests->has_unsent_renewal &= requests->unsent.first != nullptr;
     if (requests->has_unsent_renewal)
-        (void)link_open(engine_seats(engine)->seated[engine_seats(engine)->first], true, nullptr);
+        (void)link_open(engine_peers(engine)->by_peer[engine_peers(engine)->first], true, nullptr);
 }
 
 const struct apm2_receipt *request_receipt(struct request *request)
@@ -365,12 +365,13 @@ static void begin(struct request *request, uint64_t now_ms)
 static bool is_travelling(const struct request *request)
 {
     const struct engine *engine = request->task.engine;
-    const struct link *first = engine_seats(engine)->seated[engine_seats(engine)->first];
+    const struct link *first = engine_peers(engine)->by_peer[engine_peers(engine)->first];
 
     if (request->state != REQUEST_SENT)
         return false;
-    if (request->verb != nullptr || engine_seats(engine)->n == 1)
-        return !has_flag(request, REQUEST_URGENT) && link_brings(first, request->moved_bytes);
+    if (request->verb != nullptr || engine_peers(engine)->n == 1)
+        return !has_flag(request, REQUEST_URGENT) &&
+               link_may_carry_answer(first, request->moved_bytes);
     return panel_awaits_copy(engine->panel, request->entry.key);
 }
 
@@ -417,11 +418,11 @@ struct request *request_question(struct task *owner, const char *verb, const cha
     return request;
 }
 
-struct request *request_for_seat(struct task *owner, uint32_t seat, const char *verb, char *args)
+struct request *request_for_peer(struct task *owner, uint32_t peer, const char *verb, char *args)
 {
     struct request *request = new_request(owner, REQUEST_ONCE);
 
-    request->seat = seat;
+    request->peer = peer;
     request->verb = mem_strdup(verb);
     request->args = args;
     return request;
@@ -430,7 +431,7 @@ struct request *request_for_seat(struct task *owner, uint32_t seat, const char *
 struct request *request_delegated(struct task *owner, const char *verb,
                                   struct request_delegate *delegate)
 {
-    struct request *request = request_for_seat(owner, SEAT_NONE, verb, nullptr);
+    struct request *request = request_for_peer(owner, PEER_NONE, verb, nullptr);
 
     request->state = REQUEST_DELEGATED;
     request->delegate = delegate;

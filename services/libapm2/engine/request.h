@@ -26,7 +26,7 @@ enum request_flag {
     REQUEST_BULK = 1 << 2,
     /* Its nonce stands for a request id, so another bundle's outcome may settle it. */
     REQUEST_NAMED = 1 << 3,
-    /* A query to one seat, which only its owner sends (fanout.h). */
+    /* A query to one peer, which only its owner sends (fanout.h). */
     REQUEST_ONCE = 1 << 4,
     /* Its owner only wants to know what became of it, so it is never signed again. */
     REQUEST_GIVEN_UP = 1 << 5,
@@ -74,7 +74,7 @@ struct request {
     char *args;
     struct span report;            /* of its fanout */
     const struct typed_read *read; /* likewise */
-    uint32_t seat;
+    uint32_t peer;
     struct request_delegate *delegate;
 
     const struct apm2_event **events;
@@ -100,7 +100,7 @@ struct request {
 /* A question that the first node answers. `args` may be nullptr. */
 struct request *request_question(struct task *owner, const char *verb, const char *args);
 /* Takes `args` over. Nothing is sent until request_send. */
-struct request *request_for_seat(struct task *owner, uint32_t seat, const char *verb, char *args);
+struct request *request_for_peer(struct task *owner, uint32_t peer, const char *verb, char *args);
 struct request *request_delegated(struct task *owner, const char *verb,
                                   struct request_delegate *delegate);
 struct request *request_bundle(struct task *owner, const struct apm2_submission *submission,

@@ -14,7 +14,7 @@ void outcome_explain(uint8_t code, const struct apm2_lease *lease,
 }
 
 /* A node that says BUSY may pass the bundle on all the same, so its outcome stays open. */
-static void explain_undecided(const struct seats *seats, const struct apm2_error_detail *last,
+static void explain_undecided(const struct peer_table *peers, const struct apm2_error_detail *last,
                               struct apm2_error_detail *ret_detail)
 {
     char text[sizeof(last->text) + 128];
@@ -24,13 +24,13 @@ static void explain_undecided(const struct seats *seats, const struct apm2_error
     if (refusal_in(last).kind == REFUSAL_PRUNED)
         (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED, last->text);
     else
-        seats_fail(seats, APM_ERR_UNDECIDED, text, ret_detail);
+        peer_table_fail(peers, APM_ERR_UNDECIDED, text, ret_detail);
 }
 
 static void explain_open(struct request *request, struct apm2_error_detail *ret_detail)
 {
     const struct engine *engine = request->task.engine;
-    const struct seats *seats = engine_seats(engine);
+    const struct peer_table *peers = engine_peers(engine);
     const struct apm2_receipt *receipt = request_receipt(request);
     bool is_held_back = request->state == REQUEST_GATHERED && engine->requests.is_backlogged;
 
@@ -41,20 +41,20 @@ static void explain_open(struct request *request, struct apm2_error_detail *ret_
     else if (request_is_done(request) && apm_err_named(receipt->detail.error) == APM_ERR_UNDECIDED)
         *ret_detail = receipt->detail;
     else if (receipt->n_told > 0)
-        seats_fail(seats, APM_ERR_UNDECIDED, TOO_FEW_TEXT, ret_detail);
+        peer_table_fail(peers, APM_ERR_UNDECIDED, TOO_FEW_TEXT, ret_detail);
     else if (request->verb == nullptr && request_was_sent(request))
-        explain_undecided(seats, &receipt->detail, ret_detail);
+        explain_undecided(peers, &receipt->detail, ret_detail);
     else if (receipt->detail.error[0] != 0)
         *ret_detail = receipt->detail;
-    else if (is_held_back && seats_where(seats, link_is_up) != 0)
+    else if (is_held_back && peer_table_where(peers, link_is_up) != 0)
         (void)apm2_fail(ret_detail,
                         engine->requests.window.news_ms >= request->began_ms ? APM_ERR_BUSY
                                                                              : APM_ERR_TIMED_OUT,
                         BACKLOG_TEXT);
     else if (request_was_sent(request) || (request->state <= REQUEST_GATHERED && !is_held_back))
-        seats_fail(seats, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
+        peer_table_fail(peers, APM_ERR_TIMED_OUT, NO_ANSWER_TEXT, ret_detail);
     else
-        seats_explain_unsent(seats, ret_detail);
+        peer_table_explain_unsent(peers, ret_detail);
 }
 
 void request_explain(struct request *request, struct apm2_error_detail *ret_detail)

@@ -192,7 +192,7 @@ void requests_hear(struct engine *engine, const struct apm2_reply *reply)
         return;
     /* A node that is loading says BUSY for as long as that takes, and another one may serve. */
     bool is_of_first =
-        (request->flags & REQUEST_ONCE) == 0 || request->seat == engine_seats(engine)->first;
+        (request->flags & REQUEST_ONCE) == 0 || request->peer == engine_peers(engine)->first;
     if (is_of_first && !refusal_decode(reply->error, "").is_transient) {
         engine->failover.heard_ms = io_now_ms();
         engine->failover.n_fruitless =

@@ -1,5 +1,5 @@
 #include "services/libapm2/engine/retry.h"
-#include "services/libapm2/base/seat_set.h"
+#include "services/libapm2/base/peer_set.h"
 #include "common/pure/base/must.h"
 
 constexpr unsigned STAY_MS = 500;
@@ -20,7 +20,7 @@ static uint32_t next_node(const struct failover_nodes *nodes)
     for (uint32_t pass = 0; pass < 2; pass++) {
         for (uint32_t i = 1; i <= nodes->n; i++) {
             uint32_t node = (nodes->present + i) % nodes->n;
-            if (!nodes->is_doubted[node] && !seats_have(passed_over[pass], node))
+            if (!nodes->is_doubted[node] && !peer_set_has(passed_over[pass], node))
                 return node;
         }
     }
@@ -31,18 +31,19 @@ uint64_t failover_silent_ms(const struct failover *failover, const struct failov
 {
     if (!failover->owes)
         return UINT64_MAX;
-    if (seats_have(nodes->down, nodes->present))
+    if (peer_set_has(nodes->down, nodes->present))
         return failover->heard_ms + RETRY_SILENCE_MS;
     return failover->heard_ms + nodes->allowance_ms +
            retry_pause_ms(RETRY_SILENCE_MS, failover->n_fruitless / nodes->n, RETRY_PATIENCE_MS);
 }
 
 /* Prefers a node that answered lately: waiting for one that is down may cost a lease. */
-static uint32_t next_witness(const struct failover_nodes *nodes)
+static uint32_t next_confirmer(const struct failover_nodes *nodes)
 {
     for (uint32_t i = 1; i < nodes->n; i++) {
         uint32_t node = (nodes->present + i) % nodes->n;
-        if (nodes->is_witness[node] && !nodes->is_doubted[node] && !seats_have(nodes->down, node))
+        if (nodes->has_confirmed_last[node] && !nodes->is_doubted[node] &&
+            !peer_set_has(nodes->down, node))
             return node;
     }
     return next_node(nodes);
@@ -56,7 +57,7 @@ bool failover_judge(struct failover *failover, const struct failover_nodes *node
     failover->has_refused = false;
     if (leaves_refuser) {
         failover->stay_until_ms = now_ms + STAY_MS;
-        *ret_node = next_witness(nodes);
+        *ret_node = next_confirmer(nodes);
         return true;
     }
     uint32_t next = next_node(nodes);

@@ -31,8 +31,8 @@ struct failover {
 
 struct failover_nodes {
     uint32_t n, present;
-    const bool *is_doubted; /* it contradicted the others */
-    const bool *is_witness; /* it answered lately */
+    const bool *is_doubted;         /* it contradicted the others */
+    const bool *has_confirmed_last; /* it answered lately */
     /* A bit for each former validator, and for each node that is not connected while another is. */
     uint64_t down;
     uint64_t allowance_ms; /* for a round trip */

@@ -78,7 +78,7 @@ struct request *lease_submit_named(struct task *owner, enum event_type type,
     struct apm2_event *event = make(owner->engine, name->space, type, payload, &why);
     if (event == nullptr) /* genesis need not have every type in force */
         return request_refused(owner, &why);
-    seats_note_holder(&owner->engine->panel->seats);
+    peer_table_note_lease_use(&owner->engine->panel->peers);
     return request_event(owner, event, request_id,
                          REQUEST_CONFIRMED | (is_request ? 0 : REQUEST_URGENT));
 }

@@ -57,14 +57,14 @@ static struct fanout_query query(struct fanout *fanout, uint32_t)
     return parked;
 }
 
-static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
+static enum fanout_verdict hear(struct fanout *fanout, uint32_t peer, struct request **reply,
                                 uint64_t)
 {
-    struct place_report *report = &wait_of(fanout)->reports[seat];
+    struct place_report *report = &wait_of(fanout)->reports[peer];
 
     if ((*reply)->answer != nullptr) {
         *report = read_report(*reply);
-        fanout_call(fanout, seat_bit(seat), (*reply)->began_ms + INTERVAL_MIN_MS);
+        fanout_call(fanout, peer_bit(peer), (*reply)->began_ms + INTERVAL_MIN_MS);
         return FANOUT_HEARD;
     }
     /* The key may not read any more. The refusal of a claim will tell why. */
@@ -125,15 +125,16 @@ static enum queue_news watch_place(struct queue_wait *wait, uint64_t now_ms)
     struct fanout *fanout = &wait->fanout;
 
     fanout_collect(fanout, now_ms);
-    wait->report = place_tally(wait->reports, fanout->n_seats, fanout->n_needed);
+    wait->report = place_tally(wait->reports, fanout->n_peers, fanout->n_needed);
     if (wait->report.state == PLACE_GRANTED)
         return note_grant(wait);
     if (wait->report.state == PLACE_GONE)
         return QUEUE_GONE;
     if (wait->report.state == PLACE_CALLED)
         wait->claim_ms = min_u64(wait->claim_ms, wait->claimed_ms + REFRESH_MIN_MS);
-    fanout_widen(fanout, fanout->failing != 0 ? UINT64_MAX
-                                              : seats_usual(engine_seats(fanout->owner->engine)));
+    fanout_widen(fanout, fanout->failing != 0
+                             ? UINT64_MAX
+                             : peer_table_usual(engine_peers(fanout->owner->engine)));
     fanout_send(fanout, now_ms);
     return QUEUE_WAITING;
 }

@@ -83,7 +83,7 @@ void delivery_release(struct delivery *self)
     reporter->n_under_way -= self->is_under_way;
     reporter->bytes_under_way -= self->is_under_way ? self->bytes.size : 0;
     wake_next(reporter);
-    canvass_release(&self->canvass);
+    gather_release(&self->gather);
     buf_release(&self->bytes);
     *self = (struct delivery){.copies = 0};
 }
@@ -104,13 +104,13 @@ static bool sign(struct delivery *self, struct apm2_error_detail *why)
     MUST(wire_decode_as(WIRE_signed_report, buf_span(&self->bytes), &self->report) == WIRE_OK);
     const struct hash id = report_id(buf_span(&self->bytes));
     report_statement(&engine->cluster->genesis->chain, &id, statement);
-    canvass_release(&self->canvass);
+    gather_release(&self->gather);
     if (!key_sign(&engine->key.key, span_of(statement, sizeof(statement)), &signature, why))
         return false;
     memcpy(self->bytes.data + self->bytes.size - sizeof(signature), &signature, sizeof(signature));
-    self->canvass.report = buf_span(&self->bytes);
-    self->canvass.hold_ms =
-        self->bytes.size >= CANVASS_SMALL_BYTES ? self->bytes.size / BYTES_PER_MS : 0;
+    self->gather.report = buf_span(&self->bytes);
+    self->gather.hold_ms =
+        self->bytes.size >= GATHER_SMALL_BYTES ? self->bytes.size / BYTES_PER_MS : 0;
     return true;
 }
 
@@ -118,74 +118,74 @@ static bool sign(struct delivery *self, struct apm2_error_detail *why)
  * With n - f copies, it also meets every write that has f + 1. */
 static uint32_t n_required(const struct delivery *self)
 {
-    const struct fanout *fanout = &self->canvass.fanout;
+    const struct fanout *fanout = &self->gather.fanout;
 
     if (self->copies == 0)
-        return self->removes && fanout->n_seats > 0 ? fanout->n_seats - faulty_max(fanout->n_seats)
+        return self->removes && fanout->n_peers > 0 ? fanout->n_peers - faulty_max(fanout->n_peers)
                                                     : fanout->n_needed;
     return self->removes && self->copies < fanout->n_needed ? fanout->n_needed : self->copies;
 }
 
 static bool may_be_stored(const struct delivery *self)
 {
-    const struct canvass *canvass = &self->canvass;
+    const struct gather *gather = &self->gather;
 
-    return (canvass->answered | canvass->unsure) != 0 || canvass->was_reseated ||
+    return (gather->answered | gather->unsure) != 0 || gather->was_renumbered ||
            self->has_earlier_copy;
 }
 
 void delivery_explain(const struct delivery *self, struct apm2_error_detail *ret_detail)
 {
-    const struct canvass *canvass = &self->canvass;
+    const struct gather *gather = &self->gather;
     struct error_detail text;
 
     if (!self->is_under_way) {
         (void)apm2_fail(ret_detail, APM_ERR_BUSY, BACKLOG_TEXT);
         return;
     }
-    (void)canvass_explain(canvass, ret_detail);
-    if (canvass->report.size == 0 || !may_be_stored(self))
+    (void)gather_explain(gather, ret_detail);
+    if (gather->report.size == 0 || !may_be_stored(self))
         return;
     (void)explain(&text, APM_OK,
                   "%u of the %u nodes needed have confirmed the report, which may still count: %s",
-                  seats_count(canvass->answered), n_required(self), ret_detail->text);
+                  peer_set_count(gather->answered), n_required(self), ret_detail->text);
     (void)apm2_fail(ret_detail, APM_ERR_UNDECIDED, text.text);
 }
 
-static uint64_t highest_of(const struct canvass *canvass, const char *name)
+static uint64_t highest_of(const struct gather *gather, const char *name)
 {
     uint64_t highest = 0;
 
-    for (uint64_t left = canvass->answered; left != 0; left &= left - 1)
-        highest = max_u64(highest, json_u64(canvass->seats[seats_first(left)].answer, name));
+    for (uint64_t left = gather->answered; left != 0; left &= left - 1)
+        highest = max_u64(highest, json_u64(gather->peers[peer_set_first(left)].answer, name));
     return highest;
 }
 
 json_t *delivery_result(const struct delivery *self)
 {
-    const struct canvass *canvass = &self->canvass;
-    const json_t *first = canvass->seats[seats_first(canvass->answered)].answer;
+    const struct gather *gather = &self->gather;
+    const json_t *first = gather->peers[peer_set_first(gather->answered)].answer;
     struct hash feed = {{0}};
 
     (void)json_field_hex(first, "feed", sizeof(feed), &feed);
-    return json_pack("{s:i, s:I, s:o, s:I, s:I, s:I}", "nodes", seats_count(canvass->answered),
+    return json_pack("{s:i, s:I, s:o, s:I, s:I, s:I}", "nodes", peer_set_count(gather->answered),
                      "time_ms", (json_int_t)feed_hlc_ms(self->report.stamp), "feed",
                      json_of_hex(&feed, sizeof(feed)), "seq", (json_int_t)json_u64(first, "seq"),
-                     "late", (json_int_t)highest_of(canvass, "late"), "newer",
-                     (json_int_t)highest_of(canvass, "newer"));
+                     "late", (json_int_t)highest_of(gather, "late"), "newer",
+                     (json_int_t)highest_of(gather, "newer"));
 }
 
 /* An older node takes a report for a malformed frame. A query makes the nodes tell their epochs. */
 static enum delivery_state await_rules(struct delivery *self, uint64_t now_ms,
                                        struct apm2_error_detail *why)
 {
-    struct canvass *canvass = &self->canvass;
+    struct gather *gather = &self->gather;
 
-    if (canvass->args == nullptr)
-        canvass->args = json_pack("{s:s, s:s%, s:i}", "op", "late", "namespace",
-                                  self->report.space.data, self->report.space.size, "limit", 1);
-    if (!canvass_gather(canvass, canvass->fanout.n_needed, now_ms) ||
-        (canvass->answered | canvass->refused) == 0)
+    if (gather->args == nullptr)
+        gather->args = json_pack("{s:s, s:s%, s:i}", "op", "late", "namespace",
+                                 self->report.space.data, self->report.space.size, "limit", 1);
+    if (!gather_gather(gather, gather->fanout.n_needed, now_ms) ||
+        (gather->answered | gather->refused) == 0)
         return DELIVERY_OPEN;
     (void)apm2_fail(why, APM_ERR_REJECTED,
                     self->subtracts ? "a count can go down only under version 5 of the rules: see "
@@ -198,7 +198,7 @@ static enum delivery_state await_rules(struct delivery *self, uint64_t now_ms,
 
 static struct restamp_facts restamp_facts_of(const struct delivery *self)
 {
-    return (struct restamp_facts){.n_needed = self->canvass.fanout.n_needed,
+    return (struct restamp_facts){.n_needed = self->gather.fanout.n_needed,
                                   .n_required = n_required(self),
                                   .n_restamps = self->n_restamps,
                                   .n_items = self->report.items.n,
@@ -210,8 +210,8 @@ static struct restamp_facts refusals_of_stamp(const struct delivery *self)
 {
     struct restamp_facts facts = restamp_facts_of(self);
 
-    for (uint64_t left = self->canvass.refused; left != 0; left &= left - 1) {
-        const struct refusal refusal = refusal_in(&self->canvass.seats[seats_first(left)].why);
+    for (uint64_t left = self->gather.refused; left != 0; left &= left - 1) {
+        const struct refusal refusal = refusal_in(&self->gather.peers[peer_set_first(left)].why);
         if (refusal.kind == REFUSAL_EARLY_STAMP)
             facts.words[facts.n++].least_stamp = refusal.least_stamp;
     }
@@ -235,8 +235,8 @@ static enum delivery_state finish(struct delivery *self, struct apm2_error_detai
     if (!self->removes_all)
         return DELIVERY_STORED;
     struct restamp_facts facts = restamp_facts_of(self);
-    for (uint64_t left = self->canvass.answered; left != 0; left &= left - 1) {
-        const json_t *answer = self->canvass.seats[seats_first(left)].answer;
+    for (uint64_t left = self->gather.answered; left != 0; left &= left - 1) {
+        const json_t *answer = self->gather.peers[peer_set_first(left)].answer;
         facts.words[facts.n++] = (struct restamp_word){
             json_u64(answer, "least_stamp"), feed_hlc(json_u64(answer, "clock_ms") + 1, 0)};
     }
@@ -255,31 +255,30 @@ static enum delivery_state give_up(const struct delivery *self, struct apm2_erro
 static enum delivery_state decide(struct delivery *self, bool is_last, uint64_t now_ms,
                                   struct apm2_error_detail *why)
 {
-    struct canvass *canvass = &self->canvass;
-    const uint32_t n_refusals = canvass->refused != 0 ? canvass_explain(canvass, why) : 0;
-    const bool is_sure = n_refusals >= canvass->fanout.n_needed;
+    struct gather *gather = &self->gather;
+    const uint32_t n_refusals = gather->refused != 0 ? gather_explain(gather, why) : 0;
+    const bool is_sure = n_refusals >= gather->fanout.n_needed;
     /* A node that answers BUSY can be reached, and will take the report in its turn. */
-    const bool waits = !is_last && !is_sure && canvass_has_busy_node(canvass, now_ms);
+    const bool waits = !is_last && !is_sure && gather_has_busy_node(gather, now_ms);
     uint64_t stamp = 0;
 
     if (is_sure && refusal_in(why).err == APM_ERR_ALREADY_SET)
         return DELIVERY_REFUSED;
-    if (seats_count(canvass->answered) >= n_required(self))
+    if (peer_set_count(gather->answered) >= n_required(self))
         return finish(self, why);
     const struct restamp_facts facts = refusals_of_stamp(self);
     const enum restamp_move move = waits ? RESTAMP_WAIT : restamp_after_refusals(&facts, &stamp);
     if (move != RESTAMP_WAIT)
         return move == RESTAMP_SIGN ? restamp(self, stamp, why) : give_up(self, why);
-    if (waits || canvass->answered != 0 ||
-        (!is_sure && (n_refusals == 0 || canvass->unsure != 0))) {
+    if (waits || gather->answered != 0 || (!is_sure && (n_refusals == 0 || gather->unsure != 0))) {
         /* Those that have refused may have lagged. */
-        fanout_call(&canvass->fanout, canvass->refused, now_ms + RETRY_PATIENCE_MS / 10);
-        fanout_send(&canvass->fanout, now_ms);
+        fanout_call(&gather->fanout, gather->refused, now_ms + RETRY_PATIENCE_MS / 10);
+        fanout_send(&gather->fanout, now_ms);
         return DELIVERY_OPEN;
     }
     if (self->has_earlier_copy)
         return give_up(self, why);
-    if (canvass->unsure != 0 ||
+    if (gather->unsure != 0 ||
         key_eq(&self->report.actor, &self->turn.task->engine->key.key.pair.public_key))
         return DELIVERY_REFUSED;
     if (!sign(self, why)) /* the key was rotated, and no node has the first copy */
@@ -294,7 +293,7 @@ static uint32_t n_awaited(const struct delivery *self)
 {
     const uint32_t n = n_required(self);
 
-    if (self->canvass.refused == 0 || self->canvass.answered != 0 || self->n_restamps > 0)
+    if (self->gather.refused == 0 || self->gather.answered != 0 || self->n_restamps > 0)
         return n;
     return n - (uint32_t)min_u64(n, refusals_of_stamp(self).n);
 }
@@ -303,22 +302,22 @@ enum delivery_state delivery_step(struct delivery *self, bool is_last, uint64_t 
                                   struct apm2_error_detail *ret_refusal)
 {
     struct engine *engine = self->turn.task->engine;
-    struct canvass *canvass = &self->canvass;
+    struct gather *gather = &self->gather;
     const uint64_t rules = self->subtracts ? RULES_LAWFUL_MERGE : RULES_REPORTS;
 
     if (!take_turn(reporter_of(engine), self))
         return DELIVERY_OPEN;
-    if (canvass->report.size == 0 && engine->cluster->newest->members.set.rules >= rules &&
+    if (gather->report.size == 0 && engine->cluster->newest->members.set.rules >= rules &&
         !sign(self, ret_refusal))
         return DELIVERY_REFUSED;
-    canvass_collect(canvass, now_ms);
-    if (canvass->report.size == 0)
+    gather_collect(gather, now_ms);
+    if (gather->report.size == 0)
         return await_rules(self, now_ms, ret_refusal);
-    if (self->copies > canvass->fanout.n_seats) {
+    if (self->copies > gather->fanout.n_peers) {
         (void)apm2_fail(ret_refusal, APM_ERR_BAD_INPUT, "copies: the cluster has fewer validators");
         return DELIVERY_REFUSED;
     }
-    return canvass_gather(canvass, n_awaited(self), now_ms) || is_last
+    return gather_gather(gather, n_awaited(self), now_ms) || is_last
                ? decide(self, is_last, now_ms, ret_refusal)
                : DELIVERY_OPEN;
 }
@@ -352,6 +351,6 @@ bool delivery_prepare(struct engine *engine, const struct apm2_report *report,
 void delivery_begin(struct delivery *self, struct task *owner)
 {
     self->turn.task = owner;
-    canvass_begin(&self->canvass, owner);
+    gather_begin(&self->gather, owner);
     list_append(&reporter_of(owner->engine)->waiting, &self->turn.link);
 }

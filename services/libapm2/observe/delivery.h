@@ -7,11 +7,11 @@
 #ifndef APM2_OBSERVE_DELIVERY_H
 #define APM2_OBSERVE_DELIVERY_H
 
-#include "services/libapm2/observe/canvass.h"
+#include "services/libapm2/observe/gather.h"
 #include "services/libapm2/observe/report_build.h"
 
 struct delivery {
-    struct canvass canvass;
+    struct gather gather;
     struct task_link turn;
     bool is_under_way, removes, subtracts;
     bool counts_repeats;   /* it has additions, and no request id */

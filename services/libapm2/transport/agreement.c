@@ -8,18 +8,17 @@ uint32_t agreement_needed(uint32_t n_validators)
     return faulty_max(n_validators) + 1;
 }
 
-bool agreement_reached(const struct opinion *opinions, uint32_t n, uint32_t speaker,
-                       uint32_t needed)
+bool agreement_reached(const struct opinion *opinions, uint32_t n, uint32_t which, uint32_t needed)
 {
     uint32_t n_same = 0;
 
-    MUST(speaker < n && opinions[speaker].is_told && needed > 0);
+    MUST(which < n && opinions[which].has_answered && needed > 0);
     for (uint32_t i = 0; i < n; i++)
-        n_same += opinions[i].is_told && hash_eq(&opinions[i].all, &opinions[speaker].all);
+        n_same += opinions[i].has_answered && hash_eq(&opinions[i].all, &opinions[which].all);
     return n_same >= needed;
 }
 
 bool agreement_contradicts(const struct opinion *one, const struct opinion *other)
 {
-    return one->is_told && other->is_told && !hash_eq(&one->fact, &other->fact);
+    return one->has_answered && other->has_answered && !hash_eq(&one->fact, &other->fact);
 }

@@ -10,16 +10,15 @@
 
 /* What one validator says of one matter, as hashes. */
 struct opinion {
-    bool is_told;
+    bool has_answered;
     struct hash fact; /* what never changes: here honest validators do not differ */
     struct hash all;  /* with what may have changed between their answers */
 };
 
 uint32_t agreement_needed(uint32_t n_validators);
 
-/* Do `needed` of the n say all that the speaker says, itself included? */
-bool agreement_reached(const struct opinion *opinions, uint32_t n, uint32_t speaker,
-                       uint32_t needed);
+/* Do `needed` of the n say all that the which says, itself included? */
+bool agreement_reached(const struct opinion *opinions, uint32_t n, uint32_t which, uint32_t needed);
 
 /* One of the two lies, or its state is damaged. */
 bool agreement_contradicts(const struct opinion *one, const struct opinion *other);

@@ -30,7 +30,7 @@ struct apm2_client {
     struct io_socket *socket;
     struct client_traffic traffic;
     uint64_t timed_request, timed_ms; /* one request at a time is timed; 0 ms: none */
-    struct inquiry inquiry;
+    struct validator_poll poll;
     struct hash chain;
     bool is_signed_in;
     struct key actor;
@@ -66,7 +66,7 @@ bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
     client->cluster = cluster;
     client->socket = socket;
     client->chain = cluster->genesis->chain;
-    client->inquiry.wants_news = options.is_observed;
+    client->poll.wants_updates = options.is_observed;
     /* Not cleared, so that only the pages in use take memory. */
     client->out = mem_resize(nullptr, CLIENT_LISTENER_FRAME_BYTES_MAX);
     client->detail = mem_resize(nullptr, DETAIL_BYTES_MAX);
@@ -178,13 +178,13 @@ void client_follow(struct apm2_client *client)
     uint64_t now_ms = io_now_ms();
     char args[96];
 
-    if (!inquiry_is_due(&client->inquiry, now_ms) || client->cluster->is_lone_host)
+    if (!validator_poll_is_due(&client->poll, now_ms) || client->cluster->is_lone_host)
         return;
     /* Without "knows_rules", the validators would begin an epoch to prove them (EPOCH 9). */
     int size = snprintf(args, sizeof(args), "{\"after\":%llu%s%s}",
                         (unsigned long long)client->cluster->newest->members.set.epoch,
                         client->cluster->genesis->is_compatible_form ? ",\"knows_rules\":true" : "",
-                        client->inquiry.wants_news ? ",\"follow\":true" : "");
+                        client->poll.wants_updates ? ",\"follow\":true" : "");
     struct wire_query query = {
         .request = FOLLOW_REQUEST,
         .verb = span_of("epochs", strlen("epochs")),
@@ -193,12 +193,12 @@ void client_follow(struct apm2_client *client)
     if (!send_query(client, &query, nullptr))
         return;
     start_timing(client, FOLLOW_REQUEST);
-    inquiry_note_asked(&client->inquiry, client->cluster->members.n, now_ms);
+    validator_poll_note_asked(&client->poll, client->cluster->members.n, now_ms);
 }
 
-struct inquiry *client_inquiry(struct apm2_client *client)
+struct validator_poll *client_validator_poll(struct apm2_client *client)
 {
-    return &client->inquiry;
+    return &client->poll;
 }
 
 bool apm2_client_submit(struct apm2_client *client, uint64_t request,
@@ -526,9 +526,9 @@ static bool take(struct apm2_client *client, struct span bytes, struct apm2_repl
         keep_texts(client, message.answer.error, message.answer.body, reply);
         if (reply->request != FOLLOW_REQUEST)
             return true;
-        if (inquiry_admit(&client->inquiry, message.answer.body.size))
-            inquiry_note_heard(&client->inquiry,
-                               cluster_hear(client->cluster, message.answer.body));
+        if (validator_poll_admit(&client->poll, message.answer.body.size))
+            validator_poll_note_heard(&client->poll,
+                                      cluster_hear(client->cluster, message.answer.body));
     }
     return false;
 }

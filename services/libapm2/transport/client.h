@@ -5,7 +5,7 @@
 #define APM2_CLIENT_H
 
 #include "common/pure/read/typed_read.h"
-#include "services/libapm2/transport/inquiry.h"
+#include "services/libapm2/transport/validator_poll.h"
 #include "services/libapm2/transport/traffic.h"
 
 /* What a reply holds beyond its public fields. */
@@ -44,9 +44,9 @@ bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_opti
 bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
                     struct client_options options, struct apm2_client **ret_client,
                     struct apm2_error_detail *ret_detail);
-/* Asks the node who the validators are, if its inquiry is due. */
+/* Asks the node who the validators are, if its validator_poll is due. */
 void client_follow(struct apm2_client *client);
-struct inquiry *client_inquiry(struct apm2_client *client);
+struct validator_poll *client_validator_poll(struct apm2_client *client);
 /* The messages submit_quietly and await_outcome. False: nothing was sent. */
 bool client_submit_quietly(struct apm2_client *client, uint64_t request,
                            const struct apm2_bundle *bundle, struct apm2_error_detail *ret_detail);

@@ -1,17 +1,17 @@
 #include "services/libapm2/transport/large_copy.h"
 
-#include "services/libapm2/base/seat_set.h"
+#include "services/libapm2/base/peer_set.h"
 
 /* For the nodes to answer, beside the allowance for a round trip. */
 constexpr unsigned ANSWER_MS = 2000;
 constexpr unsigned ROUND_MS = 500;
 
-static void put_off(struct large_copy *copy)
+static void extend_wait(struct large_copy *copy)
 {
     const struct round_trip trip = link_round_trip(copy->link);
 
     copy->until_ms = io_now_ms() + ANSWER_MS + round_trip_allowance_ms(&trip);
-    copy->vouchers = 0;
+    copy->acceptors = 0;
 }
 
 void large_copy_sent(struct large_copy *copy, const struct link *link, uint64_t size)
@@ -20,7 +20,7 @@ void large_copy_sent(struct large_copy *copy, const struct link *link, uint64_t 
         return;
     *copy = (struct large_copy){
         .link = link, .end_bytes = client_traffic(link->client)->upload.to, .sent_ms = io_now_ms()};
-    put_off(copy);
+    extend_wait(copy);
 }
 
 /* After the outcome from the copy's node, the others get as long again as it has taken so far. */
@@ -30,9 +30,10 @@ void large_copy_hear(struct large_copy *copy, const struct link *from,
     if (copy->link == nullptr)
         return;
     if (reply->kind == APM2_ACCEPTED) {
-        copy->vouchers |= seat_bit(from->seat);
-        if (seats_count(copy->vouchers) >= n_needed || (from == copy->link && !copy->has_arrived))
-            put_off(copy);
+        copy->acceptors |= peer_bit(from->peer);
+        if (peer_set_count(copy->acceptors) >= n_needed ||
+            (from == copy->link && !copy->has_arrived))
+            extend_wait(copy);
     } else if (from == copy->link && reply->kind == APM2_OUTCOME && reply->height != 0) {
         copy->until_ms = min_u64(copy->until_ms, 2 * io_now_ms() - copy->sent_ms);
     } else if (from == copy->link) {
@@ -50,7 +51,7 @@ bool large_copy_is_awaited(struct large_copy *copy)
         return false;
     if (!copy->has_arrived && link->up.is_delivering &&
         client_traffic(link->client)->upload.at < copy->end_bytes)
-        put_off(copy);
+        extend_wait(copy);
     return io_now_ms() < copy->until_ms;
 }
 
@@ -61,9 +62,9 @@ bool large_copy_asks(struct large_copy *copy, const struct link *link)
         copy->round_ms = io_now_ms() + ROUND_MS;
         copy->asked = 0;
     }
-    if (!link_is_up(link) || seats_have(copy->asked, link->seat) ||
+    if (!link_is_up(link) || peer_set_has(copy->asked, link->peer) ||
         (link == copy->link && !copy->has_arrived))
         return false;
-    copy->asked |= seat_bit(link->seat);
+    copy->asked |= peer_bit(link->peer);
     return true;
 }

@@ -18,9 +18,9 @@ struct large_copy {
     uint64_t end_bytes; /* it has arrived when the link's upload has come this far */
     uint64_t sent_ms, until_ms;
     bool has_arrived;
-    uint64_t vouchers; /* the seats that have accepted it since `until_ms` was last put off */
-    uint64_t asked;    /* the seats that were asked by id in this round */
-    uint64_t round_ms; /* when the next round begins */
+    uint64_t acceptors; /* the peers that have accepted it since `until_ms` was last put off */
+    uint64_t asked;     /* the peers that were asked by id in this round */
+    uint64_t round_ms;  /* when the next round begins */
 };
 
 /* What a default timeout allows for the nodes to pass it on: three copies at 750 kbit/s. */

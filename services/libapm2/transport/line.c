@@ -1,7 +1,7 @@
 #include "services/libapm2/transport/line.h"
 
 #include "common/pure/governance/rules.h"
-#include "services/libapm2/base/seat_set.h"
+#include "services/libapm2/base/peer_set.h"
 
 /* From the last look at a frame until its receiver has it, or the next one has begun. */
 constexpr unsigned LINGER_MS = 500;
@@ -36,67 +36,69 @@ static bool can_be_tested(const struct link *link)
 }
 
 /* The number is random, so that a liar cannot answer in advance. */
-static void begin_test(struct client_line *line, struct line_way *way, struct link *const *seated,
-                       uint32_t n)
+static void begin_test(struct client_line *line, struct line_direction *direction,
+                       struct link *const *by_peer, uint32_t n)
 {
     uint64_t able = 0;
-    uint32_t seat = 0;
+    uint32_t peer = 0;
 
     for (uint32_t i = 0; i < n; i++)
-        able |= can_be_tested(seated[i]) ? seat_bit(i) : 0;
-    const uint64_t n_bytes = inflow_begin_test(&way->inflow, able, &seat);
+        able |= can_be_tested(by_peer[i]) ? peer_bit(i) : 0;
+    const uint64_t n_bytes = inflow_begin_test(&direction->inflow, able, &peer);
     if (n_bytes == 0)
         return;
-    if (seated[seat]->cluster->newest->members.set.rules < RULES_LINES_KNOWN) {
-        inflow_end_test(&way->inflow, INFLOW_TEST_BYTES_MAX, 0, io_now_ms());
+    if (by_peer[peer]->cluster->newest->members.set.rules < RULES_LINES_KNOWN) {
+        inflow_end_test(&direction->inflow, INFLOW_TEST_BYTES_MAX, 0, io_now_ms());
         return;
     }
-    io_random(&way->test, sizeof(way->test));
-    way->test |= 1;
-    way->test_bytes = n_bytes;
-    client_test_line(seated[seat]->client, way->test, way == &line->up ? n_bytes : 0,
-                     way == &line->up ? 0 : n_bytes);
+    io_random(&direction->test, sizeof(direction->test));
+    direction->test |= 1;
+    direction->test_bytes = n_bytes;
+    client_test_line(by_peer[peer]->client, direction->test, direction == &line->up ? n_bytes : 0,
+                     direction == &line->up ? 0 : n_bytes);
 }
 
-static void end_test(struct line_way *way, const struct link *link, bool is_up, uint64_t rtt_ms)
+static void end_test(struct line_direction *direction, const struct link *link, bool is_up,
+                     uint64_t rtt_ms)
 {
-    if (link->client == nullptr || client_traffic(link->client)->filler.request != way->test)
+    if (link->client == nullptr || client_traffic(link->client)->filler.request != direction->test)
         return;
     const struct client_filler *filler = &client_traffic(link->client)->filler;
-    way->test = 0;
-    inflow_end_test(&way->inflow, is_up ? way->test_bytes : filler->size, rtt_ms, filler->heard_ms);
+    direction->test = 0;
+    inflow_end_test(&direction->inflow, is_up ? direction->test_bytes : filler->size, rtt_ms,
+                    filler->heard_ms);
 }
 
 /* ---- looking ---- */
 
-static struct link_way judge(const struct inflow *inflow, uint32_t seat, uint64_t left)
+static struct link_direction judge(const struct inflow *inflow, uint32_t peer, uint64_t left)
 {
-    const struct inflow_peer *peer = &inflow->peers[seat];
-    const bool is_moving = peer->seen_ms != 0 && inflow->looked_ms < peer->seen_ms + LINGER_MS;
+    const struct inflow_peer *flow = &inflow->peers[peer];
+    const bool is_moving = flow->seen_ms != 0 && inflow->looked_ms < flow->seen_ms + LINGER_MS;
 
-    return (struct link_way){.is_moving = is_moving,
-                             .is_delivering = is_moving && !seats_have(left, seat) &&
-                                              peer->outpaced_ms < peer->began_ms,
-                             .moving_ms = is_moving ? peer->seen_ms - peer->began_ms : 0};
+    return (struct link_direction){.is_moving = is_moving,
+                                   .is_delivering = is_moving && !peer_set_has(left, peer) &&
+                                                    flow->outpaced_ms < flow->began_ms,
+                                   .moving_ms = is_moving ? flow->seen_ms - flow->began_ms : 0};
 }
 
-static void measure(struct client_line *line, struct link *const *seated, uint32_t n,
+static void measure(struct client_line *line, struct link *const *by_peer, uint32_t n,
                     uint64_t now_ms)
 {
     struct inflow_sample down[VALIDATORS_MAX] = {}, up[VALIDATORS_MAX] = {};
 
     for (uint32_t i = 0; i < n; i++) {
-        if (link_is_up(seated[i]))
-            traffic_measure(client_traffic(seated[i]->client), client_socket(seated[i]->client),
+        if (link_is_up(by_peer[i]))
+            traffic_measure(client_traffic(by_peer[i]->client), client_socket(by_peer[i]->client),
                             &down[i], &up[i]);
-        seated[i]->moved_bytes = down[i].arrived_bytes + up[i].arrived_bytes;
+        by_peer[i]->moved_bytes = down[i].arrived_bytes + up[i].arrived_bytes;
     }
     inflow_look(&line->down.inflow, down, n, now_ms);
     inflow_look(&line->up.inflow, up, n, now_ms);
     const uint64_t left = inflow_left(&line->down.inflow) | inflow_left(&line->up.inflow);
     for (uint32_t i = 0; i < n; i++) {
-        struct link *link = seated[i];
-        link->is_outpaced = seats_have(left, i);
+        struct link *link = by_peer[i];
+        link->is_outpaced = peer_set_has(left, i);
         link->down = judge(&line->down.inflow, i, left);
         link->up = judge(&line->up.inflow, i, left);
         if (link_is_delivering(link))
@@ -104,19 +106,20 @@ static void measure(struct client_line *line, struct link *const *seated, uint32
     }
 }
 
-uint64_t line_look(struct client_line *line, struct link *const *seated, uint32_t n,
+uint64_t line_look(struct client_line *line, struct link *const *by_peer, uint32_t n,
                    uint64_t distance_ms)
 {
-    struct line_way *const ways[] = {&line->down, &line->up};
+    struct line_direction *const directions[] = {&line->down, &line->up};
     const uint64_t now_ms = io_now_ms();
 
     if (now_ms >= line->down.inflow.looked_ms + INFLOW_FRESH_MS)
-        measure(line, seated, n, now_ms);
-    for (size_t i = 0; i < N_ELEMENTS(ways); i++) {
-        if (ways[i]->test != 0)
-            end_test(ways[i], seated[ways[i]->inflow.test.peer], ways[i] == &line->up, distance_ms);
-        if (ways[i]->inflow.test.is_due)
-            begin_test(line, ways[i], seated, n);
+        measure(line, by_peer, n, now_ms);
+    for (size_t i = 0; i < N_ELEMENTS(directions); i++) {
+        if (directions[i]->test != 0)
+            end_test(directions[i], by_peer[directions[i]->inflow.test.peer],
+                     directions[i] == &line->up, distance_ms);
+        if (directions[i]->inflow.test.is_due)
+            begin_test(line, directions[i], by_peer, n);
     }
     return min_u64(inflow_deadline_ms(&line->down.inflow), inflow_deadline_ms(&line->up.inflow));
 }

@@ -1,5 +1,5 @@
 /*
- * line - the large frames that are under way on a panel's links, in either direction.
+ * line - the large frames that are under direction on a panel's links, in either direction.
  *
  * common/pure/fetch/inflow.h judges them, and this module writes its verdicts into the links and
  * sends its line tests. A node that answers no such test, as under rules before 7, counts as fast.
@@ -11,9 +11,9 @@
 #include "common/pure/fetch/inflow.h"
 #include "services/libapm2/transport/link.h"
 
-/* Begins as zeros, and again when the seats are numbered anew. */
+/* Begins as zeros, and again when the peers are numbered anew. */
 struct client_line {
-    struct line_way {
+    struct line_direction {
         struct inflow inflow;
         uint64_t test, test_bytes; /* the number of the open line test; 0: there is none */
     } down, up;
@@ -21,7 +21,7 @@ struct client_line {
 };
 
 /* Returns when to look again. `distance_ms` is the round trip to a near node. */
-uint64_t line_look(struct client_line *line, struct link *const *seated, uint32_t n,
+uint64_t line_look(struct client_line *line, struct link *const *by_peer, uint32_t n,
                    uint64_t distance_ms);
 /* How long the present transfers have taken, up to five minutes. It stays for as long again after
  * their end, because the nodes may need that time to pass on what they were sent. */

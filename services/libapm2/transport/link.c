@@ -2,7 +2,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
-#include "services/libapm2/base/seat_set.h"
+#include "services/libapm2/base/peer_set.h"
 
 /* How long a link may be down in each state before its node counts as out of reach. */
 constexpr unsigned REFUSED_MS = 1500;
@@ -26,11 +26,11 @@ constexpr unsigned ANSWERING_MS = 2500;
 constexpr unsigned MUTE_MS = 6000;
 /* Round trips that differ by less count as equal, as do those between the zones of one region. */
 constexpr unsigned NEAR_US = 2000;
-/* The express is opened when a transfer has lasted this long. It is used in the pauses between
- * transfers too, and is closed some time after the last one. */
+/* The urgent_client is opened when a transfer has lasted this long. It is used in the pauses
+ * between transfers too, and is closed some time after the last one. */
 constexpr unsigned CLOGGED_MS = 300;
-constexpr unsigned EXPRESS_USED_MS = 3000;
-constexpr unsigned EXPRESS_KEPT_MS = 20000;
+constexpr unsigned URGENT_CLIENT_USED_MS = 3000;
+constexpr unsigned URGENT_CLIENT_KEPT_MS = 20000;
 
 static struct hash endpoint_of(const struct link *link)
 {
@@ -72,19 +72,19 @@ bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_
 
 static void end_probe(struct link *link)
 {
-    scout_release(&link->trial, link->cluster);
+    discovery_release(&link->trial, link->cluster);
     link->probed_ms = 0;
 }
 
 static void forget_transfers(struct link *link)
 {
-    apm2_client_close(&link->express);
-    link->down = link->up = (struct link_way){.is_moving = false};
+    apm2_client_close(&link->urgent_client);
+    link->down = link->up = (struct link_direction){.is_moving = false};
 }
 
-void link_unseat(struct link *link)
+void link_clear_peer(struct link *link)
 {
-    link->seat = SEAT_NONE;
+    link->peer = PEER_NONE;
     forget_transfers(link);
 }
 
@@ -104,7 +104,7 @@ bool link_check_card(struct link *link)
     if (hash_eq(&endpoint, &link->endpoint))
         return false;
     link_close(link);
-    scout_release(&link->scout, link->cluster);
+    discovery_release(&link->discovery, link->cluster);
     return true;
 }
 
@@ -116,7 +116,7 @@ bool link_observe(struct link *link)
         link->status = io_status(client_socket(link->client));
     if (link_is_up(link) != was_up) {
         link->changed_ms = io_now_ms();
-        link->scout.finding = SCOUT_NOTHING;
+        link->discovery.finding = DISCOVERY_NOTHING;
     }
     return link_is_up(link) && !was_up;
 }
@@ -162,43 +162,45 @@ bool link_is_delivering(const struct link *link)
     return link_is_up(link) && (link->down.is_delivering || link->up.is_delivering);
 }
 
-bool link_brings(const struct link *link, uint64_t moved_bytes)
+bool link_may_carry_answer(const struct link *link, uint64_t moved_bytes)
 {
     return link_is_delivering(link) &&
            link->moved_bytes - moved_bytes < 2 * (uint64_t)LARGE_JSON_BYTES_MAX;
 }
 
-/* ---- the express ---- */
+/* ---- the urgent_client ---- */
 
-static bool is_express_up(const struct link *link)
+static bool is_urgent_client_up(const struct link *link)
 {
-    return link->express != nullptr &&
-           io_status(client_socket(link->express)).state == CONNECTION_UP;
+    return link->urgent_client != nullptr &&
+           io_status(client_socket(link->urgent_client)).state == CONNECTION_UP;
 }
 
-uint64_t link_maintain_express(struct link *link, bool keeps_leases, uint64_t now_ms)
+uint64_t link_maintain_urgent_client(struct link *link, bool keeps_leases, uint64_t now_ms)
 {
     const bool is_clogged = max_u64(link->down.moving_ms, link->up.moving_ms) >= CLOGGED_MS;
 
     if (is_clogged)
         link->clogged_ms = now_ms;
-    if (link->express != nullptr) {
-        const uint64_t owed_ms = client_traffic(link->express)->unanswered_ms;
-        if (now_ms >= link->clogged_ms + EXPRESS_KEPT_MS ||
+    if (link->urgent_client != nullptr) {
+        const uint64_t owed_ms = client_traffic(link->urgent_client)->unanswered_ms;
+        if (now_ms >= link->clogged_ms + URGENT_CLIENT_KEPT_MS ||
             (owed_ms != 0 && now_ms >= owed_ms + MUTE_MS + allowance_ms(link)))
-            apm2_client_close(&link->express);
+            apm2_client_close(&link->urgent_client);
     }
-    if (link->express == nullptr && is_clogged && keeps_leases && link_is_up(link))
+    if (link->urgent_client == nullptr && is_clogged && keeps_leases && link_is_up(link))
         (void)client_open(link->cluster, member_index(&link->cluster->members, link->node),
-                          (struct client_options){false, link->key}, &link->express, nullptr);
-    return link->express == nullptr || is_express_up(link) ? CLOCK_NEVER
-                                                           : now_ms + LINK_TRANSFER_POLL_MS;
+                          (struct client_options){false, link->key}, &link->urgent_client, nullptr);
+    return link->urgent_client == nullptr || is_urgent_client_up(link)
+               ? CLOCK_NEVER
+               : now_ms + LINK_TRANSFER_POLL_MS;
 }
 
-struct apm2_client *link_express(const struct link *link)
+struct apm2_client *link_urgent_client(const struct link *link)
 {
-    return io_now_ms() < link->clogged_ms + EXPRESS_USED_MS && is_express_up(link) ? link->express
-                                                                                   : nullptr;
+    return io_now_ms() < link->clogged_ms + URGENT_CLIENT_USED_MS && is_urgent_client_up(link)
+               ? link->urgent_client
+               : nullptr;
 }
 
 /* ---- dead connections ---- */
@@ -229,7 +231,7 @@ void link_probe(struct link *link)
         cluster->local_socket != nullptr)
         return;
     link->probed_ms = io_now_ms();
-    inquiry_hurry(client_inquiry(link->client));
+    validator_poll_hurry(client_validator_poll(link->client));
     client_follow(link->client);
 }
 
@@ -239,7 +241,7 @@ static bool is_bypassed(struct link *link, uint64_t now_ms)
     const struct membership *members = &link->cluster->members;
     const struct client_traffic *traffic = client_traffic(link->client);
     const uint32_t index = member_index(members, link->node);
-    struct scout *trial = &link->trial;
+    struct discovery *trial = &link->trial;
 
     if (!link_is_up(link) || traffic->heard_ms >= link->probed_ms || link_is_transferring(link) ||
         index == members->n) {
@@ -249,20 +251,20 @@ static bool is_bypassed(struct link *link, uint64_t now_ms)
     /* A node that wakes answers both, in any order. */
     if (trial->was_answered)
         return now_ms >= trial->ended_ms + TRIAL_AFTER_MS + allowance_ms(link);
-    if (!scout_is_out(trial) && now_ms >= max_u64(link->probed_ms, trial->ended_ms) +
-                                              TRIAL_AFTER_MS + allowance_ms(link) +
-                                              traffic->unanswered_bytes / SLOWEST_BYTES_PER_MS)
-        scout_ask(trial, link->cluster, &members->cards[index]);
-    scout_turn(trial, link->cluster);
+    if (!discovery_is_running(trial) &&
+        now_ms >= max_u64(link->probed_ms, trial->ended_ms) + TRIAL_AFTER_MS + allowance_ms(link) +
+                      traffic->unanswered_bytes / SLOWEST_BYTES_PER_MS)
+        discovery_ask(trial, link->cluster, &members->cards[index]);
+    discovery_turn(trial, link->cluster);
     return false;
 }
 
 uint64_t link_maintain(struct link *link, uint64_t now_ms)
 {
-    link->is_forgotten = link->probed_ms != 0 && is_bypassed(link, now_ms);
+    link->was_replaced = link->probed_ms != 0 && is_bypassed(link, now_ms);
     if (link->client != nullptr && link->closed_until_ms != 0) {
         link_close(link);
-    } else if (link->client != nullptr && (link->is_forgotten || is_dead(link, now_ms))) {
+    } else if (link->client != nullptr && (link->was_replaced || is_dead(link, now_ms))) {
         uint64_t down_ms = link_is_up(link) ? 0 : link->changed_ms;
         link->n_stalls += link_is_up(link);
         link_close(link);
@@ -270,7 +272,7 @@ uint64_t link_maintain(struct link *link, uint64_t now_ms)
         (void)link_open(link, false, nullptr);
     }
     if (link->probed_ms != 0)
-        return now_ms + SCOUT_POLL_MS;
+        return now_ms + DISCOVERY_POLL_MS;
     if (link->client == nullptr || link_is_up(link))
         return CLOCK_NEVER;
     return now_ms + min_u64(OBSERVE_MIN_MS + (io_now_ms() - link->changed_ms) / 16, OBSERVE_MAX_MS);
@@ -349,7 +351,7 @@ bool link_has_departed(const struct link *link)
     const struct apm2_cluster *cluster = link->cluster;
     const uint32_t index = member_index(&cluster->members, link->node);
 
-    return index == cluster->members.n || seats_have(cluster->departed, index);
+    return index == cluster->members.n || peer_set_has(cluster->departed, index);
 }
 
 uint64_t link_silence_ms(const struct link *link)
@@ -386,9 +388,9 @@ const char *link_trouble(const struct link *link)
                                     : "the request is still being sent";
     if (link->client == nullptr || (link_is_up(link) && is_answering(link)))
         return nullptr;
-    if (link_is_refused(link) && link->scout.finding == SCOUT_OTHER_CLUSTER)
+    if (link_is_refused(link) && link->discovery.finding == DISCOVERY_OTHER_CLUSTER)
         return "a node of another cluster answers there";
-    if (link_is_refused(link) && link->scout.finding == SCOUT_OTHER_KEYS)
+    if (link_is_refused(link) && link->discovery.finding == DISCOVERY_OTHER_KEYS)
         return "a node with other keys answers there, and proves no change";
     return texts[link->status.state];
 }

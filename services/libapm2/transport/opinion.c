@@ -11,7 +11,7 @@ struct opinion opinion_of_outcome(const struct apm2_reply *reply)
     const struct span parts[] = {
         span_of(reply->bundle, sizeof(reply->bundle)), span_of(reply->block, sizeof(reply->block)),
         span_of(numbers, sizeof(numbers)), span_of(reply->codes, reply->n_codes)};
-    struct opinion opinion = {.is_told = true};
+    struct opinion opinion = {.has_answered = true};
     struct span lease;
     size_t cursor = 0;
 

@@ -9,17 +9,17 @@ struct pending *pending_find(const struct pending_table *table, uint64_t request
     return OWNER_OF(hash_table_find(&table->by_request, request), struct pending, request);
 }
 
-struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint64_t request)
+struct pending *pending_add(struct pending_table *table, uint32_t n_peers, uint64_t request)
 {
-    struct pending *pending = mem_new(1, sizeof(*pending) + n_seats * sizeof(pending->seats[0]));
+    struct pending *pending = mem_new(1, sizeof(*pending) + n_peers * sizeof(pending->peers[0]));
 
     pending->request.key = request;
     pending->age_rank = ++table->last_rank;
     pending->round_ms = pending->spread_ms = pending->watch_ms = CLOCK_NEVER;
-    pending->n_seats = n_seats;
-    pending->opinions = mem_new(n_seats, sizeof(*pending->opinions));
-    for (uint32_t i = 0; i < n_seats; i++)
-        pending->seats[i].ask_ms = CLOCK_NEVER;
+    pending->n_peers = n_peers;
+    pending->opinions = mem_new(n_peers, sizeof(*pending->opinions));
+    for (uint32_t i = 0; i < n_peers; i++)
+        pending->peers[i].ask_ms = CLOCK_NEVER;
     list_append(&table->all, &pending->link);
     hash_table_add(&table->by_request, &pending->request);
     return pending;
@@ -47,11 +47,11 @@ void pending_end_all(struct pending_table *table)
     timer_heap_release(&table->timers);
 }
 
-void pending_ask(struct pending *pending, uint64_t seats, uint64_t at_ms)
+void pending_ask(struct pending *pending, uint64_t peers, uint64_t at_ms)
 {
-    for (uint32_t i = 0; i < pending->n_seats; i++)
-        if (seats_have(seats, i))
-            pending->seats[i].ask_ms = min_u64(pending->seats[i].ask_ms, at_ms);
+    for (uint32_t i = 0; i < pending->n_peers; i++)
+        if (peer_set_has(peers, i))
+            pending->peers[i].ask_ms = min_u64(pending->peers[i].ask_ms, at_ms);
 }
 
 void pending_schedule(struct pending_table *table, struct pending *pending)
@@ -60,9 +60,9 @@ void pending_schedule(struct pending_table *table, struct pending *pending)
 
     if (!pending->is_spread && pending->spread_ms < due_ms)
         due_ms = pending->spread_ms;
-    for (uint32_t i = 0; i < pending->n_seats; i++)
-        if (pending->seats[i].ask_ms < due_ms)
-            due_ms = pending->seats[i].ask_ms;
+    for (uint32_t i = 0; i < pending->n_peers; i++)
+        if (pending->peers[i].ask_ms < due_ms)
+            due_ms = pending->peers[i].ask_ms;
     timer_heap_set(&table->timers, &pending->timer, due_ms);
 }
 

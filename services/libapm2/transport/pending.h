@@ -9,7 +9,7 @@
 #include "common/pure/base/list.h"
 #include "services/libapm2/transport/agreement.h"
 #include "services/libapm2/transport/large_copy.h"
-#include "services/libapm2/transport/seats.h"
+#include "services/libapm2/transport/peer_table.h"
 
 /* When a lasting refusal of a bundle counts. */
 enum refusal_rule {
@@ -17,8 +17,8 @@ enum refusal_rule {
     REFUSAL_OF_FIRST,
 };
 
-/* What one seat was sent, and has said. */
-struct pending_seat {
+/* What one peer was sent, and has said. */
+struct pending_peer {
     uint64_t ask_ms;    /* CLOCK_NEVER: it is not to be asked */
     uint64_t sent_ms;   /* of a copy that it still has to settle; 0: it has none */
     uint32_t n_repeats; /* of such copies, or after it was busy */
@@ -38,20 +38,20 @@ struct pending {
     bool is_urgent;
     uint64_t began_ms;
 
-    uint32_t first; /* the seat that was the first when the caller last sent it */
+    uint32_t first; /* the peer that was the first when the caller last sent it */
     uint64_t acceptors, refusers;
-    uint64_t shown;     /* the seats that got it early, and have not answered */
-    uint64_t awaiting;  /* those of them that got only its id */
-    bool is_spread;     /* other seats than the first are asked */
-    uint64_t spread_ms; /* when they are, if the first has accepted it and tells no outcome */
-    uint64_t round_ms;  /* when all are asked again; CLOCK_NEVER until it is spread */
+    uint64_t sent_early;   /* the peers that got it early, and have not answered */
+    uint64_t sent_id_only; /* those of them that got only its id */
+    bool is_spread;        /* other peers than the first are asked */
+    uint64_t spread_ms;    /* when they are, if the first has accepted it and tells no outcome */
+    uint64_t round_ms;     /* when all are asked again; CLOCK_NEVER until it is spread */
     uint32_t n_rounds;
     struct large_copy copy;
     uint64_t watch_ms; /* when to look at that copy again */
 
-    uint32_t n_seats;
-    struct opinion *opinions; /* by seat */
-    struct pending_seat seats[];
+    uint32_t n_peers;
+    struct opinion *opinions; /* by peer */
+    struct pending_peer peers[];
 };
 
 /* Zeroed: it is empty. */
@@ -64,13 +64,13 @@ struct pending_table {
 
 /* nullptr: there is none. */
 struct pending *pending_find(const struct pending_table *table, uint64_t request);
-struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint64_t request);
+struct pending *pending_add(struct pending_table *table, uint32_t n_peers, uint64_t request);
 /* nullptr is fine. */
 void pending_end(struct pending_table *table, struct pending *pending);
 void pending_end_all(struct pending_table *table);
 
-/* Has these seats asked by then. */
-void pending_ask(struct pending *pending, uint64_t seats, uint64_t at_ms);
+/* Has these peers asked by then. */
+void pending_ask(struct pending *pending, uint64_t peers, uint64_t at_ms);
 /* After one of its times has changed. */
 void pending_schedule(struct pending_table *table, struct pending *pending);
 /* One whose time has come; schedule it again. nullptr: there is none. */

@@ -4,37 +4,38 @@
 
 constexpr int TURN_MS = 10;
 
-static void count(const struct seats *seats, struct apm2_roll *ret_roll)
+static void count(const struct peer_table *peers, struct apm2_roll *ret_roll)
 {
-    const uint64_t validators = seats_all(seats) & ~seats_where(seats, link_has_departed);
+    const uint64_t validators = peer_table_all(peers) & ~peer_table_where(peers, link_has_departed);
 
     *ret_roll =
-        (struct apm2_roll){.is_superseded = !succession_is_complete(seats->cluster->newest)};
-    for (uint32_t i = 0; i < seats->n; i++) {
-        const struct link *link = seats->seated[i];
-        if (!seats_have(validators, i))
+        (struct apm2_roll){.is_superseded = !succession_is_complete(peers->cluster->newest)};
+    for (uint32_t i = 0; i < peers->n; i++) {
+        const struct link *link = peers->by_peer[i];
+        if (!peer_set_has(validators, i))
             continue;
         ret_roll->n_answering +=
-            link_is_up(link) && client_inquiry(link->client)->hearing == HEARD_ALL;
-        ret_roll->n_with_other_keys += !link_is_up(link) && link->scout.finding == SCOUT_OTHER_KEYS;
+            link_is_up(link) && client_validator_poll(link->client)->hearing == HEARD_ALL;
+        ret_roll->n_with_other_keys +=
+            !link_is_up(link) && link->discovery.finding == DISCOVERY_OTHER_KEYS;
     }
-    ret_roll->has_quorum = !ret_roll->is_superseded && seats->epoch == seats->cluster->epoch &&
-                           ret_roll->n_answering >= quorum_size(seats_count(validators));
+    ret_roll->has_quorum = !ret_roll->is_superseded && peers->epoch == peers->cluster->epoch &&
+                           ret_roll->n_answering >= quorum_size(peer_set_count(validators));
 }
 
 static void turn(struct apm2_panel *panel)
 {
-    struct seats *seats = &panel->seats;
+    struct peer_table *peers = &panel->peers;
     struct apm2_reply unasked;
 
-    if (seats->epoch != seats->cluster->epoch)
-        panel_turn_to(panel, seats_first(~seats->cluster->departed));
-    for (uint32_t i = 0; i < seats->n; i++)
-        if (link_open(seats->seated[i], false, nullptr) && link_is_up(seats->seated[i]))
-            client_follow(seats->seated[i]->client);
+    if (peers->epoch != peers->cluster->epoch)
+        panel_set_first(panel, peer_set_first(~peers->cluster->departed));
+    for (uint32_t i = 0; i < peers->n; i++)
+        if (link_open(peers->by_peer[i], false, nullptr) && link_is_up(peers->by_peer[i]))
+            client_follow(peers->by_peer[i]->client);
     apm2_panel_wait(panel, TURN_MS);
     (void)panel_next(panel, &unasked);
-    seats_maintain(seats);
+    peer_table_maintain(peers);
 }
 
 bool apm2_roll_call(const char *genesis_path, struct succession *validators, uint64_t wait_ms,
@@ -53,9 +54,9 @@ bool apm2_roll_call(const char *genesis_path, struct succession *validators, uin
     if (is_open) {
         do {
             turn(panel);
-            count(&panel->seats, ret_roll);
+            count(&panel->peers, ret_roll);
         } while (!ret_roll->has_quorum && io_now_ms() < until_ms);
-        seats_describe(&panel->seats, ret_roll->observed, sizeof(ret_roll->observed));
+        peer_table_describe(&panel->peers, ret_roll->observed, sizeof(ret_roll->observed));
     }
     if (is_open && !ret_roll->is_superseded)
         *validators = *cluster->newest;

@@ -17,12 +17,12 @@
 struct search {
     uint64_t asked_ms;
     uint32_t n_asked;
-    struct scout scout; /* asks the validators that the file names, in turn */
-    uint32_t n_scouted;
+    struct discovery discovery; /* asks the validators that the file names, in turn */
+    uint32_t n_cards_tried;
     uint64_t unproven_epoch, unproven_ms; /* the file's epoch, and when it was noticed */
 };
 
-struct search_field {
+struct search_scope {
     struct apm2_cluster *cluster;
     struct link *const *links;
     uint32_t n_links;
@@ -30,7 +30,7 @@ struct search_field {
 };
 
 /* Returns when it needs its next turn, beyond those that the links need. */
-uint64_t search_turn(struct search *search, const struct search_field *field, uint64_t now_ms);
+uint64_t search_turn(struct search *search, const struct search_scope *scope, uint64_t now_ms);
 void search_release(struct search *search, const struct apm2_cluster *cluster);
 
 #endif

@@ -36,7 +36,7 @@ struct stream {
 
     uint32_t sender;
     struct body_wait body_wait;
-    uint64_t all_send_below; /* a question for an earlier position asks for bodies at any seat */
+    uint64_t all_send_below; /* a question for an earlier position asks for bodies at any peer */
 
     bool is_hurried;
     struct fanout fanout;
@@ -48,25 +48,25 @@ struct stream {
     uint64_t refused_ms; /* since when f + 1 refuse it alike; 0: they do not */
 };
 
-static const struct seats *seats_of(const struct stream *stream)
+static const struct peer_table *peers_of(const struct stream *stream)
 {
-    return engine_seats(stream->owner->engine);
+    return engine_peers(stream->owner->engine);
 }
 
 static void choose_sender(struct stream *stream, uint64_t candidates)
 {
-    stream->sender = seats_first(seats_best(seats_of(stream), candidates, 1));
+    stream->sender = peer_set_first(peer_table_best(peers_of(stream), candidates, 1));
     stream->body_wait = (struct body_wait){.is_waiting = false};
 }
 
-static void take_seats(struct fanout *fanout, uint64_t)
+static void take_peers(struct fanout *fanout, uint64_t)
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
 
     for (uint32_t i = 0; i < stream->tally.n; i++)
         stream_witness_clear(&stream->witnesses[i]);
-    stream_tally_begin(&stream->tally, fanout->n_seats, fanout->n_needed, stream->tally.next);
-    choose_sender(stream, seats_all(seats_of(stream)));
+    stream_tally_begin(&stream->tally, fanout->n_peers, fanout->n_needed, stream->tally.next);
+    choose_sender(stream, peer_table_all(peers_of(stream)));
 }
 
 void stream_free(struct stream **stream)
@@ -99,8 +99,8 @@ void stream_aim(struct stream *stream, uint64_t from, const struct stream_filter
     stream_tally_begin(tally, tally->n, tally->needed, from);
     for (uint32_t i = 0; i < tally->n; i++) {
         struct stream_witness *witness = &stream->witnesses[i];
-        if (stream->fanout.seats[i].request != nullptr)
-            fanout_cancel(&stream->fanout, seat_bit(i));
+        if (stream->fanout.peers[i].request != nullptr)
+            fanout_cancel(&stream->fanout, peer_bit(i));
         witness->is_set_aside = false;
         witness->refusal = APM_OK;
         witness->ask_ms = 0;
@@ -176,7 +176,7 @@ static uint32_t count_answering(const struct stream *stream, uint64_t now_ms)
 
     for (uint32_t i = 0; i < stream->tally.n; i++) {
         const struct stream_witness *witness = &stream->witnesses[i];
-        n += witness->reply != nullptr && !seats_have(stream->fanout.failing, i) &&
+        n += witness->reply != nullptr && !peer_set_has(stream->fanout.failing, i) &&
              (now_ms < witness->page_ms + LIAR_PAUSE_MS + STREAM_OVERDUE_MS ||
               stream_tally_is_waiting(&stream->tally, i));
     }
@@ -217,7 +217,7 @@ enum apm_err stream_refusal(const struct stream *stream, uint64_t now_ms, uint64
                       (stream->heard_ms == 0 || refuser->refusal == APM_ERR_PRUNED);
     uint64_t since_ms =
         stream->heard_ms > stream->refused_ms ? stream->heard_ms : stream->refused_ms;
-    if (!is_certain && now_ms < since_ms + REFUSED_MS + seats_of(stream)->allowance_ms)
+    if (!is_certain && now_ms < since_ms + REFUSED_MS + peers_of(stream)->allowance_ms)
         return APM_OK;
     *ret_first_seq = confirmed_floor(stream);
     return refuser->refusal;
@@ -244,11 +244,12 @@ void stream_explain(const struct stream *stream, uint64_t next,
         (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT,
                         "the validators that answer disagree, are behind, or hear no quorum");
     } else if (stream->tally.needed == 1) {
-        seats_fail(seats_of(stream), APM_ERR_UNREACHABLE, "the node does not answer", ret_detail);
+        peer_table_fail(peers_of(stream), APM_ERR_UNREACHABLE, "the node does not answer",
+                        ret_detail);
     } else {
         (void)snprintf(text, sizeof(text), "%u validators have to confirm a watch, and %u answer",
                        stream->tally.needed, n_answering);
-        seats_fail(seats_of(stream), APM_ERR_UNREACHABLE, text, ret_detail);
+        peer_table_fail(peers_of(stream), APM_ERR_UNREACHABLE, text, ret_detail);
     }
 }
 
@@ -259,22 +260,22 @@ static void ask_all(struct stream *stream, uint64_t now_ms)
     stream->asks_all_until_ms = now_ms + ASKS_ALL_MS;
 }
 
-static void doubt(struct stream *stream, uint32_t seat, uint64_t now_ms)
+static void doubt(struct stream *stream, uint32_t peer, uint64_t now_ms)
 {
-    seats_doubt(engine_seats(stream->owner->engine), seat);
-    fanout_cancel(&stream->fanout, seat_bit(seat));
-    stream->witnesses[seat].ask_ms = now_ms + LIAR_PAUSE_MS;
+    peer_table_doubt(engine_peers(stream->owner->engine), peer);
+    fanout_cancel(&stream->fanout, peer_bit(peer));
+    stream->witnesses[peer].ask_ms = now_ms + LIAR_PAUSE_MS;
     ask_all(stream, now_ms);
 }
 
-static void count_page(struct stream *stream, uint32_t seat, uint64_t now_ms)
+static void count_page(struct stream *stream, uint32_t peer, uint64_t now_ms)
 {
-    struct stream_witness *witness = &stream->witnesses[seat];
+    struct stream_witness *witness = &stream->witnesses[peer];
     const struct eras eras = stream_witness_eras(witness);
 
     witness->is_set_aside = !eras_eq(&eras, &stream->eras);
     if (!witness->is_set_aside)
-        stream_tally_hear(&stream->tally, seat, witness->page_from, &witness->page);
+        stream_tally_hear(&stream->tally, peer, witness->page_from, &witness->page);
     bool has_helped = !witness->is_set_aside && witness->page.end > witness->page_from;
     witness->ask_ms = has_helped || stream->eras.n == 0 ? 0 : witness->asked_ms + IDLE_PAUSE_MS;
     /* Under older rules, only a leader that is watched proposes a block to end a lease. */
@@ -312,7 +313,7 @@ static bool follow_eras(struct stream *stream, uint64_t now_ms)
     for (uint32_t i = 0; i < tally->n; i++) {
         if (!stream->witnesses[i].is_set_aside)
             continue;
-        fanout_cancel(&stream->fanout, seat_bit(i));
+        fanout_cancel(&stream->fanout, peer_bit(i));
         count_page(stream, i, now_ms);
     }
     return true;
@@ -345,13 +346,13 @@ static void leave_former_validator(const struct stream *stream)
 
 /* The node has newer rules than the question assumed, so its items lack parties that other nodes
  * tell. The page counts as an empty one, and the next question has the flag. */
-static void count_page_without_items(struct stream *stream, uint32_t seat, uint64_t now_ms)
+static void count_page_without_items(struct stream *stream, uint32_t peer, uint64_t now_ms)
 {
-    struct stream_witness *witness = &stream->witnesses[seat];
+    struct stream_witness *witness = &stream->witnesses[peer];
 
     witness->page.items = (struct blobs){.n = 0};
     witness->page.end = min_u64(witness->page.end, witness->page_from);
-    count_page(stream, seat, now_ms);
+    count_page(stream, peer, now_ms);
     witness->ask_ms = 0;
 }
 
@@ -366,21 +367,21 @@ static bool is_asked_for_prefix(struct stream *stream, struct stream_witness *wi
     return true;
 }
 
-static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
+static enum fanout_verdict hear(struct fanout *fanout, uint32_t peer, struct request **reply,
                                 uint64_t now_ms)
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
-    struct stream_witness *witness = &stream->witnesses[seat];
+    struct stream_witness *witness = &stream->witnesses[peer];
     const bool took_signers = (witness->question.stream.flags & READ_SIGNERS) != 0;
     enum witness_news news = stream_witness_hear(witness, *reply, now_ms);
 
     if (news == WITNESS_PAGE && !took_signers && witness->page.rules >= RULES_PARTIES_OF_ACTS)
-        count_page_without_items(stream, seat, now_ms);
+        count_page_without_items(stream, peer, now_ms);
     else if (news == WITNESS_PAGE)
-        count_page(stream, seat, now_ms);
+        count_page(stream, peer, now_ms);
     else if (news == WITNESS_NONSENSE)
-        doubt(stream, seat, now_ms);
-    else if (is_asked_for_prefix(stream, &stream->witnesses[seat]))
+        doubt(stream, peer, now_ms);
+    else if (is_asked_for_prefix(stream, &stream->witnesses[peer]))
         return FANOUT_HEARD;
     return news == WITNESS_REFUSAL ? FANOUT_RETRY : FANOUT_HEARD;
 }
@@ -388,12 +389,12 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
 bool stream_hear(struct stream *stream, uint64_t now_ms)
 {
     fanout_collect(&stream->fanout, now_ms);
-    if ((stream->fanout.failing | seats_where(seats_of(stream), link_is_failing)) != 0) {
+    if ((stream->fanout.failing | peer_table_where(peers_of(stream), link_is_failing)) != 0) {
         ask_all(stream, now_ms);
         leave_former_validator(stream);
     }
     for (uint32_t i = 0; i < stream->tally.n; i++)
-        if (seats_have(stream->fanout.silent | stream->fanout.unsent, i))
+        if (peer_set_has(stream->fanout.silent | stream->fanout.unsent, i))
             stream->witnesses[i].refusal = APM_OK;
     if (find_refuser(stream) == nullptr)
         stream->refused_ms = 0;
@@ -432,10 +433,10 @@ static bool may_ask_for_signers(const struct stream *stream, const struct stream
            cluster->newest->members.set.rules >= RULES_PARTIES_OF_ACTS;
 }
 
-static struct fanout_query query(struct fanout *fanout, uint32_t seat)
+static struct fanout_query query(struct fanout *fanout, uint32_t peer)
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
-    struct stream_witness *witness = &stream->witnesses[seat];
+    struct stream_witness *witness = &stream->witnesses[peer];
     bool may_wait = !stream->is_hurried && witness->reply != nullptr && stream->eras.n > 0;
     /* A node that is a block behind would answer a hurried question with nothing. */
     bool wakes = stream->is_hurried && stream->eras.n > 0 && witness->page.rules >= RULES_WAKING;
@@ -443,7 +444,7 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
         .flags = READ_TYPED_REPLY | READ_LARGE | READ_PARTIES,
         .space = span_of(stream->space, strlen(stream->space)),
         .kind = stream->kind,
-        .from = stream_tally_from(&stream->tally, seat),
+        .from = stream_tally_from(&stream->tally, peer),
         .wait_ms = may_wait ? STREAM_WAIT_MS : (wakes ? IDLE_PAUSE_MS : 0),
         .id = stream->id,
         .filter = span_of(stream->filter_bytes, stream->filter_size),
@@ -455,7 +456,7 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
         request.flags |= READ_WAKES;
     if (stream->filter.has_prefixes && !stream->filter.has_other_prefixes)
         request.flags |= READ_FOLDERS;
-    if (seat != stream->sender && request.from >= stream->all_send_below)
+    if (peer != stream->sender && request.from >= stream->all_send_below)
         request.flags |= READ_WITNESS;
     witness->question = (struct typed_read){.is_stream = true, .stream = request};
     if (stream->tells_within)
@@ -468,11 +469,11 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
 /* False: the sender is in trouble, or has told something else about the next position. */
 static bool may_body_come(const struct stream *stream)
 {
-    const struct seats *seats = seats_of(stream);
-    const uint64_t troubled =
-        stream->fanout.failing | seats_where(seats, link_is_failing) | seats_doubted(seats);
+    const struct peer_table *peers = peers_of(stream);
+    const uint64_t troubled = stream->fanout.failing | peer_table_where(peers, link_is_failing) |
+                              peer_table_doubted(peers);
 
-    return !seats_have(troubled, stream->sender) &&
+    return !peer_set_has(troubled, stream->sender) &&
            stream_tally_from(&stream->tally, stream->sender) == stream->tally.next;
 }
 
@@ -484,45 +485,46 @@ static void fetch_missing_body(struct stream *stream, uint64_t now_ms)
 
     if (missing.vouchers == 0)
         return;
-    if ((fanout_travelling(&stream->fanout) & ~seats_doubted(seats_of(stream)) &
+    if ((fanout_travelling(&stream->fanout) & ~peer_table_doubted(peers_of(stream)) &
          stream_witnesses_owing(stream->witnesses, stream->tally.n, stream->tally.next)) != 0) {
         stream->body_wait.is_waiting = false; /* this time is the line's, and not the sender's */
         task_at(stream->owner, now_ms + LINK_TRANSFER_POLL_MS);
         return;
     }
     const uint64_t due_ms =
-        body_wait_begin(&stream->body_wait, missing.size, now_ms) + seats_of(stream)->distance_ms;
+        body_wait_begin(&stream->body_wait, missing.size, now_ms) + peers_of(stream)->distance_ms;
     if (now_ms < due_ms && may_body_come(stream)) {
         task_at(stream->owner, min_u64(due_ms, now_ms + LINK_TRANSFER_POLL_MS));
         return;
     }
     const bool is_large = missing.size >= LARGE_COPY_BYTES_MIN ||
-                          link_is_transferring(seats_of(stream)->seated[stream->sender]);
-    seats_demote(seats_of(stream), seat_bit(stream->sender));
+                          link_is_transferring(peers_of(stream)->by_peer[stream->sender]);
+    peer_table_demote(peers_of(stream), peer_bit(stream->sender));
     choose_sender(stream, missing.vouchers);
     if (!is_large)
         stream->all_send_below = stream->tally.next + 1;
-    const uint64_t asked = is_large ? seat_bit(stream->sender) : missing.vouchers;
+    const uint64_t asked = is_large ? peer_bit(stream->sender) : missing.vouchers;
     stream_tally_forget(&stream->tally, asked);
     fanout_call(&stream->fanout, asked, now_ms);
 }
 
-/* 2f + 1 seats, among them the sender. */
-static uint64_t usual_seats(const struct stream *stream)
+/* 2f + 1 peers, among them the sender. */
+static uint64_t usual_peers(const struct stream *stream)
 {
-    const uint64_t usual = seats_usual(seats_of(stream));
+    const uint64_t usual = peer_table_usual(peers_of(stream));
 
-    return seats_fill(seats_of(stream), seat_bit(stream->sender), usual, seats_count(usual));
+    return peer_table_fill(peers_of(stream), peer_bit(stream->sender), usual,
+                           peer_set_count(usual));
 }
 
 /* A node that is ahead of the others, or names other eras, has nothing to add for the moment. */
-static uint64_t ask_ms(const struct stream *stream, uint32_t seat)
+static uint64_t ask_ms(const struct stream *stream, uint32_t peer)
 {
-    const struct stream_witness *witness = &stream->witnesses[seat];
-    bool is_ahead = stream_tally_from(&stream->tally, seat) > stream->tally.next;
+    const struct stream_witness *witness = &stream->witnesses[peer];
+    bool is_ahead = stream_tally_from(&stream->tally, peer) > stream->tally.next;
     uint64_t at_ms = 0;
 
-    if (stream_tally_is_waiting(&stream->tally, seat))
+    if (stream_tally_is_waiting(&stream->tally, peer))
         return CLOCK_NEVER;
     if (is_ahead || witness->is_set_aside)
         at_ms = witness->asked_ms +
@@ -542,11 +544,11 @@ static void widen_if_stuck(struct stream *stream, uint64_t now_ms)
         do_eras_differ |= witness->is_set_aside && stream->eras.n > 0;
         if (!stream_tally_is_waiting(&stream->tally, i))
             continue;
-        if (now_ms >= witness->page_ms + UNCONFIRMED_MS + seats_of(stream)->distance_ms)
-            overdue |= seat_bit(i);
+        if (now_ms >= witness->page_ms + UNCONFIRMED_MS + peers_of(stream)->distance_ms)
+            overdue |= peer_bit(i);
         else
             task_at(stream->owner,
-                    witness->page_ms + UNCONFIRMED_MS + seats_of(stream)->distance_ms);
+                    witness->page_ms + UNCONFIRMED_MS + peers_of(stream)->distance_ms);
     }
     if (do_eras_differ || (overdue != 0 && fanout_travelling(&stream->fanout) == 0))
         ask_all(stream, now_ms);
@@ -558,19 +560,19 @@ void stream_ask(struct stream *stream, bool is_hurried, uint64_t now_ms)
 {
     fetch_missing_body(stream, now_ms);
     widen_if_stuck(stream, now_ms);
-    uint64_t asked = now_ms < stream->asks_all_until_ms ? UINT64_MAX : usual_seats(stream);
+    uint64_t asked = now_ms < stream->asks_all_until_ms ? UINT64_MAX : usual_peers(stream);
 
     stream->is_hurried = is_hurried;
     for (uint32_t i = 0; i < stream->tally.n; i++) {
-        const struct fanout_seat *seat = &stream->fanout.seats[i];
+        const struct fanout_peer *peer = &stream->fanout.peers[i];
         /* A new query of the same stream replaces the one that waits at the node. */
-        if (is_hurried && seat->request != nullptr && seat->hold_ms > 0 &&
-            !seats_have(fanout_travelling(&stream->fanout), i))
-            fanout_cancel(&stream->fanout, seat_bit(i));
-        if (!seats_have(asked, i) || seat->request != nullptr)
+        if (is_hurried && peer->request != nullptr && peer->hold_ms > 0 &&
+            !peer_set_has(fanout_travelling(&stream->fanout), i))
+            fanout_cancel(&stream->fanout, peer_bit(i));
+        if (!peer_set_has(asked, i) || peer->request != nullptr)
             continue;
         if (now_ms >= ask_ms(stream, i))
-            fanout_call(&stream->fanout, seat_bit(i), now_ms);
+            fanout_call(&stream->fanout, peer_bit(i), now_ms);
         else
             task_at(stream->owner, ask_ms(stream, i));
     }
@@ -580,7 +582,7 @@ void stream_ask(struct stream *stream, bool is_hurried, uint64_t now_ms)
 
 struct stream *stream_new(struct task *owner, const char *space, enum stream_kind kind)
 {
-    static const struct fanout_rules rules = {RETRY_SILENCE_MS, take_seats, query, hear};
+    static const struct fanout_rules rules = {RETRY_SILENCE_MS, take_peers, query, hear};
     struct stream *stream = mem_new(1, sizeof(*stream));
 
     stream->owner = owner;

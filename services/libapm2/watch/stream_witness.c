@@ -65,13 +65,13 @@ struct eras stream_witness_eras(const struct stream_witness *witness)
 uint64_t stream_witnesses_owing(const struct stream_witness *witnesses, uint32_t n,
                                 uint64_t position)
 {
-    uint64_t seats = 0;
+    uint64_t peers = 0;
 
     for (uint32_t i = 0; i < n; i++) {
         const struct wire_stream_request *asked = &witnesses[i].question.stream;
-        seats |= (asked->flags & READ_WITNESS) == 0 && asked->from <= position ? seat_bit(i) : 0;
+        peers |= (asked->flags & READ_WITNESS) == 0 && asked->from <= position ? peer_bit(i) : 0;
     }
-    return seats;
+    return peers;
 }
 
 void stream_witness_clear(struct stream_witness *witness)

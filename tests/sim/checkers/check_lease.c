@@ -483,11 +483,11 @@ void check_read(struct world *world, const struct host *host,
 
 /* Changes of the validators are not executed, so the replica had those of genesis until now. */
 void check_recovered(struct world *world, const struct host *host, const struct members *next,
-                     const struct members *seated)
+                     const struct members *installed)
 {
     world->stats->leases[LEASE_RECOVERIES]++;
-    if (seated->n != next->n ||
-        memcmp(seated->list, next->list, next->n * sizeof(next->list[0])) != 0)
+    if (installed->n != next->n ||
+        memcmp(installed->list, next->list, next->n * sizeof(next->list[0])) != 0)
         check_fail(world, CHECK_ONE_SET, "r%u: its state has other validators than the recovery",
                    host->index);
 }

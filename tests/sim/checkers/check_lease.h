@@ -101,6 +101,6 @@ void check_read(struct world *world, const struct host *host,
                 const struct shown_lease after[N_RESOURCES]);
 /* A host's replica took up T0's recovery to `next`, and has these validators now. */
 void check_recovered(struct world *world, const struct host *host, const struct members *next,
-                     const struct members *seated);
+                     const struct members *installed);
 
 #endif

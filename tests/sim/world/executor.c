@@ -172,11 +172,11 @@ static void take_up_recovery(struct world *world, const struct host *host, uint3
         return;
     replica_recover(replica, epoch, &proof->next);
 
-    struct members seated = {.n = 0};
+    struct members installed = {.n = 0};
     struct card_view card;
     for (uint32_t cursor = 0; authority_next_card(replica_authority(replica), &cursor, &card);)
-        seated.list[seated.n++] = card.member;
-    check_recovered(world, host, &proof->next, &seated);
+        installed.list[installed.n++] = card.member;
+    check_recovered(world, host, &proof->next, &installed);
 }
 
 static struct replica_block prepare(struct world *world, const struct host *host, uint32_t block)

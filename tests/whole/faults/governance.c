@@ -210,7 +210,7 @@ static struct phrase card_field(const struct card *card)
     return phrase("'card':'%s'", hex_of(record, card_to_record(card, record)).text);
 }
 
-static void change_seat(enum event_type type, const struct site *site, const char *field)
+static void change_validator(enum event_type type, const struct site *site, const char *field)
 {
     enact(
         type, NAMESPACE_KERNEL,
@@ -231,7 +231,7 @@ static void rotate_key(void)
     MUST(keygen_write("/new.pem", &options, &card, nullptr) == APM_OK);
     MUST(keygen_stage("/new.pem", nullptr, site_key_path(site).text, false, nullptr) == APM_OK);
     visit(nullptr);
-    change_seat(EVENT_ValidatorKeyRotated, site, card_field(&card).text);
+    change_validator(EVENT_ValidatorKeyRotated, site, card_field(&card).text);
     site->card = card;
 }
 
@@ -252,7 +252,7 @@ static void reinstate(struct site *site)
     visit(site->host);
     MUST(keygen_renew_in_place(site_key_path(site).text, nullptr, &card, nullptr) == APM_OK);
     visit(nullptr);
-    change_seat(EVENT_ValidatorReinstated, site, card_field(&card).text);
+    change_validator(EVENT_ValidatorReinstated, site, card_field(&card).text);
     site->card = card;
 }
 
@@ -313,7 +313,7 @@ static void add_validator(void)
     trace("%s is to leave", elder->host->name);
     trace_count("change", "remove a validator");
     elder->is_removed = true;
-    change_seat(EVENT_ValidatorRemoved, elder, phrase("'id':'%s'", elder->host->name).text);
+    change_validator(EVENT_ValidatorRemoved, elder, phrase("'id':'%s'", elder->host->name).text);
 }
 
 /* ---- released clients ---- */

@@ -23,7 +23,7 @@ static bool is_node(const struct authority *authority, const struct key *key)
     const struct validators *validators = authority->validators;
 
     for (uint32_t i = 0; i < validators->n && authority_next_rules(authority) >= RULES_QUEUES; i++)
-        if (key_eq(&validators->seats[i].member.key, key))
+        if (key_eq(&validators->list[i].member.key, key))
             return true;
     return validators_is_candidate(validators, key);
 }
@@ -101,7 +101,7 @@ static size_t count_stray_approvals(const struct validators *validators, struct 
     struct t0_set next;
 
     for (uint32_t i = 0; i < validators->n; i++)
-        n_known += approvals_count(approvals, &validators->seats[i].member.key, 1);
+        n_known += approvals_count(approvals, &validators->list[i].member.key, 1);
     if (n_known > 0 && event->type == EVENT_RootSetChanged &&
         electorate_read_next(&event->payload.RootSetChanged, &next))
         n_known += approvals_count(approvals, next.keys, next.n);

@@ -22,7 +22,7 @@ bool observations_are_signed(const struct authority *authority,
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < validators->n; i++)
-        n += approvals_count(anchor->signatures, &validators->seats[i].member.key, 1);
+        n += approvals_count(anchor->signatures, &validators->list[i].member.key, 1);
     return n == anchor->signatures.size / APPROVAL_BYTES &&
            n >= (anchor->unanimous != 0 ? validators->n : quorum_size(validators->n));
 }

@@ -42,7 +42,7 @@ void recovered_take_up(struct authority *authority, const struct members *next)
         return;
     }
     go_back(authority);
-    validators_seat_named(authority, &recovered->validators, next);
+    validators_install_named(authority, &recovered->validators, next);
     parameter_set_rules(authority, next->rules);
     recovered->raises_tokens = true;
 }

@@ -1,8 +1,8 @@
 /*
  * recovered - what a recovery by T0 does to the state (EPOCH 7).
  *
- * Pure. A recovery stands between two blocks. It seats its members at once, and its first block
- * raises the token offset (token.h).
+ * Pure. A recovery stands between two blocks. It installs its members at once, and its first
+ * block raises the token offset (token.h).
  *
  * T0 may sign several recoveries on one block before any of them commits a block, and a node may
  * see only the last. So each one starts from the state that the block left.

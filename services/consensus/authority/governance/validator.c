@@ -4,7 +4,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/governance/validator_plan.h"
 
-#define SEAT_TAG "apm2/validator/1"
+#define VALIDATOR_TAG "apm2/validator/1"
 #define NAMELESS_TAG "apm2/nameless-validator/1"
 #define CANDIDATE_TAG "apm2/candidate/1"
 #define FORMER_TAG "apm2/former-validator/1"
@@ -12,22 +12,24 @@
 
 /* ---- changes ---- */
 
-static struct hash key_of_seat(const char *tag, const struct seat *seat)
+static struct hash key_of_validator(const char *tag, const struct validator *validator)
 {
-    return seat->id.size > 0
-               ? entry_key(tag, span_of(nullptr, 0), name_span(&seat->id))
-               : entry_key(NAMELESS_TAG, span_of(nullptr, 0), hash_span(&seat->member.card));
+    return validator->id.size > 0
+               ? entry_key(tag, span_of(nullptr, 0), name_span(&validator->id))
+               : entry_key(NAMELESS_TAG, span_of(nullptr, 0), hash_span(&validator->member.card));
 }
 
-static void put_seat(struct authority *authority, const char *tag, const struct seat *seat)
+static void put_validator(struct authority *authority, const char *tag,
+                          const struct validator *validator)
 {
     uint8_t bytes[CARD_BYTES_MAX + 32];
     struct writer writer = writer_of(bytes, sizeof(bytes));
-    struct hash key = key_of_seat(tag, seat);
+    struct hash key = key_of_validator(tag, validator);
 
-    writer_bin(&writer, seat_is_bare(seat) ? span_of(&seat->member, sizeof(seat->member))
-                                           : span_of(seat->card, seat->card_size));
-    writer_u64(&writer, seat->expires_at_ms);
+    writer_bin(&writer, validator_is_bare(validator)
+                            ? span_of(&validator->member, sizeof(validator->member))
+                            : span_of(validator->card, validator->card_size));
+    writer_u64(&writer, validator->expires_at_ms);
     authority_put(authority, &key, &writer);
 }
 
@@ -43,9 +45,10 @@ static void put_t0(struct authority *authority)
     authority_put(authority, &key, &writer);
 }
 
-static void forget_seat(struct authority *authority, const char *tag, const struct seat *seat)
+static void forget_validator(struct authority *authority, const char *tag,
+                             const struct validator *validator)
 {
-    struct hash key = key_of_seat(tag, seat);
+    struct hash key = key_of_validator(tag, validator);
 
     authority_remove(authority, &key);
 }
@@ -77,39 +80,39 @@ static void retire(struct authority *authority, struct former gone)
     authority_put(authority, &at, &writer);
 }
 
-static struct former former_of(const struct seat *seat, uint64_t time_ms)
+static struct former former_of(const struct validator *validator, uint64_t time_ms)
 {
-    return (struct former){seat->member.key, seat->member.instance, time_ms};
+    return (struct former){validator->member.key, validator->member.instance, time_ms};
 }
 
-static void take_out(struct seat *seats, uint32_t *n, uint32_t at)
+static void take_out(struct validator *list, uint32_t *n, uint32_t at)
 {
-    memmove(&seats[at], &seats[at + 1], (*n - at - 1) * sizeof(seats[0]));
+    memmove(&list[at], &list[at + 1], (*n - at - 1) * sizeof(list[0]));
     (*n)--;
 }
 
-static void put_in(struct validators *validators, uint32_t at, const struct seat *seat)
+static void put_in(struct validators *validators, uint32_t at, const struct validator *validator)
 {
-    struct seat *seats = validators->seats;
+    struct validator *list = validators->list;
 
-    memmove(&seats[at + 1], &seats[at], (validators->n - at) * sizeof(seats[0]));
-    seats[at] = *seat;
+    memmove(&list[at + 1], &list[at], (validators->n - at) * sizeof(list[0]));
+    list[at] = *validator;
     validators->n++;
 }
 
-static void drop_seat(struct authority *authority, uint32_t at)
+static void drop_validator(struct authority *authority, uint32_t at)
 {
     struct validators *validators = authority->validators;
 
-    forget_seat(authority, SEAT_TAG, &validators->seats[at]);
-    take_out(validators->seats, &validators->n, at);
+    forget_validator(authority, VALIDATOR_TAG, &validators->list[at]);
+    take_out(validators->list, &validators->n, at);
 }
 
 static void drop_candidate(struct authority *authority, uint32_t at)
 {
     struct validators *validators = authority->validators;
 
-    forget_seat(authority, CANDIDATE_TAG, &validators->candidates[at]);
+    forget_validator(authority, CANDIDATE_TAG, &validators->candidates[at]);
     take_out(validators->candidates, &validators->n_candidates, at);
 }
 
@@ -120,11 +123,12 @@ static void take_back(struct authority *authority, uint32_t at, uint64_t time_ms
     drop_candidate(authority, at);
 }
 
-/* Who takes a seat is no candidate any more. */
-static void end_candidacy(struct authority *authority, const struct seat *seat)
+/* A node that becomes a validator is no candidate any more. */
+static void end_candidacy(struct authority *authority, const struct validator *validator)
 {
     const struct validators *validators = authority->validators;
-    uint32_t at = seat_of(validators->candidates, validators->n_candidates, &seat->member.card);
+    uint32_t at = validator_find_by_digest(validators->candidates, validators->n_candidates,
+                                           &validator->member.card);
 
     if (at < validators->n_candidates)
         drop_candidate(authority, at);
@@ -135,7 +139,7 @@ static enum outcome change_set(const struct act *act, enum event_type type)
     struct authority *authority = act->authority;
     struct validators *validators = authority->validators;
     const struct validator_change change = validator_change_of(act, type);
-    struct validator_plan plan = {.has_seat = false};
+    struct validator_plan plan = {.has_joiner = false};
 
     if (!act->is_config)
         return OUTCOME_NOT_ALONE;
@@ -144,7 +148,7 @@ static enum outcome change_set(const struct act *act, enum event_type type)
         return outcome;
     uint32_t place = validators_place(validators, &plan);
     validators->version++;
-    validators->newcomer = plan.has_seat ? place + 1 : 0;
+    validators->newcomer = plan.has_joiner ? place + 1 : 0;
     validators->has_new_t0 = plan.t0.n > 0;
     if (validators->has_new_t0) {
         const struct key key =
@@ -154,16 +158,16 @@ static enum outcome change_set(const struct act *act, enum event_type type)
         put_t0(authority);
     }
     if (plan.leaves < validators->n) {
-        struct former gone = former_of(&validators->seats[plan.leaves], act->time_ms);
-        if (plan.has_seat && key_eq(&gone.key, &plan.seat.member.key))
+        struct former gone = former_of(&validators->list[plan.leaves], act->time_ms);
+        if (plan.has_joiner && key_eq(&gone.key, &plan.joiner.member.key))
             gone.key = (struct key){{0}}; /* who is reinstated keeps it */
         retire(authority, gone);
-        drop_seat(authority, plan.leaves);
+        drop_validator(authority, plan.leaves);
     }
-    if (plan.has_seat) {
-        put_in(validators, place, &plan.seat);
-        put_seat(authority, SEAT_TAG, &plan.seat);
-        end_candidacy(authority, &plan.seat);
+    if (plan.has_joiner) {
+        put_in(validators, place, &plan.joiner);
+        put_validator(authority, VALIDATOR_TAG, &plan.joiner);
+        end_candidacy(authority, &plan.joiner);
     }
     if (plan.ends_candidacy)
         take_back(authority, plan.candidate, act->time_ms);
@@ -211,9 +215,9 @@ void validators_note_block(struct validators *validators, const struct wire_head
 
 /* ---- recovery ---- */
 
-static bool stays(const struct members *next, const struct seat *seat)
+static bool stays(const struct members *next, const struct validator *validator)
 {
-    return members_pin(next, &seat->member.key, &seat->member.instance) < next->n;
+    return members_pin(next, &validator->member.key, &validator->member.instance) < next->n;
 }
 
 void validators_keep_named(struct authority *authority, const struct members *next)
@@ -222,16 +226,16 @@ void validators_keep_named(struct authority *authority, const struct members *ne
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < validators->n; i++)
-        n += stays(next, &validators->seats[i]);
+        n += stays(next, &validators->list[i]);
     if (n == 0)
         return;
     validators->has_new_t0 = false;
     validators->newcomer = 0;
     for (uint32_t i = validators->n; i > 0; i--) {
-        if (stays(next, &validators->seats[i - 1]))
+        if (stays(next, &validators->list[i - 1]))
             continue;
-        retire(authority, former_of(&validators->seats[i - 1], validators->time_ms));
-        drop_seat(authority, i - 1);
+        retire(authority, former_of(&validators->list[i - 1], validators->time_ms));
+        drop_validator(authority, i - 1);
     }
     validators->version++;
 }
@@ -243,49 +247,49 @@ static bool is_same_member(const struct member *a, const struct member *b)
 }
 
 /* A key that goes on with another safety record is not retired. */
-static void unseat_unless_named(struct authority *authority, const struct seat *seat,
+static void remove_unless_named(struct authority *authority, const struct validator *validator,
                                 const struct members *next)
 {
-    struct former gone = former_of(seat, authority->validators->time_ms);
+    struct former gone = former_of(validator, authority->validators->time_ms);
 
     for (uint32_t i = 0; i < next->n; i++) {
-        if (is_same_member(&next->list[i], &seat->member))
+        if (is_same_member(&next->list[i], &validator->member))
             return;
-        if (key_eq(&next->list[i].key, &seat->member.key))
+        if (key_eq(&next->list[i].key, &validator->member.key))
             gone.key = (struct key){{0}};
     }
     retire(authority, gone);
-    forget_seat(authority, SEAT_TAG, seat);
+    forget_validator(authority, VALIDATOR_TAG, validator);
 }
 
-static void seat_member(struct authority *authority, const struct validators *before,
-                        const struct member *member)
+static void add_member(struct authority *authority, const struct validators *before,
+                       const struct member *member)
 {
     struct validators *validators = authority->validators;
-    struct seat *seat = &validators->seats[validators->n++];
-    uint32_t at = seat_of(before->seats, before->n, &member->card);
+    struct validator *validator = &validators->list[validators->n++];
+    uint32_t at = validator_find_by_digest(before->list, before->n, &member->card);
 
-    if (at < before->n && is_same_member(&before->seats[at].member, member)) {
-        *seat = before->seats[at];
+    if (at < before->n && is_same_member(&before->list[at].member, member)) {
+        *validator = before->list[at];
         return;
     }
-    *seat = (struct seat){.member = *member};
+    *validator = (struct validator){.member = *member};
     if (at < before->n)
-        seat->id = before->seats[at].id;
-    put_seat(authority, SEAT_TAG, seat);
-    end_candidacy(authority, seat);
+        validator->id = before->list[at].id;
+    put_validator(authority, VALIDATOR_TAG, validator);
+    end_candidacy(authority, validator);
 }
 
-void validators_seat_named(struct authority *authority, const struct validators *before,
-                           const struct members *next)
+void validators_install_named(struct authority *authority, const struct validators *before,
+                              const struct members *next)
 {
     struct validators *validators = authority->validators;
 
     for (uint32_t i = 0; i < before->n; i++)
-        unseat_unless_named(authority, &before->seats[i], next);
+        remove_unless_named(authority, &before->list[i], next);
     validators->n = 0;
     for (uint32_t i = 0; i < next->n; i++)
-        seat_member(authority, before, &next->list[i]);
+        add_member(authority, before, &next->list[i]);
     validators_keep(validators);
     if (next->t0.n > 0) {
         validators->t0 = next->t0;
@@ -324,21 +328,23 @@ static bool has_room(const struct validators *validators, struct span id, uint64
 
 /* The newest approval of an id counts. The older one must not come back: its key and record are
  * former ones now, and a card that shares only one of the two with it is not taken. */
-static enum outcome supersede(struct authority *authority, struct seat *seat, uint64_t time_ms)
+static enum outcome supersede(struct authority *authority, struct validator *validator,
+                              uint64_t time_ms)
 {
     const struct validators *validators = authority->validators;
-    uint32_t at = seat_find(validators->candidates, validators->n_candidates, name_span(&seat->id));
+    uint32_t at =
+        validator_find(validators->candidates, validators->n_candidates, name_span(&validator->id));
 
     if (at == validators->n_candidates)
         return OUTCOME_APPLIED;
-    const struct seat *older = &validators->candidates[at];
-    bool has_new_key = !key_eq(&older->member.key, &seat->member.key);
-    if (has_new_key == hash_eq(&older->member.instance, &seat->member.instance))
+    const struct validator *older = &validators->candidates[at];
+    bool has_new_key = !key_eq(&older->member.key, &validator->member.key);
+    if (has_new_key == hash_eq(&older->member.instance, &validator->member.instance))
         return OUTCOME_VALIDATOR_KEY_USED;
     if (has_new_key && !validators_may_retire(validators, time_ms))
         return OUTCOME_STATE_FULL;
-    if (!has_new_key && older->expires_at_ms > seat->expires_at_ms)
-        seat->expires_at_ms = older->expires_at_ms;
+    if (!has_new_key && older->expires_at_ms > validator->expires_at_ms)
+        validator->expires_at_ms = older->expires_at_ms;
     if (has_new_key)
         retire(authority, former_of(older, time_ms));
     drop_candidate(authority, at);
@@ -347,13 +353,13 @@ static enum outcome supersede(struct authority *authority, struct seat *seat, ui
 
 /* A newcomer's: nobody has its id, its keys or its place. */
 static enum outcome judge_card(const struct validators *validators, struct span bytes,
-                               struct seat *ret_seat)
+                               struct validator *ret_validator)
 {
     struct wire_card card;
 
-    if (!seat_read(bytes, ret_seat, &card))
+    if (!validator_read(bytes, ret_validator, &card))
         return OUTCOME_BAD_PAYLOAD;
-    if (seat_find(validators->seats, validators->n, card.id) < validators->n)
+    if (validator_find(validators->list, validators->n, card.id) < validators->n)
         return OUTCOME_VALIDATOR_EXISTS;
     return validators_check_card(validators, &card, validators->n);
 }
@@ -364,23 +370,23 @@ enum outcome validator_add(const struct act *act)
     struct validators *validators = authority->validators;
     const struct payload_ValidatorAdded *asked = &act->payload->ValidatorAdded;
     const struct validator_change change = validator_change_of(act, EVENT_ValidatorAdded);
-    struct seat seat;
+    struct validator validator;
 
-    enum outcome outcome = judge_card(validators, asked->card, &seat);
+    enum outcome outcome = judge_card(validators, asked->card, &validator);
     if (outcome == OUTCOME_APPLIED)
         outcome = validators_check_approval(authority, &change);
-    if (outcome == OUTCOME_APPLIED && !has_room(validators, name_span(&seat.id), act->time_ms))
+    if (outcome == OUTCOME_APPLIED && !has_room(validators, name_span(&validator.id), act->time_ms))
         outcome = OUTCOME_CANDIDATES_FULL;
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    seat.expires_at_ms = asked->expires_at_ms;
-    outcome = supersede(authority, &seat, act->time_ms);
+    validator.expires_at_ms = asked->expires_at_ms;
+    outcome = supersede(authority, &validator, act->time_ms);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
     validators->version++;
     drop_expired(authority, act->time_ms);
-    validators->candidates[validators->n_candidates++] = seat;
-    put_seat(authority, CANDIDATE_TAG, &seat);
+    validators->candidates[validators->n_candidates++] = validator;
+    put_validator(authority, CANDIDATE_TAG, &validator);
     return OUTCOME_APPLIED;
 }
 
@@ -411,18 +417,19 @@ bool authority_next_card(const struct authority *authority, uint32_t *cursor,
 
     if (is_candidate && at >= validators->n_candidates)
         return false;
-    const struct seat *seat = is_candidate ? &validators->candidates[at] : &validators->seats[at];
-    *ret_card = (struct card_view){span_of(seat->card, seat->card_size), seat->member, is_candidate,
-                                   seat->expires_at_ms};
+    const struct validator *validator =
+        is_candidate ? &validators->candidates[at] : &validators->list[at];
+    *ret_card = (struct card_view){span_of(validator->card, validator->card_size),
+                                   validator->member, is_candidate, validator->expires_at_ms};
     (*cursor)++;
     return true;
 }
 
 enum outcome authority_judge_card(const struct authority *authority, struct span card)
 {
-    struct seat seat;
+    struct validator validator;
 
-    return judge_card(authority->validators, card, &seat);
+    return judge_card(authority->validators, card, &validator);
 }
 
 /* ---- genesis ---- */
@@ -434,14 +441,15 @@ bool validators_start(struct authority *authority, const struct authority_genesi
     if (genesis->n_cards > VALIDATORS_MAX)
         return false;
     for (uint32_t i = 0; i < genesis->n_cards; i++) {
-        struct seat *seat = &validators->seats[i];
+        struct validator *validator = &validators->list[i];
         struct wire_card card;
-        if (!seat_read(genesis->cards[i], seat, &card) ||
-            (i > 0 && !seat_comes_before(name_span(&seat[-1].id), name_span(&seat->id))) ||
+        if (!validator_read(genesis->cards[i], validator, &card) ||
+            (i > 0 &&
+             !validator_comes_before(name_span(&validator[-1].id), name_span(&validator->id))) ||
             validators_check_card(validators, &card, VALIDATORS_MAX) != OUTCOME_APPLIED)
             return false;
         validators->n++;
-        put_seat(authority, SEAT_TAG, seat);
+        put_validator(authority, VALIDATOR_TAG, validator);
     }
     if (genesis->t0 != nullptr)
         validators->t0 = *genesis->t0;

@@ -48,12 +48,13 @@ void validators_keep(struct validators *validators);
 /* The block is executed. */
 void validators_note_block(struct validators *validators, const struct wire_header *header);
 
-/* A recovery that names no rules: only those named keep their seats. Nothing happens if none is. */
+/* A recovery that names no rules: only the validators that it names stay. Nothing happens if it
+ * names none. */
 void validators_keep_named(struct authority *authority, const struct members *next);
 /* A recovery by RULES_RECOVERY: those named are the validators, in this order. `before` is a copy
  * of the state's validators. */
-void validators_seat_named(struct authority *authority, const struct validators *before,
-                           const struct members *next);
+void validators_install_named(struct authority *authority, const struct validators *before,
+                              const struct members *next);
 
 /* A candidate may sign the one event that makes it a validator, although it is no actor. */
 bool validators_is_candidate(const struct validators *validators, const struct key *key);

@@ -6,36 +6,38 @@
 
 /* ---- cards ---- */
 
-bool seat_read(struct span bytes, struct seat *ret_seat, struct wire_card *ret_card)
+bool validator_read(struct span bytes, struct validator *ret_validator, struct wire_card *ret_card)
 {
-    if (bytes.size > sizeof(ret_seat->card) ||
+    if (bytes.size > sizeof(ret_validator->card) ||
         wire_decode_as(WIRE_card, bytes, ret_card) != WIRE_OK || ret_card->id.size == 0 ||
         ret_card->id.size > ID_BYTES_MAX)
         return false;
-    *ret_seat =
-        (struct seat){.card_size = (uint32_t)bytes.size, .id.size = (uint32_t)ret_card->id.size};
-    memcpy(ret_seat->card, bytes.data, bytes.size);
-    memcpy(ret_seat->id.text, ret_card->id.data, ret_card->id.size);
-    ret_seat->member =
+    *ret_validator = (struct validator){.card_size = (uint32_t)bytes.size,
+                                        .id.size = (uint32_t)ret_card->id.size};
+    memcpy(ret_validator->card, bytes.data, bytes.size);
+    memcpy(ret_validator->id.text, ret_card->id.data, ret_card->id.size);
+    ret_validator->member =
         (struct member){card_digest(ret_card->id), ret_card->key, ret_card->instance};
     return true;
 }
 
-static struct wire_card card_of(const struct seat *seat)
+static struct wire_card card_of(const struct validator *validator)
 {
     struct wire_card card;
 
-    MUST(wire_decode_as(WIRE_card, span_of(seat->card, seat->card_size), &card) == WIRE_OK);
+    MUST(wire_decode_as(WIRE_card, span_of(validator->card, validator->card_size), &card) ==
+         WIRE_OK);
     return card;
 }
 
 /* Two nodes share no key, record or port: others would take one for the other. */
-static bool do_clash(const struct wire_card *a, const struct seat *seat)
+static bool do_clash(const struct wire_card *a, const struct validator *validator)
 {
-    if (seat_is_bare(seat))
-        return key_eq(&a->key, &seat->member.key) || hash_eq(&a->instance, &seat->member.instance);
+    if (validator_is_bare(validator))
+        return key_eq(&a->key, &validator->member.key) ||
+               hash_eq(&a->instance, &validator->member.instance);
 
-    const struct wire_card b = card_of(seat);
+    const struct wire_card b = card_of(validator);
     bool is_same_place = span_eq(a->address, b.address) && a->consensus_port == b.consensus_port;
 
     return is_same_place || key_eq(&a->key, &b.key) || key_eq(&a->feed, &b.feed) ||
@@ -68,24 +70,25 @@ bool validators_may_retire(const struct validators *validators, uint64_t time_ms
            time_ms >= oldest->retired_at_ms + APPROVAL_LIFE_MAX_MS;
 }
 
-uint32_t seat_of(const struct seat *seats, uint32_t n, const struct hash *id_digest)
+uint32_t validator_find_by_digest(const struct validator *list, uint32_t n,
+                                  const struct hash *id_digest)
 {
     uint32_t at = 0;
 
-    while (at < n && !hash_eq(&seats[at].member.card, id_digest))
+    while (at < n && !hash_eq(&list[at].member.card, id_digest))
         at++;
     return at;
 }
 
-/* Its place among the seats; n: it has none. */
-uint32_t seat_find(const struct seat *seats, uint32_t n, struct span id)
+/* Its place among the validators; n: it has none. */
+uint32_t validator_find(const struct validator *list, uint32_t n, struct span id)
 {
     const struct hash digest = card_digest(id);
 
-    return seat_of(seats, n, &digest);
+    return validator_find_by_digest(list, n, &digest);
 }
 
-bool seat_comes_before(struct span a, struct span b)
+bool validator_comes_before(struct span a, struct span b)
 {
     int order = memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
 
@@ -111,7 +114,7 @@ static struct support count_support(const struct validators *validators,
     electorate.is_rewind = change->type == EVENT_ParameterChanged &&
                            parameter_is_rewind(change->payload->ParameterChanged.assignment);
     for (uint32_t i = 0; i < validators->n; i++)
-        keys[i] = validators->seats[i].member.key;
+        keys[i] = validators->list[i].member.key;
     return electorate_count(&electorate, change->type, *approvals_of(change->type, &payload));
 }
 
@@ -135,11 +138,11 @@ enum outcome validators_check_approval(const struct authority *authority,
     return support_suffices(&support) ? OUTCOME_APPLIED : OUTCOME_NOT_APPROVED;
 }
 
-/* The seat that the approvals are about. */
+/* The validator that the approvals are about. */
 static bool is_in_force(const struct validators *validators, uint32_t at,
                         const struct hash *instance)
 {
-    return at < validators->n && hash_eq(&validators->seats[at].member.instance, instance);
+    return at < validators->n && hash_eq(&validators->list[at].member.instance, instance);
 }
 
 /* Whoever was approved and never came. The set stays as it is, but a block of its own makes sure
@@ -152,7 +155,7 @@ static enum outcome plan_withdrawal(const struct authority *authority,
     const struct payload_ValidatorRemoved *asked = &change->payload->ValidatorRemoved;
 
     plan->leaves = validators->n;
-    plan->candidate = seat_find(validators->candidates, validators->n_candidates, asked->id);
+    plan->candidate = validator_find(validators->candidates, validators->n_candidates, asked->id);
     if (plan->candidate == validators->n_candidates ||
         !hash_eq(&validators->candidates[plan->candidate].member.instance, &asked->replaces))
         return OUTCOME_VALIDATOR_NOT_FOUND;
@@ -166,7 +169,7 @@ static enum outcome plan_removal(const struct authority *authority,
     const struct validators *validators = authority->validators;
     const struct payload_ValidatorRemoved *asked = &change->payload->ValidatorRemoved;
 
-    plan->leaves = seat_find(validators->seats, validators->n, asked->id);
+    plan->leaves = validator_find(validators->list, validators->n, asked->id);
     if (!is_in_force(validators, plan->leaves, &asked->replaces))
         return plan_withdrawal(authority, change, plan);
     if (validators->n <= VALIDATORS_MIN)
@@ -174,14 +177,14 @@ static enum outcome plan_removal(const struct authority *authority,
     return validators_check_approval(authority, change);
 }
 
-/* A seat that comes, beside those that stay. */
+/* Checks a joining validator against those that stay. */
 enum outcome validators_check_card(const struct validators *validators,
                                    const struct wire_card *card, uint32_t leaves)
 {
     if (is_former(validators, &card->key) || was_replaced(validators, &card->instance))
         return OUTCOME_VALIDATOR_KEY_USED;
     for (uint32_t i = 0; i < validators->n; i++)
-        if (i != leaves && do_clash(card, &validators->seats[i]))
+        if (i != leaves && do_clash(card, &validators->list[i]))
             return OUTCOME_VALIDATOR_EXISTS;
     return OUTCOME_APPLIED;
 }
@@ -197,13 +200,13 @@ static enum outcome plan_replacement(const struct authority *authority,
     bool is_rotation = change->type == EVENT_ValidatorKeyRotated;
     struct wire_card card;
 
-    if (!seat_read(asked->card, &plan->seat, &card))
+    if (!validator_read(asked->card, &plan->joiner, &card))
         return OUTCOME_BAD_PAYLOAD;
-    plan->has_seat = true;
-    plan->leaves = seat_find(validators->seats, validators->n, card.id);
+    plan->has_joiner = true;
+    plan->leaves = validator_find(validators->list, validators->n, card.id);
     if (!is_in_force(validators, plan->leaves, &asked->replaces))
         return OUTCOME_VALIDATOR_NOT_FOUND;
-    const struct member *now = &validators->seats[plan->leaves].member;
+    const struct member *now = &validators->list[plan->leaves].member;
     if (key_eq(&now->key, &card.key) == is_rotation || hash_eq(&now->instance, &card.instance))
         return OUTCOME_VALIDATOR_KEY_USED;
     enum outcome outcome = validators_check_card(validators, &card, plan->leaves);
@@ -242,11 +245,11 @@ static enum outcome plan_entry(const struct validators *validators,
                                const struct validator_change *change, struct validator_plan *plan)
 {
     const struct payload_EpochChanged *asked = &change->payload->EpochChanged;
-    uint32_t at = seat_find(validators->candidates, validators->n_candidates, asked->id);
+    uint32_t at = validator_find(validators->candidates, validators->n_candidates, asked->id);
 
     if (at == validators->n_candidates)
         return OUTCOME_CANDIDATE_NOT_FOUND;
-    const struct seat *candidate = &validators->candidates[at];
+    const struct validator *candidate = &validators->candidates[at];
     if (!key_eq(&candidate->member.key, &asked->key) ||
         !hash_eq(&candidate->member.instance, &asked->instance) ||
         change->time_ms >= candidate->expires_at_ms)
@@ -256,12 +259,12 @@ static enum outcome plan_entry(const struct validators *validators,
     if (validators->n >= MEMBERS_MAX)
         return OUTCOME_STATE_FULL;
     plan->leaves = validators->n;
-    plan->has_seat = true;
-    plan->seat = *candidate;
-    plan->seat.expires_at_ms = 0;
+    plan->has_joiner = true;
+    plan->joiner = *candidate;
+    plan->joiner.expires_at_ms = 0;
     /* Others may have come since it was approved. */
     const struct wire_card card = card_of(candidate);
-    return seat_find(validators->seats, validators->n, asked->id) < validators->n
+    return validator_find(validators->list, validators->n, asked->id) < validators->n
                ? OUTCOME_VALIDATOR_EXISTS
                : validators_check_card(validators, &card, validators->n);
 }
@@ -289,19 +292,19 @@ void validators_members(const struct validators *validators, struct members *ret
 {
     ret_members->n = validators->n;
     for (uint32_t i = 0; i < validators->n; i++)
-        ret_members->list[i] = validators->seats[i].member;
+        ret_members->list[i] = validators->list[i].member;
     ret_members->t0 = validators->has_new_t0 ? validators->t0 : (struct t0_set){.n = 0};
     ret_members->newcomer = validators->newcomer;
 }
 
-/* Where the seat belongs among those that stay. */
+/* Where the validator belongs among those that stay. */
 uint32_t validators_place(const struct validators *validators, const struct validator_plan *plan)
 {
     uint32_t at = 0;
 
     for (uint32_t i = 0; i < validators->n; i++)
-        at += i != plan->leaves &&
-              seat_comes_before(name_span(&validators->seats[i].id), name_span(&plan->seat.id));
+        at += i != plan->leaves && validator_comes_before(name_span(&validators->list[i].id),
+                                                          name_span(&plan->joiner.id));
     return at;
 }
 
@@ -309,20 +312,20 @@ enum outcome validators_judge(const struct authority *authority,
                               const struct validator_change *change, struct members *ret_next)
 {
     const struct validators *validators = authority->validators;
-    struct validator_plan plan = {.has_seat = false};
+    struct validator_plan plan = {.has_joiner = false};
     enum outcome outcome = validators_plan(authority, change, &plan);
-    uint32_t place = plan.has_seat ? validators_place(validators, &plan) : VALIDATORS_MAX;
+    uint32_t place = plan.has_joiner ? validators_place(validators, &plan) : VALIDATORS_MAX;
 
     if (outcome != OUTCOME_APPLIED)
         return outcome;
     ret_next->n = 0;
     ret_next->t0 = plan.t0;
-    ret_next->newcomer = plan.has_seat ? place + 1 : 0;
+    ret_next->newcomer = plan.has_joiner ? place + 1 : 0;
     for (uint32_t i = 0; i <= validators->n; i++) {
         if (ret_next->n == place)
-            ret_next->list[ret_next->n++] = plan.seat.member;
+            ret_next->list[ret_next->n++] = plan.joiner.member;
         if (i < validators->n && i != plan.leaves)
-            ret_next->list[ret_next->n++] = validators->seats[i].member;
+            ret_next->list[ret_next->n++] = validators->list[i].member;
     }
     return OUTCOME_APPLIED;
 }

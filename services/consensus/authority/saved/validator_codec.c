@@ -3,19 +3,20 @@
 
 CODEC_COVERS(struct validators, 455424);
 
-static void seats_codec(struct codec *codec, struct seat *seats, uint32_t *n, uint32_t max)
+static void validator_list_codec(struct codec *codec, struct validator *list, uint32_t *n,
+                                 uint32_t max)
 {
     codec_count(codec, n, max);
     for (uint32_t i = 0; i < *n && codec_is_good(codec); i++) {
-        struct seat *seat = &seats[i];
+        struct validator *validator = &list[i];
         struct wire_card card;
-        codec_text(codec, seat->id.text, &seat->id.size, ID_BYTES_MAX);
-        codec_hash(codec, &seat->member.card);
-        codec_key(codec, &seat->member.key);
-        codec_hash(codec, &seat->member.instance);
-        codec_u64(codec, &seat->expires_at_ms);
-        codec_text(codec, seat->card, &seat->card_size, CARD_BYTES_MAX);
-        const struct span record = span_of(seat->card, seat->card_size);
+        codec_text(codec, validator->id.text, &validator->id.size, ID_BYTES_MAX);
+        codec_hash(codec, &validator->member.card);
+        codec_key(codec, &validator->member.key);
+        codec_hash(codec, &validator->member.instance);
+        codec_u64(codec, &validator->expires_at_ms);
+        codec_text(codec, validator->card, &validator->card_size, CARD_BYTES_MAX);
+        const struct span record = span_of(validator->card, validator->card_size);
         (void)codec_expect(codec,
                            record.size == 0 || wire_decode_as(WIRE_card, record, &card) == WIRE_OK,
                            "the card of a validator is malformed");
@@ -53,8 +54,8 @@ void voids_codec(struct codec *codec, struct voids *voids)
 /* Without `version`: it counts recoveries that one node saw and another did not. */
 void validators_codec(struct codec *codec, struct validators *validators)
 {
-    seats_codec(codec, validators->seats, &validators->n, VALIDATORS_MAX);
-    seats_codec(codec, validators->candidates, &validators->n_candidates, CANDIDATES_MAX);
+    validator_list_codec(codec, validators->list, &validators->n, VALIDATORS_MAX);
+    validator_list_codec(codec, validators->candidates, &validators->n_candidates, CANDIDATES_MAX);
     former_codec(codec, validators);
     t0_codec(codec, &validators->t0);
     codec_bool(codec, &validators->has_new_t0);

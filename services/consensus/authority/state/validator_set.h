@@ -24,9 +24,10 @@ struct former {
     uint64_t retired_at_ms;
 };
 
-/* A card, and what of it counts for the protocol. A recovery's proof holds no cards, so the seats
- * that it makes are *bare*: they have no card, and an id only if a validator had it before. */
-struct seat {
+/* A card, and what of it counts for the protocol. A recovery's proof holds no cards, so the
+ * validators that it adds are *bare*: they have no card, and an id only if a validator had it
+ * before. */
+struct validator {
     struct name id;
     struct member member;
     uint64_t expires_at_ms; /* a candidate's: it takes its place before, or never; else 0 */
@@ -48,9 +49,10 @@ struct voids {
 struct validators {
     uint64_t version; /* counts the changes */
     uint32_t n, n_candidates;
-    uint64_t n_former;                 /* ever */
-    struct seat seats[VALIDATORS_MAX]; /* in the order of their ids, as far as these are known */
-    struct seat candidates[CANDIDATES_MAX];
+    uint64_t n_former; /* ever */
+    struct validator
+        list[VALIDATORS_MAX]; /* in the order of their ids, as far as these are known */
+    struct validator candidates[CANDIDATES_MAX];
     struct former former[FORMER_VALIDATORS_MAX]; /* a ring */
     struct voids voids;
     struct t0_set t0;

@@ -4,7 +4,7 @@
 /* "Aa" tells the fact A, and beside it a; "  " has told nothing. */
 static struct opinion told(const char *text)
 {
-    struct opinion opinion = {.is_told = text[0] != ' '};
+    struct opinion opinion = {.has_answered = text[0] != ' '};
 
     opinion.fact.b[0] = (uint8_t)text[0];
     opinion.all.b[0] = (uint8_t)text[0];

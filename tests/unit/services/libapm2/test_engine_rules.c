@@ -17,7 +17,7 @@ constexpr unsigned STAYS = 9;
 static const struct failover_row {
     const char *label;
     struct failover failover;
-    bool is_doubted[4], is_witness[4];
+    bool is_doubted[4], has_confirmed_last[4];
     uint32_t node;
 } failovers[] = {
     {"idle for long", {.heard_ms = 0}, {0}, {0}, STAYS},
@@ -33,7 +33,7 @@ static const struct failover_row {
 START_TEST(a_failing_node_is_left)
 {
     const struct failover_row *row = &failovers[_i];
-    const struct failover_nodes nodes = {4, 0, row->is_doubted, row->is_witness, 0, 0};
+    const struct failover_nodes nodes = {4, 0, row->is_doubted, row->has_confirmed_last, 0, 0};
     struct failover failover = row->failover;
     uint32_t node = STAYS;
 

@@ -1,17 +1,17 @@
 #include "services/libapm2/confirm/tally.h"
 #include "tests/support/unit.h"
 
-/* Two characters for each seat: its fact and its details. A small letter is an absence, '!' a
+/* Two characters for each peer: its fact and its details. A small letter is an absence, '!' a
  * failure, and the details '#' mean a digest without content. ". " is absent, "  " still awaited.
  */
-static struct tally tally_of(const char *seats, uint64_t height, struct answer_digest *room)
+static struct tally tally_of(const char *peers, uint64_t height, struct answer_digest *room)
 {
-    struct tally tally = {.digests = room, .n_seats = (uint32_t)strlen(seats) / 2};
+    struct tally tally = {.digests = room, .n_peers = (uint32_t)strlen(peers) / 2};
 
-    tally.n_needed = (tally.n_seats - 1) / 3 + 1;
-    for (uint32_t i = 0; i < tally.n_seats; i++) {
-        uint8_t fact = (uint8_t)seats[2 * i], details = (uint8_t)seats[2 * i + 1];
-        room[i] = (struct answer_digest){.is_told = fact != ' ' && fact != '.',
+    tally.n_needed = (tally.n_peers - 1) / 3 + 1;
+    for (uint32_t i = 0; i < tally.n_peers; i++) {
+        uint8_t fact = (uint8_t)peers[2 * i], details = (uint8_t)peers[2 * i + 1];
+        room[i] = (struct answer_digest){.has_answered = fact != ' ' && fact != '.',
                                          .is_failure = fact == '!',
                                          .proves_nothing = fact == '!',
                                          .lacks_content = details == '#',
@@ -20,13 +20,13 @@ static struct tally tally_of(const char *seats, uint64_t height, struct answer_d
                                          .height = height,
                                          .fact = {{fact}},
                                          .all = {{fact, details}}};
-        tally.absent |= fact == '.' ? seat_bit(i) : 0;
+        tally.absent |= fact == '.' ? peer_bit(i) : 0;
     }
     return tally;
 }
 
 static const struct {
-    const char *seats;
+    const char *peers;
     uint64_t settled;
 } reads[] = {
     {"A1      ", 0},          {"A1A1    ", 0x3}, {"X1A1    ", 0},   {"X1A1  A1", 0xa},
@@ -41,7 +41,7 @@ static const struct {
 START_TEST(a_read_settles)
 {
     struct answer_digest room[7];
-    const struct tally tally = tally_of(reads[_i].seats, 1, room);
+    const struct tally tally = tally_of(reads[_i].peers, 1, room);
 
     ck_assert_uint_eq(tally_settle(&tally), reads[_i].settled);
 }
@@ -58,7 +58,7 @@ START_TEST(details_of_fewer_will_do_in_the_end)
 }
 END_TEST
 
-/* Seat 0 agrees in the first round. */
+/* Peer 0 agrees in the first round. */
 static const struct {
     const char *rounds[HEARING_ROUNDS];
     bool is_idle;

@@ -23,9 +23,9 @@ static void well(void)
                                                        .hears = 15};
 }
 
-static void leave(enum seat seat)
+static void leave(enum node_role role)
 {
-    facts.seat = seat;
+    facts.role = role;
     facts.self = VALIDATORS_MAX - 1;
     facts.validators[facts.self] = facts.validators[0];
     facts.validators[facts.self].id = "n5";
@@ -35,19 +35,19 @@ static void leave(enum seat seat)
 
 static void removed(void)
 {
-    leave(SEAT_REMOVED);
+    leave(NODE_ROLE_REMOVED);
     facts.removed_height = 13;
 }
 
 static void not_approved(void)
 {
-    leave(SEAT_NONE);
+    leave(NODE_ROLE_NONE);
 }
 
 /* Its own ledger does not know yet, and the others have let it in. */
 static void just_approved(void)
 {
-    leave(SEAT_NONE);
+    leave(NODE_ROLE_NONE);
     for (uint32_t i = 0; i < facts.n; i++)
         facts.validators[i].heard_age_ms = 100;
 }
@@ -91,7 +91,7 @@ static void with_outcasts(void)
 
 static void restored(void)
 {
-    leave(SEAT_OTHER_KEY);
+    leave(NODE_ROLE_OTHER_KEY);
     facts.is_paused = facts.is_restored = true;
 }
 

@@ -262,7 +262,7 @@ static void service_gone(void)
 
 static void key_replaced(void)
 {
-    facts.seat = SEAT_OTHER_KEY;
+    facts.role = NODE_ROLE_OTHER_KEY;
 }
 
 /* Whoever does not work takes this cluster to its quorum, which is a reason of its own. */

@@ -17,7 +17,7 @@ static struct drawn report_of(enum report_op op, const char *kind, uint64_t numb
 static void send(struct drawn drawn)
 {
     for (drawn.node = 0; drawn.node < 2; drawn.node++)
-        rig_merge(&drawn, merge.is_lawful ? drawn.key : 0);
+        rig_merge(&drawn, merge.uses_rules_5 ? drawn.key : 0);
 }
 
 static void remove_at(uint64_t stamp)

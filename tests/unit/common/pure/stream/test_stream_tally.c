@@ -19,7 +19,7 @@ struct page {
 static struct stream_tally tally;
 static struct page pages[VALIDATORS_MAX];
 static uint64_t random_state;
-static uint64_t witnesses; /* these seats send digests */
+static uint64_t witnesses; /* these peers send digests */
 
 static uint32_t draw(uint32_t n)
 {
@@ -54,17 +54,17 @@ static void add(struct page *page, uint64_t position, uint64_t content)
     }
 }
 
-static struct page *begin_page(uint32_t seat, uint64_t end)
+static struct page *begin_page(uint32_t peer, uint64_t end)
 {
-    pages[seat].wire = (struct wire_stream_page){.end = end, .items.items = pages[seat].items};
-    return &pages[seat];
+    pages[peer].wire = (struct wire_stream_page){.end = end, .items.items = pages[peer].items};
+    return &pages[peer];
 }
 
 /* Liars of one kind tell the same lie, which is the worst case. */
-static void answer(uint32_t seat, enum lie lie)
+static void answer(uint32_t peer, enum lie lie)
 {
-    uint64_t from = stream_tally_from(&tally, seat), end = from + draw(20);
-    struct page *page = begin_page(seat, end < N_POSITIONS    ? end
+    uint64_t from = stream_tally_from(&tally, peer), end = from + draw(20);
+    struct page *page = begin_page(peer, end < N_POSITIONS    ? end
                                          : from > N_POSITIONS ? from
                                                               : N_POSITIONS);
 
@@ -78,7 +78,7 @@ static void answer(uint32_t seat, enum lie lie)
     if (lie == RUNS_AHEAD)
         page->wire.end = from + 1000;
     ck_assert(stream_page_is_sound(&page->wire, from));
-    stream_tally_hear(&tally, seat, from, &page->wire);
+    stream_tally_hear(&tally, peer, from, &page->wire);
 }
 
 static void expect_items(uint64_t *expected)
@@ -108,11 +108,11 @@ START_TEST(f_liars_change_nothing_and_hold_up_nothing)
     stream_tally_begin(&tally, n, f + 1, 0);
     for (uint32_t step = 0; tally.next < N_POSITIONS; step++) {
         /* The first f lie, and answer more often. The last f are down. */
-        uint32_t seat = draw(3) == 0 ? draw(f) : draw(n - f);
+        uint32_t peer = draw(3) == 0 ? draw(f) : draw(n - f);
         ck_assert_uint_lt(step, 100000);
         witnesses = _i >= 6 * N_LIES ? draw(1u << n) : 0;
-        if (!stream_tally_is_waiting(&tally, seat))
-            answer(seat, seat < f ? lie : HONEST);
+        if (!stream_tally_is_waiting(&tally, peer))
+            answer(peer, peer < f ? lie : HONEST);
         witnesses = 0;
         expect_items(&expected);
         stream_tally_forget(&tally, stream_tally_missing(&tally).vouchers);
@@ -124,13 +124,13 @@ START_TEST(f_liars_change_nothing_and_hold_up_nothing)
 }
 END_TEST
 
-static void tell(uint32_t seat, uint64_t content, bool is_witness)
+static void tell(uint32_t peer, uint64_t content, bool is_witness)
 {
     witnesses = is_witness ? UINT64_MAX : 0;
-    add(begin_page(seat, 1), 0, content);
+    add(begin_page(peer, 1), 0, content);
     witnesses = 0;
-    ck_assert(stream_page_has_digests(&pages[seat].wire) == is_witness);
-    stream_tally_hear(&tally, seat, 0, &pages[seat].wire);
+    ck_assert(stream_page_has_digests(&pages[peer].wire) == is_witness);
+    stream_tally_hear(&tally, peer, 0, &pages[peer].wire);
 }
 
 START_TEST(a_digest_confirms_a_body_and_a_false_one_delays_nothing)

@@ -1,5 +1,5 @@
-/* recovered, token: what a recovery by T0 does to the seats and to the tokens (EPOCH 7), and how
- * far tokens leap (LEAP 4). */
+/* recovered, token: what a recovery by T0 does to the validators and to the tokens (EPOCH 7), and
+ * how far tokens leap (LEAP 4). */
 #include "services/consensus/authority/state/token.h"
 
 #include "common/pure/cert/epoch_proof.h"
@@ -156,18 +156,18 @@ START_TEST(a_token_leads_to_its_record)
 }
 END_TEST
 
-START_TEST(members_are_seated_from_the_proof_alone)
+START_TEST(members_come_from_the_proof_alone)
 {
     struct world *world = world_of_validators(4);
     const struct members next = mixed_set();
     uint8_t bytes[CARD_BYTES_MAX];
-    struct members seated;
+    struct members installed;
 
     recover(world);
     (void)world_apply(world);
-    authority_members(world->authority, &seated);
-    ck_assert_uint_eq(seated.n, next.n);
-    ck_assert_mem_eq(seated.list, next.list, next.n * sizeof(next.list[0]));
+    authority_members(world->authority, &installed);
+    ck_assert_uint_eq(installed.n, next.n);
+    ck_assert_mem_eq(installed.list, next.list, next.n * sizeof(next.list[0]));
 
     ck_assert_int_eq(add(world, card_bytes(2, 0, bytes), 2), OUTCOME_VALIDATOR_KEY_USED);
     ck_assert_int_eq(add(world, card_bytes(7, 1, bytes), 2), OUTCOME_VALIDATOR_EXISTS);
@@ -338,7 +338,7 @@ UNIT_MAIN("recovered", nullptr, worlds_end, {
     tcase_add_test(tc, a_released_recovery_leaves_tokens_alone);
     tcase_add_test(tc, a_release_without_an_id_compares_numbers);
     tcase_add_test(tc, a_token_leads_to_its_record);
-    tcase_add_test(tc, members_are_seated_from_the_proof_alone);
+    tcase_add_test(tc, members_come_from_the_proof_alone);
     tcase_add_test(tc, only_the_last_recovery_on_a_block_counts);
     tcase_add_test(tc, a_recovered_lease_gets_no_grace);
     tcase_add_test(tc, only_the_newest_eras_are_listed);

@@ -76,7 +76,7 @@ static void candidates(struct world *world)
     approve_card(world, 6, 0);
 }
 
-/* Each part of a member changes alone, and then a candidate is seated. */
+/* Each part of a member changes alone, and then a candidate joins. */
 static void recoveries(struct world *world)
 {
     struct members next;

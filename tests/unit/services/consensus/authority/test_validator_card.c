@@ -24,16 +24,16 @@ static struct span bytes_of(struct wire_card card)
 START_TEST(two_validators_share_no_key_record_or_port)
 {
     struct world *world = world_of_validators(4);
-    const struct wire_card seated = card_of(2, 0), own = card_of(5, 0);
+    const struct wire_card taken = card_of(2, 0), own = card_of(5, 0);
     struct wire_card cards[] = {own, own, own, own, own, own, own};
 
-    cards[0].address = seated.address;
-    cards[1].key = seated.key;
-    cards[2].feed = seated.feed;
-    cards[3].instance = seated.instance;
-    cards[4].consensus_curve = seated.consensus_curve;
-    cards[5].anti_entropy_curve = seated.anti_entropy_curve;
-    cards[6].schema_registry_curve = seated.schema_registry_curve;
+    cards[0].address = taken.address;
+    cards[1].key = taken.key;
+    cards[2].feed = taken.feed;
+    cards[3].instance = taken.instance;
+    cards[4].consensus_curve = taken.consensus_curve;
+    cards[5].anti_entropy_curve = taken.anti_entropy_curve;
+    cards[6].schema_registry_curve = taken.schema_registry_curve;
     for (size_t i = 0; i < N_ELEMENTS(cards); i++)
         ck_assert_int_eq(add(world, bytes_of(cards[i]), 2), OUTCOME_VALIDATOR_EXISTS);
     cards[0].consensus_port++;
@@ -167,7 +167,7 @@ START_TEST(genesis_has_valid_and_distinct_cards_in_order)
 }
 END_TEST
 
-START_TEST(a_recovered_seat_keeps_its_key_and_record_to_itself)
+START_TEST(a_recovered_validator_keeps_its_key_and_record_to_itself)
 {
     struct world *world = world_of_validators(4);
     struct wire_card cards[] = {card_of(5, 0), card_of(5, 0)};
@@ -209,7 +209,7 @@ START_TEST(the_cards_are_listed_by_id_and_then_the_candidates)
 }
 END_TEST
 
-/* The last seat's bytes stay behind the end of the list. */
+/* The last validator's bytes stay behind the end of the list. */
 START_TEST(a_removed_validator_or_candidate_counts_for_nothing)
 {
     struct world *world = world_of_validators(5);
@@ -324,7 +324,7 @@ UNIT_MAIN("validator_card", nullptr, worlds_end, {
     tcase_add_loop_test(tc, the_longer_approval_of_a_card_counts, 0, 3);
     tcase_add_test(tc, a_client_gets_no_anchor_and_no_unapproved_card_ordered);
     tcase_add_loop_test(tc, genesis_has_valid_and_distinct_cards_in_order, 0, 3);
-    tcase_add_test(tc, a_recovered_seat_keeps_its_key_and_record_to_itself);
+    tcase_add_test(tc, a_recovered_validator_keeps_its_key_and_record_to_itself);
     tcase_add_test(tc, the_cards_are_listed_by_id_and_then_the_candidates);
     tcase_add_test(tc, a_removed_validator_or_candidate_counts_for_nothing);
     tcase_add_test(tc, a_reinstated_validator_keeps_its_key_and_its_place);

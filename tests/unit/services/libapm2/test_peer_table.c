@@ -1,46 +1,46 @@
-/* seats: which validators a read relies on, and at which one a session stays. */
-#include "services/libapm2/transport/seats.h"
+/* peer_table: which validators a read relies on, and at which one a session stays. */
+#include "services/libapm2/transport/peer_table.h"
 
 #include "tests/support/unit.h"
 
 static struct apm2_cluster cluster;
 static struct link links[4];
-static struct seats seats;
+static struct peer_table peers;
 
 static void setup(void)
 {
     memset(&cluster, 0, sizeof(cluster));
     cluster.members.n = 4;
-    seats = (struct seats){.cluster = &cluster, .n = 4, .n_links = 4, .n_needed = 2};
+    peers = (struct peer_table){.cluster = &cluster, .n = 4, .n_links = 4, .n_needed = 2};
     for (uint32_t i = 0; i < 4; i++) {
-        links[i] = (struct link){.seat = i, .status.state = CONNECTION_UP};
+        links[i] = (struct link){.peer = i, .status.state = CONNECTION_UP};
         links[i].node[0] = cluster.members.cards[i].id[0] = (char)('a' + i);
-        seats.seated[i] = seats.links[i] = &links[i];
+        peers.by_peer[i] = peers.links[i] = &links[i];
     }
 }
 
-START_TEST(a_demoted_seat_comes_back_only_after_the_others)
+START_TEST(a_demoted_peer_comes_back_only_after_the_others)
 {
-    seats.first = 3;
-    ck_assert_uint_eq(seats_best(&seats, 0xf, 2), 0x9);
-    seats_demote(&seats, 0x8);
-    ck_assert_uint_eq(seats_best(&seats, 0xf, 2), 0x3);
-    seats_demote(&seats, 0x1);
-    ck_assert_uint_eq(seats_best(&seats, 0xf, 2), 0x6);
-    seats_demote(&seats, 0x4);
-    ck_assert_uint_eq(seats_best(&seats, 0xf, 2), 0xa);
-    ck_assert_uint_eq(seats_best(&seats, 0xa, 1), 0x2);
+    peers.first = 3;
+    ck_assert_uint_eq(peer_table_best(&peers, 0xf, 2), 0x9);
+    peer_table_demote(&peers, 0x8);
+    ck_assert_uint_eq(peer_table_best(&peers, 0xf, 2), 0x3);
+    peer_table_demote(&peers, 0x1);
+    ck_assert_uint_eq(peer_table_best(&peers, 0xf, 2), 0x6);
+    peer_table_demote(&peers, 0x4);
+    ck_assert_uint_eq(peer_table_best(&peers, 0xf, 2), 0xa);
+    ck_assert_uint_eq(peer_table_best(&peers, 0xa, 1), 0x2);
 }
 END_TEST
 
 START_TEST(liars_come_after_nodes_that_are_down)
 {
-    seats_doubt(&seats, 0);
+    peer_table_doubt(&peers, 0);
     links[1].status.state = CONNECTION_REFUSED;
-    seats_demote(&seats, 0xc);
-    ck_assert_uint_eq(seats_best(&seats, 0xf, 2), 0xc);
-    ck_assert_uint_eq(seats_best(&seats, 0xf, 3), 0xe);
-    ck_assert_uint_eq(seats_best(&seats, 0x1, 2), 0x1);
+    peer_table_demote(&peers, 0xc);
+    ck_assert_uint_eq(peer_table_best(&peers, 0xf, 2), 0xc);
+    ck_assert_uint_eq(peer_table_best(&peers, 0xf, 3), 0xe);
+    ck_assert_uint_eq(peer_table_best(&peers, 0x1, 2), 0x1);
 }
 END_TEST
 
@@ -65,40 +65,40 @@ static const struct {
 START_TEST(much_nearer_nodes_are_preferred)
 {
     place(layouts[_i].distances_us);
-    seats.first = layouts[_i].first;
-    ck_assert_uint_eq(seats_near(&seats), layouts[_i].near);
-    ck_assert_uint_eq(seats_best(&seats, 0xf, 2), layouts[_i].readers);
+    peers.first = layouts[_i].first;
+    ck_assert_uint_eq(peer_table_near(&peers), layouts[_i].near);
+    ck_assert_uint_eq(peer_table_best(&peers, 0xf, 2), layouts[_i].readers);
 }
 END_TEST
 
 START_TEST(being_near_excuses_no_fault)
 {
     place((uint32_t[]){50000, 300, 300, 300});
-    seats_doubt(&seats, 1);
+    peer_table_doubt(&peers, 1);
     links[2].status.state = CONNECTION_HANDSHAKING;
-    ck_assert_uint_eq(seats_near(&seats), 3);
+    ck_assert_uint_eq(peer_table_near(&peers), 3);
     links[3].status.state = CONNECTION_REJECTED;
-    ck_assert_uint_eq(seats_near(&seats), 0);
+    ck_assert_uint_eq(peer_table_near(&peers), 0);
     links[3].status.state = CONNECTION_UP;
-    seats_demote(&seats, 0x8);
-    ck_assert_uint_eq(seats_best(&seats, 0x9, 1), 0x1);
+    peer_table_demote(&peers, 0x8);
+    ck_assert_uint_eq(peer_table_best(&peers, 0x9, 1), 0x1);
 }
 END_TEST
 
 START_TEST(a_first_node_is_awaited_only_once_it_has_taken_the_connection)
 {
     links[0].status.state = CONNECTION_HANDSHAKING;
-    ck_assert_uint_eq(seats_near(&seats), 0);
+    ck_assert_uint_eq(peer_table_near(&peers), 0);
     links[0].status.state = CONNECTION_DIALING;
-    ck_assert_uint_eq(seats_near(&seats), 1);
+    ck_assert_uint_eq(peer_table_near(&peers), 1);
     for (uint32_t i = 1; i < 4; i++)
         links[i].status.state = CONNECTION_HANDSHAKING;
-    ck_assert_uint_eq(seats_near(&seats), 0);
+    ck_assert_uint_eq(peer_table_near(&peers), 0);
 }
 END_TEST
 
-UNIT_MAIN("seats", setup, nullptr, {
-    tcase_add_test(tc, a_demoted_seat_comes_back_only_after_the_others);
+UNIT_MAIN("peer_table", setup, nullptr, {
+    tcase_add_test(tc, a_demoted_peer_comes_back_only_after_the_others);
     tcase_add_test(tc, liars_come_after_nodes_that_are_down);
     tcase_add_loop_test(tc, much_nearer_nodes_are_preferred, 0, N_ELEMENTS(layouts));
     tcase_add_test(tc, being_near_excuses_no_fault);

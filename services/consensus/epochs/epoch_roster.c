@@ -25,7 +25,7 @@ static void take_newer(const struct card *card, const struct member *member, str
         *ret_card = *card;
 }
 
-/* Returns whether a recovery has seated the member without a card. */
+/* Returns whether a recovery has added the member without a card. */
 static bool find_in_state(const struct epochs *epochs, const struct member *member,
                           struct card *ret_card)
 {
@@ -127,7 +127,7 @@ static bool is_among(const struct bus_peer *peers, uint32_t n, const struct card
     return false;
 }
 
-uint32_t seating_peers(const struct epochs *epochs, struct bus_peer peers[VALIDATORS_MAX])
+uint32_t epoch_roster_peers(const struct epochs *epochs, struct bus_peer peers[VALIDATORS_MAX])
 {
     uint32_t n = 0;
 
@@ -145,11 +145,11 @@ uint32_t seating_peers(const struct epochs *epochs, struct bus_peer peers[VALIDA
     return n;
 }
 
-void seating_reach(struct epochs *epochs)
+void epoch_roster_reach(struct epochs *epochs)
 {
     struct bus_peer *list = mem_new(VALIDATORS_MAX, sizeof(*list));
 
-    peers_reach(epochs->peers, list, seating_peers(epochs, list));
+    peers_reach(epochs->peers, list, epoch_roster_peers(epochs, list));
     free(list);
 }
 
@@ -202,7 +202,7 @@ static void add_kept_feed_keys(const struct epochs *epochs, struct membership *m
     }
 }
 
-bool seating_rebuild(struct epochs *epochs)
+bool epoch_roster_rebuild(struct epochs *epochs)
 {
     const struct members *list = &epochs->members;
     const struct kept_proof *recovery = recovery_last(epochs);
@@ -225,7 +225,7 @@ bool seating_rebuild(struct epochs *epochs)
     if (is_changed && epochs->driver->phase != NODE_LOADING)
         move_all(epochs, before);
     if (is_changed)
-        seating_reach(epochs);
+        epoch_roster_reach(epochs);
     tell_others(epochs);
     free(before);
     free(members);
@@ -256,7 +256,7 @@ static void list_first_members(struct epochs *epochs)
         members->list[i] = member_of_card(&epochs->roster->genesis->cards[i]);
 }
 
-void seating_enter(struct epochs *epochs, const struct epoch_proof *proof)
+void epoch_roster_enter(struct epochs *epochs, const struct epoch_proof *proof)
 {
     if (proof != nullptr) {
         note_who_left(epochs, &proof->next);
@@ -269,20 +269,20 @@ void seating_enter(struct epochs *epochs, const struct epoch_proof *proof)
     next_keys_look(epochs, &epochs->members);
     roster_begin_epoch(epochs->roster, epochs->driver->phase == NODE_LOADING ? 0 : clock_mono_ms());
     epochs->cards_version = authority_cards_version(replica_authority(epochs->replica));
-    (void)seating_rebuild(epochs);
+    (void)epoch_roster_rebuild(epochs);
 }
 
-bool seating_refresh(struct epochs *epochs)
+bool epoch_roster_refresh(struct epochs *epochs)
 {
     uint64_t version = authority_cards_version(replica_authority(epochs->replica));
 
     if (version == epochs->cards_version)
         return false;
     epochs->cards_version = version;
-    return seating_rebuild(epochs);
+    return epoch_roster_rebuild(epochs);
 }
 
-void seating_guest_heard(struct epochs *epochs, uint32_t guest, uint64_t epoch)
+void epoch_roster_guest_heard(struct epochs *epochs, uint32_t guest, uint64_t epoch)
 {
     const struct key *key = &epochs->roster->members->cards[guest].key;
     uint64_t own = core_set(epochs->driver->core)->epoch, heard = 0;
@@ -299,7 +299,7 @@ void seating_guest_heard(struct epochs *epochs, uint32_t guest, uint64_t epoch)
         epochs_send(epochs, guest, own - 1);
 }
 
-void seating_turn(struct epochs *epochs)
+void epoch_roster_turn(struct epochs *epochs)
 {
     if (epochs->tell_again_ms != 0 && clock_mono_ms() >= epochs->tell_again_ms)
         tell_others(epochs);
@@ -315,12 +315,12 @@ void seating_turn(struct epochs *epochs)
     }
     epochs->n_left = n;
     epochs->left_heard = 0;
-    (void)seating_rebuild(epochs);
+    (void)epoch_roster_rebuild(epochs);
 }
 
 /* ---- start ---- */
 
-void seating_start(struct epochs *epochs)
+void epoch_roster_start(struct epochs *epochs)
 {
     struct membership *first = mem_new(1, sizeof(*first));
 
@@ -331,7 +331,7 @@ void seating_start(struct epochs *epochs)
     kept_cards_load(epochs);
 }
 
-struct hash seating_instance(const struct epochs *epochs)
+struct hash epoch_roster_instance(const struct epochs *epochs)
 {
     const struct authority *authority = replica_authority(epochs->replica);
     struct card_view view;
