@@ -134,7 +134,8 @@ def growing_union(rng):
 
 
 def patterned(rng, depth):
-    return {name: inner(rng, depth) for name in rng.sample(["^a", "b", "^.$"], rng.randrange(3))}
+    patterns = ["^a", "b", "^.$", "^b", "^[ac]"]
+    return {name: inner(rng, depth) for name in rng.sample(patterns, rng.randrange(3))}
 
 
 NUMBER_KEYWORDS = {

@@ -78,6 +78,7 @@ static json_t *judge(const json_t *question)
     }
     check_round_trip(definition);
     const bool breaks = older != nullptr && !definition_is_compatible(older, definition, &fault);
+    MUST(!breaks || !definition_is_compatible_in_rules_6(older, definition, nullptr));
     MUST(!breaks || !definition_is_compatible_in_rules_4(older, definition, nullptr));
     json_t *answer = json_pack(
         "{s:o, s:o}", "refusals", judge_payloads(definition, json_object_get(question, "payloads")),

@@ -140,6 +140,9 @@
 #define RULES_LOST_SESSIONS 7u
 /* From these rules on tokens leap when a quorum has started anew (authority/state/token.h). */
 #define RULES_TOKEN_LEAPS 7u
+/* From these rules on a new version of a type can add or widen a pattern of `patternProperties`
+ * (schema/node_cover.c). */
+#define RULES_NAME_PATTERNS 7u
 /* Programs that know these rules know line_test and bundle_held. Execution does not depend on it.
  */
 #define RULES_LINES_KNOWN 7u

@@ -27,7 +27,7 @@ bool automaton_matches(const struct automaton *automaton, struct span text)
     return row_of(automaton, state)[automaton->n_classes] != 0;
 }
 
-/* ---- inclusion ---- */
+/* ---- comparing two patterns ---- */
 
 static uint32_t advance(const struct matcher *matcher, uint32_t state, uint32_t character)
 {
@@ -88,8 +88,9 @@ static uint32_t add_cuts(const struct automaton *automaton, uint32_t *samples, u
     return n;
 }
 
-bool matcher_covers(const struct matcher *whole, const struct matcher *part, uint32_t work_max,
-                    uint32_t *work)
+/* Does `whole` give this verdict on every text that `part` matches? */
+static bool always_gives(const struct matcher *whole, bool verdict, const struct matcher *part,
+                         uint32_t work_max, uint32_t *work)
 {
     struct pairs pairs = {.n = 0};
     uint32_t samples[2 * SYMBOLS_MAX], n = 0;
@@ -102,7 +103,7 @@ bool matcher_covers(const struct matcher *whole, const struct matcher *part, uin
         const struct pair pair = pairs.all[i];
         *work += n * (16 + whole->pattern.n + part->pattern.n) / 32 + pairs.n_probes / 8;
         pairs.n_probes = 0;
-        if (*work > work_max || (may_end(part, pair.part) && !may_end(whole, pair.whole)))
+        if (*work > work_max || (may_end(part, pair.part) && may_end(whole, pair.whole) != verdict))
             return false;
         for (uint32_t k = 0; k < n; k++) {
             const uint32_t next = advance(part, pair.part, samples[k]);
@@ -111,4 +112,16 @@ bool matcher_covers(const struct matcher *whole, const struct matcher *part, uin
         }
     }
     return true;
+}
+
+bool matcher_covers(const struct matcher *whole, const struct matcher *part, uint32_t work_max,
+                    uint32_t *work)
+{
+    return always_gives(whole, true, part, work_max, work);
+}
+
+bool matchers_are_disjoint(const struct matcher *a, const struct matcher *b, uint32_t work_max,
+                           uint32_t *work)
+{
+    return always_gives(a, false, b, work_max, work);
 }

@@ -59,5 +59,8 @@ struct matcher {
  * once it has raised *work above `work_max`. */
 bool matcher_covers(const struct matcher *whole, const struct matcher *part, uint32_t work_max,
                     uint32_t *work);
+/* Does no text match both? The same bounds apply. */
+bool matchers_are_disjoint(const struct matcher *a, const struct matcher *b, uint32_t work_max,
+                           uint32_t *work);
 
 #endif

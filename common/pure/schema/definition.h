@@ -149,7 +149,11 @@ bool definition_check_payload(const struct definition *definition, uint32_t step
  * kind and target of its lapse. Durations and approvers may change. The work is bounded. */
 bool definition_is_compatible(const struct definition *older, const struct definition *newer,
                               struct schema_fault *ret_fault);
-/* The verdict up to rules 4, which refuse more changes of a `oneOf`. A yes here is a yes above. */
+/* The verdicts of older rules. Rules 6 refuse more changes of `patternProperties`, and rules 4 also
+ * more changes of a `oneOf`. A yes under older rules is a yes under newer ones. */
+bool definition_is_compatible_in_rules_6(const struct definition *older,
+                                         const struct definition *newer,
+                                         struct schema_fault *ret_fault);
 bool definition_is_compatible_in_rules_4(const struct definition *older,
                                          const struct definition *newer,
                                          struct schema_fault *ret_fault);

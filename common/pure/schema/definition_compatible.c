@@ -92,16 +92,16 @@ static bool has_same_source(const struct cover *cover, uint32_t before, uint32_t
            span_eq(compiled_piece(older, older->shared), compiled_piece(newer, newer->shared));
 }
 
-/* The comparison of rules 4 comes first, so all that it accepted still fits into the limit of work.
- * A saved state depends on that, because its versions are compared again when it is loaded. */
+/* The methods of older rules come first, so all that they accepted still fits into the limit of
+ * work. A saved state depends on that, because its versions are compared again when it is loaded.
+ */
 static bool keeps_payload(struct cover *cover, place before, place now)
 {
-    cover->separates_branches = false;
-    if (node_covers(cover, before, now))
-        return true;
-    cover->separates_branches =
-        !cover->is_rules_4 && cover->newer->is_extended && cover->work < cover->work_max;
-    return cover->separates_branches && node_covers(cover, before, now);
+    for (cover->method = COVER_BASIC; !node_covers(cover, before, now); cover->method++)
+        if (cover->method == cover->last_method || !cover->newer->is_extended ||
+            cover->work >= cover->work_max)
+            return false;
+    return true;
 }
 
 static bool keeps_step(struct cover *cover, uint32_t step)
@@ -128,7 +128,8 @@ static struct cover cover_of(const struct definition *older, const struct defini
     return (struct cover){.older = older,
                           .newer = newer,
                           .work_max = newer->is_extended ? COVER_EXTENDED_WORK_MAX : COVER_WORK_MAX,
-                          .fault = fault};
+                          .fault = fault,
+                          .last_method = COVER_PATTERNS};
 }
 
 /* The parts are the name, the states and the steps, in this order. */
@@ -171,13 +172,23 @@ bool definition_is_compatible(const struct definition *older, const struct defin
     return keeps_parts(cover_of(older, newer, ret_fault), count_parts(older));
 }
 
+bool definition_is_compatible_in_rules_6(const struct definition *older,
+                                         const struct definition *newer,
+                                         struct schema_fault *ret_fault)
+{
+    struct cover cover = cover_of(older, newer, ret_fault);
+
+    cover.last_method = COVER_BRANCHES;
+    return keeps_parts(cover, count_parts(older));
+}
+
 bool definition_is_compatible_in_rules_4(const struct definition *older,
                                          const struct definition *newer,
                                          struct schema_fault *ret_fault)
 {
     struct cover cover = cover_of(older, newer, ret_fault);
 
-    cover.is_rules_4 = true;
+    cover.last_method = COVER_BASIC;
     return keeps_parts(cover, count_parts(older));
 }
 

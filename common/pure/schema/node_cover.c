@@ -297,32 +297,93 @@ static bool covers_field(struct cover *cover, const struct node *older, const st
     return true;
 }
 
-/* For the fields that neither version lists. Patterns are matched by their text: a new one may
- * apply to any field, and the fields of a removed one fall to additionalProperties. */
+/* The patternProperties of one version. */
+struct name_patterns {
+    const struct definition *definition;
+    const struct patterned *all;
+    uint32_t n;
+};
+
+static struct name_patterns name_patterns_of(const struct definition *definition,
+                                             const struct node *node)
+{
+    const struct list list = compiled_applicators(definition, node)->patterned;
+
+    return (struct name_patterns){definition, compiled_at(definition, list.at), list.n};
+}
+
+static struct span source_at(struct name_patterns patterns, uint32_t i)
+{
+    return compiled_piece(patterns.definition, patterns.all[i].source);
+}
+
+static struct matcher matcher_at(struct name_patterns patterns, uint32_t i)
+{
+    return (struct matcher){.automaton =
+                                compiled_at(patterns.definition, patterns.all[i].automaton)};
+}
+
+/* Does one of the patterns match every name that `part` matches? */
+static bool has_wider_pattern(struct cover *cover, struct name_patterns patterns,
+                              struct matcher part)
+{
+    for (uint32_t i = 0; cover->method >= COVER_PATTERNS && i < patterns.n; i++) {
+        const struct matcher whole = matcher_at(patterns, i);
+        if (matcher_covers(&whole, &part, cover->work_max, &cover->work))
+            return true;
+    }
+    return false;
+}
+
+/* An added pattern applies to fields that had the schema `other`, or that of an old pattern. */
+static bool covers_added_pattern(struct cover *cover, struct name_patterns before, place other,
+                                 struct matcher added, place schema)
+{
+    if (!has_wider_pattern(cover, before, added) && !node_covers(cover, other, schema))
+        return false;
+    for (uint32_t k = 0; k < before.n; k++) {
+        const struct matcher old = matcher_at(before, k);
+        if (cover->method >= COVER_PATTERNS &&
+            matchers_are_disjoint(&old, &added, cover->work_max, &cover->work))
+            continue;
+        if (!node_covers(cover, before.all[k].node, schema))
+            return false;
+    }
+    return true;
+}
+
+static bool fault_in_pattern(const struct cover *cover, struct span source)
+{
+    return schema_fault_in_field(cover->fault, source) ||
+           schema_fault_in(cover->fault, "patternProperties");
+}
+
+/* For the fields that neither version lists. A pattern is kept if its text is the same. The fields
+ * of a removed one fall to additionalProperties, unless a new pattern takes them all. */
 static bool covers_patterned(struct cover *cover, const struct node *older,
                              const struct node *newer)
 {
-    const struct list had = compiled_applicators(cover->older, older)->patterned;
-    const struct list has = compiled_applicators(cover->newer, newer)->patterned;
-    const struct patterned *before = compiled_at(cover->older, had.at),
-                           *now = compiled_at(cover->newer, has.at);
+    const struct name_patterns before = name_patterns_of(cover->older, older);
+    const struct name_patterns now = name_patterns_of(cover->newer, newer);
     bool is_kept[DEFINITION_PASSES_MAX + 1] = {false};
-    bool is_covered = had.n + has.n == 0 || cover_spend(cover, (had.n + 1u) * (has.n + 1u));
 
-    for (uint32_t i = 0; i < has.n && is_covered; i++) {
+    if (before.n + now.n > 0 && !cover_spend(cover, (size_t)(before.n + 1) * (now.n + 1)))
+        return schema_fault_in(cover->fault, "patternProperties");
+    for (uint32_t i = 0; i < now.n; i++) {
         uint32_t same = 0;
-        while (same < had.n && !span_eq(compiled_piece(cover->older, before[same].source),
-                                        compiled_piece(cover->newer, now[i].source)))
+        while (same < before.n && !span_eq(source_at(before, same), source_at(now, i)))
             same++;
         is_kept[same] = true;
-        is_covered =
-            node_covers(cover, same < had.n ? before[same].node : older->other, now[i].node);
-        for (uint32_t k = 0; same == had.n && k < had.n && is_covered; k++)
-            is_covered = node_covers(cover, before[k].node, now[i].node);
+        if (same < before.n ? !node_covers(cover, before.all[same].node, now.all[i].node)
+                            : !covers_added_pattern(cover, before, older->other, matcher_at(now, i),
+                                                    now.all[i].node))
+            return fault_in_pattern(cover, source_at(now, i));
     }
-    for (uint32_t k = 0; k < had.n && is_covered; k++)
-        is_covered = is_kept[k] || node_covers(cover, before[k].node, newer->other);
-    return is_covered || schema_fault_in(cover->fault, "patternProperties");
+    for (uint32_t k = 0; k < before.n; k++)
+        if (!is_kept[k] && !has_wider_pattern(cover, now, matcher_at(before, k)) &&
+            !node_covers(cover, before.all[k].node, newer->other))
+            return fault_in_pattern(cover, source_at(before, k));
+    return true;
 }
 
 /* ---- objects ---- */
@@ -434,7 +495,7 @@ struct cover cover_reversed(const struct cover *cover)
                           .newer = cover->older,
                           .work = cover->work,
                           .work_max = cover->work_max,
-                          .separates_branches = cover->separates_branches};
+                          .method = cover->method};
 }
 
 bool cover_try_reverse(struct cover *cover, place older, place newer)

@@ -16,12 +16,19 @@
 /* If the newer version is in the extended language. */
 #define COVER_EXTENDED_WORK_MAX 524288u
 
+/* Each method proves more than the one before it, and costs more. */
+enum cover_method {
+    COVER_BASIC,
+    COVER_BRANCHES, /* from rules 5 on: tells apart the branches of a oneOf that has no tag */
+    COVER_PATTERNS, /* from rules 7 on: also compares the patterns of patternProperties */
+};
+
 struct cover {
     const struct definition *older, *newer;
     uint32_t work, work_max;
     struct schema_fault *fault;
-    bool is_rules_4;
-    bool separates_branches; /* of a oneOf that has no tag */
+    enum cover_method method;      /* in the present attempt */
+    enum cover_method last_method; /* that the rules allow */
     /* Of the older schema `limited`, only values matter that also fit the newer schema `limit`. */
     const struct node *limited, *limit;
 };

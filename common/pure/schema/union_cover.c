@@ -210,11 +210,11 @@ static bool meets_one_of(struct cover *cover, const struct node *older, const st
 
     if ((now->shared_kinds & older->kinds) == 0)
         return fits_branches(cover, older, now);
-    if (cover->separates_branches && before.n == 0 &&
+    if (cover->method >= COVER_BRANCHES && before.n == 0 &&
         fits_at_most_one(cover, (struct exclusive){.node = older}, now->branches))
         return fits_branches(cover, older, now);
     return are_equivalent(cover, before, now->branches) ||
-           (cover->separates_branches && each_fits_exactly_one(cover, older, before, now)) ||
+           (cover->method >= COVER_BRANCHES && each_fits_exactly_one(cover, older, before, now)) ||
            NARROWER(cover, "has a new or changed `oneOf` whose branches may overlap; use `anyOf`, "
                            "or give each branch a required `const`");
 }

@@ -157,9 +157,10 @@ static enum outcome replace_version(struct attempt *attempt, struct model_versio
     const struct model *model = attempt->model;
     const struct model_version *replaced = model_version_named(model, type, &asked->replaces);
     const bool is_breaking =
-        replaced != nullptr &&
-        !(model->rules >= 5 ? definition_is_compatible : definition_is_compatible_in_rules_4)(
-            replaced->definition, next->definition, nullptr);
+        replaced != nullptr && !(model->rules >= 7   ? definition_is_compatible
+                                 : model->rules >= 5 ? definition_is_compatible_in_rules_6
+                                                     : definition_is_compatible_in_rules_4)(
+                                   replaced->definition, next->definition, nullptr);
 
     if (is_breaking && !asked->breaking)
         return OUTCOME_SCHEMA_INCOMPATIBLE;

@@ -133,8 +133,10 @@ static struct registration basic(const struct payload_SchemaRegistered *asked)
 static bool is_compatible(const struct authority *authority, const struct definition *older,
                           const struct definition *newer, struct schema_fault *ret_fault)
 {
+    if (authority_next_rules(authority) >= RULES_NAME_PATTERNS)
+        return definition_is_compatible(older, newer, ret_fault);
     return authority_next_rules(authority) >= RULES_UNTAGGED_UNIONS
-               ? definition_is_compatible(older, newer, ret_fault)
+               ? definition_is_compatible_in_rules_6(older, newer, ret_fault)
                : definition_is_compatible_in_rules_4(older, newer, ret_fault);
 }
 

@@ -357,6 +357,28 @@ START_TEST(from_rules_5_on_a_union_without_a_tag_can_grow)
 }
 END_TEST
 
+#define PATTERNS(more) LOG_WITH("", "'additionalProperties':false,'patternProperties':{" more "}")
+#define INTEGERS(pattern) "'" pattern "':{'type':'integer'}"
+#define BOOLEANS(pattern) ",'" pattern "':{'type':'boolean'}"
+
+START_TEST(from_rules_7_on_patterns_of_names_can_be_added_and_widened)
+{
+    const enum outcome wider = _i == 7 ? OUTCOME_APPLIED : OUTCOME_SCHEMA_INCOMPATIBLE;
+    struct world *world = world_new();
+
+    world->rules = (uint64_t)_i;
+    (void)world_apply(world);
+    EXPECT(DEFINE(world, "u/", PATTERNS(INTEGERS("^i_")), .breaking = 0), APPLIED);
+    EXPECT(DEFINE(world, "u/", PATTERNS(INTEGERS("^i_") BOOLEANS("_b$")), .breaking = 0),
+           SCHEMA_INCOMPATIBLE);
+    EXPECT(DEFINE(world, "u/", PATTERNS(INTEGERS("^i_x")), .breaking = 0), SCHEMA_INCOMPATIBLE);
+    ck_assert_int_eq(DEFINE(world, "u/", PATTERNS(INTEGERS("^i_") BOOLEANS("^b_")), .breaking = 0),
+                     wider);
+    ck_assert_int_eq(
+        DEFINE(world, "u/", PATTERNS(INTEGERS("^[ij]_") BOOLEANS("^b_")), .breaking = 0), wider);
+}
+END_TEST
+
 START_TEST(older_rules_know_no_types)
 {
     static const char *const names[] = {"shop.Placed", "WorkOpened", "ToolDecided", "ObjectLapsed"};
@@ -398,6 +420,7 @@ UNIT_MAIN("type", nullptr, worlds_end, {
     tcase_add_test(tc, the_bytes_of_definitions_are_limited_too);
     tcase_add_loop_test(tc, from_rules_5_on_a_retirement_takes_no_room, 4, 6);
     tcase_add_loop_test(tc, from_rules_5_on_a_union_without_a_tag_can_grow, 4, 6);
+    tcase_add_loop_test(tc, from_rules_7_on_patterns_of_names_can_be_added_and_widened, 6, 8);
     tcase_add_loop_test(tc, older_rules_know_no_types, 1, 3);
     tcase_add_test(tc, each_version_stands_in_the_root);
 })
