@@ -1,5 +1,6 @@
 #include "common/platform/schema/schema_locate.h"
 
+#include <microhttpd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,7 +11,6 @@
 #include "common/platform/os/text_file.h"
 #include "common/platform/schema/schema_tree.h"
 #include "common/platform/schema/value_json.h"
-#include "common/pure/base/text.h"
 
 constexpr unsigned ADDRESS_BYTES_MAX = 2048;
 #define LIBRARY_BYTES_MAX (64u * MIB)
@@ -112,15 +112,9 @@ static const char *resolve(struct schema_library *library, const char *base, con
 /* Replaces each %HH. Free the text. */
 static char *unescaped(const char *text, size_t size)
 {
-    char *out = mem_new(size + 1, 1);
+    char *out = mem_printf("%.*s", (int)size, text);
 
-    for (size_t i = 0, n = 0; i < size; i++, n++) {
-        if (text[i] == '%' && i + 2 < size &&
-            text_hex_read((char[]){text[i + 1], text[i + 2], 0}, 1, &out[n]))
-            i += 2;
-        else
-            out[n] = text[i];
-    }
+    (void)MHD_http_unescape(out);
     return out;
 }
 

@@ -1,111 +1,78 @@
 #include "services/gateway/server/url.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
+#include <microhttpd.h>
+#include <openssl/err.h>
+#include <openssl/http.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
+#include "common/pure/base/text.h"
 #include "common/pure/base/utf8.h"
 
-static struct span span_from(struct span text, size_t at)
+#define HOST_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789.-_"
+
+/* Writes the one spelling that all forms of an address share. */
+static bool read_host(const char *host, char out[URL_HOST_MAX + 1])
 {
-    return span_of(text.data + at, text.size - at);
-}
-
-/* text.size: it is not there. */
-static size_t position_of(struct span text, char c)
-{
-    const uint8_t *found = text.size > 0 ? memchr(text.data, c, text.size) : nullptr;
-
-    return found != nullptr ? (size_t)(found - text.data) : text.size;
-}
-
-static bool skip(struct span *text, const char *beginning)
-{
-    size_t size = strlen(beginning);
-
-    if (text->size < size || strncasecmp((const char *)text->data, beginning, size) != 0)
-        return false;
-    *text = span_from(*text, size);
-    return true;
-}
-
-static bool read_port(struct span digits, uint16_t *ret_port)
-{
-    uint32_t port = 0;
-
-    for (size_t i = 0; i < digits.size; i++) {
-        if (!isdigit(digits.data[i]) || port > UINT16_MAX)
-            return false;
-        port = port * 10 + (uint32_t)(digits.data[i] - '0');
-    }
-    if (port == 0 || port > UINT16_MAX)
-        return false;
-    *ret_port = (uint16_t)port;
-    return true;
-}
-
-static char lower(uint8_t c)
-{
-    return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-}
-
-static bool read_name(struct span name, bool is_ipv6, char host[URL_HOST_MAX + 1])
-{
+    const size_t size = strlen(host);
+    const bool is_ipv6 = host[0] == '[';
     struct in6_addr address;
 
-    if (name.size == 0 || name.size > URL_HOST_MAX)
+    if (size == 0 || size > URL_HOST_MAX)
         return false;
-    for (size_t i = 0; i < name.size; i++) {
-        uint8_t c = name.data[i];
-        if (!isalnum(c) && c != '.' && c != '-' && c != '_' && c != ':')
-            return false;
-        host[i] = lower(c);
+    if (!is_ipv6)
+        return strspn(memcpy(out, host, size + 1), HOST_CHARACTERS) == size;
+    (void)snprintf(out, size - 1, "%s", host + 1);
+    return inet_pton(AF_INET6, out, &address) == 1 &&
+           inet_ntop(AF_INET6, &address, out, URL_HOST_MAX + 1) != nullptr;
+}
+
+/* libcrypto also takes a URL without a scheme, with a password or a query, or with a port that is
+ * 0 or has overflowed. So the parts, put together again, have to give the whole text. */
+bool url_read(struct span text, struct url *ret_url)
+{
+    char lower[URL_BYTES + CALLER_NAME_MAX] = "", again[sizeof(lower)];
+    char *user = nullptr, *host = nullptr;
+    struct url url = {0};
+    int is_tls = 0, port = 0;
+
+    text.size -= text.size > 0 && text.data[text.size - 1] == '/';
+    for (size_t i = 0; i < text.size && text.size < sizeof(lower); i++)
+        lower[i] = text_lower((char)text.data[i]);
+    bool is_url = OSSL_HTTP_parse_url(lower, &is_tls, &user, &host, nullptr, &port, nullptr,
+                                      nullptr, nullptr) == 1 &&
+                  port > 0 && read_host(host, url.host) &&
+                  (*user == 0 || caller_name_is_valid(user));
+    if (is_url) {
+        const char *scheme = is_tls ? "https://" : "http://";
+        const int size = snprintf(again, sizeof(again), "%s%s%s%s:%d", scheme, user,
+                                  *user != 0 ? "@" : "", host, port);
+        is_url = ((size_t)size == text.size || strrchr(again, ':') == again + text.size) &&
+                 memcmp(again, lower, text.size) == 0;
+        if (is_url)
+            memcpy(url.caller, text.data + strlen(scheme), strlen(user)); /* in its own case */
     }
-    return !is_ipv6 || (inet_pton(AF_INET6, host, &address) == 1 &&
-                        inet_ntop(AF_INET6, &address, host, URL_HOST_MAX + 1) != nullptr);
+    OPENSSL_free(user);
+    OPENSSL_free(host);
+    ERR_clear_error();
+    url.is_tls = is_tls;
+    url.port = (uint16_t)port;
+    if (is_url)
+        *ret_url = url;
+    return is_url;
 }
 
 bool url_read_host(struct span text, bool is_tls, struct url *ret_url)
 {
-    struct url url = {.is_tls = is_tls, .port = is_tls ? 443 : 80};
-    bool is_ipv6 = skip(&text, "[");
-    size_t size = position_of(text, is_ipv6 ? ']' : ':');
+    char *url = mem_printf("%s://%.*s/", is_tls ? "https" : "http", (int)text.size,
+                           text.size > 0 ? (const char *)text.data : "");
+    const bool is_host =
+        strchr(url, '@') == nullptr && url_read(span_of(url, strlen(url)), ret_url);
 
-    if (!read_name(span_of(text.data, size), is_ipv6, url.host))
-        return false;
-    text = span_from(text, size);
-    if (is_ipv6 && !skip(&text, "]"))
-        return false;
-    if (text.size > 0 && (!skip(&text, ":") || !read_port(text, &url.port)))
-        return false;
-    *ret_url = url;
-    return true;
-}
-
-bool url_read(struct span text, struct url *ret_url)
-{
-    char caller[CALLER_NAME_MAX + 1] = "";
-    bool is_tls = skip(&text, "https://");
-
-    if (!is_tls && !skip(&text, "http://"))
-        return false;
-    if (text.size > 0 && text.data[text.size - 1] == '/')
-        text.size--;
-    size_t at = position_of(text, '@');
-    if (at < text.size) {
-        memcpy(caller, text.data, at <= CALLER_NAME_MAX ? at : 0);
-        if (!caller_name_is_valid(caller))
-            return false;
-        text = span_from(text, at + 1);
-    }
-    if (!url_read_host(text, is_tls, ret_url))
-        return false;
-    memcpy(ret_url->caller, caller, sizeof(caller));
-    return true;
+    free(url);
+    return is_host;
 }
 
 enum apm_err urls_read(const char *text, struct urls *ret_urls, struct error_detail *ret_detail)
@@ -152,23 +119,14 @@ bool url_is_loopback(const struct url *url)
 
 char *url_decode(struct span text)
 {
-    char *result = mem_new(text.size + 1, 1);
-    size_t size = 0;
-    bool is_good = true;
+    char *result = mem_printf("%.*s", (int)text.size, (const char *)text.data);
+    size_t size = text.size;
 
-    for (size_t i = 0; i < text.size && is_good; i++) {
-        uint8_t c = text.data[i];
-        if (c == '%' && text.size - i < 3) {
-            is_good = false;
-        } else if (c == '%') {
-            const char digits[] = {lower(text.data[i + 1]), lower(text.data[i + 2]), 0};
-            is_good = hex_decode(digits, 1, &c);
-            i += 2;
-        }
-        is_good = is_good && c != 0;
-        result[size++] = (char)c;
-    }
-    if (is_good && utf8_is_valid(span_of(result, size)))
+    /* The library leaves a '%' without its digits as it is, and the result is then longer. */
+    for (size_t i = 0; i < text.size; i++)
+        size -= text.data[i] == '%' ? 2 : 0;
+    if (MHD_http_unescape(result) == size && strlen(result) == size &&
+        utf8_is_valid(span_of(result, size)))
         return result;
     free(result);
     return nullptr;

@@ -23,6 +23,16 @@ static const char *const urls[][2] = {
     {"http://::1", nullptr},
     {"http://[::1", nullptr},
     {"http://[example]", nullptr},
+    {"http://a?b", nullptr},
+    {"http://a#b", nullptr},
+    {"http://a//", nullptr},
+    {"http://a:+1", nullptr},
+    {"http://a b", nullptr},
+    {"http://a@b@c", nullptr},
+    {"http://[::1]x", nullptr},
+    {"ftp://a", nullptr},
+    {"a", nullptr},
+    {"", nullptr},
     {"null", nullptr},
 };
 
