@@ -1,5 +1,6 @@
 #include "common/platform/os/buf.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/utf8.h"
 
@@ -116,17 +117,12 @@ bool buf_printf(struct buf *buf, const char *format, ...)
 
 bool buf_hex(struct buf *buf, struct span bytes)
 {
-    static const char digits[] = "0123456789abcdef";
-
     uint8_t *room = bytes.size > buf->max ? nullptr : buf_reserve(buf, bytes.size * 2);
     if (room == nullptr) {
         buf->overflow = true;
         return false;
     }
-    for (size_t i = 0; i < bytes.size; i++) {
-        room[2 * i] = (uint8_t)digits[bytes.data[i] >> 4];
-        room[2 * i + 1] = (uint8_t)digits[bytes.data[i] & 15];
-    }
+    hex_encode(bytes.data, bytes.size, (char *)room);
     buf_grow(buf, bytes.size * 2);
     return true;
 }

@@ -58,6 +58,8 @@ struct hash hash_tagged(const char *tag, const struct span *parts, size_t n_part
     return hashing_end(&hashing);
 }
 
+/* Pages of watches travel in hex. libsodium's functions run in constant time, and take three times
+ * as long as these tables. */
 void hex_encode(const void *bytes, size_t size, char *out)
 {
     const uint8_t *in = bytes;
