@@ -4,10 +4,10 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/date.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/admin_json.h"
@@ -61,13 +61,7 @@ static void question_refuse(struct question *question, enum apm_err err, const c
 
 static void set_time(json_t *json, const char *name, uint64_t at_ms)
 {
-    char text[40] = "";
-    time_t seconds = (time_t)(at_ms / 1000);
-    struct tm parts;
-
-    if (gmtime_r(&seconds, &parts) != nullptr)
-        (void)strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &parts);
-    json_object_set_new(json, name, json_string(text));
+    json_object_set_new(json, name, json_string(date_in_seconds(at_ms).text));
 }
 
 static void set_details(json_t *json, const struct store_row *row)

@@ -2,8 +2,8 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <time.h>
 
+#include "common/platform/os/date.h"
 #include "services/metrics-exporter/page_parts.h"
 
 constexpr unsigned REFRESH_S = 5;
@@ -54,12 +54,6 @@ static void print_head(const struct snapshot *snapshot, const struct verdict *ve
 
 static void print_header(const struct snapshot *snapshot, struct buf *html)
 {
-    time_t seconds = (time_t)(snapshot->taken_ms / 1000);
-    struct tm tm;
-    char clock[32] = "";
-
-    if (gmtime_r(&seconds, &tm) != nullptr)
-        (void)strftime(clock, sizeof(clock), "%Y-%m-%d %H:%M:%S UTC", &tm);
     buf_text(html, "<header><span>APM2 node <b>");
     html_text(html, snapshot->node);
     buf_text(html, "</b>");
@@ -68,8 +62,8 @@ static void print_header(const struct snapshot *snapshot, struct buf *html)
         html_text(html, snapshot->console_url);
         buf_text(html, "\">Console: who holds what</a>");
     }
-    buf_printf(html, "</span><span>%s, again every %u s</span></header>\n<main>\n", clock,
-               REFRESH_S);
+    buf_printf(html, "</span><span>%s, again every %u s</span></header>\n<main>\n",
+               date_in_seconds(snapshot->taken_ms).text, REFRESH_S);
 }
 
 /* Under load some block always waits for a vote. */

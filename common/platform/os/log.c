@@ -1,6 +1,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/buf.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/date.h"
 #include "common/platform/os/line_writer.h"
 #include "common/pure/base/limits.h"
 
@@ -10,7 +11,6 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 constexpr unsigned LINE_BYTES_MAX = 4096; /* PIPE_BUF: what poll calls writable takes it whole */
@@ -221,16 +221,6 @@ static void put_field(struct buf *line, bool is_json, const struct log_field *fi
     }
 }
 
-static void put_timestamp(char text[32])
-{
-    uint64_t now_ms = clock_wall_ms();
-    time_t seconds = (time_t)(now_ms / 1000);
-    struct tm utc;
-    gmtime_r(&seconds, &utc);
-    size_t length = strftime(text, 32, "%Y-%m-%dT%H:%M:%S", &utc);
-    (void)snprintf(text + length, 32 - length, ".%03uZ", (unsigned)(now_ms % 1000));
-}
-
 /* Whoever reads the log may be stopped, as a terminal is by Ctrl-S: that costs lines, and
  * must not cost a validator its turn. */
 static void put_out(const struct buf *line)
@@ -247,9 +237,8 @@ static void write_line(enum log_level level, const char *event, const struct log
                        uint64_t suppressed)
 {
     bool is_json = log_state.format == LOG_FORMAT_JSON;
-    char timestamp[32];
-    put_timestamp(timestamp);
-    const struct log_field head[] = {F_STR("ts", timestamp), F_STR("level", level_names[level]),
+    const struct date_text now = date_in_milliseconds(clock_wall_ms());
+    const struct log_field head[] = {F_STR("ts", now.text), F_STR("level", level_names[level]),
                                      F_STR("service", log_state.service),
                                      F_STR("node", log_state.node), F_STR("event", event)};
 

@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/os/date.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
@@ -18,13 +18,7 @@ constexpr unsigned QUOTED_BYTES_MAX = 600;
 
 void proof_say_time(struct buf *out, const char *before, uint64_t time_ms)
 {
-    const time_t seconds = (time_t)(time_ms / 1000);
-    struct tm utc;
-    char text[32];
-
-    MUST(gmtime_r(&seconds, &utc) != nullptr);
-    MUST(strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &utc) > 0);
-    buf_printf(out, "%s%s.%03uZ", before, text, (unsigned)(time_ms % 1000));
+    buf_printf(out, "%s%s", before, date_in_milliseconds(time_ms).text);
 }
 
 static void say_keys(struct buf *out, const char *lead, const struct key *keys, uint32_t n)
