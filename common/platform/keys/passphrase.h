@@ -4,7 +4,7 @@
  * It comes from the file that APM2_PASSPHRASE_FILE names, which nobody else may read, or from the
  * service manager as the credential "apm2.passphrase". Arguments and environments are shown to
  * others, so it is never in them. It ends with the line, and one passphrase opens all of a node's
- * keys. Only the command asks at a terminal (services/cli/line/key_file.h).
+ * keys. Only the command asks at a terminal (services/cli/ops/keys/key_file.h).
  *
  * Its owner wipes it.
  */

@@ -5,7 +5,7 @@
 
 #include "common/platform/os/log.h"
 #include "services/cli/approval/approval_text.h"
-#include "services/cli/cluster/read_session.h"
+#include "services/cli/ops/cluster/read_session.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
@@ -87,31 +87,31 @@ enum apm_err approval_call_in(struct apm2_session *session, const struct apm2_ap
 enum apm_err approval_call(const struct object_writer *writer, struct apm2_approval_task task,
                            json_t **ret_json, struct command_error *ret_error)
 {
-    task.space = writer->invocation->option[OPTION_namespace];
+    task.space = writer->invocation->target.space;
     task.timeout_ms = writer->submit.plan.timeout_ms;
     return approval_call_in(writer->session, &task, ret_json, ret_error);
 }
 
 /* ---- reading ---- */
 
-enum apm_err approval_read(const struct invocation *invocation, struct apm2_approval_task task,
+enum apm_err approval_read(const struct target *target, struct apm2_approval_task task,
                            json_t **ret_json, struct command_error *ret_error)
 {
     struct read_session reading = {.session = nullptr};
     struct cluster cluster = {.n = 0};
 
-    task.space = invocation->option[OPTION_namespace];
-    if (parse_timeout(invocation, task.includes_history ? HISTORY_TIMEOUT_MS : READ_TIMEOUT_MS,
-                      &task.timeout_ms, ret_error) == APM_OK &&
-        cluster_open(invocation, &cluster, ret_error) == APM_OK &&
-        (has_option(invocation, OPTION_trust_node)
-             ? read_session_open_as_asked(invocation, &cluster, &reading, ret_error)
-             : read_session_open(invocation, &cluster, nullptr, &reading, ret_error)) == APM_OK)
+    task.space = target->space;
+    task.timeout_ms =
+        target_timeout(target, task.includes_history ? HISTORY_TIMEOUT_MS : READ_TIMEOUT_MS);
+    if (cluster_open(target, &cluster, ret_error) == APM_OK &&
+        (target->trusts_node
+             ? read_session_open_as_asked(target, &cluster, &reading, ret_error)
+             : read_session_open(target, &cluster, nullptr, &reading, ret_error)) == APM_OK)
         ret_error->err = approval_call_in(reading.session, &task, ret_json, ret_error);
     /* Without nodes, it is the cluster's own files that were denied. */
     if (ret_error->err == APM_ERR_DENIED && cluster.n > 0 &&
         (reading.session != nullptr || cluster.actor_key[0] == 0))
-        read_session_hint_denial(invocation, ret_error);
+        command_note_denied_read(ret_error);
     read_session_close(&reading);
     return ret_error->err;
 }
@@ -122,7 +122,7 @@ int approval_read_command(const struct invocation *invocation, struct apm2_appro
     struct command_error error = {0};
     json_t *json = nullptr;
 
-    if (approval_read(invocation, task, &json, &error) == APM_OK) {
+    if (approval_read(&invocation->target, task, &json, &error) == APM_OK) {
         output_keep_state(json, "approvals", invocation->option[OPTION_state]);
         (say_is_json(invocation) ? output_json : print)(json);
     }

@@ -4,6 +4,7 @@
 #ifndef APM2_CLI_APPROVAL_CALL_H
 #define APM2_CLI_APPROVAL_CALL_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/object/object_write.h"
 
 /* The result of a call that is done, as a new reference, or its failure with a next step. */
@@ -25,7 +26,7 @@ int approval_vote_command(const struct invocation *invocation, enum apm2_approva
 [[nodiscard]] enum apm_err approval_call_in(struct apm2_session *session,
                                             const struct apm2_approval_task *task,
                                             json_t **ret_json, struct command_error *error);
-[[nodiscard]] enum apm_err approval_read(const struct invocation *invocation,
+[[nodiscard]] enum apm_err approval_read(const struct target *target,
                                          struct apm2_approval_task task, json_t **ret_json,
                                          struct command_error *ret_error);
 

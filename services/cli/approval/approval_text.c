@@ -11,7 +11,7 @@
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
 #include "common/pure/base/utf8.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/ops/cluster/key_names.h"
 
 /* Enough for 4,096 values, each with a path of 32 KiB that is all escapes. */
 #define TEXT_BYTES_MAX (1024u * (size_t)MIB)

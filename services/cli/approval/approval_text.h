@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "common/platform/os/buf.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/ops/cluster/key_names.h"
 
 /* A new array of the arguments. One that is not UTF-8 becomes {"hex": ...}. */
 json_t *approval_command_json(char *const *argv);

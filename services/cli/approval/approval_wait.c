@@ -11,7 +11,7 @@
 #include "common/pure/event/event.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
-#include "services/cli/cluster/outage_note.h"
+#include "services/cli/ops/cluster/outage_note.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
@@ -48,8 +48,8 @@ static void say(struct waiter *waiter, const char *line)
     if (say_is_json(waiter->invocation) || strcmp(line, waiter->said) == 0)
         return;
     (void)snprintf(waiter->said, sizeof(waiter->said), "%s", line);
-    if (say_has_progress())
-        say_progress("apm2: %s", line);
+    if (tell_is_watched())
+        tell_progress("apm2: %s", line);
     else /* a log gets each vote */
         (void)fprintf(stderr, "apm2: %s\n", line);
 }
@@ -57,7 +57,7 @@ static void say(struct waiter *waiter, const char *line)
 static void end_line(struct waiter *waiter)
 {
     if (waiter->said[0] != 0)
-        say_progress_end();
+        tell_progress_end();
     waiter->said[0] = 0;
 }
 
@@ -68,7 +68,7 @@ static void say_standing(struct waiter *waiter)
 
     lease_time_text(json_u64(waiter->approval, "lapses_ms"), when);
     (void)snprintf(line, sizeof(line), "%s%s%s", approval_standing(waiter->approval).text,
-                   say_has_progress() ? "; expires " : "", say_has_progress() ? when : "");
+                   tell_is_watched() ? "; expires " : "", tell_is_watched() ? when : "");
     say(waiter, line);
 }
 
@@ -97,7 +97,7 @@ static void say_asked(struct waiter *waiter)
         return;
     }
     (void)snprintf(command, sizeof(command), "apm2 approval approve %s%s --key PEM", id,
-                   namespace_flag(invocation).text);
+                   namespace_flag(&invocation->target).text);
     (void)fprintf(stderr, "apm2: request %s\napm2: approvers type: %s\n", id,
                   say_next(invocation, command).text);
     if (lacks_approvers(waiter->approval))
@@ -205,7 +205,7 @@ static enum apm_err call(struct waiter *waiter, struct apm2_approval_task task,
 
     (void)snprintf(id, sizeof(id), "%s", json_text(waiter->approval, "id"));
     (void)snprintf(digest.text, sizeof(digest.text), "%s", json_text(waiter->approval, "digest"));
-    task.space = waiter->invocation->option[OPTION_namespace];
+    task.space = waiter->invocation->target.space;
     task.timeout_ms = APM2_FOREVER;
     if (task.verb != APM2_APPROVAL_REQUEST) {
         task.id = id;
@@ -245,8 +245,7 @@ static bool has_news(struct waiter *waiter)
 static void await_news(struct waiter *waiter)
 {
     const struct apm2_watch_options options = {.size = sizeof(options),
-                                               .space =
-                                                   waiter->invocation->option[OPTION_namespace],
+                                               .space = waiter->invocation->target.space,
                                                .resource = json_text(waiter->approval, "id")};
     const uint64_t look_ms = clock_boot_ms() + LOOK_MS;
 
@@ -277,7 +276,8 @@ static enum apm_err fail_ended(const struct waiter *waiter, struct command_error
         (void)command_fail(error, APM_ERR_APPROVAL_SPENT,
                            "the request is %s already: %s is not run",
                            json_text(waiter->approval, "state"), program);
-    command_hint(error, "apm2 approval show %s%s", id, namespace_flag(waiter->invocation).text);
+    command_hint(error, "apm2 approval show %s%s", id,
+                 namespace_flag(&waiter->invocation->target).text);
     return error->err;
 }
 
@@ -326,7 +326,7 @@ static enum apm_err decide(struct waiter *waiter, struct command_error *error)
 /* A service manager restarts a job by a signal. Only Ctrl-C says that the request is not wanted. */
 static bool may_be_repeated(const struct waiter *waiter)
 {
-    return has_option(waiter->invocation, OPTION_request_id) && waiter->heard != 0 &&
+    return waiter->invocation->target.request_id != nullptr && waiter->heard != 0 &&
            waiter->heard != SIGINT;
 }
 
@@ -362,7 +362,7 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
 static enum apm_err open_session(struct waiter *waiter, struct command_error *error)
 {
     struct object_writer *writer = &waiter->writer;
-    enum apm_err err = submit_session_open(waiter->invocation, &writer->submit, error);
+    enum apm_err err = submit_session_open(&waiter->invocation->target, &writer->submit, error);
     if (err != APM_OK)
         return err;
     writer->submit.plan.outlasts_outage = true;
@@ -381,7 +381,7 @@ static enum apm_err ask_and_decide(struct waiter *waiter, const char *payload,
                                       .policy = invocation->option[OPTION_policy],
                                       .payload = payload,
                                       .needs_use = true,
-                                      .request_id = invocation->option[OPTION_request_id]};
+                                      .request_id = invocation->target.request_id};
     uint64_t timeout_ms = CLOCK_NEVER;
 
     if (parse_ms(invocation, OPTION_ttl, &task.ttl_ms, error) != APM_OK ||

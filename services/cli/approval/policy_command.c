@@ -84,7 +84,8 @@ enum apm_err policy_change_open_existing(const struct invocation *invocation,
     struct schema_row row;
 
     policy->change = (struct schema_change){.writer = {.invocation = invocation}};
-    if (schema_in_force(invocation, invocation->args[0], &row, &definition, ret_error) != APM_OK)
+    if (schema_in_force(&invocation->target, invocation->args[0], &row, &definition, ret_error) !=
+        APM_OK)
         return ret_error->err;
     definition_free(definition);
     if (row.version == 0 && policy_prefix(invocation->args[0], policy->prefix, ret_error) != APM_OK)

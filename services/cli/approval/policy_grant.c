@@ -5,15 +5,16 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/approval/policy_text.h"
+#include "services/cli/line/say.h"
 #include "services/cli/submit/actor_key.h"
 #include "common/pure/schema/policy_capability.h"
 #include "services/cli/approval/policy_command.h"
 #include "services/cli/line/definition_flags.h"
-#include "services/cli/cluster/capability_row.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/ops/cluster/capability_row.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/grantee.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 
 enum apm_err policy_requesters_read(const struct invocation *invocation,
                                     struct policy_requesters *ret_requesters,
@@ -102,8 +103,9 @@ static void reserve_id(const struct grantor *grantor, struct policy_capability_i
     if (!joint_name_is_set(&own))
         return;
     json_t *args = json_pack("{s:s, s:s}", "namespace", grantor->space, "id", id->text);
-    const struct reading reading = {
-        grantor->invocation, {nullptr, "capabilities", args}, .key = grantor->session->plan.key};
+    const struct reading reading = {&grantor->invocation->target,
+                                    {nullptr, "capabilities", args},
+                                    .key = grantor->session->plan.key};
     const bool is_read = read_quietly(reading, &answer, &(struct command_error){0}) == APM_OK;
     const json_t *taken = json_array_get(json_object_get(answer, "capabilities"), 0);
     if (!is_read || strcmp(json_text(taken, "member"), own.text) != 0 ||
@@ -117,7 +119,7 @@ static enum apm_err grant(struct schema_change *change, const struct role *role,
                           const struct key *key, struct command_error *error)
 {
     struct object_writer *writer = &change->writer;
-    const char *space = writer->invocation->option[OPTION_namespace];
+    const char *space = writer->invocation->target.space;
     const struct grantor grantor = {writer->invocation, &writer->submit,
                                     .space = space != nullptr ? space : NAMESPACE_KERNEL};
     struct policy_capability_id id =
@@ -271,7 +273,7 @@ static bool is_seat(const json_t *voters, const char *id)
 static enum apm_err revoke_unlisted(struct schema_change *change, struct command_error *error)
 {
     struct object_writer *writer = &change->writer;
-    const char *space = writer->invocation->option[OPTION_namespace];
+    const char *space = writer->invocation->target.space;
     const struct grantor grantor = {writer->invocation, &writer->submit,
                                     .space = space != nullptr ? space : NAMESPACE_KERNEL};
     const struct definition_approvers before = definition_approvers(change->present);
@@ -286,7 +288,7 @@ static enum apm_err revoke_unlisted(struct schema_change *change, struct command
         if (definition_find_approver(change->wanted, key) != DEFINITION_UNKNOWN ||
             is_seat(json_object_get(policy, "voters"), id.text))
             continue;
-        json_t *row = capability_row(writer->invocation, space, id.text, error);
+        json_t *row = capability_row(&writer->invocation->target, space, id.text, error);
         const bool is_live = strcmp(json_text(row, "state"), "live") == 0;
         json_decref(row);
         err = is_live ? object_writer_event(writer, "CapabilityRevoked",

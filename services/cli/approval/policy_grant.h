@@ -7,6 +7,7 @@
 #ifndef APM2_CLI_POLICY_GRANT_H
 #define APM2_CLI_POLICY_GRANT_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/schema/schema_change.h"
 
 #define POLICY_REQUESTERS_MAX 64u

@@ -6,7 +6,7 @@
 #include "common/platform/schema/definition_diff.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/base/quantity.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/output/output_text.h"
 
 const char *policy_current_key(const json_t *voter)

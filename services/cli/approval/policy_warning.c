@@ -9,9 +9,10 @@
 #include "common/pure/schema/policy_capability.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/policy_text.h"
-#include "services/cli/cluster/capability_row.h"
-#include "services/cli/cluster/key_names.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/capability_row.h"
+#include "services/cli/ops/cluster/key_names.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/line/confirm.h"
 
 constexpr unsigned ANCESTORS_MAX = 17;
@@ -28,9 +29,9 @@ static const json_t *row_of(const struct revocation *revocation, const char *id)
 {
     if (json_object_get(revocation->rows, id) == nullptr)
         (void)json_object_set_new(revocation->rows, id,
-                                  capability_row(revocation->invocation,
-                                                 revocation->invocation->option[OPTION_namespace],
-                                                 id, &(struct command_error){0}));
+                                  capability_row(&revocation->invocation->target,
+                                                 revocation->invocation->target.space, id,
+                                                 &(struct command_error){0}));
     return json_object_get(revocation->rows, id);
 }
 
@@ -61,10 +62,9 @@ static bool is_of_root(const struct revocation *revocation)
 
 static bool has_other_capability(const struct revocation *revocation, const json_t *row)
 {
-    json_t *args =
-               json_pack("{s:s*}", "namespace", revocation->invocation->option[OPTION_namespace]),
+    json_t *args = json_pack("{s:s*}", "namespace", revocation->invocation->target.space),
            *page = nullptr;
-    struct reading reading = {.invocation = revocation->invocation,
+    struct reading reading = {.target = &revocation->invocation->target,
                               .request = {nullptr, "capabilities", args}};
     bool has_other = false;
 
@@ -149,8 +149,9 @@ static bool warn_of_ending_votes(struct revocation revocation)
     json_t *body = nullptr;
     bool is_doubtful = false;
 
-    if (approval_read(invocation, (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES},
-                      &body, &unread) == APM_ERR_TIMED_OUT &&
+    if (approval_read(&invocation->target,
+                      (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES}, &body,
+                      &unread) == APM_ERR_TIMED_OUT &&
         !say_is_json(invocation))
         (void)fprintf(stderr,
                       "apm2: note: the policies could not be checked for this capability: %s\n",
@@ -230,10 +231,10 @@ static void check_namespace(struct rotation_check *check, const struct object_wr
 static json_t *read_about(const struct object_writer *writer, const char *verb)
 {
     const struct invocation *invocation = writer->invocation;
-    json_t *args = json_pack("{s:s*}", "namespace", invocation->option[OPTION_namespace]),
-           *body = nullptr;
-    const struct reading reading = {
-        .invocation = invocation, .request = {nullptr, verb, args}, .key = writer->submit.plan.key};
+    json_t *args = json_pack("{s:s*}", "namespace", invocation->target.space), *body = nullptr;
+    const struct reading reading = {.target = &invocation->target,
+                                    .request = {nullptr, verb, args},
+                                    .key = writer->submit.plan.key};
     const enum apm_err err = read_quietly(reading, &body, &(struct command_error){0});
 
     json_decref(args);
@@ -254,7 +255,7 @@ enum apm_err policy_warn_of_rotation(const struct object_writer *writer, const c
     const json_t *spaces = json_object_get(body, "namespaces");
     struct rotation_check check = {key, is_own, .is_incomplete = spaces == nullptr};
     if (spaces == nullptr)
-        check_namespace(&check, writer, invocation->option[OPTION_namespace]);
+        check_namespace(&check, writer, invocation->target.space);
     for (size_t i = 0; i < json_array_size(spaces); i++)
         check_namespace(&check, writer, json_text(json_array_get(spaces, i), "name"));
     json_decref(body);

@@ -9,8 +9,9 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
 #include "common/pure/event/joint.h"
-#include "services/cli/cluster/key_names.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/key_names.h"
+#include "services/cli/ops/cluster/reading.h"
+#include "services/cli/output/answer.h"
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
 #include "common/platform/json/json_field.h"
@@ -284,17 +285,17 @@ static enum apm_err ask_all(struct reading *reading, struct rows *rows, json_t *
         }
         (void)json_object_set(args, "cursor", next);
         json_decref(page);
-        if (++n_pages >= QUIET_PAGES && say_has_progress())
-            say_progress("%zu %s so far", rows->n, list->verb);
+        if (++n_pages >= QUIET_PAGES && tell_is_watched())
+            tell_progress("%zu %s so far", rows->n, list->verb);
     }
-    if (n_pages >= QUIET_PAGES && say_has_progress())
-        say_progress("%s", "");
+    if (n_pages >= QUIET_PAGES && tell_is_watched())
+        tell_progress("%s", "");
     return err;
 }
 
-static json_t *args_of(const struct invocation *invocation, const struct object_list *list)
+static json_t *args_of(const struct target *target, const struct object_list *list)
 {
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = target->space;
     json_t *args = json_pack("{s:s}", "namespace", space != nullptr ? space : "kernel");
 
     if (list->filter != nullptr)
@@ -303,7 +304,7 @@ static json_t *args_of(const struct invocation *invocation, const struct object_
         (void)json_object_set_new(args, "prefix", json_string(list->prefix));
     if (list->flag != nullptr)
         (void)json_object_set_new(args, list->flag, json_true());
-    if (has_option(invocation, OPTION_stale))
+    if (target->is_stale)
         (void)json_object_set_new(args, "stale", json_true());
     return args;
 }
@@ -331,11 +332,12 @@ static void note_absence(const struct object_list *list, struct command_error *e
 int list_objects(const struct invocation *invocation, const struct object_list *list)
 {
     struct command_error error = {0};
-    struct key_namer namer = {.invocation = invocation};
+    struct key_namer namer = {.target = &invocation->target};
     struct rows rows = {.list = list, .namer = &namer, .is_json = say_is_json(invocation)};
-    json_t *args = args_of(invocation, list), *body = nullptr;
-    struct reading reading = {
-        .invocation = invocation, .request = {list->service, list->verb, args}, .is_shown = true};
+    json_t *args = args_of(&invocation->target, list), *body = nullptr;
+    struct reading reading = {.target = &invocation->target,
+                              .request = {list->service, list->verb, args},
+                              .is_shown = true};
 
     if (ask_all(&reading, &rows, args, &body, &error) == APM_OK) {
         error.err = APM_OK;

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_text.h"
 
 /* More would be read by nobody. */

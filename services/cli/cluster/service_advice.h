@@ -6,7 +6,8 @@
 
 #include <jansson.h>
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 /* Consensus found its stored blocks damaged: it ends at each start until they are repaired.
  * `last_exit`: as apm2d tells it, or a text that repeats it. */

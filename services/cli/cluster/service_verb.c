@@ -5,7 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/service/program.h"
 #include "services/cli/cluster/service_advice.h"
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -122,7 +122,7 @@ static enum apm_err choose_node(const struct invocation *invocation, struct task
                                 struct command_error *error)
 {
     const struct cluster *cluster = &task->cluster;
-    const char *name = invocation->option[OPTION_node];
+    const char *name = invocation->target.node;
     if (name != nullptr && cluster_index_of(cluster, name) == cluster->n)
         return cluster_no_node(cluster, name, error);
     if (name == nullptr && cluster->n > 1) {
@@ -141,10 +141,9 @@ static enum apm_err read_line(const struct invocation *invocation, struct task *
                               struct command_error *error)
 {
     enum apm_err err = choose_services(invocation, task, error);
+    task->timeout_ms = target_timeout(&invocation->target, VERB_TIMEOUT_MS);
     if (err == APM_OK)
-        err = parse_timeout(invocation, VERB_TIMEOUT_MS, &task->timeout_ms, error);
-    if (err == APM_OK)
-        err = cluster_open(invocation, &task->cluster, error);
+        err = cluster_open(&invocation->target, &task->cluster, error);
     return err == APM_OK ? choose_node(invocation, task, error) : err;
 }
 

@@ -9,7 +9,8 @@
 
 #include <jansson.h>
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 enum service_verb { SERVICE_START, SERVICE_STOP, SERVICE_RESTART };
 

@@ -21,7 +21,7 @@ static enum apm_err consent(struct schema_change *change, const json_t *policy, 
                            "the change that was last proposed for %s does not have this digest",
                            change->prefix);
         command_hint(error, "see `apm2 approval policy %s%s`, or have the change asked for again",
-                     change->prefix, namespace_flag(invocation).text);
+                     change->prefix, namespace_flag(&invocation->target).text);
         return error->err;
     }
     if (!say_is_json(invocation))

@@ -7,9 +7,10 @@
 #include "common/pure/event/joint.h"
 #include "common/pure/schema/policy_capability.h"
 #include "services/cli/approval/policy_text.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/cluster/list_objects.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/schema/schema_choice.h"
@@ -29,7 +30,7 @@ static const json_t *voting_in(struct survey *survey, const char *space)
     if (json_object_get(survey->voting, space) != nullptr)
         return json_object_get(survey->voting, space);
     json_t *args = json_pack("{s:s}", "namespace", space), *voting = json_array(), *page = nullptr;
-    struct reading reading = {.invocation = survey->source.invocation,
+    struct reading reading = {.target = survey->source.target,
                               .request = {nullptr, "capabilities", args}};
 
     for (bool has_more = true;
@@ -66,7 +67,7 @@ static json_t *read_seats(struct survey *survey, const struct schema_row *row)
 {
     json_t *args = json_pack("{s:s, s:s, s:s, s:b}", "namespace", row->space, "resource",
                              row->prefix, "digest", hash_to_text(&row->digest).text, "standing", 1);
-    const struct reading reading = {.invocation = survey->source.invocation,
+    const struct reading reading = {.target = survey->source.target,
                                     .request = {nullptr, "definitions", args}};
     json_t *body = nullptr;
 
@@ -83,7 +84,7 @@ static json_t *read_seats(struct survey *survey, const struct schema_row *row)
 static bool sees_approvers(struct survey *survey, const struct schema_row *row)
 {
     json_t *args = json_pack("{s:s}", "namespace", row->space), *body = nullptr;
-    const struct reading reading = {.invocation = survey->source.invocation,
+    const struct reading reading = {.target = survey->source.target,
                                     .request = {nullptr, "members", args}};
     struct command_error error = {0};
     const enum apm_err err = read_quietly(reading, &body, &error);
@@ -135,14 +136,13 @@ static void refuse_hidden(struct survey *survey)
                                  "host; a member's key can check the policies of T0");
 }
 
-static void report(struct survey *survey)
+static void report(const struct invocation *invocation, struct survey *survey)
 {
-    const struct invocation *invocation = survey->source.invocation;
     struct command_error *error = &survey->error;
     json_t *found = survey->found;
     static const char *const columns[] = {"namespace", "prefix", "key"};
     json_t *body = json_pack("{s:O}", "approvers", found);
-    struct key_namer namer = {.invocation = invocation};
+    struct key_namer namer = {.target = &invocation->target};
 
     for (size_t i = 0; i < json_array_size(found); i++)
         (void)key_namer_add(&namer, json_array_get(found, i), "key");
@@ -175,18 +175,19 @@ int cmd_approval_check(const struct invocation *invocation)
 {
     struct survey survey = {.voting = json_object(), .found = json_array()};
 
-    survey.error.err = schema_source_read(invocation, &survey.source, &survey.error);
+    survey.error.err = schema_source_read(&invocation->target, &survey.source, &survey.error);
     for (size_t i = 0; i < survey.source.n && survey.error.err == APM_OK; i++) {
         const struct listed_schema *listed = &survey.source.list[i];
         if (listed->row.is_registered && listed->is_newest && !listed->row.is_retired &&
-            schema_is_in_scope(invocation, &listed->row))
+            schema_is_in_scope(invocation->target.space, invocation->option[OPTION_prefix],
+                               &listed->row))
             check_type(&survey, &listed->row);
     }
     if (survey.error.err == APM_OK && survey.hiding != nullptr &&
         json_array_size(survey.found) == 0)
         refuse_hidden(&survey);
     else if (survey.error.err == APM_OK)
-        report(&survey);
+        report(invocation, &survey);
     schema_source_release(&survey.source);
     json_decref(survey.voting);
     json_decref(survey.found);

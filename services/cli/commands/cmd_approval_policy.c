@@ -5,7 +5,8 @@
 #include "services/cli/approval/policy_command.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/approval/policy_grant.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/gateway/caller_votes.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/schema/schema_source.h"
@@ -16,10 +17,10 @@
 
 /* ---- showing ---- */
 
-static enum apm_err collect(struct schema_source *source, const char *prefix, json_t *policies,
-                            struct command_error *error)
+static enum apm_err collect(struct schema_source *source, const char *name, const char *prefix,
+                            json_t *policies, struct command_error *error)
 {
-    const char *space = source->invocation->option[OPTION_namespace];
+    const char *space = source->target->space;
 
     for (size_t i = 0; i < source->n; i++) {
         const struct schema_row *row = &source->list[i].row;
@@ -36,8 +37,7 @@ static enum apm_err collect(struct schema_source *source, const char *prefix, js
     }
     if (prefix == nullptr || json_array_size(policies) > 0)
         return APM_OK;
-    (void)command_fail(error, APM_ERR_NOT_FOUND, "there is no policy %s",
-                       source->invocation->args[0]);
+    (void)command_fail(error, APM_ERR_NOT_FOUND, "there is no policy %s", name);
     command_hint(error, "create it with --approver KEY for each approver, and --need K");
     return error->err;
 }
@@ -53,14 +53,14 @@ static enum apm_err read_policies(const struct invocation *invocation, json_t **
 
     if (name != nullptr && policy_prefix(name, prefix, error) != APM_OK)
         return error->err;
-    if (approval_read(invocation,
+    if (approval_read(&invocation->target,
                       (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES, .policy = name},
                       ret_body, &unread) == APM_OK)
         return APM_OK;
     *ret_body = json_pack("{s:[]}", "policies");
-    enum apm_err err = schema_source_read(invocation, &source, error);
+    enum apm_err err = schema_source_read(&invocation->target, &source, error);
     if (err == APM_OK)
-        err = collect(&source, name != nullptr ? prefix : nullptr,
+        err = collect(&source, name, name != nullptr ? prefix : nullptr,
                       json_object_get(*ret_body, "policies"), error);
     if (err == APM_OK && !say_is_json(invocation))
         (void)fprintf(stderr,
@@ -107,7 +107,7 @@ static void ask_for_approval(const struct schema_change *change, struct command_
     if (say_is_json(invocation))
         return;
     (void)printf("%s %s%s --need %u", say_next(invocation, "apm2 approval approve-policy").text,
-                 invocation->args[0], namespace_flag(invocation).text, wanted.need);
+                 invocation->args[0], namespace_flag(&invocation->target).text, wanted.need);
     if (has_option(invocation, OPTION_expires))
         (void)printf(" --expires %llums", (unsigned long long)policy_expiry_ms(change->wanted));
     if (has_option(invocation, OPTION_veto))
@@ -135,7 +135,7 @@ static void report(const struct schema_change *change, json_t *granted)
         (void)json_object_update_missing_new(json, standing);
 
     (void)json_object_set_new(json, "changed", json_boolean(!change->is_unchanged));
-    struct key_namer namer = {.invocation = change->writer.invocation};
+    struct key_namer namer = {.target = &change->writer.invocation->target};
     for (size_t i = 0; i < json_array_size(granted); i++)
         (void)key_namer_add(&namer, json_array_get(granted, i), "subject");
     key_namer_release(&namer);

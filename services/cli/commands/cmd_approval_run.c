@@ -7,6 +7,7 @@
 
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/approval/approval_wait.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
 
@@ -84,7 +85,7 @@ static void announce(const struct invocation *invocation, const json_t *approval
         return;
     }
     (void)snprintf(command, sizeof(command), "apm2 proof get --object %s%s", id,
-                   namespace_flag(invocation).text);
+                   namespace_flag(&invocation->target).text);
     (void)fprintf(stderr, "apm2: approved, and used%s%s\napm2: for a proof: %s\n",
                   seq[0] != 0 ? " in record " : "", seq, say_next(invocation, command).text);
 }

@@ -7,8 +7,8 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
-#include "services/cli/cluster/outage_note.h"
-#include "services/cli/cluster/read_session.h"
+#include "services/cli/ops/cluster/outage_note.h"
+#include "services/cli/ops/cluster/read_session.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
@@ -172,15 +172,16 @@ int cmd_approval_watch(const struct invocation *invocation)
 {
     struct watcher watcher = {.invocation = invocation,
                               .task = {.verb = APM2_APPROVAL_LIST,
-                                       .space = invocation->option[OPTION_namespace],
+                                       .space = invocation->target.space,
                                        .policy = invocation->option[OPTION_policy]},
                               .watched = json_object()};
     struct command_error error = {0};
     struct cluster cluster;
 
-    if (parse_timeout(invocation, TIMEOUT_MS, &watcher.task.timeout_ms, &error) == APM_OK &&
-        cluster_open(invocation, &cluster, &error) == APM_OK &&
-        read_session_open(invocation, &cluster, nullptr, &watcher.reading, &error) == APM_OK &&
+    watcher.task.timeout_ms = target_timeout(&invocation->target, TIMEOUT_MS);
+    if (cluster_open(&invocation->target, &cluster, &error) == APM_OK &&
+        read_session_open(&invocation->target, &cluster, nullptr, &watcher.reading, &error) ==
+            APM_OK &&
         tell_new(&watcher, &error) == APM_OK && !has_option(invocation, OPTION_once))
         follow(&watcher, &error);
     close_watches(&watcher);

@@ -257,14 +257,14 @@ static enum apm_err prepare(const struct invocation *invocation, const struct sn
 
 int cmd_capability_amend(const struct invocation *invocation)
 {
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = invocation->target.space;
     struct command_error error = {0};
     struct snapshot snapshot = {0};
     json_t *payload = nullptr;
 
     if (read_payload(invocation, &payload, &error) == APM_OK &&
-        snapshot_read(invocation, space != nullptr ? space : NAMESPACE_KERNEL, SNAPSHOT_WORK,
-                      &snapshot, &error) == APM_OK)
+        snapshot_read(&invocation->target, space != nullptr ? space : NAMESPACE_KERNEL,
+                      SNAPSHOT_WORK, &snapshot, &error) == APM_OK)
         (void)prepare(invocation, &snapshot, payload, &error);
     snapshot_release(&snapshot);
     if (error.err == APM_OK && !has_option(invocation, OPTION_dry_run))

@@ -1,4 +1,5 @@
 #include "services/cli/consortium/ttl_check.h"
+#include "services/cli/line/say.h"
 #include "services/cli/object/key_naming.h"
 
 int cmd_capability_delegate(const struct invocation *invocation)

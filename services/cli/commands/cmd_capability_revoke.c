@@ -1,6 +1,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/event/event.h"
-#include "services/cli/cluster/capability_row.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/actor_key.h"
 #include "services/cli/submit/key_rights.h"
@@ -9,8 +10,8 @@
 /* Whoever revokes to get room back would otherwise look for it in vain. */
 static void say_leases_left(const struct invocation *invocation)
 {
-    json_t *row = capability_row(invocation, invocation->option[OPTION_namespace],
-                                 invocation->args[0], &(struct command_error){0});
+    json_t *row = capability_row(&invocation->target, invocation->target.space, invocation->args[0],
+                                 &(struct command_error){0});
 
     if (json_u64(row, "leases") > 0)
         (void)printf("leases that go on until they expire: %llu; to end them, repeat this with "
@@ -41,7 +42,7 @@ static enum apm_err warn_of_votes(const struct invocation *invocation, const jso
     struct invocation there = *invocation;
 
     for (size_t i = 0; i < json_array_size(held) && error->err == APM_OK; i++) {
-        there.option[OPTION_namespace] = json_text(json_array_get(held, i), "namespace");
+        there.target.space = json_text(json_array_get(held, i), "namespace");
         (void)policy_warn_of_revocation(&there, json_text(json_array_get(held, i), "id"),
                                         &(struct command_error){0}, error);
     }
@@ -94,13 +95,13 @@ static int revoke_actor(const struct invocation *invocation)
     struct key_holdings holdings = {.revocable = nullptr};
     struct submit_session session;
 
-    if (has_option(invocation, OPTION_namespace) || has_option(invocation, OPTION_request_id))
+    if (invocation->target.space != nullptr || invocation->target.request_id != nullptr)
         return say_usage(invocation,
                          "--actor revokes several capabilities, in all namespaces, so it "
                          "takes neither --namespace nor --request-id");
     if (actor_key_read(invocation->option[OPTION_actor], "--actor", &holdings.key, &error) !=
             APM_OK ||
-        submit_session_open(invocation, &session, &error) != APM_OK)
+        submit_session_open(&invocation->target, &session, &error) != APM_OK)
         return say_error(invocation, &error);
     (void)end_rights(invocation, &session, &holdings, &error);
     json_decref(holdings.revocable);

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "services/cli/cluster/known_members.h"
+#include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/line/help.h"
 #include "services/cli/line/say.h"
 
@@ -19,13 +19,13 @@ static void print_options(option_set options, const char *before, const char *be
 
 /* The validators, or at least the nodes that this host knows. Nobody is asked: a line that is being
  * typed must not wait. */
-static int print_nodes(const struct invocation *invocation)
+static int print_nodes(const struct target *target)
 {
     struct command_error ignored = {0};
     struct known_members *known = nullptr;
     struct cluster *cluster = mem_new(1, sizeof(*cluster));
 
-    if (cluster_open(invocation, cluster, &ignored) != APM_OK)
+    if (cluster_open(target, cluster, &ignored) != APM_OK)
         cluster->n = 0;
     bool has_genesis = known_members_read(cluster, &known, &ignored) == APM_OK;
     for (uint32_t i = 0; has_genesis && i < known->view.members.n; i++)
@@ -149,6 +149,6 @@ int cmd_completion(const struct invocation *invocation)
         return 0;
     }
     if (strcmp(shell, "nodes") == 0)
-        return print_nodes(invocation);
+        return print_nodes(&invocation->target);
     return say_usage(invocation, "no completion for \"%s\": bash, zsh or fish", shell);
 }

@@ -1,12 +1,13 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 
 int cmd_config_show(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct conf *conf = nullptr;
-    if (node_conf_read(invocation, &conf, &error) != APM_OK)
+    if (node_conf_read(&invocation->target, &conf, &error) != APM_OK)
         return say_error(invocation, &error);
 
     struct buf text;

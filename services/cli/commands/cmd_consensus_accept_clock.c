@@ -1,5 +1,5 @@
 #include "common/pure/base/quantity.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -19,12 +19,13 @@ static void print_answer(const json_t *answer)
 }
 
 /* Goes on after a node that fails, and returns the last failure. */
-static enum apm_err tell_all(const struct invocation *invocation, const struct cluster *cluster,
+static enum apm_err tell_all(const struct target *target, const struct cluster *cluster,
                              json_t *answers, struct command_error *error)
 {
-    const char *only = invocation->option[OPTION_node];
+    const char *only = target->node;
     struct question question = {.verb = "accept_clock"};
-    enum apm_err result = parse_timeout(invocation, ASK_MS, &question.timeout_ms, error);
+    question.timeout_ms = target_timeout(target, ASK_MS);
+    enum apm_err result = APM_OK;
 
     if (result != APM_OK)
         return result;
@@ -53,10 +54,10 @@ int cmd_consensus_accept_clock(const struct invocation *invocation)
     struct command_error error = {0};
     struct cluster cluster;
     json_t *answers = json_array(), *body = json_pack("{s:o}", "nodes", answers);
-    enum apm_err err = cluster_open(invocation, &cluster, &error);
+    enum apm_err err = cluster_open(&invocation->target, &cluster, &error);
 
     if (err == APM_OK)
-        err = tell_all(invocation, &cluster, answers, &error);
+        err = tell_all(&invocation->target, &cluster, answers, &error);
     for (size_t i = 0; i < json_array_size(answers) && !say_is_json(invocation); i++)
         print_answer(json_array_get(answers, i));
     if (err == APM_OK && say_is_json(invocation))

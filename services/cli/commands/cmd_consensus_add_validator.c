@@ -4,6 +4,7 @@
 #include "services/cli/governance/new_card.h"
 #include "services/cli/governance/survivors.h"
 #include "services/cli/governance/validator_rows.h"
+#include "services/cli/line/say.h"
 
 /* A node may listen there, but whoever calls it reaches its own host. */
 static enum apm_err refuse_wildcard(const char *address, struct command_error *error)
@@ -33,11 +34,11 @@ int cmd_consensus_add_validator(const struct invocation *invocation)
     if (err == APM_OK)
         err = refuse_wildcard(card.address, &error);
     if (err == APM_OK)
-        err = validator_rows_read(invocation, &rows, &error);
+        err = validator_rows_read(&invocation->target, &rows, &error);
     if (err == APM_OK)
         err = validator_rows_refuse_known(rows, &card, nullptr, &error);
     if (err == APM_OK)
-        err = new_card_refuse_promised(invocation, &card, &error);
+        err = new_card_refuse_promised(&invocation->target, &card, &error);
     if (err == APM_OK)
         err = new_card_save(invocation->option[OPTION_key_file], &card, &error);
     if (err == APM_OK)

@@ -1,6 +1,7 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -13,8 +14,9 @@ int cmd_consensus_byzantine_evidence_ack(const struct invocation *invocation)
     if (reason == nullptr || reason[0] == '\0')
         return say_usage(invocation, "--reason TEXT is needed: why this evidence is dealt with");
     json_t *args = json_pack("{s:s, s:s}", "id", invocation->args[0], "reason", reason);
-    enum apm_err err = ask_service(
-        invocation, &(struct request){"byzantine-monitor", "evidence_ack", args}, &body, &error);
+    enum apm_err err =
+        ask_service(&invocation->target,
+                    &(struct request){"byzantine-monitor", "evidence_ack", args}, &body, &error);
     json_decref(args);
     if (err != APM_OK)
         return say_error(invocation, &error);

@@ -1,8 +1,9 @@
 #include <stdio.h>
 
 #include "common/platform/os/file.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/evidence_file.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/evidence_file.h"
 #include "services/cli/output/output_text.h"
 
 static enum apm_err deliver(const char *path, const struct buf *text, struct command_error *error)
@@ -25,13 +26,14 @@ int cmd_consensus_byzantine_evidence_export(const struct invocation *invocation)
     json_t *body = nullptr;
     struct buf text;
 
-    enum apm_err err = ask_service(
-        invocation, &(struct request){"byzantine-monitor", "evidence_get", args}, &body, &error);
+    enum apm_err err =
+        ask_service(&invocation->target,
+                    &(struct request){"byzantine-monitor", "evidence_get", args}, &body, &error);
     json_decref(args);
     if (err != APM_OK)
         return say_error(invocation, &error);
     buf_init(&text, EVIDENCE_FILE_BYTES_MAX);
-    err = evidence_add_epochs(invocation, json_u64(body, "epoch"), body, &error);
+    err = evidence_add_epochs(&invocation->target, json_u64(body, "epoch"), body, &error);
     if (err == APM_OK && !evidence_file_write(body, &text))
         err = command_fail(&error, APM_ERR_CORRUPT, "the node's record is unreadable");
     if (err == APM_OK)

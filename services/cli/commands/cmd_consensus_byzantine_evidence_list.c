@@ -1,8 +1,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/evidence_file.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/evidence_file.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -43,7 +43,7 @@ static enum apm_err ask_all(const struct invocation *invocation, uint64_t limit,
         const struct request request = {"byzantine-monitor", "evidence_list", args};
         json_decref(page);
         page = nullptr;
-        enum apm_err err = ask_page(invocation, &request, &at, &page, error);
+        enum apm_err err = ask_page(&invocation->target, &request, &at, &page, error);
         json_decref(args);
         if (err != APM_OK) {
             json_decref(all);
@@ -63,7 +63,7 @@ static enum apm_err ask_all(const struct invocation *invocation, uint64_t limit,
 
 /* What is saved has to convince others later, so each row gets its signed record: `verify` takes
  * the whole file. */
-static enum apm_err add_records(const struct invocation *invocation, json_t *body,
+static enum apm_err add_records(const struct target *target, json_t *body,
                                 struct command_error *error)
 {
     json_t *row = nullptr;
@@ -75,7 +75,7 @@ static enum apm_err add_records(const struct invocation *invocation, json_t *bod
         json_t *args = json_pack("{s:s}", "id", json_text(row, "id"));
         const struct request request = {"byzantine-monitor", "evidence_get", args};
         json_t *whole = nullptr;
-        enum apm_err err = ask_service(invocation, &request, &whole, error);
+        enum apm_err err = ask_service(target, &request, &whole, error);
         json_decref(args);
         if (err != APM_OK)
             return err;
@@ -84,7 +84,7 @@ static enum apm_err add_records(const struct invocation *invocation, json_t *bod
         if (json_u64(row, "epoch") > newest)
             newest = json_u64(row, "epoch");
     }
-    return evidence_add_epochs(invocation, newest, body, error);
+    return evidence_add_epochs(target, newest, body, error);
 }
 
 static void add_row(struct table *table, const json_t *row)
@@ -150,7 +150,7 @@ int cmd_consensus_byzantine_evidence_list(const struct invocation *invocation)
     if (err == APM_OK)
         err = ask_all(invocation, limit, &body, &error);
     if (err == APM_OK && is_saved())
-        err = add_records(invocation, body, &error);
+        err = add_records(&invocation->target, body, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
     if (say_is_json(invocation) || is_saved()) {

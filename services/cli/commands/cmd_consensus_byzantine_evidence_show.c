@@ -1,6 +1,7 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -15,8 +16,9 @@ int cmd_consensus_byzantine_evidence_show(const struct invocation *invocation)
     json_t *args = json_pack("{s:s}", "id", invocation->args[0]);
     json_t *body = nullptr;
 
-    enum apm_err err = ask_service(
-        invocation, &(struct request){"byzantine-monitor", "evidence_get", args}, &body, &error);
+    enum apm_err err =
+        ask_service(&invocation->target,
+                    &(struct request){"byzantine-monitor", "evidence_get", args}, &body, &error);
     json_decref(args);
     if (err != APM_OK)
         return say_error(invocation, &error);

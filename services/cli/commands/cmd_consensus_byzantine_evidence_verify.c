@@ -3,8 +3,9 @@
 
 #include "common/platform/json/json_input.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/cluster/evidence_file.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/evidence_file.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/output/output_json.h"
 
 /* --genesis, for whoever has the file and no node, or the node's own. */
@@ -14,7 +15,7 @@ static enum apm_err read_genesis(const struct invocation *invocation, struct gen
     const char *path = invocation->option[OPTION_genesis];
     struct conf *conf = nullptr;
     struct error_detail detail = {""};
-    enum apm_err err = path != nullptr ? APM_OK : node_conf_read(invocation, &conf, error);
+    enum apm_err err = path != nullptr ? APM_OK : node_conf_read(&invocation->target, &conf, error);
 
     if (err != APM_OK) {
         command_hint(error, "or name the genesis file of the cluster: --genesis FILE");

@@ -39,10 +39,8 @@ static void report(const struct invocation *invocation, const struct finder *fin
 static enum apm_err find(const struct invocation *invocation, const struct cluster *cluster,
                          const struct known_members *known, struct command_error *error)
 {
-    uint64_t timeout_ms = 0;
+    uint64_t timeout_ms = target_timeout(&invocation->target, TIMEOUT_MS);
 
-    if (parse_timeout(invocation, TIMEOUT_MS, &timeout_ms, error) != APM_OK)
-        return error->err;
     struct finder *finder = mem_new(1, sizeof(*finder));
     finder->named = invocation->args[0];
     finder->genesis_path = cluster->genesis;
@@ -60,7 +58,7 @@ int cmd_consensus_find(const struct invocation *invocation)
     struct known_members *known = nullptr;
     struct cluster cluster;
 
-    enum apm_err err = cluster_open(invocation, &cluster, &error);
+    enum apm_err err = cluster_open(&invocation->target, &cluster, &error);
     if (err == APM_OK && cluster.nodes[0].run_dir[0] != 0) {
         (void)command_fail(&error, APM_ERR_USAGE, "a node follows the validators by itself");
         command_hint(&error, "for a client: apm2 --cluster ./genesis.json consensus find %s",

@@ -1,6 +1,6 @@
 #include "services/cli/dev/genesis_plan.h"
 #include "services/cli/dev/genesis_report.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/key_options.h"
 #include "services/cli/line/parse_value.h"
 
 static bool add(const char **list, uint32_t *n, uint32_t max, const char *value)
@@ -49,7 +49,7 @@ int cmd_consensus_genesis_create(const struct invocation *invocation)
     };
     enum apm_err err = gather(invocation, &files, &error);
     if (err == APM_OK)
-        err = key_file_check_root(invocation, OPTION_actor_key, &error);
+        err = key_options_check_root(invocation, OPTION_actor_key, &error);
     if (err == APM_OK)
         err = genesis_parameters_read(invocation, &parameters, &error);
     if (err == APM_OK)

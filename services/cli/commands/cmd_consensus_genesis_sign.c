@@ -2,7 +2,8 @@
 #include "common/platform/keys/genesis.h"
 #include "services/cli/dev/genesis_report.h"
 #include "services/cli/line/confirm.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/keys/key_file.h"
 
 static enum apm_err sign(json_t *json, const char *file, struct command_error *error)
 {

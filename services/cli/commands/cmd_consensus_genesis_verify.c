@@ -1,6 +1,7 @@
 #include "common/platform/keys/genesis.h"
 #include "common/platform/keys/kernel_schema.h"
 #include "services/cli/dev/genesis_report.h"
+#include "services/cli/line/say.h"
 
 /* Whatever rules the file names, because its maker chooses them. */
 static enum apm_err check_founders(const char *path, struct error_detail *detail)

@@ -1,7 +1,7 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/token.h"
 #include "services/cli/line/parse_value.h"
 
@@ -38,7 +38,7 @@ static enum apm_err ask_for(const struct invocation *invocation, json_t **ret_an
         return err;
     json_t *args = json_pack("{s:s, s:I, s:b}", "id", invocation->option[OPTION_id], "ttl_ms",
                              (json_int_t)ttl_ms, "revoke", has_option(invocation, OPTION_revoke));
-    err = ask(invocation, "invite", args, ret_answer, error);
+    err = ask(&invocation->target, "invite", args, ret_answer, error);
     json_decref(args);
     return err;
 }

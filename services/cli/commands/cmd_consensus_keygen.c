@@ -3,9 +3,10 @@
 #include "common/platform/keys/keygen.h"
 #include "common/platform/service/port_plan.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/governance/card_signer.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/key_options.h"
 
 /* "dir/n1.pem" -> "n1" */
 static void name_of(const char *path, char out[ID_BYTES_MAX + 1])
@@ -46,8 +47,8 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
     name_of(output, name);
     struct keygen_options options = describe(invocation, conf, name);
     options.signer = has_option(invocation, OPTION_signer) ? &signer.for_keygen : nullptr;
-    enum apm_err err = key_file_choose(invocation, KEY_DEFAULT_GIVEN_PASSPHRASE, &room,
-                                       &options.passphrase, error);
+    enum apm_err err = key_options_choose(invocation, KEY_DEFAULT_GIVEN_PASSPHRASE, &room,
+                                          &options.passphrase, error);
     if (err != APM_OK)
         return err;
     err = keygen_write(output, &options, ret_card, &detail);
@@ -61,12 +62,12 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
 
 int cmd_consensus_keygen(const struct invocation *invocation)
 {
-    const bool has_settings = has_option(invocation, OPTION_config);
+    const bool has_settings = invocation->target.config != nullptr;
     struct command_error error = {0};
     struct conf *conf = nullptr;
     struct card card;
 
-    enum apm_err err = has_settings ? node_conf_read(invocation, &conf, &error) : APM_OK;
+    enum apm_err err = has_settings ? node_conf_read(&invocation->target, &conf, &error) : APM_OK;
     if (err == APM_OK)
         err = make_keys(invocation, conf, &card, &error);
     conf_destroy(&conf);

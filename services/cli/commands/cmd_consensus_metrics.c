@@ -1,6 +1,6 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -150,18 +150,18 @@ static void print_text(const json_t *status, const json_t *body, uint64_t wanted
 }
 
 /* Each service counts for itself; one that is away is missing in the answer. */
-static enum apm_err gather(const struct invocation *invocation, uint64_t period_s,
-                           json_t **ret_body, struct command_error *error)
+static enum apm_err gather(const struct target *target, uint64_t period_s, json_t **ret_body,
+                           struct command_error *error)
 {
     static const char *const others[] = {"anti-entropy", "byzantine-monitor"};
     json_t *args = json_pack("{s:I}", "period_s", (json_int_t)period_s);
-    enum apm_err err = ask(invocation, "metrics", args, ret_body, error);
+    enum apm_err err = ask(target, "metrics", args, ret_body, error);
 
     for (size_t i = 0; err == APM_OK && i < N_ELEMENTS(others); i++) {
         struct command_error ignored = {0};
         json_t *more = nullptr;
-        if (ask_service(invocation, &(struct request){others[i], "metrics", args}, &more,
-                        &ignored) == APM_OK)
+        if (ask_service(target, &(struct request){others[i], "metrics", args}, &more, &ignored) ==
+            APM_OK)
             (void)json_object_update_missing(*ret_body, more);
         json_decref(more);
     }
@@ -179,10 +179,10 @@ int cmd_consensus_metrics(const struct invocation *given)
     enum apm_err err =
         parse_u64(&invocation, OPTION_period, (struct bounds){1, PERIOD_MAX_S}, &period_s, &error);
     if (err == APM_OK)
-        err = ask(&invocation, "status", verbose, &status, &error);
+        err = ask(&invocation.target, "status", verbose, &status, &error);
     if (err == APM_OK) {
-        ask_same_node(&invocation, status);
-        err = gather(&invocation, period_s, &body, &error);
+        ask_same_node(&invocation.target, status);
+        err = gather(&invocation.target, period_s, &body, &error);
     }
     if (err == APM_OK && say_is_json(&invocation))
         output_json(body);

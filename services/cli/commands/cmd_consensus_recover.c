@@ -3,6 +3,7 @@
 #include "services/cli/governance/pausing.h"
 #include "services/cli/governance/survivors.h"
 #include "services/cli/line/confirm.h"
+#include "services/cli/line/say.h"
 
 /* The file goes to the holders of the other T0 keys. */
 static enum apm_err write_file(const struct invocation *invocation, struct recovery_plan *plan,
@@ -38,13 +39,13 @@ static enum apm_err recover_at_once(const struct invocation *invocation, struct 
                                error);
     if (err != APM_OK)
         return err;
-    err = survivors_hold(invocation, plan, error);
+    err = survivors_hold(&invocation->target, plan, error);
     if (err == APM_OK)
         err = recovery_approve_with(invocation, plan, error);
     if (err == APM_OK)
         err = survivors_recover(invocation, plan, error);
     if (err != APM_OK)
-        pausing_hold(invocation, 0);
+        pausing_hold(&invocation->target, 0);
     return err;
 }
 

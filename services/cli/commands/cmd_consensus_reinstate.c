@@ -1,5 +1,6 @@
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/governance/card_signer.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_card.h"
@@ -9,14 +10,14 @@
 
 /* The new record waits beside the old one, where the node takes it up once the change is in force.
  */
-static enum apm_err make_record(const struct invocation *given, const char *id,
-                                struct card *ret_card, struct command_error *error)
+static enum apm_err make_record(const struct target *given, const char *id, struct card *ret_card,
+                                struct command_error *error)
 {
-    struct invocation invocation = *given;
+    struct target target = *given;
     struct conf *conf = nullptr;
 
-    invocation.option[OPTION_node] = id;
-    enum apm_err err = node_conf_read(&invocation, &conf, error);
+    target.node = id;
+    enum apm_err err = node_conf_read(&target, &conf, error);
     if (err != APM_OK)
         return err;
     err = card_signer_renew(conf, ret_card, error);
@@ -33,11 +34,11 @@ int cmd_consensus_reinstate(const struct invocation *invocation)
     bool is_made = false;
     int code = 0;
 
-    enum apm_err err = validator_rows_read(invocation, &rows, &error);
+    enum apm_err err = validator_rows_read(&invocation->target, &rows, &error);
     if (err == APM_OK)
         err = validator_rows_find(rows, invocation->option[OPTION_id], &row, &error);
     if (err == APM_OK)
-        err = make_record(invocation, json_text(row, "id"), &card, &error);
+        err = make_record(&invocation->target, json_text(row, "id"), &card, &error);
     if (err == APM_OK)
         is_made = strcmp(json_text(row, "instance"), hash_to_text(&card.instance).text) == 0;
     if (err == APM_OK && is_made)

@@ -3,6 +3,7 @@
 #include "services/cli/governance/removal.h"
 #include "services/cli/governance/validator_rows.h"
 #include "services/cli/line/confirm.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_text.h"
 
 /* With three, each is needed for a quorum. */
@@ -46,11 +47,11 @@ static json_t *removal_of(const json_t *row)
 }
 
 /* One that was approved and never came: the validators stay as they are. nullptr: no such one. */
-static enum apm_err take_back(const struct invocation *invocation, const char *id,
-                              json_t **ret_payload, struct command_error *error)
+static enum apm_err take_back(const struct target *target, const char *id, json_t **ret_payload,
+                              struct command_error *error)
 {
     json_t *rows = nullptr;
-    enum apm_err err = validator_rows_read_candidates(invocation, &rows, error);
+    enum apm_err err = validator_rows_read_candidates(target, &rows, error);
     const json_t *row = validator_rows_with_id(rows, id);
 
     if (row != nullptr)
@@ -65,7 +66,7 @@ static enum apm_err remove_validator(const struct invocation *invocation, const 
     const json_t *row = nullptr;
     json_t *rows = nullptr;
 
-    enum apm_err err = validator_rows_read(invocation, &rows, error);
+    enum apm_err err = validator_rows_read(&invocation->target, &rows, error);
     if (err == APM_OK)
         err = validator_rows_find(rows, id, &row, error);
     if (err == APM_OK)
@@ -85,7 +86,7 @@ int cmd_consensus_remove_validator(const struct invocation *invocation)
     json_t *payload = nullptr;
     bool is_made;
 
-    enum apm_err err = take_back(invocation, id, &payload, &error);
+    enum apm_err err = take_back(&invocation->target, id, &payload, &error);
     if (err == APM_OK && payload == nullptr)
         err = remove_validator(invocation, id, &payload, &error);
     return err == APM_OK ? decide_propose(invocation, "ValidatorRemoved", payload, &is_made)

@@ -1,5 +1,6 @@
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/governance/take_up.h"
@@ -17,11 +18,11 @@ struct rotation_plan {
 static enum apm_err read_card(const struct invocation *invocation, const json_t *row,
                               struct card *ret_card, struct command_error *error)
 {
-    struct invocation there = *invocation;
+    struct target there = invocation->target;
     struct command_error ignored = {0};
     struct conf *conf = nullptr;
 
-    there.option[OPTION_node] = json_text(row, "id");
+    there.node = json_text(row, "id");
     const bool is_here = node_conf_read(&there, &conf, &ignored) == APM_OK &&
                          strcmp(conf_str(conf, SETTING_node), json_text(row, "id")) == 0;
     const struct card_wish wish = {.id = json_text(row, "id"),
@@ -51,7 +52,7 @@ static enum apm_err plan_rotation(const struct invocation *invocation, const jso
         return APM_OK;
     err = validator_rows_refuse_known(rows, &card, row, error);
     if (err == APM_OK)
-        err = new_card_refuse_promised(invocation, &card, error);
+        err = new_card_refuse_promised(&invocation->target, &card, error);
     if (err == APM_OK)
         err = new_card_save(invocation->option[OPTION_key_file], &card, error);
     if (err == APM_OK)
@@ -68,7 +69,7 @@ int cmd_consensus_rotate_key(const struct invocation *invocation)
     json_t *rows = nullptr;
     bool is_made;
 
-    enum apm_err err = validator_rows_read(invocation, &rows, &error);
+    enum apm_err err = validator_rows_read(&invocation->target, &rows, &error);
     if (err == APM_OK)
         err = plan_rotation(invocation, rows, &plan, &error);
     json_decref(rows);

@@ -5,8 +5,9 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/quantity.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_verdict.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_verdict.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -36,13 +37,13 @@ static void print_verdict(const struct invocation *invocation, const json_t *sta
     print_remarks(invocation, status, "notices");
 }
 
-static void print_cluster(const struct invocation *invocation, const json_t *status)
+static void print_cluster(const struct target *target, const json_t *status)
 {
     struct command_error ignored = {0};
     struct cluster *cluster = mem_new(1, sizeof(*cluster));
 
     /* It was opened a moment ago to ask the node. */
-    if (cluster_open(invocation, cluster, &ignored) == APM_OK)
+    if (cluster_open(target, cluster, &ignored) == APM_OK)
         print_field("cluster", "%s, chain %.*s", cluster->name, DIGEST_SHOWN,
                     json_text(status, "chain_id"));
     free(cluster);
@@ -274,11 +275,10 @@ static void print_more(const json_t *status)
 }
 
 /* False: the cluster has no node of that name. Without a name, only a host's one node is meant. */
-static bool find_node(const struct invocation *invocation, const char *name,
-                      struct cluster_node *ret_node)
+static bool find_node(const struct target *target, const char *name, struct cluster_node *ret_node)
 {
     struct cluster *cluster = mem_new(1, sizeof(*cluster));
-    bool is_found = cluster_open(invocation, cluster, &(struct command_error){0}) == APM_OK;
+    bool is_found = cluster_open(target, cluster, &(struct command_error){0}) == APM_OK;
     const uint32_t at = name != nullptr ? cluster_index_of(cluster, name) : 0;
 
     is_found = is_found && at < cluster->n && (name != nullptr || cluster->n == 1);
@@ -289,14 +289,14 @@ static bool find_node(const struct invocation *invocation, const char *name,
 }
 
 /* The error stays, with what the node's other services know as its causes. */
-static void add_causes(const struct invocation *invocation, struct command_error *error)
+static void add_causes(const struct target *target, struct command_error *error)
 {
     struct cluster_node node;
     const json_t *reason = nullptr;
     size_t i = 0;
 
     if (error->err != APM_ERR_UNREACHABLE || error->causes != nullptr ||
-        !find_node(invocation, invocation->option[OPTION_node], &node))
+        !find_node(target, target->node, &node))
         return;
     json_t *verdict = node_verdict_without_consensus(&node);
     json_array_foreach(json_object_get(verdict, "reasons"), i, reason)
@@ -321,20 +321,20 @@ int cmd_consensus_status(const struct invocation *invocation)
     json_t *status = nullptr;
     struct cluster_node node;
 
-    enum apm_err err = ask(invocation, "status", args, &status, &error);
+    enum apm_err err = ask(&invocation->target, "status", args, &status, &error);
     json_decref(args);
     if (err != APM_OK) {
-        add_causes(invocation, &error);
+        add_causes(&invocation->target, &error);
         return say_error(invocation, &error);
     }
     if (json_array_size(json_object_get(status, "reasons")) > 0 &&
-        find_node(invocation, json_text(status, "node_id"), &node))
+        find_node(&invocation->target, json_text(status, "node_id"), &node))
         node_verdict_complete(&node, status);
     if (say_is_json(invocation)) {
         output_json(status);
     } else {
         print_verdict(invocation, status);
-        print_cluster(invocation, status);
+        print_cluster(&invocation->target, status);
         if (json_flag(status, "loading"))
             print_loading(status);
         else

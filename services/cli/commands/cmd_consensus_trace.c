@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "common/pure/base/quantity.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -176,16 +176,13 @@ static enum apm_err ask_nodes(const struct question *question, const char *only,
     return has_answer ? explain_no_trace(json_u64(args, "height") != 0, error) : error->err;
 }
 
-static enum apm_err gather(const struct invocation *invocation, uint64_t height, json_t *answers,
+static enum apm_err gather(const struct target *target, uint64_t height, json_t *answers,
                            struct command_error *error)
 {
-    const char *only = invocation->option[OPTION_node];
+    const char *only = target->node;
     struct cluster cluster;
-    uint64_t timeout_ms = 0;
-    enum apm_err err = parse_timeout(invocation, ASK_MS, &timeout_ms, error);
-
-    if (err == APM_OK)
-        err = cluster_open(invocation, &cluster, error);
+    uint64_t timeout_ms = target_timeout(target, ASK_MS);
+    enum apm_err err = cluster_open(target, &cluster, error);
     if (err != APM_OK)
         return err;
     if (only != nullptr && cluster_index_of(&cluster, only) == cluster.n)
@@ -208,7 +205,7 @@ int cmd_consensus_trace(const struct invocation *invocation)
         return say_usage(invocation, "HEIGHT: \"%s\" is not the number of a block",
                          invocation->args[0]);
     json_t *answers = json_array();
-    enum apm_err err = gather(invocation, height, answers, &error);
+    enum apm_err err = gather(&invocation->target, height, answers, &error);
     if (err == APM_OK && say_is_json(invocation))
         output_json(answers);
     else if (err == APM_OK)

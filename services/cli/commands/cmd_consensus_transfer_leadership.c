@@ -1,13 +1,13 @@
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
 constexpr unsigned TRANSFER_TIMEOUT_MS = 10000;
 constexpr unsigned ASK_AGAIN_MS = 1000;
-#define LEADER_TIMEOUT "1s"
+constexpr unsigned LEADER_TIMEOUT_MS = 1000;
 constexpr unsigned PAUSE_MS = 10;
 
 struct transfer {
@@ -43,12 +43,12 @@ static enum apm_err explain_silence(const struct transfer *transfer, const json_
     return error->err;
 }
 
-static enum apm_err ask_node(const struct invocation *invocation, const char *to,
+static enum apm_err ask_node(const struct target *target, const char *to,
                              struct command_error *error)
 {
     json_t *args = to != nullptr ? json_pack("{s:s}", "to", to) : json_object();
     json_t *answer = nullptr;
-    enum apm_err err = ask(invocation, "transfer", args, &answer, error);
+    enum apm_err err = ask(target, "transfer", args, &answer, error);
 
     json_decref(answer);
     json_decref(args);
@@ -63,11 +63,11 @@ static enum apm_err ask_transfer(const struct transfer *transfer, const json_t *
     struct invocation leader = transfer->invocation;
     struct command_error ignored = {0};
 
-    leader.option[OPTION_node] = json_text(status, "leader_id");
-    leader.option[OPTION_timeout] = LEADER_TIMEOUT;
-    if (!transfer->is_node_named && ask_node(&leader, transfer->to, &ignored) == APM_OK)
+    leader.target.node = json_text(status, "leader_id");
+    target_set_timeout(&leader.target, LEADER_TIMEOUT_MS);
+    if (!transfer->is_node_named && ask_node(&leader.target, transfer->to, &ignored) == APM_OK)
         return APM_OK;
-    return ask_node(&transfer->invocation, transfer->to, error);
+    return ask_node(&transfer->invocation.target, transfer->to, error);
 }
 
 static enum apm_err give_up(const struct transfer *transfer, const json_t *status,
@@ -94,7 +94,7 @@ static bool is_going_round(const struct transfer *transfer, const json_t *status
 {
     uint64_t n_terms = json_u64(status, "term") - transfer->old_term;
 
-    return !has_option(&transfer->invocation, OPTION_timeout) && n_terms > 0 &&
+    return !transfer->invocation.target.has_timeout && n_terms > 0 &&
            n_terms < json_u64(status, "validator_count");
 }
 
@@ -103,15 +103,15 @@ static bool is_going_round(const struct transfer *transfer, const json_t *status
 static enum apm_err await_leader(const struct transfer *transfer, json_t **ret_status,
                                  struct command_error *error)
 {
-    uint64_t timeout_ms = 0, asked_ms = clock_mono_ms();
-    enum apm_err err =
-        parse_timeout(&transfer->invocation, TRANSFER_TIMEOUT_MS, &timeout_ms, error);
+    uint64_t timeout_ms = target_timeout(&transfer->invocation.target, TRANSFER_TIMEOUT_MS),
+             asked_ms = clock_mono_ms();
+    enum apm_err err = APM_OK;
     uint64_t deadline_ms = asked_ms + timeout_ms, term = transfer->old_term;
     bool was_handed = false;
     while (err == APM_OK) {
         json_t *status = nullptr;
         uint64_t now_ms = clock_mono_ms();
-        err = ask(&transfer->invocation, "status", nullptr, &status, error);
+        err = ask(&transfer->invocation.target, "status", nullptr, &status, error);
         bool is_handed = err == APM_OK && has_moved(transfer, status);
         if (is_handed && !is_leader_silent(status)) {
             *ret_status = status;
@@ -151,15 +151,15 @@ int cmd_consensus_transfer_leadership(const struct invocation *invocation)
 {
     struct transfer transfer = {.invocation = *invocation,
                                 .to = invocation->option[OPTION_to],
-                                .is_node_named = invocation->option[OPTION_node] != nullptr};
+                                .is_node_named = invocation->target.node != nullptr};
     struct command_error error = {0};
     json_t *before = nullptr, *status = nullptr;
     uint64_t began_ms = clock_mono_ms();
 
-    enum apm_err err = ask(invocation, "status", nullptr, &before, &error);
+    enum apm_err err = ask(&invocation->target, "status", nullptr, &before, &error);
     if (err == APM_OK) {
         transfer.old_term = json_u64(before, "term");
-        ask_same_node(&transfer.invocation, before);
+        ask_same_node(&transfer.invocation.target, before);
         err = ask_transfer(&transfer, before, &error);
     }
     if (err == APM_OK)

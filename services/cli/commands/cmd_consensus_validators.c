@@ -1,7 +1,8 @@
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -66,7 +67,7 @@ int cmd_consensus_validators(const struct invocation *invocation)
 {
     struct command_error error = {0};
     json_t *body = nullptr;
-    if (ask(invocation, "validators", nullptr, &body, &error) != APM_OK)
+    if (ask(&invocation->target, "validators", nullptr, &body, &error) != APM_OK)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_active_only))
         keep_active(body);

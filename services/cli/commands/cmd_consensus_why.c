@@ -2,7 +2,8 @@
 #include <string.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -89,7 +90,7 @@ int cmd_consensus_why(const struct invocation *invocation)
     struct command_error error = {0};
     json_t *why = nullptr;
 
-    if (ask(invocation, "why", nullptr, &why, &error) != APM_OK)
+    if (ask(&invocation->target, "why", nullptr, &why, &error) != APM_OK)
         return say_error(invocation, &error);
     if (say_is_json(invocation))
         output_json(why);

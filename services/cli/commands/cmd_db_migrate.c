@@ -4,7 +4,7 @@
 #include "common/platform/db/db.h"
 #include "common/platform/db/migrate.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/ledger/ledger_arrival.h"
 #include "services/cli/line/parse_value.h"
 
@@ -64,9 +64,10 @@ int cmd_db_migrate(const struct invocation *invocation)
     struct db_console_setup setup = {
         .conninfo = invocation->option[OPTION_db], .program = "apm2-migrate", .is_patient = true};
 
-    enum apm_err err = parse_timeout(invocation, 5000, &setup.timeout_ms, &error);
+    setup.timeout_ms = target_timeout(&invocation->target, 5000);
+    enum apm_err err = APM_OK;
     if (err == APM_OK && setup.conninfo == nullptr) {
-        err = node_conf_read(invocation, &conf, &error);
+        err = node_conf_read(&invocation->target, &conf, &error);
         setup.conninfo = err == APM_OK ? conf_str(conf, SETTING_database) : nullptr;
         setup.owned_by = err == APM_OK ? conf_str(conf, SETTING_data_dir) : nullptr;
     }

@@ -1,6 +1,6 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 #include "services/cli/dev/dev_claim.h"
 #include "services/cli/dev/dev_create.h"
 #include "services/cli/dev/dev_wait.h"
@@ -32,9 +32,8 @@ int cmd_dev_add_node(const struct invocation *invocation)
     struct cluster cluster;
     struct lock claim;
 
-    enum apm_err err = cluster_dev_current(invocation, dir, &error);
-    if (err == APM_OK)
-        err = parse_timeout(invocation, CLAIM_TIMEOUT_MS, &timeout_ms, &error);
+    enum apm_err err = cluster_dev_current(&invocation->target, dir, &error);
+    timeout_ms = target_timeout(&invocation->target, CLAIM_TIMEOUT_MS);
     if (err == APM_OK)
         err = dev_check_version(dir, &error);
     if (err == APM_OK)

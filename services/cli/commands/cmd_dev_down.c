@@ -1,6 +1,6 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 #include "services/cli/dev/dev_wait.h"
 #include "services/cli/line/parse_value.h"
 
@@ -10,14 +10,12 @@ int cmd_dev_down(const struct invocation *invocation)
 {
     struct command_error error = {0};
     char dir[CLUSTER_PATH_MAX];
-    uint64_t timeout_ms = 0;
+    uint64_t timeout_ms = target_timeout(&invocation->target, DOWN_TIMEOUT_MS);
     bool is_all = invocation->n_args == 0;
 
-    enum apm_err err = cluster_dev_current(invocation, dir, &error);
+    enum apm_err err = cluster_dev_current(&invocation->target, dir, &error);
     if (err == APM_OK)
-        err = parse_timeout(invocation, DOWN_TIMEOUT_MS, &timeout_ms, &error);
-    if (err == APM_OK)
-        err = watcher_ask(dir, is_all ? "down" : "stop", invocation, nullptr, &error);
+        err = watcher_ask(dir, is_all ? "down" : "stop", positionals(invocation), nullptr, &error);
     if (err == APM_OK)
         err = dev_wait_down(dir, invocation, timeout_ms, &error);
     if (err != APM_OK)

@@ -8,8 +8,8 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/program.h"
-#include "services/cli/cluster/cluster.h"
-#include "services/cli/cluster/process.h"
+#include "services/cli/ops/cluster/cluster.h"
+#include "services/cli/ops/cluster/process.h"
 #include "services/cli/line/parse_value.h"
 
 constexpr unsigned FOLLOW_PAUSE_MS = 200;
@@ -130,7 +130,7 @@ int cmd_dev_logs(const struct invocation *invocation)
     char dir[CLUSTER_PATH_MAX];
     uint64_t n_lines = 20;
 
-    enum apm_err err = cluster_dev_current(invocation, dir, &error);
+    enum apm_err err = cluster_dev_current(&invocation->target, dir, &error);
     if (err == APM_OK)
         err = parse_u64(invocation, OPTION_lines, (struct bounds){0, 10000}, &n_lines, &error);
     if (err == APM_OK)

@@ -2,7 +2,7 @@
 #include <time.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 #include "services/cli/dev/dev_wait.h"
 #include "services/cli/line/parse_value.h"
 
@@ -13,15 +13,14 @@ int cmd_dev_restart(const struct invocation *invocation)
     struct command_error error = {0};
     struct cluster cluster;
     char dir[CLUSTER_PATH_MAX];
-    uint64_t timeout_ms = 0, began_ms = clock_mono_ms();
+    uint64_t timeout_ms = target_timeout(&invocation->target, HEALTHY_TIMEOUT_MS),
+             began_ms = clock_mono_ms();
 
-    enum apm_err err = cluster_dev_current(invocation, dir, &error);
-    if (err == APM_OK)
-        err = parse_timeout(invocation, HEALTHY_TIMEOUT_MS, &timeout_ms, &error);
+    enum apm_err err = cluster_dev_current(&invocation->target, dir, &error);
     if (err == APM_OK)
         err = cluster_read(dir, &cluster, &error);
     if (err == APM_OK)
-        err = watcher_ask(dir, "restart", invocation, nullptr, &error);
+        err = watcher_ask(dir, "restart", positionals(invocation), nullptr, &error);
     if (err == APM_OK)
         err = dev_wait_healthy(&cluster, timeout_ms, &error);
     if (err != APM_OK)

@@ -1,8 +1,9 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/cluster/service_advice.h"
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -67,11 +68,11 @@ int cmd_dev_status(const struct invocation *invocation)
     char dir[CLUSTER_PATH_MAX];
     json_t *state = nullptr;
 
-    enum apm_err err = cluster_dev_current(invocation, dir, &error);
+    enum apm_err err = cluster_dev_current(&invocation->target, dir, &error);
     if (err == APM_OK)
         err = cluster_read(dir, &cluster, &error);
     if (err == APM_OK)
-        err = watcher_ask(dir, "status", nullptr, &state, &error);
+        err = watcher_ask(dir, "status", (struct word_list){}, &state, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
 

@@ -3,7 +3,7 @@
 
 #include "common/platform/keys/genesis.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 #include "services/cli/dev/dev_claim.h"
 #include "services/cli/dev/dev_create.h"
 #include "services/cli/dev/dev_ports.h"
@@ -34,12 +34,11 @@ static enum apm_err read_options(const struct invocation *invocation, struct dev
                                  struct command_error *error)
 {
     uint64_t n_nodes = 4;
-    enum apm_err err = cluster_dev_dir(invocation, up->dir, error);
+    enum apm_err err = cluster_dev_dir(&invocation->target, up->dir, error);
     if (err == APM_OK)
         err = parse_u64(invocation, OPTION_nodes,
                         (struct bounds){GENESIS_VALIDATORS_MIN, MEMBERS_MAX}, &n_nodes, error);
-    if (err == APM_OK)
-        err = parse_timeout(invocation, HEALTHY_TIMEOUT_MS, &up->timeout_ms, error);
+    up->timeout_ms = target_timeout(&invocation->target, HEALTHY_TIMEOUT_MS);
     if (err != APM_OK)
         return err;
 
@@ -129,12 +128,12 @@ static enum apm_err join_running(const struct invocation *invocation, struct dev
     if (err == APM_OK && has_option(invocation, OPTION_gateway)) {
         err = dev_gateway_configure(&up->cluster, error);
         if (err == APM_OK)
-            err = watcher_ask(up->dir, "add", nullptr, nullptr, error);
+            err = watcher_ask(up->dir, "add", (struct word_list){}, nullptr, error);
     }
     if (err == APM_OK)
-        err = watcher_ask(up->dir, "start", nullptr, nullptr, error);
+        err = watcher_ask(up->dir, "start", (struct word_list){}, nullptr, error);
     if (err == APM_OK && !say_is_json(invocation))
-        say_progress("the cluster in %s is running already", up->dir);
+        tell_progress("the cluster in %s is running already", up->dir);
     return err;
 }
 

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/doctor/doctor.h"
 #include "services/cli/output/output_json.h"
 
@@ -29,7 +30,7 @@ int cmd_doctor(const struct invocation *invocation)
     struct command_error error = {0};
     struct cluster_node node;
     struct conf *conf = nullptr;
-    if (node_conf_open(invocation, &node, &conf, &error) != APM_OK)
+    if (node_conf_open(&invocation->target, &node, &conf, &error) != APM_OK)
         return say_error(invocation, &error);
 
     struct doctor doctor = {.node = &node, .conf = conf, .findings = json_array()};

@@ -5,6 +5,7 @@
 #include "services/cli/etcd/caller_read.h"
 #include "services/cli/etcd/etcd_read.h"
 #include "services/cli/etcd/etcd_write.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 
 static void hint_to_empty(const struct move *move, struct command_error *error)

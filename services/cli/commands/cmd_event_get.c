@@ -1,7 +1,7 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/key_names.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/key_names.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ledger/archive_record.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
@@ -12,7 +12,7 @@
 static enum apm_err make_args(const struct invocation *invocation, json_t **ret_args,
                               struct command_error *error)
 {
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = invocation->target.space;
     uint64_t seq = 0;
     if (invocation->n_args == 1) {
         struct hash_text bundle;
@@ -105,10 +105,10 @@ static int print_from_archive(const struct invocation *invocation)
     if (archive_record_find(invocation, &record, &error) != APM_OK)
         return say_error(invocation, &error);
     /* No validator is asked, so a party that the block does not record has only its key. */
-    struct key_namer namer = {.invocation = invocation, .has_failed = true};
+    struct key_namer namer = {.target = &invocation->target, .has_failed = true};
     add_party(&namer, record.json);
     key_namer_release(&namer);
-    const bool is_refused = record.proof == nullptr && has_option(invocation, OPTION_confirmed);
+    const bool is_refused = record.proof == nullptr && invocation->target.needs_confirmation;
     json_object_set_new(record.json, "confirmed", json_boolean(record.proof != nullptr));
     if (is_refused)
         (void)command_fail(&error, APM_ERR_NOT_FOUND, ARCHIVE_RECORD_UNPROVEN);
@@ -125,12 +125,12 @@ static int print_from_archive(const struct invocation *invocation)
 static int print_from_cluster(const struct invocation *invocation, const json_t *args)
 {
     struct reading reading = {
-        .invocation = invocation, .request = {nullptr, "event_get", args}, .is_shown = true};
+        .target = &invocation->target, .request = {nullptr, "event_get", args}, .is_shown = true};
     struct command_error error = {0};
     json_t *body = nullptr;
 
     if (reading_next(&reading, &body, &error) == APM_OK) {
-        struct key_namer namer = {.invocation = invocation,
+        struct key_namer namer = {.target = &invocation->target,
                                   .takes_one_node = reading.shortfall != nullptr};
         key_namer_add_to_record(&namer, body);
         add_party(&namer, body);
@@ -151,7 +151,7 @@ int cmd_event_get(const struct invocation *invocation)
         return print_from_archive(invocation);
     if (make_args(invocation, &args, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (has_option(invocation, OPTION_stale))
+    if (invocation->target.is_stale)
         (void)json_object_set_new(args, "stale", json_true());
     int code = print_from_cluster(invocation, args);
     json_decref(args);

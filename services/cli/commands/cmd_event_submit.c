@@ -12,7 +12,7 @@ static void say_room(const struct invocation *invocation, const struct submit_se
                                          apm2_event_namespace(event->event), nullptr};
     struct command_error error = {.err = APM_ERR_REJECTED};
 
-    full_room_explain(invocation, &refusal, &error);
+    full_room_explain(&invocation->target, &refusal, &error);
     if (error.message[0] != 0)
         (void)say_error(invocation, &error);
 }
@@ -45,8 +45,8 @@ static enum apm_err submit(const struct invocation *invocation, struct submit_se
     session->plan.context = &batches.n;
     err = submitter_run(&session->plan, &batches, &totals, error);
     if (err == APM_OK) {
-        if (say_has_progress())
-            say_progress("%s", "");
+        if (tell_is_watched())
+            tell_progress("%s", "");
         *ret_code = submit_report(invocation, batches.list, batches.n, &totals);
         if (!say_is_json(invocation))
             explain_room(invocation, session, &batches);
@@ -65,10 +65,10 @@ int cmd_event_submit(const struct invocation *invocation)
     enum apm_err err = parse_u64(invocation, OPTION_bundle, (struct bounds){1, BUNDLE_EVENTS_MAX},
                                  &per_bundle, &error);
     if (err == APM_OK)
-        err = submit_session_open(invocation, &session, &error);
+        err = submit_session_open(&invocation->target, &session, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
-    session.plan.trusts_node = has_option(invocation, OPTION_trust_node);
+    session.plan.trusts_node = invocation->target.trusts_node;
     err = submit(invocation, &session, (uint32_t)per_bundle, &code, &error);
     submit_session_close(&session);
     return err == APM_OK ? code : say_error(invocation, &error);

@@ -8,6 +8,7 @@
 
 #include "common/pure/base/quantity.h"
 #include "services/cli/lease/file_fence.h"
+#include "services/cli/line/say.h"
 
 constexpr int EXIT_NOT_RUN = 126;
 constexpr int EXIT_NOT_FOUND = 127;

@@ -16,7 +16,7 @@
 static enum apm_err read_scope(const struct invocation *invocation, struct caller_file *file,
                                struct grant_plan *ret_plan, struct command_error *error)
 {
-    const char *name = invocation->args[0], *space = invocation->option[OPTION_namespace];
+    const char *name = invocation->args[0], *space = invocation->target.space;
     const bool only_votes = file->is_voter && !has_option(invocation, OPTION_right);
     char own_prefix[CALLER_NAME_MAX + 2];
     const char *usual_prefix = only_votes ? CALLER_VOTER_PREFIX : own_prefix;

@@ -9,6 +9,7 @@
 #include "services/cli/gateway/caller_standing.h"
 #include "services/cli/gateway/caller_votes.h"
 #include "services/cli/gateway/credential.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/libapm2/apm2.h"

@@ -8,6 +8,7 @@
 #include "common/platform/net/issuer_fetch.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/gateway/caller_rivals.h"
+#include "services/cli/line/say.h"
 #include "services/cli/login/id_token.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"

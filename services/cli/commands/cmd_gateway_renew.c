@@ -5,8 +5,9 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/governance/rules.h"
-#include "services/cli/cluster/capability_row.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/capability_row.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/consortium/forecast.h"
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/gateway/credential.h"
@@ -18,13 +19,13 @@
 constexpr unsigned LOGINS_PAID_MIN = 256;
 
 /* Keeps those that a revocation still has to end, or whose leases it may have to release. */
-static enum apm_err prune_former(const struct invocation *invocation, struct caller_file *file,
+static enum apm_err prune_former(const struct target *target, struct caller_file *file,
                                  struct command_error *error)
 {
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < file->n_former && error->err == APM_OK; i++) {
-        json_t *row = capability_row(invocation, file->space, file->former[i], error);
+        json_t *row = capability_row(target, file->space, file->former[i], error);
         if (row != nullptr && (strcmp(json_text(row, "state"), "live") == 0 ||
                                json_integer_value(json_object_get(row, "leases")) > 0))
             memmove(file->former[n++], file->former[i], sizeof(file->former[i]));
@@ -51,7 +52,7 @@ static enum apm_err read_capability(const struct caller_folder *folder,
 
     if (caller_folder_read_key(folder, file->name, &key, error) != APM_OK)
         return error->err;
-    *ret_row = capability_row(folder->invocation, file->space, grant->capability, error);
+    *ret_row = capability_row(&folder->invocation->target, file->space, grant->capability, error);
     const bool is_same = json_field_hex(*ret_row, "subject", sizeof(subject), subject.b) &&
                          memcmp(subject.b, apm2_key_public(key), sizeof(subject)) == 0 &&
                          prefix_covers(grant->prefix, json_text(*ret_row, "resource_prefix"));
@@ -98,7 +99,7 @@ static int replace(const struct caller_folder *folder, struct caller_file *file,
     json_t *grant = nullptr;
 
     if (capability_terms(invocation, &grant, &error) != APM_OK ||
-        prune_former(invocation, file, &error) != APM_OK) {
+        prune_former(&invocation->target, file, &error) != APM_OK) {
         json_decref(grant);
         return say_error(invocation, &error);
     }
@@ -154,7 +155,7 @@ static int renew(const struct caller_folder *folder, struct caller_file *file, u
     const struct invocation *invocation = folder->invocation;
     const char *parent = invocation->option[OPTION_parent];
     json_t *args = json_pack("{s:s}", "namespace", file->space), *body = nullptr;
-    const struct reading reading = {.invocation = invocation,
+    const struct reading reading = {.target = &invocation->target,
                                     .request = {nullptr, "parameters", args}};
     struct command_error error = {0};
     const enum apm_err err = read_quietly(reading, &body, &error);

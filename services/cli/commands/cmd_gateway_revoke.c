@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "services/cli/gateway/caller_folder.h"
+#include "services/cli/line/say.h"
 
 int cmd_gateway_revoke(const struct invocation *invocation)
 {

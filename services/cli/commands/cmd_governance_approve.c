@@ -1,13 +1,14 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/closing.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/replacement.h"
 
 /* The node's signer holds the key; it signs this one statement and nothing else. */
-static enum apm_err sign_here(const struct invocation *invocation, struct proposal *proposal,
+static enum apm_err sign_here(const struct target *target, struct proposal *proposal,
                               struct command_error *error)
 {
     struct error_detail detail = {""};
@@ -19,7 +20,7 @@ static enum apm_err sign_here(const struct invocation *invocation, struct propos
         return command_fail(error, err, "%s", detail.text);
     json_t *args = json_pack("{s:s, s:I}", "content", hash_to_text(&proposal->content).text,
                              "rules", (json_int_t)proposal_rules(proposal));
-    err = ask(invocation, "approve", args, &answer, error);
+    err = ask(target, "approve", args, &answer, error);
     json_decref(args);
     if (err != APM_OK)
         return err;
@@ -29,7 +30,7 @@ static enum apm_err sign_here(const struct invocation *invocation, struct propos
     json_decref(answer);
     if (!is_whole)
         return command_fail(error, APM_ERR_FAILED, "the node sent an unreadable approval");
-    err = replacement_check_signer(invocation, proposal, &approval.key, error);
+    err = replacement_check_signer(target, proposal, &approval.key, error);
     if (err != APM_OK)
         return err;
     err = proposal_add(proposal, &approval, &detail);
@@ -54,7 +55,7 @@ int cmd_governance_approve(const struct invocation *invocation)
     struct board *board = nullptr;
     const struct notice *notice = nullptr;
 
-    enum apm_err err = board_read(invocation, &board, &error);
+    enum apm_err err = board_read(&invocation->target, &board, &error);
     if (err == APM_OK)
         err = board_find(board, invocation->args[0], &notice, &error);
     if (err == APM_OK)
@@ -73,7 +74,7 @@ int cmd_governance_approve(const struct invocation *invocation)
         note_if_t0_decides(invocation, notice->proposal);
     if (err == APM_OK)
         err = is_by_t0 ? decide_approve_with(invocation, 1, notice->proposal, &error)
-                       : sign_here(invocation, notice->proposal, &error);
+                       : sign_here(&invocation->target, notice->proposal, &error);
     int code =
         err == APM_OK ? decide_go_on(invocation, notice->proposal) : say_error(invocation, &error);
     board_destroy(&board);

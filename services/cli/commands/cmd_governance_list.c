@@ -3,6 +3,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/governance/board_client.h"
 #include "services/cli/governance/proposal_report.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/governance/past_changes.h"
@@ -70,7 +71,7 @@ static int list_past(const struct invocation *invocation)
 {
     struct command_error error = {0};
     json_t *body = json_pack("{s:[]}", "changes"), *changes = json_object_get(body, "changes");
-    const enum apm_err err = past_changes_read(invocation, changes, &error);
+    const enum apm_err err = past_changes_read(&invocation->target, changes, &error);
 
     if (err == APM_OK && say_is_json(invocation))
         output_json(body);
@@ -90,7 +91,7 @@ int cmd_governance_list(const struct invocation *invocation)
 
     if (has_option(invocation, OPTION_past))
         return list_past(invocation);
-    if (board_read(invocation, &board, &error) != APM_OK)
+    if (board_read(&invocation->target, &board, &error) != APM_OK)
         return say_error(invocation, &error);
     if (say_is_json(invocation))
         print_json(board);

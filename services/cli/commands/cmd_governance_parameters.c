@@ -1,7 +1,8 @@
 #include "common/pure/governance/room.h"
 #include "common/pure/governance/rules.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/governance/raise_limit.h"
+#include "services/cli/output/answer.h"
 #include "services/cli/output/output_text.h"
 
 static bool may_change(const json_t *body, const char *name)

@@ -3,7 +3,7 @@
 #include "common/pure/cert/epoch_proof.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 #include "services/cli/submit/actor_key.h"
 
 static enum apm_err read_keys(const struct invocation *invocation, struct t0_set *t0,
@@ -88,7 +88,7 @@ int cmd_governance_replace_t0(const struct invocation *invocation)
     if (err == APM_OK)
         err = check_protection(invocation, &error);
     if (err == APM_OK)
-        err = board_open(invocation, &board, &error);
+        err = board_open(&invocation->target, &board, &error);
     if (err == APM_OK)
         payload = payload_of(&next, &board->electors.t0);
     board_destroy(&board);

@@ -4,18 +4,19 @@
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery.h"
 #include "services/cli/governance/past_changes.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 
 /* Only a node of this host is asked, and it need not answer. */
-static void ask_if_void(const struct invocation *given, struct proposal *proposal)
+static void ask_if_void(const struct target *given, struct proposal *proposal)
 {
-    struct invocation invocation = *given;
+    struct target target = *given;
     struct command_error ignored = {0};
     struct board *board = nullptr;
 
-    if (!has_option(given, OPTION_timeout))
-        invocation.option[OPTION_timeout] = "2s";
-    if (board_is_here(given) && board_open(&invocation, &board, &ignored) == APM_OK &&
+    if (!given->has_timeout)
+        target_set_timeout(&target, 2000);
+    if (board_is_here(given) && board_open(&target, &board, &ignored) == APM_OK &&
         hash_eq(&board->chain, &proposal->chain))
         board_judge(board, proposal);
     board_destroy(&board);
@@ -35,7 +36,7 @@ static int show_file(const struct invocation *invocation)
         (void)command_fail(&error, err, "%s", detail.text);
         return say_error(invocation, &error);
     }
-    ask_if_void(invocation, proposal);
+    ask_if_void(&invocation->target, proposal);
     proposal_report(invocation, proposal, invocation->args[0]);
     proposal_destroy(&proposal);
     return 0;
@@ -44,7 +45,7 @@ static int show_file(const struct invocation *invocation)
 /* False: the ledger does not have it either. */
 static bool show_past(const struct invocation *invocation)
 {
-    json_t *change = past_changes_find(invocation, invocation->args[0]);
+    json_t *change = past_changes_find(&invocation->target, invocation->args[0]);
 
     if (change == nullptr)
         return false;
@@ -65,10 +66,10 @@ int cmd_governance_show(const struct invocation *invocation)
 
     if (output == nullptr && access(invocation->args[0], F_OK) == 0)
         return show_file(invocation);
-    enum apm_err err = board_read(invocation, &board, &error);
+    enum apm_err err = board_read(&invocation->target, &board, &error);
     if (err == APM_OK)
         err = board_find(board, invocation->args[0], &notice, &error);
-    if ((err == APM_ERR_NOT_FOUND || !board_is_here(invocation)) && err != APM_OK &&
+    if ((err == APM_ERR_NOT_FOUND || !board_is_here(&invocation->target)) && err != APM_OK &&
         output == nullptr && show_past(invocation)) {
         board_destroy(&board);
         return 0;

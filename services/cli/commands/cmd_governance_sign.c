@@ -4,7 +4,8 @@
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery.h"
 #include "services/cli/line/confirm.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/keys/key_file.h"
 
 /* A file may say that its cluster's block time is ahead of the clocks. Nobody can check that here,
  * so the signer has to agree to an approval that lasts longer than any other. */
@@ -29,7 +30,7 @@ static enum apm_err choose_time(const struct invocation *invocation,
 static enum apm_err sign(const struct invocation *invocation, struct proposal *proposal,
                          struct command_error *error)
 {
-    const char *file = invocation->option[OPTION_key];
+    const char *file = invocation->target.key;
     struct error_detail detail = {""};
     struct sign_pair pair;
     uint64_t now_ms;

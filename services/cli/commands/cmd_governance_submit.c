@@ -1,7 +1,8 @@
 #include <unistd.h>
 
 #include "common/platform/governance/change.h"
-#include "services/cli/cluster/known_members.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
@@ -35,12 +36,12 @@ static enum apm_err put_together(const struct board *board, const struct proposa
     return APM_OK;
 }
 
-static enum apm_err check_chain(const struct invocation *invocation, const struct proposal *file,
+static enum apm_err check_chain(const struct target *target, const struct proposal *file,
                                 struct command_error *error)
 {
     struct known_members *known = nullptr;
     struct cluster cluster;
-    enum apm_err err = cluster_open(invocation, &cluster, error);
+    enum apm_err err = cluster_open(target, &cluster, error);
 
     if (err == APM_OK)
         err = known_members_read(&cluster, &known, error);
@@ -57,7 +58,7 @@ static int submit_as_client(const struct invocation *invocation, const struct pr
     const struct support support = proposal_support(file);
     struct command_error error = {0};
 
-    if (check_chain(invocation, file, &error) != APM_OK)
+    if (check_chain(&invocation->target, file, &error) != APM_OK)
         return say_error(invocation, &error);
     if (!support_suffices(&support)) {
         char count[CHANGE_TEXT_BYTES];
@@ -107,14 +108,14 @@ static int submit_file(const struct invocation *invocation, const char *path)
     for (uint32_t i = 1; err == APM_OK && i < invocation->n_args; i++)
         err = merge_copy(invocation->args[i], file, &error);
     /* A validator submits a new root itself, and needs no actor's key for that. */
-    if (err == APM_OK && !board_is_here(invocation) &&
+    if (err == APM_OK && !board_is_here(&invocation->target) &&
         file->event.type != EVENT_NamespaceRootReplaced) {
         int code = submit_as_client(invocation, file);
         proposal_destroy(&file);
         return code;
     }
     if (err == APM_OK)
-        err = board_read(invocation, &board, &error);
+        err = board_read(&invocation->target, &board, &error);
     if (err == APM_OK)
         err = put_together(board, file, &whole, &error);
     int code = err == APM_OK ? decide_go_on(invocation, whole) : say_error(invocation, &error);
@@ -131,7 +132,7 @@ static int submit_known(const struct invocation *invocation, const char *id)
     struct board *board = nullptr;
     const struct notice *notice = nullptr;
 
-    enum apm_err err = board_read(invocation, &board, &error);
+    enum apm_err err = board_read(&invocation->target, &board, &error);
     if (err == APM_OK)
         err = board_find(board, id, &notice, &error);
     if (err == APM_OK)

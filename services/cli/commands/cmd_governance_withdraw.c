@@ -4,6 +4,7 @@
 #include "services/cli/governance/board_client.h"
 #include "services/cli/governance/removal.h"
 #include "services/cli/governance/voiding.h"
+#include "services/cli/line/say.h"
 
 #define VOID_HINT "T0 can void it: use --approve-with PEM... or --output FILE, in place of --unlist"
 
@@ -28,14 +29,14 @@ static enum apm_err find(const struct board *board, const char *what,
 }
 
 /* Only the node that proposed it can take it off the list. */
-static enum apm_err unlist(const struct invocation *given, const struct notice *notice,
+static enum apm_err unlist(const struct target *given, const struct notice *notice,
                            struct command_error *error)
 {
-    struct invocation invocation = *given;
+    struct target target = *given;
 
-    invocation.option[OPTION_node] = notice->author;
-    removal_hear_again(&invocation, notice->proposal);
-    return board_withdraw(&invocation, notice->proposal, error);
+    target.node = notice->author;
+    removal_hear_again(&target, notice->proposal);
+    return board_withdraw(&target, notice->proposal, error);
 }
 
 static int refuse_without_t0(const struct invocation *invocation)
@@ -65,19 +66,19 @@ int cmd_governance_withdraw(const struct invocation *invocation)
     if (invocation->n_args > 1)
         return say_usage(invocation, "%s: unexpected; --unlist takes one proposal",
                          invocation->args[1]);
-    enum apm_err err = board_read(invocation, &board, &error);
+    enum apm_err err = board_read(&invocation->target, &board, &error);
     if (err == APM_OK)
         err = find(board, invocation->args[0], &notice, &error);
     /* Whatever the others do, this node may change its mind. */
     if (err == APM_OK && (notice->is_shared || strcmp(notice->author, board->asked) != 0))
-        removal_hear_again(invocation, notice->proposal);
+        removal_hear_again(&invocation->target, notice->proposal);
     if (err == APM_OK && notice->is_shared) {
         err = command_fail(&error, APM_ERR_REJECTED,
                            "others have approved it: it stays open until it expires");
         command_hint(&error, VOID_HINT);
     }
     if (err == APM_OK)
-        err = unlist(invocation, notice, &error);
+        err = unlist(&invocation->target, notice, &error);
     if (err == APM_OK && !say_is_json(invocation))
         (void)printf("taken off the list; a signed copy can take effect until it expires\n");
     board_destroy(&board);

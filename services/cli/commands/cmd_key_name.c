@@ -1,7 +1,8 @@
 #include <stdio.h>
 
 #include "common/platform/os/log.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/object/key_naming.h"
 #include "services/cli/output/output_json.h"

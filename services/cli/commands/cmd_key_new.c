@@ -6,7 +6,8 @@
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/file.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/key_options.h"
+#include "services/cli/line/say.h"
 
 static enum apm_err write_public(const char *path, const struct key *key,
                                  struct error_detail *detail)
@@ -30,7 +31,8 @@ int cmd_key_new(const struct invocation *invocation)
     const struct passphrase *passphrase;
     struct key public_key;
 
-    enum apm_err err = key_file_choose(invocation, KEY_DEFAULT_PLAIN, &room, &passphrase, &error);
+    enum apm_err err =
+        key_options_choose(invocation, KEY_DEFAULT_PLAIN, &room, &passphrase, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
     err = key_new(output, passphrase, &public_key, &detail);

@@ -3,7 +3,8 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/key_text.h"
 #include "common/platform/keys/ssh_agent.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/keys/key_file.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/actor_key.h"
 #include "common/platform/os/log.h"
@@ -14,7 +15,7 @@ static enum apm_err sign_consent(const struct invocation *invocation, struct gra
                                  struct command_error *error)
 {
     const struct joint_name member = joint_name_of(log_text(invocation->option[OPTION_member]));
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = invocation->target.space;
     struct apm2_cluster *genesis = nullptr;
     struct apm2_error_detail why;
     struct error_detail detail = {""};
@@ -27,7 +28,7 @@ static enum apm_err sign_consent(const struct invocation *invocation, struct gra
         return command_fail(error, APM_ERR_USAGE,
                             "--member: a public key cannot sign; the key's owner runs this command "
                             "with the private key's file");
-    if (cluster_open(invocation, &cluster, error) != APM_OK)
+    if (cluster_open(&invocation->target, &cluster, error) != APM_OK)
         return error->err;
     if (!apm2_cluster_open(cluster.genesis, &genesis, &why))
         return command_fail_detail(error, &why);
@@ -66,7 +67,7 @@ int cmd_key_public(const struct invocation *invocation)
     struct command_error error = {0};
     struct grantee grantee;
 
-    if (has_option(invocation, OPTION_namespace) && !has_option(invocation, OPTION_member))
+    if (invocation->target.space != nullptr && !has_option(invocation, OPTION_member))
         return say_usage(invocation, "--namespace has a meaning only with --member");
     enum apm_err err = actor_key_read_all(invocation->args[0], nullptr, &grantee, &error);
     if (err == APM_OK && has_option(invocation, OPTION_member))

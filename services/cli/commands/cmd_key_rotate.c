@@ -6,6 +6,7 @@
 #include "common/platform/keys/ssh_agent.h"
 #include "common/pure/event/rotation.h"
 #include "services/cli/approval/policy_warning.h"
+#include "services/cli/line/say.h"
 #include "services/cli/line/successor_key.h"
 #include "services/cli/submit/actor_key.h"
 #include "services/cli/submit/submit_session.h"
@@ -35,7 +36,7 @@ static enum apm_err read_old(const struct invocation *invocation, struct change 
                              struct command_error *error)
 {
     const char *actor = invocation->option[OPTION_actor];
-    const char *key = invocation->option[OPTION_key];
+    const char *key = invocation->target.key;
 
     change->signer = key != nullptr ? key : change->cluster.actor_key;
     change->is_own = actor == nullptr;
@@ -119,7 +120,7 @@ int cmd_key_rotate(const struct invocation *invocation)
                                      "be made");
 
     bool was_there = access(output, F_OK) == 0;
-    enum apm_err err = cluster_open(invocation, &change.cluster, &error);
+    enum apm_err err = cluster_open(&invocation->target, &change.cluster, &error);
     if (err == APM_OK)
         err = read_chain(&change, &error);
     if (err == APM_OK)

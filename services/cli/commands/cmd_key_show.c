@@ -1,4 +1,5 @@
 #include "services/cli/cluster/list_objects.h"
+#include "services/cli/line/say.h"
 #include "services/cli/submit/actor_key.h"
 
 static const char *const columns[] = {"key",          "state",      "tier",

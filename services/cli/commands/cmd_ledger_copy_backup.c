@@ -4,7 +4,8 @@
 #include "common/platform/ledger/file/ledger_watch.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/service/copy_note.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/ledger/copy_command.h"
 #include "services/cli/output/output_json.h"
 
@@ -137,7 +138,7 @@ int cmd_ledger_copy_backup(const struct invocation *invocation)
     struct copying copying = {.is_only_new = has_option(invocation, OPTION_new)};
     struct command_error error = {0};
 
-    enum apm_err err = node_conf_read(invocation, &copying.conf, &error);
+    enum apm_err err = node_conf_read(&invocation->target, &copying.conf, &error);
     if (err == APM_OK)
         err = conf_str(copying.conf, SETTING_backup_command)[0] != 0
                   ? copy(&copying, &error)

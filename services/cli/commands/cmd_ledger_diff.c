@@ -1,8 +1,9 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/ask_diff.h"
-#include "services/cli/cluster/peer_name.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/ask_diff.h"
+#include "services/cli/ops/cluster/peer_name.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -147,14 +148,16 @@ int cmd_ledger_diff(const struct invocation *invocation)
     struct command_error error = {0};
     char peer[ID_BYTES_MAX + 1];
     json_t *body = nullptr;
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = invocation->target.space;
 
-    if (peer_name_choose(&chosen, &cluster, peer, &error) != APM_OK)
+    if (peer_name_choose(&chosen.target, chosen.option[OPTION_peer], &cluster, peer, &error) !=
+        APM_OK)
         return say_error(invocation, &error);
-    enum apm_err err = ask_diff(&chosen, peer, space != nullptr ? space : "kernel", &body, &error);
+    enum apm_err err =
+        ask_diff(&chosen.target, peer, space != nullptr ? space : "kernel", &body, &error);
     if (err == APM_OK)
         json_object_set_new(body, "consensus",
-                            json_boolean(has_consensus(&cluster, chosen.option[OPTION_node])));
+                            json_boolean(has_consensus(&cluster, chosen.target.node)));
     int code = err == APM_OK ? report(invocation, body) : say_error(invocation, &error);
     json_decref(body);
     return code;

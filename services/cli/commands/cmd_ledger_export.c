@@ -5,7 +5,8 @@
 #include "common/platform/ledger/backup/ledger_export.h"
 #include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/local_refill.h"
@@ -18,8 +19,8 @@ constexpr unsigned PAUSE_MS = 200;
 
 static void show(uint64_t height, uint64_t tip)
 {
-    if (say_has_progress() && height % PROGRESS_BLOCKS == 0)
-        say_progress("%llu of %llu blocks", (unsigned long long)height, (unsigned long long)tip);
+    if (tell_is_watched() && height % PROGRESS_BLOCKS == 0)
+        tell_progress("%llu of %llu blocks", (unsigned long long)height, (unsigned long long)tip);
 }
 
 static enum apm_err read_keys(const struct conf *conf, struct card *ret_card,
@@ -120,8 +121,8 @@ static enum apm_err write_file(const struct cluster_node *node, const struct loc
     if (err == APM_OK)
         err = verify_blame(ledger_export(plan, ret_totals, &why), plan->genesis, database, &why);
     ledger_scan_close(&plan->scan);
-    if (say_has_progress())
-        say_progress("%s", "");
+    if (tell_is_watched())
+        tell_progress("%s", "");
     if (err == APM_OK)
         tell_fate(ret_totals);
     return ledger_advise(err, &why, error);
@@ -145,13 +146,13 @@ int cmd_ledger_export(const struct invocation *invocation)
         command_hint(&error, "apm2 ledger export ledger.db");
         return say_error(invocation, &error);
     }
-    enum apm_err err = node_conf_open(invocation, &node, &conf, &error);
+    enum apm_err err = node_conf_open(&invocation->target, &node, &conf, &error);
     if (err == APM_OK)
         err = node_conf_genesis(conf, &genesis, &error);
     if (err == APM_OK)
         err = read_keys(conf, &card, &feed_key, &error);
     if (err == APM_OK)
-        err = node_conf_database(invocation, conf, "apm2-ledger-export", &database, &error);
+        database = node_conf_database(&invocation->target, conf, "apm2-ledger-export");
     if (err == APM_OK) {
         struct ledger_export plan = {
             .path = invocation->args[0],
@@ -159,7 +160,7 @@ int cmd_ledger_export(const struct invocation *invocation)
             .card = &card,
             .feed_key = &feed_key,
             .may_replace = has_option(invocation, OPTION_yes),
-            .may_be_stale = has_option(invocation, OPTION_stale),
+            .may_be_stale = invocation->target.is_stale,
             .owned_by = conf_str(conf, SETTING_data_dir),
             .archive = conf_str(conf, SETTING_ledger_archive),
             .progress = show,

@@ -1,8 +1,9 @@
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -13,30 +14,30 @@ typedef unsigned long long ull;
 
 static void show(const json_t *progress)
 {
-    if (!say_has_progress())
+    if (!tell_is_watched())
         return;
     if (json_u64(progress, "goal") > 0 && json_u64(progress, "height") > 0)
-        say_progress("%s: block %llu of %llu", json_text(progress, "step"),
-                     (ull)json_u64(progress, "height"), (ull)json_u64(progress, "goal"));
+        tell_progress("%s: block %llu of %llu", json_text(progress, "step"),
+                      (ull)json_u64(progress, "height"), (ull)json_u64(progress, "goal"));
     else
-        say_progress("%s", json_text(progress, "step"));
+        tell_progress("%s", json_text(progress, "step"));
 }
 
 /* The node does the work, so interrupting this only ends the report. */
-static enum apm_err await_result(const struct invocation *invocation, const json_t *pass,
+static enum apm_err await_result(const struct target *target, const json_t *pass,
                                  json_t **ret_answer, struct command_error *error)
 {
     enum apm_err err;
 
-    while ((err = ask(invocation, "prune", pass, ret_answer, error)) == APM_OK &&
+    while ((err = ask(target, "prune", pass, ret_answer, error)) == APM_OK &&
            json_object_get(*ret_answer, "result") == nullptr) {
         show(json_object_get(*ret_answer, "progress"));
         json_decref(*ret_answer);
         *ret_answer = nullptr;
         clock_sleep_ms(PAUSE_MS);
     }
-    if (say_has_progress())
-        say_progress("%s", "");
+    if (tell_is_watched())
+        tell_progress("%s", "");
     return err;
 }
 
@@ -103,8 +104,8 @@ static void print_result(const struct invocation *invocation, const json_t *resu
         (void)printf("added %llu file%s to the archive\n", n_files, n_files == 1 ? "" : "s");
     print_files(invocation, result);
     if (height > floor)
-        (void)printf("%s keeps the blocks %llu to %llu\n", invocation->option[OPTION_node],
-                     floor + 1, height);
+        (void)printf("%s keeps the blocks %llu to %llu\n", invocation->target.node, floor + 1,
+                     height);
     (void)printf("%s: ", floor > before ? "no more can go" : "nothing to prune");
     print_limit(result);
     if (json_flag(result, "is_disk_full"))
@@ -120,17 +121,17 @@ int cmd_ledger_prune(const struct invocation *invocation)
     const bool is_compacting = has_option(invocation, OPTION_compact);
     json_t *args = json_pack("{s:b}", "compact", is_compacting), *pass = nullptr, *answer = nullptr;
 
-    enum apm_err err = node_conf_open(invocation, &node, &conf, &error);
-    chosen.option[OPTION_node] = node.name;
+    enum apm_err err = node_conf_open(&invocation->target, &node, &conf, &error);
+    chosen.target.node = node.name;
     if (err == APM_OK && is_compacting)
         err = confirm(invocation,
                       "this writes the ledger's tables anew, which needs room for a copy of what "
                       "stays. The node may not vote meanwhile",
                       &error);
     if (err == APM_OK)
-        err = ask(&chosen, "prune", args, &pass, &error);
+        err = ask(&chosen.target, "prune", args, &pass, &error);
     if (err == APM_OK)
-        err = await_result(&chosen, pass, &answer, &error);
+        err = await_result(&chosen.target, pass, &answer, &error);
     if (err == APM_OK && say_is_json(invocation))
         output_json(json_object_get(answer, "result"));
     else if (err == APM_OK)

@@ -4,8 +4,9 @@
 
 #include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/local_refill.h"
 #include "services/cli/output/output_text.h"
@@ -15,25 +16,25 @@ constexpr unsigned PAUSE_MS = 100;
 typedef unsigned long long ull;
 
 /* The node does the work, so interrupting this only ends the report. */
-static enum apm_err await_node(const struct invocation *invocation, uint64_t *ret_n_blocks,
+static enum apm_err await_node(const struct target *target, uint64_t *ret_n_blocks,
                                struct ledger_error *ret_trouble, struct command_error *error)
 {
     json_t *args = json_pack("{s:b}", "start", 1), *answer = nullptr;
-    enum apm_err err = ask(invocation, "refill", args, &answer, error);
+    enum apm_err err = ask(target, "refill", args, &answer, error);
     const uint64_t before = json_u64(answer, "blocks");
 
     while (err == APM_OK && json_flag(answer, "is_working")) {
-        if (say_has_progress())
-            say_progress("%llu blocks are back; the floor is %llu", (ull)*ret_n_blocks,
-                         (ull)json_u64(answer, "floor"));
+        if (tell_is_watched())
+            tell_progress("%llu blocks are back; the floor is %llu", (ull)*ret_n_blocks,
+                          (ull)json_u64(answer, "floor"));
         json_decref(answer);
         answer = nullptr;
         clock_sleep_ms(PAUSE_MS);
-        err = ask(invocation, "refill", nullptr, &answer, error);
+        err = ask(target, "refill", nullptr, &answer, error);
         if (json_u64(answer, "blocks") > before)
             *ret_n_blocks = json_u64(answer, "blocks") - before;
     }
-    say_progress_end();
+    tell_progress_end();
     if (json_text(answer, "trouble")[0] != 0)
         (void)ledger_fail(ret_trouble, APM_ERR_NOT_FOUND, "%s", json_text(answer, "trouble"));
     json_decref(answer);
@@ -73,7 +74,7 @@ static enum apm_err refill(const struct invocation *invocation, struct local_ref
         return ledger_advise(err, &why, error);
     if (path != nullptr && access(path, R_OK) != 0)
         return command_fail(error, err_of_errno(errno), "%s: %s", path, strerror(errno));
-    if (path == nullptr && await_node(invocation, &n_fetched, &why, error) != APM_OK)
+    if (path == nullptr && await_node(&invocation->target, &n_fetched, &why, error) != APM_OK)
         return error->err;
     err = local_refill_run(job, path, &why);
     job->n_blocks += n_fetched;
@@ -95,12 +96,12 @@ int cmd_ledger_refill(const struct invocation *invocation)
     struct genesis *genesis = nullptr;
     struct db_console_setup database;
 
-    enum apm_err err = node_conf_open(invocation, &node, &conf, &error);
-    chosen.option[OPTION_node] = node.name;
+    enum apm_err err = node_conf_open(&invocation->target, &node, &conf, &error);
+    chosen.target.node = node.name;
     if (err == APM_OK)
         err = node_conf_genesis(conf, &genesis, &error);
     if (err == APM_OK)
-        err = node_conf_database(invocation, conf, "apm2-ledger-refill", &database, &error);
+        database = node_conf_database(&invocation->target, conf, "apm2-ledger-refill");
     struct local_refill job = {.conf = conf, .genesis = genesis, .database = &database};
     if (err == APM_OK)
         err = refill(&chosen, &job, &error);

@@ -9,8 +9,9 @@
 #include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/ledger/verify/verify_floor.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/cluster/service_verb.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/ledger_copies.h"
@@ -191,8 +192,8 @@ static enum apm_err may_cut(void *context, uint64_t tip)
     struct ledger_error why = {0};
     uint64_t deadline_ms = clock_mono_ms() + LAST_COPIES_MS;
     while (copies->height < tip) {
-        enum apm_err err =
-            ledger_copies_check(copies->invocation, copies->height + 1, tip, &(bool){false}, error);
+        enum apm_err err = ledger_copies_check(&copies->invocation->target, copies->height + 1, tip,
+                                               &(bool){false}, error);
         if (err == APM_OK)
             copies->height = tip;
         else if (clock_mono_ms() > deadline_ms)
@@ -235,7 +236,7 @@ static enum apm_err replace(struct job *job, struct command_error *error)
         err = ledger_advise(ledger_withhold_open(job->plan.database, &copies.withheld, &why), &why,
                             error);
     if (err == APM_OK)
-        err = ledger_copies_check(&job->invocation, damage->intact + 1, damage->tip,
+        err = ledger_copies_check(&job->invocation.target, damage->intact + 1, damage->tip,
                                   &job->is_pruned, error);
     struct ledger_import plan = job->plan;
     plan.keep_height = damage->intact;
@@ -254,7 +255,7 @@ static enum apm_err look_at_branch(struct job *job, struct command_error *error)
 {
     struct command_error ignored = {0};
     json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
-    bool has_answered = ask(&job->invocation, "status", args, &status, &ignored) == APM_OK;
+    bool has_answered = ask(&job->invocation.target, "status", args, &status, &ignored) == APM_OK;
     bool is_left_out = has_answered && json_flag(status, "left_out");
 
     job->plan.is_dead_branch = has_answered && json_flag(status, "dead_branch");
@@ -310,7 +311,7 @@ static enum apm_err begin_anew(struct job *job, struct command_error *error)
     if (err == APM_OK)
         err = ledger_advise(ledger_withhold_open(plan.database, &withheld, &why), &why, error);
     if (err == APM_OK && tip > 0)
-        err = ledger_copies_check(&job->invocation, tip, tip, &job->is_pruned, error);
+        err = ledger_copies_check(&job->invocation.target, tip, tip, &job->is_pruned, error);
     if (err == APM_ERR_REJECTED && job->is_pruned)
         err = APM_OK; /* that node has a state above all of this */
     plan.is_dead_branch = true;
@@ -349,15 +350,16 @@ static enum apm_err mend_lowest(struct job *job, bool *ret_is_over, struct comma
     enum apm_err err;
 
     if (is_base || is_below_base(damage)) {
-        err = is_base ? ledger_rebase(&job->invocation, &base, error) : lift(job, error);
+        err = is_base ? ledger_rebase(&job->invocation.target, &base, error) : lift(job, error);
         *ret_is_over = err == APM_ERR_NOT_FOUND || (is_base && err == APM_ERR_UNREACHABLE);
         return *ret_is_over ? begin_anew(job, error) : err;
     }
     err = replace(job, error);
     /* What the others have pruned, a node that prunes may give up, too. It needs a newer base. */
-    *ret_is_over = err != APM_ERR_REJECTED || !job->is_pruned || damage->floor == 0 ||
-                   ledger_rebase(&job->invocation, &base, &(struct command_error){0}) != APM_OK ||
-                   base <= damage->intact;
+    *ret_is_over =
+        err != APM_ERR_REJECTED || !job->is_pruned || damage->floor == 0 ||
+        ledger_rebase(&job->invocation.target, &base, &(struct command_error){0}) != APM_OK ||
+        base <= damage->intact;
     return *ret_is_over ? err : APM_OK;
 }
 
@@ -433,14 +435,14 @@ int cmd_ledger_repair(const struct invocation *invocation)
     struct genesis *genesis = nullptr;
     struct db_console_setup setup;
 
-    enum apm_err err = node_conf_open(invocation, &job.node, &conf, &error);
+    enum apm_err err = node_conf_open(&invocation->target, &job.node, &conf, &error);
     if (err == APM_OK)
         err = node_conf_genesis(conf, &genesis, &error);
     if (err == APM_OK)
-        err = node_conf_database(invocation, conf, "apm2-ledger-repair", &setup, &error);
+        setup = node_conf_database(&invocation->target, conf, "apm2-ledger-repair");
     if (err == APM_OK) {
         job.plan = (struct ledger_import){.genesis = genesis, .database = &setup};
-        job.invocation.option[OPTION_node] = job.node.name;
+        job.invocation.target.node = job.node.name;
         err = mend(&job, &error);
     }
     genesis_destroy(&genesis);

@@ -1,7 +1,8 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/lease/lease_text.h"
+#include "services/cli/output/answer.h"
 #include "services/cli/output/output_text.h"
 
 static void add_state(struct table *table, const json_t *state)

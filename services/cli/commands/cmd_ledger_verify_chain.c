@@ -7,7 +7,8 @@
 #include "common/platform/ledger/verify/verify_keep.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/ledger/archive_report.h"
 #include "services/cli/ledger/ledger_advice.h"
@@ -20,8 +21,8 @@ typedef unsigned long long ull;
 
 static void show(uint64_t height, uint64_t tip)
 {
-    if (say_has_progress() && height % PROGRESS_BLOCKS == 0)
-        say_progress("%llu of %llu blocks", (unsigned long long)height, (unsigned long long)tip);
+    if (tell_is_watched() && height % PROGRESS_BLOCKS == 0)
+        tell_progress("%llu of %llu blocks", (unsigned long long)height, (unsigned long long)tip);
 }
 
 struct verified {
@@ -105,15 +106,17 @@ static int report_finding(const struct invocation *invocation, const char *sourc
     return apm_err_exit(APM_ERR_CORRUPT);
 }
 
-static enum apm_err choose_database(const struct invocation *invocation, const struct conf *conf,
-                                    struct db_console_setup *ret_setup, struct command_error *error)
+static struct db_console_setup choose_database(const struct invocation *invocation,
+                                               const struct conf *conf)
 {
-    enum apm_err err = node_conf_database(invocation, conf, "apm2-verify-chain", ret_setup, error);
-    if (invocation->option[OPTION_from_db] != nullptr) {
-        ret_setup->conninfo = invocation->option[OPTION_from_db];
-        ret_setup->owned_by = nullptr;
+    struct db_console_setup setup =
+        node_conf_database(&invocation->target, conf, "apm2-verify-chain");
+
+    if (has_option(invocation, OPTION_from_db)) {
+        setup.conninfo = invocation->option[OPTION_from_db];
+        setup.owned_by = nullptr;
     }
-    return err;
+    return setup;
 }
 
 /* In this user's cache: $XDG_CACHE_HOME/apm2, or ~/.cache/apm2. */
@@ -137,11 +140,11 @@ static int check_file(const struct invocation *invocation, const char *path)
     struct db_console_setup setup;
     struct ledger_import_report found = {0};
 
-    enum apm_err err = node_conf_read(invocation, &conf, &error);
+    enum apm_err err = node_conf_read(&invocation->target, &conf, &error);
     if (err == APM_OK)
         err = node_conf_genesis(conf, &genesis, &error);
     if (err == APM_OK)
-        err = node_conf_database(invocation, conf, "apm2-verify-chain", &setup, &error);
+        setup = node_conf_database(&invocation->target, conf, "apm2-verify-chain");
     if (err == APM_OK) {
         const struct ledger_import plan = {.path = path, .genesis = genesis, .database = &setup};
         err = ledger_check(&plan, &found, &fault);
@@ -174,8 +177,7 @@ static int check_file(const struct invocation *invocation, const char *path)
 static void note_result(const struct invocation *invocation, const struct cluster_node *node,
                         enum apm_err err, uint64_t height)
 {
-    bool is_whole =
-        invocation->option[OPTION_namespace] == nullptr && !has_option(invocation, OPTION_new);
+    bool is_whole = invocation->target.space == nullptr && !has_option(invocation, OPTION_new);
     bool is_damaged = err == APM_ERR_CORRUPT || err == APM_ERR_DB_DAMAGED;
 
     if (invocation->option[OPTION_from_db] == nullptr &&
@@ -189,8 +191,8 @@ static enum apm_err check_chain(const struct invocation *invocation, const struc
 {
     const char *folder = invocation->option[OPTION_archive];
     /* A part of the records, or somebody else's database, is checked from the beginning. */
-    bool is_whole = invocation->option[OPTION_namespace] == nullptr &&
-                    invocation->option[OPTION_from_db] == nullptr;
+    bool is_whole =
+        invocation->target.space == nullptr && invocation->option[OPTION_from_db] == nullptr;
     struct verify_archive archive = {plan->genesis, folder, plan->scan, show, nullptr, nullptr};
     struct verify_keep keep;
 
@@ -202,8 +204,8 @@ static enum apm_err check_chain(const struct invocation *invocation, const struc
         err = verify_chain(plan, &verified->totals, &verified->finding, why);
     if (err == APM_OK && folder != nullptr)
         err = archive_report_make(&archive, &verified->archive, why);
-    if (say_has_progress())
-        say_progress("%s", "");
+    if (tell_is_watched())
+        tell_progress("%s", "");
     plan->keep = nullptr;
     return err;
 }
@@ -217,13 +219,13 @@ static enum apm_err check_database(const struct invocation *invocation, struct v
     struct cluster_node node;
     struct db_console_setup setup;
     struct ledger_error why = {0};
-    struct verify_plan plan = {.space = invocation->option[OPTION_namespace], .progress = show};
+    struct verify_plan plan = {.space = invocation->target.space, .progress = show};
 
-    enum apm_err err = node_conf_open(invocation, &node, &conf, error);
+    enum apm_err err = node_conf_open(&invocation->target, &node, &conf, error);
     if (err == APM_OK)
         err = node_conf_genesis(conf, &genesis, error);
     if (err == APM_OK)
-        err = choose_database(invocation, conf, &setup, error);
+        setup = choose_database(invocation, conf);
     if (err == APM_OK && !has_option(invocation, OPTION_new))
         err = ledger_pages_check(&setup, &why);
     if (err == APM_OK && is_own)

@@ -62,11 +62,11 @@ static enum apm_err read_text(const char *path, char **ret_text, struct command_
 }
 
 /* The variable may be left over from an earlier login in the same shell. */
-static bool names_cluster(const struct invocation *invocation)
+static bool names_cluster(const struct target *target)
 {
     const char *named = getenv("APM2_CLUSTER");
 
-    return has_option(invocation, OPTION_cluster) ||
+    return target->cluster != nullptr ||
            (named != nullptr && named[0] != 0 && !login_folder_is_gone(named));
 }
 
@@ -77,8 +77,8 @@ static enum apm_err read_wish(const struct invocation *invocation, struct login_
                *audience = invocation->option[OPTION_audience];
     struct cluster cluster;
 
+    wish->timeout_ms = target_timeout(&invocation->target, TIMEOUT_MS);
     if (read_urls(invocation, wish->urls, error) != APM_OK ||
-        parse_timeout(invocation, TIMEOUT_MS, &wish->timeout_ms, error) != APM_OK ||
         parse_ms(invocation, OPTION_ttl, &wish->ttl_ms, error) != APM_OK ||
         (authority != nullptr && read_text(authority, &wish->authority, error) != APM_OK))
         return error->err;
@@ -86,9 +86,10 @@ static enum apm_err read_wish(const struct invocation *invocation, struct login_
         (wish->ttl_ms == 0 || wish->ttl_ms > EVENT_TTL_MAX_MS))
         return command_fail(error, APM_ERR_USAGE,
                             "--ttl: give the time that the job needs, as in 15m");
-    if (names_cluster(invocation) && (cluster_open(invocation, &cluster, error) != APM_OK ||
-                                      known_members_read(&cluster, &wish->known, error) != APM_OK ||
-                                      read_text(cluster.genesis, &wish->genesis, error) != APM_OK))
+    if (names_cluster(&invocation->target) &&
+        (cluster_open(&invocation->target, &cluster, error) != APM_OK ||
+         known_members_read(&cluster, &wish->known, error) != APM_OK ||
+         read_text(cluster.genesis, &wish->genesis, error) != APM_OK))
         return error->err;
     wish->audience =
         audience != nullptr ? audience : json_string_value(json_array_get(wish->urls, 0));

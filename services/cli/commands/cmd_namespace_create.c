@@ -1,6 +1,7 @@
 #include "common/platform/keys/card.h"
 #include "common/platform/os/log.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_root.h"
 #include "services/cli/submit/actor_key.h"
@@ -14,17 +15,17 @@ static enum apm_err read_owner(const struct invocation *invocation, struct key *
 
     if (text != nullptr)
         return new_root_read_grantee(invocation, ret_owner, error);
-    enum apm_err err = cluster_open(invocation, &cluster, error);
+    enum apm_err err = cluster_open(&invocation->target, &cluster, error);
     if (err != APM_OK)
         return err;
-    text = has_option(invocation, OPTION_key) ? invocation->option[OPTION_key] : cluster.actor_key;
+    text = invocation->target.key != nullptr ? invocation->target.key : cluster.actor_key;
     if (text[0] == 0)
         return command_fail(error, APM_ERR_USAGE,
                             "say with --grantee KEY who is to decide in the namespace");
     return actor_key_read(text, "--key", ret_owner, error);
 }
 
-static enum apm_err check_name(const struct invocation *invocation, const char *name,
+static enum apm_err check_name(const struct target *target, const char *name,
                                struct command_error *error)
 {
     struct board *board = nullptr;
@@ -34,7 +35,7 @@ static enum apm_err check_name(const struct invocation *invocation, const char *
                             "%s: a namespace has 1 to %u letters, digits, dots, dashes and "
                             "underscores",
                             name, ID_BYTES_MAX);
-    enum apm_err err = board_open(invocation, &board, error);
+    enum apm_err err = board_open(target, &board, error);
     if (err == APM_OK && board_has_space(board, log_text(name))) {
         err = command_fail(error, APM_ERR_USAGE, "there is a namespace %s already", name);
         command_hint(error, "apm2 namespace list");
@@ -51,7 +52,7 @@ int cmd_namespace_create(const struct invocation *invocation)
     struct key key;
     bool is_made;
 
-    enum apm_err err = check_name(invocation, name, &error);
+    enum apm_err err = check_name(&invocation->target, name, &error);
     if (err == APM_OK)
         err = read_owner(invocation, &key, &error);
     if (err != APM_OK)

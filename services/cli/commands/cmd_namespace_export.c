@@ -6,6 +6,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
 #include "services/cli/consortium/charter_export.h"
+#include "services/cli/line/say.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 8)
 
@@ -49,7 +50,8 @@ int cmd_namespace_export(const struct invocation *invocation)
 
     if (!card_id_is_valid(space))
         return say_usage(invocation, "NAME must be a namespace's name, such as kernel");
-    if (snapshot_read(invocation, space, SNAPSHOT_WITHOUT_LEASES, &snapshot, &error) == APM_OK) {
+    if (snapshot_read(&invocation->target, space, SNAPSHOT_WITHOUT_LEASES, &snapshot, &error) ==
+        APM_OK) {
         json_t *document = charter_export(&snapshot);
         put_out(invocation, document, &error);
         json_decref(document);

@@ -1,4 +1,5 @@
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
+#include "services/cli/output/answer.h"
 #include "services/cli/output/control_text.h"
 #include "services/cli/output/output_text.h"
 

@@ -2,7 +2,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/cost.h"
-#include "services/cli/cluster/known_members.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/consortium/plan_report.h"
 #include "services/cli/consortium/snapshot_objects.h"
 #include "services/cli/governance/board_client.h"
@@ -64,8 +65,8 @@ static void add_withdrawn(const struct invocation *invocation, struct board *boa
     struct board *known = nullptr;
 
     if (board->voids == nullptr || !has_option(invocation, OPTION_approve_with) ||
-        has_option(invocation, OPTION_output) || !board_is_here(invocation) ||
-        board_read(invocation, &known, &(struct command_error){0}) != APM_OK)
+        has_option(invocation, OPTION_output) || !board_is_here(&invocation->target) ||
+        board_read(&invocation->target, &known, &(struct command_error){0}) != APM_OK)
         return;
     for (uint32_t i = 0; i < known->n; i++) {
         if (known->list[i].is_withdrawn) {
@@ -106,7 +107,7 @@ static enum apm_err propose(const struct invocation *invocation, const struct pl
 {
     struct known_members *known = nullptr;
     struct cluster cluster;
-    enum apm_err err = cluster_open(invocation, &cluster, error);
+    enum apm_err err = cluster_open(&invocation->target, &cluster, error);
 
     if (err == APM_OK)
         err = known_members_read(&cluster, &known, error);
@@ -175,18 +176,18 @@ static int run(const struct invocation *invocation, struct plan *plan)
 }
 
 /* A member must not be able to block its expulsion by making its objects hard to read. */
-static enum apm_err read_snapshot(const struct invocation *invocation,
-                                  const struct charter *charter, const struct plan_options *options,
-                                  struct snapshot *snapshot, struct command_error *error)
+static enum apm_err read_snapshot(const struct target *target, const struct charter *charter,
+                                  const struct plan_options *options, struct snapshot *snapshot,
+                                  struct command_error *error)
 {
-    if (snapshot_read(invocation, charter->space, SNAPSHOT_ALL, snapshot, error) != APM_OK)
+    if (snapshot_read(target, charter->space, SNAPSHOT_ALL, snapshot, error) != APM_OK)
         return error->err;
     for (const struct charter_grant *grant = charter->grants;
          snapshot->is_partial && grant < charter->grants + charter->n_grants; grant++)
         if (grant->kind == GRANT_READER && grant->member[0] == 0 &&
-            snapshot_read_member(invocation, &grant->key, snapshot, error) != APM_OK)
+            snapshot_read_member(target, &grant->key, snapshot, error) != APM_OK)
             return error->err;
-    if (snapshot_read_objects(invocation, charter, options, snapshot, error) == APM_OK)
+    if (snapshot_read_objects(target, charter, options, snapshot, error) == APM_OK)
         return APM_OK;
     if (options->releases_objects || options->objects.n > 0)
         return error->err;
@@ -224,7 +225,7 @@ int cmd_namespace_plan(const struct invocation *invocation)
     if (charter_read(invocation->args[0], &charter, &error) != APM_OK)
         return say_error(invocation, &error);
     const int code =
-        read_snapshot(invocation, charter, &options, &snapshot, &error) == APM_OK
+        read_snapshot(&invocation->target, charter, &options, &snapshot, &error) == APM_OK
             ? run(invocation,
                   &(struct plan){.charter = charter, .snapshot = &snapshot, .options = &options})
             : say_error(invocation, &error);

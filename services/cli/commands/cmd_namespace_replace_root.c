@@ -3,13 +3,14 @@
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_root.h"
 #include "services/cli/line/confirm.h"
+#include "services/cli/line/say.h"
 #include "services/cli/submit/actor_key.h"
 
-static enum apm_err read_number(const struct invocation *invocation, const char *name,
-                                uint64_t *ret_number, struct command_error *error)
+static enum apm_err read_number(const struct target *target, const char *name, uint64_t *ret_number,
+                                struct command_error *error)
 {
     struct board *board = nullptr;
-    enum apm_err err = board_open(invocation, &board, error);
+    enum apm_err err = board_open(target, &board, error);
 
     if (err == APM_OK && !board_has_space(board, log_text(name))) {
         err = command_fail(error, APM_ERR_NOT_FOUND, "no namespace \"%s\"", name);
@@ -60,11 +61,12 @@ int cmd_namespace_replace_root(const struct invocation *invocation)
 
     enum apm_err err = new_root_read_grantee(invocation, &key, &error);
     if (err == APM_OK)
-        err = read_number(invocation, name, &number, &error);
+        err = read_number(&invocation->target, name, &number, &error);
     if (err == APM_OK)
-        err = new_root_check_rules(invocation, &error);
+        err = new_root_check_rules(&invocation->target, &error);
     if (err == APM_OK)
-        err = new_root_find(invocation, name, invocation->option[OPTION_id], &root, &error);
+        err =
+            new_root_find(&invocation->target, name, invocation->option[OPTION_id], &root, &error);
     if (err == APM_OK)
         err = show_effect(invocation, &root, &error);
     if (err != APM_OK)

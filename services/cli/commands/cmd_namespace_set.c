@@ -3,6 +3,7 @@
 #include "common/platform/os/log.h"
 #include "common/pure/governance/parameter.h"
 #include "services/cli/governance/decide.h"
+#include "services/cli/line/say.h"
 
 static bool is_either(const char *value, const char *one, const char *other)
 {
@@ -19,7 +20,7 @@ static enum apm_err check(const struct invocation *invocation, const char *name,
         return command_fail(error, APM_ERR_USAGE, "give --clock or --reads, not both");
     if (!is_either(clock, "hlc", "wall") && !is_either(reads, READS_BY_PREFIX, READS_OF_ALL))
         return command_fail(error, APM_ERR_USAGE, "say --clock hlc or --clock wall");
-    enum apm_err err = board_open(invocation, &board, error);
+    enum apm_err err = board_open(&invocation->target, &board, error);
     if (err == APM_OK && !board_has_space(board, log_text(name))) {
         err = command_fail(error, APM_ERR_NOT_FOUND, "there is no namespace %s", name);
         command_hint(error, "apm2 namespace list");

@@ -1,7 +1,8 @@
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/validator_rows.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -65,15 +66,15 @@ static uint64_t time_between_looks_ms(json_t *before, uint64_t round_timeout_ms)
     return may_be_yes ? work_idle_ms(round_timeout_ms) : work_silence_ms(round_timeout_ms);
 }
 
-static enum apm_err watch(const struct invocation *invocation, uint64_t round_timeout_ms,
+static enum apm_err watch(const struct target *target, uint64_t round_timeout_ms,
                           struct census *ret_census, struct command_error *error)
 {
     json_t *before = nullptr, *after = nullptr;
-    enum apm_err err = validator_rows_read(invocation, &before, error);
+    enum apm_err err = validator_rows_read(target, &before, error);
 
     if (err == APM_OK) {
         clock_sleep_ms(time_between_looks_ms(before, round_timeout_ms));
-        err = validator_rows_read(invocation, &after, error);
+        err = validator_rows_read(target, &after, error);
     }
     if (err == APM_OK)
         *ret_census = count(before, after);
@@ -126,11 +127,11 @@ int cmd_node_can_stop(const struct invocation *invocation)
     struct command_error error = {0};
     struct census census = {0};
     json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
-    enum apm_err err = ask(invocation, "status", args, &status, &error);
+    enum apm_err err = ask(&invocation->target, "status", args, &status, &error);
 
     if (err == APM_OK) {
-        ask_same_node(&same, status);
-        err = watch(&same, json_u64(json_object_get(status, "timeouts"), "round_timeout_ms"),
+        ask_same_node(&same.target, status);
+        err = watch(&same.target, json_u64(json_object_get(status, "timeouts"), "round_timeout_ms"),
                     &census, &error);
     }
     int code = err == APM_OK ? report(&same, json_text(status, "node_id"), &census)

@@ -3,7 +3,8 @@
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/doctor/doctor.h"
 #include "services/cli/host/host_setup.h"
 
@@ -61,7 +62,7 @@ int cmd_node_init(const struct invocation *invocation)
 
     enum apm_err err = host_setup(&host, nullptr, &card, &error);
     if (err == APM_OK)
-        err = node_conf_open(&host, &node, &conf, &error);
+        err = node_conf_open(&host.target, &node, &conf, &error);
     if (err == APM_OK) {
         worst = examine(&host, &node, conf);
         report(&host, &card, conf);

@@ -1,5 +1,6 @@
 #include "services/cli/host/joiner.h"
 #include "services/cli/host/host_setup.h"
+#include "services/cli/line/say.h"
 
 int cmd_node_join(const struct invocation *invocation)
 {

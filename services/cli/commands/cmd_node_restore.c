@@ -10,8 +10,9 @@
 #include "common/platform/os/new_file.h"
 #include "common/platform/service/pause_file.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/governance/card_signer.h"
 #include "services/cli/host/host_database.h"
 #include "services/cli/host/host_setup.h"
@@ -93,12 +94,12 @@ static enum apm_err check_stopped(struct restore *restore)
 
 static enum apm_err check_host(struct restore *restore)
 {
-    const char *config = restore->host.option[OPTION_config];
+    const char *config = restore->host.target.config;
 
     if (config != nullptr && access(config, F_OK) != 0)
         return APM_OK;
     enum apm_err err =
-        node_conf_open(&restore->host, &restore->node, &restore->conf, restore->error);
+        node_conf_open(&restore->host.target, &restore->node, &restore->conf, restore->error);
     if (err == APM_OK)
         err = check_chain(restore);
     return err == APM_OK ? check_stopped(restore) : err;
@@ -120,16 +121,16 @@ static enum apm_err set_up(struct restore *restore)
     enum apm_err err;
 
     /* A node of a development cluster always has its settings. */
-    if (is_set_up(restore) || !has_option(&restore->host, OPTION_config)) {
+    if (is_set_up(restore) || restore->host.target.config == nullptr) {
         err = node_card_have(&restore->host, restore->conf, restore->node.name, &restore->card,
                              restore->error);
         return err == APM_OK ? host_database_make(restore->conf, restore->error) : err;
     }
     conf_destroy(&restore->conf);
     err = host_setup(&restore->host, nullptr, &restore->card, restore->error);
-    return err == APM_OK
-               ? node_conf_open(&restore->host, &restore->node, &restore->conf, restore->error)
-               : err;
+    return err == APM_OK ? node_conf_open(&restore->host.target, &restore->node, &restore->conf,
+                                          restore->error)
+                         : err;
 }
 
 /* Without a backup, the ledger in the node's database has to hold. */
@@ -155,13 +156,10 @@ static enum apm_err import(struct restore *restore)
 {
     const struct ledger_import_report *report = &restore->report;
     struct ledger_import plan = restore->plan;
-    struct db_console_setup database;
+    const struct db_console_setup database =
+        node_conf_database(&restore->host.target, restore->conf, "apm2");
     struct ledger_error why = {0};
-    enum apm_err err =
-        node_conf_database(&restore->host, restore->conf, "apm2", &database, restore->error);
 
-    if (err != APM_OK)
-        return err;
     if (plan.path == nullptr)
         return check_own(restore, &database);
     plan.database = &database;
@@ -255,7 +253,7 @@ int cmd_node_restore(const struct invocation *invocation)
     };
     struct command_error error = {0};
     struct restore restore = {
-        .host = has_option(invocation, OPTION_node) ? *invocation : host_invocation(invocation),
+        .host = invocation->target.node != nullptr ? *invocation : host_invocation(invocation),
         .plan.path = invocation->n_args > 0 ? invocation->args[0] : nullptr,
         .error = &error,
     };

@@ -2,7 +2,7 @@
 #include <unistd.h>
 
 #include "common/platform/db/migrate.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/host/host_setup.h"
 #include "services/cli/host/host_start.h"
 #include "services/cli/host/host_upgrade.h"
@@ -56,15 +56,13 @@ static int report(const struct invocation *invocation, const char *node, bool wa
 int cmd_node_upgrade(const struct invocation *invocation)
 {
     const struct invocation host = host_invocation(invocation);
-    uint64_t n_working = 0, timeout_ms = 0;
+    uint64_t n_working = 0, timeout_ms = target_timeout(&invocation->target, RETURN_MS);
     struct command_error error = {0};
     struct cluster_node node;
     struct conf *conf = nullptr;
     bool is_due = false;
 
-    enum apm_err err = parse_timeout(invocation, RETURN_MS, &timeout_ms, &error);
-    if (err == APM_OK)
-        err = node_conf_open(&host, &node, &conf, &error);
+    enum apm_err err = node_conf_open(&host.target, &node, &conf, &error);
     if (err == APM_OK)
         err = host_upgrade_is_due(&node, &is_due, &error);
     if (err == APM_OK && is_due)

@@ -1,6 +1,7 @@
 #include "common/platform/json/json_input.h"
 #include "common/platform/os/text_file.h"
 #include "common/platform/proof/proof.h"
+#include "services/cli/line/say.h"
 #include "services/cli/object/object_write.h"
 
 #define FILE_BYTES_MAX (1u * MIB)

@@ -70,10 +70,10 @@ static void delete_all(struct object_writer *writer, const struct apm2_objects *
         n_deleted = delete_at_once(writer, objects, error);
     while (error->err == APM_OK && n_deleted < objects->n &&
            delete_some(writer, objects, &n_deleted, error) == APM_OK)
-        if (say_has_progress())
-            say_progress("%zu of %zu objects deleted", n_deleted, objects->n);
-    if (say_has_progress())
-        say_progress("%s", "");
+        if (tell_is_watched())
+            tell_progress("%zu of %zu objects deleted", n_deleted, objects->n);
+    if (tell_is_watched())
+        tell_progress("%s", "");
     if (say_is_json(writer->invocation))
         (void)printf("{\"deleted\": %zu, \"listed\": %zu}\n", n_deleted, objects->n);
     else
@@ -85,7 +85,7 @@ static void delete_all(struct object_writer *writer, const struct apm2_objects *
 static int delete_prefix(const struct invocation *invocation)
 {
     struct apm2_selection selection = {.size = sizeof(selection),
-                                       .space = invocation->option[OPTION_namespace],
+                                       .space = invocation->target.space,
                                        .prefix = parse_prefix(invocation),
                                        .omits_values = true};
     struct apm2_objects *objects = nullptr;
@@ -118,7 +118,7 @@ int cmd_object_delete(const struct invocation *invocation)
     if (invocation->n_args == 1)
         return object_write_one(
             invocation, (struct apm2_change){.name = invocation->args[0], .is_delete = true});
-    if (has_option(invocation, OPTION_if_revision) || has_option(invocation, OPTION_request_id))
+    if (has_option(invocation, OPTION_if_revision) || invocation->target.request_id != nullptr)
         return say_usage(invocation, "--if-revision and --request-id go with one object, not with "
                                      "--prefix or --all");
     return delete_prefix(invocation);

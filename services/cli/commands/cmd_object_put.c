@@ -1,6 +1,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/file.h"
+#include "services/cli/line/say.h"
 #include "services/cli/object/object_write.h"
 
 /* A value is any bytes, so nothing is decoded. */

@@ -1,4 +1,5 @@
 #include "common/pure/base/quantity.h"
+#include "services/cli/line/say.h"
 #include "services/cli/observe/reporting.h"
 
 int cmd_observe_add(const struct invocation *invocation)

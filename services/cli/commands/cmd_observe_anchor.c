@@ -2,7 +2,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/observation.h"
+#include "services/cli/ops/cluster/observation.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/observe/observer.h"
 
@@ -13,13 +13,11 @@ constexpr unsigned REPLY_MS = 500;
 static json_t *await_anchor(const struct invocation *invocation, uint64_t end_ms,
                             struct command_error *error)
 {
-    struct invocation each = *invocation;
-    char timeout[32];
+    struct target each = invocation->target;
 
-    each.option[OPTION_timeout] = timeout;
     for (uint64_t awaited = 0;;) {
         const uint64_t now_ms = clock_mono_ms(), left_ms = end_ms > now_ms ? end_ms - now_ms : 1;
-        (void)snprintf(timeout, sizeof(timeout), "%llums", (unsigned long long)left_ms + REPLY_MS);
+        target_set_timeout(&each, left_ms + REPLY_MS);
         json_t *answer =
             observation_query(&each,
                               json_pack("{s:s, s:I, s:I}", "op", "anchor", "wait_ms",
@@ -37,10 +35,8 @@ static json_t *await_anchor(const struct invocation *invocation, uint64_t end_ms
 int cmd_observe_anchor(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    uint64_t timeout_ms = 0;
+    uint64_t timeout_ms = target_timeout(&invocation->target, TIMEOUT_MS);
 
-    if (parse_timeout(invocation, TIMEOUT_MS, &timeout_ms, &error) != APM_OK)
-        return say_error(invocation, &error);
     json_t *made = await_anchor(invocation, clock_mono_ms() + timeout_ms, &error);
     if (made != nullptr && say_is_json(invocation))
         observer_print_json(made);

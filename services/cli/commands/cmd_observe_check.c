@@ -2,6 +2,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
+#include "services/cli/line/say.h"
 #include "services/cli/observe/reporting.h"
 
 /* Returns the value that has a record of this file, or nullptr. */

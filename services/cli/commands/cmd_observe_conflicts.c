@@ -2,7 +2,8 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
-#include "services/cli/cluster/observed_state.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/observed_state.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/observe/observer.h"
@@ -56,7 +57,8 @@ static void replay(struct observer *observer)
                                      .kind = log_text(observer->query.kind)};
     struct observed_state state = {.merge = record_merge_new(true)};
 
-    if (observed_state_read(observer->invocation, &list, &state, &observer->error) == APM_OK) {
+    if (observed_state_read(&observer->invocation->target, &list, &state, &observer->error) ==
+        APM_OK) {
         json_t *all = record_merge_conflicts(state.merge, observer->query.since_ms);
         print(observer, all);
         json_decref(all);

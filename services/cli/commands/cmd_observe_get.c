@@ -3,7 +3,8 @@
 
 #include "common/pure/base/quantity.h"
 #include "common/pure/base/text.h"
-#include "services/cli/cluster/observation.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/observation.h"
 #include "services/cli/observe/observer.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
@@ -53,7 +54,7 @@ static int get_record(const struct invocation *invocation)
     buf_init(&frame, FRAME_BYTES_MAX);
     enum apm_err err = parse(invocation, &get, &error);
     if (err == APM_OK)
-        err = observation_ask(invocation, &question, &frame, &error);
+        err = observation_ask(&invocation->target, &question, &frame, &error);
     if (err == APM_OK)
         err = print(buf_span(&frame), &error);
     buf_release(&frame);

@@ -3,8 +3,8 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
-#include "services/cli/cluster/known_namespace.h"
-#include "services/cli/cluster/observation.h"
+#include "services/cli/ops/cluster/known_namespace.h"
+#include "services/cli/ops/cluster/observation.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/observe/observer.h"
@@ -152,7 +152,7 @@ static enum apm_err choose_reports(struct listing *listing, struct wire_observe_
 
     list->kind = log_text(FEED_KIND_REPORT);
     list->key = log_text("");
-    if (cluster_open(listing->invocation, &cluster, error) != APM_OK)
+    if (cluster_open(&listing->invocation->target, &cluster, error) != APM_OK)
         return error->err;
     const enum apm_err err = genesis_read_as_client(cluster.genesis, &listing->genesis, &detail);
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
@@ -190,11 +190,11 @@ static int list_history(const struct invocation *invocation)
     table_init(&listing.table, headers, N_ELEMENTS(headers));
     enum apm_err err = read_bounds(invocation, &list, &error);
     if (err == APM_OK)
-        err = known_namespace_check(invocation, &error);
+        err = known_namespace_check(&invocation->target, &error);
     if (err == APM_OK && has_option(invocation, OPTION_reports))
         err = choose_reports(&listing, &list, &error);
     if (err == APM_OK)
-        err = observation_each(invocation, &list, &visitor, &error);
+        err = observation_each(&invocation->target, &list, &visitor, &error);
     if (err == APM_OK)
         print_new(&listing);
     if (err == APM_OK && say_is_json(invocation) && !is_following) {

@@ -9,7 +9,8 @@
 #include "common/platform/os/text_file.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/feed/feed_share.h"
-#include "services/cli/cluster/observation.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/observation.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/observe/node_write.h"
 #include "services/cli/observe/reporting.h"
@@ -61,8 +62,8 @@ static void write_record(struct observer *observer, const struct wire_observe_pu
     struct observation_place place;
 
     node_write_await_removals(observer);
-    if (observation_put(observer->invocation, put, &place, observer->node, &observer->error) !=
-        APM_OK)
+    if (observation_put(&observer->invocation->target, put, &place, observer->node,
+                        &observer->error) != APM_OK)
         return;
     json_t *result = json_pack("{s:s, s:I}", "feed", hash_to_text(&place.feed).text, "seq",
                                (json_int_t)place.seq);

@@ -4,8 +4,9 @@
 #include "common/platform/observe/values_digest.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/known_namespace.h"
-#include "services/cli/cluster/observed_state.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/known_namespace.h"
+#include "services/cli/ops/cluster/observed_state.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/observe/observer.h"
 #include "common/platform/json/json_field.h"
@@ -90,7 +91,8 @@ static void replay(struct observer *observer, struct state *state)
                                      .key = log_text(query->id)};
     struct observed_state read = {.merge = record_merge_new(false)};
 
-    if (observed_state_read(observer->invocation, &list, &read, &observer->error) == APM_OK) {
+    if (observed_state_read(&observer->invocation->target, &list, &read, &observer->error) ==
+        APM_OK) {
         json_decref(state->values);
         json_t *values = record_merge_values(read.merge);
         *state = (struct state){values, values_digest(values), read.n_records, read.n_held, 1};
@@ -109,7 +111,8 @@ int cmd_observe_state(const struct invocation *invocation)
     if (observer_meets_release(&observer))
         replay(&observer, &state);
     const bool is_empty = observer.error.err == APM_OK && json_array_size(state.values) == 0;
-    if (is_empty && (is_client || known_namespace_check(invocation, &observer.error) == APM_OK) &&
+    if (is_empty &&
+        (is_client || known_namespace_check(&invocation->target, &observer.error) == APM_OK) &&
         log_text(observer.query.id).size > 0)
         (void)command_fail(&observer.error, APM_ERR_NOT_FOUND,
                            "nobody has observed %s in namespace %s", observer.query.id,

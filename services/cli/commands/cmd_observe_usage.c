@@ -5,6 +5,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
+#include "services/cli/line/say.h"
 #include "services/cli/observe/observer.h"
 
 struct usage {

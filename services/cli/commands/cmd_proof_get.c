@@ -7,8 +7,8 @@
 #include "common/platform/proof/proof.h"
 #include "common/platform/proof/proof_content.h"
 #include "common/pure/base/text.h"
-#include "services/cli/cluster/read_session.h"
-#include "services/cli/cluster/session_key.h"
+#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/ledger/archive_record.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
@@ -28,7 +28,7 @@ static enum apm_err read_options(const struct invocation *invocation,
 
     *options = (struct apm2_proof_options){
         .size = sizeof(*options),
-        .space = invocation->option[OPTION_namespace],
+        .space = invocation->target.space,
         .resource = invocation->option[OPTION_lease],
         .object = invocation->option[OPTION_object],
         .nonce = invocation->option[OPTION_nonce],
@@ -52,22 +52,21 @@ static enum apm_err read_options(const struct invocation *invocation,
             "--nonce goes with --lease or --object: a record stays final, so its proof needs none");
     if ((is_lease || is_object) && options->with_content)
         return command_fail(error, APM_ERR_USAGE, "--content goes with --seq or a BUNDLE");
-    enum apm_err err = parse_u64(invocation, OPTION_seq, (struct bounds){0, PROOF_NUMBER_MAX},
-                                 &options->seq, error);
-    return err == APM_OK ? parse_timeout(invocation, PROOF_TIMEOUT_MS, &options->timeout_ms, error)
-                         : err;
+    options->timeout_ms = target_timeout(&invocation->target, PROOF_TIMEOUT_MS);
+    return parse_u64(invocation, OPTION_seq, (struct bounds){0, PROOF_NUMBER_MAX}, &options->seq,
+                     error);
 }
 
 /* --node only says where to begin: a proof always takes several validators' signatures. */
-static enum apm_err open_session(const struct invocation *invocation,
-                                 struct read_session *ret_session, struct command_error *error)
+static enum apm_err open_session(const struct target *target, struct read_session *ret_session,
+                                 struct command_error *error)
 {
-    const char *path = invocation->option[OPTION_key];
+    const char *path = target->key;
     struct apm2_key *key = nullptr;
     struct apm2_error_detail why;
     struct cluster cluster;
 
-    if (cluster_open(invocation, &cluster, error) != APM_OK)
+    if (cluster_open(target, &cluster, error) != APM_OK)
         return error->err;
     if (path == nullptr && cluster.actor_key[0] == 0) {
         (void)command_fail(error, APM_ERR_DENIED, "the validators sign only for an actor");
@@ -76,7 +75,7 @@ static enum apm_err open_session(const struct invocation *invocation,
     }
     if (!session_key_read(&cluster, &key, &why))
         return command_fail_detail(error, &why);
-    enum apm_err err = read_session_open(invocation, &cluster, key, ret_session, error);
+    enum apm_err err = read_session_open(target, &cluster, key, ret_session, error);
     apm2_key_close(&key);
     return err;
 }
@@ -203,7 +202,7 @@ static int prove_observation(const struct invocation *invocation)
     observer.query.id = invocation->option[OPTION_observation];
     observer.query.member = invocation->option[OPTION_member];
     observer.query.complete = has_option(invocation, OPTION_complete);
-    observer.query.flags = has_option(invocation, OPTION_stale) ? APM2_OBSERVE_STALE : 0;
+    observer.query.flags = invocation->target.is_stale ? APM2_OBSERVE_STALE : 0;
     if (apm2_call_observations(observer.session.session, &observer.query, &call, &why) &&
         apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, &why))
         (void)deliver(invocation, observer.session.chain, apm2_call_json(call), &observer.error);
@@ -232,19 +231,19 @@ int cmd_proof_get(const struct invocation *invocation)
                                      "SignerNamed or PartyNamed after the record, with --content");
     if (has_option(invocation, OPTION_observation) || has_option(invocation, OPTION_kind) ||
         has_option(invocation, OPTION_member) || has_option(invocation, OPTION_complete) ||
-        has_option(invocation, OPTION_stale))
+        invocation->target.is_stale)
         return prove_observation(invocation);
     if (read_options(invocation, &options, &error) != APM_OK)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_archive))
         return prove_from_archive(invocation);
-    if (open_session(invocation, &session, &error) != APM_OK)
+    if (open_session(&invocation->target, &session, &error) != APM_OK)
         return say_error(invocation, &error);
     enum apm_err err = apm2_session_proof(session.session, &options, &text, &why)
                            ? deliver(invocation, session.chain, text, &error)
                            : command_fail_detail(&error, &why);
     if (err == APM_ERR_DENIED && text == nullptr)
-        read_session_hint_denial(invocation, &error);
+        command_note_denied_read(&error);
     free(text);
     read_session_close(&session);
     return err == APM_OK ? 0 : say_error(invocation, &error);

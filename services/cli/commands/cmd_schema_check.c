@@ -5,6 +5,7 @@
 #include "common/platform/os/text_file.h"
 #include "common/platform/schema/definition_diff.h"
 #include "services/cli/line/definition_flags.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "common/platform/schema/step_json.h"

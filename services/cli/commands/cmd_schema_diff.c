@@ -3,6 +3,7 @@
 
 #include "common/platform/schema/definition_diff.h"
 #include "services/cli/line/definition_flags.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/schema/schema_choice.h"
 
@@ -25,11 +26,12 @@ static enum apm_err read_listed(struct schema_source *source, const struct liste
 }
 
 /* A registered version, or else a file. */
-static enum apm_err read_named(struct schema_source *source, const char *name, struct side *side,
-                               struct command_error *error)
+static enum apm_err read_named(const struct invocation *invocation, struct schema_source *source,
+                               const char *name, struct side *side, struct command_error *error)
 {
     const struct listed_schema *listed = nullptr;
-    enum apm_err err = schema_choose(source, name, &listed, error);
+    enum apm_err err =
+        schema_choose(source, name, invocation->option[OPTION_prefix], &listed, error);
 
     if (err == APM_OK)
         return read_listed(source, listed, side, error);
@@ -38,15 +40,17 @@ static enum apm_err read_named(struct schema_source *source, const char *name, s
         return err;
     *error = (struct command_error){0};
     (void)snprintf(side->label, sizeof(side->label), "%s", name);
-    return definition_flags_load(source->invocation, name, &side->definition, error);
+    return definition_flags_load(invocation, name, &side->definition, error);
 }
 
 /* The version that is named, and the one before it. */
-static enum apm_err read_last_change(struct schema_source *source, struct side sides[2],
+static enum apm_err read_last_change(const struct invocation *invocation,
+                                     struct schema_source *source, struct side sides[2],
                                      struct command_error *error)
 {
     const struct listed_schema *listed = nullptr;
-    enum apm_err err = schema_choose(source, source->invocation->args[0], &listed, error);
+    enum apm_err err = schema_choose(source, invocation->args[0], invocation->option[OPTION_prefix],
+                                     &listed, error);
 
     if (err == APM_OK)
         err = read_listed(source, listed, &sides[1], error);
@@ -103,12 +107,12 @@ int cmd_schema_diff(const struct invocation *invocation)
     struct command_error error = {0};
     struct side sides[2] = {{.definition = nullptr}, {.definition = nullptr}};
     struct schema_source source;
-    enum apm_err err = schema_source_read(invocation, &source, &error);
+    enum apm_err err = schema_source_read(&invocation->target, &source, &error);
 
     if (err == APM_OK && invocation->n_args == 1)
-        err = read_last_change(&source, sides, &error);
+        err = read_last_change(invocation, &source, sides, &error);
     for (uint32_t i = 0; err == APM_OK && invocation->n_args == 2 && i < 2; i++)
-        err = read_named(&source, invocation->args[i], &sides[i], &error);
+        err = read_named(invocation, &source, invocation->args[i], &sides[i], &error);
     int code = err != APM_OK              ? say_error(invocation, &error)
                : print(invocation, sides) ? 0
                                           : apm_err_exit(APM_ERR_REJECTED);

@@ -2,9 +2,10 @@
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/ask_diff.h"
-#include "services/cli/cluster/peer_name.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/ask_diff.h"
+#include "services/cli/ops/cluster/peer_name.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/schema/schema_copy.h"
 
@@ -62,7 +63,7 @@ static enum apm_err renew(struct handshake *handshake, struct command_error *err
     json_t *body = nullptr;
     enum apm_err err;
 
-    while ((err = ask_service(&handshake->invocation, &request, &body, error)) != APM_OK) {
+    while ((err = ask_service(&handshake->invocation.target, &request, &body, error)) != APM_OK) {
         bool may_pass =
             err == APM_ERR_BUSY || err == APM_ERR_UNREACHABLE || err == APM_ERR_TIMED_OUT;
         if (!may_pass || clock_mono_ms() > deadline_ms)
@@ -122,7 +123,8 @@ static enum apm_err compare_ledger(struct handshake *handshake, const char *spac
                                    struct command_error *error)
 {
     json_t *diff = nullptr;
-    enum apm_err err = ask_diff(&handshake->invocation, handshake->peer, space, &diff, error);
+    enum apm_err err =
+        ask_diff(&handshake->invocation.target, handshake->peer, space, &diff, error);
 
     if (err == APM_OK)
         judge_ledger(handshake, diff, space);
@@ -137,7 +139,7 @@ static enum apm_err compare_ledgers(struct handshake *handshake, struct command_
     enum apm_err err = compare_ledger(handshake, NAMESPACE_KERNEL, error);
 
     if (err == APM_OK && handshake->code == 0)
-        err = ask_service(&handshake->invocation, &request, &body, error);
+        err = ask_service(&handshake->invocation.target, &request, &body, error);
     const json_t *spaces = json_object_get(body, "namespaces");
     for (size_t i = 0; err == APM_OK && handshake->code == 0 && i < json_array_size(spaces); i++) {
         const char *space = json_string_value(json_array_get(spaces, i));
@@ -227,8 +229,9 @@ static enum apm_err copy_missing(struct handshake *handshake, struct schema_sour
         err = renew(handshake, error);
     handshake->n_new = n_new; /* copies are counted apart */
     schema_source_release(own);
-    return err == APM_OK ? schema_source_read_registry(&handshake->invocation, nullptr, own, error)
-                         : err;
+    return err == APM_OK
+               ? schema_source_read_registry(&handshake->invocation.target, nullptr, own, error)
+               : err;
 }
 
 /* The ledgers agree, and they decide which schemas are in force, so this is no failure. */
@@ -247,7 +250,8 @@ static enum apm_err compare_registries(struct handshake *handshake, struct comma
 {
     const struct invocation *invocation = &handshake->invocation;
     struct schema_source own = {.n = 0}, theirs;
-    enum apm_err err = schema_source_read_registry(invocation, handshake->peer, &theirs, error);
+    enum apm_err err =
+        schema_source_read_registry(&invocation->target, handshake->peer, &theirs, error);
 
     if (err == APM_ERR_UNREACHABLE) {
         conclude_unchecked(handshake, error->message);
@@ -255,7 +259,7 @@ static enum apm_err compare_registries(struct handshake *handshake, struct comma
         return APM_OK;
     }
     if (err == APM_OK)
-        err = schema_source_read_registry(invocation, nullptr, &own, error);
+        err = schema_source_read_registry(&invocation->target, nullptr, &own, error);
     if (err == APM_OK && are_comparable(handshake, &own, &theirs))
         err = copy_missing(handshake, &own, &theirs, error);
     if (err == APM_OK && handshake->code == 0)
@@ -281,7 +285,7 @@ static enum apm_err compare(struct handshake *handshake, struct command_error *e
     conclude_agreement(handshake, "identical");
     enum apm_err err = compare_ledgers(handshake, error);
     if (err != APM_OK || handshake->code != 0 ||
-        schema_peer_is_too_old(&handshake->invocation, handshake->peer))
+        schema_peer_is_too_old(&handshake->invocation.target, handshake->peer))
         return err;
     return compare_registries(handshake, error);
 }
@@ -313,9 +317,10 @@ int cmd_schema_handshake(const struct invocation *invocation)
     struct handshake handshake = {.invocation = *invocation};
     struct command_error error = {0};
     enum apm_err err =
-        peer_name_choose(&handshake.invocation, &handshake.cluster, handshake.peer, &error);
+        peer_name_choose(&handshake.invocation.target, handshake.invocation.option[OPTION_peer],
+                         &handshake.cluster, handshake.peer, &error);
 
-    handshake.node = handshake.invocation.option[OPTION_node];
+    handshake.node = handshake.invocation.target.node;
     if (err == APM_OK)
         err = renew(&handshake, &error);
     if (err == APM_OK)

@@ -1,5 +1,6 @@
 #include "common/platform/json/json_field.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/schema/schema_choice.h"
@@ -29,8 +30,8 @@ static uint64_t count_dropped(const json_t *versions)
 static void print(const struct invocation *invocation, json_t *versions)
 {
     json_t *body = json_pack("{s:O}", "versions", versions);
-    struct key_namer namer = {.invocation = invocation,
-                              .takes_one_node = !has_option(invocation, OPTION_confirmed)};
+    struct key_namer namer = {.target = &invocation->target,
+                              .takes_one_node = !invocation->target.needs_confirmation};
 
     for (size_t i = 0; i < json_array_size(versions); i++)
         (void)key_namer_add(&namer, json_array_get(versions, i), "registered_by");
@@ -72,17 +73,19 @@ int cmd_schema_history(const struct invocation *invocation)
     const struct listed_schema *listed = nullptr;
     struct schema_source source;
     json_t *versions = json_array();
-    enum apm_err err = schema_source_read(invocation, &source, &error);
+    enum apm_err err = schema_source_read(&invocation->target, &source, &error);
 
     for (size_t i = 0; err == APM_OK && i < source.n; i++) {
         const struct schema_row *row = &source.list[i].row;
-        if (row->is_registered && schema_is_in_scope(invocation, row) &&
+        if (row->is_registered &&
+            schema_is_in_scope(invocation->target.space, invocation->option[OPTION_prefix], row) &&
             (name == nullptr || is_meant(&source, row, name)))
             (void)json_array_append_new(versions, listed_schema_json(&source.list[i]));
     }
     if (err == APM_OK && (name == nullptr || json_array_size(versions) > 0)) {
         print(invocation, versions);
-    } else if (err == APM_OK && schema_choose(&source, name, &listed, &error) == APM_OK) {
+    } else if (err == APM_OK && schema_choose(&source, name, invocation->option[OPTION_prefix],
+                                              &listed, &error) == APM_OK) {
         (void)command_fail(&error, APM_ERR_NOT_FOUND, "%s is built in, so nobody has registered it",
                            listed->row.type);
         command_hint(&error, "apm2 schema show %s", listed->row.type);

@@ -3,6 +3,7 @@
 
 #include "common/platform/keys/kernel_schema.h"
 #include "services/cli/cluster/list_objects.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/schema/schema_choice.h"
 
@@ -28,9 +29,8 @@ static int compare(const void *first, const void *second)
     return order != 0 ? order : schema_row_order(&a->row, &b->row);
 }
 
-static void print(struct schema_source *source)
+static void print(const struct invocation *invocation, struct schema_source *source)
 {
-    const struct invocation *invocation = source->invocation;
     json_t *list = json_array();
     bool has_prefix = false;
 
@@ -38,7 +38,8 @@ static void print(struct schema_source *source)
         qsort(source->list, source->n, sizeof(*source->list), compare);
     for (size_t i = 0; i < source->n; i++) {
         const struct listed_schema *listed = &source->list[i];
-        if (!schema_is_in_scope(invocation, &listed->row) ||
+        if (!schema_is_in_scope(invocation->target.space, invocation->option[OPTION_prefix],
+                                &listed->row) ||
             (!listed->is_newest && !has_option(invocation, OPTION_all)))
             continue;
         (void)json_array_append_new(list, listed_schema_json(listed));
@@ -62,8 +63,8 @@ int cmd_schema_list(const struct invocation *invocation)
     struct command_error error = {0};
     struct schema_source source;
 
-    if (schema_source_read(invocation, &source, &error) == APM_OK)
-        print(&source);
+    if (schema_source_read(&invocation->target, &source, &error) == APM_OK)
+        print(invocation, &source);
     (void)fflush(stdout);
     if (error.err == APM_OK && source.has_loss && !say_is_json(invocation))
         (void)fprintf(stderr,

@@ -3,6 +3,7 @@
 #include "common/platform/schema/definition_retire.h"
 #include "services/cli/approval/policy_command.h"
 #include "services/cli/line/confirm.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 
 static enum apm_err make_retired(struct schema_change *change, struct command_error *error)

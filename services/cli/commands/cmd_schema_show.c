@@ -1,3 +1,4 @@
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/schema/schema_choice.h"
 
@@ -9,8 +10,9 @@ int cmd_schema_show(const struct invocation *invocation)
     struct schema_source source;
     json_t *schema = nullptr;
 
-    if (schema_source_read(invocation, &source, &error) == APM_OK &&
-        schema_choose(&source, invocation->args[0], &listed, &error) == APM_OK &&
+    if (schema_source_read(&invocation->target, &source, &error) == APM_OK &&
+        schema_choose(&source, invocation->args[0], invocation->option[OPTION_prefix], &listed,
+                      &error) == APM_OK &&
         schema_source_json(&source, &listed->row, &schema, &error) == APM_OK) {
         json_t *body = listed_schema_json(listed);
         (void)json_object_set_new(body, "schema", schema);

@@ -3,6 +3,7 @@
 #include "common/platform/service/program.h"
 #include "services/cli/cluster/service_advice.h"
 #include "services/cli/cluster/service_verb.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -73,9 +74,9 @@ int cmd_service_list(const struct invocation *invocation)
     struct command_error error = {0};
     struct cluster cluster;
     json_t *state = nullptr;
-    const char *only = invocation->option[OPTION_node];
+    const char *only = invocation->target.node;
 
-    enum apm_err err = cluster_open(invocation, &cluster, &error);
+    enum apm_err err = cluster_open(&invocation->target, &cluster, &error);
     if (err == APM_OK && only != nullptr && cluster_index_of(&cluster, only) == cluster.n)
         err = cluster_no_node(&cluster, only, &error);
     if (err == APM_OK)

@@ -1,8 +1,8 @@
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
@@ -60,7 +60,7 @@ static json_t *look(const struct cluster_node *node, uint64_t goal)
         return nullptr;
     const struct state_progress progress = state_progress_of(status);
     if (progress.text[0] != 0)
-        say_progress("%s %s", node->name, progress.text);
+        tell_progress("%s %s", node->name, progress.text);
     else if (json_u64(status, "height") >= goal && !json_flag(status, "loading") &&
              !json_flag(status, "catching_up"))
         return status;
@@ -76,7 +76,7 @@ static enum apm_err follow(const struct cluster_node *node, uint64_t goal, uint6
 
     while ((status = look(node, goal)) == nullptr && clock_mono_ms() < end_ms)
         clock_sleep_ms(LOOK_MS);
-    say_progress_end();
+    tell_progress_end();
     if (status == nullptr) {
         (void)command_fail(error, APM_ERR_UNDECIDED, "%s has not caught up yet", node->name);
         command_hint(error, "it goes on by itself: apm2 consensus status shows how far it is");
@@ -92,11 +92,9 @@ int cmd_sync_from_state(const struct invocation *invocation)
     struct command_error error = {0};
     struct cluster_node node;
     struct conf *conf = nullptr;
-    uint64_t timeout_ms = 0, goal = 0, height = 0;
+    uint64_t timeout_ms = target_timeout(&invocation->target, WAIT_MS), goal = 0, height = 0;
 
-    enum apm_err err = parse_timeout(invocation, WAIT_MS, &timeout_ms, &error);
-    if (err == APM_OK)
-        err = node_conf_open(invocation, &node, &conf, &error);
+    enum apm_err err = node_conf_open(&invocation->target, &node, &conf, &error);
     conf_destroy(&conf);
     if (err == APM_OK)
         err = allow(invocation, &node, &goal, &error);

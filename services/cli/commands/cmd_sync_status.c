@@ -3,13 +3,14 @@
 
 #include "common/pure/health/reason_table.h"
 #include "common/pure/health/port_cause.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/state_progress.h"
 #include "common/platform/os/clock.h"
 
-#define CONSENSUS_TIMEOUT "1s"
+constexpr unsigned CONSENSUS_TIMEOUT_MS = 1000;
 
 /* PORT_WORKS also if the node is too old to say. */
 static enum port_cause cause_of(const char *word)
@@ -177,14 +178,14 @@ static void add_probes(const json_t *validators, json_t *peers)
 }
 
 /* Consensus fetches states by itself. If it does not answer, the rest is still of use. */
-static void ask_consensus(const struct invocation *invocation, json_t *body)
+static void ask_consensus(const struct target *target, json_t *body)
 {
-    struct invocation same = *invocation;
+    struct target same = *target;
     struct command_error ignored = {0};
     json_t *status = nullptr, *validators = nullptr;
 
-    same.option[OPTION_node] = json_text(body, "node");
-    same.option[OPTION_timeout] = CONSENSUS_TIMEOUT;
+    same.node = json_text(body, "node");
+    target_set_timeout(&same, CONSENSUS_TIMEOUT_MS);
     if (ask(&same, "status", nullptr, &status, &ignored) != APM_OK)
         return;
     if (json_object_get(status, "state_fetch") != nullptr)
@@ -201,9 +202,9 @@ int cmd_sync_status(const struct invocation *invocation)
     struct command_error error = {0};
     json_t *body = nullptr;
 
-    if (ask_service(invocation, &request, &body, &error) != APM_OK)
+    if (ask_service(&invocation->target, &request, &body, &error) != APM_OK)
         return say_error(invocation, &error);
-    ask_consensus(invocation, body);
+    ask_consensus(&invocation->target, body);
     if (say_is_json(invocation))
         output_json(body);
     else

@@ -5,7 +5,8 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/line/terminal.h"
@@ -51,12 +52,12 @@ static void draw(const struct invocation *invocation, const json_t *overview, bo
     buf_release(&text);
 }
 
-static enum apm_err look(const struct invocation *invocation, json_t **ret_overview,
+static enum apm_err look(const struct target *target, json_t **ret_overview,
                          struct command_error *ret_error)
 {
-    enum apm_err err = ask_service(
-        invocation, &(struct request){.service = "metrics-exporter", .verb = "overview"},
-        ret_overview, ret_error);
+    enum apm_err err =
+        ask_service(target, &(struct request){.service = "metrics-exporter", .verb = "overview"},
+                    ret_overview, ret_error);
     if (err == APM_ERR_UNREACHABLE)
         command_hint(ret_error, "apm2 consensus status asks consensus itself");
     return err;
@@ -68,7 +69,7 @@ static void watch(const struct invocation *invocation)
     for (;;) {
         struct command_error error = {0};
         json_t *overview = nullptr;
-        if (look(invocation, &overview, &error) == APM_OK)
+        if (look(&invocation->target, &overview, &error) == APM_OK)
             draw(invocation, overview, true);
         else
             (void)say_error(invocation, &error);
@@ -85,7 +86,7 @@ int cmd_top(const struct invocation *invocation)
 
     if (!is_json && !has_option(invocation, OPTION_once) && isatty(STDOUT_FILENO) == 1)
         watch(invocation);
-    if (look(invocation, &overview, &error) != APM_OK)
+    if (look(&invocation->target, &overview, &error) != APM_OK)
         return say_error(invocation, &error);
     if (is_json)
         output_json(overview);

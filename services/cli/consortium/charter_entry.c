@@ -11,7 +11,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/base/ssh_key.h"
 #include "common/pure/base/text.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 
 /* ---- walking the document ---- */
 

@@ -99,12 +99,12 @@ enum snapshot_extent {
 
 /* f + 1 validators confirm the reads if an actor's key is at hand. Release the snapshot also after
  * a failure. */
-[[nodiscard]] enum apm_err snapshot_read(const struct invocation *invocation, const char *space,
+[[nodiscard]] enum apm_err snapshot_read(const struct target *target, const char *space,
                                          enum snapshot_extent extent, struct snapshot *snapshot,
                                          struct command_error *ret_error);
 /* Asks for which member the key works. A partial snapshot does not show that otherwise. */
-[[nodiscard]] enum apm_err snapshot_read_member(const struct invocation *invocation,
-                                                const struct key *key, struct snapshot *snapshot,
+[[nodiscard]] enum apm_err snapshot_read_member(const struct target *target, const struct key *key,
+                                                struct snapshot *snapshot,
                                                 struct command_error *ret_error);
 void snapshot_release(struct snapshot *snapshot);
 

@@ -4,7 +4,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/schema/namespace_room.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/submit/submitter.h"
 #include "services/cli/consortium/plan_steps.h"
 
@@ -106,8 +106,8 @@ static bool list(const struct collection *collection, struct apm2_selection sele
 }
 
 /* Asks for the members and payers of the objects from `*next` on that fit into one question. */
-static bool read_members(const struct invocation *invocation, struct snapshot *snapshot,
-                         size_t *next, struct command_error *error)
+static bool read_members(const struct target *target, struct snapshot *snapshot, size_t *next,
+                         struct command_error *error)
 {
     json_t *names = json_array(), *answer = nullptr;
     const size_t first = *next;
@@ -120,8 +120,7 @@ static bool read_members(const struct invocation *invocation, struct snapshot *s
     }
     json_t *args = json_pack("{s:s, s:o, s:b}", "namespace", snapshot->space, "resources", names,
                              "payers", true);
-    const struct reading reading = {.invocation = invocation,
-                                    .request = {nullptr, "creator", args}};
+    const struct reading reading = {.target = target, .request = {nullptr, "creator", args}};
     const bool is_read = read_quietly(reading, &answer, error) == APM_OK;
     for (size_t i = first; is_read && i < *next; i++) {
         struct held_object *object = &snapshot->objects[i];
@@ -177,20 +176,19 @@ static bool list_all(const struct collection *collection, const struct charter *
     return is_good;
 }
 
-enum apm_err snapshot_read_objects(const struct invocation *invocation,
-                                   const struct charter *charter,
+enum apm_err snapshot_read_objects(const struct target *target, const struct charter *charter,
                                    const struct plan_options *options, struct snapshot *snapshot,
                                    struct command_error *ret_error)
 {
     const bool wants_all = options->releases_objects || may_strand(charter, options, snapshot);
     struct read_session reading = {.session = nullptr};
-    struct invocation asking = *invocation;
+    struct target asking = *target;
     struct cluster cluster;
 
     if (!snapshot->is_joint || (!wants_all && options->objects.n == 0))
         return APM_OK;
     if (!snapshot->is_confirmed) /* as for the rest of the snapshot */
-        asking.option[OPTION_trust_node] = "";
+        asking.trusts_node = true;
     json_t *names = json_object();
     bool is_good = cluster_open(&asking, &cluster, ret_error) == APM_OK &&
                    read_session_open_as_asked(&asking, &cluster, &reading, ret_error) == APM_OK &&

@@ -10,7 +10,7 @@
 
 /* Reads the objects that the options name. If the plan may strand objects or is to release them, it
  * also reads those that wait for their creators. */
-[[nodiscard]] enum apm_err snapshot_read_objects(const struct invocation *invocation,
+[[nodiscard]] enum apm_err snapshot_read_objects(const struct target *target,
                                                  const struct charter *charter,
                                                  const struct plan_options *options,
                                                  struct snapshot *snapshot,

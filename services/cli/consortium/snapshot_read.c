@@ -11,15 +11,16 @@
 #include "common/pure/event/joint.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/schema/namespace_room.h"
-#include "services/cli/cluster/reading.h"
-#include "services/cli/cluster/session_key.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/reading.h"
+#include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/submit/submitter.h"
 
 constexpr unsigned IDS_PER_QUERY = 64;
 
 struct source {
-    const struct invocation *invocation;
+    const struct target *target;
     struct apm2_key *key; /* read once, so that a passphrase is typed once; may be nullptr */
     struct snapshot *snapshot;
     struct command_error *error;
@@ -34,7 +35,7 @@ static bool read_pages(const struct source *source, const char *verb, json_t *ar
                        page_taker *take)
 {
     struct reading reading = {
-        .invocation = source->invocation, .request = {nullptr, verb, args}, .key = source->key};
+        .target = source->target, .request = {nullptr, verb, args}, .key = source->key};
     bool is_good = true;
 
     (void)json_object_set_new(args, "namespace", json_string(source->snapshot->space));
@@ -324,11 +325,11 @@ static bool read_all(const struct source *source)
            (extent != SNAPSHOT_ALL || read_pages(source, "leases", json_object(), take_leases));
 }
 
-enum apm_err snapshot_read(const struct invocation *invocation, const char *space,
+enum apm_err snapshot_read(const struct target *target, const char *space,
                            enum snapshot_extent extent, struct snapshot *snapshot,
                            struct command_error *ret_error)
 {
-    struct source source = {invocation, nullptr, snapshot, ret_error, extent};
+    struct source source = {target, nullptr, snapshot, ret_error, extent};
     struct apm2_error_detail why;
     struct cluster cluster;
 
@@ -338,29 +339,28 @@ enum apm_err snapshot_read(const struct invocation *invocation, const char *spac
                                   .name_members = json_object(),
                                   .key_members = json_object(),
                                   .kept = json_array()};
-    if (cluster_open(invocation, &cluster, ret_error) != APM_OK)
+    if (cluster_open(target, &cluster, ret_error) != APM_OK)
         return ret_error->err;
     if (cluster.actor_key[0] != 0 && !session_key_read(&cluster, &source.key, &why) &&
-        has_option(invocation, OPTION_key))
+        target->key != nullptr)
         return command_fail_detail(ret_error, &why);
     const bool is_read = read_all(&source);
     apm2_key_close(&source.key);
-    if (is_read && !snapshot->is_confirmed && !say_is_json(invocation))
-        (void)fprintf(stderr, "apm2: note: not confirmed, this is the word of one node; with a "
-                              "member's --key, other validators confirm it\n");
+    if (is_read && !snapshot->is_confirmed)
+        tell_note("note: not confirmed, this is the word of one node; with a member's --key, other "
+                  "validators confirm it");
     if (!is_read && cluster.nodes[0].run_dir[0] == 0 &&
         (ret_error->err == APM_ERR_DENIED || cluster.actor_key[0] == 0))
         command_hint(ret_error, ACTS_NO_ACTOR_HINT);
     return is_read ? APM_OK : ret_error->err;
 }
 
-enum apm_err snapshot_read_member(const struct invocation *invocation, const struct key *key,
+enum apm_err snapshot_read_member(const struct target *target, const struct key *key,
                                   struct snapshot *snapshot, struct command_error *ret_error)
 {
     const struct hash_text hex = key_hex(key);
     json_t *args = json_pack("{s:s, s:s}", "namespace", snapshot->space, "key", hex.text);
-    const struct reading reading = {.invocation = invocation,
-                                    .request = {nullptr, "key_member", args}};
+    const struct reading reading = {.target = target, .request = {nullptr, "key_member", args}};
     json_t *answer = nullptr;
     const enum apm_err err = read_quietly(reading, &answer, ret_error);
 

@@ -74,19 +74,16 @@ static enum apm_err check_cluster(const struct snapshot *snapshot, const char *i
     return error->err;
 }
 
-enum apm_err ttl_check_grant(const struct invocation *invocation, const uint8_t *signer,
+enum apm_err ttl_check_grant(const struct target *target, uint64_t limit_ms, const uint8_t *signer,
                              const json_t *grant, json_t **ret_amendment,
                              struct command_error *ret_error)
 {
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = target->space;
     const char *id = json_text(grant, "capability_id");
     struct snapshot snapshot = {0};
-    uint64_t limit_ms = 0;
 
-    if (ttl_limit_read(invocation, &limit_ms, ret_error) != APM_OK || limit_ms == 0)
-        return ret_error->err;
-    if (snapshot_read(invocation, space != nullptr ? space : NAMESPACE_KERNEL,
-                      SNAPSHOT_CAPABILITIES, &snapshot, ret_error) == APM_OK &&
+    if (snapshot_read(target, space != nullptr ? space : NAMESPACE_KERNEL, SNAPSHOT_CAPABILITIES,
+                      &snapshot, ret_error) == APM_OK &&
         check_cluster(&snapshot, id, limit_ms, ret_error) == APM_OK &&
         check_signer(&snapshot, signer, grant, limit_ms, ret_error) == APM_OK)
         *ret_amendment =

@@ -8,7 +8,7 @@
 #include "services/cli/submit/ttl_limit.h"
 
 /* A ttl_limit_check. */
-enum apm_err ttl_check_grant(const struct invocation *invocation, const uint8_t *signer,
+enum apm_err ttl_check_grant(const struct target *target, uint64_t limit_ms, const uint8_t *signer,
                              const json_t *grant, json_t **ret_amendment,
                              struct command_error *ret_error);
 

@@ -7,7 +7,7 @@
 #include "common/platform/keys/genesis.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 constexpr unsigned PAUSE_MS = 100;
 
@@ -83,8 +83,8 @@ static enum apm_err wait_for_lock(const char *dir, uint64_t timeout_ms, struct l
         if (clock_mono_ms() >= deadline_ms)
             break;
         if (!has_said)
-            say_progress("process %d is starting the cluster in %s: waiting for it", (int)holder,
-                         dir);
+            tell_progress("process %d is starting the cluster in %s: waiting for it", (int)holder,
+                          dir);
         clock_sleep_ms(PAUSE_MS);
     }
     (void)command_fail(error, APM_ERR_TIMED_OUT, "process %d is still starting the cluster in %s",

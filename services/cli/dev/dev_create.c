@@ -7,7 +7,7 @@
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/buf.h"
 #include "common/platform/os/file.h"
-#include "services/cli/cluster/contexts.h"
+#include "services/cli/ops/cluster/contexts.h"
 #include "services/cli/dev/dev_postgres.h"
 #include "services/cli/dev/genesis_plan.h"
 
@@ -193,7 +193,7 @@ enum apm_err dev_create(const struct dev_plan *plan, const struct programs *prog
     if (err == APM_OK)
         err = make_dir(plan->dir, 0711, ret_error);
 
-    say_progress("making keys and genesis for %u nodes", cluster.n);
+    tell_progress("making keys and genesis for %u nodes", cluster.n);
     for (uint32_t i = 0; i < cluster.n && err == APM_OK; i++)
         err = make_node(&cluster, &cluster.nodes[i], plan->domain, ret_error);
     if (err == APM_OK)
@@ -201,7 +201,7 @@ enum apm_err dev_create(const struct dev_plan *plan, const struct programs *prog
     if (err != APM_OK)
         return err;
 
-    say_progress("making %u databases", cluster.n);
+    tell_progress("making %u databases", cluster.n);
     err = dev_postgres_create(&cluster, programs, ret_error);
     if (err == APM_OK)
         err = cluster_write(&cluster, ret_error);

@@ -12,8 +12,8 @@
 #define APM2_CLI_DEV_CREATE_H
 
 #include "common/platform/keys/genesis.h"
-#include "services/cli/cluster/cluster.h"
-#include "services/cli/cluster/programs.h"
+#include "services/cli/ops/cluster/cluster.h"
+#include "services/cli/ops/cluster/programs.h"
 #include "services/cli/dev/genesis_plan.h"
 
 struct dev_plan {

@@ -106,7 +106,7 @@ enum apm_err dev_ports_check(const struct dev_ports *ports, struct command_error
         if (err != APM_ERR_PORT_IN_USE || clock_mono_ms() >= deadline_ms)
             return err;
         if (!has_said)
-            say_progress("%s: waiting for it to be free", ret_error->message);
+            tell_progress("%s: waiting for it to be free", ret_error->message);
         clock_sleep_ms(PAUSE_MS);
     }
 }
@@ -133,7 +133,7 @@ enum apm_err dev_net_claim(const char *net, uint64_t timeout_ms, struct lock *re
     uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
     int fd = bind_name(net);
     if (fd < 0 && errno == EADDRINUSE)
-        say_progress("another apm2 dev up is starting a cluster on %s: waiting for it", net);
+        tell_progress("another apm2 dev up is starting a cluster on %s: waiting for it", net);
     while (fd < 0 && errno == EADDRINUSE && clock_mono_ms() < deadline_ms) {
         clock_sleep_ms(PAUSE_MS);
         fd = bind_name(net);

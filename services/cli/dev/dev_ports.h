@@ -5,7 +5,7 @@
 #define APM2_CLI_DEV_PORTS_H
 
 #include "common/platform/os/lock.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 #define DEV_GATEWAY_PORT 2379u
 

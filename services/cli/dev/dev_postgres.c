@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "services/cli/cluster/process.h"
-#include "services/cli/cluster/store_create.h"
+#include "services/cli/ops/cluster/process.h"
+#include "services/cli/ops/cluster/store_create.h"
 
 #define PATH_BYTES (CLUSTER_PATH_MAX + 32u)
 

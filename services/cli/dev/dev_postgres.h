@@ -8,8 +8,8 @@
 #ifndef APM2_CLI_DEV_POSTGRES_H
 #define APM2_CLI_DEV_POSTGRES_H
 
-#include "services/cli/cluster/cluster.h"
-#include "services/cli/cluster/programs.h"
+#include "services/cli/ops/cluster/cluster.h"
+#include "services/cli/ops/cluster/programs.h"
 
 /* "" unless root; then the user PostgreSQL is to run as. CONFIG if there is none. */
 [[nodiscard]] enum apm_err dev_postgres_user(char ret_user[64], struct command_error *ret_error);

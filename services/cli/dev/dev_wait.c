@@ -8,10 +8,10 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/service/program.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/process.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/process.h"
 #include "services/cli/cluster/service_advice.h"
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 
 constexpr unsigned PAUSE_MS = 100;
 constexpr unsigned STATUS_TIMEOUT_MS = 1000;
@@ -258,7 +258,7 @@ static enum apm_err ask_watcher(const char *dir, uint64_t timeout_ms, json_t **r
     const uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
 
     for (;;) {
-        const enum apm_err err = watcher_ask(dir, "status", nullptr, ret_state, error);
+        const enum apm_err err = watcher_ask(dir, "status", (struct word_list){}, ret_state, error);
         if (err != APM_ERR_TIMED_OUT || clock_mono_ms() > deadline_ms)
             return err;
         *error = (struct command_error){};
@@ -289,7 +289,7 @@ static void pause_or_leave(const struct cluster *cluster, const sigset_t *interr
     if (sigtimedwait(interrupt, nullptr, &(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}) !=
         SIGINT)
         return;
-    say_progress_end();
+    tell_progress_end();
     (void)fprintf(stderr,
                   "the nodes go on without this command\n"
                   "next: apm2 --cluster '%s' dev status | apm2 --cluster '%s' dev down\n",
@@ -310,21 +310,21 @@ static enum apm_err wait_healthy(const struct cluster *cluster, uint64_t timeout
             return err;
         describe(cluster, sights, line, sizeof(line));
         if (strcmp(line, last) != 0)
-            say_progress("%s", line);
+            tell_progress("%s", line);
         memcpy(last, line, sizeof(last));
         bool is_well = are_well(sights, cluster->n);
         well_ms = is_well && waited_ms < well_ms ? waited_ms : well_ms;
         if (is_well &&
             (is_verdict_final(sights, cluster->n) || waited_ms >= well_ms + VERDICT_PATIENCE_MS ||
              waited_ms + VERDICT_PATIENCE_MS > timeout_ms)) {
-            say_progress_end();
+            tell_progress_end();
             return APM_OK;
         }
         uint64_t now_ms = clock_mono_ms(), took_ms = now_ms - looked_ms;
         waited_ms += took_ms < LOOK_MS_MAX ? took_ms : LOOK_MS_MAX;
         looked_ms = now_ms;
         if (waited_ms > timeout_ms) {
-            say_progress_end();
+            tell_progress_end();
             return give_up(cluster, sights, timeout_ms, ret_error);
         }
         pause_or_leave(cluster, interrupt);
@@ -396,7 +396,7 @@ static bool are_down(const char *dir, const struct invocation *names)
     bool down = true;
     if (names->n_args == 0)
         return !watcher_is_running(dir);
-    if (watcher_ask(dir, "status", nullptr, &state, &ignored) != APM_OK)
+    if (watcher_ask(dir, "status", (struct word_list){}, &state, &ignored) != APM_OK)
         return true;
     json_array_foreach(json_object_get(state, "nodes"), i, node)
     {

@@ -4,7 +4,8 @@
 #ifndef APM2_CLI_DEV_WAIT_H
 #define APM2_CLI_DEV_WAIT_H
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 /* Until every node that should run is healthy and all have the same height. Gives up early when
  * the supervisor has given up on a process. */

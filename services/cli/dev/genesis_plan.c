@@ -13,7 +13,7 @@
 #include "common/pure/event/joint.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 #include "services/cli/line/parse_value.h"
 
 /* What --parameter is named; nullptr: nothing is. */

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_text.h"
 
 __attribute__((format(printf, 1, 0))) static json_t *format_text(const char *format, va_list args)

@@ -13,7 +13,8 @@
 #include "common/platform/db/db_console.h"
 #include "common/platform/keys/membership.h"
 #include "common/platform/service/program.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 #define DOCTOR_WAIT_MS 3000u
 

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
 /* nullptr: it does not run, or has an older version. doctor_versions reports both. */

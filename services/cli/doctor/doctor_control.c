@@ -2,7 +2,7 @@
  * the only warning is for a joint namespace whose T0 depends on one key. */
 #include "services/cli/doctor/doctor.h"
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/control_text.h"
 #include "services/cli/output/output_text.h"
 

@@ -12,7 +12,7 @@
 #include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/service/storage_report.h"
 #include "common/pure/base/one_line.h"
-#include "services/cli/cluster/programs.h"
+#include "services/cli/ops/cluster/programs.h"
 
 /* The services hold 8. The rest is for pruning, a backup, commands, and one for each service that
  * looks into a fault. */

@@ -11,7 +11,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/service/admin.h"
 #include "common/platform/service/program.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/cluster/service_advice.h"
 #include "services/cli/output/output_text.h"
 

@@ -1,7 +1,7 @@
 /* What this node observed: does it count, and is it whole? */
 #include "services/cli/doctor/doctor.h"
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
 constexpr unsigned SHARE_NOTICED_PERCENT = 80;

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "common/platform/keys/keygen.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
 constexpr unsigned PATH_BYTES = 1200;

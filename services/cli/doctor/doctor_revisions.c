@@ -3,7 +3,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/governance/parameter.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 
 void doctor_revisions(struct doctor *doctor)
 {

@@ -5,7 +5,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/state/state_file.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
 constexpr uint64_t DAY_MS = UINT64_C(24) * 3600 * 1000;

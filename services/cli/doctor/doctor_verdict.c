@@ -2,8 +2,8 @@
 #include "services/cli/doctor/doctor.h"
 
 #include "common/pure/health/reason_table.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_verdict.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_verdict.h"
 #include "services/cli/output/output_text.h"
 
 /* Any other reason is a warning with the subject "health": it may be about another node, which must

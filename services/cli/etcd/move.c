@@ -6,6 +6,7 @@
 #include "common/platform/os/log.h"
 #include "common/pure/etcd/etcd_name.h"
 #include "services/cli/gateway/caller_folder.h"
+#include "services/cli/line/say.h"
 #include "services/cli/submit/submitter.h"
 
 /* A plan is written, and the next ones repair what arrived out of order. */
@@ -158,8 +159,9 @@ static enum apm_err open_caller(struct move *move, struct command_error *error)
         caller_folder_read(&folder, invocation->args[0], CALLER_IN_FORCE, &move->caller, error) !=
             APM_OK ||
         caller_folder_read_key(&folder, move->caller.name, &move->key, error) != APM_OK ||
-        cluster_open(invocation, &move->cluster, error) != APM_OK ||
-        read_session_open(invocation, &move->cluster, move->key, &move->reading, error) != APM_OK)
+        cluster_open(&invocation->target, &move->cluster, error) != APM_OK ||
+        read_session_open(&invocation->target, &move->cluster, move->key, &move->reading, error) !=
+            APM_OK)
         return error->err;
     move->prefix = move->caller.grants.list[0].prefix;
     if (move->caller.grants.n > 1) {
@@ -270,7 +272,7 @@ enum apm_err move_copy(struct move *move, struct command_error *ret_error)
 {
     const size_t n_different = move->plan.n_different;
 
-    if (say_has_progress() && !say_is_json(move->invocation))
+    if (tell_is_watched() && !say_is_json(move->invocation))
         (void)fputs("if this is interrupted, the same command continues the copy\n", stderr);
     while (move->plan.n_steps > 0 && move->n_rounds < ROUNDS_MAX &&
            move->plan.n_different <= n_different) {

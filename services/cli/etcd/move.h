@@ -12,7 +12,8 @@
 #include <string.h>
 
 #include "common/platform/keys/caller_file.h"
-#include "services/cli/cluster/read_session.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/read_session.h"
 #include "services/cli/etcd/etcd_link.h"
 #include "services/cli/etcd/move_plan.h"
 #include "services/cli/etcd/move_progress.h"

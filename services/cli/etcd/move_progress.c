@@ -13,14 +13,14 @@ struct move_progress move_progress_begin(const struct invocation *invocation)
 void move_progress_show(struct move_progress *progress, size_t n_done, size_t n_all,
                         const char *what)
 {
-    if (!say_has_progress() && clock_mono_ms() < progress->next_line_ms)
+    if (!tell_is_watched() && clock_mono_ms() < progress->next_line_ms)
         return;
     progress->next_line_ms = clock_mono_ms() + LINE_EVERY_MS;
-    say_progress("%zu of %zu %s", n_done, n_all, what);
+    tell_progress("%zu of %zu %s", n_done, n_all, what);
 }
 
 void move_progress_clear(void)
 {
-    if (say_has_progress())
-        say_progress("%s", "");
+    if (tell_is_watched())
+        tell_progress("%s", "");
 }

@@ -12,8 +12,9 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/new_file.h"
-#include "services/cli/cluster/capability_row.h"
-#include "services/cli/cluster/programs.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/capability_row.h"
+#include "services/cli/ops/cluster/programs.h"
 #include "services/cli/gateway/grant_plan.h"
 #include "services/cli/submit/key_rights.h"
 #include "services/cli/submit/submit_input.h"
@@ -59,8 +60,8 @@ enum apm_err caller_folder_find(const struct invocation *invocation,
         (void)snprintf(ret_folder->dir, sizeof(ret_folder->dir), "%s", given);
         return APM_OK;
     }
-    enum apm_err err = cluster_open(invocation, &cluster, ret_error);
-    if (err != APM_OK && has_option(invocation, OPTION_cluster))
+    enum apm_err err = cluster_open(&invocation->target, &cluster, ret_error);
+    if (err != APM_OK && invocation->target.cluster != nullptr)
         return err;
     *ret_error = (struct command_error){0};
     if (err != APM_OK || cluster.dir[0] == 0)
@@ -262,7 +263,7 @@ static enum verdict submit(const struct caller_folder *folder, struct submission
     struct command_error error = {0};
     struct submit_session session;
 
-    if (submit_session_open(invocation, &session, &error) != APM_OK) {
+    if (submit_session_open(&invocation->target, &session, &error) != APM_OK) {
         json_decref(submission->payload);
         submission->exit_code = say_error(invocation, &error);
         return VERDICT_NOT_DONE;
@@ -333,7 +334,7 @@ static struct joint_name find_member(const struct invocation *invocation, const 
 {
     struct submit_session session;
 
-    if (submit_session_open(invocation, &session, &(struct command_error){0}) != APM_OK)
+    if (submit_session_open(&invocation->target, &session, &(struct command_error){0}) != APM_OK)
         return (struct joint_name){""};
     const struct joint_name member =
         grantor_find_member(&(struct grantor){invocation, &session, .space = space}, nullptr);
@@ -451,7 +452,8 @@ enum apm_err caller_folder_learn(const struct caller_folder *folder, struct call
 
     for (uint32_t i = 0; i < file->grants.n && ret_error->err == APM_OK; i++) {
         struct caller_grant *grant = &file->grants.list[i];
-        json_t *row = capability_row(folder->invocation, file->space, grant->capability, ret_error);
+        json_t *row =
+            capability_row(&folder->invocation->target, file->space, grant->capability, ret_error);
         const char *inherited = grant->prefix[0] == 0 ? json_text(row, "resource_prefix") : "";
         const uint64_t end_ms = json_u64(row, "expires_ms");
         if (row != nullptr && strcmp(inherited, grant->inherited_prefix) != 0) {
@@ -545,7 +547,7 @@ static int end_other_rights(const struct caller_folder *folder, const struct cal
         return say_error(folder->invocation, &error);
     memcpy(holdings.key.b, apm2_key_public(key), sizeof(holdings.key.b));
     apm2_key_close(&key);
-    if (submit_session_open(folder->invocation, &session, &error) != APM_OK)
+    if (submit_session_open(&folder->invocation->target, &session, &error) != APM_OK)
         return say_error(folder->invocation, &error);
     if (key_rights_find(folder->invocation, &session, file->space, &holdings, &error) == APM_OK)
         (void)key_rights_end(folder->invocation, &session, &holdings, &error);

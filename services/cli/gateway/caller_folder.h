@@ -9,7 +9,8 @@
 #define APM2_CLI_CALLER_FOLDER_H
 
 #include "common/platform/keys/caller_file.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 #define GATEWAY_HOST_CONFIG "/etc/apm2-gateway/gateway.yaml"
 /* In the directory of a development cluster. */

@@ -4,7 +4,8 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/submit/submit_session.h"
 
 static bool can_be_parent(const struct invocation *invocation, const struct caller_file *file,
@@ -26,7 +27,7 @@ static json_t *find_parents(const struct invocation *invocation, const struct ca
     json_t *args = json_pack("{s:s}", "namespace", file->space), *held = json_array(),
            *page = nullptr;
     json_t *signer = json_of_hex(apm2_key_public(key), sizeof(struct key));
-    struct reading reading = {invocation, {nullptr, "capabilities", args}, .key = key};
+    struct reading reading = {&invocation->target, {nullptr, "capabilities", args}, .key = key};
     struct command_error ignored = {0};
 
     for (bool has_more = true; has_more && reading_next(&reading, &page, &ignored) == APM_OK;) {
@@ -70,7 +71,7 @@ void caller_scope_fit(const struct invocation *invocation, const struct caller_f
     const bool may_narrow = plan->grants.n > 1 || strchr(plan->optional[0], '*') != nullptr;
 
     if ((!may_narrow && !needs_place) ||
-        submit_session_open(invocation, &session, &(struct command_error){0}) != APM_OK)
+        submit_session_open(&invocation->target, &session, &(struct command_error){0}) != APM_OK)
         return;
     json_t *held = find_parents(invocation, file, session.plan.key);
     if (needs_place)

@@ -6,6 +6,7 @@
 
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/gateway/grant_plan.h"
+#include "services/cli/line/say.h"
 
 /* With several prefixes or default rights, leaves out what the signer cannot give
  * (grant_plan_narrow). If the cluster does not answer, the plan stays, and the grant reports that.

@@ -4,22 +4,20 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/capability_row.h"
+#include "services/cli/ops/cluster/capability_row.h"
 
-#define PATIENCE "2s"
+constexpr unsigned PATIENCE_MS = 2000;
 
 json_t *caller_standing_row(const struct caller_folder *folder, const struct caller_file *file,
                             uint32_t index, struct command_error *ret_error)
 {
-    const struct invocation *typed = folder->invocation;
+    const struct target *given = &folder->invocation->target;
     char *path = caller_path(folder->dir, file->name, CALLER_KEY);
-    const struct invocation as_caller = {
-        .command = typed->command,
-        .option = {[OPTION_cluster] = typed->option[OPTION_cluster],
-                   [OPTION_key] = path,
-                   [OPTION_timeout] =
-                       has_option(typed, OPTION_timeout) ? typed->option[OPTION_timeout] : PATIENCE,
-                   [OPTION_json] = ""}};
+    const struct target as_caller = {.cluster = given->cluster,
+                                     .key = path,
+                                     .has_timeout = true,
+                                     .timeout_ms = target_timeout(given, PATIENCE_MS),
+                                     .is_quiet = true};
     json_t *row =
         capability_row(&as_caller, file->space, file->grants.list[index].capability, ret_error);
 

@@ -7,10 +7,10 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/policy_text.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/submit/actor_key.h"
 
-#define PATIENCE "2s"
+constexpr unsigned PATIENCE_MS = 2000;
 
 /* {"name", "namespace"} of each caller in force, by key. */
 static json_t *read_callers(const struct caller_folder *folder)
@@ -51,13 +51,12 @@ static json_t *read_policies(const struct caller_folder *folder, json_t *callers
         if (json_object_get(done, space) != nullptr)
             continue;
         char *path = caller_path(folder->dir, json_text(caller, "name"), CALLER_KEY);
-        const struct invocation as_caller = {
-            .command = folder->invocation->command,
-            .option = {[OPTION_cluster] = folder->invocation->option[OPTION_cluster],
-                       [OPTION_key] = path,
-                       [OPTION_namespace] = space,
-                       [OPTION_timeout] = PATIENCE,
-                       [OPTION_json] = ""}};
+        const struct target as_caller = {.cluster = folder->invocation->target.cluster,
+                                         .key = path,
+                                         .space = space,
+                                         .has_timeout = true,
+                                         .timeout_ms = PATIENCE_MS,
+                                         .is_quiet = true};
         json_t *body = nullptr;
         err = approval_read(&as_caller, (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES},
                             &body, &(struct command_error){0});
@@ -168,16 +167,16 @@ static void add_foreign_callers(const json_t *rows, const json_t *local, json_t 
 }
 
 /* The cluster does not know which gateway has which of them. */
-static json_t *read_foreign_callers(const struct invocation *invocation, const char *space,
+static json_t *read_foreign_callers(const struct target *target, const char *space,
                                     const json_t *local)
 {
     json_t *args = json_pack("{s:s}", "namespace", space), *callers = json_object(),
            *page = nullptr;
-    struct invocation briefly = *invocation;
-    struct reading reading = {.invocation = &briefly, .request = {nullptr, "capabilities", args}};
+    struct target briefly = *target;
+    struct reading reading = {.target = &briefly, .request = {nullptr, "capabilities", args}};
 
-    briefly.option[OPTION_timeout] = PATIENCE;
-    briefly.option[OPTION_json] = "";
+    target_set_timeout(&briefly, PATIENCE_MS);
+    briefly.is_quiet = true;
     for (bool has_more = true;
          has_more && reading_next(&reading, &page, &(struct command_error){0}) == APM_OK;) {
         add_foreign_callers(json_object_get(page, "capabilities"), local, callers);
@@ -198,7 +197,8 @@ void caller_votes_warn_of_policy(const struct invocation *invocation, const json
     const bool has_folder =
         caller_folder_find(invocation, &folder, &(struct command_error){0}) == APM_OK;
     json_t *local = has_folder ? read_callers(&folder) : nullptr;
-    json_t *foreign = read_foreign_callers(invocation, json_text(policy, "namespace"), local);
+    json_t *foreign =
+        read_foreign_callers(&invocation->target, json_text(policy, "namespace"), local);
     warn(describe_power(policy, local, "one gateway"));
     warn(describe_power(policy, foreign, "if these callers share a gateway, it"));
     json_decref(foreign);

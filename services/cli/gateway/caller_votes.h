@@ -7,6 +7,7 @@
 #define APM2_CLI_CALLER_VOTES_H
 
 #include "services/cli/gateway/caller_folder.h"
+#include "services/cli/line/say.h"
 
 #define CALLER_VOTES_ADVICE "move some of these approvers to another gateway, or to their own keys"
 

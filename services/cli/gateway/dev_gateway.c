@@ -8,7 +8,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/program.h"
-#include "services/cli/cluster/programs.h"
+#include "services/cli/ops/cluster/programs.h"
 #include "services/cli/dev/dev_ports.h"
 #include "services/cli/gateway/caller_folder.h"
 
@@ -91,9 +91,9 @@ int dev_gateway_add_caller(const struct invocation *invocation, const struct clu
     struct caller_file file = {
         .name = DEV_GATEWAY_CALLER, .space = NAMESPACE_KERNEL, .grants = {{{.rights = "*/*"}}, 1}};
 
-    as_operator.option[OPTION_cluster] = cluster->dir;
-    as_operator.option[OPTION_node] = nullptr;
-    as_operator.option[OPTION_key] = cluster->actor_key;
+    as_operator.target.cluster = cluster->dir;
+    as_operator.target.node = nullptr;
+    as_operator.target.key = cluster->actor_key;
     (void)snprintf(folder.dir, sizeof(folder.dir), "%s/" DEV_CALLERS, cluster->dir);
     if (caller_folder_has(&folder, file.name, CALLER_IN_FORCE))
         return 0;

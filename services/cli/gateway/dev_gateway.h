@@ -7,7 +7,8 @@
 #ifndef APM2_CLI_DEV_GATEWAY_H
 #define APM2_CLI_DEV_GATEWAY_H
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 #define DEV_GATEWAY_CALLER "dev"
 

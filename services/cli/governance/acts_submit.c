@@ -8,7 +8,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/acts_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
@@ -149,7 +149,7 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
     char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
     int code;
 
-    if (submit_session_open(invocation, &session, &error) != APM_OK) {
+    if (submit_session_open(&invocation->target, &session, &error) != APM_OK) {
         if (session.cluster.actor_key[0] == 0)
             command_hint(&error, ACTS_NO_ACTOR_HINT);
         return say_error(invocation, &error);
@@ -183,7 +183,7 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
 
 /* ---- under the validator's key ---- */
 
-static enum apm_err send_pieces(const struct invocation *invocation, struct span bytes,
+static enum apm_err send_pieces(const struct target *target, struct span bytes,
                                 struct hash_text *ret_bundle, struct command_error *error)
 {
     char hex[2 * PIECE_BYTES + 1];
@@ -196,8 +196,8 @@ static enum apm_err send_pieces(const struct invocation *invocation, struct span
         json_t *args = json_pack("{s:s, s:I, s:I}", "events", hex, "offset", (json_int_t)at, "size",
                                  (json_int_t)bytes.size);
         json_t *body = nullptr;
-        err = ask_page(invocation, &(struct request){nullptr, "replace_root", args}, &node, &body,
-                       error);
+        err =
+            ask_page(target, &(struct request){nullptr, "replace_root", args}, &node, &body, error);
         (void)json_field_text(body, "bundle", ret_bundle->text, sizeof(ret_bundle->text));
         json_decref(args);
         json_decref(body);
@@ -205,11 +205,10 @@ static enum apm_err send_pieces(const struct invocation *invocation, struct span
     return err;
 }
 
-static bool look_up(const struct invocation *invocation, uint32_t n_events,
-                    struct outcomes *outcomes)
+static bool look_up(const struct target *target, uint32_t n_events, struct outcomes *outcomes)
 {
     json_t *args = json_pack("{s:s}", "bundle", outcomes->bundle.text), *body = nullptr;
-    bool is_known = ask(invocation, "event_get", args, &body, &(struct command_error){0}) == APM_OK;
+    bool is_known = ask(target, "event_get", args, &body, &(struct command_error){0}) == APM_OK;
 
     for (uint32_t i = 0; is_known && i < n_events; i++) {
         const json_t *event = json_array_get(json_object_get(body, "events"), i);
@@ -227,16 +226,15 @@ static int submit_as_validator(const struct invocation *invocation, const struct
     struct writer writer = writer_of(mem_new(PROPOSAL_FILE_BYTES_MAX, 1), PROPOSAL_FILE_BYTES_MAX);
     struct command_error error = {0};
     struct outcomes outcomes = {.height = 0};
-    uint64_t timeout_ms = 0;
+    uint64_t timeout_ms = target_timeout(&invocation->target, OUTCOME_TIMEOUT_MS);
 
     for (uint32_t i = 0; i < events->n; i++)
         writer_bin(&writer, events->events[i]);
-    enum apm_err err = parse_timeout(invocation, OUTCOME_TIMEOUT_MS, &timeout_ms, &error);
-    if (err == APM_OK)
-        err = send_pieces(invocation, span_of(writer.out, writer.size), &outcomes.bundle, &error);
+    enum apm_err err = send_pieces(&invocation->target, span_of(writer.out, writer.size),
+                                   &outcomes.bundle, &error);
     free(writer.out);
     const uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
-    while (err == APM_OK && !look_up(invocation, events->n, &outcomes)) {
+    while (err == APM_OK && !look_up(&invocation->target, events->n, &outcomes)) {
         clock_sleep_ms(PAUSE_MS);
         if (clock_mono_ms() <= deadline_ms)
             continue;
@@ -253,10 +251,10 @@ int acts_submit(const struct invocation *invocation, const struct proposal *prop
     struct command_error error = {0};
     struct cluster cluster;
 
-    if (cluster_open(invocation, &cluster, &error) != APM_OK)
+    if (cluster_open(&invocation->target, &cluster, &error) != APM_OK)
         return say_error(invocation, &error);
     struct acts events = events_of(proposal);
-    const int code = has_option(invocation, OPTION_key) || cluster.nodes[0].run_dir[0] == 0
+    const int code = invocation->target.key != nullptr || cluster.nodes[0].run_dir[0] == 0
                          ? submit_as_actor(invocation, proposal, &events)
                          : submit_as_validator(invocation, proposal, &events);
     acts_release(&events);

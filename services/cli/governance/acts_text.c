@@ -11,7 +11,7 @@
 #include "common/pure/event/joint.h"
 #include "common/pure/object/object_edit.h"
 #include "services/cli/approval/policy_form.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/ops/cluster/key_names.h"
 
 #define TEXT_BYTES_MAX (16u * MIB)
 #define ALL_NAMES "\nprefix    none: it covers ALL NAMES, those of other members too"

@@ -4,7 +4,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/must.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/libapm2/apm2_command.h"
 
 constexpr unsigned TIMEOUT_MS = 10000;

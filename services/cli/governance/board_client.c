@@ -7,10 +7,10 @@
 #include "common/pure/base/text.h"
 #include "common/pure/feed/feed_share.h"
 #include "common/pure/governance/notice.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 
 struct asker {
-    const struct invocation *invocation;
+    const struct target *target;
     struct command_error *error;
 };
 
@@ -18,7 +18,7 @@ static enum apm_err ask_loaded(void *context, const char *verb, json_t **ret_bod
 {
     const struct asker *asker = context;
 
-    return ask_when_loaded(asker->invocation, verb, ret_body, asker->error);
+    return ask_when_loaded(asker->target, verb, ret_body, asker->error);
 }
 
 static json_t *try_ask(void *context, const char *verb, const json_t *args)
@@ -27,49 +27,48 @@ static json_t *try_ask(void *context, const char *verb, const json_t *args)
     struct command_error ignored = {0};
     json_t *body = nullptr;
 
-    return ask(asker->invocation, verb, args, &body, &ignored) == APM_OK ? body : nullptr;
+    return ask(asker->target, verb, args, &body, &ignored) == APM_OK ? body : nullptr;
 }
 
 static enum apm_err list_records(void *context, struct wire_observe_list *list, json_t *all)
 {
     const struct asker *asker = context;
 
-    return observation_list(asker->invocation, list, all, asker->error);
+    return observation_list(asker->target, list, all, asker->error);
 }
 
-static enum apm_err load(const struct invocation *invocation, enum board_extent extent,
+static enum apm_err load(const struct target *target, enum board_extent extent,
                          struct board **ret_board, struct command_error *error)
 {
     struct cluster cluster;
-    struct asker asker = {invocation, error};
+    struct asker asker = {target, error};
     struct error_detail detail = {""};
     const struct board_source source = {cluster.genesis, &asker, ask_loaded, try_ask, list_records};
-    enum apm_err err = cluster_open(invocation, &cluster, error);
+    enum apm_err err = cluster_open(target, &cluster, error);
 
     if (err == APM_OK)
         err = board_load(&source, extent, ret_board, &detail);
     return err != APM_OK && detail.text[0] != 0 ? command_fail(error, err, "%s", detail.text) : err;
 }
 
-bool board_is_here(const struct invocation *invocation)
+bool board_is_here(const struct target *target)
 {
     struct command_error ignored = {0};
     struct cluster cluster;
 
-    return cluster_open(invocation, &cluster, &ignored) != APM_OK ||
-           cluster.nodes[0].run_dir[0] != 0;
+    return cluster_open(target, &cluster, &ignored) != APM_OK || cluster.nodes[0].run_dir[0] != 0;
 }
 
-enum apm_err board_open(const struct invocation *invocation, struct board **ret_board,
+enum apm_err board_open(const struct target *target, struct board **ret_board,
                         struct command_error *ret_error)
 {
-    return load(invocation, BOARD_ELECTORS, ret_board, ret_error);
+    return load(target, BOARD_ELECTORS, ret_board, ret_error);
 }
 
-enum apm_err board_read(const struct invocation *invocation, struct board **ret_board,
+enum apm_err board_read(const struct target *target, struct board **ret_board,
                         struct command_error *ret_error)
 {
-    return load(invocation, BOARD_PROPOSALS, ret_board, ret_error);
+    return load(target, BOARD_PROPOSALS, ret_board, ret_error);
 }
 
 static bool is_void(const struct board *board, const char *digits)
@@ -120,20 +119,19 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
 
 /* One of the two records is enough: a service of version 0.1 refuses the reserved namespace, and a
  * full telemetry share the copy. */
-static enum apm_err put_twice(const struct invocation *invocation,
-                              struct wire_observe_put observation, struct board_places *ret_places,
-                              struct command_error *error)
+static enum apm_err put_twice(const struct target *target, struct wire_observe_put observation,
+                              struct board_places *ret_places, struct command_error *error)
 {
     struct command_error of_reserved = {0}, of_copy = {0};
     struct board_places places = {0};
 
     observation.space = log_text(FEEDS_GOVERNANCE);
     enum apm_err err =
-        observation_put(invocation, &observation, &places.reserved, nullptr, &of_reserved);
+        observation_put(target, &observation, &places.reserved, nullptr, &of_reserved);
     observation.space = log_text(NAMESPACE_KERNEL);
     bool has_answered = err == APM_OK || err == APM_ERR_NOT_FOUND || err == APM_ERR_REJECTED;
     if (has_answered &&
-        observation_put(invocation, &observation, &places.copy, nullptr, &of_copy) == APM_OK)
+        observation_put(target, &observation, &places.copy, nullptr, &of_copy) == APM_OK)
         err = APM_OK;
     if (err == APM_OK)
         *ret_places = places;
@@ -142,7 +140,7 @@ static enum apm_err put_twice(const struct invocation *invocation,
     return err == APM_OK ? err : error->err;
 }
 
-static enum apm_err put(const struct invocation *invocation, const struct proposal *proposal,
+static enum apm_err put(const struct target *target, const struct proposal *proposal,
                         bool is_withdrawal, struct board_places *ret_places,
                         struct command_error *error)
 {
@@ -163,21 +161,21 @@ static enum apm_err put(const struct invocation *invocation, const struct propos
             ? command_fail(error, err,
                            "the proposal is too large for the nodes to collect its approvals: "
                            "submit the signed files together, as in `apm2 governance submit A B C`")
-            : put_twice(invocation, observation, ret_places, error);
+            : put_twice(target, observation, ret_places, error);
     buf_release(&bytes);
     return err;
 }
 
-enum apm_err board_post(const struct invocation *invocation, const struct proposal *proposal,
+enum apm_err board_post(const struct target *target, const struct proposal *proposal,
                         struct board_places *ret_places, struct command_error *ret_error)
 {
-    return put(invocation, proposal, false, ret_places, ret_error);
+    return put(target, proposal, false, ret_places, ret_error);
 }
 
-enum apm_err board_withdraw(const struct invocation *invocation, const struct proposal *proposal,
+enum apm_err board_withdraw(const struct target *target, const struct proposal *proposal,
                             struct command_error *ret_error)
 {
     struct board_places ignored;
 
-    return put(invocation, proposal, true, &ignored, ret_error);
+    return put(target, proposal, true, &ignored, ret_error);
 }

@@ -5,17 +5,17 @@
 #define APM2_CLI_BOARD_CLIENT_H
 
 #include "common/platform/governance/board.h"
-#include "services/cli/cluster/observation.h"
+#include "services/cli/ops/cluster/observation.h"
 #include "services/cli/line/say.h"
 
 /* False on a host without a node, which cannot see the board. */
-bool board_is_here(const struct invocation *invocation);
+bool board_is_here(const struct target *target);
 
 /* The chain and who may approve, as the cluster says it. The list stays empty. */
-[[nodiscard]] enum apm_err board_open(const struct invocation *invocation, struct board **ret_board,
+[[nodiscard]] enum apm_err board_open(const struct target *target, struct board **ret_board,
                                       struct command_error *ret_error);
 /* The same with the proposals, also those that expired within the last week. */
-[[nodiscard]] enum apm_err board_read(const struct invocation *invocation, struct board **ret_board,
+[[nodiscard]] enum apm_err board_read(const struct target *target, struct board **ret_board,
                                       struct command_error *ret_error);
 
 /* By its id or the beginning of it. NOT_FOUND, or BAD_INPUT if several begin so. */
@@ -29,12 +29,11 @@ struct board_places {
 };
 
 /* Makes the proposal with all its approvals known to all nodes. */
-[[nodiscard]] enum apm_err board_post(const struct invocation *invocation,
-                                      const struct proposal *proposal,
+[[nodiscard]] enum apm_err board_post(const struct target *target, const struct proposal *proposal,
                                       struct board_places *ret_places,
                                       struct command_error *ret_error);
 /* Counts only for the node that proposed it, and until another has approved it. */
-[[nodiscard]] enum apm_err board_withdraw(const struct invocation *invocation,
+[[nodiscard]] enum apm_err board_withdraw(const struct target *target,
                                           const struct proposal *proposal,
                                           struct command_error *ret_error);
 

@@ -1,6 +1,6 @@
 #include "services/cli/governance/card_signer.h"
 
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/ops/cluster/node_conf.h"
 
 static enum apm_err sign_for_keygen(const struct keygen_signer *for_keygen, struct card *card,
                                     struct error_detail *ret_detail)

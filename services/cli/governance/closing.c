@@ -11,7 +11,7 @@
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/object/object_fact.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/wide_voter.h"
 #include "services/cli/line/confirm.h"
 
@@ -122,13 +122,13 @@ static void describe_readers(const struct survey *survey)
 /* ---- voters that read all names ---- */
 
 /* A new reference. It is one node's list, like the other facts of a proposal. */
-static json_t *read_capabilities(const struct invocation *invocation, const char *space)
+static json_t *read_capabilities(const struct target *target, const char *space)
 {
     json_t *args = json_pack("{s:s}", "namespace", space), *rows = json_array(), *page = nullptr;
     const struct request request = {nullptr, "capabilities", args};
     uint32_t at = 0;
 
-    for (bool has_more = true; has_more && ask_page(invocation, &request, &at, &page,
+    for (bool has_more = true; has_more && ask_page(target, &request, &at, &page,
                                                     &(struct command_error){0}) == APM_OK;) {
         (void)json_array_extend(rows, json_object_get(page, "capabilities"));
         has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
@@ -140,7 +140,7 @@ static json_t *read_capabilities(const struct invocation *invocation, const char
 
 static void find_voters(const struct survey *survey, const char *space)
 {
-    json_t *rows = read_capabilities(survey->invocation, space);
+    json_t *rows = read_capabilities(&survey->invocation->target, space);
 
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
@@ -163,14 +163,14 @@ static json_t *survey_for(const struct invocation *invocation, const struct prop
     json_t *body = nullptr;
 
     if (proposal_rules(proposal) < RULES_CLOSED_READS ||
-        cluster_open(invocation, &cluster, &ignored) != APM_OK ||
-        ask_when_loaded(invocation, "parameters", &body, &ignored) != APM_OK)
+        cluster_open(&invocation->target, &cluster, &ignored) != APM_OK ||
+        ask_when_loaded(&invocation->target, "parameters", &body, &ignored) != APM_OK)
         return nullptr;
     const uint64_t rules = json_u64(json_object_get(body, "parameters"), "rules_version");
     json_decref(body);
     body = nullptr;
     if (rules >= RULES_CLOSED_READS ||
-        ask_when_loaded(invocation, "namespaces", &body, &ignored) != APM_OK)
+        ask_when_loaded(&invocation->target, "namespaces", &body, &ignored) != APM_OK)
         return nullptr;
 
     struct survey survey = {invocation, json_object_get(body, "namespaces"), json_array(),

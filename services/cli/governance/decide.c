@@ -9,7 +9,7 @@
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
 #include "common/pure/governance/rules.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/closing.h"
 #include "services/cli/governance/new_root.h"
@@ -19,7 +19,7 @@
 #include "services/cli/governance/replacement.h"
 #include "services/cli/governance/validator_rows.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submit_session.h"
 
@@ -160,13 +160,13 @@ enum apm_err decide_check_void(const struct proposal *proposal, struct command_e
 }
 
 /* A node that does not answer is no error. */
-static enum apm_err look(const struct invocation *invocation, const struct proposal *proposal,
+static enum apm_err look(const struct target *target, const struct proposal *proposal,
                          bool *ret_is_over, struct command_error *error)
 {
     struct command_error ignored = {0};
     struct board *board = nullptr;
 
-    if (board_open(invocation, &board, &ignored) != APM_OK)
+    if (board_open(target, &board, &ignored) != APM_OK)
         return APM_OK;
     const uint8_t cause = board_void_cause(board, proposal);
     *ret_is_over = board_is_over(board, proposal);
@@ -175,17 +175,17 @@ static enum apm_err look(const struct invocation *invocation, const struct propo
 }
 
 /* The node that is asked may restart or be away for a moment. */
-static enum apm_err await(const struct invocation *invocation, const struct proposal *proposal,
+static enum apm_err await(const struct target *target, const struct proposal *proposal,
                           struct command_error *error)
 {
-    uint64_t timeout_ms = 0;
+    uint64_t timeout_ms = target_timeout(target, WAIT_TIMEOUT_MS);
     bool is_over = false;
-    enum apm_err err = parse_timeout(invocation, WAIT_TIMEOUT_MS, &timeout_ms, error);
+    enum apm_err err = APM_OK;
     uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
 
     while (err == APM_OK && !is_over) {
         clock_sleep_ms(PAUSE_MS);
-        err = look(invocation, proposal, &is_over, error);
+        err = look(target, proposal, &is_over, error);
         if (err == APM_OK && !is_over && clock_mono_ms() > deadline_ms) {
             err = command_fail(error, APM_ERR_TIMED_OUT, "the change is not in force yet");
             command_hint(error, "apm2 governance list; apm2 consensus validators");
@@ -212,7 +212,7 @@ int decide_finish(const struct invocation *invocation, struct proposal *proposal
     if (code != 0 || !should_wait(invocation, proposal))
         return code;
     (void)fflush(stdout);
-    *ret_is_made = await(invocation, proposal, &error) == APM_OK;
+    *ret_is_made = await(&invocation->target, proposal, &error) == APM_OK;
     return say_error(invocation, &error);
 }
 
@@ -228,7 +228,7 @@ int decide_propose(const struct invocation *invocation, const char *type, json_t
 
     *ret_is_made = false;
     if (err == APM_OK)
-        err = board_read(invocation, &board, &error);
+        err = board_read(&invocation->target, &board, &error);
     if (err == APM_OK)
         err = decide_draft(invocation, board, event, &proposal, &error);
     board_destroy(&board);
@@ -331,7 +331,7 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
     bool is_made;
 
     if (closing_refuse_opening(assignment, &error) != APM_OK ||
-        ask_when_loaded(invocation, "parameters", &body, &error) != APM_OK)
+        ask_when_loaded(&invocation->target, "parameters", &body, &error) != APM_OK)
         return say_error(invocation, &error);
     assignment = raise_limit_keep_default(body, assignment, kept);
     json_int_t number = (json_int_t)json_u64(body, "changes") + 1;
@@ -352,16 +352,16 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
 }
 
 /* Who approves with a validator's key or T0's may be no actor. */
-static bool has_actor_key(const struct invocation *invocation)
+static bool has_actor_key(const struct target *target)
 {
     struct cluster cluster;
     struct command_error ignored = {0};
 
-    return cluster_open(invocation, &cluster, &ignored) != APM_OK || cluster.actor_key[0] != 0;
+    return cluster_open(target, &cluster, &ignored) != APM_OK || cluster.actor_key[0] != 0;
 }
 
 /* One after the other. */
-static void await_turn(const struct invocation *invocation, const struct proposal *proposal)
+static void await_turn(const struct target *target, const struct proposal *proposal)
 {
     const enum event_type type = proposal->event.type;
     struct card card = {.id = ""};
@@ -374,7 +374,7 @@ static void await_turn(const struct invocation *invocation, const struct proposa
         const struct span id = proposal->payload.ValidatorRemoved.id;
         (void)snprintf(card.id, sizeof(card.id), "%.*s", (int)id.size, (const char *)id.data);
     }
-    absence_await(invocation, card.id);
+    absence_await(target, card.id);
 }
 
 /* Validators may have stopped since the change was proposed. */
@@ -384,9 +384,9 @@ static enum apm_err check_quorum(const struct invocation *invocation,
     if (has_option(invocation, OPTION_force))
         return APM_OK;
     /* Before the rows: the files move when the change comes into force. */
-    bool is_staged = replacement_is_staged(invocation, proposal);
+    bool is_staged = replacement_is_staged(&invocation->target, proposal);
     json_t *rows = nullptr;
-    enum apm_err err = validator_rows_read(invocation, &rows, error);
+    enum apm_err err = validator_rows_read(&invocation->target, &rows, error);
 
     if (err == APM_OK)
         err = removal_check_proposal(rows, proposal, is_staged, error);
@@ -397,7 +397,7 @@ static enum apm_err check_quorum(const struct invocation *invocation,
 static enum apm_err check_in_turn(const struct invocation *invocation,
                                   const struct proposal *proposal, struct command_error *error)
 {
-    await_turn(invocation, proposal);
+    await_turn(&invocation->target, proposal);
     return check_quorum(invocation, proposal, error);
 }
 
@@ -409,9 +409,9 @@ static enum apm_err pass_guard(const struct invocation *invocation, const struct
     struct command_error ignored = {0};
     const bool is_forced = has_option(invocation, OPTION_force);
 
-    if (!is_forced && !replacement_is_staged(invocation, proposal))
+    if (!is_forced && !replacement_is_staged(&invocation->target, proposal))
         return APM_OK;
-    enum apm_err err = removal_force(invocation, proposal, is_forced ? error : &ignored);
+    enum apm_err err = removal_force(&invocation->target, proposal, is_forced ? error : &ignored);
     return is_forced ? err : APM_OK;
 }
 
@@ -429,11 +429,11 @@ static enum apm_err check_before_posting(const struct invocation *invocation,
 }
 
 /* Nobody would see it, and so nobody could approve it. */
-static enum apm_err check_room(const struct invocation *invocation, const struct proposal *proposal,
+static enum apm_err check_room(const struct target *target, const struct proposal *proposal,
                                struct command_error *error)
 {
     struct board *board = nullptr;
-    enum apm_err err = board_read(invocation, &board, error);
+    enum apm_err err = board_read(target, &board, error);
 
     if (err == APM_OK && proposal->acts.n > 0 && board_is_over(board, proposal))
         err = acts_refuse(proposal, OUTCOME_ROOT_CHANGED, error);
@@ -450,12 +450,12 @@ static enum apm_err check_room(const struct invocation *invocation, const struct
 }
 
 /* Their approval stays good, and may have been a thief's. */
-static void warn_of_candidates(const struct invocation *invocation)
+static void warn_of_candidates(const struct target *target)
 {
     struct command_error ignored = {0};
     json_t *rows = nullptr;
 
-    if (validator_rows_read_candidates(invocation, &rows, &ignored) != APM_OK)
+    if (validator_rows_read_candidates(target, &rows, &ignored) != APM_OK)
         return;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const char *id = json_text(json_array_get(rows, i), "id");
@@ -475,16 +475,15 @@ static bool is_place(const struct observation_place *a, const struct observation
 }
 
 /* What the nodes know by now, together with the proposal's approvals. */
-static enum proposal_state look_again(const struct invocation *invocation,
-                                      struct proposal *proposal, const struct board_places *mine,
-                                      bool *ret_is_last)
+static enum proposal_state look_again(const struct target *target, struct proposal *proposal,
+                                      const struct board_places *mine, bool *ret_is_last)
 {
     struct command_error ignored = {0};
     struct board *board = nullptr;
     enum proposal_state state = PROPOSAL_OPEN;
 
     *ret_is_last = false;
-    if (board_read(invocation, &board, &ignored) != APM_OK)
+    if (board_read(target, &board, &ignored) != APM_OK)
         return state;
     const struct notice *notice = board_notice(board, &proposal->content);
     if (notice != nullptr) {
@@ -502,14 +501,14 @@ static enum proposal_state look_again(const struct invocation *invocation,
 
 /* Others may approve at the same moment, and each of them sees too few. Whoever was the last to
  * publish brings the change to the cluster, and the rest see it happen. */
-static enum proposal_state meet(const struct invocation *invocation, struct proposal *proposal,
+static enum proposal_state meet(const struct target *target, struct proposal *proposal,
                                 const struct board_places *mine)
 {
     uint64_t began_ms = clock_mono_ms();
 
     for (;;) {
         bool is_last;
-        enum proposal_state state = look_again(invocation, proposal, mine, &is_last);
+        enum proposal_state state = look_again(target, proposal, mine, &is_last);
         uint64_t limit_ms = state == PROPOSAL_APPROVED ? BRING_MS : MEET_MS;
         if (is_last && state == PROPOSAL_APPROVED)
             return state;
@@ -535,9 +534,9 @@ static int bring_root(const struct invocation *invocation, const struct proposal
 {
     struct command_error error = {0};
 
-    await_turn(invocation, proposal);
-    if (new_root_submit(invocation, proposal, &error) != APM_OK ||
-        await(invocation, proposal, &error) != APM_OK)
+    await_turn(&invocation->target, proposal);
+    if (new_root_submit(&invocation->target, proposal, &error) != APM_OK ||
+        await(&invocation->target, proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     return new_root_report(invocation, proposal);
 }
@@ -554,19 +553,19 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
     /* Acts may be too large for the board, and need it only to collect approvals. */
     if (state == PROPOSAL_APPROVED && acts_submit_takes(proposal))
         return acts_submit(invocation, proposal);
-    if (state == PROPOSAL_OPEN && check_room(invocation, proposal, &error) != APM_OK)
+    if (state == PROPOSAL_OPEN && check_room(&invocation->target, proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     if (check_before_posting(invocation, proposal, &error) != APM_OK ||
-        board_post(invocation, proposal, &places, &error) != APM_OK)
+        board_post(&invocation->target, proposal, &places, &error) != APM_OK)
         return say_error(invocation, &error);
     if (proposal->event.type == EVENT_RootSetChanged) {
-        warn_of_candidates(invocation);
-        proposal_warn_of_open_ones(invocation);
+        warn_of_candidates(&invocation->target);
+        proposal_warn_of_open_ones(&invocation->target);
     }
     if (state == PROPOSAL_OPEN)
-        removal_ignore(invocation, proposal);
+        removal_ignore(&invocation->target, proposal);
     if (state == PROPOSAL_OPEN && proposal->approvals.n > 0)
-        state = meet(invocation, proposal, &places);
+        state = meet(&invocation->target, proposal, &places);
     if (decide_check_void(proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     if (state != PROPOSAL_APPROVED)
@@ -575,7 +574,7 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
         return bring_root(invocation, proposal);
     if (acts_submit_takes(proposal))
         return acts_submit(invocation, proposal);
-    if (!has_actor_key(invocation)) {
+    if (!has_actor_key(&invocation->target)) {
         (void)command_fail(&error, APM_ERR_USAGE,
                            "approved by all who must, but not in force: any actor's key can bring "
                            "it to the cluster, and none was given");

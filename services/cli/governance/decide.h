@@ -8,6 +8,7 @@
 #define APM2_CLI_DECIDE_H
 
 #include "services/cli/governance/board_client.h"
+#include "services/cli/line/say.h"
 
 /* Proposes the change, signs it with the keys of --approve-with and goes on as below. `payload`
  * lacks expiry and approvals, and is consumed. With --wait it returns when the change is in force.

@@ -10,7 +10,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/deadline.h"
 #include "common/pure/cert/cert.h"
-#include "services/cli/cluster/peer_name.h"
+#include "services/cli/ops/cluster/peer_name.h"
 #include "services/cli/governance/ask_inviter.h"
 
 constexpr int GREETING_MS = 3000;

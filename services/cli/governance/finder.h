@@ -6,7 +6,7 @@
 #define APM2_CLI_FINDER_H
 
 #include "common/platform/keys/succession.h"
-#include "services/cli/cluster/known_members.h"
+#include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/governance/token.h"
 #include "services/libapm2/apm2_command.h"
 

@@ -6,8 +6,8 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/port_plan.h"
-#include "services/cli/cluster/node_conf.h"
-#include "services/cli/cluster/peer_name.h"
+#include "services/cli/ops/cluster/node_conf.h"
+#include "services/cli/ops/cluster/peer_name.h"
 #include "services/cli/governance/ask_inviter.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/governance/take_up.h"
@@ -40,14 +40,14 @@ static const struct card *find_card(const struct move *move, const char *id)
 
 /* ---- what is given ---- */
 
-static enum apm_err open_node(const struct invocation *invocation, struct move *move,
+static enum apm_err open_node(const struct target *target, struct move *move,
                               struct command_error *error)
 {
     struct genesis *genesis = nullptr;
-    enum apm_err err = cluster_open(invocation, &move->cluster, error);
+    enum apm_err err = cluster_open(target, &move->cluster, error);
 
     if (err == APM_OK)
-        err = node_conf_open(invocation, &move->node, &move->conf, error);
+        err = node_conf_open(target, &move->node, &move->conf, error);
     if (err == APM_OK)
         err = node_conf_genesis(move->conf, &genesis, error);
     if (err == APM_OK)
@@ -162,12 +162,12 @@ static void await(const struct move *move)
 
 /* A node shows its card only to validators that it does not hear. Those that still reach it at its
  * old address, as after a change of name, would go on giving that address to clients. */
-static void tell_all(const struct invocation *invocation, const struct move *move)
+static void tell_all(const struct target *target, const struct move *move)
 {
     struct command_error ignored = {0};
     json_t *rows = nullptr;
 
-    if (validator_rows_read(invocation, &rows, &ignored) != APM_OK)
+    if (validator_rows_read(target, &rows, &ignored) != APM_OK)
         return;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
@@ -203,7 +203,7 @@ int move_card_only(const struct invocation *invocation)
     struct card card;
 
     enum apm_err err = invocation->n_args == 0
-                           ? node_conf_read(invocation, &conf, &error)
+                           ? node_conf_read(&invocation->target, &conf, &error)
                            : command_fail(&error, APM_ERR_USAGE,
                                           "--card-only tells no other validator: leave out %s",
                                           invocation->args[0]);
@@ -227,7 +227,7 @@ int move_run(const struct invocation *invocation)
     struct command_error error = {0};
     struct move *move = mem_new(1, sizeof(*move));
 
-    enum apm_err err = open_node(invocation, move, &error);
+    enum apm_err err = open_node(&invocation->target, move, &error);
     for (uint32_t i = 0; err == APM_OK && i < invocation->n_args; i++)
         err = read_other(move, invocation->args[i], &error);
     if (err == APM_OK)
@@ -241,7 +241,7 @@ int move_run(const struct invocation *invocation)
         err = tell(move, &move->others[i], &error);
     if (err == APM_OK) {
         await(move);
-        tell_all(invocation, move);
+        tell_all(&invocation->target, move);
     }
     conf_destroy(&move->conf);
     free(move);

@@ -9,7 +9,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/governance/board_client.h"
 #include "services/cli/governance/card_signer.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 
 bool new_card_has_key(const char *path)
 {
@@ -120,7 +120,7 @@ enum apm_err new_card_read(const char *path, const struct card_wish *wish, struc
     return err;
 }
 
-enum apm_err new_card_refuse_promised(const struct invocation *invocation, const struct card *card,
+enum apm_err new_card_refuse_promised(const struct target *target, const struct card *card,
                                       struct command_error *ret_error)
 {
     struct command_error ignored = {0};
@@ -128,7 +128,7 @@ enum apm_err new_card_refuse_promised(const struct invocation *invocation, const
     struct card brought;
     enum apm_err err = APM_OK;
 
-    if (board_read(invocation, &board, &ignored) != APM_OK)
+    if (board_read(target, &board, &ignored) != APM_OK)
         return APM_OK;
     const struct notice *notice = board_that_brings(board, card);
     if (notice != nullptr && proposal_card(notice->proposal, &brought) == APM_OK &&

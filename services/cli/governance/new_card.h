@@ -33,7 +33,7 @@ struct card_wish {
 
 /* REJECTED: an open proposal gives the card's key to another validator. Where the proposals cannot
  * be read, nothing is refused. */
-[[nodiscard]] enum apm_err new_card_refuse_promised(const struct invocation *invocation,
+[[nodiscard]] enum apm_err new_card_refuse_promised(const struct target *target,
                                                     const struct card *card,
                                                     struct command_error *ret_error);
 

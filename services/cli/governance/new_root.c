@@ -7,18 +7,18 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/approval.h"
 #include "common/pure/event/joint.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/line/key_options.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/actor_key.h"
 
 constexpr unsigned IDS_BYTES_MAX = 200;
 
-static enum apm_err check_rules(const struct invocation *invocation, const char *what,
+static enum apm_err check_rules(const struct target *target, const char *what,
                                 unsigned long long needed, struct command_error *ret_error)
 {
     json_t *body = nullptr;
-    enum apm_err err = ask_when_loaded(invocation, "parameters", &body, ret_error);
+    enum apm_err err = ask_when_loaded(target, "parameters", &body, ret_error);
     const unsigned long long rules = json_u64(json_object_get(body, "parameters"), "rules_version");
 
     json_decref(body);
@@ -34,10 +34,9 @@ static enum apm_err check_rules(const struct invocation *invocation, const char 
     return APM_ERR_REJECTED;
 }
 
-enum apm_err new_root_check_rules(const struct invocation *invocation,
-                                  struct command_error *ret_error)
+enum apm_err new_root_check_rules(const struct target *target, struct command_error *ret_error)
 {
-    return check_rules(invocation, "replacing a root", event_rules(EVENT_NamespaceRootReplaced),
+    return check_rules(target, "replacing a root", event_rules(EVENT_NamespaceRootReplaced),
                        ret_error);
 }
 
@@ -48,15 +47,15 @@ enum apm_err new_root_read_grantee(const struct invocation *invocation, struct k
     struct error_detail detail = {""};
     bool is_t0 = false;
 
-    if (key_file_check_root(invocation, OPTION_grantee, ret_error) != APM_OK)
+    if (key_options_check_root(invocation, OPTION_grantee, ret_error) != APM_OK)
         return ret_error->err;
     if (key_file_means_t0(text, &is_t0, &detail) != APM_OK)
         return command_fail(ret_error, APM_ERR_USAGE, "--grantee: %s", detail.text);
     if (!is_t0)
         return actor_key_read(text, "--grantee", ret_key, ret_error);
     *ret_key = joint_root_key;
-    return check_rules(invocation, "a joint namespace", event_rules(EVENT_RootActsApproved),
-                       ret_error);
+    return check_rules(&invocation->target, "a joint namespace",
+                       event_rules(EVENT_RootActsApproved), ret_error);
 }
 
 static enum apm_err refuse_choice(const json_t *rows, const char *space, const char *id,
@@ -91,11 +90,11 @@ static const json_t *choose(const json_t *rows, const char *id)
     return nullptr;
 }
 
-enum apm_err new_root_find(const struct invocation *invocation, const char *space, const char *id,
+enum apm_err new_root_find(const struct target *target, const char *space, const char *id,
                            struct root_summary *ret_root, struct command_error *ret_error)
 {
     json_t *args = json_pack("{s:s}", "namespace", space), *body = nullptr;
-    enum apm_err err = ask(invocation, "roots", args, &body, ret_error);
+    enum apm_err err = ask(target, "roots", args, &body, ret_error);
 
     json_decref(args);
     if (err != APM_OK)
@@ -114,14 +113,14 @@ enum apm_err new_root_find(const struct invocation *invocation, const char *spac
     return err;
 }
 
-enum apm_err new_root_submit(const struct invocation *invocation, const struct proposal *proposal,
+enum apm_err new_root_submit(const struct target *target, const struct proposal *proposal,
                              struct command_error *ret_error)
 {
     union event_payload payload = proposal->payload;
     uint8_t bytes[EVENT_ENCODED_MAX];
     char hex[2 * EVENT_ENCODED_MAX + 1];
     json_t *body = nullptr;
-    enum apm_err err = new_root_check_rules(invocation, ret_error);
+    enum apm_err err = new_root_check_rules(target, ret_error);
 
     if (err != APM_OK)
         return err;
@@ -130,7 +129,7 @@ enum apm_err new_root_submit(const struct invocation *invocation, const struct p
     MUST(size > 0);
     hex_encode(bytes, size, hex);
     json_t *args = json_pack("{s:s}", "payload", hex);
-    err = ask(invocation, "replace_root", args, &body, ret_error);
+    err = ask(target, "replace_root", args, &body, ret_error);
     json_decref(args);
     json_decref(body);
     return err;
@@ -146,7 +145,7 @@ int new_root_report(const struct invocation *invocation, const struct proposal *
     (void)snprintf(space, sizeof(space), "%.*s", (int)asked->name.size, asked->name.data);
     (void)snprintf(id, sizeof(id), "%.*s", (int)asked->capability_id.size,
                    asked->capability_id.data);
-    if (new_root_find(invocation, space, id, &root, &error) != APM_OK)
+    if (new_root_find(&invocation->target, space, id, &root, &error) != APM_OK)
         return say_error(invocation, &error);
     change_owner_text(&root.owner, owner);
     if (!key_eq(&root.owner, &asked->owner)) {

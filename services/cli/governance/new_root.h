@@ -16,7 +16,7 @@ struct root_summary {
 };
 
 /* REJECTED, with the way to newer rules, if those in force do not have the event. */
-[[nodiscard]] enum apm_err new_root_check_rules(const struct invocation *invocation,
+[[nodiscard]] enum apm_err new_root_check_rules(const struct target *target,
                                                 struct command_error *ret_error);
 
 /* --grantee, which may be "t0" if the rules in force have joint namespaces. */
@@ -25,12 +25,12 @@ struct root_summary {
                                                  struct command_error *ret_error);
 
 /* The root with this id. Without an id, the namespace must have only one. */
-[[nodiscard]] enum apm_err new_root_find(const struct invocation *invocation, const char *space,
+[[nodiscard]] enum apm_err new_root_find(const struct target *target, const char *space,
                                          const char *id, struct root_summary *ret_root,
                                          struct command_error *ret_error);
 
 /* Has a validator submit the approved proposal. */
-[[nodiscard]] enum apm_err new_root_submit(const struct invocation *invocation,
+[[nodiscard]] enum apm_err new_root_submit(const struct target *target,
                                            const struct proposal *proposal,
                                            struct command_error *ret_error);
 

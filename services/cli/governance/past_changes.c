@@ -8,8 +8,8 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/text.h"
 #include "common/pure/event/refusal.h"
-#include "services/cli/cluster/read_session.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
@@ -79,10 +79,10 @@ static bool take_records(struct apm2_watch *watch, const struct hash *chain, jso
     return true;
 }
 
-static void explain_denial(const struct invocation *invocation, struct command_error *error)
+static void explain_denial(struct command_error *error)
 {
     if (error->refusal != REFUSAL_BY_PREFIX) {
-        read_session_hint_denial(invocation, error);
+        command_note_denied_read(error);
         return;
     }
     (void)command_fail(error, APM_ERR_DENIED,
@@ -90,22 +90,20 @@ static void explain_denial(const struct invocation *invocation, struct command_e
     command_hint(error, "name a key that the consortium's file lists, or one without a prefix");
 }
 
-enum apm_err past_changes_read(const struct invocation *invocation, json_t *changes,
+enum apm_err past_changes_read(const struct target *target, json_t *changes,
                                struct command_error *ret_error)
 {
-    struct apm2_watch_options options = {.size = sizeof(options),
-                                         .space = invocation->option[OPTION_namespace],
-                                         .from = "oldest",
-                                         .ends_at_newest = true};
+    struct apm2_watch_options options = {
+        .size = sizeof(options), .space = target->space, .from = "oldest", .ends_at_newest = true};
     struct read_session reading = {.session = nullptr};
     struct apm2_watch *watch = nullptr;
     struct apm2_error_detail why;
     struct cluster cluster;
     struct buf types;
 
-    if (parse_timeout(invocation, TIMEOUT_MS, &options.timeout_ms, ret_error) != APM_OK ||
-        cluster_open(invocation, &cluster, ret_error) != APM_OK ||
-        read_session_open_as_asked(invocation, &cluster, &reading, ret_error) != APM_OK)
+    options.timeout_ms = target_timeout(target, TIMEOUT_MS);
+    if (cluster_open(target, &cluster, ret_error) != APM_OK ||
+        read_session_open_as_asked(target, &cluster, &reading, ret_error) != APM_OK)
         return ret_error->err;
     buf_init(&types, (size_t)EVENT_NONE * ID_BYTES_MAX);
     list_types(&types);
@@ -119,16 +117,15 @@ enum apm_err past_changes_read(const struct invocation *invocation, json_t *chan
     buf_release(&types);
     read_session_close(&reading);
     if (!is_read && command_fail_detail(ret_error, &why) == APM_ERR_DENIED)
-        explain_denial(invocation, ret_error);
+        explain_denial(ret_error);
     return is_read ? APM_OK : ret_error->err;
 }
 
 /* A new reference to an array of {"name"}. */
-static json_t *spaces_to_search(const struct invocation *invocation)
+static json_t *spaces_to_search(const struct target *target)
 {
-    const struct reading reading = {.invocation = invocation,
-                                    .request = {nullptr, "namespaces", nullptr}};
-    const char *given = invocation->option[OPTION_namespace];
+    const struct reading reading = {.target = target, .request = {nullptr, "namespaces", nullptr}};
+    const char *given = target->space;
     struct command_error ignored = {0};
     json_t *body = nullptr, *spaces = nullptr;
 
@@ -140,20 +137,20 @@ static json_t *spaces_to_search(const struct invocation *invocation)
                : json_pack("[{s:s}]", "name", given != nullptr ? given : NAMESPACE_KERNEL);
 }
 
-json_t *past_changes_find(const struct invocation *invocation, const char *id)
+json_t *past_changes_find(const struct target *target, const char *id)
 {
     struct hash_text digits;
     const size_t n_digits = text_hex_digits(id, digits.text, sizeof(digits.text));
-    struct invocation asked = *invocation;
+    struct target asked = *target;
     json_t *found = nullptr;
     size_t n_found = 0;
 
     if (n_digits < ID_DIGITS_MIN)
         return nullptr;
-    json_t *spaces = spaces_to_search(invocation), *changes = json_array();
+    json_t *spaces = spaces_to_search(target), *changes = json_array();
     for (size_t i = 0; i < json_array_size(spaces); i++) {
         struct command_error error = {0};
-        asked.option[OPTION_namespace] = json_text(json_array_get(spaces, i), "name");
+        asked.space = json_text(json_array_get(spaces, i), "name");
         if (past_changes_read(&asked, changes, &error) != APM_OK && error.err != APM_ERR_DENIED)
             break;
     }

@@ -13,13 +13,13 @@
 
 /* Appends {"id", "namespace", "seq", "time_ms", "type", "change", "bundle", "party"} for each
  * change in --namespace, oldest first. Notes on stderr if older records are pruned. */
-[[nodiscard]] enum apm_err past_changes_read(const struct invocation *invocation, json_t *changes,
+[[nodiscard]] enum apm_err past_changes_read(const struct target *target, json_t *changes,
                                              struct command_error *ret_error);
 
 /* The change whose id begins with these digits, as a new reference. Without --namespace it searches
  * all namespaces that can be listed. nullptr: there is not exactly one, or the search has failed.
  */
-json_t *past_changes_find(const struct invocation *invocation, const char *id);
+json_t *past_changes_find(const struct target *target, const char *id);
 
 void past_change_print(const json_t *change);
 

@@ -2,8 +2,8 @@
 
 #include "common/platform/os/file.h"
 #include "common/platform/service/pause_file.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/output/output_json.h"
 
 constexpr unsigned ASK_MS = 3000;
@@ -21,12 +21,12 @@ static enum apm_err tell(const struct cluster_node *node, uint64_t hold_ms,
     return err;
 }
 
-void pausing_hold(const struct invocation *invocation, uint64_t hold_ms)
+void pausing_hold(const struct target *target, uint64_t hold_ms)
 {
     struct command_error ignored = {0};
     struct cluster cluster;
 
-    if (cluster_open(invocation, &cluster, &ignored) != APM_OK)
+    if (cluster_open(target, &cluster, &ignored) != APM_OK)
         return;
     for (uint32_t i = 0; i < cluster.n; i++)
         (void)tell(&cluster.nodes[i], hold_ms, &ignored);
@@ -37,7 +37,7 @@ static enum apm_err set(const struct invocation *about, bool is_paused, json_t *
 {
     struct cluster_node node;
     struct conf *conf = nullptr;
-    enum apm_err err = node_conf_open(about, &node, &conf, error);
+    enum apm_err err = node_conf_open(&about->target, &node, &conf, error);
 
     if (err != APM_OK)
         return err;
@@ -62,13 +62,12 @@ int pausing_run(const struct invocation *invocation, bool is_paused)
     struct command_error error = {0};
     struct cluster cluster = {.n = 1};
     json_t *done = json_array();
-    bool is_about_one =
-        has_option(invocation, OPTION_node) || has_option(invocation, OPTION_config);
-    enum apm_err err = is_about_one ? APM_OK : cluster_open(invocation, &cluster, &error);
+    bool is_about_one = invocation->target.node != nullptr || invocation->target.config != nullptr;
+    enum apm_err err = is_about_one ? APM_OK : cluster_open(&invocation->target, &cluster, &error);
 
     for (uint32_t i = 0; i < cluster.n && err == APM_OK; i++) {
         if (!is_about_one)
-            about.option[OPTION_node] = cluster.nodes[i].name;
+            about.target.node = cluster.nodes[i].name;
         err = set(&about, is_paused, done, &error);
     }
     json_t *answer = json_pack("{s:b, s:o}", "paused", is_paused, "nodes", done);

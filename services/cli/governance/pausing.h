@@ -11,6 +11,6 @@
 int pausing_run(const struct invocation *invocation, bool is_paused);
 
 /* Pauses those that run for so long, without a file; 0 ends that. */
-void pausing_hold(const struct invocation *invocation, uint64_t hold_ms);
+void pausing_hold(const struct target *target, uint64_t hold_ms);
 
 #endif

@@ -160,11 +160,11 @@ static void warn_of_one(const struct board *board, const struct proposal *propos
                   change);
 }
 
-void proposal_warn_of_open_ones(const struct invocation *invocation)
+void proposal_warn_of_open_ones(const struct target *target)
 {
     struct command_error ignored = {0};
     struct board *board = nullptr;
-    const bool is_read = board_read(invocation, &board, &ignored) == APM_OK;
+    const bool is_read = board_read(target, &board, &ignored) == APM_OK;
 
     (void)fprintf(stderr, "%s",
                   is_read && board->voids == nullptr

@@ -29,7 +29,7 @@ void proposal_report_next(const struct proposal *proposal, const char *file);
 /* Warns on stderr if it replaces the card of another validator than the one that proposed it. */
 void proposal_report_author(const struct notice *notice);
 /* Before a change of the T0 keys: says on stderr what becomes of other proposals. */
-void proposal_warn_of_open_ones(const struct invocation *invocation);
+void proposal_warn_of_open_ones(const struct target *target);
 /* It is void, or enough have approved it and nobody has brought it to the cluster: the last
  * may have been interrupted. `refusal`: the outcome that it would have. */
 void proposal_report_stuck(const struct proposal *proposal, uint8_t refusal);

@@ -7,7 +7,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/recovery_expiry.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -172,7 +172,7 @@ int recovery_show_file(const struct invocation *invocation, const char *path)
 
 int recovery_sign_file(const struct invocation *invocation, const char *path)
 {
-    const char *key_file = invocation->option[OPTION_key];
+    const char *key_file = invocation->target.key;
     struct command_error error = {0};
     struct error_detail detail = {""};
     struct recovery_plan *plan = nullptr;

@@ -3,7 +3,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/cert/cert.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/replacement.h"
 #include "services/cli/governance/validator_rows.h"
 #include "services/cli/output/output_text.h"
@@ -111,12 +111,12 @@ enum apm_err removal_check_proposal(const json_t *rows, const struct proposal *p
     return row != nullptr ? removal_check(rows, json_text(row, "id"), ret_error) : APM_OK;
 }
 
-enum apm_err removal_force(const struct invocation *invocation, const struct proposal *proposal,
+enum apm_err removal_force(const struct target *target, const struct proposal *proposal,
                            struct command_error *ret_error)
 {
-    const char *only = invocation->option[OPTION_node];
+    const char *only = target->node;
     struct cluster cluster;
-    enum apm_err err = cluster_open(invocation, &cluster, ret_error);
+    enum apm_err err = cluster_open(target, &cluster, ret_error);
     if (err != APM_OK)
         return err;
 
@@ -141,7 +141,7 @@ enum apm_err removal_force(const struct invocation *invocation, const struct pro
 }
 
 /* nullptr: the node did not take it. */
-static json_t *ask_to_ignore(const struct invocation *invocation, const struct proposal *proposal,
+static json_t *ask_to_ignore(const struct target *target, const struct proposal *proposal,
                              uint64_t until_ms)
 {
     struct command_error ignored = {0};
@@ -152,15 +152,15 @@ static json_t *ask_to_ignore(const struct invocation *invocation, const struct p
     json_t *args = json_pack("{s:s, s:I}", "instance",
                              hash_to_text(&proposal->payload.ValidatorRemoved.replaces).text,
                              "until_ms", (json_int_t)until_ms);
-    enum apm_err err = ask(invocation, "ignore", args, &body, &ignored);
+    enum apm_err err = ask(target, "ignore", args, &body, &ignored);
     json_decref(args);
     return err == APM_OK ? body : nullptr;
 }
 
-void removal_ignore(const struct invocation *invocation, const struct proposal *proposal)
+void removal_ignore(const struct target *target, const struct proposal *proposal)
 {
     const struct payload_ValidatorRemoved *removal = &proposal->payload.ValidatorRemoved;
-    json_t *body = ask_to_ignore(invocation, proposal, removal->expires_at_ms);
+    json_t *body = ask_to_ignore(target, proposal, removal->expires_at_ms);
 
     if (body != nullptr)
         (void)fprintf(stderr,
@@ -171,9 +171,9 @@ void removal_ignore(const struct invocation *invocation, const struct proposal *
     json_decref(body);
 }
 
-void removal_hear_again(const struct invocation *invocation, const struct proposal *proposal)
+void removal_hear_again(const struct target *target, const struct proposal *proposal)
 {
-    json_t *body = ask_to_ignore(invocation, proposal, 0);
+    json_t *body = ask_to_ignore(target, proposal, 0);
 
     if (body != nullptr)
         (void)fprintf(stderr, "%s takes blocks and votes from that validator again\n",
@@ -201,12 +201,12 @@ static const char *find_newcomer(const json_t *rows, const char *id)
     return nullptr;
 }
 
-static bool must_wait(const struct invocation *invocation, const char *id, bool is_first)
+static bool must_wait(const struct target *target, const char *id, bool is_first)
 {
     struct command_error ignored = {0};
     json_t *rows = nullptr;
 
-    if (validator_rows_read(invocation, &rows, &ignored) != APM_OK)
+    if (validator_rows_read(target, &rows, &ignored) != APM_OK)
         return false;
     const char *newcomer = find_newcomer(rows, id);
     if (newcomer != nullptr && is_first)
@@ -218,11 +218,11 @@ static bool must_wait(const struct invocation *invocation, const char *id, bool 
     return newcomer != nullptr;
 }
 
-void absence_await(const struct invocation *invocation, const char *id)
+void absence_await(const struct target *target, const char *id)
 {
     uint64_t deadline_ms = clock_mono_ms() + START_MS;
 
-    for (bool is_first = true; must_wait(invocation, id, is_first); is_first = false) {
+    for (bool is_first = true; must_wait(target, id, is_first); is_first = false) {
         if (clock_mono_ms() >= deadline_ms)
             return;
         clock_sleep_ms(PAUSE_MS);

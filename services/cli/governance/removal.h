@@ -26,18 +26,18 @@
 
 /* Nodes refuse a change that would end the quorum. This exempts the proposal on the nodes of this
  * host, or on the one that --node names. */
-[[nodiscard]] enum apm_err removal_force(const struct invocation *invocation,
+[[nodiscard]] enum apm_err removal_force(const struct target *target,
                                          const struct proposal *proposal,
                                          struct command_error *ret_error);
 
 /* If the proposal removes a validator, the node that is asked ignores that one until the proposal
  * expires, or hears it again. A node on another host does neither. */
-void removal_ignore(const struct invocation *invocation, const struct proposal *proposal);
-void removal_hear_again(const struct invocation *invocation, const struct proposal *proposal);
+void removal_ignore(const struct target *target, const struct proposal *proposal);
+void removal_hear_again(const struct target *target, const struct proposal *proposal);
 
 /* Who gets another key starts anew with it, and is away meanwhile. The next change, which is not
  * about that validator itself, waits for it: it might lead the next epoch, or be needed for the
  * quorum. `id`: whom the change is about, "" for nobody. */
-void absence_await(const struct invocation *invocation, const char *id);
+void absence_await(const struct target *target, const char *id);
 
 #endif

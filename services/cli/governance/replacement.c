@@ -2,7 +2,7 @@
 
 #include "common/platform/governance/change.h"
 #include "common/platform/keys/keygen.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/ops/cluster/node_conf.h"
 
 bool replacement_card(const struct proposal *proposal, struct card *ret_card)
 {
@@ -29,9 +29,9 @@ bool replacement_is_accepted(const struct proposal *proposal)
     return key != nullptr && proposal_is_signed_by(proposal, key);
 }
 
-bool replacement_is_staged(const struct invocation *invocation, const struct proposal *proposal)
+bool replacement_is_staged(const struct target *target, const struct proposal *proposal)
 {
-    struct invocation there = *invocation;
+    struct target there = *target;
     struct command_error ignored = {0};
     struct error_detail detail;
     struct conf *conf = nullptr;
@@ -39,7 +39,7 @@ bool replacement_is_staged(const struct invocation *invocation, const struct pro
 
     if (!replacement_card(proposal, &card))
         return false;
-    there.option[OPTION_node] = card.id;
+    there.node = card.id;
     if (node_conf_read(&there, &conf, &ignored) != APM_OK)
         return false;
     enum apm_err err = keygen_next_card(conf_str(conf, SETTING_key_file), &waiting, &detail);
@@ -48,16 +48,15 @@ bool replacement_is_staged(const struct invocation *invocation, const struct pro
            hash_eq(&waiting.instance, &card.instance);
 }
 
-enum apm_err replacement_check_signer(const struct invocation *invocation,
-                                      const struct proposal *proposal, const struct key *signer,
-                                      struct command_error *ret_error)
+enum apm_err replacement_check_signer(const struct target *target, const struct proposal *proposal,
+                                      const struct key *signer, struct command_error *ret_error)
 {
     struct card card;
 
     if (!replacement_card(proposal, &card))
         return APM_OK;
     const struct key *key = key_in_force(&proposal->electors, card.id);
-    if (key == nullptr || !key_eq(key, signer) || replacement_is_staged(invocation, proposal))
+    if (key == nullptr || !key_eq(key, signer) || replacement_is_staged(target, proposal))
         return APM_OK;
     (void)command_fail(ret_error, APM_ERR_REJECTED,
                        "this gives the seat of %s to a card whose files are not found beside its "

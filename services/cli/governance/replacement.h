@@ -19,10 +19,10 @@ bool replacement_card(const struct proposal *proposal, struct card *ret_card);
 bool replacement_is_accepted(const struct proposal *proposal);
 
 /* Its files wait beside those of a node of this host. False also if they cannot be read. */
-bool replacement_is_staged(const struct invocation *invocation, const struct proposal *proposal);
+bool replacement_is_staged(const struct target *target, const struct proposal *proposal);
 
 /* REJECTED if a validator would sign away its own seat with this key. */
-[[nodiscard]] enum apm_err replacement_check_signer(const struct invocation *invocation,
+[[nodiscard]] enum apm_err replacement_check_signer(const struct target *target,
                                                     const struct proposal *proposal,
                                                     const struct key *signer,
                                                     struct command_error *ret_error);

@@ -5,7 +5,7 @@
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/health/verdict.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/validator_rows.h"
@@ -20,8 +20,8 @@ static bool is_ahead(const json_t *plan)
 
 /* ---- what was made meanwhile ---- */
 
-static enum apm_err add_capabilities(const struct invocation *invocation, const char *space,
-                                     json_t *list, struct command_error *error)
+static enum apm_err add_capabilities(const struct target *target, const char *space, json_t *list,
+                                     struct command_error *error)
 {
     enum apm_err err = APM_OK;
     uint64_t cursor = 0;
@@ -30,8 +30,7 @@ static enum apm_err add_capabilities(const struct invocation *invocation, const 
     do {
         json_t *args = json_pack("{s:s, s:I}", "namespace", space, "cursor", (json_int_t)cursor);
         json_t *page = nullptr;
-        err =
-            ask_page(invocation, &(struct request){nullptr, "made_ahead", args}, &at, &page, error);
+        err = ask_page(target, &(struct request){nullptr, "made_ahead", args}, &at, &page, error);
         (void)json_array_extend(list, json_object_get(page, "capabilities"));
         cursor = json_u64(page, "next");
         json_decref(page);
@@ -61,18 +60,18 @@ static json_t *list_proposals(const struct board *board)
     return list;
 }
 
-static enum apm_err add_lists(const struct invocation *invocation, json_t *plan,
+static enum apm_err add_lists(const struct target *target, json_t *plan,
                               struct command_error *error)
 {
     struct board *board = nullptr;
     json_t *capabilities = json_array(), *candidates = nullptr;
-    enum apm_err err = board_read(invocation, &board, error);
+    enum apm_err err = board_read(target, &board, error);
 
     (void)json_object_set_new(plan, "capabilities", capabilities);
     for (uint32_t i = 0; err == APM_OK && i < board->n_spaces; i++)
-        err = add_capabilities(invocation, board->spaces[i], capabilities, error);
+        err = add_capabilities(target, board->spaces[i], capabilities, error);
     if (err == APM_OK)
-        err = validator_rows_read_candidates(invocation, &candidates, error);
+        err = validator_rows_read_candidates(target, &candidates, error);
     if (err == APM_OK) {
         (void)json_object_set_new(plan, "proposals", list_proposals(board));
         (void)json_object_set_new(plan, "candidates", candidates);
@@ -191,13 +190,13 @@ int rewind_propose(const struct invocation *invocation)
 {
     struct command_error error = {0};
     json_t *plan = nullptr;
-    enum apm_err err = ask_when_loaded(invocation, "block_time", &plan, &error);
+    enum apm_err err = ask_when_loaded(&invocation->target, "block_time", &plan, &error);
     bool proposes = is_ahead(plan) && !has_option(invocation, OPTION_dry_run);
 
     if (err == APM_OK && proposes)
         err = check_rules(plan, &error);
     if (err == APM_OK)
-        err = add_lists(invocation, plan, &error);
+        err = add_lists(&invocation->target, plan, &error);
     if (err == APM_OK && !say_is_json(invocation))
         print_plan(plan);
     else if (err == APM_OK && !proposes)

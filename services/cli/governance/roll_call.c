@@ -7,7 +7,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/standing.h"
 #include "services/cli/output/output_text.h"
 
@@ -43,23 +43,23 @@ static enum apm_err read_rows(struct roll *roll, struct command_error *error)
     return err;
 }
 
-static enum apm_err await_survey(const struct invocation *invocation, struct survey **ret_survey,
+static enum apm_err await_survey(const struct target *target, struct survey **ret_survey,
                                  struct command_error *error)
 {
     const uint64_t deadline_ms = clock_mono_ms() + STARTING_MS;
     enum apm_err err;
 
-    while ((err = survey_begin(invocation, ret_survey, error)) == APM_ERR_UNREACHABLE &&
+    while ((err = survey_begin(target, ret_survey, error)) == APM_ERR_UNREACHABLE &&
            clock_mono_ms() < deadline_ms)
         clock_sleep_ms(PAUSE_MS);
     return err;
 }
 
-enum apm_err roll_begin(const struct invocation *invocation, struct roll **ret_roll,
+enum apm_err roll_begin(const struct target *target, struct roll **ret_roll,
                         struct command_error *ret_error)
 {
     struct roll *roll = mem_new(1, sizeof(*roll));
-    enum apm_err err = await_survey(invocation, &roll->survey, ret_error);
+    enum apm_err err = await_survey(target, &roll->survey, ret_error);
 
     if (err == APM_OK && json_object_get(roll->survey->status, "last_committed_ms") == nullptr) {
         err = command_fail(ret_error, APM_ERR_PROGRAM_TOO_OLD,
@@ -194,8 +194,8 @@ static enum apm_err add_running(struct call *call, const struct standing *standi
         return APM_OK;
     }
     enum apm_err err = standing->can_sign ? APM_OK
-                                          : standing_next_card(call->invocation, standing, true,
-                                                               &card, call->error);
+                                          : standing_next_card(&call->invocation->target, standing,
+                                                               true, &card, call->error);
     return err == APM_OK ? add(call, &card) : err;
 }
 

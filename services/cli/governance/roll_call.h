@@ -6,6 +6,7 @@
 
 #include "services/cli/governance/recovery.h"
 #include "services/cli/governance/survey.h"
+#include "services/cli/line/say.h"
 
 /* The validators so far, as the node with the highest block knows them. */
 struct roll {
@@ -18,7 +19,7 @@ struct roll {
     } rows[VALIDATORS_MAX];
 };
 
-[[nodiscard]] enum apm_err roll_begin(const struct invocation *invocation, struct roll **ret_roll,
+[[nodiscard]] enum apm_err roll_begin(const struct target *target, struct roll **ret_roll,
                                       struct command_error *ret_error);
 void roll_end(struct roll **roll);
 
@@ -31,15 +32,13 @@ void roll_end(struct roll **roll);
 /* ---- roll_check.c ---- */
 
 /* REJECTED: the plan leaves out validators that work with a quorum, or that have more blocks. */
-[[nodiscard]] enum apm_err roll_check_others(const struct invocation *invocation,
-                                             const struct roll *roll,
+[[nodiscard]] enum apm_err roll_check_others(const struct target *target, const struct roll *roll,
                                              const struct recovery_plan *plan,
                                              struct command_error *ret_error);
 
 /* REJECTED: a validator of the plan has gone past it. UNHEALTHY: too few of them are ready, which
  * may pass. */
-[[nodiscard]] enum apm_err roll_check_members(const struct invocation *invocation,
-                                              const struct roll *roll,
+[[nodiscard]] enum apm_err roll_check_members(const struct target *target, const struct roll *roll,
                                               const struct recovery_plan *plan,
                                               struct command_error *ret_error);
 

@@ -21,7 +21,7 @@ static bool is_undecided(const struct survey *survey)
 
 /* A quorum may work and still decide nothing: what it certified last may be gone from all disks, as
  * after an old backup. Then something waits, and no block comes. */
-static enum apm_err watch(const struct invocation *invocation, const struct survey *first,
+static enum apm_err watch(const struct target *target, const struct survey *first,
                           bool *ret_decides, struct command_error *error)
 {
     const uint64_t deadline_ms = clock_mono_ms() + STUCK_MS;
@@ -33,7 +33,7 @@ static enum apm_err watch(const struct invocation *invocation, const struct surv
     while (!*ret_decides && clock_mono_ms() < deadline_ms) {
         struct survey *survey = nullptr;
         clock_sleep_ms(PAUSE_MS);
-        enum apm_err err = survey_begin(invocation, &survey, error);
+        enum apm_err err = survey_begin(target, &survey, error);
         if (err != APM_OK)
             return err;
         *ret_decides = !is_undecided(survey) ||
@@ -97,13 +97,13 @@ static enum apm_err ask_others(const struct roll *roll, const struct recovery_pl
     return n_working > 0 && n_working >= quorum_size(roll->n) ? refuse_for_quorum(error) : APM_OK;
 }
 
-enum apm_err roll_check_others(const struct invocation *invocation, const struct roll *roll,
+enum apm_err roll_check_others(const struct target *target, const struct roll *roll,
                                const struct recovery_plan *plan, struct command_error *ret_error)
 {
     bool decides = false;
     enum apm_err err =
         json_flag(roll->survey->status, "quorum_met") && leaves_out_active(roll, plan)
-            ? watch(invocation, roll->survey, &decides, ret_error)
+            ? watch(target, roll->survey, &decides, ret_error)
             : APM_OK;
 
     if (err != APM_OK)
@@ -157,7 +157,7 @@ static enum apm_err check_member(const struct standing *standing, const struct r
     return APM_ERR_REJECTED;
 }
 
-static bool will_sign(const struct invocation *invocation, const struct standing *standing,
+static bool will_sign(const struct target *target, const struct standing *standing,
                       const struct member *member)
 {
     struct command_error ignored = {0};
@@ -166,7 +166,7 @@ static bool will_sign(const struct invocation *invocation, const struct standing
     if (card_is_of_member(&standing->card, member))
         return standing->can_sign;
     return standing->node != nullptr &&
-           standing_next_card(invocation, standing, false, &next, &ignored) == APM_OK &&
+           standing_next_card(target, standing, false, &next, &ignored) == APM_OK &&
            card_is_of_member(&next, member);
 }
 
@@ -179,7 +179,7 @@ static bool is_seen_working(const struct roll *roll, const struct member *member
     return false;
 }
 
-enum apm_err roll_check_members(const struct invocation *invocation, const struct roll *roll,
+enum apm_err roll_check_members(const struct target *target, const struct roll *roll,
                                 const struct recovery_plan *plan, struct command_error *ret_error)
 {
     const struct members *next = &plan->proof.next;
@@ -192,7 +192,7 @@ enum apm_err roll_check_members(const struct invocation *invocation, const struc
         bool answers = standing_of(&roll->survey->cluster, &plan->cards[i], &standing);
         if (answers && check_member(&standing, plan, ret_error) != APM_OK)
             return ret_error->err;
-        bool is_ready = answers ? will_sign(invocation, &standing, &next->list[i])
+        bool is_ready = answers ? will_sign(target, &standing, &next->list[i])
                                 : is_seen_working(roll, &next->list[i]);
         has_block |= answers ? standing.height >= plan->proof.recovery.height : is_ready;
         n_ready += is_ready;

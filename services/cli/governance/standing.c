@@ -3,8 +3,8 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/net/endpoint.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/governance/ask_inviter.h"
 #include "services/cli/governance/card_signer.h"
 
@@ -79,16 +79,16 @@ bool standing_of(const struct cluster *cluster, const struct card *card,
     return standing_there(card, ret_standing) && key_eq(&ret_standing->card.key, &card->key);
 }
 
-enum apm_err standing_next_card(const struct invocation *invocation,
-                                const struct standing *standing, bool may_make,
-                                struct card *ret_card, struct command_error *ret_error)
+enum apm_err standing_next_card(const struct target *target, const struct standing *standing,
+                                bool may_make, struct card *ret_card,
+                                struct command_error *ret_error)
 {
-    struct invocation about = *invocation;
+    struct target about = *target;
     struct error_detail detail = {""};
     struct conf *conf = nullptr;
     struct command_error why = {0};
 
-    about.option[OPTION_node] = standing->node->name;
+    about.node = standing->node->name;
     enum apm_err err = node_conf_read(&about, &conf, ret_error);
     if (err != APM_OK)
         return err;

@@ -6,7 +6,7 @@
 #define APM2_CLI_STANDING_H
 
 #include "common/platform/keys/card.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 struct standing {
     const struct cluster_node *node; /* nullptr: it runs on another host */
@@ -27,7 +27,7 @@ bool standing_of(const struct cluster *cluster, const struct card *card,
 
 /* The card of the same keys with a new safety record, which waits beside the files of a node of
  * this host. With `may_make` it is made if there is none; otherwise NOT_FOUND. */
-[[nodiscard]] enum apm_err standing_next_card(const struct invocation *invocation,
+[[nodiscard]] enum apm_err standing_next_card(const struct target *target,
                                               const struct standing *standing, bool may_make,
                                               struct card *ret_card,
                                               struct command_error *ret_error);

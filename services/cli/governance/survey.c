@@ -4,7 +4,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
 constexpr unsigned ASK_MS = 3000;
@@ -36,13 +36,13 @@ static json_t *status_of(const struct cluster_node *node, const struct question 
     }
 }
 
-enum apm_err survey_begin(const struct invocation *invocation, struct survey **ret_survey,
+enum apm_err survey_begin(const struct target *target, struct survey **ret_survey,
                           struct command_error *error)
 {
     struct survey *survey = mem_new(1, sizeof(*survey));
     json_t *args = json_pack("{s:b}", "verbose", 1);
     struct question question = {"status", args, ASK_MS, nullptr, &survey->cluster};
-    enum apm_err err = cluster_open(invocation, &survey->cluster, error);
+    enum apm_err err = cluster_open(target, &survey->cluster, error);
 
     survey->best = survey->cluster.n;
     for (uint32_t i = 0; err == APM_OK && i < survey->cluster.n; i++) {

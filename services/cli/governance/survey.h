@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/line/command.h"
 
 /* The node that has committed most. */
@@ -19,8 +19,8 @@ struct survey {
 
 /* Asks each; one that has just been started is waited for. UNREACHABLE: none answers. BUSY: one has
  * not read its blocks yet. */
-[[nodiscard]] enum apm_err survey_begin(const struct invocation *invocation,
-                                        struct survey **ret_survey, struct command_error *error);
+[[nodiscard]] enum apm_err survey_begin(const struct target *target, struct survey **ret_survey,
+                                        struct command_error *error);
 void survey_end(struct survey *survey);
 
 #endif

@@ -10,7 +10,7 @@
 #include "common/pure/cert/recovery_expiry.h"
 #include "common/pure/event/approval.h"
 #include "common/pure/governance/rules.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/pausing.h"
 #include "services/cli/governance/roll_call.h"
 #include "services/cli/line/parse_value.h"
@@ -88,7 +88,7 @@ static enum apm_err read_place(const struct survey *survey, struct recovery_plan
 }
 
 /* With `until_rest` it also waits for the blocks that are under way. */
-static enum apm_err find_place(const struct invocation *invocation, bool until_rest,
+static enum apm_err find_place(const struct target *target, bool until_rest,
                                struct recovery_plan *plan, struct command_error *error)
 {
     const uint64_t deadline_ms = clock_mono_ms() + SETTLE_MS;
@@ -96,7 +96,7 @@ static enum apm_err find_place(const struct invocation *invocation, bool until_r
 
     for (;;) {
         struct survey *survey = nullptr;
-        enum apm_err err = survey_begin(invocation, &survey, error);
+        enum apm_err err = survey_begin(target, &survey, error);
         if (err != APM_OK)
             return err;
         bool is_moving =
@@ -138,9 +138,9 @@ static enum apm_err fill(const struct invocation *invocation, const struct roll 
     if (err == APM_OK)
         err = roll_call(invocation, roll, plan, error);
     if (err == APM_OK)
-        err = find_place(invocation, false, plan, error);
+        err = find_place(&invocation->target, false, plan, error);
     if (err == APM_OK)
-        err = roll_check_others(invocation, roll, plan, error);
+        err = roll_check_others(&invocation->target, roll, plan, error);
     plan->proof.recovery.set = members_digest(&plan->proof.next);
     return err;
 }
@@ -154,12 +154,12 @@ enum apm_err survivors_plan(const struct invocation *invocation, struct recovery
     plan->proof.kind = EPOCH_PROOF_RECOVERY;
     enum apm_err err = read_terms(invocation, &plan->proof.recovery, ret_error);
     if (err == APM_OK)
-        err = roll_begin(invocation, &roll, ret_error);
+        err = roll_begin(&invocation->target, &roll, ret_error);
     if (err == APM_OK)
         err = fill(invocation, roll, plan, ret_error);
     /* Before T0 signs in vain. Validators that are not ready may be by the time it is submitted. */
     if (err == APM_OK && has_option(invocation, OPTION_output) &&
-        roll_check_members(invocation, roll, plan, ret_error) == APM_ERR_REJECTED)
+        roll_check_members(&invocation->target, roll, plan, ret_error) == APM_ERR_REJECTED)
         err = APM_ERR_REJECTED;
     roll_end(&roll);
     if (err == APM_OK)
@@ -169,11 +169,11 @@ enum apm_err survivors_plan(const struct invocation *invocation, struct recovery
     return err;
 }
 
-enum apm_err survivors_hold(const struct invocation *invocation, struct recovery_plan *plan,
+enum apm_err survivors_hold(const struct target *target, struct recovery_plan *plan,
                             struct command_error *ret_error)
 {
-    pausing_hold(invocation, HOLD_MS);
-    return find_place(invocation, true, plan, ret_error);
+    pausing_hold(target, HOLD_MS);
+    return find_place(target, true, plan, ret_error);
 }
 
 /* ---- for a change that comes too late ---- */
@@ -202,7 +202,7 @@ enum apm_err survivors_need_quorum(const struct invocation *invocation,
                                    struct command_error *ret_error)
 {
     json_t *status = nullptr;
-    enum apm_err err = ask(invocation, "status", nullptr, &status, ret_error);
+    enum apm_err err = ask(&invocation->target, "status", nullptr, &status, ret_error);
     bool has_quorum = json_flag(status, "quorum_met");
 
     json_decref(status);

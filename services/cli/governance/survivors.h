@@ -5,6 +5,7 @@
 #define APM2_CLI_SURVIVORS_H
 
 #include "services/cli/governance/recovery.h"
+#include "services/cli/line/say.h"
 
 /* The validators of roll_call go on, from the highest block that a node of this host has committed.
  * REJECTED: the plan would throw out validators that work, or lose blocks that one still has. */
@@ -14,8 +15,7 @@
 
 /* Pauses the nodes of this host for a while, and moves the plan to the block at which they stop.
  * For a plan that is signed and submitted at once, while the cluster may still be committing. */
-[[nodiscard]] enum apm_err survivors_hold(const struct invocation *invocation,
-                                          struct recovery_plan *plan,
+[[nodiscard]] enum apm_err survivors_hold(const struct target *target, struct recovery_plan *plan,
                                           struct command_error *ret_error);
 
 /* For a change that cannot be decided any more: prepares the recovery that has to come first, in a

@@ -6,7 +6,7 @@
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/roll_call.h"
 #include "services/cli/line/parse_value.h"
 
@@ -74,20 +74,20 @@ static void bring_to_all(const struct cluster *cluster, const struct recovery_pl
     }
 }
 
-static enum apm_err await_members(const struct invocation *invocation, const struct roll *roll,
+static enum apm_err await_members(const struct target *target, const struct roll *roll,
                                   const struct recovery_plan *plan, struct command_error *error)
 {
     const uint64_t deadline_ms = clock_mono_ms() + READY_MS;
     enum apm_err err;
 
-    while ((err = roll_check_members(invocation, roll, plan, error)) == APM_ERR_UNHEALTHY &&
+    while ((err = roll_check_members(target, roll, plan, error)) == APM_ERR_UNHEALTHY &&
            clock_mono_ms() < deadline_ms)
         clock_sleep_ms(PAUSE_MS);
     return err;
 }
 
 /* Everything is checked again: those that were lost may be back since T0 signed. */
-static enum apm_err begin(const struct invocation *invocation, const struct roll *roll,
+static enum apm_err begin(const struct target *target, const struct roll *roll,
                           const struct recovery_plan *plan, struct command_error *error)
 {
     const struct survey *survey = roll->survey;
@@ -96,15 +96,15 @@ static enum apm_err begin(const struct invocation *invocation, const struct roll
         roll_check_recovery(best->name, json_u64(survey->status, "recovered_epoch"), plan, error);
 
     if (err == APM_OK)
-        err = roll_check_others(invocation, roll, plan, error);
+        err = roll_check_others(target, roll, plan, error);
     if (err == APM_OK)
         err = tell(best, plan, json_array(), true, error);
     if (err == APM_OK)
-        err = await_members(invocation, roll, plan, error);
+        err = await_members(target, roll, plan, error);
     return err == APM_OK ? bring(best, plan, error) : err;
 }
 
-static enum apm_err await_block(const struct invocation *invocation, uint64_t timeout_ms,
+static enum apm_err await_block(const struct target *target, uint64_t timeout_ms,
                                 const struct recovery_plan *plan, struct command_error *error)
 {
     const uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
@@ -113,7 +113,7 @@ static enum apm_err await_block(const struct invocation *invocation, uint64_t ti
     while (clock_mono_ms() < deadline_ms) {
         struct survey *survey = nullptr;
         struct command_error ignored = {0};
-        if (survey_begin(invocation, &survey, &ignored) == APM_OK) {
+        if (survey_begin(target, &survey, &ignored) == APM_OK) {
             bool is_done = is_in_force(survey, plan) &&
                            json_u64(survey->status, "height") > plan->proof.recovery.height;
             if (!is_done && clock_mono_ms() >= bring_at_ms) {
@@ -158,16 +158,13 @@ enum apm_err survivors_recover(const struct invocation *invocation,
                                const struct recovery_plan *plan, struct command_error *ret_error)
 {
     struct roll *roll = nullptr;
-    uint64_t timeout_ms = 0;
-    enum apm_err err = parse_timeout(invocation, WAIT_TIMEOUT_MS, &timeout_ms, ret_error);
-
-    if (err == APM_OK)
-        err = roll_begin(invocation, &roll, ret_error);
+    uint64_t timeout_ms = target_timeout(&invocation->target, WAIT_TIMEOUT_MS);
+    enum apm_err err = roll_begin(&invocation->target, &roll, ret_error);
     if (err == APM_OK && !is_in_force(roll->survey, plan))
-        err = begin(invocation, roll, plan, ret_error);
+        err = begin(&invocation->target, roll, plan, ret_error);
     roll_end(&roll);
     if (err == APM_OK)
-        err = await_block(invocation, timeout_ms, plan, ret_error);
+        err = await_block(&invocation->target, timeout_ms, plan, ret_error);
     if (err == APM_OK)
         report(invocation, plan);
     return err;

@@ -4,10 +4,10 @@
 
 #include "common/platform/keys/keygen.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/cluster.h"
-#include "services/cli/cluster/node_conf.h"
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/cluster.h"
+#include "services/cli/ops/cluster/node_conf.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 #include "services/cli/governance/board_client.h"
 #include "services/cli/governance/card_signer.h"
 #include "services/cli/governance/new_card.h"
@@ -49,7 +49,7 @@ static bool is_other_card(const char *key_file, const struct card *waiting)
 }
 
 /* Once the earlier change is in force, the node could not vote without the files of that one. */
-static enum apm_err refuse_second(const struct invocation *invocation, const char *key_file,
+static enum apm_err refuse_second(const struct target *target, const char *key_file,
                                   const char *own, struct command_error *error)
 {
     struct error_detail ignored;
@@ -59,7 +59,7 @@ static enum apm_err refuse_second(const struct invocation *invocation, const cha
 
     if (keygen_next_card(own, &waiting, &ignored) != APM_OK || !is_other_card(key_file, &waiting))
         return APM_OK;
-    enum apm_err err = board_read(invocation, &board, error);
+    enum apm_err err = board_read(target, &board, error);
     const struct notice *notice = err == APM_OK ? board_that_brings(board, &waiting) : nullptr;
     if (notice != nullptr) {
         (void)snprintf(id, sizeof(id), "%.12s", hash_to_text(&notice->proposal->content).text);
@@ -82,7 +82,7 @@ static enum apm_err refuse_second(const struct invocation *invocation, const cha
 static enum apm_err check_passphrase(const struct invocation *invocation, const char *key_file,
                                      const char *own, struct command_error *error)
 {
-    const char *id = invocation->option[OPTION_node];
+    const char *id = invocation->target.node;
     struct command_error ignored = {0};
     char found[PATH_MAX];
     bool was_encrypted = keygen_find(own, KEYFILE_ENCRYPTED, found);
@@ -91,7 +91,7 @@ static enum apm_err check_passphrase(const struct invocation *invocation, const 
     if (!inherits && !keygen_find(key_file, KEYFILE_ENCRYPTED, found))
         return APM_OK;
     json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
-    bool has_none = ask(invocation, "status", args, &status, &ignored) == APM_OK &&
+    bool has_none = ask(&invocation->target, "status", args, &status, &ignored) == APM_OK &&
                     json_is_false(json_object_get(status, "has_passphrase"));
     json_decref(status);
     json_decref(args);
@@ -146,13 +146,13 @@ static enum apm_err replace_files(const struct invocation *given, const char *id
     struct error_detail detail = {""};
     struct conf *conf = nullptr;
 
-    invocation.option[OPTION_node] = id;
-    enum apm_err err = node_conf_read(&invocation, &conf, error);
+    invocation.target.node = id;
+    enum apm_err err = node_conf_read(&invocation.target, &conf, error);
     if (err != APM_OK)
         return err;
     const char *own = conf_str(conf, SETTING_key_file);
     if (key_file != nullptr && !is_now)
-        err = refuse_second(given, key_file, own, error);
+        err = refuse_second(&given->target, key_file, own, error);
     bool is_new = key_file != nullptr && !is_used_already(key_file, own);
     if (err == APM_OK && is_new)
         err = check_passphrase(&invocation, key_file, own, error);
@@ -186,7 +186,7 @@ enum apm_err take_up_later(const struct invocation *invocation, const char *id,
                            const char *key_file, struct command_error *ret_error)
 {
     struct cluster cluster;
-    enum apm_err err = cluster_open(invocation, &cluster, ret_error);
+    enum apm_err err = cluster_open(&invocation->target, &cluster, ret_error);
     if (err != APM_OK)
         return err;
     if (is_here(&cluster, id) && (key_file == nullptr || new_card_has_key(key_file)))
@@ -202,7 +202,7 @@ enum apm_err take_up_now(const struct invocation *invocation, const char *id, co
                          struct command_error *ret_error)
 {
     struct cluster cluster;
-    enum apm_err err = cluster_open(invocation, &cluster, ret_error);
+    enum apm_err err = cluster_open(&invocation->target, &cluster, ret_error);
     if (err != APM_OK)
         return err;
     if (!is_here(&cluster, id)) {

@@ -4,7 +4,7 @@
 #ifndef APM2_CLI_TAKE_UP_H
 #define APM2_CLI_TAKE_UP_H
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/line/say.h"
 
 /* Puts copies of the files of `key_file` beside those of the node, which takes them up by itself.

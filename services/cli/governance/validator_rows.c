@@ -1,14 +1,14 @@
 #include "services/cli/governance/validator_rows.h"
 
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
-static enum apm_err read_list(const struct invocation *invocation, const char *name,
-                              json_t **ret_rows, struct command_error *error)
+static enum apm_err read_list(const struct target *target, const char *name, json_t **ret_rows,
+                              struct command_error *error)
 {
     json_t *body = nullptr;
-    enum apm_err err = ask_when_loaded(invocation, "validators", &body, error);
+    enum apm_err err = ask_when_loaded(target, "validators", &body, error);
     if (err != APM_OK)
         return err;
     *ret_rows = json_incref(json_object_get(body, name));
@@ -16,16 +16,16 @@ static enum apm_err read_list(const struct invocation *invocation, const char *n
     return APM_OK;
 }
 
-enum apm_err validator_rows_read(const struct invocation *invocation, json_t **ret_rows,
+enum apm_err validator_rows_read(const struct target *target, json_t **ret_rows,
                                  struct command_error *ret_error)
 {
-    return read_list(invocation, "validators", ret_rows, ret_error);
+    return read_list(target, "validators", ret_rows, ret_error);
 }
 
-enum apm_err validator_rows_read_candidates(const struct invocation *invocation, json_t **ret_rows,
+enum apm_err validator_rows_read_candidates(const struct target *target, json_t **ret_rows,
                                             struct command_error *ret_error)
 {
-    return read_list(invocation, "candidates", ret_rows, ret_error);
+    return read_list(target, "candidates", ret_rows, ret_error);
 }
 
 const json_t *validator_rows_with_id(const json_t *rows, const char *id)

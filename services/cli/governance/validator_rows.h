@@ -10,10 +10,10 @@
 #include "services/cli/line/say.h"
 
 /* ret_rows: a new reference to the node's list. */
-[[nodiscard]] enum apm_err validator_rows_read(const struct invocation *invocation,
-                                               json_t **ret_rows, struct command_error *ret_error);
+[[nodiscard]] enum apm_err validator_rows_read(const struct target *target, json_t **ret_rows,
+                                               struct command_error *ret_error);
 /* Those that T0 has approved and that are not there yet. */
-[[nodiscard]] enum apm_err validator_rows_read_candidates(const struct invocation *invocation,
+[[nodiscard]] enum apm_err validator_rows_read_candidates(const struct target *target,
                                                           json_t **ret_rows,
                                                           struct command_error *ret_error);
 

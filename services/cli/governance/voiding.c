@@ -8,8 +8,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/rules.h"
-#include "services/cli/cluster/known_members.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/known_members.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
@@ -17,7 +17,7 @@
 #include "services/cli/output/output_json.h"
 
 /* What is to be void. */
-struct target {
+struct voided {
     struct hash id;
     struct hash chain;               /* zero: it does not come from a file */
     struct proposal *file;           /* owned; nullptr: none was read */
@@ -26,7 +26,7 @@ struct target {
 
 /* No node looks for this id. But a node refuses a recovery that begins below its last block, and
  * the void makes a block. */
-static enum apm_err read_recovery(const char *path, struct target *target,
+static enum apm_err read_recovery(const char *path, struct voided *voided,
                                   struct error_detail *detail)
 {
     struct recovery_plan *plan = nullptr;
@@ -36,8 +36,8 @@ static enum apm_err read_recovery(const char *path, struct target *target,
     if (err != APM_OK)
         return err;
     const size_t size = statement_recovery(&plan->chain, &plan->proof.recovery, statement);
-    target->id = hash_bytes(span_of(statement, size));
-    target->chain = plan->chain;
+    voided->id = hash_bytes(span_of(statement, size));
+    voided->chain = plan->chain;
     (void)fprintf(stderr,
                   "apm2: note: a validator refuses this recovery once it has committed a block "
                   "above height %llu. The void makes such a block, which needs a quorum\n",
@@ -46,38 +46,38 @@ static enum apm_err read_recovery(const char *path, struct target *target,
     return APM_OK;
 }
 
-static enum apm_err read_file(const char *path, struct target *target, struct command_error *error)
+static enum apm_err read_file(const char *path, struct voided *voided, struct command_error *error)
 {
     struct error_detail detail = {""};
-    const enum apm_err err = recovery_is_file(path) ? read_recovery(path, target, &detail)
-                                                    : proposal_read(path, &target->file, &detail);
+    const enum apm_err err = recovery_is_file(path) ? read_recovery(path, voided, &detail)
+                                                    : proposal_read(path, &voided->file, &detail);
 
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
-    if (target->file != nullptr) {
-        target->id = target->file->content;
-        target->chain = target->file->chain;
-        target->proposal = target->file;
+    if (voided->file != nullptr) {
+        voided->id = voided->file->content;
+        voided->chain = voided->file->chain;
+        voided->proposal = voided->file;
     }
     return APM_OK;
 }
 
 /* A proposal that has only travelled as a file is on no board, so a whole id is taken as it is. */
-static enum apm_err find_by_id(struct board *board, const char *text, struct target *target,
+static enum apm_err find_by_id(struct board *board, const char *text, struct voided *voided,
                                struct command_error *error)
 {
     const struct notice *notice = nullptr;
 
-    if (hex_decode(text, sizeof(target->id), target->id.b) && !hash_is_zero(&target->id)) {
-        notice = board_notice(board, &target->id);
+    if (hex_decode(text, sizeof(voided->id), voided->id.b) && !hash_is_zero(&voided->id)) {
+        notice = board_notice(board, &voided->id);
     } else if (board_find(board, text, &notice, error) != APM_OK) {
         if (error->err == APM_ERR_NOT_FOUND)
             command_hint(error, "give the proposal's file, or all 64 digits of its id");
         return error->err;
     }
     if (notice != nullptr) {
-        target->id = notice->proposal->content;
-        target->proposal = notice->proposal;
+        voided->id = notice->proposal->content;
+        voided->proposal = notice->proposal;
     }
     return APM_OK;
 }
@@ -86,28 +86,27 @@ static enum apm_err find_by_id(struct board *board, const char *text, struct tar
 
 /* Fills in what a void needs of an empty board: the chain, the T0 keys and the voids, and the
  * changes of one namespace. A member may be able to read only its consortium's. */
-static enum apm_err ask_as_client(const struct invocation *invocation, const struct target *target,
+static enum apm_err ask_as_client(const struct target *target, const struct voided *voided,
                                   struct board *board, struct command_error *error)
 {
-    const char *given = invocation->option[OPTION_namespace];
+    const char *given = target->space;
     char *space = board->spaces[0];
     struct known_members *known = nullptr;
     struct cluster cluster;
     json_t *body = nullptr;
 
-    if (cluster_open(invocation, &cluster, error) != APM_OK ||
+    if (cluster_open(target, &cluster, error) != APM_OK ||
         known_members_read(&cluster, &known, error) != APM_OK)
         return error->err;
     board->chain = known->genesis->chain;
     known_members_destroy(&known);
-    if (given != nullptr || target->file == nullptr || target->file->acts.n == 0 ||
-        !span_to_text(target->file->payload.RootActsApproved.name, space, sizeof(board->spaces[0])))
+    if (given != nullptr || voided->file == nullptr || voided->file->acts.n == 0 ||
+        !span_to_text(voided->file->payload.RootActsApproved.name, space, sizeof(board->spaces[0])))
         (void)snprintf(space, sizeof(board->spaces[0]), "%s",
                        given != nullptr ? given : NAMESPACE_KERNEL);
     json_t *args = json_pack("{s:s}", "namespace", space);
     enum apm_err err = read_quietly(
-        (struct reading){.invocation = invocation, .request = {nullptr, "members", args}}, &body,
-        error);
+        (struct reading){.target = target, .request = {nullptr, "members", args}}, &body, error);
     if (err == APM_ERR_DENIED)
         command_hint(error, "give an actor's --key, and a --namespace that it may read");
     if (err == APM_OK && !proposal_read_t0(json_object_get(body, "t0"), &board->electors.t0))
@@ -122,24 +121,24 @@ static enum apm_err ask_as_client(const struct invocation *invocation, const str
     return err;
 }
 
-static enum apm_err read_board(const struct invocation *invocation, const struct target *target,
+static enum apm_err read_board(const struct target *target, const struct voided *voided,
                                struct board **ret_board, struct command_error *error)
 {
-    if (board_is_here(invocation))
-        return board_read(invocation, ret_board, error);
+    if (board_is_here(target))
+        return board_read(target, ret_board, error);
     *ret_board = mem_new(1, sizeof(**ret_board));
-    return ask_as_client(invocation, target, *ret_board, error);
+    return ask_as_client(target, voided, *ret_board, error);
 }
 
 /* ---- the void ---- */
 
 /* A client's board can tell this only of acts. */
-static enum apm_err check_in_time(const struct invocation *invocation, const struct board *board,
-                                  const struct target *target, struct command_error *error)
+static enum apm_err check_in_time(const struct target *target, const struct board *board,
+                                  const struct voided *voided, struct command_error *error)
 {
-    const struct proposal *proposal = target->proposal;
+    const struct proposal *proposal = voided->proposal;
 
-    if (proposal == nullptr || (!board_is_here(invocation) && proposal->acts.n == 0))
+    if (proposal == nullptr || (!board_is_here(target) && proposal->acts.n == 0))
         return APM_OK;
     if (board_is_joining(board, proposal)) {
         (void)command_fail(error, APM_ERR_REJECTED,
@@ -154,10 +153,10 @@ static enum apm_err check_in_time(const struct invocation *invocation, const str
     return APM_OK;
 }
 
-static enum apm_err check_cluster(const struct board *board, const struct target *target,
+static enum apm_err check_cluster(const struct board *board, const struct voided *voided,
                                   struct command_error *error)
 {
-    if (!hash_is_zero(&target->chain) && !hash_eq(&target->chain, &board->chain))
+    if (!hash_is_zero(&voided->chain) && !hash_eq(&voided->chain, &board->chain))
         return command_fail(error, APM_ERR_BAD_INPUT, PROPOSAL_OF_OTHER_CLUSTER);
     if (board->voids != nullptr)
         return APM_OK;
@@ -169,9 +168,9 @@ static enum apm_err check_cluster(const struct board *board, const struct target
     return APM_ERR_REJECTED;
 }
 
-static int report_void_already(const struct invocation *invocation, const struct target *target)
+static int report_void_already(const struct invocation *invocation, const struct voided *voided)
 {
-    const struct hash_text id = hash_to_text(&target->id);
+    const struct hash_text id = hash_to_text(&voided->id);
     json_t *json = json_pack("{s:s, s:s, s:s}", "type", "ProposalVoided", "outcome",
                              "VOID_REPEATED", "proposal", id.text);
 
@@ -184,11 +183,11 @@ static int report_void_already(const struct invocation *invocation, const struct
 }
 
 static enum apm_err draft(const struct invocation *invocation, const struct board *board,
-                          const struct target *target, struct proposal **ret_void,
+                          const struct voided *voided, struct proposal **ret_void,
                           struct command_error *error)
 {
     json_t *event = json_pack("{s:s, s:{s:s}}", "type", "ProposalVoided", "payload", "proposal",
-                              hash_to_text(&target->id).text);
+                              hash_to_text(&voided->id).text);
     enum apm_err err = decide_draft(invocation, board, event, ret_void, error);
 
     json_decref(event);
@@ -212,7 +211,7 @@ static int send_on(const struct invocation *invocation, struct proposal *proposa
         *ret_is_made = true;
         return acts_submit(invocation, proposal);
     }
-    if (board_is_here(invocation))
+    if (board_is_here(&invocation->target))
         return decide_finish(invocation, proposal, ret_is_made);
     (void)command_fail(
         &error, APM_ERR_REJECTED,
@@ -223,36 +222,36 @@ static int send_on(const struct invocation *invocation, struct proposal *proposa
 }
 
 /* Somebody may have submitted the proposal a moment before the void. */
-static int check_afterwards(const struct invocation *invocation, const struct target *target)
+static int check_afterwards(const struct invocation *invocation, const struct voided *voided)
 {
     struct command_error error = {0}, ignored = {0};
     struct board *board = nullptr;
 
     (void)fflush(stdout);
-    if (read_board(invocation, target, &board, &ignored) == APM_OK)
-        (void)check_in_time(invocation, board, target, &error);
+    if (read_board(&invocation->target, voided, &board, &ignored) == APM_OK)
+        (void)check_in_time(&invocation->target, board, voided, &error);
     board_destroy(&board);
     return say_error(invocation, &error);
 }
 
 static int run(const struct invocation *invocation, const struct board *board,
-               const struct target *target)
+               const struct voided *voided)
 {
     struct command_error error = {0};
     struct proposal *proposal = nullptr;
     bool is_made = false;
-    enum apm_err err = check_cluster(board, target, &error);
+    enum apm_err err = check_cluster(board, voided, &error);
 
-    if (err == APM_OK && void_list_has(board->voids, &target->id))
-        return report_void_already(invocation, target);
+    if (err == APM_OK && void_list_has(board->voids, &voided->id))
+        return report_void_already(invocation, voided);
     if (err == APM_OK)
-        err = check_in_time(invocation, board, target, &error);
+        err = check_in_time(&invocation->target, board, voided, &error);
     if (err == APM_OK)
-        err = draft(invocation, board, target, &proposal, &error);
+        err = draft(invocation, board, voided, &proposal, &error);
     const int code =
         err == APM_OK ? send_on(invocation, proposal, &is_made) : say_error(invocation, &error);
     proposal_destroy(&proposal);
-    return code == 0 && is_made ? check_afterwards(invocation, target) : code;
+    return code == 0 && is_made ? check_afterwards(invocation, voided) : code;
 }
 
 int voiding_propose(const struct invocation *invocation)
@@ -260,17 +259,17 @@ int voiding_propose(const struct invocation *invocation)
     const char *what = invocation->args[0];
     const bool is_file = access(what, F_OK) == 0;
     struct command_error error = {0};
-    struct target target = {.file = nullptr};
+    struct voided voided = {.file = nullptr};
     struct board *board = nullptr;
-    enum apm_err err = is_file ? read_file(what, &target, &error) : APM_OK;
+    enum apm_err err = is_file ? read_file(what, &voided, &error) : APM_OK;
 
     if (err == APM_OK)
-        err = read_board(invocation, &target, &board, &error);
+        err = read_board(&invocation->target, &voided, &board, &error);
     if (err == APM_OK && !is_file)
-        err = find_by_id(board, what, &target, &error);
+        err = find_by_id(board, what, &voided, &error);
     const int code =
-        err == APM_OK ? run(invocation, board, &target) : say_error(invocation, &error);
+        err == APM_OK ? run(invocation, board, &voided) : say_error(invocation, &error);
     board_destroy(&board);
-    proposal_destroy(&target.file);
+    proposal_destroy(&voided.file);
     return code;
 }

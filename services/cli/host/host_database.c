@@ -5,8 +5,8 @@
 #include "common/platform/db/conninfo.h"
 #include "common/platform/db/db_console.h"
 #include "common/platform/db/migrate.h"
-#include "services/cli/cluster/process.h"
-#include "services/cli/cluster/store_create.h"
+#include "services/cli/ops/cluster/process.h"
+#include "services/cli/ops/cluster/store_create.h"
 
 #define PSQL "/usr/bin/psql"
 constexpr unsigned TIMEOUT_MS = 10000;

@@ -6,8 +6,8 @@
 
 #include "common/platform/db/conninfo.h"
 #include "common/platform/os/listener.h"
-#include "services/cli/cluster/node_conf.h"
-#include "services/cli/cluster/programs.h"
+#include "services/cli/ops/cluster/node_conf.h"
+#include "services/cli/ops/cluster/programs.h"
 #include "services/cli/host/node_card.h"
 #include "services/cli/host/host_database.h"
 #include "services/cli/host/settings_file.h"
@@ -21,8 +21,8 @@ struct invocation host_invocation(const struct invocation *invocation)
 {
     struct invocation host = *invocation;
 
-    if (host.option[OPTION_config] == nullptr)
-        host.option[OPTION_config] = CLUSTER_HOST_CONFIG;
+    if (host.target.config == nullptr)
+        host.target.config = CLUSTER_HOST_CONFIG;
     return host;
 }
 
@@ -116,13 +116,13 @@ static const char *listen_for(const struct conf *conf, const char *address)
 static enum apm_err write_settings(const struct invocation *invocation, struct plan *plan,
                                    struct command_error *error)
 {
-    const char *path = invocation->option[OPTION_config], *db = invocation->option[OPTION_db];
+    const char *path = invocation->target.config, *db = invocation->option[OPTION_db];
     struct conf *conf = nullptr;
     enum apm_err err =
         access(path, F_OK) == 0 ? APM_OK : settings_file_edit(path, nullptr, 0, error);
 
     if (err == APM_OK)
-        err = node_conf_read(invocation, &conf, error);
+        err = node_conf_read(&invocation->target, &conf, error);
     if (err == APM_OK)
         err = refuse_other(conf, plan, error);
     if (err == APM_OK) {
@@ -150,7 +150,7 @@ enum apm_err host_setup(const struct invocation *invocation, const char *id, str
     struct error_detail flaw;
     struct plan plan;
 
-    if (programs_check_path(host.option[OPTION_config], ret_error) != APM_OK)
+    if (programs_check_path(host.target.config, ret_error) != APM_OK)
         return ret_error->err;
     if (db != nullptr && conninfo_check(db, &flaw) != APM_OK)
         return command_fail(ret_error, APM_ERR_DB_UNREACHABLE, "--db: %s", flaw.text);
@@ -158,7 +158,7 @@ enum apm_err host_setup(const struct invocation *invocation, const char *id, str
     if (err == APM_OK)
         err = write_settings(&host, &plan, ret_error);
     if (err == APM_OK)
-        err = node_conf_read(&host, &conf, ret_error);
+        err = node_conf_read(&host.target, &conf, ret_error);
     if (err == APM_OK)
         err = node_card_have(&host, conf, plan.id, ret_card, ret_error);
     if (err == APM_OK)

@@ -2,8 +2,8 @@
 
 #include <unistd.h>
 
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/process.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/process.h"
 
 #define SYSTEMCTL "/usr/bin/systemctl"
 constexpr unsigned ANSWER_MS = 2000;

@@ -4,7 +4,7 @@
 #ifndef APM2_CLI_HOST_START_H
 #define APM2_CLI_HOST_START_H
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 /* Now and at every boot, by systemd, unless its consensus answers. Nothing happens for other nodes,
  * nor without root: what to type then is said elsewhere. */

@@ -5,8 +5,8 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/health/work.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/watcher_client.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/watcher_client.h"
 #include "services/cli/output/output_text.h"
 
 constexpr unsigned ANSWER_MS = 2000;

@@ -5,7 +5,7 @@
 #ifndef APM2_CLI_HOST_UPGRADE_H
 #define APM2_CLI_HOST_UPGRADE_H
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 /* Whether apm2d or one of its services still runs a program whose file was replaced. */
 [[nodiscard]] enum apm_err host_upgrade_is_due(const struct cluster_node *node, bool *ret_is_due,

@@ -5,7 +5,8 @@
 
 #include "common/platform/keys/genesis.h"
 #include "common/platform/keys/kernel_schema.h"
-#include "services/cli/cluster/node_conf.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/governance/ask_inviter.h"
 #include "services/cli/host/node_card.h"
 #include "services/cli/host/host_start.h"
@@ -33,7 +34,7 @@ static enum apm_err read_all(const struct invocation *invocation, struct joiner 
 {
     enum apm_err err = token_read(invocation->option[OPTION_token], &ret_joiner->token, ret_error);
     if (err == APM_OK)
-        err = node_conf_open(invocation, &ret_joiner->node, &ret_joiner->conf, ret_error);
+        err = node_conf_open(&invocation->target, &ret_joiner->node, &ret_joiner->conf, ret_error);
     return err == APM_OK ? check_names(ret_joiner, ret_error) : err;
 }
 
@@ -131,7 +132,7 @@ int joiner_run(const struct invocation *invocation)
     if (err == APM_OK)
         err = host_start(&joiner.node, &error);
     if (err == APM_OK)
-        err = joiner_follow(invocation, &joiner, &error);
+        err = joiner_follow(&invocation->target, &joiner, &error);
     conf_destroy(&joiner.conf);
     return err == APM_OK ? report(invocation, &joiner.card) : say_error(invocation, &error);
 }

@@ -9,7 +9,8 @@
 #define APM2_CLI_JOINER_H
 
 #include "common/platform/conf/conf.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/governance/token.h"
 
 struct joiner {
@@ -23,8 +24,7 @@ struct joiner {
 int joiner_run(const struct invocation *invocation);
 
 /* joiner_follow.c: sends the card, and says what is awaited until the node works. */
-[[nodiscard]] enum apm_err joiner_follow(const struct invocation *invocation,
-                                         const struct joiner *joiner,
+[[nodiscard]] enum apm_err joiner_follow(const struct target *target, const struct joiner *joiner,
                                          struct command_error *ret_error);
 
 #endif

@@ -3,7 +3,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/approval.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/ask_inviter.h"
 #include "services/cli/governance/take_up.h"
 #include "services/cli/host/joiner.h"
@@ -59,12 +59,12 @@ static void say_height(const struct joiner *joiner, const json_t *answer, struct
         (void)fprintf(stderr, "%s does not run; next, on this host:\n    %s\n", joiner->card.id,
                       cluster_remedy(&joiner->node, REMEDY_START).text);
     if (state.text[0] != 0 && strcmp(state.text, progress->fetch.text) != 0)
-        say_progress("%s %s", joiner->card.id, state.text);
+        tell_progress("%s %s", joiner->card.id, state.text);
     progress->fetch = state;
     if (height == progress->height)
         return;
-    say_progress("%s is at block %llu of %llu", joiner->card.id, (unsigned long long)height,
-                 (unsigned long long)json_u64(answer, "height"));
+    tell_progress("%s is at block %llu of %llu", joiner->card.id, (unsigned long long)height,
+                  (unsigned long long)json_u64(answer, "height"));
     progress->height = height;
 }
 
@@ -119,12 +119,12 @@ static enum apm_err look_patiently(const struct joiner *joiner, struct progress 
     return is_short || is_done(progress) ? APM_OK : err;
 }
 
-enum apm_err joiner_follow(const struct invocation *invocation, const struct joiner *joiner,
+enum apm_err joiner_follow(const struct target *target, const struct joiner *joiner,
                            struct command_error *ret_error)
 {
     struct progress progress = {.heard_ms = 0};
-    uint64_t timeout_ms = 0;
-    enum apm_err err = parse_timeout(invocation, APPROVAL_LIFE_MAX_MS, &timeout_ms, ret_error);
+    uint64_t timeout_ms = target_timeout(target, APPROVAL_LIFE_MAX_MS);
+    enum apm_err err = APM_OK;
     uint64_t end_ms = clock_mono_ms() + timeout_ms;
 
     while (err == APM_OK) {
@@ -139,6 +139,6 @@ enum apm_err joiner_follow(const struct invocation *invocation, const struct joi
         }
         clock_sleep_ms(LOOK_MS);
     }
-    say_progress_end();
+    tell_progress_end();
     return err;
 }

@@ -6,7 +6,7 @@
 #include "common/platform/service/port_plan.h"
 #include "services/cli/governance/card_signer.h"
 #include "services/cli/governance/new_card.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/key_options.h"
 
 static enum apm_err make_keys(const struct invocation *invocation, const struct conf *conf,
                               const char *id, struct command_error *error)
@@ -18,8 +18,8 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
         .address = conf_str(conf, SETTING_address),
         .ports = port_plan_advertised(conf),
     };
-    enum apm_err err = key_file_choose(invocation, KEY_DEFAULT_GIVEN_PASSPHRASE, &room,
-                                       &options.passphrase, error);
+    enum apm_err err = key_options_choose(invocation, KEY_DEFAULT_GIVEN_PASSPHRASE, &room,
+                                          &options.passphrase, error);
 
     if (err != APM_OK)
         return err;

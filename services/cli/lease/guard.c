@@ -40,7 +40,7 @@ static void set_number(const char *name, uint64_t value)
 static char **take_command(const struct hold_task *task)
 {
     const struct invocation *invocation = task->invocation;
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = invocation->target.space;
     size_t n = 0;
 
     (void)setenv("APM2_LEASE_NAMESPACE", space != nullptr ? space : NAMESPACE_KERNEL, 1);

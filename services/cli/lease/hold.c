@@ -10,6 +10,7 @@
 
 #include "common/platform/os/clock.h"
 #include "services/cli/lease/keeper.h"
+#include "services/cli/line/say.h"
 
 /* For the keeper's attempts to release the lease. It goes on alone after that. */
 constexpr unsigned RELEASE_MS = 4500;

@@ -11,6 +11,7 @@
 #include "common/pure/base/one_line.h"
 #include "services/cli/lease/guard.h"
 #include "services/cli/lease/lease_text.h"
+#include "services/cli/line/say.h"
 
 /* A wrapper that has not accepted the lease by then is stopped, and others may be waiting. */
 constexpr unsigned OFFER_MS = 5000;

@@ -12,7 +12,8 @@
 #include "common/pure/base/quantity.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/cluster/outage_note.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/outage_note.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/lease/recall.h"
 #include "services/cli/submit/doubts.h"
@@ -156,7 +157,7 @@ static int refuse_at_least(const struct kept_lease *lease, const struct apm2_err
                        "%s: %s is not run, because --at-least needs a lease of %s: %s", why->error,
                        task->invocation->program[0], duration_exactly(task->at_least_ms).text,
                        why->text);
-    command_hint(&error, "apm2 capability list%s", namespace_flag(task->invocation).text);
+    command_hint(&error, "apm2 capability list%s", namespace_flag(&task->invocation->target).text);
     return say_error(task->invocation, &error);
 }
 

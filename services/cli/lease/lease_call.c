@@ -7,7 +7,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/lease/recall.h"
 #include "services/cli/output/output_json.h"
@@ -16,13 +17,13 @@
 enum apm_err lease_call_open(const struct invocation *invocation, struct lease_call *ret_call,
                              struct command_error *ret_error)
 {
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = invocation->target.space;
     struct lease_call call = {
         .invocation = invocation,
         .space = space != nullptr ? space : NAMESPACE_KERNEL,
         .resource = invocation->args[0],
     };
-    enum apm_err err = submit_session_open(invocation, &call.session, ret_error);
+    enum apm_err err = submit_session_open(&invocation->target, &call.session, ret_error);
     if (err != APM_OK)
         return err;
 
@@ -40,7 +41,7 @@ void lease_call_close(struct lease_call *call)
 json_t *lease_call_event(const struct lease_call *call, enum event_type type, json_t *payload)
 {
     (void)json_object_set_new(payload, "resource", json_string(call->resource));
-    return submit_event_json(call->invocation, event_info(type)->name, payload);
+    return submit_event_json(&call->invocation->target, event_info(type)->name, payload);
 }
 
 enum apm_err lease_call_submit_events(struct lease_call *call, json_t *events,
@@ -110,7 +111,7 @@ enum apm_err lease_call_look(const struct lease_call *call, json_t **ret_lease,
 {
     json_t *body = nullptr;
     json_t *args = json_pack("{s:s, s:s}", "namespace", call->space, "resource", call->resource);
-    const struct reading reading = {.invocation = call->invocation,
+    const struct reading reading = {.target = &call->invocation->target,
                                     .request = {nullptr, "leases", args},
                                     .key = call->session.plan.key};
     enum apm_err err = read_quietly(reading, &body, ret_error);
@@ -130,7 +131,7 @@ uint64_t lease_call_longest_ttl_ms(const struct lease_call *call)
     hex_encode(apm2_key_public(call->session.plan.key), APM2_HASH_BYTES, key);
     json_t *args = json_pack("{s:s, s:s, s:s, s:b}", "namespace", call->space, "key", key,
                              "resource", call->resource, "terms", true);
-    const struct reading reading = {.invocation = call->invocation,
+    const struct reading reading = {.target = &call->invocation->target,
                                     .request = {nullptr, "lease_scope", args},
                                     .key = call->session.plan.key};
     const uint64_t longest_ms = read_quietly(reading, &terms, &(struct command_error){0}) == APM_OK
@@ -167,7 +168,7 @@ struct holder_label lease_call_holder(const struct lease_call *call, const struc
     struct holder_label label;
     json_t *found = nullptr;
 
-    hurried.option[OPTION_timeout] = "1s"; /* a waiter must not miss its grant for a name */
+    target_set_timeout(&hurried.target, 1000); /* a waiter must not miss its grant for a name */
     asking.invocation = &hurried;
     (void)snprintf(label.text, sizeof(label.text), "%s", lease->holder);
     if (lease_call_look(&asking, &found, &ignored) == APM_OK && is_same_lease(found, lease))

@@ -5,6 +5,7 @@
 #define APM2_CLI_LEASE_CALL_H
 
 #include "common/pure/event/event.h"
+#include "services/cli/line/say.h"
 #include "services/cli/submit/submit_session.h"
 
 #define GRANT_ID_BYTES (2 * APM2_HASH_BYTES + 1)

@@ -61,14 +61,14 @@ static enum apm_err check_own_run(const struct lease_call *call, const struct gr
         (match == GRANT_FOUND && strcmp(own, json_text(lease, "id")) == 0))
         return APM_OK;
     if (match == GRANT_UNCLEAR)
-        return grant_fail_unclear(call->invocation, place, "--token or --lease-id", error);
+        return grant_fail_unclear(&call->invocation->target, place, "--token or --lease-id", error);
     (void)command_fail(error, APM_ERR_REJECTED,
                        "LEASE_LOST: your lease on %s has ended, and it is leased to %s again; if "
                        "that grant is meant, name it with --token %llu",
                        call->resource, holder_label_of(lease).text,
                        (unsigned long long)json_u64(lease, "token"));
     command_hint(error, "apm2 lease get %s%s", call->resource,
-                 namespace_flag(call->invocation).text);
+                 namespace_flag(&call->invocation->target).text);
     return error->err;
 }
 
@@ -127,7 +127,7 @@ static enum apm_err name_grant(struct lease_call *call, enum event_type type,
         return APM_OK;
     if (match == GRANT_UNKNOWN)
         return ask_which(call, error);
-    return grant_fail_unclear(call->invocation, place, "--token or --lease-id", error);
+    return grant_fail_unclear(&call->invocation->target, place, "--token or --lease-id", error);
 }
 
 /* Also when no outcome came in time: the lease may still be granted. */

@@ -9,6 +9,7 @@
 #define APM2_CLI_LEASE_SUBMIT_H
 
 #include "services/cli/lease/lease_call.h"
+#include "services/cli/line/say.h"
 
 /* Submits the event about the resource invocation->args[0]; says what became of it; returns the
  * exit code. Consumes the payload. */

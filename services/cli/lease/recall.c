@@ -8,9 +8,10 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/lease/recall_queued.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "common/platform/json/json_field.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "common/pure/base/quantity.h"
 
 #define RECALLED_SIZE (sizeof(LEASE_RECALL_LABEL) - 1)
@@ -40,7 +41,7 @@ struct release_command {
 
 static struct release_command release_now_text(const struct lease_call *call, const char *id)
 {
-    const char *space = call->invocation->option[OPTION_namespace];
+    const char *space = call->invocation->target.space;
     struct release_command command;
 
     (void)snprintf(command.text, sizeof(command.text),

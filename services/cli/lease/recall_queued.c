@@ -4,7 +4,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/submit/submit_input.h"
 
 /* Under the rules, an unclaimed grant keeps others out for at least this long, or for its ttl. */
@@ -42,7 +42,7 @@ static enum apm_err check_first(const struct lease_call *place, const char *gran
     json_t *body = nullptr;
     json_t *args = json_pack("{s:s, s:s, s:b}", "namespace", place->space, "resource",
                              place->resource, "queue", 1);
-    const struct reading reading = {.invocation = place->invocation,
+    const struct reading reading = {.target = &place->invocation->target,
                                     .request = {nullptr, "leases", args},
                                     .key = place->session.plan.key};
     enum apm_err err = read_quietly(reading, &body, error);

@@ -10,7 +10,7 @@
 #include "common/platform/schema/record_json.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/text.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
@@ -136,8 +136,8 @@ static enum apm_err take_block(void *context, const struct ledger_row *row,
 
 static void show(uint64_t height, uint64_t last)
 {
-    if (say_has_progress() && height % PROGRESS_BLOCKS == 0)
-        say_progress("block %llu of %llu", (unsigned long long)height, (unsigned long long)last);
+    if (tell_is_watched() && height % PROGRESS_BLOCKS == 0)
+        tell_progress("block %llu of %llu", (unsigned long long)height, (unsigned long long)last);
 }
 
 static void read_epochs(struct search *search, struct ledger_scan *scan)
@@ -281,7 +281,7 @@ static enum apm_err prove(struct search *search, bool with_content, struct archi
 static enum apm_err read_wish(const struct invocation *invocation, struct search *search,
                               struct command_error *error)
 {
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = invocation->target.space;
     struct error_detail detail = {""};
     struct cluster cluster;
 
@@ -295,7 +295,7 @@ static enum apm_err read_wish(const struct invocation *invocation, struct search
                             "an archive has only records: name a BUNDLE or --seq N");
     if (parse_u64(invocation, OPTION_seq, (struct bounds){0, INT64_MAX}, &search->seq, error) !=
             APM_OK ||
-        cluster_open(invocation, &cluster, error) != APM_OK)
+        cluster_open(&invocation->target, &cluster, error) != APM_OK)
         return error->err;
     enum apm_err err = genesis_read(cluster.genesis, &search->genesis, &detail);
     return err == APM_OK ? APM_OK : command_fail(error, err, "%s", detail.text);
@@ -316,7 +316,7 @@ enum apm_err archive_record_find(const struct invocation *invocation,
     record_proof_init(&search->made, &search->genesis->chain);
     buf_init(&search->content, LARGE_BUNDLE_BYTES_MAX);
     err = find(search);
-    say_progress_end();
+    tell_progress_end();
     record.json = search->json;
     if (err == APM_OK && search->made.commit.size > 0)
         err = prove(search, search->is_bundle || has_option(invocation, OPTION_content), &record);

@@ -5,12 +5,12 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 
 constexpr unsigned FAULTS_BYTES = 600;
 
 struct search {
-    const struct invocation *invocation;
+    const struct target *target;
     const json_t *peers; /* of the anti-entropy's status */
     uint64_t height;     /* up to here all are there */
     struct hash last;
@@ -40,7 +40,7 @@ static void ask_peer(struct search *search, const char *peer)
     do {
         json_decref(body);
         body = nullptr;
-        err = ask_service(search->invocation, &request, &body, &error);
+        err = ask_service(search->target, &request, &body, &error);
     } while (err == APM_OK && json_flag(body, "is_arriving"));
     uint64_t height = err == APM_OK ? json_u64(body, "height") : 0;
 
@@ -64,17 +64,17 @@ static void ask_each(struct search *search)
         ask_peer(search, json_text(json_array_get(search->peers, i), "peer"));
 }
 
-enum apm_err ledger_copies_check(const struct invocation *invocation, uint64_t from, uint64_t to,
+enum apm_err ledger_copies_check(const struct target *target, uint64_t from, uint64_t to,
                                  bool *ret_is_pruned, struct command_error *ret_error)
 {
     json_t *status = nullptr;
     const struct request request = {"anti-entropy", "status", nullptr};
-    enum apm_err err = ask_service(invocation, &request, &status, ret_error);
+    enum apm_err err = ask_service(target, &request, &status, ret_error);
     if (err != APM_OK)
         return err;
 
     struct search search = {
-        .invocation = invocation,
+        .target = target,
         .peers = json_object_get(status, "peers"),
         .height = from - 1,
     };
@@ -82,11 +82,11 @@ enum apm_err ledger_copies_check(const struct invocation *invocation, uint64_t f
     do {
         before = search.height;
         ask_each(&search);
-        if (say_has_progress())
-            say_progress("other nodes have the blocks up to %llu of %llu",
-                         (unsigned long long)search.height, (unsigned long long)to);
+        if (tell_is_watched())
+            tell_progress("other nodes have the blocks up to %llu of %llu",
+                          (unsigned long long)search.height, (unsigned long long)to);
     } while (search.height > before && search.height < to);
-    say_progress_end();
+    tell_progress_end();
     json_decref(status);
     *ret_is_pruned = search.is_pruned;
     if (search.height >= to)

@@ -10,7 +10,7 @@
 
 /* All blocks from `from` to `to`, each with any other node. REJECTED: some are nowhere, and the
  * error says which, and what each node said. `ret_is_pruned`: one of them has pruned that block. */
-[[nodiscard]] enum apm_err ledger_copies_check(const struct invocation *invocation, uint64_t from,
+[[nodiscard]] enum apm_err ledger_copies_check(const struct target *target, uint64_t from,
                                                uint64_t to, bool *ret_is_pruned,
                                                struct command_error *ret_error);
 

@@ -1,7 +1,7 @@
 #include "services/cli/ledger/ledger_rebase.h"
 
 #include "common/platform/os/clock.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
 constexpr unsigned PAUSE_MS = 100;
@@ -9,7 +9,7 @@ constexpr unsigned PAUSE_MS = 100;
 constexpr unsigned LOADING_MS = 60000;
 constexpr unsigned COPY_MS = 600000;
 
-enum apm_err ledger_rebase(const struct invocation *invocation, uint64_t *ret_base,
+enum apm_err ledger_rebase(const struct target *target, uint64_t *ret_base,
                            struct command_error *ret_error)
 {
     const uint64_t began_ms = clock_mono_ms();
@@ -17,7 +17,7 @@ enum apm_err ledger_rebase(const struct invocation *invocation, uint64_t *ret_ba
 
     while (clock_mono_ms() < began_ms + (has_begun ? COPY_MS : LOADING_MS)) {
         json_t *args = json_pack("{s:b}", "start", !has_begun), *body = nullptr;
-        enum apm_err err = ask(invocation, "rebase", args, &body, ret_error);
+        enum apm_err err = ask(target, "rebase", args, &body, ret_error);
         const bool is_over = err == APM_OK && !json_flag(body, "is_copying");
         *ret_base = json_u64(body, "base");
         json_decref(body);

@@ -7,7 +7,7 @@
 #include "services/cli/line/say.h"
 
 /* The invocation names the node. `ret_base`: the height of the new base. */
-[[nodiscard]] enum apm_err ledger_rebase(const struct invocation *invocation, uint64_t *ret_base,
+[[nodiscard]] enum apm_err ledger_rebase(const struct target *target, uint64_t *ret_base,
                                          struct command_error *ret_error);
 
 #endif

@@ -6,7 +6,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/retention_rule.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
 constexpr unsigned ASK_MS = 5000;
@@ -19,10 +19,10 @@ static void show(const struct ledger_refill *refill)
 {
     const struct prune_progress *progress = refill->plan->progress;
 
-    if (say_has_progress())
-        say_progress("verified block %llu of %llu; %llu blocks are back",
-                     (unsigned long long)progress->height, (unsigned long long)progress->goal,
-                     (unsigned long long)refill->n_stored + refill->n_archived);
+    if (tell_is_watched())
+        tell_progress("verified block %llu of %llu; %llu blocks are back",
+                      (unsigned long long)progress->height, (unsigned long long)progress->goal,
+                      (unsigned long long)refill->n_stored + refill->n_archived);
 }
 
 /* A consensus that does not hear this reads the floor within a minute, or when it starts. */
@@ -59,7 +59,7 @@ static enum apm_err take_all(struct ledger_refill *refill, const char *path,
         }
     }
     history_files_close(&source);
-    say_progress_end();
+    tell_progress_end();
     return err;
 }
 

@@ -5,7 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/cert/cert.h"
 #include "common/pure/stream/stream_tally.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/output/output_text.h"
 
@@ -89,12 +89,12 @@ enum apm_err verify_height_await(const struct verify_height *plan, uint64_t *ret
         if (clock_mono_ms() > moved_ms + plan->patience_ms)
             break;
         before = height;
-        if (say_has_progress())
-            say_progress("the database has %llu of %llu blocks", (unsigned long long)height,
-                         (unsigned long long)plan->wanted);
+        if (tell_is_watched())
+            tell_progress("the database has %llu of %llu blocks", (unsigned long long)height,
+                          (unsigned long long)plan->wanted);
         clock_sleep_ms(PAUSE_MS);
     }
-    say_progress_end();
+    tell_progress_end();
     if (err == APM_OK)
         *ret_height = height;
     return err;

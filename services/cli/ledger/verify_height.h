@@ -5,7 +5,7 @@
 #define APM2_CLI_VERIFY_HEIGHT_H
 
 #include "common/platform/ledger/verify/verify_chain.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 struct verify_height {
     const struct cluster_node *node;

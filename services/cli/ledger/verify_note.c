@@ -1,6 +1,6 @@
 #include "services/cli/ledger/verify_note.h"
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 
 constexpr unsigned ASK_MS = 2000;
 

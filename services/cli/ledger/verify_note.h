@@ -5,7 +5,7 @@
 #ifndef APM2_CLI_VERIFY_NOTE_H
 #define APM2_CLI_VERIFY_NOTE_H
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 /* `height`: the first bad one, or the last that was checked. A consensus that does not run is not
  * told. */

@@ -10,6 +10,7 @@
 #include "common/pure/base/ids.h"
 #include "common/pure/base/limits.h"
 #include "services/cli/line/commands.def"
+#include "services/cli/ops/base/target.h"
 
 #define OPTION_ENUM(name, shorthand, argument, help) OPTION_##name,
 enum option { OPTIONS(OPTION_ENUM) OPTION_END };
@@ -68,6 +69,7 @@ struct invocation {
         const char *value;
     } repeats[REPEATS_MAX]; /* every option with a value, in order */
     uint32_t n_repeats;
+    struct target target; /* what the options say about whom to ask; parse_target fills it */
 };
 
 #define PARSE_MESSAGE_BYTES 512u
@@ -85,6 +87,11 @@ enum parse_verdict {
  * read so far are in ret_invocation (so that --json and --help still count). */
 enum parse_verdict command_parse(int n, char *const *argv, struct invocation *ret_invocation,
                                  char ret_message[PARSE_MESSAGE_BYTES]);
+
+static inline struct word_list positionals(const struct invocation *invocation)
+{
+    return (struct word_list){invocation->args, invocation->n_args};
+}
 
 bool has_option(const struct invocation *invocation, enum option option);
 /* Is this one of the values that were given for the option? */

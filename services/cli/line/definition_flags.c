@@ -8,7 +8,7 @@
 
 #include "common/pure/base/ssh_key.h"
 #include "common/platform/os/log.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 #include "services/cli/line/parse_value.h"
 #include "common/platform/schema/definition_file.h"
 #include "common/pure/base/utf8.h"

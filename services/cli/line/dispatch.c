@@ -6,7 +6,8 @@
 #include "common/platform/keys/ssh_agent.h"
 #include "common/platform/os/buf.h"
 #include "services/cli/line/help.h"
-#include "services/cli/line/key_source.h"
+#include "services/cli/line/key_options.h"
+#include "services/cli/ops/keys/key_source.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/line/say.h"
 #include "services/cli/line/terminal.h"
@@ -35,23 +36,16 @@ static void list_missing(const struct invocation *invocation, struct buf *ret_te
     }
 }
 
-/* The command itself reports a bad --timeout. */
-static void limit_agent(const struct invocation *invocation)
-{
-    uint64_t timeout_ms = 0;
-
-    if (parse_timeout(invocation, 0, &timeout_ms, &(struct command_error){0}) == APM_OK &&
-        timeout_ms > 0)
-        ssh_agent_set_timeout(timeout_ms);
-}
-
-static int run_command(const struct invocation *invocation)
+static int run_command(struct invocation *invocation)
 {
     struct command_error error = {0};
-    if (parse_check_names(invocation, &error) != APM_OK ||
-        key_source_check_stdin(invocation, &error) != APM_OK)
+    if (parse_target(invocation, &error) != APM_OK ||
+        parse_check_names(invocation, &error) != APM_OK ||
+        key_options_check_stdin(invocation, &error) != APM_OK)
         return say_error(invocation, &error);
-    limit_agent(invocation);
+    if (invocation->target.timeout_ms > 0)
+        ssh_agent_set_timeout(invocation->target.timeout_ms);
+    say_listen(invocation);
 
     struct buf missing;
     buf_init(&missing, KIB);

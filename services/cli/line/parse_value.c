@@ -7,6 +7,9 @@
 #include "common/pure/event/event.h"
 #include "services/cli/line/help.h"
 
+/* One of four validators lets about as many bundles of one key wait. */
+constexpr unsigned WINDOW_MAX = 4000;
+
 static enum apm_err bad_value(const struct invocation *invocation, enum option option,
                               const char *want, struct command_error *error)
 {
@@ -130,14 +133,32 @@ enum apm_err parse_check_no_pattern(const struct invocation *invocation,
     return APM_ERR_USAGE;
 }
 
-enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,
-                           uint64_t *ret_ms, struct command_error *ret_error)
+enum apm_err parse_target(struct invocation *invocation, struct command_error *ret_error)
 {
-    uint64_t ms = default_ms;
-    enum apm_err err = parse_ms(invocation, OPTION_timeout, &ms, ret_error);
-    if (err == APM_OK)
-        *ret_ms = ms;
-    return err;
+    struct target *target = &invocation->target;
+
+    *target = (struct target){
+        .cluster = invocation->option[OPTION_cluster],
+        .dev_dir = invocation->option[OPTION_dir],
+        .node = invocation->option[OPTION_node],
+        .config = invocation->option[OPTION_config],
+        .key = invocation->option[OPTION_key],
+        .space = invocation->option[OPTION_namespace],
+        .trusts_node = has_option(invocation, OPTION_trust_node),
+        .is_stale = has_option(invocation, OPTION_stale),
+        .needs_confirmation = has_option(invocation, OPTION_confirmed),
+        .has_timeout = has_option(invocation, OPTION_timeout),
+        .request_id = invocation->option[OPTION_request_id],
+    };
+    if (parse_ms(invocation, OPTION_timeout, &target->timeout_ms, ret_error) != APM_OK ||
+        parse_u64(invocation, OPTION_expiry, (struct bounds){1, BUNDLE_EXPIRY_HEIGHTS_MAX},
+                  &target->expiry_heights, ret_error) != APM_OK ||
+        parse_u64(invocation, OPTION_window, (struct bounds){1, WINDOW_MAX}, &target->window,
+                  ret_error) != APM_OK)
+        return ret_error->err;
+    if (target->request_id != nullptr && target->request_id[0] == 0)
+        return command_fail(ret_error, APM_ERR_USAGE, "--request-id: the request has no name");
+    return APM_OK;
 }
 
 bool parse_names_room(const char *assignment)

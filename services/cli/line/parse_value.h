@@ -40,9 +40,9 @@ const char *parse_prefix(const struct invocation *invocation);
 [[nodiscard]] enum apm_err parse_check_no_pattern(const struct invocation *invocation,
                                                   struct command_error *ret_error);
 
-/* --timeout, else `default_ms`; a malformed one is a usage error. */
-[[nodiscard]] enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,
-                                         uint64_t *ret_ms, struct command_error *ret_error);
+/* Fills the invocation's target. Its texts are set even if a number is malformed. */
+[[nodiscard]] enum apm_err parse_target(struct invocation *invocation,
+                                        struct command_error *ret_error);
 
 /* Whether the assignment is about the room, whatever follows its "=". */
 bool parse_names_room(const char *assignment);

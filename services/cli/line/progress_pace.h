@@ -9,7 +9,7 @@
 
 #include "common/pure/base/ids.h"
 
-#define PROGRESS_LINE_BYTES 512u
+#include "services/cli/ops/base/listener.h"
 #define PROGRESS_COUNT_MS 2000u   /* between lines that differ only in their numbers */
 #define PROGRESS_REPEAT_MS 10000u /* between equal lines */
 

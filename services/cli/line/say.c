@@ -2,6 +2,8 @@
 
 #include <jansson.h>
 #include <ctype.h>
+#include <openssl/err.h>
+#include <openssl/ui.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,28 +11,10 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/one_line.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/line/denied_read.h"
 #include "services/cli/line/progress_pace.h"
 #include "services/cli/line/terminal.h"
-
-enum apm_err command_fail(struct command_error *error, enum apm_err err, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(error->message, sizeof(error->message), format, args);
-    va_end(args);
-    error->err = err;
-    error->refusal = REFUSAL_OTHER;
-    error->hint[0] = 0;
-    return err;
-}
-
-void command_hint(struct command_error *error, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(error->hint, sizeof(error->hint), format, args);
-    va_end(args);
-}
 
 bool say_is_json(const struct invocation *invocation)
 {
@@ -47,7 +31,7 @@ bool say_has_colour(const struct invocation *invocation)
     return isatty(STDOUT_FILENO) == 1;
 }
 
-bool say_has_progress(void)
+static bool shows_progress(void)
 {
     const char *term = getenv("TERM");
     return isatty(STDERR_FILENO) == 1 && term != nullptr && strcmp(term, "dumb") != 0;
@@ -98,27 +82,6 @@ static const char *usual_hint(enum apm_err err)
     return "";
 }
 
-struct next_command say_quoted(const char *word)
-{
-    struct next_command quoted;
-    char *out = quoted.text;
-    const char *end = out + sizeof(quoted.text) - sizeof("'\\''") - 1;
-
-    if (strpbrk(word, " '\"\\$&;|<>()*?[]{}#!~`%") == nullptr) {
-        (void)snprintf(out, sizeof(quoted.text), "%s", word);
-        return quoted;
-    }
-    *out++ = '\'';
-    for (; *word != 0 && out < end; word++)
-        if (*word == '\'')
-            out = stpcpy(out, "'\\''");
-        else
-            *out++ = *word;
-    *out++ = '\'';
-    *out = 0;
-    return quoted;
-}
-
 /* As the user's name in `createdb --owner apm2`. An option that ends a command has punctuation or a
  * quotation mark behind it. */
 static bool follows_option(const char *line, const char *at)
@@ -146,16 +109,6 @@ static const char *node_named(const struct invocation *invocation, const char *c
     bool is_needed = node != nullptr && strstr(command, "--node") == nullptr &&
                      strstr(command, "apm2 dev ") == nullptr;
     return is_needed ? node : nullptr;
-}
-
-struct namespace_flag namespace_flag(const struct invocation *invocation)
-{
-    const char *space = invocation->option[OPTION_namespace];
-    struct namespace_flag flag = {""};
-
-    if (space != nullptr)
-        (void)snprintf(flag.text, sizeof(flag.text), " --namespace %.64s", space);
-    return flag;
 }
 
 struct next_command say_next(const struct invocation *invocation, const char *command)
@@ -209,7 +162,7 @@ static void keep_namespace(const struct invocation *invocation, struct command_e
         if (command->options(OPTION_namespace) && strncmp(words, command->words, size) == 0 &&
             (words[size] == 0 || words[size] == ' '))
             command_hint(error, "%.*s%s%s", (int)(words + size - old.hint), old.hint,
-                         namespace_flag(invocation).text, words + size);
+                         namespace_flag(&invocation->target).text, words + size);
     }
 }
 
@@ -218,6 +171,8 @@ int say_error(const struct invocation *invocation, const struct command_error *e
     if (error->err == APM_OK)
         return 0;
     struct command_error said = *error;
+    if (said.is_denied_read)
+        denied_read_hint(invocation, &said);
     if (is_about_line(invocation, said.err) && said.hint[0] == 0)
         command_hint(&said, "apm2 help%s%s", invocation->command != nullptr ? " " : "",
                      invocation->command != nullptr ? invocation->command->words : "");
@@ -252,17 +207,29 @@ int say_usage(const struct invocation *invocation, const char *format, ...)
     return say_error(invocation, &error);
 }
 
-/* A process has one standard error. */
+/* ---- the listener ---- */
+
+/* A process has one user, and one standard error. */
+static const struct invocation *listened;
 static struct progress_pace pace;
 
-void say_progress(const char *format, ...)
+/* With --json, notes are left out. */
+static void hear(enum telling kind, const char *text)
 {
-    bool is_terminal = say_has_progress();
-    char line[PROGRESS_LINE_BYTES];
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(line, sizeof(line), format, args);
-    va_end(args);
+    if (kind == TELLING_NOTE && say_is_json(listened))
+        return;
+    (void)fflush(stdout);
+    (void)fprintf(stderr, "apm2: %s\n", text);
+}
+
+static void show_progress(const char *line)
+{
+    const bool is_terminal = shows_progress();
+
+    if (line == nullptr) {
+        (void)fputs(is_terminal ? "\n" : "", stderr);
+        return;
+    }
     if (is_terminal)
         terminal_begin_line();
     else if (!progress_pace_admits(&pace, line, clock_mono_ms()))
@@ -271,8 +238,28 @@ void say_progress(const char *format, ...)
     (void)fflush(stderr);
 }
 
-void say_progress_end(void)
+static enum apm_err ask_consent(const char *what, struct command_error *ret_error)
 {
-    if (say_has_progress())
-        (void)fputc('\n', stderr);
+    return confirm(listened, what, ret_error);
+}
+
+static bool ask_passphrase(const char *prompt, bool is_twice, struct passphrase *ret_passphrase)
+{
+    const bool is_typed = UI_UTIL_read_pw_string(ret_passphrase->text, sizeof(ret_passphrase->text),
+                                                 prompt, is_twice) == 0;
+    ERR_clear_error();
+    return is_typed && ret_passphrase->text[0] != 0;
+}
+
+void say_listen(const struct invocation *invocation)
+{
+    const bool has_terminal = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+
+    listened = invocation;
+    listener_set(&(struct listener){.hear = hear,
+                                    .progress = show_progress,
+                                    .is_watching = shows_progress(),
+                                    .consent = ask_consent,
+                                    .can_answer = confirm_has_person(invocation),
+                                    .passphrase = has_terminal ? ask_passphrase : nullptr});
 }

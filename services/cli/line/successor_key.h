@@ -8,7 +8,8 @@
 #ifndef APM2_CLI_SUCCESSOR_KEY_H
 #define APM2_CLI_SUCCESSOR_KEY_H
 
-#include "services/cli/line/key_file.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/keys/key_file.h"
 
 /* Creates an actor's next key in `output`, or reads it if the file exists. `old` names the key that
  * it replaces, as key_file_read_any takes it. With --encrypt the passphrase is a new one. */

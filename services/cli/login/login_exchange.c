@@ -149,8 +149,8 @@ static enum apm_err keep_cluster(const struct attempt *attempt, const json_t *te
     if (!hash_eq(&known->genesis->chain, chain))
         return command_fail(attempt->error, APM_ERR_GENESIS,
                             "%s serves another cluster than %s names", attempt->url,
-                            has_option(attempt->wish->invocation, OPTION_cluster) ? "--cluster"
-                                                                                  : "APM2_CLUSTER");
+                            attempt->wish->invocation->target.cluster != nullptr ? "--cluster"
+                                                                                 : "APM2_CLUSTER");
     if (membership_write(folder->dir, &known->view.members) != APM_OK)
         return command_fail(attempt->error, APM_ERR_IO, "cannot write %s", folder->validators);
     return login_folder_write(folder->genesis, attempt->wish->genesis, attempt->error);
@@ -296,7 +296,7 @@ static json_t *try_once(struct attempt attempt, bool *ret_is_passing,
 
 static json_t *persist(struct attempt attempt, struct command_error *ret_error)
 {
-    const bool shows_progress = attempt.login == nullptr && say_has_progress();
+    const bool shows_progress = attempt.login == nullptr && tell_is_watched();
     bool is_passing = false;
     json_t *answer;
 
@@ -304,11 +304,11 @@ static json_t *persist(struct attempt attempt, struct command_error *ret_error)
     while ((answer = try_once(attempt, &is_passing, ret_error)) == nullptr && is_passing &&
            login_may_retry(clock_mono_ms(), attempt.deadline_ms)) {
         if (shows_progress)
-            say_progress("trying again: %s", ret_error->message);
+            tell_progress("trying again: %s", ret_error->message);
         clock_sleep_ms(LOGIN_RETRY_PAUSE_MS);
     }
     if (shows_progress)
-        say_progress_end();
+        tell_progress_end();
     return answer;
 }
 

@@ -8,7 +8,8 @@
 
 #include <jansson.h>
 
-#include "services/cli/cluster/known_members.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/login/login_folder.h"
 
 struct login_wish {

@@ -7,7 +7,7 @@
 #define APM2_CLI_LOGIN_FOLDER_H
 
 #include "common/platform/keys/keyfile.h"
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 
 struct login_folder {
     char dir[CLUSTER_PATH_MAX - 32];

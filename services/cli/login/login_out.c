@@ -7,10 +7,11 @@ enum apm_err login_out(const struct invocation *invocation, const struct login_f
                        const struct login_parts *parts, struct command_error *ret_error)
 {
     const struct invocation as_login = {.command = invocation->command,
-                                        .option = {[OPTION_cluster] = folder->genesis,
-                                                   [OPTION_key] = folder->key,
-                                                   [OPTION_namespace] = parts->space,
-                                                   [OPTION_timeout] = "5s"}};
+                                        .target = {.cluster = folder->genesis,
+                                                   .key = folder->key,
+                                                   .space = parts->space,
+                                                   .has_timeout = true,
+                                                   .timeout_ms = 5000}};
     struct object_writer writer;
     bool goes_on = object_writer_open(&as_login, &writer, ret_error) == APM_OK;
 

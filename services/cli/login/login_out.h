@@ -4,6 +4,7 @@
 #ifndef APM2_CLI_LOGIN_OUT_H
 #define APM2_CLI_LOGIN_OUT_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/login/login_folder.h"
 
 struct login_parts {

@@ -11,6 +11,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
+#include "services/cli/line/say.h"
 #include "services/cli/login/id_token.h"
 #include "services/cli/login/login_out.h"
 #include "services/cli/login/login_upkeep.h"

@@ -4,6 +4,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
+#include "services/cli/line/say.h"
 #include "services/cli/login/login_plan.h"
 
 /* Block time and this host's clock differ a little. */

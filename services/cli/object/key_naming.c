@@ -7,7 +7,8 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/ssh_key.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/submit/actor_key.h"
 #include "services/cli/submit/capability_payload.h"
@@ -93,7 +94,7 @@ void key_naming_of_options(struct object_writer *writer)
             invocation->repeats[i].option != OPTION_requester)
             continue;
         if (names == nullptr)
-            names = key_names_read(invocation);
+            names = key_names_read(&invocation->target);
         name_one(writer, invocation->repeats[i].value, names);
     }
     json_decref(names);
@@ -110,21 +111,23 @@ static int report_grant(const struct grantor *grantor, const char *type, const s
 static int submit_grant(const struct invocation *invocation, json_t *payload,
                         struct grantee *grantee, ttl_limit_check *check)
 {
-    const char *parent = invocation->option[OPTION_parent],
-               *space = invocation->option[OPTION_namespace];
+    const char *parent = invocation->option[OPTION_parent], *space = invocation->target.space;
     const char *type = parent != nullptr ? "CapabilityDelegated" : "CapabilityGranted";
     struct command_error error = {0};
     struct submit_session session;
     struct batches batches = {0};
+    uint64_t limit_ms = 0;
 
     if (parent != nullptr)
         (void)json_object_set_new(payload, "from", json_string(parent));
-    if (submit_session_open(invocation, &session, &error) != APM_OK)
+    if (submit_session_open(&invocation->target, &session, &error) != APM_OK)
         return say_error(invocation, &error);
     struct grantor grantor = {invocation, &session,
                               .space = space != nullptr ? space : NAMESPACE_KERNEL};
-    const int code = check(invocation, apm2_key_public(session.plan.key), payload,
-                           &grantor.amendment, &error) == APM_OK &&
+    const int code = ttl_limit_read(invocation, &limit_ms, &error) == APM_OK &&
+                             (limit_ms == 0 || check(&invocation->target, limit_ms,
+                                                     apm2_key_public(session.plan.key), payload,
+                                                     &grantor.amendment, &error) == APM_OK) &&
                              grantee_submit(grantee, &grantor, payload, &batches, &error) == APM_OK
                          ? report_grant(&grantor, type, batches.list)
                          : say_error(invocation, &error);

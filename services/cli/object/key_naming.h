@@ -4,6 +4,7 @@
 #ifndef APM2_KEY_NAMING_H
 #define APM2_KEY_NAMING_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/object/object_write.h"
 #include "services/cli/submit/ttl_limit.h"
 

@@ -41,7 +41,7 @@ enum apm_err object_writer_open(const struct invocation *invocation, struct obje
     enum apm_err err = parse_u64(invocation, OPTION_conflict_exit_code, (struct bounds){0, 255},
                                  &writer->conflict_exit_code, ret_error);
     if (err == APM_OK)
-        err = submit_session_open(invocation, &writer->submit, ret_error);
+        err = submit_session_open(&invocation->target, &writer->submit, ret_error);
     if (err != APM_OK)
         return err;
     writer->doubts = doubts_of(&writer->submit.plan);
@@ -93,7 +93,7 @@ static void hint_at_cause(const struct object_writer *writer, enum outcome code,
                           struct command_error *error)
 {
     const char *lease = writer->invocation->option[OPTION_lease];
-    const struct namespace_flag flag = namespace_flag(writer->invocation);
+    const struct namespace_flag flag = namespace_flag(&writer->invocation->target);
 
     if (code == OUTCOME_NO_RIGHT || code == OUTCOME_UNKNOWN_ACTOR)
         command_hint(error, "apm2 capability list%s", flag.text);
@@ -118,8 +118,9 @@ static void hint_at_cause(const struct object_writer *writer, enum outcome code,
         command_hint(error, "apm2 object get %s --verbose%s", name, flag.text);
 }
 
-static enum apm_err explain(struct object_writer *writer, const struct apm2_error_detail *why,
-                            const char *name, struct command_error *error)
+static enum apm_err explain_failure(struct object_writer *writer,
+                                    const struct apm2_error_detail *why, const char *name,
+                                    struct command_error *error)
 {
     const struct invocation *invocation = writer->invocation;
     char bundle[2 * APM2_HASH_BYTES + 1];
@@ -137,10 +138,10 @@ static enum apm_err explain(struct object_writer *writer, const struct apm2_erro
                        "%s: %s", why->error, why->text);
     hint_at_cause(writer, code, name, error);
     if (full_room_is_cause(code))
-        full_room_explain(invocation,
+        full_room_explain(&invocation->target,
                           &(struct room_refusal){code, EVENT_ObjectsChanged,
                                                  apm2_key_public(writer->submit.plan.key),
-                                                 invocation->option[OPTION_namespace], name},
+                                                 invocation->target.space, name},
                           error);
     return error->err;
 }
@@ -159,7 +160,7 @@ static enum apm_err await(struct object_writer *writer, struct apm2_call *call,
         writer->revision = apm2_call_revision(call);
     }
     apm2_call_close(&call);
-    return is_applied ? APM_OK : explain(writer, why, name, error);
+    return is_applied ? APM_OK : explain_failure(writer, why, name, error);
 }
 
 /* ---- writes ---- */
@@ -178,7 +179,7 @@ enum apm_err object_writer_change(struct object_writer *writer, struct apm2_tran
     struct apm2_call *call = nullptr;
 
     transaction.size = sizeof(transaction);
-    transaction.space = writer->invocation->option[OPTION_namespace];
+    transaction.space = writer->invocation->target.space;
     transaction.timeout_ms = writer->submit.plan.timeout_ms;
     transaction.request_id = writer->submit.plan.request_id;
     (void)apm2_call_change(writer->session, &transaction, &call, &why);
@@ -196,7 +197,7 @@ enum apm_err object_writer_change(struct object_writer *writer, struct apm2_tran
 enum apm_err object_writer_event(struct object_writer *writer, const char *type, json_t *payload,
                                  struct command_error *ret_error)
 {
-    json_t *event = submit_event_json(writer->invocation, type, payload);
+    json_t *event = submit_event_json(&writer->invocation->target, type, payload);
     char *text = json_dumps(event, JSON_COMPACT);
     const struct apm2_event_options options = {
         .size = sizeof(options), .json = text, .timeout_ms = writer->submit.plan.timeout_ms};
@@ -236,7 +237,7 @@ static void report(const struct object_writer *writer, const char *name, const c
 static enum apm_err find_own_grant(const struct object_writer *writer, struct write_terms *terms,
                                    struct command_error *error)
 {
-    const char *space = writer->invocation->option[OPTION_namespace];
+    const char *space = writer->invocation->target.space;
     char id[GRANT_ID_BYTES];
 
     if (terms->lease == nullptr || terms->has_lease_id)
@@ -245,7 +246,7 @@ static enum apm_err find_own_grant(const struct object_writer *writer, struct wr
         &writer->submit.plan, space != nullptr ? space : NAMESPACE_KERNEL, terms->lease);
     const enum grant_match match = grant_find(&place, nullptr, id);
     if (match == GRANT_UNCLEAR)
-        return grant_fail_unclear(writer->invocation, &place, "--lease-id", error);
+        return grant_fail_unclear(&writer->invocation->target, &place, "--lease-id", error);
     if (match == GRANT_FOUND && text_hex_read(id, sizeof(terms->lease_id), terms->lease_id))
         return APM_OK;
     (void)command_fail(error, APM_ERR_REJECTED,
@@ -253,7 +254,7 @@ static enum apm_err find_own_grant(const struct object_writer *writer, struct wr
                        "this command a lease on \"%s\"; name the grant with --lease-id",
                        terms->lease);
     command_hint(error, "apm2 lease get %s --json%s", terms->lease,
-                 namespace_flag(writer->invocation).text);
+                 namespace_flag(&writer->invocation->target).text);
     return error->err;
 }
 
@@ -309,7 +310,7 @@ int object_write_step(const struct invocation *invocation, struct apm2_step step
         find_own_grant(&writer, &terms, &error) != APM_OK)
         return object_writer_close(&writer, &error);
     step.size = sizeof(step);
-    step.space = invocation->option[OPTION_namespace];
+    step.space = invocation->target.space;
     step.has_condition = terms.has_condition;
     step.if_revision = terms.if_revision;
     step.lease = terms.lease;

@@ -6,6 +6,7 @@
 #define APM2_CLI_OBJECT_WRITE_H
 
 #include "common/pure/event/outcome.h"
+#include "services/cli/line/say.h"
 #include "services/cli/submit/doubts.h"
 #include "services/cli/submit/submit_session.h"
 

@@ -7,7 +7,7 @@
 #include "common/platform/os/log.h"
 #include "common/pure/cert/cert.h"
 #include "common/pure/observe/report.h"
-#include "services/cli/cluster/observation.h"
+#include "services/cli/ops/cluster/observation.h"
 
 constexpr unsigned TIMEOUT_MS = 30000;
 constexpr unsigned PAUSE_MS = 20;
@@ -18,8 +18,8 @@ bool node_write_is_asked(const struct invocation *invocation)
     struct cluster cluster;
 
     return !observer_is_client(invocation) ||
-           (!has_option(invocation, OPTION_key) && !has_option(invocation, OPTION_instance) &&
-            cluster_open(invocation, &cluster, &(struct command_error){0}) == APM_OK &&
+           (invocation->target.key == nullptr && !has_option(invocation, OPTION_instance) &&
+            cluster_open(&invocation->target, &cluster, &(struct command_error){0}) == APM_OK &&
             cluster.nodes[0].run_dir[0] != 0 && cluster.actor_key[0] == 0);
 }
 
@@ -32,7 +32,7 @@ void node_write_await_removals(struct observer *observer)
     if (id == nullptr || observer->query.copies == 1)
         return;
     json_t *answer = observation_query(
-        observer->invocation,
+        &observer->invocation->target,
         json_pack("{s:s, s:s, s:s}", "op", "removed", "namespace", observer->query.space, "id", id),
         nullptr, &(struct command_error){0});
     const uint64_t removed_ms = json_u64(answer, "removed_ms"), now_ms = clock_wall_ms();
@@ -44,11 +44,11 @@ void node_write_await_removals(struct observer *observer)
 static json_t *ask_for_copies(const struct observer *observer, const json_t *place,
                               struct command_error *error)
 {
-    struct invocation same = *observer->invocation;
+    struct target same = observer->invocation->target;
     char *args = json_dumps(place, JSON_COMPACT);
     const struct wire_query query = {1, log_text("copies"), log_text(args)};
 
-    same.option[OPTION_node] = observer->node;
+    same.node = observer->node;
     json_t *answer = observation_ask_json(
         &same, &(struct observation_question){WIRE_query, &query, WIRE_answer, nullptr}, error);
     free(args);

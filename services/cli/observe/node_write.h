@@ -7,6 +7,7 @@
 #ifndef APM2_OBSERVE_NODE_WRITE_H
 #define APM2_OBSERVE_NODE_WRITE_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/observe/observer.h"
 
 /* True if the command is on a node's host, and is given no key to sign with. */

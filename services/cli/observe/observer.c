@@ -7,8 +7,8 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/cluster/known_namespace.h"
-#include "services/cli/cluster/observation.h"
+#include "services/cli/ops/cluster/known_namespace.h"
+#include "services/cli/ops/cluster/observation.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/submitter.h"
@@ -20,25 +20,25 @@ bool observer_is_client(const struct invocation *invocation)
     struct command_error ignored = {0};
     struct cluster cluster;
 
-    return has_option(invocation, OPTION_key) || has_option(invocation, OPTION_copies) ||
+    return invocation->target.key != nullptr || has_option(invocation, OPTION_copies) ||
            has_option(invocation, OPTION_instance) ||
-           (cluster_open(invocation, &cluster, &ignored) == APM_OK &&
+           (cluster_open(&invocation->target, &cluster, &ignored) == APM_OK &&
             cluster.nodes[0].run_dir[0] == 0);
 }
 
 /* Without a key, the node on this host answers. */
 static enum apm_err open_session(struct observer *self)
 {
-    struct invocation asked = *self->invocation;
+    struct target asked = self->invocation->target;
     struct cluster cluster;
 
     if (cluster_open(&asked, &cluster, &self->error) != APM_OK)
         return self->error.err;
-    asked.option[OPTION_stale] = nullptr; /* of a proof: it concerns the anchor, not the nodes */
+    asked.is_stale = false; /* of a proof: it concerns the anchor, not the nodes */
     if (self->query.copies > 1 || self->query.what == APM2_OBSERVE_PROOF)
-        asked.option[OPTION_confirmed] = "";
+        asked.needs_confirmation = true;
     else if (cluster.actor_key[0] == 0)
-        asked.option[OPTION_trust_node] = "";
+        asked.trusts_node = true;
     if (read_session_open_as_asked(&asked, &cluster, &self->session, &self->error) ==
             APM_ERR_DENIED &&
         cluster.nodes[0].run_dir[0] == 0)
@@ -60,18 +60,17 @@ enum apm_err observer_open(const struct invocation *invocation, enum apm2_observ
         .id = invocation->n_args > 0 ? invocation->args[0] : invocation->option[OPTION_id],
         .prefix = invocation->option[OPTION_prefix],
         .kind = invocation->option[OPTION_kind],
-        .space = has_option(invocation, OPTION_namespace) ? invocation->option[OPTION_namespace]
-                                                          : "kernel"};
+        .space = invocation->target.space != nullptr ? invocation->target.space : "kernel"};
     if (parse_u64(invocation, OPTION_copies, (struct bounds){1, VALIDATORS_MAX}, &copies, error) !=
             APM_OK ||
         parse_ms(invocation, OPTION_since, &period_ms, error) != APM_OK ||
         parse_ms(invocation, OPTION_timeout, &query->timeout_ms, error) != APM_OK)
         return error->err;
-    if (copies > 1 && has_option(invocation, OPTION_trust_node))
+    if (copies > 1 && invocation->target.trusts_node)
         return command_fail(
             error, APM_ERR_USAGE,
             "--copies asks several nodes, and --trust-node one: give only one of them");
-    query->copies = has_option(invocation, OPTION_trust_node) ? 1 : (uint32_t)copies;
+    query->copies = invocation->target.trusts_node ? 1 : (uint32_t)copies;
     query->since_ms =
         period_ms > 0 && period_ms < clock_wall_ms() ? clock_wall_ms() - period_ms : 0;
     ret_observer->after = has_option(invocation, OPTION_after)
@@ -83,7 +82,7 @@ enum apm_err observer_open(const struct invocation *invocation, enum apm2_observ
 int observer_close(struct observer *observer)
 {
     if (observer->error.err == APM_ERR_DENIED && observer->session.session != nullptr)
-        read_session_hint_denial(observer->invocation, &observer->error);
+        command_note_denied_read(&observer->error);
     read_session_close(&observer->session);
     free(observer->after);
     key_namer_release(&observer->namer);
@@ -94,7 +93,7 @@ int observer_close(struct observer *observer)
 static json_t *ask_here(struct observer *self)
 {
     const struct apm2_observe_query *query = &self->query;
-    struct invocation same = *self->invocation;
+    struct target same = self->invocation->target;
     json_t *args = json_pack("{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:I, s:b}", "op",
                              query->what == APM2_OBSERVE_CONFLICTS ? "conflicts" : "list",
                              "namespace", query->space, "id", query->id, "prefix", query->prefix,
@@ -102,7 +101,7 @@ static json_t *ask_here(struct observer *self)
                              (json_int_t)query->since_ms, "versions", self->wants_versions);
 
     if (self->node[0] != 0)
-        same.option[OPTION_node] = self->node;
+        same.node = self->node;
     json_t *page = observation_query(&same, args, self->node, &self->error);
     json_object_set_new(page, "nodes", json_integer(1));
     return page;
@@ -159,7 +158,7 @@ static json_t *named_author(struct observer *observer, const char *author)
 {
     json_t *json = json_pack("{s:s}", "author", author);
 
-    observer->namer.invocation = observer->invocation;
+    observer->namer.target = &observer->invocation->target;
     observer->namer.takes_one_node = true; /* observations need no quorum */
     (void)key_namer_add(&observer->namer, json, "author");
     return json;
@@ -295,7 +294,7 @@ void observer_print_all(struct observer *observer, const char *member, page_prin
         json_decref(page);
     } while (observer->after != nullptr && n < limit && fflush(stdout) == 0);
     if (n > 0 || observer->session.session != nullptr ||
-        known_namespace_check(invocation, &observer->error) == APM_OK)
+        known_namespace_check(&invocation->target, &observer->error) == APM_OK)
         print_end(observer, member, n, n_nodes);
 }
 

@@ -6,8 +6,9 @@
 
 #include <jansson.h>
 
-#include "services/cli/cluster/key_names.h"
-#include "services/cli/cluster/read_session.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/key_names.h"
+#include "services/cli/ops/cluster/read_session.h"
 #include "services/libapm2/apm2_observe.h"
 #include "services/cli/output/output_text.h"
 

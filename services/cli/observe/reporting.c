@@ -10,7 +10,8 @@
 #include "common/platform/os/file.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/observe/report.h"
-#include "services/cli/cluster/observation.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/observation.h"
 #include "services/cli/observe/node_write.h"
 #include "services/cli/submit/submitter.h"
 #include "services/libapm2/apm2_command.h"
@@ -25,14 +26,14 @@ enum apm_err reporting_open(struct observer *observer, const char *right,
     struct command_error *error = &observer->error;
     struct cluster cluster;
 
-    if (cluster_open(observer->invocation, &cluster, error) != APM_OK)
+    if (cluster_open(&observer->invocation->target, &cluster, error) != APM_OK)
         return error->err;
     if (cluster.actor_key[0] == 0) {
         (void)command_fail(error, APM_ERR_DENIED, "this report needs an actor's signature");
         command_hint(error, KEY_HINT, right);
         return error->err;
     }
-    return read_session_open(observer->invocation, &cluster, nullptr, ret_session, error);
+    return read_session_open(&observer->invocation->target, &cluster, nullptr, ret_session, error);
 }
 
 static json_t *send_signed(struct observer *observer, const struct apm2_report *report)
@@ -72,7 +73,7 @@ static json_t *send_as_node(struct observer *observer, const struct apm2_report 
     node_write_await_removals(observer);
     if (apm2_report_for_node(report, &bytes, &why)) {
         const struct wire_observe_relay relay = {.report = buf_span(&bytes)};
-        result = observation_ask_json(observer->invocation,
+        result = observation_ask_json(&observer->invocation->target,
                                       &(struct observation_question){WIRE_observe_relay, &relay,
                                                                      WIRE_observe_answer,
                                                                      observer->node},
@@ -106,7 +107,7 @@ int reporting_send(const struct invocation *invocation, const struct apm2_observ
                                        .items = item,
                                        .n_items = 1,
                                        .instance = invocation->option[OPTION_instance],
-                                       .request_id = invocation->option[OPTION_request_id],
+                                       .request_id = invocation->target.request_id,
                                        .copies = observer.query.copies,
                                        .space = observer.query.space,
                                        .timeout_ms = observer.query.timeout_ms};

@@ -5,6 +5,7 @@
 #define APM2_OBSERVE_REPORTING_H
 
 #include "common/platform/os/buf.h"
+#include "services/cli/line/say.h"
 #include "services/cli/observe/observer.h"
 
 /* Signed by the node on this host if node_write_is_asked, and otherwise or for a removal by the

@@ -10,8 +10,8 @@
 
 #include <jansson.h>
 
-#include "common/platform/json/json_field.h"
 #include "services/cli/line/command.h"
+#include "services/cli/ops/base/phrases.h"
 
 #define TABLE_COLUMNS_MAX 14u
 #define CELL_BYTES_MAX 80u
@@ -43,21 +43,5 @@ void print_health(const struct invocation *invocation, const char *name, const c
 
 /* "name   value" */
 void print_field(const char *name, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* A scalar as text: numbers, booleans, strings; "-" for null and absent. */
-#define SCALAR_BYTES 80u
-void scalar_text(const json_t *value, char out[SCALAR_BYTES]);
-
-/* A list of strings as "n1, n2"; "" if it is empty. Cut to fit. */
-void names_text(const json_t *names, char *out, size_t capacity);
-
-/* "just now", "4m ago" for milliseconds since; "-" for 0. */
-void age_text(uint64_t age_ms, char out[32]);
-
-/* "512 B", "1.5 GiB" */
-struct size_text {
-    char text[32];
-};
-struct size_text size_text(uint64_t bytes);
 
 #endif

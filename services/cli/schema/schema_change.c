@@ -5,13 +5,14 @@
 
 #include "common/platform/schema/definition_diff.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/line/confirm.h"
 
-static const char *space_of(const struct invocation *invocation)
+static const char *space_of(const struct target *target)
 {
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = target->space;
 
     return space != nullptr ? space : NAMESPACE_KERNEL;
 }
@@ -39,7 +40,7 @@ static enum apm_err read_in_force(struct reading reading, const char *prefix,
                                   struct schema_row *ret_row, struct definition **ret_definition,
                                   struct command_error *error)
 {
-    const char *space = space_of(reading.invocation);
+    const char *space = space_of(reading.target);
     json_t *body = nullptr;
 
     *ret_row = (struct schema_row){.version = 0};
@@ -59,17 +60,17 @@ static enum apm_err read_in_force(struct reading reading, const char *prefix,
     return err;
 }
 
-enum apm_err schema_in_force(const struct invocation *invocation, const char *prefix,
+enum apm_err schema_in_force(const struct target *target, const char *prefix,
                              struct schema_row *ret_row, struct definition **ret_definition,
                              struct command_error *ret_error)
 {
-    return read_in_force((struct reading){.invocation = invocation}, prefix, ret_row,
-                         ret_definition, ret_error);
+    return read_in_force((struct reading){.target = target}, prefix, ret_row, ret_definition,
+                         ret_error);
 }
 
 static enum apm_err read_present(struct schema_change *change, struct command_error *error)
 {
-    const struct reading reading = {.invocation = change->writer.invocation,
+    const struct reading reading = {.target = &change->writer.invocation->target,
                                     .key = change->writer.submit.plan.key};
 
     definition_free(change->present);
@@ -224,13 +225,13 @@ static void fail_for_objects(const struct schema_change *change, struct command_
                        change->prefix, schema_fault_text(&fault).text);
     command_hint(error,
                  "keep them, or end the type with `apm2 schema retire %s%s` and delete its objects",
-                 change->prefix, namespace_flag(change->writer.invocation).text);
+                 change->prefix, namespace_flag(&change->writer.invocation->target).text);
 }
 
 static void advise(struct schema_change *change, struct command_error *error)
 {
     const uint8_t code = change->writer.code;
-    const struct namespace_flag flag = namespace_flag(change->writer.invocation);
+    const struct namespace_flag flag = namespace_flag(&change->writer.invocation->target);
 
     change->lacks_approval = code == OUTCOME_SCHEMA_NOT_APPROVED;
     if (code == OUTCOME_SCHEMA_CHANGED)
@@ -285,7 +286,7 @@ enum apm_err schema_change_register(struct schema_change *change, struct command
         if (change->writer.code == OUTCOME_NO_RIGHT)
             (void)command_fail(ret_error, err,
                                "NO_RIGHT: the key needs the right schema/register for %s in %s",
-                               change->prefix, space_of(change->writer.invocation));
+                               change->prefix, space_of(&change->writer.invocation->target));
         advise(change, ret_error);
         change->is_proposed =
             change->lacks_approval && submit_wanted(change, true, &ignored) == APM_OK;
@@ -298,7 +299,7 @@ enum apm_err schema_change_register(struct schema_change *change, struct command
                                       .version = version,
                                       .size = definition_bytes(change->wanted).size};
     (void)snprintf(change->row.space, sizeof(change->row.space), "%s",
-                   space_of(change->writer.invocation));
+                   space_of(&change->writer.invocation->target));
     (void)snprintf(change->row.type, sizeof(change->row.type), "%.*s",
                    SCHEMA_NAME(definition_name(change->wanted)));
     return APM_OK;
@@ -370,6 +371,6 @@ void schema_change_ask_approvers(const struct schema_change *change, struct comm
                  "%u of its approvers%s first run `apm2 approval approve-policy %s%s --digest %s "
                  "--key PEM`; then repeat this",
                  definition_approvers(change->present).need, schema_change_groups_note(change),
-                 change->prefix, namespace_flag(change->writer.invocation).text,
+                 change->prefix, namespace_flag(&change->writer.invocation->target).text,
                  hash_to_text(&digest).text);
 }

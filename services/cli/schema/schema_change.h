@@ -6,6 +6,7 @@
 
 #include "common/platform/schema/definition_json.h"
 #include "common/platform/schema/schema_row.h"
+#include "services/cli/line/say.h"
 #include "services/cli/object/object_write.h"
 
 struct schema_change {
@@ -38,7 +39,7 @@ int schema_change_close(struct schema_change *change, const struct command_error
 /* The version in force for a prefix, by a confirmed read. *ret_definition is nullptr if it has
  * none.
  */
-[[nodiscard]] enum apm_err schema_in_force(const struct invocation *invocation, const char *prefix,
+[[nodiscard]] enum apm_err schema_in_force(const struct target *target, const char *prefix,
                                            struct schema_row *ret_row,
                                            struct definition **ret_definition,
                                            struct command_error *ret_error);

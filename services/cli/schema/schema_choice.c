@@ -8,11 +8,8 @@
 
 constexpr unsigned DIGITS_MIN = 8;
 
-bool schema_is_in_scope(const struct invocation *invocation, const struct schema_row *row)
+bool schema_is_in_scope(const char *space, const char *prefix, const struct schema_row *row)
 {
-    const char *space = invocation->option[OPTION_namespace];
-    const char *prefix = invocation->option[OPTION_prefix];
-
     /* The built-in schemas are listed under `kernel`, and hold in every namespace. */
     if (!row->is_registered)
         return prefix == nullptr;
@@ -64,7 +61,7 @@ static enum apm_err fail_ambiguous(const char *name, const struct schema_row *fi
     return error->err;
 }
 
-enum apm_err schema_choose(const struct schema_source *source, const char *name,
+enum apm_err schema_choose(const struct schema_source *source, const char *name, const char *prefix,
                            const struct listed_schema **ret_listed, struct command_error *ret_error)
 {
     const struct listed_schema *chosen = nullptr;
@@ -73,7 +70,7 @@ enum apm_err schema_choose(const struct schema_source *source, const char *name,
         const struct listed_schema *listed = &source->list[i];
         bool is_meant =
             is_pinned(listed, name) || (listed->is_newest && is_its_name(listed, log_text(name)));
-        if (!is_meant || !schema_is_in_scope(source->invocation, &listed->row))
+        if (!is_meant || !schema_is_in_scope(source->target->space, prefix, &listed->row))
             continue;
         if (chosen != nullptr && chosen->row.is_retired != listed->row.is_retired) {
             chosen = chosen->row.is_retired ? listed : chosen;

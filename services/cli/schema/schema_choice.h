@@ -7,10 +7,11 @@
 #ifndef APM2_CLI_SCHEMA_CHOICE_H
 #define APM2_CLI_SCHEMA_CHOICE_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/schema/schema_source.h"
 
 /* By --namespace and --prefix, which selects the prefixes that begin with it. */
-bool schema_is_in_scope(const struct invocation *invocation, const struct schema_row *row);
+bool schema_is_in_scope(const char *space, const char *prefix, const struct schema_row *row);
 
 /* Is it a version that the name can mean? */
 bool schema_is_named(const struct listed_schema *listed, const char *name);
@@ -18,6 +19,7 @@ bool schema_is_named(const struct listed_schema *listed, const char *name);
 /* The version that the name gives, or else the newest. NOT_FOUND, or USAGE if the name fits
  * different schemas. */
 [[nodiscard]] enum apm_err schema_choose(const struct schema_source *source, const char *name,
+                                         const char *prefix,
                                          const struct listed_schema **ret_listed,
                                          struct command_error *ret_error);
 

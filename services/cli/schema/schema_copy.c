@@ -5,17 +5,17 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/cert/cert.h"
-#include "services/cli/cluster/ask.h"
-#include "services/cli/cluster/known_members.h"
+#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/output/output_text.h"
 
-bool schema_peer_is_too_old(const struct invocation *invocation, const char *peer)
+bool schema_peer_is_too_old(const struct target *target, const char *peer)
 {
     struct command_error ignored = {0};
     json_t *status = nullptr;
     bool is_so = false;
 
-    if (ask(invocation, "status", nullptr, &status, &ignored) != APM_OK)
+    if (ask(target, "status", nullptr, &status, &ignored) != APM_OK)
         return false;
     const json_t *names = json_object_get(status, "rules_next_unknown_to");
     for (size_t i = 0; i < json_array_size(names); i++)
@@ -44,15 +44,14 @@ static bool wants_witness(const struct copy *copy)
 
 static void hear(struct copy *copy, const char *witness)
 {
-    const struct invocation *invocation = copy->own->invocation;
+    const struct target *target = copy->own->target;
     struct command_error ignored = {0};
     struct schema_source theirs;
 
-    if (strcmp(witness, copy->peer->peer) == 0 ||
-        strcmp(witness, invocation->option[OPTION_node]) == 0 ||
-        schema_peer_is_too_old(invocation, witness))
+    if (strcmp(witness, copy->peer->peer) == 0 || strcmp(witness, target->node) == 0 ||
+        schema_peer_is_too_old(target, witness))
         return;
-    bool is_heard = schema_source_read_registry(invocation, witness, &theirs, &ignored) == APM_OK &&
+    bool is_heard = schema_source_read_registry(target, witness, &theirs, &ignored) == APM_OK &&
                     hash_eq(&theirs.chain, &copy->own->chain);
     for (size_t i = 0; is_heard && i < copy->peer->n; i++)
         if (copy->n_wanting[i] > 0 && copy->n_wanting[i] != UINT32_MAX &&
@@ -76,7 +75,7 @@ static enum apm_err copy_row(const struct copy *copy, const struct schema_row *r
     if (definition != nullptr)
         schema_row_put_definition(args, definition_bytes(definition));
     enum apm_err err = ask_service(
-        copy->own->invocation, &(struct request){"schema-registry", "adopt", args}, &body, error);
+        copy->own->target, &(struct request){"schema-registry", "adopt", args}, &body, error);
     definition_free(definition);
     json_decref(args);
     json_decref(body);
@@ -93,11 +92,11 @@ static enum apm_err copy_confirmed(const struct copy *copy, uint64_t *ret_n_copi
             continue;
         err = copy_row(copy, &copy->peer->list[i].row, error);
         *ret_n_copied += err == APM_OK;
-        if (say_has_progress())
-            say_progress("%llu schemas copied so far", (unsigned long long)*ret_n_copied);
+        if (tell_is_watched())
+            tell_progress("%llu schemas copied so far", (unsigned long long)*ret_n_copied);
     }
-    if (say_has_progress())
-        say_progress("%s", "");
+    if (tell_is_watched())
+        tell_progress("%s", "");
     return err;
 }
 

@@ -7,7 +7,7 @@
 #ifndef APM2_CLI_SCHEMA_COPY_H
 #define APM2_CLI_SCHEMA_COPY_H
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/schema/schema_source.h"
 
 /* `own` is the registry of --node. Rows that too few validators list are left out. */
@@ -17,6 +17,6 @@
 
 /* Whether the node of --node knows that this validator runs a version which cannot be asked for its
  * schemas. */
-bool schema_peer_is_too_old(const struct invocation *invocation, const char *peer);
+bool schema_peer_is_too_old(const struct target *target, const char *peer);
 
 #endif

@@ -7,8 +7,8 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/cluster/known_namespace.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/known_namespace.h"
+#include "services/cli/ops/cluster/reading.h"
 
 /* More than a chain can hold, so that a peer's list ends. */
 constexpr unsigned ROWS_MAX = 65536;
@@ -59,7 +59,7 @@ static enum apm_err ask_registry(struct schema_source *source, const char *verb,
                                        ? (struct request){"anti-entropy", "registry", args}
                                        : (struct request){"schema-registry", verb, args};
     json_t *body = nullptr;
-    enum apm_err err = ask_page(source->invocation, &request, &source->at, &body, error);
+    enum apm_err err = ask_page(source->target, &request, &source->at, &body, error);
 
     json_decref(args);
     if (err == APM_OK && json_object_get(body, "unreachable") != nullptr)
@@ -92,14 +92,14 @@ static bool take_page(struct schema_source *source, const json_t *page)
            (json_array_size(rows) > 0 || json_object_get(page, "next") == nullptr);
 }
 
-enum apm_err schema_source_read_registry(const struct invocation *invocation, const char *peer,
+enum apm_err schema_source_read_registry(const struct target *target, const char *peer,
                                          struct schema_source *ret_source,
                                          struct command_error *ret_error)
 {
     json_t *page = nullptr;
     enum apm_err err;
 
-    *ret_source = (struct schema_source){invocation, peer, .is_registry = true};
+    *ret_source = (struct schema_source){target, peer, .is_registry = true};
     do {
         json_t *args = json_pack("{s:O*}", "cursor", json_object_get(page, "next"));
         json_decref(page);
@@ -118,8 +118,7 @@ enum apm_err schema_source_read_registry(const struct invocation *invocation, co
 static enum apm_err read_from_nodes(const struct schema_source *source, const char *verb,
                                     json_t *args, json_t **ret_body, struct command_error *error)
 {
-    const struct reading reading = {.invocation = source->invocation,
-                                    .request = {nullptr, verb, args}};
+    const struct reading reading = {.target = source->target, .request = {nullptr, verb, args}};
     enum apm_err err = read_quietly(reading, ret_body, error);
 
     json_decref(args);
@@ -187,25 +186,24 @@ static enum apm_err add_namespaces(struct schema_source *source, struct command_
     return err;
 }
 
-enum apm_err schema_source_read(const struct invocation *invocation,
-                                struct schema_source *ret_source, struct command_error *ret_error)
+enum apm_err schema_source_read(const struct target *target, struct schema_source *ret_source,
+                                struct command_error *ret_error)
 {
-    const char *node = invocation->option[OPTION_node];
-    const char *space = invocation->option[OPTION_namespace];
+    const char *node = target->node;
+    const char *space = target->space;
     struct cluster cluster;
 
-    *ret_source = (struct schema_source){.invocation = invocation};
-    enum apm_err err = cluster_open(invocation, &cluster, ret_error);
+    *ret_source = (struct schema_source){.target = target};
+    enum apm_err err = cluster_open(target, &cluster, ret_error);
     if (err != APM_OK)
         return err;
     uint32_t i = node != nullptr ? cluster_index_of(&cluster, node) : 0;
     if (i == cluster.n)
         return cluster_no_node(&cluster, node != nullptr ? node : "", ret_error);
-    if (cluster.nodes[i].run_dir[0] != 0 && !has_option(invocation, OPTION_confirmed)) {
-        err = known_namespace_check(invocation, ret_error);
-        return err == APM_OK
-                   ? schema_source_read_registry(invocation, nullptr, ret_source, ret_error)
-                   : err;
+    if (cluster.nodes[i].run_dir[0] != 0 && !target->needs_confirmation) {
+        err = known_namespace_check(target, ret_error);
+        return err == APM_OK ? schema_source_read_registry(target, nullptr, ret_source, ret_error)
+                             : err;
     }
 
     err = add_built_in(ret_source, cluster.genesis, ret_error);

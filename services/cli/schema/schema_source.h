@@ -19,7 +19,7 @@ struct listed_schema {
 };
 
 struct schema_source {
-    const struct invocation *invocation;
+    const struct target *target;
     const char *peer; /* whose registry it is; nullptr: this node's */
     bool is_registry;
     uint32_t at;    /* as for ask_page */
@@ -36,11 +36,11 @@ struct schema_source {
 };
 
 /* Both borrow their arguments. Release the source also after a failure. */
-[[nodiscard]] enum apm_err schema_source_read(const struct invocation *invocation,
+[[nodiscard]] enum apm_err schema_source_read(const struct target *target,
                                               struct schema_source *ret_source,
                                               struct command_error *ret_error);
 /* The registry of --node, or with `peer` that of another validator, by way of --node. */
-[[nodiscard]] enum apm_err schema_source_read_registry(const struct invocation *invocation,
+[[nodiscard]] enum apm_err schema_source_read_registry(const struct target *target,
                                                        const char *peer,
                                                        struct schema_source *ret_source,
                                                        struct command_error *ret_error);

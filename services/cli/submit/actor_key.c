@@ -1,7 +1,7 @@
 #include "services/cli/submit/actor_key.h"
 
 #include "common/pure/base/hash.h"
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 
 enum apm_err actor_key_read_all(const char *text, const char *label, struct grantee *ret_grantee,
                                 struct command_error *ret_error)

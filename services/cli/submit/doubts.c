@@ -50,9 +50,7 @@ void doubts_tell(const struct submitter_plan *plan, const struct doubts *before)
 
     for (uint32_t i = 0; i < plan->cluster->n; i++)
         if (now.is_doubted[i] && !before->is_doubted[i])
-            (void)fprintf(
-                stderr,
-                "apm2: %s told another outcome than the other validators: it lies, or its "
-                "state is damaged; do not rely on what it alone says\n",
-                plan->cluster->nodes[i].name);
+            tell_warning("%s told another outcome than the other validators: it lies, or its "
+                         "state is damaged; do not rely on what it alone says",
+                         plan->cluster->nodes[i].name);
 }

@@ -5,7 +5,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/limit.h"
 #include "common/pure/governance/rules.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 #include "common/pure/base/quantity.h"
 
@@ -261,7 +261,7 @@ void full_room_name(const json_t *room, const struct room_refusal *refusal,
         name_share(room, share, refusal, error);
 }
 
-void full_room_explain(const struct invocation *invocation, const struct room_refusal *refusal,
+void full_room_explain(const struct target *target, const struct room_refusal *refusal,
                        struct command_error *error)
 {
     struct command_error ignored = {0};
@@ -277,7 +277,7 @@ void full_room_explain(const struct invocation *invocation, const struct room_re
         if (refusal->resource != nullptr)
             json_object_set_new(args, "name", json_string(refusal->resource));
     }
-    if (ask(invocation, "room", args, &room, &ignored) == APM_OK)
+    if (ask(target, "room", args, &room, &ignored) == APM_OK)
         full_room_name(room, refusal, error);
     json_decref(args);
     json_decref(room);

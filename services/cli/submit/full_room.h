@@ -26,7 +26,7 @@ bool full_room_is_cause(enum outcome code);
 void full_room_name(const json_t *room, const struct room_refusal *refusal,
                     struct command_error *error);
 /* The same; it asks a node. */
-void full_room_explain(const struct invocation *invocation, const struct room_refusal *refusal,
+void full_room_explain(const struct target *target, const struct room_refusal *refusal,
                        struct command_error *error);
 
 #endif

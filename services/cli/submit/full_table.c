@@ -2,17 +2,17 @@
 
 #include <stdio.h>
 
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 #include "common/pure/event/event.h"
 
-static json_t *ask_limits(const struct invocation *invocation)
+static json_t *ask_limits(const struct target *target)
 {
     struct command_error ignored = {0};
     json_t *limits = nullptr;
 
-    return ask(invocation, "parameters", nullptr, &limits, &ignored) == APM_OK ? limits : nullptr;
+    return ask(target, "parameters", nullptr, &limits, &ignored) == APM_OK ? limits : nullptr;
 }
 
 uint64_t full_table_exceeded(const json_t *limits, const char *name, uint64_t share)
@@ -43,7 +43,7 @@ void full_table_warn(const struct invocation *invocation)
         parse_u64(invocation, OPTION_actors_max, bounds, &actors, &ignored) != APM_OK ||
         leases + actors == 0)
         return;
-    json_t *limits = ask_limits(invocation);
+    json_t *limits = ask_limits(&invocation->target);
     warn(limits, "leases_max", leases);
     warn(limits, "actors_max", actors);
     json_decref(limits);

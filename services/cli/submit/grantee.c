@@ -6,7 +6,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
 
@@ -21,16 +21,17 @@ static struct hash chain_of(const struct grantor *grantor)
 /* One validator's word would not do: it could name its own member, and collect the consent. */
 struct joint_name grantor_find_member(const struct grantor *grantor, const char *key)
 {
-    struct invocation of_all_nodes = *grantor->invocation;
+    struct target of_all_nodes = grantor->invocation->target;
     char own[ACTOR_KEY_TEXT];
     json_t *answer = nullptr;
 
-    of_all_nodes.option[OPTION_node] = of_all_nodes.option[OPTION_trust_node] = nullptr;
-    of_all_nodes.option[OPTION_confirmed] = "";
+    of_all_nodes.node = nullptr;
+    of_all_nodes.trusts_node = false;
+    of_all_nodes.needs_confirmation = true;
     hex_encode(apm2_key_public(grantor->session->plan.key), sizeof(struct key), own);
     json_t *args =
         json_pack("{s:s, s:s}", "namespace", grantor->space, "key", key != nullptr ? key : own);
-    const struct reading reading = {.invocation = &of_all_nodes,
+    const struct reading reading = {.target = &of_all_nodes,
                                     .request = {nullptr, "key_member", args},
                                     .key = grantor->session->plan.key};
     const bool is_read = read_quietly(reading, &answer, &(struct command_error){0}) == APM_OK;

@@ -7,6 +7,7 @@
 #ifndef APM2_SUBMIT_GRANTEE_H
 #define APM2_SUBMIT_GRANTEE_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/submit/actor_key.h"
 #include "services/cli/submit/submit_session.h"
 

@@ -3,7 +3,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/submit/actor_key.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
@@ -18,7 +18,7 @@ struct revoker {
 
 static struct reading reading_of(struct revoker revoker, const char *verb, json_t *args)
 {
-    return (struct reading){.invocation = revoker.invocation,
+    return (struct reading){.target = &revoker.invocation->target,
                             .request = {nullptr, verb, args},
                             .key = revoker.session->plan.key};
 }

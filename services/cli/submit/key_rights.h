@@ -7,6 +7,7 @@
 #ifndef APM2_CLI_KEY_RIGHTS_H
 #define APM2_CLI_KEY_RIGHTS_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/submit/submit_session.h"
 
 struct key_holdings {

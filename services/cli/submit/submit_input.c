@@ -9,7 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/os/text_file.h"
 #include "common/pure/base/must.h"
-#include "services/cli/cluster/reading.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/output/output_text.h"
 
 /* About ten million events. */
@@ -79,7 +79,7 @@ static bool learn_type(struct intake *intake, struct span event, struct apm2_err
     const struct submit_input *input = intake->input;
     char *text = apm2_event_needs_type(input->chain, (const char *)event.data, event.size);
     json_t *args = text != nullptr ? json_loads(text, 0, nullptr) : nullptr, *body = nullptr;
-    const struct reading question = {.invocation = input->invocation,
+    const struct reading question = {.target = &input->invocation->target,
                                      .request = {nullptr, "definitions", args},
                                      .key = input->key};
     bool is_learnt = false;

@@ -4,6 +4,7 @@
 #ifndef APM2_CLI_SUBMIT_INPUT_H
 #define APM2_CLI_SUBMIT_INPUT_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/submit/submitter.h"
 
 struct submit_input {

@@ -6,6 +6,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "common/pure/event/refusal.h"
 
@@ -38,9 +39,9 @@ struct latencies latencies_of(const struct batch *batches, uint32_t n)
 void submit_progress(void *context, const struct batch *, uint32_t n_done)
 {
     const uint32_t *n = context;
-    if (say_has_progress())
-        say_progress("%u of %u bundles final (%u %%)", n_done, *n,
-                     *n > 0 ? (unsigned)((uint64_t)n_done * 100 / *n) : 100);
+    if (tell_is_watched())
+        tell_progress("%u of %u bundles final (%u %%)", n_done, *n,
+                      *n > 0 ? (unsigned)((uint64_t)n_done * 100 / *n) : 100);
 }
 
 static const char *state_text(enum batch_state state)

@@ -4,6 +4,7 @@
 #ifndef APM2_CLI_SUBMIT_REPORT_H
 #define APM2_CLI_SUBMIT_REPORT_H
 
+#include "services/cli/line/say.h"
 #include "services/cli/submit/submitter.h"
 
 /* From submission to outcome, of the bundles that came to a final outcome. */

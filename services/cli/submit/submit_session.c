@@ -9,7 +9,7 @@
 #include "common/pure/event/event.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/event/refusal.h"
-#include "services/cli/cluster/session_key.h"
+#include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/full_room.h"
 #include "services/cli/submit/submit_input.h"
@@ -18,30 +18,11 @@
 
 constexpr unsigned SUBMIT_TIMEOUT_MS = 30000;
 constexpr unsigned WINDOW_BUNDLES = 256;
-constexpr unsigned WINDOW_MAX =
-    4000; /* one of four validators lets about as many of one key's wait */
 
-static enum apm_err read_limits(const struct invocation *invocation, struct submitter_plan *plan,
+static enum apm_err choose_node(const struct target *target, struct submit_session *session,
                                 struct command_error *error)
 {
-    uint64_t expiry = 0, window = WINDOW_BUNDLES;
-    enum apm_err err = parse_u64(invocation, OPTION_expiry,
-                                 (struct bounds){1, BUNDLE_EXPIRY_HEIGHTS_MAX}, &expiry, error);
-    if (err == APM_OK)
-        err = parse_u64(invocation, OPTION_window, (struct bounds){1, WINDOW_MAX}, &window, error);
-    if (err == APM_OK)
-        err = parse_timeout(invocation, SUBMIT_TIMEOUT_MS, &plan->timeout_ms, error);
-    plan->expiry_heights = expiry;
-    plan->has_own_expiry = expiry != 0;
-    plan->has_own_timeout = has_option(invocation, OPTION_timeout);
-    plan->window = (uint32_t)window;
-    return err;
-}
-
-static enum apm_err choose_node(const struct invocation *invocation, struct submit_session *session,
-                                struct command_error *error)
-{
-    const char *name = invocation->option[OPTION_node];
+    const char *name = target->node;
     if (name == nullptr)
         return APM_OK;
     session->plan.first_node = cluster_index_of(&session->cluster, name);
@@ -87,24 +68,24 @@ static enum apm_err open_chain(struct submit_session *session, struct command_er
     return fit_expiry(&session->plan, error);
 }
 
-enum apm_err submit_session_open(const struct invocation *invocation,
-                                 struct submit_session *ret_session,
+enum apm_err submit_session_open(const struct target *target, struct submit_session *ret_session,
                                  struct command_error *ret_error)
 {
-    *ret_session = (struct submit_session){0};
-    ret_session->plan.cluster = &ret_session->cluster;
-    ret_session->plan.request_id = invocation->option[OPTION_request_id];
-    if (ret_session->plan.request_id != nullptr && ret_session->plan.request_id[0] == 0)
-        return command_fail(ret_error, APM_ERR_USAGE, "--request-id: the request has no name");
-    enum apm_err err = read_limits(invocation, &ret_session->plan, ret_error);
+    *ret_session = (struct submit_session){
+        .plan = {.cluster = &ret_session->cluster,
+                 .request_id = target->request_id,
+                 .expiry_heights = target->expiry_heights,
+                 .has_own_expiry = target->expiry_heights != 0,
+                 .window = target->window != 0 ? (uint32_t)target->window : WINDOW_BUNDLES,
+                 .timeout_ms = target_timeout(target, SUBMIT_TIMEOUT_MS),
+                 .has_own_timeout = target->has_timeout}};
+    enum apm_err err = cluster_open(target, &ret_session->cluster, ret_error);
     if (err == APM_OK)
-        err = cluster_open(invocation, &ret_session->cluster, ret_error);
-    if (err == APM_OK)
-        err = choose_node(invocation, ret_session, ret_error);
+        err = choose_node(target, ret_session, ret_error);
     if (err != APM_OK)
         return err;
 
-    const char *key = invocation->option[OPTION_key];
+    const char *key = target->key;
     ret_session->plan.key_path = key;
     key = key != nullptr ? key : ret_session->cluster.actor_key;
     if (key[0] == 0)
@@ -133,7 +114,7 @@ static void name_list(const char *type, char out[64])
         (void)snprintf(out, 64, "consensus validators");
 }
 
-static void name_unknown_namespace(const struct invocation *invocation, const struct batch *batch,
+static void name_unknown_namespace(const struct target *target, const struct batch *batch,
                                    struct command_error *error)
 {
     const struct apm2_event *event = batch->events[0].event; /* nullptr: the engine has made it */
@@ -141,8 +122,7 @@ static void name_unknown_namespace(const struct invocation *invocation, const st
     if (!batch_has_outcome(batch, OUTCOME_UNKNOWN_NAMESPACE))
         return;
     (void)command_fail(error, error->err, "UNKNOWN_NAMESPACE: no namespace \"%s\"",
-                       event != nullptr ? apm2_event_namespace(event)
-                                        : invocation->option[OPTION_namespace]);
+                       event != nullptr ? apm2_event_namespace(event) : target->space);
     command_hint(error, "apm2 namespace list");
 }
 
@@ -155,13 +135,13 @@ static void explain_room(const struct invocation *invocation, const char *type,
         .code = code,
         .type = event_type_of(span_of(type, strlen(type))),
         .actor = apm2_key_public(session->plan.key),
-        .space = invocation->option[OPTION_namespace],
+        .space = invocation->target.space,
         .resource = code == OUTCOME_LEASE_SHARE_FULL || code == OUTCOME_LEASE_TTL_TOO_LONG
                         ? invocation->args[0]
                         : nullptr,
     };
 
-    full_room_explain(invocation, &refusal, error);
+    full_room_explain(&invocation->target, &refusal, error);
 }
 
 static int report_rejected(const struct invocation *invocation, const char *type,
@@ -177,11 +157,11 @@ static int report_rejected(const struct invocation *invocation, const char *type
     name_list(type, list);
     command_hint(&error, "apm2 %s", list);
     if (code == OUTCOME_NO_RIGHT)
-        command_hint(&error, "apm2 capability list%s", namespace_flag(invocation).text);
+        command_hint(&error, "apm2 capability list%s", namespace_flag(&invocation->target).text);
     if (code == OUTCOME_NO_RIGHT && strcmp(type, "CapabilityRevoked") == 0)
         command_hint(&error, "see with `apm2 capability list` who may revoke; nobody may revoke a "
                              "root, which has no parent");
-    name_unknown_namespace(invocation, batch, &error);
+    name_unknown_namespace(&invocation->target, batch, &error);
     if ((code == OUTCOME_CAPABILITY_REVOKED || code == OUTCOME_CAPABILITY_EXPIRED) &&
         has_option(invocation, OPTION_release_leases))
         command_hint(&error,
@@ -201,7 +181,7 @@ static int report_rejected(const struct invocation *invocation, const char *type
                      strcmp(invocation->command->words, "gateway add") == 0
                          ? " (by default NAME/, with lease/* and object/*)"
                          : "",
-                     namespace_flag(invocation).text);
+                     namespace_flag(&invocation->target).text);
     if (code == OUTCOME_KEY_NO_CONSENT)
         command_hint(&error, GRANTEE_CONSENT_HINT);
     if (code == OUTCOME_KEY_OF_OTHER_MEMBER)
@@ -260,9 +240,10 @@ int submit_report_event(const struct invocation *invocation, const char *type,
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, id);
     if (batch->state == BATCH_REFUSED) {
         (void)command_fail_detail(&error, &batch->detail);
-        name_unknown_namespace(invocation, batch, &error);
+        name_unknown_namespace(&invocation->target, batch, &error);
         if (batch_has_outcome(batch, OUTCOME_NO_RIGHT))
-            command_hint(&error, "apm2 capability list%s", namespace_flag(invocation).text);
+            command_hint(&error, "apm2 capability list%s",
+                         namespace_flag(&invocation->target).text);
         return say_error(invocation, &error);
     }
     if (batch->state == BATCH_FINAL && batch->codes[0] != 0)
@@ -301,9 +282,9 @@ void submit_say_request(const struct invocation *invocation, const struct submit
                       (unsigned long long)batch->expiry_height);
 }
 
-json_t *submit_event_json(const struct invocation *invocation, const char *type, json_t *payload)
+json_t *submit_event_json(const struct target *target, const char *type, json_t *payload)
 {
-    const char *space = invocation->option[OPTION_namespace];
+    const char *space = target->space;
 
     /* A namespace begins with the event that makes it. */
     if (strcmp(type, "NamespaceCreated") == 0)
@@ -348,7 +329,7 @@ int submit_one_event_in(const struct invocation *invocation, const struct submit
 {
     struct command_error error = {0};
     struct batches batches = {mem_new(1, sizeof(struct batch)), 1};
-    json_t *event = submit_event_json(invocation, type, payload);
+    json_t *event = submit_event_json(&invocation->target, type, payload);
 
     enum apm_err err = submit_events(session, json_pack("[o]", event), batches.list, &error);
     int code = err == APM_OK ? submit_report_event(invocation, type, session, batches.list)
@@ -363,7 +344,7 @@ int submit_one_event(const struct invocation *invocation, const char *type, json
     struct submit_session session;
     struct command_error error = {0};
 
-    if (submit_session_open(invocation, &session, &error) != APM_OK) {
+    if (submit_session_open(&invocation->target, &session, &error) != APM_OK) {
         json_decref(payload);
         return say_error(invocation, &error);
     }

@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "services/cli/line/say.h"
 #include "services/cli/submit/submitter.h"
 
 struct submit_session {
@@ -13,7 +14,7 @@ struct submit_session {
     struct submitter_plan plan; /* borrows the cluster; chain and key are the session's */
 };
 
-[[nodiscard]] enum apm_err submit_session_open(const struct invocation *invocation,
+[[nodiscard]] enum apm_err submit_session_open(const struct target *target,
                                                struct submit_session *ret_session,
                                                struct command_error *ret_error);
 void submit_session_close(struct submit_session *session);
@@ -23,7 +24,7 @@ void submit_session_close(struct submit_session *session);
 [[nodiscard]] enum apm_err submit_events(const struct submit_session *session, json_t *events,
                                          struct batch *batch, struct command_error *ret_error);
 /* {type, namespace, payload} as --namespace says. Consumes the payload. */
-json_t *submit_event_json(const struct invocation *invocation, const char *type, json_t *payload);
+json_t *submit_event_json(const struct target *target, const char *type, json_t *payload);
 
 /* Prints what became of it; returns the exit code. */
 int submit_report_event(const struct invocation *invocation, const char *type,

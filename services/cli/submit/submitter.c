@@ -7,7 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/cli/submit/doubts.h"
-#include "services/cli/cluster/ask.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "common/platform/service/admin.h"
 #include "common/pure/base/hash.h"
 

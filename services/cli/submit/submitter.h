@@ -12,7 +12,7 @@
 #ifndef APM2_CLI_SUBMITTER_H
 #define APM2_CLI_SUBMITTER_H
 
-#include "services/cli/cluster/cluster.h"
+#include "services/cli/ops/cluster/cluster.h"
 #include "services/libapm2/apm2_command.h"
 
 enum batch_state {

@@ -15,11 +15,10 @@
 [[nodiscard]] enum apm_err ttl_limit_read(const struct invocation *invocation, uint64_t *ret_ms,
                                           struct command_error *ret_error);
 
-/* The payload of the amendment for the payload `grant`, as a new reference. Without the option it
- * is nullptr, and nothing is read. */
-typedef enum apm_err ttl_limit_check(const struct invocation *invocation, const uint8_t *signer,
-                                     const json_t *grant, json_t **ret_amendment,
-                                     struct command_error *ret_error);
+/* The payload of the amendment for the payload `grant`, as a new reference. */
+typedef enum apm_err ttl_limit_check(const struct target *target, uint64_t limit_ms,
+                                     const uint8_t *signer, const json_t *grant,
+                                     json_t **ret_amendment, struct command_error *ret_error);
 
 /* The grant was applied, but the amendment had this outcome. Returns the exit code. */
 int ttl_limit_report_failure(const struct invocation *invocation, uint8_t outcome);

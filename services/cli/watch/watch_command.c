@@ -8,8 +8,8 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/cluster/outage_note.h"
-#include "services/cli/cluster/read_session.h"
+#include "services/cli/ops/cluster/outage_note.h"
+#include "services/cli/ops/cluster/read_session.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/submitter.h"
 #include "services/cli/watch/watch_text.h"
@@ -67,7 +67,7 @@ struct run {
 static void end_progress(struct run *run)
 {
     if (run->shows_progress)
-        say_progress_end();
+        tell_progress_end();
     run->shows_progress = false;
 }
 
@@ -176,10 +176,10 @@ static void show_progress(struct run *run, uint64_t now_ms)
     if (now_ms < run->progress_ms || !is_catching_up)
         return;
     flush(run);
-    say_progress("at record %llu of %llu", (unsigned long long)progress->next,
-                 (unsigned long long)progress->n_records);
+    tell_progress("at record %llu of %llu", (unsigned long long)progress->next,
+                  (unsigned long long)progress->n_records);
     run->shows_progress = true;
-    run->progress_ms = now_ms + (say_has_progress() ? LOOK_MS : 5 * PROGRESS_MS);
+    run->progress_ms = now_ms + (tell_is_watched() ? LOOK_MS : 5 * PROGRESS_MS);
 }
 
 static void look(struct run *run, struct apm2_watch *watch)
@@ -209,14 +209,14 @@ static void look(struct run *run, struct apm2_watch *watch)
 /* Suggests only what has not been tried, and what works without a quorum. */
 static const char *outage_hint(const struct run *run, enum apm_err err)
 {
-    if (err == APM_ERR_UNREACHABLE && has_option(run->invocation, OPTION_node))
+    if (err == APM_ERR_UNREACHABLE && run->invocation->target.node != nullptr)
         return "name another node, or leave --node out";
-    if (has_option(run->invocation, OPTION_stale))
+    if (run->invocation->target.is_stale)
         return "apm2 consensus status";
     return subjects[run->command->subject].outage_hint;
 }
 
-static enum apm_err explain(struct run *run, const struct apm2_error_detail *why)
+static enum apm_err explain_failure(struct run *run, const struct apm2_error_detail *why)
 {
     enum apm_err err = command_fail_detail(&run->error, why);
 
@@ -232,7 +232,7 @@ static enum apm_err explain(struct run *run, const struct apm2_error_detail *why
     else if (err == APM_ERR_UNREACHABLE || err == APM_ERR_NOT_CURRENT)
         command_hint(&run->error, "%s", outage_hint(run, err));
     else if (err == APM_ERR_DENIED)
-        read_session_hint_denial(run->invocation, &run->error);
+        command_note_denied_read(&run->error);
     return err;
 }
 
@@ -281,7 +281,7 @@ static enum apm_err run_watch(struct run *run, const struct apm2_watch_options *
     end_progress(run);
     (void)snprintf(run->cursor, sizeof(run->cursor), "%s", apm2_watch_cursor(watch));
     apm2_watch_close(&watch);
-    return is_good ? APM_OK : explain(run, &why);
+    return is_good ? APM_OK : explain_failure(run, &why);
 }
 
 /* ---- the last records ---- */
@@ -358,22 +358,22 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
     const char *from = invocation->option[OPTION_from];
     struct apm2_watch_options options = {
         .size = sizeof(options),
-        .space = invocation->option[OPTION_namespace],
+        .space = invocation->target.space,
         .resource = command->resource,
         .prefix = command->prefix,
         .from = from != nullptr ? from : command->from,
         .ends_at_newest =
             invocation->command->options(OPTION_follow) && !has_option(invocation, OPTION_follow),
-        .is_stale = has_option(invocation, OPTION_stale),
+        .is_stale = invocation->target.is_stale,
     };
     struct read_session reading = {.session = nullptr};
     struct cluster cluster;
 
-    if (parse_timeout(invocation, TIMEOUT_DEFAULT_MS, &options.timeout_ms, &run.error) != APM_OK ||
-        cluster_open(invocation, &cluster, &run.error) != APM_OK ||
-        read_session_open_as_asked(invocation, &cluster, &reading, &run.error) != APM_OK)
+    options.timeout_ms = target_timeout(&invocation->target, TIMEOUT_DEFAULT_MS);
+    if (cluster_open(&invocation->target, &cluster, &run.error) != APM_OK ||
+        read_session_open_as_asked(&invocation->target, &cluster, &reading, &run.error) != APM_OK)
         return say_error(invocation, &run.error);
-    if (options.ends_at_newest || has_option(invocation, OPTION_timeout))
+    if (options.ends_at_newest || invocation->target.has_timeout)
         options.silence_max_ms = options.timeout_ms;
     char *types = join_types(invocation);
     options.types = types;

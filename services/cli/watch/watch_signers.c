@@ -3,7 +3,7 @@
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/schema/step_json.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/output/output_text.h"
 #include "services/libapm2/apm2_command.h"
 #include "services/cli/line/parse_value.h"
@@ -23,7 +23,7 @@ static struct key_namer *namer_for(struct watch_signers *signers, const json_t *
         key_namer_release(&signers->namer);
         signers->named_ms = now_ms;
     }
-    signers->namer.invocation = signers->invocation;
+    signers->namer.target = &signers->invocation->target;
     return &signers->namer;
 }
 
@@ -48,14 +48,14 @@ static bool begin(struct watch_signers *signers, const struct apm2_item *change)
                              ? parse_prefix(signers->invocation)
                              : nullptr;
     char from[24];
-    const struct apm2_watch_options options = {
-        .size = sizeof(options),
-        .space = signers->invocation->option[OPTION_namespace],
-        .resource = prefix == nullptr ? change->object->name : nullptr,
-        .prefix = prefix,
-        .from = from,
-        .lag_max_ms = APM2_FOREVER,
-        .is_stale = has_option(signers->invocation, OPTION_stale)};
+    const struct apm2_watch_options options = {.size = sizeof(options),
+                                               .space = signers->invocation->target.space,
+                                               .resource = prefix == nullptr ? change->object->name
+                                                                             : nullptr,
+                                               .prefix = prefix,
+                                               .from = from,
+                                               .lag_max_ms = APM2_FOREVER,
+                                               .is_stale = signers->invocation->target.is_stale};
 
     (void)snprintf(from, sizeof(from), "%llu", (unsigned long long)change->seq);
     return apm2_watch_records(signers->session, &options, &signers->records, nullptr);

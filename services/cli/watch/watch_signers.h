@@ -8,7 +8,8 @@
 
 #include <jansson.h>
 
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/libapm2/apm2.h"
 
 /* The caller sets the first three members, and zeroes the rest. */

@@ -9,7 +9,7 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"
 #include "common/platform/json/json_show.h"
-#include "services/cli/cluster/key_names.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "common/platform/json/party_json.h"
 
 struct time_text {

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "services/cli/cluster/contexts.h"
+#include "services/cli/ops/cluster/contexts.h"
 #include "services/cli/dev/dev_create.h"
 #include "services/cli/dev/dev_ports.h"
 #include "services/cli/line/confirm.h"
@@ -99,17 +99,17 @@ START_TEST(a_cluster_is_found_by_name_directory_and_default)
     struct cluster one = a_cluster("one"), two = a_cluster("two"), got;
     ck_assert(contexts_note(one.name, one.dir, true));
     ck_assert(!contexts_note(two.name, two.dir, false));
-    struct invocation invocation = {0};
-    ck_assert_int_eq(cluster_open(&invocation, &got, &error), APM_OK);
+    struct target target = {0};
+    ck_assert_int_eq(cluster_open(&target, &got, &error), APM_OK);
     ck_assert_str_eq(got.name, "one");
-    invocation.option[OPTION_cluster] = "two";
-    ck_assert_int_eq(cluster_open(&invocation, &got, &error), APM_OK);
+    target.cluster = "two";
+    ck_assert_int_eq(cluster_open(&target, &got, &error), APM_OK);
     ck_assert_str_eq(got.name, "two");
-    invocation.option[OPTION_cluster] = one.dir;
-    ck_assert_int_eq(cluster_open(&invocation, &got, &error), APM_OK);
+    target.cluster = one.dir;
+    ck_assert_int_eq(cluster_open(&target, &got, &error), APM_OK);
     ck_assert_str_eq(got.name, "one");
-    invocation.option[OPTION_cluster] = "nobody";
-    ck_assert_int_eq(cluster_open(&invocation, &got, &error), APM_ERR_NOT_FOUND);
+    target.cluster = "nobody";
+    ck_assert_int_eq(cluster_open(&target, &got, &error), APM_ERR_NOT_FOUND);
     ck_assert(error.hint[0] != 0);
 }
 END_TEST
@@ -125,12 +125,12 @@ static void write_contexts(const char *mode, const char *text)
 START_TEST(an_edited_contexts_file_is_read_or_named_and_never_lost)
 {
     struct cluster one = a_cluster("one"), got;
-    struct invocation invocation = {.option[OPTION_cluster] = "mine"};
+    struct target target = {.cluster = "mine"};
     char found[CLUSTER_PATH_MAX];
     ck_assert(contexts_note(one.name, one.dir, true));
 
     write_contexts("w", "\xef\xbb\xbf{\"clusters\": {\"mine\": \"/mine\"}\r\n");
-    ck_assert_int_eq(cluster_open(&invocation, &got, &error), APM_ERR_NOT_FOUND);
+    ck_assert_int_eq(cluster_open(&target, &got, &error), APM_ERR_NOT_FOUND);
     ck_assert_msg(strstr(error.message, "contexts.json: not JSON") != nullptr, "%s", error.message);
     ck_assert(!contexts_note(one.name, one.dir, true));
     write_contexts("a", "}");

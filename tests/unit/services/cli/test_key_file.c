@@ -7,7 +7,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "services/cli/line/key_file.h"
+#include "services/cli/ops/keys/key_file.h"
 
 static char directory[64];
 static char path[96];
