@@ -69,8 +69,12 @@ bool apm2_session_adopt(const struct apm2_setup *setup, struct apm2_session **re
  * are loading get `loading_ms`, if that is longer. DENIED: no node knows the key. */
 bool apm2_session_check_account(struct apm2_session *session, uint64_t timeout_ms,
                                 uint64_t loading_ms, struct apm2_error_detail *ret_detail);
-/* Waits for the first reply of the setup's first node. *ret_json, which the caller frees, is the
- * answer or the refusal. Without a reply it is nullptr, and UNREACHABLE says what was observed. */
+/* In a session that trusts its only node, waits for that node's first reply. *ret_json, which the
+ * caller frees, is the answer or the refusal. Without a reply it is nullptr, and UNREACHABLE says
+ * what was observed. */
+bool apm2_session_query_node(struct apm2_session *session, const struct apm2_question *question,
+                             char **ret_json, struct apm2_error_detail *ret_detail);
+/* The same in a session of its own, with the setup's first node. */
 bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *question, char **ret_json,
                      struct apm2_error_detail *ret_detail);
 /* For apm2_query_node, to a node whose genesis is not known. */

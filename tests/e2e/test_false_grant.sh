@@ -26,7 +26,7 @@ refused() {
 # If the others are quicker, its lie is not heard any more.
 is_named() {
     refused second LEASE_CONFLICT lease issue db/prime --holder b --ttl 60s --node "$liar"
-    grep -q "$liar told another outcome" "$WORK/second"
+    grep -q "$liar contradicts the other validators" "$WORK/second"
 }
 wait_until 30 "the liar is named" is_named
 issue_brief db/over a --node n2

@@ -5,7 +5,7 @@
 
 #include "common/platform/os/log.h"
 #include "services/cli/approval/approval_text.h"
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
@@ -97,22 +97,20 @@ enum apm_err approval_call(const struct object_writer *writer, struct apm2_appro
 enum apm_err approval_read(const struct target *target, struct apm2_approval_task task,
                            json_t **ret_json, struct command_error *ret_error)
 {
-    struct read_session reading = {.session = nullptr};
+    struct session *reading = nullptr;
     struct cluster cluster = {.n = 0};
 
     task.space = target->space;
     task.timeout_ms =
         target_timeout(target, task.includes_history ? HISTORY_TIMEOUT_MS : READ_TIMEOUT_MS);
     if (cluster_open(target, &cluster, ret_error) == APM_OK &&
-        (target->trusts_node
-             ? read_session_open_as_asked(target, &cluster, &reading, ret_error)
-             : read_session_open(target, &cluster, nullptr, &reading, ret_error)) == APM_OK)
-        ret_error->err = approval_call_in(reading.session, &task, ret_json, ret_error);
+        (target->trusts_node ? session_open_as_asked(target, &reading, ret_error)
+                             : session_open(target, nullptr, &reading, ret_error)) == APM_OK)
+        ret_error->err = approval_call_in(reading->library, &task, ret_json, ret_error);
     /* Without nodes, it is the cluster's own files that were denied. */
     if (ret_error->err == APM_ERR_DENIED && cluster.n > 0 &&
-        (reading.session != nullptr || cluster.actor_key[0] == 0))
+        (reading != nullptr || cluster.actor_key[0] == 0))
         command_note_denied_read(ret_error);
-    read_session_close(&reading);
     return ret_error->err;
 }
 

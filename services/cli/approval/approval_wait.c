@@ -366,7 +366,6 @@ static enum apm_err open_session(struct waiter *waiter, struct command_error *er
     if (err != APM_OK)
         return err;
     writer->submit.plan.outlasts_outage = true;
-    writer->doubts = doubts_of(&writer->submit.plan);
     err = submitter_open(&writer->submit.plan, &writer->session, error);
     if (err == APM_OK)
         hold_signals(waiter);
@@ -415,6 +414,7 @@ enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
     end_line(&waiter);
     apm2_watch_close(&waiter.watch);
     (void)object_writer_close(&waiter.writer, &(struct command_error){0});
+    sessions_disconnect(); /* the job may run for long */
     if (waiter.heard != 0) {
         (void)say_error(invocation, ret_error);
         (void)raise(waiter.heard);

@@ -8,7 +8,7 @@
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/ops/cluster/outage_note.h"
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
@@ -23,7 +23,7 @@ constexpr unsigned WATCHES_MAX = 257;
 /* The watches only say when to read the list again, so one that fails loses nothing. */
 struct watcher {
     const struct invocation *invocation;
-    struct read_session reading;
+    struct session *reading;
     struct apm2_approval_task task;
     json_t *told;    /* the digests of the requests that waited at the last look, by id */
     json_t *watched; /* the prefixes that have a watch */
@@ -47,7 +47,7 @@ static bool add_watch(struct watcher *watcher, const char *prefix, const char *t
 
     if (json_object_get(watcher->watched, prefix) != nullptr || watcher->n_watches == WATCHES_MAX)
         return false;
-    if (apm2_watch_records(watcher->reading.session, &options,
+    if (apm2_watch_records(watcher->reading->library, &options,
                            &watcher->watches[watcher->n_watches], nullptr)) {
         watcher->n_watches++;
         (void)json_object_set_new(watcher->watched, prefix, json_true());
@@ -64,7 +64,7 @@ static void tell(const struct watcher *watcher, json_t *listed)
     task.verb = APM2_APPROVAL_GET; /* only this has the reasons */
     task.id = json_text(listed, "id");
     if (json_u64(listed, "yes") + json_u64(listed, "no") == 0 ||
-        approval_call_in(watcher->reading.session, &task, &approval, &(struct command_error){0}) !=
+        approval_call_in(watcher->reading->library, &task, &approval, &(struct command_error){0}) !=
             APM_OK)
         approval = json_incref(listed);
     char *id = approval_id_word(approval);
@@ -87,7 +87,7 @@ static enum apm_err tell_new(struct watcher *watcher, struct command_error *erro
 {
     json_t *body = nullptr;
 
-    if (approval_call_in(watcher->reading.session, &watcher->task, &body, error) != APM_OK)
+    if (approval_call_in(watcher->reading->library, &watcher->task, &body, error) != APM_OK)
         return error->err;
     json_t *waiting = json_object(), *all = json_object_get(body, "approvals");
     for (size_t i = 0; i < json_array_size(all); i++) {
@@ -113,7 +113,7 @@ static bool watch_policies(struct watcher *watcher)
         watcher, "", "SchemaRegistered,SchemaDefined,CapabilityRevoked,CapabilityAmended");
 
     task.verb = APM2_APPROVAL_POLICIES;
-    is_whole &= approval_call_in(watcher->reading.session, &task, &body,
+    is_whole &= approval_call_in(watcher->reading->library, &task, &body,
                                  &(struct command_error){0}) == APM_OK;
     const json_t *policies = json_object_get(body, "policies");
     for (size_t i = 0; i < json_array_size(policies); i++)
@@ -146,7 +146,7 @@ static bool await_news(struct watcher *watcher, uint64_t longest_ms)
     do {
         if (poll(&out, 1, TICK_MS) > 0 || ferror(stdout) != 0)
             return false;
-        if (outage_note_is_due(&watcher->outage, watcher->reading.session))
+        if (outage_note_is_due(&watcher->outage, watcher->reading->library))
             outage_note_print(&watcher->outage);
     } while (!has_news(watcher) && clock_mono_ms() < until_ms);
     return true;
@@ -176,16 +176,12 @@ int cmd_approval_watch(const struct invocation *invocation)
                                        .policy = invocation->option[OPTION_policy]},
                               .watched = json_object()};
     struct command_error error = {0};
-    struct cluster cluster;
 
     watcher.task.timeout_ms = target_timeout(&invocation->target, TIMEOUT_MS);
-    if (cluster_open(&invocation->target, &cluster, &error) == APM_OK &&
-        read_session_open(&invocation->target, &cluster, nullptr, &watcher.reading, &error) ==
-            APM_OK &&
+    if (session_open(&invocation->target, nullptr, &watcher.reading, &error) == APM_OK &&
         tell_new(&watcher, &error) == APM_OK && !has_option(invocation, OPTION_once))
         follow(&watcher, &error);
     close_watches(&watcher);
-    read_session_close(&watcher.reading);
     json_decref(watcher.told);
     json_decref(watcher.watched);
     return say_error(invocation, &error);

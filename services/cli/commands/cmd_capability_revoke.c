@@ -105,7 +105,6 @@ static int revoke_actor(const struct invocation *invocation)
         return say_error(invocation, &error);
     (void)end_rights(invocation, &session, &holdings, &error);
     json_decref(holdings.revocable);
-    submit_session_close(&session);
     return say_error(invocation, &error);
 }
 

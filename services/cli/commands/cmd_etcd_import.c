@@ -101,7 +101,7 @@ static enum apm_err raise_revisions(struct import *import, struct command_error 
 
     if (proposes)
         (void)propose_raise(import);
-    if (!apm2_objects_change(import->move.reading.session, &nothing, &import->move.target.revision,
+    if (!apm2_objects_change(import->move.reading->library, &nothing, &import->move.target.revision,
                              &why))
         return command_fail_detail(error, &why);
     if (import->move.target.revision >= import->move.source.revision)

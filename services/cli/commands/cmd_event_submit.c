@@ -65,11 +65,12 @@ int cmd_event_submit(const struct invocation *invocation)
     enum apm_err err = parse_u64(invocation, OPTION_bundle, (struct bounds){1, BUNDLE_EVENTS_MAX},
                                  &per_bundle, &error);
     if (err == APM_OK)
-        err = submit_session_open(&invocation->target, &session, &error);
+        err = submit_session_open_on(
+            &invocation->target,
+            (struct session_terms){.trusts_node = invocation->target.trusts_node}, &session,
+            &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
-    session.plan.trusts_node = invocation->target.trusts_node;
     err = submit(invocation, &session, (uint32_t)per_bundle, &code, &error);
-    submit_session_close(&session);
     return err == APM_OK ? code : say_error(invocation, &error);
 }

@@ -67,7 +67,7 @@ static void save_file(struct observer *observer, const char *path)
     void *bytes = nullptr;
     size_t size = 0;
 
-    if (!apm2_observe_file(observer->session.session, &observer->query, &bytes, &size, &why)) {
+    if (!apm2_observe_file(observer->session->library, &observer->query, &bytes, &size, &why)) {
         (void)command_fail_detail(&observer->error, &why);
         return;
     }

@@ -44,7 +44,7 @@ struct state {
 static void print(struct observer *observer, const struct state *state)
 {
     const struct hash_text text = hash_to_text(&state->digest);
-    const bool has_digest = observer->session.session == nullptr;
+    const bool has_digest = observer->session == nullptr;
 
     if (say_is_json(observer->invocation)) {
         json_t *body = json_pack("{s:O}", "state", state->values);
@@ -78,7 +78,7 @@ static void read_stored(struct observer *observer, struct state *state)
             state->n_nodes = json_u64(page, "nodes");
         json_decref(page);
     } while (observer->after != nullptr);
-    if (observer->session.session == nullptr)
+    if (observer->session == nullptr)
         state->digest = values_digest(state->values);
 }
 

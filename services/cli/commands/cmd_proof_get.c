@@ -7,7 +7,7 @@
 #include "common/platform/proof/proof.h"
 #include "common/platform/proof/proof_content.h"
 #include "common/pure/base/text.h"
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/ledger/archive_record.h"
 #include "services/cli/line/confirm.h"
@@ -58,26 +58,19 @@ static enum apm_err read_options(const struct invocation *invocation,
 }
 
 /* --node only says where to begin: a proof always takes several validators' signatures. */
-static enum apm_err open_session(const struct target *target, struct read_session *ret_session,
+static enum apm_err open_session(const struct target *target, struct session **ret_session,
                                  struct command_error *error)
 {
-    const char *path = target->key;
-    struct apm2_key *key = nullptr;
-    struct apm2_error_detail why;
     struct cluster cluster;
 
     if (cluster_open(target, &cluster, error) != APM_OK)
         return error->err;
-    if (path == nullptr && cluster.actor_key[0] == 0) {
+    if (cluster.actor_key[0] == 0) {
         (void)command_fail(error, APM_ERR_DENIED, "the validators sign only for an actor");
         command_hint(error, READ_SESSION_DENIED_HINT);
         return error->err;
     }
-    if (!session_key_read(&cluster, &key, &why))
-        return command_fail_detail(error, &why);
-    enum apm_err err = read_session_open(target, &cluster, key, ret_session, error);
-    apm2_key_close(&key);
-    return err;
+    return session_open(target, nullptr, ret_session, error);
 }
 
 /* An earlier proof is replaced, as a lease's often is. No other file is. */
@@ -203,9 +196,9 @@ static int prove_observation(const struct invocation *invocation)
     observer.query.member = invocation->option[OPTION_member];
     observer.query.complete = has_option(invocation, OPTION_complete);
     observer.query.flags = invocation->target.is_stale ? APM2_OBSERVE_STALE : 0;
-    if (apm2_call_observations(observer.session.session, &observer.query, &call, &why) &&
+    if (apm2_call_observations(observer.session->library, &observer.query, &call, &why) &&
         apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, &why))
-        (void)deliver(invocation, observer.session.chain, apm2_call_json(call), &observer.error);
+        (void)deliver(invocation, observer.session->chain, apm2_call_json(call), &observer.error);
     else if (command_fail_detail(&observer.error, &why) == APM_ERR_PRUNED)
         command_hint(&observer.error, "make a new anchor on a node's host: apm2 observe anchor");
     apm2_call_close(&call);
@@ -216,7 +209,7 @@ int cmd_proof_get(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct apm2_proof_options options;
-    struct read_session session = {.session = nullptr};
+    struct session *session = nullptr;
     struct apm2_error_detail why;
     char *text = nullptr;
 
@@ -239,12 +232,11 @@ int cmd_proof_get(const struct invocation *invocation)
         return prove_from_archive(invocation);
     if (open_session(&invocation->target, &session, &error) != APM_OK)
         return say_error(invocation, &error);
-    enum apm_err err = apm2_session_proof(session.session, &options, &text, &why)
-                           ? deliver(invocation, session.chain, text, &error)
+    enum apm_err err = apm2_session_proof(session->library, &options, &text, &why)
+                           ? deliver(invocation, session->chain, text, &error)
                            : command_fail_detail(&error, &why);
     if (err == APM_ERR_DENIED && text == nullptr)
         command_note_denied_read(&error);
     free(text);
-    read_session_close(&session);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }

@@ -181,21 +181,18 @@ enum apm_err snapshot_read_objects(const struct target *target, const struct cha
                                    struct command_error *ret_error)
 {
     const bool wants_all = options->releases_objects || may_strand(charter, options, snapshot);
-    struct read_session reading = {.session = nullptr};
+    struct session *reading = nullptr;
     struct target asking = *target;
-    struct cluster cluster;
 
     if (!snapshot->is_joint || (!wants_all && options->objects.n == 0))
         return APM_OK;
     if (!snapshot->is_confirmed) /* as for the rest of the snapshot */
         asking.trusts_node = true;
     json_t *names = json_object();
-    bool is_good = cluster_open(&asking, &cluster, ret_error) == APM_OK &&
-                   read_session_open_as_asked(&asking, &cluster, &reading, ret_error) == APM_OK &&
-                   list_all(&(struct collection){reading.session, snapshot, names, ret_error},
+    bool is_good = session_open_as_asked(&asking, &reading, ret_error) == APM_OK &&
+                   list_all(&(struct collection){reading->library, snapshot, names, ret_error},
                             charter, options, wants_all);
     json_decref(names);
-    read_session_close(&reading);
     for (size_t next = 0;
          is_good && snapshot->rules >= RULES_MEMBER_OBJECTS && next < snapshot->n_objects;)
         is_good = read_members(&asking, snapshot, &next, ret_error);

@@ -37,7 +37,7 @@ json_t *caller_read_ask(const struct move *move, const char *verb, json_t *args,
     char *question = json_dumps(args, JSON_COMPACT), *text = nullptr;
     struct apm2_error_detail why;
 
-    if (!apm2_session_ask(move->reading.session,
+    if (!apm2_session_ask(move->reading->library,
                           &(struct apm2_question){verb, question, ASK_TIMEOUT_MS}, &text, &why))
         (void)command_fail_detail(ret_error, &why);
     json_t *answer = text != nullptr ? json_loads(text, 0, nullptr) : nullptr;
@@ -75,7 +75,7 @@ static void read_leases(const struct caller_reading *reading)
     if (reading->error->err != APM_OK || !etcd_name_of_leases(reading->move->prefix, &prefix))
         return;
     char *args = json_into_text(json_pack("{s:s}", "prefix", prefix.text), JSON_COMPACT);
-    if (!apm2_call_confirm(reading->move->reading.session,
+    if (!apm2_call_confirm(reading->move->reading->library,
                            &(struct apm2_question){"leases", args, ASK_TIMEOUT_MS}, &call, &why) ||
         !apm2_call_wait(call, APM2_FOREVER) || !apm2_call_result(call, &why))
         (void)command_fail_detail(reading->error, &why);
@@ -102,7 +102,7 @@ static struct apm2_objects *list(struct caller_reading *reading, struct apm2_sel
     if (reading->error->err != APM_OK)
         return nullptr;
     move_pages_pause(reading->pages);
-    const bool is_listed = apm2_objects_list(move->reading.session, &selection, &found, &why);
+    const bool is_listed = apm2_objects_list(move->reading->library, &selection, &found, &why);
     move_pages_resume(reading->pages);
     if (!is_listed) {
         (void)command_fail_detail(reading->error, &why);

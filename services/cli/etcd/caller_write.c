@@ -54,7 +54,7 @@ static struct apm2_call *start_lease(const struct move *move, const struct move_
     struct apm2_error_detail why;
     struct apm2_call *call = nullptr;
 
-    if (!apm2_call_event(move->reading.session, &options, &call, &why))
+    if (!apm2_call_event(move->reading->library, &options, &call, &why))
         (void)command_fail_detail(error, &why);
     free(text);
     return call;
@@ -135,7 +135,7 @@ bool caller_write_takes(const struct move *move, const struct move_key *key)
     const uint64_t lease_bytes = key->lease != 0 ? strlen(resource_of(move, key->lease).text) : 0;
     const uint64_t bytes = 2 * strlen(key->name) + key->value.size + lease_bytes +
                            mark_bytes(move) + EVENT_OVERHEAD_BYTES;
-    const struct apm2_limits limits = apm2_cluster_limits(move->reading.chain);
+    const struct apm2_limits limits = apm2_cluster_limits(move->reading->chain);
     const bool allows_large = limits.lone_event_bytes_max > limits.bundle_bytes_max;
 
     return bytes <= limits.lone_event_bytes_max &&
@@ -167,7 +167,7 @@ static struct apm2_event *event_of(const struct move *move, const struct move_st
         changes[0].value_size = value.size;
         changes[0].lease = key->lease != 0 ? lease.text : nullptr;
     }
-    struct apm2_event *event = apm2_transaction_event(move->reading.session, &transaction, &why);
+    struct apm2_event *event = apm2_transaction_event(move->reading->library, &transaction, &why);
     if (event == nullptr)
         (void)command_fail_detail(error, &why);
     return event;
@@ -185,7 +185,7 @@ struct bundle {
 static void fill(const struct move *move, size_t first, size_t end, struct bundle *bundle,
                  struct command_error *error)
 {
-    const struct apm2_limits limits = apm2_cluster_limits(move->reading.chain);
+    const struct apm2_limits limits = apm2_cluster_limits(move->reading->chain);
     const struct move_step *steps = move->plan.steps + first;
     uint64_t bytes = BUNDLE_OVERHEAD_BYTES + mark_bytes(move), cost = MARK_COST;
     bool is_large = false;
@@ -217,7 +217,7 @@ static void submit(const struct move *move, struct bundle *bundle, struct comman
     struct apm2_error_detail why;
 
     if (error->err == APM_OK &&
-        !apm2_call_submit(move->reading.session, &submission, &bundle->call, &why))
+        !apm2_call_submit(move->reading->library, &submission, &bundle->call, &why))
         (void)command_fail_detail(error, &why);
 }
 
@@ -314,7 +314,7 @@ enum apm_err caller_write_finish(struct move *move, struct command_error *ret_er
     struct apm2_error_detail why;
 
     if (caller_write_leases(move, ret_error) == APM_OK &&
-        !apm2_objects_change(move->reading.session, &transaction, &move->target.revision, &why))
+        !apm2_objects_change(move->reading->library, &transaction, &move->target.revision, &why))
         (void)command_fail_detail(ret_error, &why);
     free(name);
     free(value);

@@ -118,7 +118,7 @@ static void check_event_sizes(struct move *move)
         &found, APM_ERR_TOO_LARGE,
         "this cluster's genesis limits an event to %llu bytes, which is too little for %zu keys, "
         "such as %.200s",
-        (unsigned long long)apm2_cluster_limits(move->reading.chain).lone_event_bytes_max, n,
+        (unsigned long long)apm2_cluster_limits(move->reading->chain).lone_event_bytes_max, n,
         first);
     command_hint(&found, "make them smaller, or import into a cluster with the default limits");
     move_add_obstacle(move, &found);

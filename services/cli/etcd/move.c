@@ -159,9 +159,7 @@ static enum apm_err open_caller(struct move *move, struct command_error *error)
         caller_folder_read(&folder, invocation->args[0], CALLER_IN_FORCE, &move->caller, error) !=
             APM_OK ||
         caller_folder_read_key(&folder, move->caller.name, &move->key, error) != APM_OK ||
-        cluster_open(&invocation->target, &move->cluster, error) != APM_OK ||
-        read_session_open(&invocation->target, &move->cluster, move->key, &move->reading, error) !=
-            APM_OK)
+        session_open(&invocation->target, move->key, &move->reading, error) != APM_OK)
         return error->err;
     move->prefix = move->caller.grants.list[0].prefix;
     if (move->caller.grants.n > 1) {
@@ -172,7 +170,7 @@ static enum apm_err open_caller(struct move *move, struct command_error *error)
                             "NAME --prefix PREFIX");
         return error->err;
     }
-    return apm2_session_set_namespace(move->reading.session, move->caller.space, &why)
+    return apm2_session_set_namespace(move->reading->library, move->caller.space, &why)
                ? APM_OK
                : command_fail_detail(error, &why);
 }
@@ -338,7 +336,6 @@ int move_close(struct move *move, struct command_error *error)
     move_snapshot_release(&move->source);
     move_snapshot_release(&move->target);
     etcd_link_close(&move->link);
-    read_session_close(&move->reading);
     apm2_key_close(&move->key);
     return say_error(move->invocation, &move->obstacles);
 }

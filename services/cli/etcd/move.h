@@ -13,7 +13,7 @@
 
 #include "common/platform/keys/caller_file.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/cli/etcd/etcd_link.h"
 #include "services/cli/etcd/move_plan.h"
 #include "services/cli/etcd/move_progress.h"
@@ -61,7 +61,7 @@ struct move {
     const char *prefix; /* the caller's, with which all names begin */
     struct apm2_key *key;
     struct cluster cluster;
-    struct read_session reading; /* with the caller's key and namespace */
+    struct session *reading; /* with the caller's key and namespace */
     struct etcd_link link;
 
     struct move_snapshot source, target;

@@ -284,7 +284,6 @@ static enum verdict submit(const struct caller_folder *folder, struct submission
         if (batch->state == BATCH_UNDECIDED && batch->sent_us != 0)
             verdict = VERDICT_UNKNOWN;
     }
-    submit_session_close(&session);
     batches_release(&batches);
     return verdict;
 }
@@ -338,7 +337,6 @@ static struct joint_name find_member(const struct invocation *invocation, const 
         return (struct joint_name){""};
     const struct joint_name member =
         grantor_find_member(&(struct grantor){invocation, &session, .space = space}, nullptr);
-    submit_session_close(&session);
     return member;
 }
 
@@ -552,7 +550,6 @@ static int end_other_rights(const struct caller_folder *folder, const struct cal
     if (key_rights_find(folder->invocation, &session, file->space, &holdings, &error) == APM_OK)
         (void)key_rights_end(folder->invocation, &session, &holdings, &error);
     json_decref(holdings.revocable);
-    submit_session_close(&session);
     return say_error(folder->invocation, &error);
 }
 

@@ -79,7 +79,6 @@ void caller_scope_fit(const struct invocation *invocation, const struct caller_f
     else
         grant_plan_narrow(plan, held);
     json_decref(held);
-    submit_session_close(&session);
 }
 
 static void note_differences(const struct caller_grant *grant, const char *left_out)

@@ -150,7 +150,7 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
     int code;
 
     if (submit_session_open(&invocation->target, &session, &error) != APM_OK) {
-        if (session.cluster.actor_key[0] == 0)
+        if (session.plan.session != nullptr && session.plan.key == nullptr)
             command_hint(&error, ACTS_NO_ACTOR_HINT);
         return say_error(invocation, &error);
     }
@@ -176,7 +176,6 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
         memcpy(outcomes.codes, batch->codes, events->n);
         code = report(invocation, proposal, &outcomes);
     }
-    submit_session_close(&session);
     batches_release(&batches);
     return code;
 }

@@ -8,7 +8,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/text.h"
 #include "common/pure/event/refusal.h"
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
@@ -95,27 +95,24 @@ enum apm_err past_changes_read(const struct target *target, json_t *changes,
 {
     struct apm2_watch_options options = {
         .size = sizeof(options), .space = target->space, .from = "oldest", .ends_at_newest = true};
-    struct read_session reading = {.session = nullptr};
+    struct session *reading = nullptr;
     struct apm2_watch *watch = nullptr;
     struct apm2_error_detail why;
-    struct cluster cluster;
     struct buf types;
 
     options.timeout_ms = target_timeout(target, TIMEOUT_MS);
-    if (cluster_open(target, &cluster, ret_error) != APM_OK ||
-        read_session_open_as_asked(target, &cluster, &reading, ret_error) != APM_OK)
+    if (session_open_as_asked(target, &reading, ret_error) != APM_OK)
         return ret_error->err;
     buf_init(&types, (size_t)EVENT_NONE * ID_BYTES_MAX);
     list_types(&types);
     options.types = buf_str(&types);
     options.silence_max_ms = options.timeout_ms;
     struct hash chain;
-    memcpy(chain.b, apm2_cluster_chain(reading.chain), sizeof(chain.b));
-    const bool is_read = apm2_watch_records(reading.session, &options, &watch, &why) &&
+    memcpy(chain.b, apm2_cluster_chain(reading->chain), sizeof(chain.b));
+    const bool is_read = apm2_watch_records(reading->library, &options, &watch, &why) &&
                          take_records(watch, &chain, changes, &why);
     apm2_watch_close(&watch);
     buf_release(&types);
-    read_session_close(&reading);
     if (!is_read && command_fail_detail(ret_error, &why) == APM_ERR_DENIED)
         explain_denial(ret_error);
     return is_read ? APM_OK : ret_error->err;

@@ -16,14 +16,12 @@
 #include "services/cli/ops/cluster/outage_note.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/lease/recall.h"
-#include "services/cli/submit/doubts.h"
 
 constexpr unsigned RELEASE_MS = 3500;
 
 /* From kept_lease_take to kept_lease_give_back. */
 struct attempt {
     struct apm2_session *session; /* nullptr: it could not begin, or has failed */
-    struct doubts doubts;
     struct outage_note outage;
     struct apm2_call *take;
     struct apm2_take_state take_state; /* as it was told last */
@@ -46,12 +44,13 @@ enum apm_err kept_lease_open(const struct hold_task *task, struct kept_lease **r
                              struct command_error *ret_error)
 {
     struct kept_lease *lease = mem_new(1, sizeof(*lease));
-    enum apm_err err = lease_call_open(task->invocation, &lease->call, ret_error);
+    enum apm_err err = lease_call_open(task->invocation, false, &lease->call, ret_error);
 
     if (err != APM_OK) {
         free(lease);
         return err;
     }
+    sessions_disconnect(); /* the caller forks */
     lease->task = task;
     lease->ttl_ms = task->ttl_ms;
     *ret_lease = lease;
@@ -79,9 +78,9 @@ static void close_session(struct kept_lease *lease)
     if (attempt->session == nullptr)
         return;
     apm2_call_close(&attempt->take);
-    apm2_session_close(&attempt->session);
+    session_disconnect(lease->call.session.plan.session);
+    attempt->session = nullptr;
     (void)apm2_lease_release(&attempt->held, nullptr); /* only frees the handle */
-    doubts_tell(&lease->call.session.plan, &attempt->doubts);
 }
 
 /* ---- taking ---- */
@@ -116,7 +115,7 @@ bool kept_lease_take(struct kept_lease *lease, uint64_t wait_ms, int *ret_exit_c
 {
     struct command_error error = {0};
 
-    lease->attempt = (struct attempt){.doubts = doubts_of(&lease->call.session.plan)};
+    lease->attempt = (struct attempt){};
     if (begin(lease, wait_ms, &error) == APM_OK)
         return true;
     close_session(lease);

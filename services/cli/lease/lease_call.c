@@ -14,8 +14,8 @@
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/submit_input.h"
 
-enum apm_err lease_call_open(const struct invocation *invocation, struct lease_call *ret_call,
-                             struct command_error *ret_error)
+enum apm_err lease_call_open(const struct invocation *invocation, bool is_for_renewal,
+                             struct lease_call *ret_call, struct command_error *ret_error)
 {
     const char *space = invocation->target.space;
     struct lease_call call = {
@@ -23,19 +23,19 @@ enum apm_err lease_call_open(const struct invocation *invocation, struct lease_c
         .space = space != nullptr ? space : NAMESPACE_KERNEL,
         .resource = invocation->args[0],
     };
-    enum apm_err err = submit_session_open(&invocation->target, &call.session, ret_error);
+    enum apm_err err = submit_session_open_on(
+        &invocation->target, (struct session_terms){.is_for_renewal = is_for_renewal},
+        &call.session, ret_error);
     if (err != APM_OK)
         return err;
 
     *ret_call = call;
-    ret_call->session.plan.cluster = &ret_call->session.cluster; /* it was moved */
     return APM_OK;
 }
 
 void lease_call_close(struct lease_call *call)
 {
     batches_release(&call->batches);
-    submit_session_close(&call->session);
 }
 
 json_t *lease_call_event(const struct lease_call *call, enum event_type type, json_t *payload)

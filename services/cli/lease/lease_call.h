@@ -23,7 +23,7 @@ struct lease_call {
 };
 
 /* For the resource invocation->args[0]. */
-[[nodiscard]] enum apm_err lease_call_open(const struct invocation *invocation,
+[[nodiscard]] enum apm_err lease_call_open(const struct invocation *invocation, bool is_for_renewal,
                                            struct lease_call *ret_call,
                                            struct command_error *ret_error);
 void lease_call_close(struct lease_call *call);

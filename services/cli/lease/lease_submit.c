@@ -225,11 +225,10 @@ int lease_submit(const struct invocation *invocation, enum event_type type, json
     struct command_error error = {0};
     int code;
 
-    if (lease_call_open(invocation, &call, &error) != APM_OK) {
+    if (lease_call_open(invocation, type != EVENT_LeaseIssued, &call, &error) != APM_OK) {
         json_decref(payload);
         return say_error(invocation, &error);
     }
-    call.session.plan.is_for_renewal = type != EVENT_LeaseIssued; /* a release is served too */
     struct grant_place place = grant_place_of(&call.session.plan, call.space, call.resource);
     if (type != EVENT_LeaseIssued && name_grant(&call, type, &place, &error) != APM_OK)
         code = say_error(invocation, &error);

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 
 static bool may_trust_own_node(const struct invocation *invocation)
 {

@@ -11,6 +11,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/line/say.h"
 #include "services/cli/line/terminal.h"
+#include "services/cli/ops/cluster/session.h"
 
 /* Asked for, it is an answer; otherwise the command is incomplete. */
 static int help_group(const struct invocation *invocation, const char *words)
@@ -109,6 +110,7 @@ int dispatch(int argc, char **argv)
     terminal_guard();
     key_source_begin();
     int exit_code = run(argc, argv, &invocation);
+    sessions_end();
     key_source_end();
     return finish(&invocation, exit_code);
 }

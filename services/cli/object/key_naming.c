@@ -134,7 +134,6 @@ static int submit_grant(const struct invocation *invocation, json_t *payload,
     if (batches.list != nullptr)
         submit_say_request(invocation, &session, batches.list);
     json_decref(grantor.amendment);
-    submit_session_close(&session);
     batches_release(&batches);
     return code;
 }

@@ -1,6 +1,6 @@
 #include "services/cli/object/object_read.h"
 
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/submitter.h"
 
@@ -40,26 +40,23 @@ static void explain_failure(const struct target *target, const struct apm2_error
 int object_read(const struct invocation *invocation, struct apm2_selection selection,
                 object_printer *print)
 {
-    struct read_session reading = {.session = nullptr};
+    struct session *reading = nullptr;
     struct command_error error = {0};
     struct apm2_error_detail why;
     struct apm2_call *call = nullptr;
-    struct cluster cluster;
 
     selection.size = sizeof(selection);
     selection.space = invocation->target.space;
     selection.is_stale = invocation->target.is_stale;
     selection.timeout_ms = target_timeout(&invocation->target, READ_TIMEOUT_MS);
-    if (cluster_open(&invocation->target, &cluster, &error) != APM_OK ||
-        read_session_open_as_asked(&invocation->target, &cluster, &reading, &error) != APM_OK)
+    if (session_open_as_asked(&invocation->target, &reading, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (apm2_call_list(reading.session, &selection, &call, &why))
+    if (apm2_call_list(reading->library, &selection, &call, &why))
         await(call);
     if (call != nullptr && apm2_call_result(call, &why))
         print(invocation, call, &error);
     else
         explain_failure(&invocation->target, &why, &error);
     apm2_call_close(&call);
-    read_session_close(&reading);
     return say_error(invocation, &error);
 }

@@ -44,17 +44,11 @@ enum apm_err object_writer_open(const struct invocation *invocation, struct obje
         err = submit_session_open(&invocation->target, &writer->submit, ret_error);
     if (err != APM_OK)
         return err;
-    writer->doubts = doubts_of(&writer->submit.plan);
     return submitter_open(&writer->submit.plan, &writer->session, ret_error);
 }
 
 int object_writer_close(struct object_writer *writer, const struct command_error *error)
 {
-    if (writer->session != nullptr) {
-        apm2_session_close(&writer->session);
-        doubts_tell(&writer->submit.plan, &writer->doubts);
-    }
-    submit_session_close(&writer->submit);
     if (writer->has_conflict && has_option(writer->invocation, OPTION_conflict_exit_code))
         return (int)writer->conflict_exit_code;
     return say_error(writer->invocation, error);

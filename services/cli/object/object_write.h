@@ -7,7 +7,6 @@
 
 #include "common/pure/event/outcome.h"
 #include "services/cli/line/say.h"
-#include "services/cli/submit/doubts.h"
 #include "services/cli/submit/submit_session.h"
 
 /* --if-revision, --lease and --lease-id. */
@@ -32,7 +31,6 @@ static inline const uint8_t *write_terms_lease_id(const struct write_terms *term
 struct object_writer {
     const struct invocation *invocation;
     struct submit_session submit;
-    struct doubts doubts;
     struct apm2_session *session;
     uint64_t conflict_exit_code;
 

@@ -17,7 +17,7 @@ constexpr unsigned PROGRESS_IN_LOG_MS = 5000;
 
 struct cleanup {
     struct observer observer;
-    struct read_session session;
+    struct session *session;
     struct apm2_cleanup options;
     uint64_t n_removed, n_listed, n_undated, n_newer;
     uint64_t progress_ms; /* when it was last shown */
@@ -62,7 +62,7 @@ static enum apm_err clean_page(struct cleanup *self)
     struct apm2_call *call = nullptr;
 
     self->options.after = observer->after;
-    if (!apm2_call_cleanup(self->session.session, &self->options, &call, &why))
+    if (!apm2_call_cleanup(self->session->library, &self->options, &call, &why))
         return command_fail_detail(&observer->error, &why);
     do
         show_progress(self);
@@ -145,8 +145,7 @@ int cleanup_run(const struct invocation *invocation)
         reporting_open(observer, "observe/remove", &self.session) == APM_OK)
         while (clean_page(&self) == APM_OK && observer->after != nullptr)
             (void)fflush(stdout);
-    const bool has_asked = self.session.session != nullptr;
-    read_session_close(&self.session);
+    const bool has_asked = self.session != nullptr;
     if (observer->error.err == APM_OK) {
         print_result(&self);
     } else if (self.n_listed > 0) {

@@ -39,8 +39,7 @@ static enum apm_err open_session(struct observer *self)
         asked.needs_confirmation = true;
     else if (cluster.actor_key[0] == 0)
         asked.trusts_node = true;
-    if (read_session_open_as_asked(&asked, &cluster, &self->session, &self->error) ==
-            APM_ERR_DENIED &&
+    if (session_open_as_asked(&asked, &self->session, &self->error) == APM_ERR_DENIED &&
         cluster.nodes[0].run_dir[0] == 0)
         command_hint(&self->error, READ_SESSION_DENIED_HINT);
     return self->error.err;
@@ -81,9 +80,8 @@ enum apm_err observer_open(const struct invocation *invocation, enum apm2_observ
 
 int observer_close(struct observer *observer)
 {
-    if (observer->error.err == APM_ERR_DENIED && observer->session.session != nullptr)
+    if (observer->error.err == APM_ERR_DENIED && observer->session != nullptr)
         command_note_denied_read(&observer->error);
-    read_session_close(&observer->session);
     free(observer->after);
     key_namer_release(&observer->namer);
     (void)fflush(stdout);
@@ -114,9 +112,9 @@ json_t *observer_read(struct observer *observer)
     char *text = nullptr;
 
     observer->query.after = observer->after;
-    if (observer->session.session == nullptr)
+    if (observer->session == nullptr)
         page = ask_here(observer);
-    else if (apm2_observe_read(observer->session.session, &observer->query, &text, &why))
+    else if (apm2_observe_read(observer->session->library, &observer->query, &text, &why))
         page = json_loads(text, JSON_ALLOW_NUL, nullptr);
     else
         (void)command_fail_detail(&observer->error, &why);
@@ -293,7 +291,7 @@ void observer_print_all(struct observer *observer, const char *member, page_prin
         n_nodes = json_u64(page, "nodes") < n_nodes ? json_u64(page, "nodes") : n_nodes;
         json_decref(page);
     } while (observer->after != nullptr && n < limit && fflush(stdout) == 0);
-    if (n > 0 || observer->session.session != nullptr ||
+    if (n > 0 || observer->session != nullptr ||
         known_namespace_check(&invocation->target, &observer->error) == APM_OK)
         print_end(observer, member, n, n_nodes);
 }

@@ -8,7 +8,7 @@
 
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/libapm2/apm2_observe.h"
 #include "services/cli/output/output_text.h"
 
@@ -17,7 +17,7 @@ bool observer_is_client(const struct invocation *invocation);
 
 struct observer {
     const struct invocation *invocation;
-    struct read_session session;     /* not open: anti-entropy on this host is asked directly */
+    struct session *session;         /* not open: anti-entropy on this host is asked directly */
     struct apm2_observe_query query; /* from the options */
     bool wants_versions;             /* without a session */
     char *after;

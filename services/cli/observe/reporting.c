@@ -21,7 +21,7 @@
 #define PROGRESS_BYTES (256u * MIB)
 
 enum apm_err reporting_open(struct observer *observer, const char *right,
-                            struct read_session *ret_session)
+                            struct session **ret_session)
 {
     struct command_error *error = &observer->error;
     struct cluster cluster;
@@ -33,24 +33,23 @@ enum apm_err reporting_open(struct observer *observer, const char *right,
         command_hint(error, KEY_HINT, right);
         return error->err;
     }
-    return read_session_open(&observer->invocation->target, &cluster, nullptr, ret_session, error);
+    return session_open(&observer->invocation->target, nullptr, ret_session, error);
 }
 
 static json_t *send_signed(struct observer *observer, const struct apm2_report *report)
 {
     struct command_error *error = &observer->error;
-    struct read_session session = {.session = nullptr};
+    struct session *session = nullptr;
     struct apm2_error_detail why;
     json_t *result = nullptr;
     char *text = nullptr;
 
     if (reporting_open(observer, report_right(report->items->op), &session) != APM_OK)
         return nullptr;
-    if (apm2_observe_report(session.session, report, &text, &why))
+    if (apm2_observe_report(session->library, report, &text, &why))
         result = json_loads(text, 0, nullptr);
     else
         (void)command_fail_detail(error, &why);
-    read_session_close(&session);
     if (error->err == APM_ERR_DENIED)
         command_hint(error, KEY_HINT, report_right(report->items->op));
     if (error->err == APM_ERR_QUOTA)

@@ -14,7 +14,7 @@ int reporting_send(const struct invocation *invocation, const struct apm2_observ
 
 /* A session that signs with the actor's key and reaches all nodes. */
 [[nodiscard]] enum apm_err reporting_open(struct observer *observer, const char *right,
-                                          struct read_session *ret_session);
+                                          struct session **ret_session);
 
 struct measured_file {
     char sha256[65];

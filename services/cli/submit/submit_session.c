@@ -19,34 +19,11 @@
 constexpr unsigned SUBMIT_TIMEOUT_MS = 30000;
 constexpr unsigned WINDOW_BUNDLES = 256;
 
-static enum apm_err choose_node(const struct target *target, struct submit_session *session,
-                                struct command_error *error)
-{
-    const char *name = target->node;
-    if (name == nullptr)
-        return APM_OK;
-    session->plan.first_node = cluster_index_of(&session->cluster, name);
-    session->plan.is_only_node = true;
-    if (session->plan.first_node == session->cluster.n)
-        return cluster_no_node(&session->cluster, name, error);
-    return APM_OK;
-}
-
-/* Who joined or has another key since genesis is known to the node that is asked. */
-static void follow_validators(struct submit_session *session)
-{
-    const struct cluster *cluster = &session->cluster;
-    uint32_t first = session->plan.first_node;
-
-    if (cluster->nodes[first].run_dir[0] != 0)
-        apm2_cluster_follow(session->plan.chain, cluster->nodes[first].run_dir);
-}
-
 static enum apm_err fit_expiry(struct submitter_plan *plan, struct command_error *error)
 {
     const struct apm2_limits limits = apm2_cluster_limits(plan->chain);
 
-    if (!plan->has_own_expiry)
+    if (plan->expiry_heights == 0)
         plan->expiry_heights = limits.expiry_heights;
     if (plan->expiry_heights <= limits.expiry_heights_max)
         return APM_OK;
@@ -58,50 +35,37 @@ static enum apm_err fit_expiry(struct submitter_plan *plan, struct command_error
     return error->err;
 }
 
-static enum apm_err open_chain(struct submit_session *session, struct command_error *error)
+enum apm_err submit_session_open_on(const struct target *target, struct session_terms terms,
+                                    struct submit_session *ret_session,
+                                    struct command_error *ret_error)
 {
-    struct apm2_error_detail why;
-    if (!apm2_cluster_open(session->cluster.genesis, &session->plan.chain, &why) ||
-        !session_key_read(&session->cluster, &session->plan.key, &why))
-        return command_fail_detail(error, &why);
-    follow_validators(session);
-    return fit_expiry(&session->plan, error);
+    struct submitter_plan *plan = &ret_session->plan;
+    struct cluster cluster;
+
+    *plan = (struct submitter_plan){.target = *target,
+                                    .request_id = target->request_id,
+                                    .expiry_heights = target->expiry_heights,
+                                    .window = target->window != 0 ? (uint32_t)target->window
+                                                                  : WINDOW_BUNDLES,
+                                    .timeout_ms = target_timeout(target, SUBMIT_TIMEOUT_MS)};
+    terms.is_only_node = target->node != nullptr;
+    if (cluster_open(target, &cluster, ret_error) != APM_OK ||
+        session_find(&cluster, target->node, terms, &plan->session, ret_error) != APM_OK)
+        return ret_error->err;
+    plan->cluster = &plan->session->cluster;
+    plan->chain = plan->session->chain;
+    plan->key = plan->session->key;
+    if (plan->key == nullptr)
+        return command_fail(ret_error, APM_ERR_USAGE,
+                            "no key given, and this cluster has no default operator: use --key "
+                            "PEM, or set APM2_KEY or APM2_KEY_PEM");
+    return fit_expiry(plan, ret_error);
 }
 
 enum apm_err submit_session_open(const struct target *target, struct submit_session *ret_session,
                                  struct command_error *ret_error)
 {
-    *ret_session = (struct submit_session){
-        .plan = {.cluster = &ret_session->cluster,
-                 .request_id = target->request_id,
-                 .expiry_heights = target->expiry_heights,
-                 .has_own_expiry = target->expiry_heights != 0,
-                 .window = target->window != 0 ? (uint32_t)target->window : WINDOW_BUNDLES,
-                 .timeout_ms = target_timeout(target, SUBMIT_TIMEOUT_MS),
-                 .has_own_timeout = target->has_timeout}};
-    enum apm_err err = cluster_open(target, &ret_session->cluster, ret_error);
-    if (err == APM_OK)
-        err = choose_node(target, ret_session, ret_error);
-    if (err != APM_OK)
-        return err;
-
-    const char *key = target->key;
-    ret_session->plan.key_path = key;
-    key = key != nullptr ? key : ret_session->cluster.actor_key;
-    if (key[0] == 0)
-        return command_fail(ret_error, APM_ERR_USAGE,
-                            "no key given, and this cluster has no default operator: use --key "
-                            "PEM, or set APM2_KEY or APM2_KEY_PEM");
-    err = open_chain(ret_session, ret_error);
-    if (err != APM_OK)
-        submit_session_close(ret_session);
-    return err;
-}
-
-void submit_session_close(struct submit_session *session)
-{
-    apm2_key_close(&session->plan.key);
-    apm2_cluster_close(&session->plan.chain);
+    return submit_session_open_on(target, (struct session_terms){}, ret_session, ret_error);
 }
 
 /* The command that shows what an event is about. */
@@ -349,6 +313,5 @@ int submit_one_event(const struct invocation *invocation, const char *type, json
         return say_error(invocation, &error);
     }
     const int code = submit_one_event_in(invocation, &session, type, payload);
-    submit_session_close(&session);
     return code;
 }

@@ -10,14 +10,16 @@
 #include "services/cli/submit/submitter.h"
 
 struct submit_session {
-    struct cluster cluster;
-    struct submitter_plan plan; /* borrows the cluster; chain and key are the session's */
+    struct submitter_plan plan;
 };
 
 [[nodiscard]] enum apm_err submit_session_open(const struct target *target,
                                                struct submit_session *ret_session,
                                                struct command_error *ret_error);
-void submit_session_close(struct submit_session *session);
+[[nodiscard]] enum apm_err submit_session_open_on(const struct target *target,
+                                                  struct session_terms terms,
+                                                  struct submit_session *ret_session,
+                                                  struct command_error *ret_error);
 
 /* The events of a JSON array, as one bundle through an open session, and what became of it.
  * Consumes them. The batch, all zero at first, is the caller's to release. */

@@ -6,7 +6,6 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "services/cli/submit/doubts.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "common/platform/service/admin.h"
 #include "common/pure/base/hash.h"
@@ -27,15 +26,6 @@ struct submitter {
     uint64_t shown_ms;
 };
 
-enum apm_err command_fail_detail(struct command_error *error, const struct apm2_error_detail *why)
-{
-    const struct refusal refusal = refusal_decode(why->error, why->text);
-
-    (void)command_fail(error, refusal.err, "%s", why->text);
-    error->refusal = refusal.kind;
-    return refusal.err;
-}
-
 /* A node on this host can be examined, which says more than its silence does. OK: it answers. */
 static enum apm_err examine_first(const struct submitter_plan *plan, struct command_error *error)
 {
@@ -43,8 +33,8 @@ static enum apm_err examine_first(const struct submitter_plan *plan, struct comm
     struct command_error why = {0};
     json_t *body = nullptr;
 
-    if (plan->cluster->nodes[plan->first_node].run_dir[0] == 0 ||
-        ask_one(&plan->cluster->nodes[plan->first_node], &question, &body, &why) !=
+    if (plan->cluster->nodes[plan->session->node].run_dir[0] == 0 ||
+        ask_one(&plan->cluster->nodes[plan->session->node], &question, &body, &why) !=
             APM_ERR_UNREACHABLE) {
         json_decref(body);
         return APM_OK;
@@ -59,7 +49,7 @@ static bool may_any_run(const struct submitter_plan *plan)
 
     for (uint32_t i = 0; i < plan->cluster->n; i++) {
         const char *run_dir = plan->cluster->nodes[i].run_dir;
-        if ((!plan->is_only_node || i == plan->first_node) &&
+        if ((!plan->session->terms.is_only_node || i == plan->session->node) &&
             (run_dir[0] == 0 || admin_path(run_dir, "consensus", path) != APM_OK ||
              admin_probe(path) != APM_ERR_UNREACHABLE))
             return true;
@@ -71,7 +61,7 @@ static enum apm_err check_account(const struct submitter_plan *plan, struct apm2
                                   struct command_error *error)
 {
     uint64_t loading_ms = plan->outlasts_outage ? 0 : plan->timeout_ms;
-    uint64_t timeout_ms = plan->has_own_timeout ? plan->timeout_ms : ACCOUNT_MS;
+    uint64_t timeout_ms = plan->target.has_timeout ? plan->timeout_ms : ACCOUNT_MS;
     char key[2 * APM2_HASH_BYTES + 1];
     struct apm2_error_detail why;
 
@@ -106,36 +96,24 @@ static enum apm_err check_account(const struct submitter_plan *plan, struct apm2
 enum apm_err submitter_open(const struct submitter_plan *plan, struct apm2_session **ret_session,
                             struct command_error *ret_error)
 {
-    uint32_t first =
-        plan->is_only_node ? plan->first_node : doubts_pass_over(plan, plan->first_node);
-    const struct apm2_setup setup = {
-        .cluster = plan->chain,
-        .key = plan->key,
-        .key_path = plan->key_path != nullptr ? plan->key_path : plan->cluster->actor_key,
-        .first_node = doubts_place(plan, first),
-        .is_only_node = plan->is_only_node,
-        .is_for_renewal = plan->is_for_renewal,
-        .trusts_node = plan->trusts_node,
-        .stretch_max_ms = plan->has_own_timeout ? 0 : APM2_FOREVER,
-        .expiry_heights = plan->has_own_expiry ? plan->expiry_heights : 0,
-    };
-    struct apm2_error_detail why;
+    struct session *session = plan->session;
 
-    if (!doubts_is_member(plan, first))
+    if (session->library == nullptr && session->terms.is_only_node &&
+        !session_begins_with_validator(session))
         return command_fail(ret_error, APM_ERR_USAGE,
                             "%s is no validator, and only validators take events: name another "
                             "one with --node",
-                            plan->cluster->nodes[first].name);
-    if (!apm2_session_adopt(&setup, ret_session, &why))
-        return command_fail_detail(ret_error, &why);
-    enum apm_err err =
-        apm2_session_fd(*ret_session) >= 0
-            ? check_account(plan, *ret_session, ret_error)
-            : command_fail(ret_error, APM_ERR_NO_DESCRIPTORS,
-                           "no file descriptor is free; raise the limit (ulimit -n)");
-    if (err != APM_OK)
-        apm2_session_close(ret_session);
-    return err;
+                            session->cluster.nodes[session->node].name);
+    if (session_connect(session, &plan->target, ret_error) != APM_OK)
+        return ret_error->err;
+    if (apm2_session_fd(session->library) < 0)
+        return command_fail(ret_error, APM_ERR_NO_DESCRIPTORS,
+                            "no file descriptor is free; raise the limit (ulimit -n)");
+    if (!session->is_checked && check_account(plan, session->library, ret_error) != APM_OK)
+        return ret_error->err;
+    session->is_checked = true;
+    *ret_session = session->library;
+    return APM_OK;
 }
 
 void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
@@ -216,6 +194,8 @@ static void drive(struct submitter *self)
             begin(self, self->n_begun++);
         (void)poll(&done, 1, PROGRESS_MS / 2);
         for (struct apm2_call *call; (call = apm2_session_next(self->session)) != nullptr;) {
+            if (apm2_call_context(call) == nullptr)
+                continue; /* a read of the same session */
             end(self, call);
             self->n_done++;
             self->moved_ms = clock_mono_ms();
@@ -250,7 +230,6 @@ enum apm_err submitter_run(const struct submitter_plan *plan, const struct batch
                            struct submit_totals *ret_totals, struct command_error *ret_error)
 {
     struct submitter self = {.plan = plan, .batches = batches->list, .n = batches->n};
-    const struct doubts before = doubts_of(plan);
     uint64_t began_us = clock_mono_us();
 
     enum apm_err err = submitter_open(plan, &self.session, ret_error);
@@ -260,8 +239,6 @@ enum apm_err submitter_run(const struct submitter_plan *plan, const struct batch
     self.calls = mem_new(self.n, sizeof(struct apm2_call *));
     drive(&self);
     free((void *)self.calls);
-    apm2_session_close(&self.session);
-    doubts_tell(plan, &before);
 
     struct submit_totals totals = {.elapsed_us = clock_mono_us() - began_us};
     for (uint32_t i = 0; i < batches->n; i++)

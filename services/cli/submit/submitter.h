@@ -12,8 +12,7 @@
 #ifndef APM2_CLI_SUBMITTER_H
 #define APM2_CLI_SUBMITTER_H
 
-#include "services/cli/ops/cluster/cluster.h"
-#include "services/libapm2/apm2_command.h"
+#include "services/cli/ops/cluster/session.h"
 
 enum batch_state {
     BATCH_UNDECIDED, /* not sent, or the time was over: it may still be ordered */
@@ -48,19 +47,14 @@ struct batches {
 };
 
 struct submitter_plan {
-    const struct cluster *cluster;
+    struct target target;
+    struct session *session;
+    const struct cluster *cluster; /* these three are the session's */
     struct apm2_cluster *chain;
     struct apm2_key *key;
-    const char *key_path; /* where a rotated key appears; nullptr: the cluster's actor_key */
-    uint32_t first_node;  /* index in the cluster */
-    bool is_only_node;    /* --node: do not turn to others */
-    bool is_for_renewal;  /* as in struct apm2_setup */
-    bool trusts_node;     /* its word will do; else f + 1 validators have to tell an outcome */
     uint64_t expiry_heights;
-    bool has_own_expiry; /* --expiry: what expires is not signed again */
     uint32_t window;
     uint64_t timeout_ms;    /* longest time without any progress */
-    bool has_own_timeout;   /* --timeout: it does not grow with the round trip */
     bool outlasts_outage;   /* the command waits anyway, so it begins even if no node answers */
     const char *request_id; /* --request-id: a repeat changes nothing; nullptr: none */
     /* Called now and then; may be nullptr. */
@@ -90,8 +84,5 @@ void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
                                          const struct batches *batches,
                                          struct submit_totals *ret_totals,
                                          struct command_error *ret_error);
-
-/* Converts an apm2_error_detail into an error and returns its err. */
-enum apm_err command_fail_detail(struct command_error *error, const struct apm2_error_detail *why);
 
 #endif

@@ -9,7 +9,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "services/cli/ops/cluster/outage_note.h"
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/submitter.h"
 #include "services/cli/watch/watch_text.h"
@@ -366,24 +366,21 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
             invocation->command->options(OPTION_follow) && !has_option(invocation, OPTION_follow),
         .is_stale = invocation->target.is_stale,
     };
-    struct read_session reading = {.session = nullptr};
-    struct cluster cluster;
+    struct session *reading = nullptr;
 
     options.timeout_ms = target_timeout(&invocation->target, TIMEOUT_DEFAULT_MS);
-    if (cluster_open(&invocation->target, &cluster, &run.error) != APM_OK ||
-        read_session_open_as_asked(&invocation->target, &cluster, &reading, &run.error) != APM_OK)
+    if (session_open_as_asked(&invocation->target, &reading, &run.error) != APM_OK)
         return say_error(invocation, &run.error);
     if (options.ends_at_newest || invocation->target.has_timeout)
         options.silence_max_ms = options.timeout_ms;
     char *types = join_types(invocation);
     options.types = types;
-    run.session = reading.session;
+    run.session = reading->library;
     run.signers = (struct watch_signers){
         .invocation = invocation, .session = run.session, .timeout_ms = options.timeout_ms};
     if (run_all(&run, &options) == APM_OK && run.n_printed == 0 && command->absence != nullptr)
         note_absence(&run);
     watch_signers_release(&run.signers);
-    read_session_close(&reading);
     free(types);
     return say_error(invocation, &run.error);
 }

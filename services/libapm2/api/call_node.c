@@ -143,18 +143,16 @@ static void stop_query(struct apm2_call *call)
     fanout_release(&((struct query_call *)call->state)->fanout);
 }
 
-bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *question, char **ret_json,
-                     struct apm2_error_detail *ret_detail)
+bool apm2_session_query_node(struct apm2_session *session, const struct apm2_question *question,
+                             char **ret_json, struct apm2_error_detail *ret_detail)
 {
     static const struct fanout_rules rules = {RETRY_PATIENCE_MS, reset, query, hear};
     static const struct call_kind kind = {.state_size = sizeof(struct query_call),
                                           .step = step_query,
                                           .explain = explain_query,
                                           .stop = stop_query};
-    struct apm2_session *session = nullptr;
 
-    setup.is_only_node = setup.trusts_node = true;
-    if (!apm2_session_adopt(&setup, &session, ret_detail) || !session_enter(session, ret_detail))
+    if (!session_enter(session, ret_detail))
         return false;
     struct apm2_call *call = call_new(session, CALL_BLOCKING, &kind, question->timeout_ms);
     *(struct query_call *)call->state =
@@ -163,6 +161,17 @@ bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *questi
     *ret_json = call->json;
     call->json = nullptr;
     apm2_call_close(&call);
+    return is_answered;
+}
+
+bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *question, char **ret_json,
+                     struct apm2_error_detail *ret_detail)
+{
+    struct apm2_session *session = nullptr;
+
+    setup.is_only_node = setup.trusts_node = true;
+    const bool is_answered = apm2_session_adopt(&setup, &session, ret_detail) &&
+                             apm2_session_query_node(session, question, ret_json, ret_detail);
     apm2_session_close(&session);
     return is_answered;
 }

@@ -5,18 +5,8 @@
 #include <string.h>
 
 #include "common/platform/os/clock.h"
-#include "services/cli/ops/cluster/session_key.h"
+#include "services/cli/ops/cluster/session.h"
 #include "services/libapm2/apm2_command.h"
-
-/* In genesis, which orders the nodes by their cards. */
-static uint32_t place_of(const struct apm2_cluster *chain, const char *name)
-{
-    uint32_t i = 0;
-
-    while (i < apm2_cluster_n_nodes(chain) && strcmp(apm2_cluster_node(chain, i), name) != 0)
-        i++;
-    return i;
-}
 
 static enum apm_err only_there(const struct cluster_node *node, struct command_error *error)
 {
@@ -38,36 +28,36 @@ static enum apm_err explain_silence(const struct cluster_node *node, const char 
     return error->err;
 }
 
-static bool open_chain(const struct cluster *cluster, struct apm2_cluster **ret_chain,
-                       struct apm2_key **ret_key, struct apm2_error_detail *ret_why)
+static enum apm_err connect_to(const struct cluster_node *node, const struct cluster *cluster,
+                               struct session **ret_session, struct command_error *error)
 {
-    if (!apm2_cluster_open(cluster->genesis, ret_chain, ret_why))
-        return false;
-    if (cluster->members_dir[0] != 0)
-        apm2_cluster_follow(*ret_chain, cluster->members_dir);
-    return cluster->actor_key[0] == 0 || session_key_read(cluster, ret_key, ret_why);
+    const struct session_terms terms = {
+        .is_only_node = true, .trusts_node = true, .is_for_queries = true};
+
+    if (session_find(cluster, node->name, terms, ret_session, error) != APM_OK)
+        return error->err;
+    return session_connect(*ret_session, &(struct target){.has_timeout = true}, error);
 }
 
 enum apm_err ask_elsewhere(const struct cluster_node *node, const struct question *question,
                            uint64_t end_ms, json_t **ret_body, struct command_error *ret_error)
 {
-    struct apm2_setup setup = {.cluster = nullptr};
+    const uint64_t due_ms = clock_mono_ms() + question->timeout_ms;
     struct apm2_error_detail why = {"OK", ""};
-    struct apm2_key *key = nullptr;
+    struct session *session = nullptr;
     char *reply = nullptr;
 
     if (question->cluster == nullptr || question->service != nullptr)
         return only_there(node, ret_error);
+    if (connect_to(node, question->cluster, &session, ret_error) != APM_OK)
+        return ret_error->err;
     char *args = question->args != nullptr ? json_dumps(question->args, JSON_COMPACT) : nullptr;
-    if (open_chain(question->cluster, &setup.cluster, &key, &why)) {
-        uint64_t due_ms = clock_mono_ms() + question->timeout_ms;
-        setup.stretch_max_ms = end_ms > due_ms ? end_ms - due_ms : 0;
-        setup.key = key;
-        setup.first_node = place_of(setup.cluster, node->name);
-        (void)apm2_query_node(setup,
-                              &(struct apm2_question){question->verb, args, question->timeout_ms},
-                              &reply, &why);
-    }
+    apm2_session_set_stretch(session->library, end_ms > due_ms ? end_ms - due_ms : 0);
+    (void)apm2_session_query_node(
+        session->library, &(struct apm2_question){question->verb, args, question->timeout_ms},
+        &reply, &why);
+    if (reply == nullptr)
+        session_end(&session); /* the node may have another address or key by now */
     enum apm_err err = apm_err_named(why.error);
     if (reply != nullptr)
         err =
@@ -79,7 +69,5 @@ enum apm_err ask_elsewhere(const struct cluster_node *node, const struct questio
         err = command_fail(ret_error, err, "%s", why.text);
     free(reply);
     free(args);
-    apm2_key_close(&key);
-    apm2_cluster_close(&setup.cluster);
     return err;
 }

@@ -98,7 +98,7 @@ static enum apm2_read_end confirm(struct reading *reading, uint64_t timeout_ms,
     struct apm2_error_detail why;
 
     *error = (struct command_error){0};
-    if (apm2_call_confirm(reading->session.session, &question, &reading->call, &why))
+    if (apm2_call_confirm(reading->session->library, &question, &reading->call, &why))
         await(reading, &state);
     free(text);
     if (reading->call != nullptr && apm2_call_result(reading->call, &why))
@@ -155,7 +155,8 @@ static enum apm_err end_unanswered(const struct reading *reading, const struct c
 {
     if (error->err == APM_ERR_TIMED_OUT ||
         (error->err == APM_ERR_NOT_CURRENT &&
-         !apm2_session_is_connected(reading->session.session, cluster->nodes[cluster->n - 1].name)))
+         !apm2_session_is_connected(reading->session->library,
+                                    cluster->nodes[cluster->n - 1].name)))
         error->err = APM_ERR_UNREACHABLE;
     if (error->err == APM_ERR_UNREACHABLE)
         command_hint(error, ASK_UNREACHABLE_HINT);
@@ -200,7 +201,7 @@ static enum apm_err begin(struct reading *reading, json_t **ret_page, struct com
     bool wants_one = false;
     struct cluster cluster;
 
-    if (read_wants_one_node(reading->target, &wants_one, error) != APM_OK)
+    if (session_wants_one_node(reading->target, &wants_one, error) != APM_OK)
         return error->err;
     if (wants_one || reading->request.service != nullptr)
         return ask_one_node(reading, ret_page, error);
@@ -216,8 +217,7 @@ static enum apm_err begin(struct reading *reading, json_t **ret_page, struct com
     if (is_node_here && strcmp(reading->request.verb, "namespaces") == 0 && !is_strict(reading) &&
         !is_for_named_key(reading))
         return ask_own_node(reading, NO_KEY, ret_page, error);
-    if (read_session_open(reading->target, &cluster, reading->key, &reading->session, error) ==
-        APM_OK)
+    if (session_open(reading->target, reading->key, &reading->session, error) == APM_OK)
         return read_confirmed(reading, &cluster, ret_page, error);
     return is_node_here && !is_strict(reading) && !is_for_named_key(reading)
                ? ask_own_node(reading, NO_KEY, ret_page, error)
@@ -239,7 +239,6 @@ enum apm_err reading_next(struct reading *reading, json_t **ret_page,
 void reading_end(struct reading *reading, struct command_error *error)
 {
     apm2_call_close(&reading->call);
-    read_session_close(&reading->session);
     if (reading->shortfall == nullptr || error == nullptr)
         return;
     if (error->err == APM_OK)

@@ -8,7 +8,7 @@
 #define APM2_CLI_READING_H
 
 #include "services/cli/ops/cluster/ask.h"
-#include "services/cli/ops/cluster/read_session.h"
+#include "services/cli/ops/cluster/session.h"
 
 /* The caller sets the first four, and zeroes the rest. Pointers are borrowed. */
 struct reading {
@@ -18,7 +18,7 @@ struct reading {
     bool is_shown; /* it is the command's output, so --key decides what it has, also with --node */
 
     bool has_begun;
-    struct read_session session;
+    struct session *session;
     struct apm2_call *call; /* has the confirmed answer; nullptr: one node is asked */
     uint32_t at;            /* as for ask_page */
     const char *shortfall;  /* why this host's node is asked unbidden; nullptr: it is not */

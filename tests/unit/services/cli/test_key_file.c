@@ -7,6 +7,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "services/cli/line/say.h"
 #include "services/cli/ops/keys/key_file.h"
 
 static char directory[64];
@@ -37,6 +38,7 @@ static void cleanup(void)
 {
     struct error_detail detail = {""};
     struct sign_pair read;
+    say_listen(&(struct invocation){0});
     enum apm_err err = key_file_read(path, &read, &detail);
     printf("%s\n", detail.text);
     fflush(stdout);
