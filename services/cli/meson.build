@@ -210,7 +210,6 @@ cli_sources = files(
   'doctor/doctor_verdict.c',
   'etcd/caller_read.c',
   'etcd/caller_write.c',
-  'etcd/etcd_answer.c',
   'etcd/etcd_leases.c',
   'etcd/etcd_link.c',
   'etcd/etcd_read.c',

@@ -13,7 +13,6 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/limits.h"
-#include "services/cli/etcd/etcd_answer.h"
 
 constexpr int CONNECT_TIMEOUT_S = 10;
 constexpr int PROBE_TIMEOUT_S = 3;
@@ -210,7 +209,7 @@ static json_t *post_once(struct etcd_link *link, const char *path, const char *b
                          struct command_error *error)
 {
     struct reply reply = fetch(link, "v3/", path, body);
-    json_t *whole = reply.err == APM_OK ? etcd_answer_parse(buf_str(&reply.text)) : nullptr;
+    json_t *whole = reply.err == APM_OK ? json_loads(buf_str(&reply.text), 0, nullptr) : nullptr;
     json_t *answer = json_incref(unwrap(whole));
     const json_t *header = json_object_get(answer, "header");
     const char *words = json_string_value(json_object_get(answer, "message"));
