@@ -3,8 +3,8 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/platform/os/date.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
@@ -58,13 +58,10 @@ static bool is_time(const char *column)
 /* The chain's clock, as 2026-11-24T07:04:07Z. */
 static void time_text(const json_t *value, char out[SCALAR_BYTES])
 {
-    struct tm parts;
-    time_t seconds = (time_t)(json_integer_value(value) / 1000);
-    if (seconds == 0)
-        (void)snprintf(out, SCALAR_BYTES, "never");
-    else if (gmtime_r(&seconds, &parts) == nullptr ||
-             strftime(out, SCALAR_BYTES, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0)
-        scalar_text(value, out);
+    const uint64_t time_ms = (uint64_t)json_integer_value(value);
+
+    (void)snprintf(out, SCALAR_BYTES, "%s",
+                   time_ms < 1000 ? "never" : date_in_seconds(time_ms).text);
 }
 
 /* "resource_prefix" -> "RESOURCE PREFIX", "expires_ms" -> "EXPIRES" */

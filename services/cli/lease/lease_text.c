@@ -1,8 +1,8 @@
 #include "services/cli/lease/lease_text.h"
 
 #include <stdio.h>
-#include <time.h>
 
+#include "common/platform/os/date.h"
 #include "common/platform/os/clock.h"
 
 struct left {
@@ -26,12 +26,8 @@ void lease_time_text(uint64_t time_ms, char ret_text[LEASE_TIME_BYTES])
     uint64_t now_ms = clock_wall_ms();
     bool is_past = time_ms < now_ms;
     struct left left = left_of(is_past ? now_ms - time_ms : time_ms - now_ms);
-    time_t seconds = (time_t)(time_ms / 1000);
-    struct tm parts;
-    char when[32] = "?";
 
-    if (gmtime_r(&seconds, &parts) != nullptr)
-        (void)strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", &parts);
-    (void)snprintf(ret_text, LEASE_TIME_BYTES, "%s (%s%llu %s%s)", when, is_past ? "" : "in ",
-                   (unsigned long long)left.n, left.unit, is_past ? " ago" : "");
+    (void)snprintf(ret_text, LEASE_TIME_BYTES, "%s (%s%llu %s%s)", date_in_seconds(time_ms).text,
+                   is_past ? "" : "in ", (unsigned long long)left.n, left.unit,
+                   is_past ? " ago" : "");
 }

@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/platform/os/date.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/one_line.h"
 #include "services/cli/output/output_text.h"
@@ -12,19 +12,9 @@
 #include "services/cli/ops/cluster/key_names.h"
 #include "common/platform/json/party_json.h"
 
-struct time_text {
-    char text[32];
-};
-
-static struct time_text time_of(const json_t *json)
+static struct date_text time_of(const json_t *json)
 {
-    struct time_text out = {"-"};
-    time_t seconds = (time_t)(json_u64(json, "time_ms") / 1000);
-    struct tm parts;
-
-    if (gmtime_r(&seconds, &parts) != nullptr)
-        (void)strftime(out.text, sizeof(out.text), "%Y-%m-%dT%H:%M:%SZ", &parts);
-    return out;
+    return date_in_seconds(json_u64(json, "time_ms"));
 }
 
 static char *record_text(const struct apm2_item *item, const json_t *json)
