@@ -3,7 +3,7 @@ platform_sources = files(
   'os/beat.c', 'os/memory_limit.c', 'os/socket_loan.c',
   'os/blocking_call.c', 'os/buf.c', 'os/clock.c', 'os/date.c', 'os/descriptors.c', 'os/disk_room.c', 'os/draft_file.c', 'os/explain.c', 'os/file.c', 'os/file_note.c', 'os/line_writer.c', 'os/lock.c', 'os/log.c', 'os/loop.c',
   'os/heap_trim.c', 'os/import_table.c', 'os/listener.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
-  'os/hash_table.c', 'os/text_flaw.c', 'os/timer_heap.c',
+  'os/hash_table.c', 'os/timer_heap.c',
   'json/canonical_json.c', 'json/edits_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
   'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c', 'json/row_json.c',
   'keys/caller_file.c', 'keys/client_name.c', 'keys/issuer_key.c', 'keys/jwt.c', 'keys/token_json.c',
@@ -31,7 +31,7 @@ platform_sources = files(
 )
 # What the client library does not use.
 node_platform_sources = files(
-  'os/heap_pool.c', 'os/landlock.c', 'os/yaml_tag.c',
+  'os/heap_pool.c', 'os/landlock.c', 'os/yaml_event.c',
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_group.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/db_checkup.c', 'db/db_fence.c', 'db/db_inspect.c', 'db/db_probe.c', 'db/db_removed.c', 'db/db_waits.c',
   'os/disk_probe.c', 'os/disk_watch.c', 'service/storage_report.c',

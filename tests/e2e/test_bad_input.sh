@@ -48,9 +48,9 @@ deep=$(head -c 30000 /dev/zero | tr '\0' '[')
 
 row_of_file 64 'not JSON: line 1,' '{"type":'
 row_of_file 64 'not JSON: line 2,' "$(issue kernel "$good")"$'\n{"type":'
-row_of_file 64 'nothing was sent; 1 of 2 lines' "$(issue kernel "$good")"$'\n{"type":'
+row_of_file 64 'nothing was sent; 1 of 2 lines' "$(issue kernel "$good")"$'\n{"type":1}'
 row_of_file 64 'line 1: ' '[1]'
-row_of_file 64 'line 1: too many JSON values' "$deep"
+row_of_file 64 'line 1, .*maximum parsing depth' "$deep"
 row_of_file 64 'a line of [0-9]+ bytes; at most 196608' \
     "$(issue kernel "\"resource\":\"$long$long\"")"
 row_of_file 64 'type: Nope: no such event type' '{"type":"Nope","namespace":"kernel","payload":{}}'

@@ -26,6 +26,10 @@ powershell() {
     notepad | iconv -f UTF-8 -t UTF-16LE
 }
 
+without_last_newline() {
+    printf %s "$(cat)"
+}
+
 event() {
     printf '{"type":"LeaseIssued","payload":{"resource":"in/%s","holder":"h","ttl_ms":%s}}\n' \
         "$1" "${2-600000}"
@@ -37,7 +41,7 @@ must apm2 governance set-parameter reads_open=0
 id=$(apm2 governance list --json | jq -r '.proposals[0].id')
 must apm2 governance show "${id^^}" --output proposal.json
 
-for save in notepad powershell; do
+for save in notepad without_last_newline; do
     mkdir "$save"
     jq -S --tab . "$DIR/genesis.json" | $save >"$save/genesis.json"
     { echo "Here is the key:" && openssl pkey -in "$DIR/operator.pem" -text; } | $save >"$save/key"
@@ -52,6 +56,14 @@ for save in notepad powershell; do
     echo '{"n": 3.0}' | $save >"$save/observation"
     must apm2 observe put --kind Note - <"$save/observation"
 done
+# libyaml reads UTF-16 by itself.
+echo 'round_timeout: 2.5 s' | powershell >wide.yaml
+says 0 'round_timeout: +2500ms' apm2 config show --config wide.yaml
+echo 'type: object' | powershell >wide.yaml
+says 0 'is valid' apm2 schema check wide.yaml
+event wide | powershell >wide.json
+says 64 'wide.json: line 1 .*save the file as UTF-8' apm2 event submit wide.json
+says 64 'wide.json: .*save it as UTF-8' apm2 schema check wide.json
 sed 's/reads_open=0/reads_open=1/' proposal.json >changed.json
 says 64 'was changed' apm2 governance show changed.json
 must apm2 governance withdraw --unlist " ${id^^}" --yes
@@ -63,23 +75,32 @@ must apm2 event submit events
 says 0 '"ttl_ms": ?600000[,}]?' apm2 lease get in/point --json
 { event unsent-1 && event unsent-2; } | jq -s . >array
 head -n -1 array >cut-off
-says 64 "no closing ']'" apm2 event submit cut-off
+says 64 "']' expected near end of file" apm2 event submit cut-off
 sed '14s/,$//' array >no-comma
 says 64 'no-comma: not JSON: line 15,' apm2 event submit no-comma
 says 1 '"in/unsent-1" is not leased' apm2 lease get in/unsent-1
 for member in type payload; do
     event curly | jq . | sed "s/\"$member/\xe2\x80\x9c$member/" >quoted
-    says 64 'quoted: not JSON: line [23], .*plain double quotes' apm2 event submit quoted
-    grep -q '1 of 1 events is bad' out || fail "one event counts as several: $(<out)"
+    says 64 'quoted: not JSON: line [23], .*near U.201C' apm2 event submit quoted
 done
 { echo 'Hello,' && cat "$DIR/genesis.json"; } >mailed.json
-says 78 'remove any text around' apm2 consensus genesis verify mailed.json
+says 78 'not JSON: line 1, column' apm2 consensus genesis verify mailed.json
 grep -q '^next: get the cluster.s signed genesis' out || fail "wrong next step: $(<out)"
 sed -E 's/"[0-9a-f]{64}"/\U&/' "$DIR/genesis.json" >upper.json
 says 78 'change of case' apm2 consensus genesis verify upper.json
 seq 5000 >numbers
 says 64 '1000 of the first 1000 lines' apm2 event submit numbers
-says 64 'binary data' apm2 event submit /dev/zero
+says 64 'line 1 is not UTF-8 text' apm2 event submit /dev/zero
+
+# ---- sizes ----
+
+head -c 1500000 /dev/urandom >large
+printf '{"put": {"in/large": {"base64": "%s"}, "in/sum": "1"}}' "$(base64 -w0 large)" >change.json
+must apm2 object change change.json
+apm2 object get in/large | cmp - large || fail "the large value of a transaction differs"
+jq -n '{put: {"in/escaped": ("\u0001" * 1500000)}}' | must apm2 object change -
+jq -n '{put: {"in/over": ("x" * 2000000)}}' >change.json
+says 64 'bytes' apm2 object change change.json
 
 # ---- values ----
 
@@ -113,9 +134,9 @@ for file in indented.pem escaped.pem; do
     apm2 key public "$file" | cmp - team.pub || fail "$file is not read"
 done
 iconv -t UTF-32 team.pem >wide.pem
-says 78 '^apm2: wide.pem: is UTF-32' apm2 key public wide.pem
+says 78 '^apm2: wide.pem: .*save the file as UTF-8' apm2 key public wide.pem
 apm2 key public team.pem --json | jq -r .public_key >team.hex
-says 78 '^apm2: team.hex: holds hex digits' apm2 key show team.hex
+says 78 '^apm2: team.hex: has no line -----BEGIN' apm2 key show team.hex
 says 1 'this has 63' apm2 key show "$(printf '%063d' 1)"
 says 1 'in place of a file name' apm2 lease issue team/a --holder h --ttl 1m --key="$(<team.pem)"
 lacks -F "$(sed -n 2p team.pem)" out || fail "a private key was printed"
@@ -124,7 +145,7 @@ lacks -F "$(sed -n 2p team.pem)" out || fail "a private key was printed as an un
 
 cards=()
 for node in "${NODES[@]}"; do
-    jq . "$DIR/$node/keys/$node.card.json" | powershell >"$node.card.json"
+    jq . "$DIR/$node/keys/$node.card.json" | notepad >"$node.card.json"
     cards+=(--card "$node.card.json")
 done
 must apm2 consensus genesis create --output new.json "${cards[@]}" --t0-key team.pub \
@@ -168,7 +189,7 @@ says 0 consensus env APM2_CLUSTER="$DIR/genesis.json" "$APM2_BIN" dev status
 export APM2_CLUSTER=$WORK/notepad/genesis.json
 says 1 'is a file, and not' "$APM2_BIN" dev status
 says 77 'needs an actor.s key' "$APM2_BIN" lease list
-export APM2_KEY=$WORK/powershell/key
+export APM2_KEY=$WORK/notepad/key
 says 77 'only on the node.s host' "$APM2_BIN" consensus status
 lacks --key out || fail "consensus status advises --key, which it does not take"
 
@@ -210,7 +231,7 @@ has_evidence() {
 }
 
 verify() {
-    apm2 consensus byzantine-evidence verify --genesis powershell/genesis.json "$@"
+    apm2 consensus byzantine-evidence verify --genesis notepad/genesis.json "$@"
 }
 
 must apm2 dev down n4
@@ -219,7 +240,7 @@ must "${E2E_HOSTILE:-$(dirname "$APM2_BIN")/../../tests/e2e/hostile}" "$DIR/gene
 wait_until 30 "evidence against n4" has_evidence
 must apm2 --node n1 consensus byzantine-evidence export "$(jq -r '.evidence[0].id' list.json)" \
     --output one.json
-for save in notepad powershell; do
+for save in notepad without_last_newline; do
     jq -S '.record |= ascii_upcase' one.json | $save >saved.json
     says 0 '^valid: equivocation by n4' verify saved.json
     jq -c . list.json | $save >saved.json
@@ -230,5 +251,9 @@ for change in '.round += 1' '.validator_id = "n1"' '.note = "x"' 'del(.seq)' '.e
     says 1 'tampered with' verify changed.json
 done
 fold -w 998 one.json >wrapped.json
-says 1 'has wrapped its line' verify wrapped.json
+says 1 'unexpected newline' verify wrapped.json
+jq -nc '[range(800000) | {}]' >dense.json
+says 1 '^not valid: .*too many values' verify dense.json
+truncate -s 1T huge.json
+says 1 '^not valid: .*too large' verify huge.json
 pass

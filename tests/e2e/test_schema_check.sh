@@ -17,7 +17,7 @@ expect() {
 }
 
 digest=$("$APM2_BIN" schema check order.json --json | jq -er .digest) || fail "no digest"
-jq -S . order.json | sed 's/$/\r/' | iconv -t UTF-16 >saved.json
+jq -S . order.json | sed 's/$/\r/' >saved.json
 expect 0 "3 states, 3 steps, digest $digest" saved.json
 expect 0 "the same as" saved.json --against order.json
 expect 0 "$digest" - <order.json

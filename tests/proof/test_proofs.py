@@ -118,8 +118,10 @@ class Vectors(ObservationVectors):
             json.dumps(json.loads(text), sort_keys=True, separators=(",", ":")),
         ]
         for layout in layouts:
-            for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-be"):
+            for encoding in ("utf-8", "utf-8-sig"):
                 self.expect("VALID", layout.encode(encoding))
+        for encoding in ("utf-16", "utf-16-be"):
+            self.expect("MALFORMED", text.encode(encoding))
 
     def test_the_module_runs_without_the_library_or_any_package(self):
         def run(*arguments, genesis=VECTORS / "genesis.json"):

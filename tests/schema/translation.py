@@ -205,17 +205,30 @@ class Translation(unittest.TestCase):
         values = [420, 31, 12, -0.5, 1, 1000, None, None, True, "no", "0o8", "1_0", "010", ".inf"]
         self.verdicts(self.save(f"const: {{v: [{text}]}}", "s.yaml"), {"v": values})
 
+    def test_tags_are_refused_wherever_they_stand(self) -> None:
+        for text in ("const: !ENV x", "!k const: 1", "enum: !set [1]", "--- !doc\n{}", "const: ! x"):
+            self.refusal(text, "the tag !", "s.yaml")
+        self.save("const: !include x", "part.yaml")
+        self.refusal(field({"$ref": "part.yaml"}), "the tag !include")
+
+    def test_documents_with_too_many_values_are_refused(self) -> None:
+        self.refusal("[" + "{}," * 800_000 + "{}]", "more than 256 MiB", "s.json")
+        self.refusal("- {}\n" * 800_000, "more than 256 MiB", "s.yaml")
+        for name in "ab":
+            self.save('{"examples": [' + "{}," * 400_000 + "{}]}", f"{name}.json")
+        self.refusal({"allOf": [{"$ref": "a.json"}, {"$ref": "b.json"}]}, "more than 256 MiB")
+
     def test_flaws_of_copied_yaml_are_named(self) -> None:
         for text, cause in {
-            "Try this:\n\n```yaml\ntype: object\n```\n": "Markdown fence",
+            "Try this:\n\n```yaml\ntype: object\n```\n": "line 3 .*cannot start any token",
             "properties:\n\u00a0 v: {}": "line 2 .*no-break",
             "type:\u00a0object": "line 1 .*no-break",
             "required: [a,\u202fb]": "no-break",
-            "required: [a\u200b]": "zero-width",
+            "required: [a\u200b]": "invisible",
             "required: [\u201ca\u201d]": "typographic quotes",
             "properties:\n\tv: {}": "line 2.*tab",
             "maximum: -.inf": "Infinity",
-            "type: object\nmaximum:10\n\n": "line 2.*a space after",
+            "type: object\nmaximum:10\n\n": "from line 2.*a space after",
             "const: .NaN": "NaN",
             "maximum: Infinity": 'the text "Infinity"',
         }.items():

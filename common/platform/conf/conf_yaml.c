@@ -1,10 +1,8 @@
 #include "common/platform/conf/conf_yaml.h"
 #include "common/platform/conf/conf.h"
 #include "common/platform/os/text_file.h"
-#include "common/platform/os/text_flaw.h"
-#include "common/platform/os/yaml_tag.h"
-
-#include <yaml.h>
+#include "common/platform/os/yaml_event.h"
+#include "common/pure/base/must.h"
 
 constexpr unsigned KEY_BYTES_MAX = 128;
 
@@ -89,11 +87,6 @@ static enum apm_err on_mapping(struct place *place, const yaml_event_t *event)
 
 static enum apm_err on_event(struct place *place, const yaml_event_t *event)
 {
-    struct error_detail why;
-
-    if (!yaml_tag_is_known(event, &why)) {
-        return refuse(place, event->start_mark.line, why.text);
-    }
     switch ((int)event->type) {
     case YAML_SCALAR_EVENT:
         return on_scalar(place, event);
@@ -115,52 +108,29 @@ static enum apm_err on_event(struct place *place, const yaml_event_t *event)
     }
 }
 
-static enum apm_err read_events(yaml_parser_t *parser, struct place *place)
-{
-    enum apm_err err = APM_OK;
-    while (err == APM_OK && !place->is_done) {
-        yaml_event_t event;
-        if (!yaml_parser_parse(parser, &event)) {
-            const char *problem = parser->problem != nullptr ? parser->problem : "not YAML";
-            return refuse(place, parser->problem_mark.line, problem);
-        }
-        err = on_event(place, &event);
-        yaml_event_delete(&event);
-    }
-    return err;
-}
-
-static void note_flaw(const yaml_parser_t *parser, struct span text, struct buf *message)
-{
-    const size_t line = parser->error != YAML_NO_ERROR ? parser->problem_mark.line : SIZE_MAX;
-    const char *flaw = text_flaw_of_yaml(text, line);
-
-    if (flaw != nullptr)
-        buf_printf(message, "; %s", flaw);
-}
-
 enum apm_err conf_yaml_read(const char *path, const struct conf_sink *sink, struct buf *message)
 {
     struct buf content;
-    struct error_detail detail = {""};
-    enum apm_err err = text_file_read(path, CONF_FILE_BYTES_MAX, &content, &detail);
+    struct error_detail why = {""};
+    enum apm_err err =
+        text_file_read(path, CONF_FILE_BYTES_MAX, TEXT_FILE_UNCHECKED, &content, &why);
     if (err != APM_OK) {
-        buf_text(message, detail.text);
-        return err == APM_ERR_TOO_LARGE || err == APM_ERR_BAD_INPUT ? APM_ERR_CONFIG : err;
+        buf_text(message, why.text);
+        return err == APM_ERR_TOO_LARGE ? APM_ERR_CONFIG : err;
     }
 
     yaml_parser_t parser;
     struct place place = {.file = path, .sink = sink, .message = message};
-    if (yaml_parser_initialize(&parser)) {
-        yaml_parser_set_input_string(&parser, (const uint8_t *)buf_str(&content), content.size);
-        err = read_events(&parser, &place);
-        if (err != APM_OK) {
-            note_flaw(&parser, buf_span(&content), message);
-        }
-        yaml_parser_delete(&parser);
-    } else {
-        err = refuse(&place, 0, "out of memory");
+    MUST(yaml_parser_initialize(&parser) != 0);
+    yaml_parser_set_input_string(&parser, (const uint8_t *)buf_str(&content), content.size);
+    while (err == APM_OK && !place.is_done) {
+        yaml_event_t event;
+        err = yaml_event_next(&parser, buf_span(&content), &event, &why)
+                  ? on_event(&place, &event)
+                  : refuse(&place, event.start_mark.line, why.text);
+        yaml_event_delete(&event);
     }
+    yaml_parser_delete(&parser);
     buf_release(&content);
     return err;
 }

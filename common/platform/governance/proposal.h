@@ -15,7 +15,7 @@
 #include "common/platform/keys/keyfile.h"
 #include "common/pure/governance/electorate.h"
 
-#define PROPOSAL_FILE_BYTES_MAX (5u * MIB) /* a whole bundle in hex, saved as UTF-16 */
+#define PROPOSAL_FILE_BYTES_MAX (5u * MIB) /* a whole bundle in hex, with room for any layout */
 
 struct electors {
     struct t0_set t0;

@@ -56,7 +56,11 @@ uint64_t json_cost(struct span text)
 
 enum apm_err json_check_cost(struct span text, uint64_t base, struct error_detail *ret_detail)
 {
-    if (json_cost(text) > base + (uint64_t)JSON_COST_PER_BYTE * text.size)
+    const uint64_t cost = json_cost(text);
+
+    if (cost > JSON_COST_MAX)
+        return explain(ret_detail, APM_ERR_TOO_LARGE, JSON_COST_MAX_TEXT);
+    if (cost > base + (uint64_t)JSON_COST_PER_BYTE * text.size)
         return explain(ret_detail, APM_ERR_TOO_LARGE,
                        "too many JSON values for a text of %zu bytes", text.size);
     return APM_OK;

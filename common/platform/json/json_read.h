@@ -21,6 +21,9 @@
 #define JSON_COST_INPUT 1048576u
 /* In its place for a text that may hold a step's payload: 4,096 values of the costliest kind. */
 #define JSON_COST_PAYLOAD (JSON_COST_BASE + 4096u * 576u)
+/* No document may take more than this, however long its text is. */
+#define JSON_COST_MAX (256u * 1048576u)
+#define JSON_COST_MAX_TEXT "too many values: they would take more than 256 MiB of memory"
 
 /* About how many bytes the parsed text takes. */
 uint64_t json_cost(struct span text);

@@ -4,17 +4,19 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <yaml.h>
 
-#include "common/platform/os/text_flaw.h"
-#include "common/platform/os/yaml_tag.h"
+#include "common/platform/json/json_read.h"
+#include "common/platform/os/yaml_event.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/utf8.h"
 
 constexpr unsigned DEPTH_MAX = 128;
 /* What all aliases together may stand for: each value counts as 16 bytes and its text. */
 #define ALIASED_BYTES_MAX (8u * MIB)
 constexpr unsigned VALUE_BYTES = 16;
+/* About the memory that jansson takes for a key, a scalar, or either end of a collection. */
+constexpr unsigned EVENT_COST = 192;
 
 struct input {
     struct span text;
@@ -22,6 +24,7 @@ struct input {
     yaml_event_t event;
     json_t *anchors; /* by name: [value, bytes] */
     size_t n_bytes, n_aliased;
+    uint64_t cost;
     uint32_t depth;
     enum apm_err err;
     struct error_detail *detail;
@@ -38,37 +41,16 @@ static json_t *refuse(struct input *input, enum apm_err err, const char *why)
     return nullptr;
 }
 
-static void refuse_syntax(struct input *input)
-{
-    const yaml_parser_t *parser = &input->parser;
-    /* libyaml notices a key without a colon only when it has reached the next token. */
-    const bool is_in_key =
-        parser->context != nullptr && strstr(parser->context, "simple key") != nullptr;
-    size_t line = is_in_key ? parser->context_mark.line : parser->problem_mark.line;
-
-    /* For a control character, libyaml has only the offset. */
-    for (size_t i = 0;
-         parser->error == YAML_READER_ERROR && i < parser->problem_offset && i < input->text.size;
-         i++)
-        line += input->text.data[i] == '\n';
-    const char *flaw = text_flaw_of_yaml(input->text, line);
-    input->err = explain(input->detail, APM_ERR_BAD_INPUT, "not JSON or YAML: line %zu: %s; %s",
-                         line + 1, parser->problem != nullptr ? parser->problem : "unreadable",
-                         flaw != nullptr
-                             ? flaw
-                             : "YAML is indented with spaces, has a space after each key's colon, "
-                               "and needs quotes for a text that has : or # or begins with * or {");
-}
-
 static bool advance(struct input *input)
 {
     struct error_detail why;
 
     yaml_event_delete(&input->event);
-    if (input->err == APM_OK && yaml_parser_parse(&input->parser, &input->event) == 0)
-        refuse_syntax(input);
-    if (input->err == APM_OK && !yaml_tag_is_known(&input->event, &why))
+    if (input->err == APM_OK && !yaml_event_next(&input->parser, input->text, &input->event, &why))
         (void)refuse(input, APM_ERR_BAD_INPUT, why.text);
+    input->cost += EVENT_COST;
+    if (input->cost > JSON_COST_MAX)
+        (void)refuse(input, APM_ERR_TOO_LARGE, JSON_COST_MAX_TEXT);
     return input->err == APM_OK;
 }
 
@@ -113,18 +95,22 @@ static json_t *number_of(const char *text)
 static const char *doubt_about(const char *text)
 {
     const char *magnitude = text + (text[0] == '-' || text[0] == '+');
-    const size_t size = strlen(text);
-    const char *flaw = text_flaw_of_quote(span_of(text, size));
+    struct span rest = span_of(text, strlen(text));
 
     if (is_one_of(magnitude, ".inf", ".Inf", ".INF") || is_one_of(text, ".nan", ".NaN", ".NAN"))
         return "JSON has no NaN or Infinity (.nan, .inf); leave it out, or put a text in quotes";
-    /* A strange space matters only where YAML would have skipped a plain one. */
-    for (size_t i = 0; i < size && flaw == nullptr; i++) {
-        const bool is_last = i + ((uint8_t)text[i] >= 0xe0 ? 3 : 2) == size;
-        if (i == 0 || is_last || text[i - 1] == ':' || text + i == magnitude)
-            flaw = text_flaw_of_space(span_of(text + i, size - i));
+    for (uint32_t before = 0; rest.size > 0;) {
+        const char *start = (const char *)rest.data;
+        const uint32_t c = utf8_take(&rest);
+        if (before == 0 && ((c >= 0x2018 && c <= 0x201f) || c == 0xab || c == 0xbb))
+            return "replace the typographic quotes by plain ones";
+        /* An unusual space matters only where YAML would have skipped a plain one. */
+        if (c >= 0xa0 && c <= 0xffff && (utf8_is_hidden(c) || c == 0x3000) &&
+            (start == magnitude || before == ':' || rest.size == 0))
+            return "replace the no-break or invisible character by a plain space";
+        before = c;
     }
-    return flaw;
+    return nullptr;
 }
 
 static void note_doubt(struct input *input)
@@ -251,13 +237,16 @@ static json_t *read_value(struct input *input)
         (void)json_object_set_new(
             input->anchors, json_string_value(anchor),
             json_pack("[O?, I]", value, (json_int_t)(input->n_bytes - n_before)));
+    input->cost += anchor != nullptr ? 2 * EVENT_COST : 0;
     json_decref(anchor);
     return value;
 }
 
-enum apm_err yaml_input_parse(struct span text, json_t **ret_json, struct error_detail *ret_detail)
+enum apm_err yaml_input_parse(struct span text, uint64_t *cost, json_t **ret_json,
+                              struct error_detail *ret_detail)
 {
-    struct input input = {.text = text, .anchors = json_object(), .detail = ret_detail};
+    struct input input = {
+        .text = text, .anchors = json_object(), .cost = *cost, .detail = ret_detail};
     json_t *json = json_null();
 
     MUST(yaml_parser_initialize(&input.parser) != 0);
@@ -279,8 +268,7 @@ enum apm_err yaml_input_parse(struct span text, json_t **ret_json, struct error_
         json_decref(json);
         return input.err;
     }
-    /* Text with a fence can be one long scalar. */
-    const char *markup = json_is_string(json) ? text_flaw_of_markup(text) : nullptr;
+    *cost = input.cost;
     *ret_json = json;
-    return explain(ret_detail, APM_OK, "%s", markup != nullptr ? markup : input.doubt.text);
+    return explain(ret_detail, APM_OK, "%s", input.doubt.text);
 }

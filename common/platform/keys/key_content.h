@@ -13,8 +13,7 @@
 /* It may hold a secret, so its owner wipes it. */
 struct key_content {
     struct private_file file;
-    struct private_text room;
-    struct span text; /* the result of private_file_text */
+    struct span text; /* borrows from `file` */
 };
 
 /* As private_file_read, except that a file without a private key may have any mode and owner. */

@@ -66,20 +66,6 @@ static bool is_some_key(struct span text, bool is_private)
     return is_key;
 }
 
-static bool is_hex_key(struct span text)
-{
-    char line[128] = "";
-    struct key key;
-
-    if (text.size >= sizeof(line))
-        return false;
-    memcpy(line, text.data, text.size);
-    bool is_hex = text_hex_read(line, sizeof(key.b), key.b);
-    sodium_memzero(line, sizeof(line));
-    sodium_memzero(&key, sizeof(key));
-    return is_hex;
-}
-
 static const char *ssh_flaw(struct span text)
 {
     struct key key;
@@ -88,39 +74,6 @@ static const char *ssh_flaw(struct span text)
     if (verdict != SSH_KEY_OK)
         return ssh_key_flaw(verdict);
     return "is an OpenSSH public key, but only the apm2 command signs through ssh-agent" MAKE_ONE;
-}
-
-static const char *other_format(struct span text)
-{
-    static const struct {
-        const char *sign, *flaw;
-    } formats[] = {
-        {"BEGIN OPENSSH PRIVATE KEY", "is an OpenSSH private key; add it to ssh-agent with "
-                                      "`ssh-add FILE`, and give the apm2 command its .pub file"},
-        {"BEGIN SSH2 PUBLIC KEY", "is in the SSH2 format; convert it with: ssh-keygen -i -f FILE"},
-        {"BEGIN RSA ", "is an RSA key" MAKE_ONE},
-        {"BEGIN EC ", "is an ECDSA key" MAKE_ONE},
-        {"BEGIN PGP ", "is a PGP key" MAKE_ONE},
-        {"BEGIN CERTIFICATE", "is a certificate, not a key; name the key's own PEM file"},
-    };
-
-    for (size_t i = 0; i < N_ELEMENTS(formats); i++)
-        if (memmem(text.data, text.size, formats[i].sign, strlen(formats[i].sign)) != nullptr)
-            return formats[i].flaw;
-    if (text_encoding_of(text) == TEXT_UTF32)
-        return "is UTF-32; save it as UTF-8";
-    /* They are not read as a public key, because they may be a secret that would be published. */
-    if (is_hex_key(text))
-        return "holds hex digits, not PEM; where a public key is enough, type its digits in place "
-               "of the file's name";
-    if (text.size > 12 && memcmp(text.data, "LS0tLS1CRUdJ", 12) == 0)
-        return "is a PEM file in base64; decode it with: base64 -d";
-    if (text.data[0] == '{')
-        return "is JSON, not a key; name the key's PEM file";
-    if (text.size > 2 && text.data[0] == 0x30 && (text.data[2] == 0x02 || text.data[1] == 0x2a))
-        return "is DER, not PEM; convert it with: openssl pkey -inform DER -in FILE -out NEW";
-    return "not a PKCS#8 PEM key: it has no line -----BEGIN PRIVATE KEY----- or -----BEGIN PUBLIC "
-           "KEY-----";
 }
 
 const char *key_text_flaw(struct span text)
@@ -144,5 +97,10 @@ const char *key_text_flaw(struct span text)
                    ? "is a public key, but not an ed25519 key" MAKE_ONE
                    : "the public key is cut off or damaged; its owner prints it again with: apm2 "
                      "key public FILE";
-    return other_format(text);
+    if (pem_count(text, "OPENSSH PRIVATE KEY") > 0)
+        return "is an OpenSSH private key; add it to ssh-agent with `ssh-add FILE`, and give the "
+               "apm2 command its .pub file";
+    if (text_first_bad_line(text) != 0)
+        return "is not UTF-8 text; save the file as UTF-8, with the key as PEM";
+    return "has no line -----BEGIN PRIVATE KEY----- or -----BEGIN PUBLIC KEY-----" MAKE_ONE;
 }

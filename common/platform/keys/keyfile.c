@@ -95,7 +95,7 @@ static enum apm_err content_read(const char *path, enum private_file_guard guard
 {
     enum apm_err err = private_file_read(path, guard, &content->file, ret_detail);
 
-    content->text = private_file_text(&content->file, &content->room);
+    content->text = private_file_text(&content->file);
     return err;
 }
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/platform/keys/private_file.h"
+#include "common/pure/base/text.h"
 
 #define CREDENTIAL "apm2.passphrase"
 
@@ -46,25 +47,27 @@ static struct span first_line(struct span text)
     return span_of(text.data, size);
 }
 
-static enum apm_err take_line(const char *path, const struct private_file *file, bool is_verbatim,
+/* Any bytes may be a passphrase, but of UTF-16 only the first character would count. */
+static bool is_utf16(struct span text)
+{
+    return span_begins_with_text(text, "\xff\xfe") || span_begins_with_text(text, "\xfe\xff") ||
+           (text.size >= 4 && text.data[1] == 0 && text.data[3] == 0);
+}
+
+static enum apm_err take_line(const char *path, struct span text, bool is_verbatim,
                               struct passphrase *ret_passphrase, struct error_detail *ret_detail)
 {
-    struct private_text room;
-    struct span line =
-        first_line(is_verbatim ? span_of(file->bytes, file->size) : private_file_text(file, &room));
+    struct span line = first_line(is_verbatim ? text : text_without_mark(text));
 
-    if (!is_verbatim && line.size > 0 && line.data[line.size - 1] == '\r')
+    while (!is_verbatim && line.size > 0 && line.data[line.size - 1] == '\r')
         line.size--;
-    bool fits = line.size > 0 && line.size <= PASSPHRASE_BYTES_MAX;
-    if (fits) {
-        memcpy(ret_passphrase->text, line.data, line.size);
-        ret_passphrase->text[line.size] = 0;
-    }
-    private_text_wipe(&room);
-    if (!fits)
+    if (line.size == 0 || line.size > PASSPHRASE_BYTES_MAX || (!is_verbatim && is_utf16(text)))
         return explain(ret_detail, APM_ERR_KEY_FILE,
-                       "%s: its first line must be a passphrase of 1 to %u bytes", path,
-                       PASSPHRASE_BYTES_MAX);
+                       "%s: its first line must be a passphrase of 1 to %u bytes; save the file as "
+                       "UTF-8",
+                       path, PASSPHRASE_BYTES_MAX);
+    memcpy(ret_passphrase->text, line.data, line.size);
+    ret_passphrase->text[line.size] = 0;
     return APM_OK;
 }
 
@@ -80,7 +83,8 @@ static enum apm_err read_given(bool is_verbatim, struct passphrase *ret_passphra
                        "or give the service the credential " CREDENTIAL);
     enum apm_err err = private_file_read(source.path, source.guard, &file, ret_detail);
     if (err == APM_OK)
-        err = take_line(source.path, &file, is_verbatim, ret_passphrase, ret_detail);
+        err = take_line(source.path, private_file_text(&file), is_verbatim, ret_passphrase,
+                        ret_detail);
     private_file_wipe(&file);
     /* The variable may hold the passphrase itself by mistake, so its value is not shown. */
     if (err == APM_ERR_NOT_FOUND)

@@ -44,50 +44,24 @@ struct span pem_skip(struct span text, const char *label)
                : span_of("", 0);
 }
 
-/* How many bytes at the beginning of the text, which is not empty, are layout; 0: none. */
-static size_t layout_size(struct span text)
-{
-    static const char *const layouts[] = {" ", "\t", "\r", "\n", ">", "\xc2\xa0", "\\n", "\\r"};
-
-    for (size_t i = 0; i < N_ELEMENTS(layouts); i++) {
-        if (text.data[0] != (uint8_t)layouts[i][0])
-            continue;
-        const size_t size = strlen(layouts[i]);
-        if (size <= text.size && memcmp(text.data, layouts[i], size) == 0)
-            return size;
-    }
-    return 0;
-}
-
-/* Returns the size of the body without its layout. 0: it does not fit, or it is not ASCII, which
- * libsodium would take for base64. */
-static size_t strip_layout(struct span body, char out[BASE64_BYTES_MAX])
-{
-    size_t size = 0;
-
-    for (size_t at = 0; at < body.size;) {
-        const size_t skipped = layout_size(span_of(body.data + at, body.size - at));
-        at += skipped;
-        if (skipped > 0)
-            continue;
-        if (size == BASE64_BYTES_MAX || body.data[at] >= 0x80)
-            return 0;
-        out[size++] = (char)body.data[at++];
-    }
-    return size;
-}
-
 size_t pem_decode(struct span text, const char *label, uint8_t *out, size_t capacity)
 {
     char base64[BASE64_BYTES_MAX];
     struct span body;
-    size_t size = 0;
+    size_t n = 0, size = 0;
 
-    if (!cut(&text, "BEGIN", label, &body) || !cut(&text, "END", label, &body))
+    if (!cut(&text, "BEGIN", label, &body) || !cut(&text, "END", label, &body) ||
+        body.size > sizeof(base64))
         return 0;
-    const size_t n_digits = strip_layout(body, base64);
-    int rc = sodium_base642bin(out, capacity, base64, n_digits, nullptr, &size, nullptr,
-                               sodium_base64_VARIANT_ORIGINAL);
+    /* The secrets of CI systems have \n in place of line ends. libsodium would take a byte beyond
+     * ASCII for a digit. The END line follows the body, so the byte after it can be read. */
+    for (size_t i = 0; i < body.size; i++)
+        if (body.data[i] == '\\' && (body.data[i + 1] == 'n' || body.data[i + 1] == 'r'))
+            i++;
+        else if (body.data[i] < 0x80)
+            base64[n++] = (char)body.data[i];
+    const int rc = sodium_base642bin(out, capacity, base64, n, " \t\r\n>", &size, nullptr,
+                                     sodium_base64_VARIANT_ORIGINAL);
     sodium_memzero(base64, sizeof(base64));
     return rc == 0 ? size : 0;
 }

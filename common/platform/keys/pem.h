@@ -1,9 +1,9 @@
 /*
  * pem - finds a PEM block in a text and decodes it (RFC 7468), and writes one.
  *
- * Text around a block is ignored, and so is the layout inside it: line ends, also written as \n,
- * indentation, also with no-break spaces, and a mail's '>'. libcrypto's reader takes only plain
- * line ends, and copies the secret to the heap.
+ * Text around a block is ignored, and so is the layout inside it. libsodium decodes the block, not
+ * libcrypto's PEM_read_bio: even with PEM_FLAG_SECURE, that frees the block's last line without
+ * wiping it, and an ed25519 key has only one line.
  */
 #ifndef APM2_PEM_H
 #define APM2_PEM_H

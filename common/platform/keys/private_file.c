@@ -123,19 +123,6 @@ enum apm_err private_file_read(const char *path, enum private_file_guard guard,
     return err;
 }
 
-struct span private_file_text(const struct private_file *file, struct private_text *room)
-{
-    const struct span bytes = span_of(file->bytes, file->size);
-    size_t size = 0;
-
-    return text_decode(bytes, room->bytes, &size) ? span_of(room->bytes, size) : bytes;
-}
-
-void private_text_wipe(struct private_text *text)
-{
-    sodium_memzero(text, sizeof(*text));
-}
-
 void private_file_wipe(struct private_file *file)
 {
     sodium_memzero(file, sizeof(*file));

@@ -8,18 +8,13 @@
 #define APM2_PRIVATE_FILE_H
 
 #include "common/platform/os/explain.h"
-#include "common/pure/base/text.h"
+#include "common/pure/base/ids.h"
 
 #define PRIVATE_FILE_BYTES_MAX 16384u
 
 struct private_file {
     uint8_t bytes[PRIVATE_FILE_BYTES_MAX];
     size_t size;
-};
-
-/* A file's content after text_decode. It holds the secret too, so its owner wipes it. */
-struct private_text {
-    uint8_t bytes[TEXT_DECODED_BYTES_MAX(PRIVATE_FILE_BYTES_MAX)];
 };
 
 enum private_file_guard {
@@ -41,8 +36,9 @@ void private_file_wipe(struct private_file *file);
 /* The descriptor that a path such as /dev/stdin or /dev/fd/63 names, or -1. */
 int private_file_descriptor(const char *path);
 
-/* The content as UTF-8, borrowed from `room`; the bytes as they are if they are not text. */
-struct span private_file_text(const struct private_file *file, struct private_text *room);
-void private_text_wipe(struct private_text *text);
+static inline struct span private_file_text(const struct private_file *file)
+{
+    return span_of(file->bytes, file->size);
+}
 
 #endif

@@ -6,7 +6,6 @@
 
 #include "common/platform/json/json_input.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/text.h"
 #include "common/platform/proof/observation_proof.h"
 
 enum proof_verdict proof_check_evidence(const struct proof *proof,
@@ -20,21 +19,13 @@ enum proof_verdict proof_check_evidence(const struct proof *proof,
 
 static json_t *read_text(struct span text, struct error_detail *ret_detail)
 {
+    json_t *json = nullptr;
+
     if (text.size > PROOF_FILE_BYTES_MAX) {
         (void)explain(ret_detail, APM_ERR_TOO_LARGE, "it has more than 16 MiB");
         return nullptr;
     }
-    uint8_t *decoded = mem_new(1, TEXT_DECODED_BYTES_MAX(text.size) + 1);
-
-    json_t *json = nullptr;
-    size_t size = 0;
-
-    if (!text_decode(text, decoded, &size) || text_first_bad_line(span_of(decoded, size)) != 0)
-        (void)explain(ret_detail, APM_ERR_BAD_INPUT, "it is not text in UTF-8 or UTF-16");
-    else if (json_input_parse(span_of(decoded, size), 0, &json, ret_detail) != APM_OK)
-        json = nullptr;
-    free(decoded);
-    return json;
+    return json_input_parse(text, 0, &json, ret_detail) == APM_OK ? json : nullptr;
 }
 
 static bool follow_epochs(const struct proof *proof, struct lineage *lineage)

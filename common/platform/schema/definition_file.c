@@ -212,10 +212,9 @@ static enum apm_err read_source(const char *source, struct buf *ret_text,
 {
     char names[128] = "";
 
-    if (strcmp(source, "-") == 0)
-        return text_file_read_stdin(SCHEMA_FILE_BYTES_MAX, ret_text, detail);
-    if (strpbrk(source, "/.") != nullptr)
-        return text_file_read(source, SCHEMA_FILE_BYTES_MAX, ret_text, detail);
+    if (strcmp(source, "-") == 0 || strpbrk(source, "/.") != nullptr)
+        return text_file_read(source, SCHEMA_FILE_BYTES_MAX, TEXT_FILE_DASH | TEXT_FILE_UNCHECKED,
+                              ret_text, detail);
     for (uint32_t i = 0; i < n_shipped_definitions; i++) {
         const size_t size = strlen(names);
         if (strcmp(source, shipped_definitions[i].name) == 0) {

@@ -31,22 +31,37 @@ static bool has_large_integer(struct span text)
            strstr(error.text, "integer") != nullptr;
 }
 
-enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
-                               struct error_detail *ret_detail)
+/* Adds the memory that the values take to *cost. */
+static enum apm_err parse(const char *path, struct span text, uint64_t *cost, json_t **ret_json,
+                          struct error_detail *ret_detail)
 {
-    const enum apm_err err = json_input_parse(
-        text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE | JSON_INPUT_NUL, ret_json, ret_detail);
+    const uint64_t as_json = *cost + json_cost(text);
+    const enum apm_err err =
+        as_json > JSON_COST_MAX
+            ? explain(ret_detail, APM_ERR_TOO_LARGE, JSON_COST_MAX_TEXT)
+            : json_input_parse(text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE | JSON_INPUT_NUL,
+                               ret_json, ret_detail);
     size_t first = 0;
 
     while (first < text.size && text.data[first] <= ' ')
         first++;
-    if (err == APM_OK)
+    if (err == APM_OK) {
+        *cost = as_json;
         return explain(ret_detail, APM_OK, "%s", "");
+    }
     if (first == text.size)
         return err;
     const bool is_json = !ends_with(path, ".yaml") && !ends_with(path, ".yml") &&
                          (ends_with(path, ".json") || strchr("{[/", text.data[first]) != nullptr);
-    return is_json && !has_large_integer(text) ? err : yaml_input_parse(text, ret_json, ret_detail);
+    if (is_json && (err == APM_ERR_TOO_LARGE || !has_large_integer(text)))
+        return err;
+    return yaml_input_parse(text, cost, ret_json, ret_detail);
+}
+
+enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
+                               struct error_detail *ret_detail)
+{
+    return parse(path, text, &(uint64_t){0}, ret_json, ret_detail);
 }
 
 struct schema_library schema_library_new(void)
@@ -273,10 +288,11 @@ static enum apm_err open_file(struct schema_library *library, char *typed,
         library->n_bytes += (size_t)status.st_size;
         if (library->n_bytes > LIBRARY_BYTES_MAX)
             return explain(detail, APM_ERR_TOO_LARGE, "the files together have more than 64 MiB");
-        enum apm_err err = text_file_read(path, SCHEMA_FILE_BYTES_MAX, &text, detail);
+        enum apm_err err =
+            text_file_read(path, SCHEMA_FILE_BYTES_MAX, TEXT_FILE_UNCHECKED, &text, detail);
         if (err != APM_OK)
             return err;
-        err = schema_text_parse(path, buf_span(&text), &file, detail);
+        err = parse(path, buf_span(&text), &library->cost, &file, detail);
         if (err == APM_OK && detail->text[0] != 0)
             (void)explain(&library->doubt, APM_OK, "%s: %s", path + folder_size(path, strlen(path)),
                           detail->text);

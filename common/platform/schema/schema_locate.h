@@ -23,6 +23,7 @@
 struct schema_library {
     json_t *files, *texts;
     size_t n_bytes, n_searched, n_examined;
+    uint64_t cost;             /* of all files together, as in json_read.h */
     struct error_detail doubt; /* about one of the files, with its name; see yaml_input.h */
 };
 struct schema_library schema_library_new(void);

@@ -8,94 +8,11 @@
 #define NARROW_NO_BREAK_SPACE "\xe2\x80\xaf"
 constexpr unsigned HEX_BYTES_MAX = 64;
 
-static bool begins_with(struct span bytes, const char *start, size_t size)
-{
-    return bytes.size >= size && memcmp(bytes.data, start, size) == 0;
-}
-
-enum text_encoding text_encoding_of(struct span bytes)
-{
-    unsigned zeros = 0; /* a bit for each of the first bytes */
-
-    if (begins_with(bytes, "\xff\xfe\0\0", 4) || begins_with(bytes, "\0\0\xfe\xff", 4))
-        return TEXT_UTF32;
-    if (begins_with(bytes, "\xff\xfe", 2))
-        return TEXT_UTF16_LE;
-    if (begins_with(bytes, "\xfe\xff", 2))
-        return TEXT_UTF16_BE;
-    for (unsigned i = 0; i < 4 && i < bytes.size; i++)
-        zeros |= bytes.data[i] == 0 ? 1u << i : 0;
-    if (zeros == 0xa || zeros == 0x5)
-        return zeros == 0xa ? TEXT_UTF16_LE : TEXT_UTF16_BE;
-    if (zeros == 0xe || zeros == 0x7)
-        return TEXT_UTF32;
-    return zeros == 0 ? TEXT_UTF8 : TEXT_BINARY;
-}
-
 struct span text_without_mark(struct span text)
 {
-    while (begins_with(text, MARK, 3))
+    while (span_begins_with_text(text, MARK))
         text = span_of(text.data + 3, text.size - 3);
     return text;
-}
-
-static size_t put_utf8(uint32_t point, uint8_t *out)
-{
-    static const uint8_t lead[] = {0, 0x00, 0xc0, 0xe0, 0xf0};
-    size_t size = 1u + (point >= 0x80) + (point >= 0x800) + (point >= 0x10000);
-
-    for (size_t i = size - 1; i > 0; i--, point >>= 6)
-        out[i] = (uint8_t)(0x80 | (point & 0x3f));
-    out[0] = (uint8_t)(lead[size] | point);
-    return size;
-}
-
-static uint32_t unit_at(const uint8_t *at, enum text_encoding encoding)
-{
-    return encoding == TEXT_UTF16_LE ? (uint32_t)at[1] << 8 | at[0] : (uint32_t)at[0] << 8 | at[1];
-}
-
-static bool from_utf16(struct span bytes, enum text_encoding encoding, uint8_t *out,
-                       size_t *ret_size)
-{
-    size_t size = 0;
-
-    if (bytes.size % 2 != 0)
-        return false;
-    for (size_t i = 0; i < bytes.size; i += 2) {
-        uint32_t point = unit_at(bytes.data + i, encoding);
-        if ((point & 0xf800) == 0xd800) { /* a surrogate: the high one, then the low one */
-            i += 2;
-            uint32_t low = i < bytes.size ? unit_at(bytes.data + i, encoding) : 0;
-            if (point >= 0xdc00 || (low & 0xfc00) != 0xdc00)
-                return false;
-            point = 0x10000 + ((point & 0x3ff) << 10 | (low & 0x3ff));
-        }
-        size += put_utf8(point, out + size);
-    }
-    *ret_size = size;
-    return true;
-}
-
-bool text_decode(struct span bytes, uint8_t *out, size_t *ret_size)
-{
-    const enum text_encoding encoding = text_encoding_of(bytes);
-    size_t size = 0;
-
-    if (encoding == TEXT_UTF32 || encoding == TEXT_BINARY)
-        return false;
-    if (encoding != TEXT_UTF8) {
-        if (!from_utf16(bytes, encoding, out, &bytes.size))
-            return false;
-        bytes.data = out;
-    }
-    bytes = text_without_mark(bytes);
-    for (size_t i = 0; i < bytes.size; i++) {
-        if (bytes.data[i] != '\r' || i + 1 == bytes.size || bytes.data[i + 1] != '\n')
-            out[size++] = bytes.data[i];
-    }
-    *ret_size = size;
-    return true;
 }
 
 uint64_t text_first_bad_line(struct span text)

@@ -8,19 +8,6 @@
 
 #include "common/pure/base/ids.h"
 
-enum text_encoding { TEXT_UTF8, TEXT_UTF16_LE, TEXT_UTF16_BE, TEXT_UTF32, TEXT_BINARY };
-
-/* Judged by the first four bytes: a byte order mark, or where they are zero. */
-enum text_encoding text_encoding_of(struct span bytes);
-
-/* UTF-8 takes up to three bytes where UTF-16 takes two. */
-#define TEXT_DECODED_BYTES_MAX(size) ((size) + (size) / 2)
-
-/* Converts to UTF-8 without a byte order mark, and CRLF to LF. `out` has room for
- * TEXT_DECODED_BYTES_MAX. What is not UTF-16 is copied unchecked, and then `out` may be the input
- * itself. False: UTF-32, binary, or broken UTF-16. */
-bool text_decode(struct span bytes, uint8_t *out, size_t *ret_size);
-
 /* The text after its UTF-8 byte order marks, if it has any. */
 struct span text_without_mark(struct span text);
 

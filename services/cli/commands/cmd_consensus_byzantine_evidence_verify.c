@@ -105,7 +105,7 @@ int cmd_consensus_byzantine_evidence_verify(const struct invocation *invocation)
 
     enum apm_err err = json_input_file(invocation->args[0], EVIDENCE_FILE_BYTES_MAX,
                                        JSON_INPUT_DENSE, &json, &detail);
-    if (err != APM_OK && err != APM_ERR_BAD_INPUT)
+    if (err != APM_OK && err != APM_ERR_BAD_INPUT && err != APM_ERR_TOO_LARGE)
         (void)command_fail(&error, err, "%s", detail.text);
     else
         err = read_genesis(invocation, &genesis, &error);

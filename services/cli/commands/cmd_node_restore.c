@@ -23,7 +23,6 @@
 #include "services/cli/output/output_json.h"
 
 constexpr unsigned ANSWER_MS = 2000;
-#define GENESIS_FILE_BYTES_MAX (1u * MIB)
 
 struct restore {
     struct invocation host;
@@ -208,7 +207,7 @@ static enum apm_err finish(struct restore *restore)
 
     if (err == APM_OK && access(conf_str(restore->conf, SETTING_genesis), F_OK) != 0) {
         path = conf_str(restore->conf, SETTING_genesis);
-        err = file_read(restore->host.option[OPTION_genesis], GENESIS_FILE_BYTES_MAX, &bytes);
+        err = file_read(restore->host.option[OPTION_genesis], GENESIS_BYTES_MAX, &bytes);
         if (err == APM_OK) {
             err = new_file_write(path, buf_span(&bytes), 0644);
             buf_release(&bytes);

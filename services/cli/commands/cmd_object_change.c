@@ -1,10 +1,11 @@
 #include "common/platform/json/json_input.h"
-#include "common/platform/os/text_file.h"
 #include "common/platform/proof/proof.h"
 #include "services/cli/line/say.h"
 #include "services/cli/object/object_write.h"
 
-#define FILE_BYTES_MAX (1u * MIB)
+/* JSON takes up to six characters for a byte of the largest transaction. */
+#define FILE_BYTES_MAX (12u * MIB)
+static_assert(FILE_BYTES_MAX > 6 * LARGE_EVENT_BYTES_MAX);
 
 /* Names and texts are borrowed from the JSON. */
 struct plan {
@@ -95,19 +96,11 @@ static enum apm_err read_plan(const json_t *json, struct plan *plan, struct comm
 static enum apm_err read_json(const char *path, json_t **ret_json, struct command_error *error)
 {
     struct error_detail detail = {""};
-    struct buf text = {0};
-    enum apm_err err;
+    const enum apm_err err =
+        path[strspn(path, " \t\r\n")] == '{'
+            ? json_input_parse(span_of(path, strlen(path)), 0, ret_json, &detail)
+            : json_input_file(path, FILE_BYTES_MAX, JSON_INPUT_DASH, ret_json, &detail);
 
-    if (path[strspn(path, " \t\r\n")] == '{' || json_input_is_pasted(path)) {
-        err = json_input_parse(span_of(path, strlen(path)), 0, ret_json, &detail);
-    } else if (strcmp(path, "-") != 0) {
-        err = json_input_file(path, FILE_BYTES_MAX, 0, ret_json, &detail);
-    } else {
-        err = text_file_read_stdin(FILE_BYTES_MAX, &text, &detail);
-        if (err == APM_OK)
-            err = json_input_parse(buf_span(&text), 0, ret_json, &detail);
-    }
-    buf_release(&text);
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
 }
 

@@ -44,9 +44,7 @@ int cmd_object_step(const struct invocation *invocation)
     if (typed != nullptr && strcmp(typed, "-") == 0)
         path = typed;
     if (path != nullptr) {
-        enum apm_err err = strcmp(path, "-") == 0
-                               ? text_file_read_stdin(FILE_BYTES_MAX, &text, &detail)
-                               : text_file_read(path, FILE_BYTES_MAX, &text, &detail);
+        enum apm_err err = text_file_read(path, FILE_BYTES_MAX, TEXT_FILE_DASH, &text, &detail);
         if (err != APM_OK) {
             (void)command_fail(&error, err, "%s", detail.text);
             return say_error(invocation, &error);

@@ -26,7 +26,7 @@ static enum apm_err read_json(const char *argument, json_t **ret_json, struct co
     struct span text = log_text(argument);
 
     if (strcmp(argument, "-") == 0) {
-        enum apm_err err = text_file_read_stdin(INPUT_BYTES_MAX, &input, &detail);
+        enum apm_err err = text_file_read("-", INPUT_BYTES_MAX, TEXT_FILE_DASH, &input, &detail);
         if (err != APM_OK)
             return command_fail(error, err, "%s", detail.text);
         text = buf_span(&input);

@@ -102,13 +102,10 @@ static enum apm_err check_part(const struct check *check, const struct json_part
 {
     json_t *event = nullptr;
 
-    if (part->text.size > MIB)
-        return explain(detail, APM_ERR_TOO_LARGE, "the event is larger than 1 MiB");
     enum apm_err err =
         json_input_parse(part->text, JSON_INPUT_DENSE | JSON_INPUT_NUL, &event, detail);
-    if (err != APM_OK)
-        (void)json_input_explain(part->text, part->line, detail);
-    else if (check_event(check->definition, event, detail) != APM_OK)
+
+    if (err == APM_OK && check_event(check->definition, event, detail) != APM_OK)
         err = APM_ERR_REJECTED;
     json_decref(event);
     return err;
@@ -116,7 +113,7 @@ static enum apm_err check_part(const struct check *check, const struct json_part
 
 static enum apm_err check_text(struct check *check, const char *name, struct span text)
 {
-    struct json_split split = json_split_begin(text);
+    struct json_split split = {.rest = text};
     struct json_part part;
     unsigned long long n_bad = 0;
 
@@ -132,9 +129,8 @@ static enum apm_err check_text(struct check *check, const char *name, struct spa
                      (unsigned long long)check->n_events, n_bad == 1 ? "is" : "are");
     if (n_bad > 0)
         return check->error.err;
-    if (split.flaw != nullptr)
-        return command_fail(&check->error, APM_ERR_BAD_INPUT, "%s, line %llu: not JSON: %s", name,
-                            (unsigned long long)split.line, split.flaw);
+    if (split.flaw.text[0] != 0)
+        return command_fail(&check->error, APM_ERR_BAD_INPUT, "%s: %s", name, split.flaw.text);
     return check->n_events > 0
                ? APM_OK
                : command_fail(&check->error, APM_ERR_BAD_INPUT, "%s holds no events", name);
@@ -142,17 +138,15 @@ static enum apm_err check_text(struct check *check, const char *name, struct spa
 
 static enum apm_err check_events(struct check *check, const char *source)
 {
-    const bool is_stdin = strcmp(source, "-") == 0;
     struct error_detail detail = {""};
     struct buf text;
 
-    if (source[strspn(source, " \t\r\n[")] == '{' || json_input_is_pasted(source))
+    if (source[strspn(source, " \t\r\n[")] == '{')
         return check_text(check, "the event", span_of(source, strlen(source)));
-    enum apm_err err = is_stdin ? text_file_read_stdin(EVENTS_BYTES_MAX, &text, &detail)
-                                : text_file_read(source, EVENTS_BYTES_MAX, &text, &detail);
+    enum apm_err err = text_file_read(source, EVENTS_BYTES_MAX, TEXT_FILE_DASH, &text, &detail);
     if (err != APM_OK)
         return command_fail(&check->error, err, "%s", detail.text);
-    err = check_text(check, is_stdin ? "standard input" : source, buf_span(&text));
+    err = check_text(check, text_file_name(source), buf_span(&text));
     buf_release(&text);
     return err;
 }

@@ -406,8 +406,8 @@ enum apm_err charter_read(const char *path, struct charter **ret_charter,
 {
     struct error_detail detail = {""};
     struct buf text;
-    enum apm_err err = text_eq(path, "-") ? text_file_read_stdin(FILE_BYTES_MAX, &text, &detail)
-                                          : text_file_read(path, FILE_BYTES_MAX, &text, &detail);
+    enum apm_err err =
+        text_file_read(path, FILE_BYTES_MAX, TEXT_FILE_DASH | TEXT_FILE_UNCHECKED, &text, &detail);
 
     if (err != APM_OK)
         return command_fail(ret_error, err, "%s", detail.text);

@@ -75,7 +75,7 @@ static enum apm_err add_all(const char *path, struct span text,
         (void)command_fail(error, APM_ERR_BAD_INPUT, "--authority: %s has no PEM certificate",
                            path);
         command_hint(error, "give the file with BEGIN CERTIFICATE; `openssl x509 -inform der` "
-                            "converts a binary one");
+                            "converts a binary one, and text has to be saved as UTF-8");
         return error->err;
     }
     authorities->n = 0;
@@ -97,7 +97,6 @@ enum apm_err authority_option_read(const struct invocation *invocation, struct c
     const char *path = invocation->option[OPTION_authority];
     struct error_detail detail = {""};
     struct private_file content; /* it may also hold the authority's key */
-    struct private_text room;
 
     if (read_name(invocation, file, ret_error) != APM_OK)
         return ret_error->err;
@@ -109,8 +108,7 @@ enum apm_err authority_option_read(const struct invocation *invocation, struct c
             ret_error, APM_ERR_BAD_INPUT,
             "--authority: %s has 16 KiB or more; give only the authorities of this caller", path);
     else
-        err = add_all(path, private_file_text(&content, &room), &file->authorities, ret_error);
-    private_text_wipe(&room);
+        err = add_all(path, private_file_text(&content), &file->authorities, ret_error);
     private_file_wipe(&content);
     return err;
 }

@@ -18,12 +18,10 @@
 /* The file may also hold the client's private key. nullptr: it has no certificate. */
 static X509 *first_certificate(struct private_file *file)
 {
-    struct private_text room;
     uint8_t der[PRIVATE_FILE_BYTES_MAX];
     const uint8_t *at = der;
-    size_t size = pem_decode(private_file_text(file, &room), "CERTIFICATE", der, sizeof(der));
+    size_t size = pem_decode(private_file_text(file), "CERTIFICATE", der, sizeof(der));
 
-    private_text_wipe(&room);
     return size > 0 ? d2i_X509(nullptr, &at, (long)size) : nullptr;
 }
 
@@ -42,7 +40,7 @@ static enum apm_err read_fingerprint(const char *path, struct hash *ret_fingerpr
         (void)command_fail(error, APM_ERR_BAD_INPUT, "--certificate: %s has no PEM certificate",
                            path);
         command_hint(error, "give the file with BEGIN CERTIFICATE; `openssl x509 -inform der` "
-                            "converts a binary one");
+                            "converts a binary one, and text has to be saved as UTF-8");
         return error->err;
     }
     if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0)

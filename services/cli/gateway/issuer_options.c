@@ -21,7 +21,7 @@ static enum apm_err add_authority(const char *path, json_t *rule, struct command
     struct buf text;
     char *pem = nullptr;
 
-    const enum apm_err err = text_file_read(path, AUTHORITY_FILE_BYTES_MAX, &text, &detail);
+    const enum apm_err err = text_file_read(path, AUTHORITY_FILE_BYTES_MAX, 0, &text, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "--issuer-ca: %s", detail.text);
     BIO *in = BIO_new_mem_buf(buf_str(&text), -1), *out = BIO_new(BIO_s_mem());

@@ -101,7 +101,7 @@ enum apm_err settings_file_edit(const char *path, const struct settings_line *li
     struct error_detail detail = {""};
 
     buf_init(&old, FILE_BYTES_MAX);
-    enum apm_err err = is_there ? text_file_read(path, FILE_BYTES_MAX, &old, &detail) : APM_OK;
+    enum apm_err err = is_there ? text_file_read(path, FILE_BYTES_MAX, 0, &old, &detail) : APM_OK;
     if (err == APM_ERR_BAD_INPUT)
         return command_fail(ret_error, APM_ERR_CONFIG, "%s", detail.text);
     buf_init(&text, FILE_BYTES_MAX);

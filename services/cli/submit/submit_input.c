@@ -3,8 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/json/event_json.h"
-#include "common/platform/json/json_input.h"
 #include "common/platform/json/json_split.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/text_file.h"
@@ -57,18 +55,7 @@ static bool fits(const struct intake *intake, const struct batch *batch,
 
 static void note_bad(struct intake *intake, const struct json_part *part, const char *why)
 {
-    struct error_detail syntax;
-
-    if (intake->n_bad++ > 0)
-        return;
-    /* The library counts lines from the beginning of the event, but people from that of the file.
-     */
-    if (part->text.size <= EVENT_JSON_BYTES_MAX &&
-        json_input_explain(part->text, part->line, &syntax))
-        why = syntax.text;
-    if (why == syntax.text && strstr(why, ": line ") != nullptr)
-        (void)snprintf(intake->bad, sizeof(intake->bad), ": %.390s", why);
-    else
+    if (intake->n_bad++ == 0)
         (void)snprintf(intake->bad, sizeof(intake->bad), ", line %llu: %s",
                        (unsigned long long)part->line, why);
 }
@@ -120,14 +107,15 @@ static void take_event(struct intake *intake, const struct json_part *part)
 static enum apm_err read_events(struct intake *intake, const char *name, struct span text,
                                 struct command_error *error)
 {
-    struct json_split split = json_split_begin(text);
+    struct json_split split = {.rest = text};
     struct json_part part;
     bool is_line_by_line = true;
 
     for (uint64_t last_line = 0; intake->n_bad < BAD_EVENTS_MAX && json_split_next(&split, &part);
-         last_line = split.line) {
+         last_line = part.line) {
         intake->n_events++;
-        is_line_by_line = is_line_by_line && part.line > last_line && part.line == split.line;
+        is_line_by_line =
+            is_line_by_line && part.line > last_line && part.line == (uint64_t)split.line + 1;
         take_event(intake, &part);
         if (error->err != APM_OK)
             return error->err;
@@ -141,9 +129,8 @@ static enum apm_err read_events(struct intake *intake, const char *name, struct 
                      intake->n_bad == 1 ? "is" : "are");
         return APM_ERR_BAD_INPUT;
     }
-    if (split.flaw != nullptr) {
-        (void)command_fail(error, APM_ERR_BAD_INPUT, "%s, line %llu: not JSON: %s", name,
-                           (unsigned long long)split.line, split.flaw);
+    if (split.flaw.text[0] != 0) {
+        (void)command_fail(error, APM_ERR_BAD_INPUT, "%s: %s", name, split.flaw.text);
         command_hint(error, "correct the file: nothing was sent");
         return APM_ERR_BAD_INPUT;
     }
@@ -167,9 +154,7 @@ enum apm_err submit_input_read(const struct submit_input *input, struct batches 
     };
     struct error_detail detail = {""};
     struct buf text;
-    const bool is_stdin = strcmp(path, "-") == 0;
-    enum apm_err err = is_stdin ? text_file_read_stdin(INPUT_BYTES_MAX, &text, &detail)
-                                : text_file_read(path, INPUT_BYTES_MAX, &text, &detail);
+    enum apm_err err = text_file_read(path, INPUT_BYTES_MAX, TEXT_FILE_DASH, &text, &detail);
 
     if (err == APM_ERR_NOT_FOUND)
         return command_fail(ret_error, err,
@@ -177,7 +162,7 @@ enum apm_err submit_input_read(const struct submit_input *input, struct batches 
     if (err != APM_OK)
         return command_fail(ret_error, err, "%s", detail.text);
     *ret_error = (struct command_error){0};
-    err = read_events(&intake, is_stdin ? "standard input" : path, buf_span(&text), ret_error);
+    err = read_events(&intake, text_file_name(path), buf_span(&text), ret_error);
     buf_release(&text);
     if (err != APM_OK) {
         batches_release(&intake.batches);

@@ -16,7 +16,7 @@
 #include "common/pure/evidence/evidence.h"
 #include "services/cli/ops/base/target.h"
 
-#define EVIDENCE_FILE_BYTES_MAX (256u * MIB)
+#define EVIDENCE_FILE_BYTES_MAX (64u * MIB)
 
 /* Asks the node for the proofs that lead to an epoch, and adds them to `body` as "epochs". */
 [[nodiscard]] enum apm_err evidence_add_epochs(const struct target *target, uint64_t epoch,

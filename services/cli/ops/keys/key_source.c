@@ -109,7 +109,7 @@ enum apm_err key_source_read(const char *name, enum private_file_guard guard,
         fill(&ret_content->file, name);
     else
         return read_path(name, guard, ret_content, ret_detail);
-    ret_content->text = private_file_text(&ret_content->file, &ret_content->room);
+    ret_content->text = private_file_text(&ret_content->file);
     return APM_OK;
 }
 

@@ -1,5 +1,6 @@
 #include "services/gateway/etcd/message/etcd_json.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -8,7 +9,6 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
-#include "common/platform/json/json_split.h"
 #include "common/platform/json/json_read.h"
 
 constexpr unsigned TREE_BYTES_MAX = 16u * 1024u * 1024u;
@@ -25,14 +25,16 @@ static size_t size_of(const ProtobufCFieldDescriptor *field)
 
 json_t *etcd_json_split(struct etcd_arena *arena, struct span body, size_t n_max)
 {
-    struct json_split split = json_split_begin(body);
     json_t *messages = json_array();
-    struct json_part part;
+    json_error_t error;
 
+    while (body.size > 0 && isspace(body.data[body.size - 1]))
+        body.size--;
     if (json_cost(body) > TREE_BYTES_MAX)
         etcd_arena_fail(arena, ETCD_TOO_MANY_OPS);
-    while (etcd_arena_is_good(arena) && json_split_next(&split, &part)) {
-        json_t *message = json_loadb((const char *)part.text.data, part.text.size, 0, nullptr);
+    for (size_t at = 0; etcd_arena_is_good(arena) && at < body.size; at += (size_t)error.position) {
+        json_t *message = json_loadb((const char *)body.data + at, body.size - at,
+                                     JSON_DISABLE_EOF_CHECK, &error);
         if (!json_is_object(message))
             (void)etcd_error_explain(&arena->error, ETCD_MALFORMED,
                                      "the body must be JSON objects, one after the other");
@@ -41,8 +43,6 @@ json_t *etcd_json_split(struct etcd_arena *arena, struct span body, size_t n_max
                                      "one request can carry at most %zu messages", n_max);
         (void)json_array_append_new(messages, message);
     }
-    if (split.flaw != nullptr)
-        (void)ETCD_ARENA_EXPLAIN(arena, ETCD_MALFORMED, "%s", split.flaw);
     if (!etcd_arena_is_good(arena))
         (void)json_array_clear(messages);
     return messages;

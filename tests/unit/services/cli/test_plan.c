@@ -8,7 +8,7 @@ static const char *const bad_files[][2] = {
     {"", "c.yaml: members: is missing"},
     {"memebrs: {a: $1}", "memebrs: unknown field; did you mean members?"},
     {"members: {a: {key: $1, validator: n1}}", "members.a.validator: unknown field"},
-    {"members:\xc2\xa0{a: $1}\n  b: c", "no-break spaces"},
+    {"members:\xc2\xa0{a: $1}\n  b: c", "no-break"},
     {"members:\n\u00a0 a: $1", "line 3 of the YAML: replace the no-break"},
     {"members: {a: \u201ca.pub\u201d}", "line 2 of the YAML: replace the typographic quotes"},
     {ONE "private: {prefix: \"\\x24{member}/\", rights: a/b}", "without a dollar"},

@@ -200,8 +200,8 @@ static const struct bad_row {
     const char *want[3]; /* parts of the message */
 } bad_rows[] = {
     {"\nround_timeoot: 1s\n", {"apm2.yaml:2", "\"round_timeoot\"", "did you mean round_timeout?"}},
-    {"```yaml\nround_timeout: 1s\n```\n", {"apm2.yaml:1", "Markdown fence", ""}},
-    {"\n\tround_timeout: 1s\n", {"apm2.yaml:2", "has a tab", "spaces"}},
+    {"```yaml\nround_timeout: 1s\n```\n", {"apm2.yaml:1", "cannot start any token", ""}},
+    {"\n\tround_timeout: 1s\n", {"apm2.yaml:2", "not tabs", "spaces"}},
     {"zebra_crossing: 1\n", {"apm2.yaml:1", "unknown setting \"zebra_crossing\"", "config show"}},
     {"round_timeout: 1000\n", {"apm2.yaml:1", "round_timeout: \"1000\"", "50ms to 1m"}},
     {"round_timeout: 1 parsec\n", {"apm2.yaml:1", "is not a duration", "like 200ms"}},
@@ -218,9 +218,9 @@ static const struct bad_row {
     {"port: '~'\n", {"apm2.yaml:1", "is not a whole number", ""}},
     {"port:\xc2\xa0"
      "1\n",
-     {"apm2.yaml:1", "no-break spaces", ""}},
+     {"apm2.yaml:1", "expected `key: value`", ""}},
     {"prot: ~\n", {"apm2.yaml:1", "unknown setting", ""}},
-    {"port: 1\n# caf\xe9\n", {"apm2.yaml", "line 2 is not UTF-8", ""}},
+    {"port: 1\n# caf\xe9\n", {"apm2.yaml:2", "save the file as UTF-8", ""}},
     {"round_timeout: 2h\n", {"apm2.yaml:1", "out of range", "50ms to 1m"}},
     {"round_timeout: 99999999999999999999s\n", {"apm2.yaml:1", "is not a duration", ""}},
     {"round_timeout: 9999999999999999999s\n", {"apm2.yaml:1", "is not a duration", ""}},

@@ -41,41 +41,23 @@ static const struct {
     const char *text, *cause;
 } bads[] = {
     {"", "empty"},
-    {"{\n// why\n}", "line 2, column 1: string or '}' expected; JSON has no comments"},
-    {"{\"a\": 1,}", "remove the comma"},
-    {"[1,]", "remove the comma"},
-    {"{'a': 1}", "plain double quotes"},
-    {"{\xe2\x80\x9c"
-     "a\xe2\x80\x9d: 1}",
-     "plain double quotes"},
-    {"{\xc2\xa0\"a\": 1}", "no-break"},
-    {"{\"a\": \"b\nc\"}", "wrapped"},
-    {"{\"a\": [1", "cut off"},
+    {"{\n// why\n}", "line 2, column 1: string or '}' expected near '/'"},
+    {"{\"a\": 1,}", "column 9: string or '}' expected near '}'"},
+    {"{'a': 1}", "column 2: string or"},
+    {"{\u201ca\u201d: 1}", "near U+201C"},
+    {"{\u00a0\"a\": 1}", "near U+00A0"},
+    {"{\"a\": \"secret\nc\"}", "unexpected newline"},
+    {"{\"a\": [1", "near end of file"},
     {"{\"a\": 1, \"a\": 2}", "duplicate object key near '\"a\"'"},
-    {"-----BEGIN PRIVATE KEY-----\nsecret", "PEM"},
+    {"-----BEGIN PRIVATE KEY-----\nsecret", "line 1, column 1"},
     {"secret", "line 1"},
-    {"Hello,\n{}", "text around"},
-    {"> {\n> }", "text around"},
-    {"{}\nRegards", "text around"},
-    {"Here it is:\n```json\n{}\n```", "Markdown fence"},
-    {"{\n<<<<<<< HEAD\n}", "merge conflict"},
-    {"[NaN]", "NaN"},
-    {"[Infinity]", "Infinity"},
-    {"[-Infinity]", "Infinity"},
-    {"[+Inf]", "Infinity"},
-    {"[None]", "true, false and null"},
-    {"[1,\u202f2]", "no-break"},
-    {"\u200b{}", "zero-width"},
-    {"[\u2018a\u2019]", "typographic quotes"},
-    {"{secret: 1}", "a name needs double quotes"},
-    {"[secret]", "a string needs double quotes"},
-    {"[007]", "numbers are written"},
-    {"[0x1f]", "numbers are written"},
-    {"[1 2]", "a comma"},
-    {"[\"\\d\"]", "backslash"},
+    {"{secret: 1}", "string or '}' expected"},
+    {"[1 \"secret\"]", "']' expected"},
+    {"[\"secret\\d\"]", "invalid escape"},
+    {"[\n\"caf\xe9\"]", "line 2 is not UTF-8 text; save it as UTF-8"},
 };
 
-START_TEST(errors_name_the_cause_and_quote_nothing)
+START_TEST(errors_name_the_place_and_quote_no_value)
 {
     json_t *json = nullptr;
 
@@ -86,15 +68,45 @@ START_TEST(errors_name_the_cause_and_quote_nothing)
 }
 END_TEST
 
-START_TEST(lines_count_from_the_beginning_of_the_file)
+static struct buf repeated(const char *first, const char *item, unsigned n, const char *last)
 {
-    ck_assert(!json_input_explain(text_of("{\n}"), 40, &detail));
-    ck_assert(json_input_explain(text_of("{\n?}"), 40, &detail));
-    ck_assert_ptr_nonnull(strstr(detail.text, "line 41,"));
+    struct buf text = {.max = 1u << 24};
+
+    buf_text(&text, first);
+    for (unsigned i = 0; i < n; i++)
+        buf_text(&text, item);
+    ck_assert(buf_text(&text, last));
+    return text;
+}
+
+START_TEST(dense_input_has_a_limit_too)
+{
+    struct buf few = repeated("[", "{},", 10000, "{}]"), many = repeated("[", "{},", 800000, "{}]");
+    json_t *json = nullptr;
+
+    ck_assert_int_eq(json_input_parse(buf_span(&many), JSON_INPUT_DENSE, &json, &detail),
+                     APM_ERR_TOO_LARGE);
+    ck_assert_int_eq(json_input_parse(buf_span(&few), JSON_INPUT_DENSE, &json, &detail), APM_OK);
+    json_decref(json);
+    buf_release(&few);
+    buf_release(&many);
 }
 END_TEST
 
-/* Each part as LINE<TEXT>, and then ! if the array has a flaw. */
+START_TEST(a_part_is_not_parsed_beyond_its_limit)
+{
+    struct buf text =
+        repeated(_i == 0 ? "{}\n[\"" : "{}\n[\"x", "\u00e9", JSON_PART_BYTES_MAX, "\"]");
+    struct json_split split = {.rest = buf_span(&text)};
+    struct json_part part;
+
+    ck_assert(json_split_next(&split, &part) && !json_split_next(&split, &part));
+    ck_assert_str_eq(split.flaw.text, "line 2: a value has more than 1 MiB");
+    buf_release(&text);
+}
+END_TEST
+
+/* Each part as LINE<TEXT>, and then the flaw. */
 static const struct {
     const char *text, *parts;
 } splits[] = {
@@ -104,27 +116,26 @@ static const struct {
     {"{\"}\\\"]\\\\\": 1}{}", "1<{\"}\\\"]\\\\\": 1}>1<{}>"},
     {"[\n{},\n{}\n]\n[][{}]", "2<{}>3<{}>5<{}>"},
     {"{}\n\xef\xbb\xbf{}", "1<{}>2<{}>"},
-    {"{\"a\": 1\n{}", "1<{\"a\": 1>2<{}>"},
-    {"{\"a\n{}", "1<{\"a\n>2<{}>"},
-    {"{\na\": {\n\"b\": 1\n}\n}\n{}", "1<{\na\": {\n\"b\": 1\n}\n}>6<{}>"},
-    {"some, words\n{}", "1<some, words>2<{}>"},
-    {"[1,2]", "1<1>1<2>"},
-    {"[{},{}", "1<{}>1<{}>!"},
-    {"[{},", "1<{}>!"},
-    {"[{},]", "1<{}>!"},
-    {"[{} {}]", "1<{}>!"},
+    {"[1 , 2]\r\n", "1<1>1<2>"},
+    {"{}\n{\n\"a\" 1}\n{}", "1<{}>not JSON: line 3, column 5: ':' expected"},
+    {"{} {?}", "1<{}>not JSON: line 1, column 5: string or '}' expected near '?'"},
+    {"[{},{}", "1<{}>1<{}>not JSON: line 1, column 7: ',' or ']' expected near end of file"},
+    {"[{},", "1<{}>not JSON: line 1, column 4: unexpected token near end of file"},
+    {"[", "not JSON: line 1, column 1: unexpected token near end of file"},
+    {"[{},]", "1<{}>not JSON: line 1, column 5: unexpected token near ']'"},
+    {"[{} {}]", "1<{}>not JSON: line 1, column 5: ',' or ']' expected"},
 };
 
 START_TEST(a_text_is_cut_into_its_values)
 {
-    struct json_split split = json_split_begin(text_of(splits[_i].text));
+    struct json_split split = {.rest = text_of(splits[_i].text)};
     struct json_part part;
     struct buf parts;
 
     buf_init(&parts, 256);
     while (json_split_next(&split, &part))
         buf_printf(&parts, "%u<%.*s>", (unsigned)part.line, (int)part.text.size, part.text.data);
-    buf_text(&parts, split.flaw != nullptr ? "!" : "");
+    buf_text(&parts, split.flaw.text);
     ck_assert_str_eq(buf_str(&parts), splits[_i].parts);
     buf_release(&parts);
 }
@@ -133,7 +144,8 @@ END_TEST
 UNIT_MAIN("json_input", nullptr, nullptr, {
     tcase_add_test(tc, whole_numbers_become_integers);
     tcase_add_test(tc, peers_get_no_leniency);
-    tcase_add_loop_test(tc, errors_name_the_cause_and_quote_nothing, 0, N_ELEMENTS(bads));
-    tcase_add_test(tc, lines_count_from_the_beginning_of_the_file);
+    tcase_add_loop_test(tc, errors_name_the_place_and_quote_no_value, 0, N_ELEMENTS(bads));
+    tcase_add_test(tc, dense_input_has_a_limit_too);
+    tcase_add_loop_test(tc, a_part_is_not_parsed_beyond_its_limit, 0, 2);
     tcase_add_loop_test(tc, a_text_is_cut_into_its_values, 0, N_ELEMENTS(splits));
 })

@@ -191,7 +191,7 @@ START_TEST(the_largest_cluster_is_written_for_released_programs)
     close(mkstemp(path));
     unlink(path);
     ck_assert_int_eq(genesis_write(path, json, &detail), APM_OK);
-    ck_assert_int_eq(text_file_read(path, GENESIS_BYTES_MAX, &text, &detail), APM_OK);
+    ck_assert_int_eq(text_file_read(path, GENESIS_BYTES_MAX, 0, &text, &detail), APM_OK);
     ck_assert_uint_le(json_cost(buf_span(&text)), 49152 + 7 * text.size);
     ck_assert_int_eq(json_input_parse(buf_span(&text), 0, &read, &detail), APM_OK);
     ck_assert(json_equal(read, json));

@@ -171,6 +171,11 @@ static const struct row {
     {"text around", "hello\n" BEGIN BODY END "regards, caf\xe9\n", APM_OK},
     {"a byte order mark", "\xef\xbb\xbf" BEGIN BODY END, APM_OK},
     {"quoted in a mail", "> " BEGIN "> " BODY "\n> -----END PRIVATE KEY-----", APM_OK},
+    {"as a secret of a CI system",
+     "-----BEGIN PRIVATE KEY-----\\r\\n" BODY "\\n-----END PRIVATE KEY-----", APM_OK},
+    {"beyond ASCII",
+     BEGIN "MC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06\xe9nwoy/HU++CXqI9EdVhC" END,
+     APM_ERR_KEY_FILE},
     {"a second key after", BEGIN BODY END BEGIN BODY END, APM_ERR_KEY_FILE},
 };
 
@@ -375,7 +380,9 @@ static const struct {
     {MAKE("ed25519") " | openssl pkey -pubout >k.pem; chmod 644 k.pem", "is a public key, which"},
     {MAKE("ed448") " | openssl pkey -pubout >k.pem", "not an ed25519 key"},
     {MAKE("ed448") " >k.pem", "neither an ed25519"},
-    {MAKE("ed25519") " -outform DER >k.pem", "is DER"},
+    {MAKE("ed25519") " -outform DER >k.pem", "with the key as PEM"},
+    {MAKE("ed25519") " | iconv -t UTF-16 >k.pem", "save the file as UTF-8"},
+    {"openssl ecparam -genkey -noout -name prime256v1 >k.pem", "has no line -----BEGIN PRIVATE"},
     {MAKE("ed25519") " | head -c 60 >k.pem", "cut off"},
     {MAKE("ed25519") " >a; cat a a >k.pem", "several keys"},
     {"echo '-----BEGIN OPENSSH PRIVATE KEY-----' >k.pem", "OpenSSH"},
@@ -398,7 +405,7 @@ START_TEST(a_public_key_is_read_whatever_its_mode)
     openssl_public(theirs, "");
     ck_assert_int_eq(key_content_read(path, PRIVATE_FILE_UNCHECKED, &content, &detail), APM_OK);
     ck_assert_int_eq(key_content_protection(&content), KEYFILE_PLAIN);
-    shell("openssl pkey -in k.pem -pubout -text | iconv -t UTF-16 >p; chmod 666 p; mv p k.pem");
+    shell("openssl pkey -in k.pem -pubout -text | sed 's/$/\\r/' >p; chmod 666 p; mv p k.pem");
     ck_assert_int_eq(key_content_read(path, PRIVATE_FILE_CHECKED, &content, &detail), APM_OK);
     ck_assert_msg(key_content_public(path, &content, &key, nullptr, &detail) == APM_OK, "%s",
                   detail.text);
@@ -413,7 +420,7 @@ static const struct {
     struct passphrase used;
 } saved[] = {
     {"\\357\\273\\277pw\\r\\n", {"pw"}},
-    {"\\377\\376p\\0w\\0\\r\\0\\n\\0", {"pw"}},
+    {"caf\\351\\r\\r\\n", {"caf\xe9"}},
     {"p\\rw \\n", {"p\rw "}},
     /* Version 0.1 took the bytes as they are. */
     {"\\357\\273\\277pw\\r\\n", {"\xef\xbb\xbfpw\r"}},
@@ -433,6 +440,20 @@ START_TEST(passphrase_files_open_new_and_old_keys)
     shell(command);
     ck_assert_msg(keyfile_read_sign(path, &read, &detail) == APM_OK, "%s", detail.text);
     ck_assert_mem_eq(&pair, &read, sizeof(pair));
+}
+END_TEST
+
+/* Otherwise a new key would be encrypted with the passphrase's first letter. */
+START_TEST(a_passphrase_in_utf16_is_refused)
+{
+    static const char *const encodings[] = {"UTF-16", "UTF-16LE", "UTF-16BE", "UTF-32"};
+    struct passphrase passphrase;
+    char command[128];
+    give_passphrase("");
+    snprintf(command, sizeof(command), "echo two words | iconv -t %s >passphrase", encodings[_i]);
+    shell(command);
+    ck_assert_int_eq(passphrase_read(&passphrase, &detail), APM_ERR_KEY_FILE);
+    ck_assert_ptr_nonnull(strstr(detail.text, "save the file as UTF-8"));
 }
 END_TEST
 
@@ -464,5 +485,6 @@ UNIT_MAIN("keyfile", fixture, cleanup, {
     tcase_add_loop_test(tc, other_content_is_named, 0, (int)N_ELEMENTS(others));
     tcase_add_test(tc, a_public_key_is_read_whatever_its_mode);
     tcase_add_loop_test(tc, passphrase_files_open_new_and_old_keys, 0, (int)N_ELEMENTS(saved));
+    tcase_add_loop_test(tc, a_passphrase_in_utf16_is_refused, 0, 4);
     tcase_add_test(tc, a_passphrase_in_place_of_its_file_is_not_shown);
 })

@@ -1,4 +1,5 @@
-/* text_file: each way to save a text gives the same UTF-8, or an error that names the cause. */
+/* text_file: a file gives its text without the byte order mark, or an error that names the cause.
+ */
 #include "common/platform/os/text_file.h"
 
 #include <sys/mman.h>
@@ -19,7 +20,7 @@ static enum apm_err read_bytes(struct span bytes)
 
     ck_assert_int_eq(write(fd, bytes.data, bytes.size), (ssize_t)bytes.size);
     (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    enum apm_err err = text_file_read(path, LIMIT, &text, &detail);
+    enum apm_err err = text_file_read(path, LIMIT, 0, &text, &detail);
     close(fd);
     return err;
 }
@@ -31,15 +32,11 @@ static const struct {
     {BYTES(""), ""},
     {BYTES("x"), "x"},
     {BYTES("\xef\xbb\xbf"), ""},
-    {BYTES("\xef\xbb\xbfx\r\n\r\ny\rz\r"), "x\n\ny\rz\r"},
-    {BYTES("\xff\xfex\0\r\0\n\0\xe9\0\xac\x20"), "x\n\xc3\xa9\xe2\x82\xac"},
-    {BYTES("\xfe\xff\0x\xd8\x3d\xdd\x11"), "x\xf0\x9f\x94\x91"},
-    {BYTES("x\0y\0"), "xy"},
-    {BYTES("\0x\0y"), "xy"},
+    {BYTES("\xef\xbb\xbfx\r\ny"), "x\r\ny"},
     {BYTES("12345678901234567890123456789012"), "12345678901234567890123456789012"},
 };
 
-START_TEST(text_is_converted)
+START_TEST(text_is_read)
 {
     ck_assert_msg(read_bytes(goods[_i].bytes) == APM_OK, "%s", detail.text);
     ck_assert_str_eq(buf_str(&text), goods[_i].text);
@@ -54,12 +51,9 @@ static const struct {
     const char *cause;
 } bads[] = {
     {BYTES("x\ny\nz\xe9\n"), APM_ERR_BAD_INPUT, "line 3 is not UTF-8"},
-    {BYTES("\xff\xfex\0y"), APM_ERR_BAD_INPUT, "UTF-16, but cut off"},
-    {BYTES("\xff\xfex\0\x3d\xd8"), APM_ERR_BAD_INPUT, "UTF-16, but cut off"},
-    {BYTES("\xff\xfe\x11\xdd\x11\xdd"), APM_ERR_BAD_INPUT, "UTF-16, but cut off"},
-    {BYTES("\xff\xfe\0\0x\0\0\0"), APM_ERR_BAD_INPUT, "UTF-32"},
-    {BYTES("\x1f\x8b\x08\0\0\0"), APM_ERR_BAD_INPUT, "binary"},
-    {BYTES("line\nx\0y\0"), APM_ERR_BAD_INPUT, "mixes UTF-8 and UTF-16"},
+    {BYTES("\xff\xfex\0y\0"), APM_ERR_BAD_INPUT, "save the file as UTF-8"},
+    {BYTES("\0x\0y"), APM_ERR_BAD_INPUT, "save the file as UTF-8"},
+    {BYTES("line\nx\0y\0"), APM_ERR_BAD_INPUT, "line 2 is not UTF-8"},
     {BYTES("123456789012345678901234567890123"), APM_ERR_TOO_LARGE, "32 bytes"},
 };
 
@@ -79,22 +73,22 @@ START_TEST(an_endless_input_is_refused_at_the_limit)
     memset(bytes, 'x', sizeof(bytes));
     ck_assert(pipe(ends) == 0 && dup2(ends[0], STDIN_FILENO) == STDIN_FILENO);
     ck_assert_int_eq(write(ends[1], bytes, sizeof(bytes)), sizeof(bytes));
-    ck_assert_int_eq(text_file_read_stdin(LIMIT, &text, &detail), APM_ERR_TOO_LARGE);
+    ck_assert_int_eq(text_file_read("-", LIMIT, TEXT_FILE_DASH, &text, &detail), APM_ERR_TOO_LARGE);
 }
 END_TEST
 
 START_TEST(a_wrong_name_is_explained)
 {
-    ck_assert_int_eq(text_file_read("/", LIMIT, &text, &detail), APM_ERR_IO);
+    ck_assert_int_eq(text_file_read("/", LIMIT, 0, &text, &detail), APM_ERR_IS_DIRECTORY);
     ck_assert_ptr_nonnull(strstr(detail.text, "is a directory"));
-    ck_assert_int_eq(text_file_read("-----BEGIN X-----\nsecret", LIMIT, &text, &detail),
+    ck_assert_int_eq(text_file_read("-----BEGIN X-----\nsecret", LIMIT, 0, &text, &detail),
                      APM_ERR_NOT_FOUND);
     ck_assert_ptr_null(strstr(detail.text, "secret"));
 }
 END_TEST
 
 UNIT_MAIN("text_file", nullptr, nullptr, {
-    tcase_add_loop_test(tc, text_is_converted, 0, N_ELEMENTS(goods));
+    tcase_add_loop_test(tc, text_is_read, 0, N_ELEMENTS(goods));
     tcase_add_loop_test(tc, other_content_is_named, 0, N_ELEMENTS(bads));
     tcase_add_test(tc, an_endless_input_is_refused_at_the_limit);
     tcase_add_test(tc, a_wrong_name_is_explained);

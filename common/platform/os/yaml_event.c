@@ -1,8 +1,8 @@
-#include "common/platform/os/yaml_tag.h"
+#include "common/platform/os/yaml_event.h"
 
 #include <string.h>
 
-#include "common/pure/base/ids.h"
+#include "common/pure/base/must.h"
 #include "common/pure/base/quote.h"
 
 #define CORE_PREFIX "tag:yaml.org,2002:"
@@ -27,7 +27,7 @@ static const char *tag_of(const yaml_event_t *event)
                                                    : nullptr;
 }
 
-bool yaml_tag_is_known(const yaml_event_t *event, struct error_detail *ret_why)
+static bool has_known_tag(const yaml_event_t *event, struct error_detail *ret_why)
 {
     const char *tag = tag_of(event);
 
@@ -41,5 +41,30 @@ bool yaml_tag_is_known(const yaml_event_t *event, struct error_detail *ret_why)
                   "the tag %s%s is not supported; write the value itself, in quotes if it begins "
                   "with !",
                   is_core ? "!!" : "", quote_typed(is_core ? tag + strlen(CORE_PREFIX) : tag).text);
+    return false;
+}
+
+bool yaml_event_next(yaml_parser_t *parser, struct span text, yaml_event_t *ret_event,
+                     struct error_detail *ret_why)
+{
+    struct error_detail context = {""};
+
+    if (yaml_parser_parse(parser, ret_event) != 0)
+        return has_known_tag(ret_event, ret_why);
+    MUST(parser->error != YAML_MEMORY_ERROR);
+    if (parser->error == YAML_READER_ERROR) {
+        for (size_t i = 0; i < parser->problem_offset && i < text.size; i++)
+            ret_event->start_mark.line += text.data[i] == '\n';
+        (void)explain(ret_why, APM_ERR_BAD_INPUT, "%s; save the file as UTF-8", parser->problem);
+        return false;
+    }
+    ret_event->start_mark = parser->problem_mark;
+    if (parser->context != nullptr)
+        (void)explain(&context, APM_OK, ", %s from line %zu", parser->context,
+                      parser->context_mark.line + 1);
+    (void)explain(ret_why, APM_ERR_BAD_INPUT,
+                  "column %zu: %s%s; YAML is indented with spaces, not tabs, and has a space after "
+                  "each key's colon",
+                  parser->problem_mark.column + 1, parser->problem, context.text);
     return false;
 }
