@@ -127,7 +127,10 @@ static bool put_in_force(struct plan *plan, const struct charter_type *type,
                                other->prefix);
     }
     const bool is_breaking =
-        present != nullptr && !definition_is_compatible(present->definition, wanted, &fault);
+        present != nullptr &&
+        !(plan->snapshot->rules >= RULES_NAME_PATTERNS
+              ? definition_is_compatible(present->definition, wanted, &fault)
+              : definition_is_compatible_in_rules_6(present->definition, wanted, &fault));
     if (is_breaking && !plan->options->allows_breaking)
         return PLAN_REFUSE(
             plan, type->place,

@@ -133,10 +133,10 @@ static enum apm_err accept_breaks(struct schema_change *change, const json_t *br
 static enum apm_err check_compatible(struct schema_change *change, struct command_error *error)
 {
     if (change->present == nullptr ||
-        definition_is_compatible_in_rules_4(change->present, change->wanted, nullptr))
+        definition_is_compatible_in_rules_6(change->present, change->wanted, nullptr))
         return APM_OK;
     if (definition_is_compatible(change->present, change->wanted, nullptr)) {
-        /* A cluster under rules 4 needs the flag, and later rules ignore it. */
+        /* A cluster under rules 6 needs the flag, and later rules ignore it. */
         change->is_breaking = has_option(change->writer.invocation, OPTION_breaking);
         return APM_OK;
     }
