@@ -31,7 +31,7 @@ platform_sources = files(
 )
 # What the client library does not use.
 node_platform_sources = files(
-  'os/heap_pool.c', 'os/landlock.c', 'os/yaml_event.c',
+  'os/child_program.c', 'os/heap_pool.c', 'os/landlock.c', 'os/yaml_event.c',
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_group.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/db_checkup.c', 'db/db_fence.c', 'db/db_inspect.c', 'db/db_probe.c', 'db/db_removed.c', 'db/db_waits.c',
   'os/disk_probe.c', 'os/disk_watch.c', 'service/storage_report.c',

@@ -1,4 +1,3 @@
-#include <errno.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -9,39 +8,13 @@
 #include "services/cli/approval/approval_wait.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_text.h"
+#include "common/platform/os/child_program.h"
 #include "common/platform/json/json_show.h"
 
-constexpr int EXIT_NOT_RUN = 126;
-constexpr int EXIT_NOT_FOUND = 127;
-
-static int say_not_run(const char *program, int why)
+static int say_not_run(int code, const struct error_detail *why)
 {
-    (void)fprintf(stderr, "apm2: cannot run %s: %s\n", program, strerrordesc_np(why));
-    return why == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN;
-}
-
-/* 0, or the errno that exec would meet: a typing error is not worth anybody's approval. */
-static int check_program(const char *program)
-{
-    const char *path = getenv("PATH");
-    int why = ENOENT;
-
-    if (strchr(program, '/') != nullptr)
-        return access(program, X_OK) == 0 ? 0 : errno;
-    if (path == nullptr)
-        return 0;
-    for (const char *dir = path;; dir += strcspn(dir, ":") + 1) {
-        const int size = (int)strcspn(dir, ":");
-        char file[PATH_MAX];
-        int n = snprintf(file, sizeof(file), "%.*s%s%s", size, dir, size > 0 ? "/" : "", program);
-        if (n > 0 && (size_t)n < sizeof(file) && program[0] != 0 && access(file, F_OK) == 0) {
-            if (access(file, X_OK) == 0)
-                return 0;
-            why = EACCES;
-        }
-        if (dir[size] == 0)
-            return why;
-    }
+    (void)fprintf(stderr, "apm2: %s\n", why->text);
+    return code;
 }
 
 static void set_text(json_t *action, const char *name, char *text)
@@ -97,15 +70,16 @@ int cmd_approval_run(const struct invocation *invocation)
     char *const *program = invocation->program;
     struct command_error error = {0};
     json_t *approval = nullptr;
-    int why = check_program(program[0]);
+    struct error_detail why;
+    /* A typing error is not worth anybody's approval. */
+    const int code = child_program_check(program[0], &why);
 
-    if (why != 0)
-        return say_not_run(program[0], why);
+    if (code != 0)
+        return say_not_run(code, &why);
     if (approval_wait(invocation, payload_of(invocation), &approval, &error) != APM_OK)
         return say_error(invocation, &error);
     announce(invocation, approval);
     json_decref(approval);
     (void)fflush(nullptr);
-    (void)execvp(program[0], program);
-    return say_not_run(program[0], errno);
+    return say_not_run(child_program_exec(program, &why), &why);
 }

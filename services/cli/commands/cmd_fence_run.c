@@ -6,12 +6,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/platform/os/child_program.h"
 #include "common/pure/base/quantity.h"
 #include "services/cli/lease/file_fence.h"
 #include "services/cli/line/say.h"
-
-constexpr int EXIT_NOT_RUN = 126;
-constexpr int EXIT_NOT_FOUND = 127;
 
 static bool read_token(const struct invocation *invocation, uint64_t *ret_token)
 {
@@ -51,10 +49,12 @@ static void watch_signals(sigset_t *ret_watched)
 
 [[noreturn]] static void run(char *const *program, const sigset_t *before)
 {
+    struct error_detail why;
+
     (void)sigprocmask(SIG_SETMASK, before, nullptr);
-    (void)execvp(program[0], program);
-    (void)dprintf(STDERR_FILENO, "apm2: cannot run %s: %s\n", program[0], strerrordesc_np(errno));
-    _exit(errno == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN);
+    const int code = child_program_exec(program, &why);
+    (void)dprintf(STDERR_FILENO, "apm2: %s\n", why.text);
+    _exit(code);
 }
 
 int cmd_fence_run(const struct invocation *invocation)

@@ -8,12 +8,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/platform/os/child_program.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 
 #define GUARD_NAME "lease-guard"
-constexpr int EXIT_NOT_RUN = 126;
-constexpr int EXIT_NOT_FOUND = 127;
 /* Watchers that hear the same signal within this time have heard the same kill. */
 constexpr unsigned SAME_KILL_MS = 1000;
 /* For the other watchers to say that they have heard a signal, too. */
@@ -63,6 +62,7 @@ static char **take_command(const struct hold_task *task)
 [[noreturn]] static void run_command(const struct guard *guard)
 {
     struct hold_board *board = guard->watch->board;
+    struct error_detail why;
 
     board->leader = getpid();
     /* If all watchers are killed at once, nobody else would end it. */
@@ -70,11 +70,10 @@ static char **take_command(const struct hold_task *task)
     if (getppid() != board->pids[ROLE_GUARD])
         (void)raise(SIGKILL);
     inherited_restore(&guard->watch->inherited);
-    (void)execvp(guard->argv[0], guard->argv);
-    int why = errno;
+    const int code = child_program_exec(guard->argv, &why);
     board->has_exec_failed = true;
-    (void)dprintf(STDERR_FILENO, "apm2: cannot run %s: %s\n", guard->argv[0], strerrordesc_np(why));
-    _exit(why == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN);
+    (void)dprintf(STDERR_FILENO, "apm2: %s\n", why.text);
+    _exit(code);
 }
 
 /* The kernel forgets PR_SET_PDEATHSIG when the command changes its user. A pipe's signal stays:

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/platform/os/child_program.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
@@ -17,8 +18,6 @@
 #include "services/cli/login/login_upkeep.h"
 #include "services/cli/login/signal_witness.h"
 
-constexpr int EXIT_NOT_RUN = 126;
-constexpr int EXIT_NOT_FOUND = 127;
 constexpr int EXIT_BY_SIGNAL = 128;
 #define OTHER_KEY_VARIABLE "APM2_KEY_PEM"
 
@@ -56,12 +55,10 @@ static void set_environment(const struct login_folder *folder, const json_t *log
     json_decref(variables);
 }
 
-static int say_not_run(const char *program)
+static int say_not_run(int code, const char *why)
 {
-    const int why = errno;
-
-    (void)fprintf(stderr, "apm2: cannot run %s: %s\n", program, strerrordesc_np(why));
-    return why == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN;
+    (void)fprintf(stderr, "apm2: %s\n", why);
+    return code;
 }
 
 struct run {
@@ -152,12 +149,13 @@ static int run_program(struct login_wish *wish, const struct login_folder *folde
     (void)fflush(nullptr);
     run.child = fork();
     if (run.child != 0)
-        return run.child > 0 ? attend(&run, wish, folder, login) : say_not_run(program[0]);
+        return run.child > 0 ? attend(&run, wish, folder, login)
+                             : say_not_run(126, strerrordesc_np(errno));
     set_environment(folder, login);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     (void)sigprocmask(SIG_SETMASK, &before, nullptr);
-    (void)execvp(program[0], program);
-    _exit(say_not_run(program[0]));
+    struct error_detail why;
+    _exit(say_not_run(child_program_exec(program, &why), why.text));
 }
 
 static void log_out(const struct login_wish *wish, const struct login_folder *folder,
