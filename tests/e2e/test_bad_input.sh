@@ -82,6 +82,25 @@ row 0 'apm2 [0-9]' on_terminal version
 printf 'before\033[2Jafter\n' >>"$DIR/n4/log/migrate.log"
 row 0 'before\?\[2Jafter' on_terminal dev logs n4 migrate
 
+printf 'before\033[2Jafter\n' >escapes
+must apm2 observe put --kind Log --id escapes --file escapes
+row 0 '^"before\\u001B\[2Jafter' on_terminal observe get escapes --kind Log --output -
+apm2 observe get escapes --kind Log --output - | cmp - escapes || fail "a pipe gets other bytes"
+row_of_file 64 'payload.a\?next: b: ' "$(issue kernel "$good"',"a\nnext: b":1')"
+
+# ---- programs that cannot start ----
+
+printf '#!/bin/sh\r\ntrue\r\n' >crlf
+printf '#!/usr/bin/env bash\r\ntrue\r\n' >crlf-env
+printf '#!/no/such/shell\n' >orphan
+chmod +x crlf crlf-env orphan
+row 127 'cannot run ./crlf: .*CRLF' apm2 lease hold bad/script -- ./crlf
+PATH=$PATH:$PWD row 127 'cannot run crlf-env: .*CRLF' apm2 lease hold bad/script -- crlf-env
+row 127 'CRLF' apm2 approval run --policy none -- ./crlf
+row 127 'its interpreter does not exist' apm2 lease hold bad/script -- ./orphan
+row 127 'No such file' apm2 lease hold bad/script -- ./missing
+row 126 'Permission denied' apm2 lease hold bad/script -- ./escapes
+
 # ---- directories of others ----
 
 mkdir -p own/n1

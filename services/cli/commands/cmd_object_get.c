@@ -1,13 +1,11 @@
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "services/cli/line/say.h"
 #include "services/cli/object/object_read.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"
-#include "common/pure/base/utf8.h"
 
 static void print_fields(json_t *json)
 {
@@ -25,35 +23,6 @@ static void print_fields(json_t *json)
     }
     print_field(json_object_get(json, "data") != nullptr ? "data" : "value", "%s", value);
     free(value);
-}
-
-static bool is_plain_text(const struct apm2_object *object, const json_t *json)
-{
-    bool is_plain = json_object_get(json, "value") != nullptr;
-
-    for (struct span rest = span_of(object->value, object->value_size);
-         is_plain && rest.size > 0;) {
-        const uint32_t character = utf8_take(&rest);
-        is_plain = character == '\n' || character == '\t' || !utf8_is_hidden(character);
-    }
-    return is_plain;
-}
-
-/* A file or a pipe gets exactly the bytes that were stored. */
-static void print_value(const struct apm2_object *object, const json_t *json)
-{
-    const char *bytes = object->value;
-    bool is_terminal = isatty(STDOUT_FILENO) == 1;
-
-    if (is_terminal && !is_plain_text(object, json)) {
-        char *text = value_text(json);
-        (void)puts(text);
-        free(text);
-        return;
-    }
-    (void)fwrite(bytes, 1, object->value_size, stdout);
-    if (is_terminal && (object->value_size == 0 || bytes[object->value_size - 1] != '\n'))
-        (void)putchar('\n');
 }
 
 static void print(const struct invocation *invocation, const struct apm2_call *call,
@@ -75,7 +44,7 @@ static void print(const struct invocation *invocation, const struct apm2_call *c
     } else if (objects->list[0]->type != nullptr || has_option(invocation, OPTION_verbose)) {
         print_fields(json);
     } else {
-        print_value(objects->list[0], json);
+        value_print(span_of(objects->list[0]->value, objects->list[0]->value_size), json);
     }
     json_decref(answer);
 }

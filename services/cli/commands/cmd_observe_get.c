@@ -9,6 +9,8 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
+#include "common/platform/proof/proof.h"
+#include "services/cli/output/value_text.h"
 #include "services/cli/submit/submitter.h"
 
 static enum apm_err parse(const struct invocation *invocation, struct wire_observe_get *ret_get,
@@ -71,19 +73,24 @@ static void save_file(struct observer *observer, const char *path)
         (void)command_fail_detail(&observer->error, &why);
         return;
     }
-    const bool is_piped = strcmp(path, "-") == 0;
-    const enum apm_err err =
-        is_piped ? (fwrite(bytes, 1, size, stdout) == size ? APM_OK : APM_ERR_IO)
-                 : new_file_write(path, span_of(bytes, size), new_file_usual_mode());
+    if (strcmp(path, "-") == 0) {
+        json_t *json = json_pack("{s:o*, s:o}", "value", json_stringn(size > 0 ? bytes : "", size),
+                                 "value_base64", proof_base64_json(span_of(bytes, size)));
+        value_print(span_of(bytes, size), json);
+        json_decref(json);
+        free(bytes);
+        return;
+    }
+    const enum apm_err err = new_file_write(path, span_of(bytes, size), new_file_usual_mode());
     if (err == APM_ERR_BUSY || err == APM_ERR_BAD_INPUT)
         (void)command_fail(&observer->error, APM_ERR_BAD_INPUT,
                            "%s: exists already, and was left as it is", file_name_shown(path));
     else if (err != APM_OK)
         (void)command_fail(&observer->error, err, "%s: %s", file_name_shown(path),
                            file_write_err_text(err));
-    else if (!is_piped && say_is_json(observer->invocation))
+    else if (say_is_json(observer->invocation))
         (void)printf("{\n  \"size\": %zu\n}\n", size);
-    else if (!is_piped)
+    else
         (void)printf("wrote %zu bytes to %s\n", size, file_name_shown(path));
     free(bytes);
 }

@@ -41,9 +41,12 @@ static enum apm_err given_up(const struct cluster_node *node, const json_t *serv
     (void)snprintf(path, sizeof(path), "%s/log/%.40s.log", node->dir,
                    json_text(service, "service"));
     process_log_tail(path, 4, tail, sizeof(tail));
-    (void)command_fail(error, APM_ERR_UNHEALTHY, "%s: %s is %s (%s); its log ends:\n%s", node->name,
+    (void)command_fail(error, APM_ERR_UNHEALTHY, "%s: %s is %s (%s); its log ends:", node->name,
                        json_text(service, "service"), json_text(service, "state"),
-                       json_text(service, "last_exit"), tail);
+                       json_text(service, "last_exit"));
+    error->causes = json_array();
+    for (char *rest = tail; rest != nullptr && *rest != 0;)
+        (void)json_array_append_new(error->causes, json_string(strsep(&rest, "\n")));
     if (service_found_damage(json_text(service, "service"), json_text(service, "last_exit")))
         command_hint(error, "apm2 --node %s ledger repair", node->name);
     else if (service_is_too_old(json_text(service, "last_exit")))

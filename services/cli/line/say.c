@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
 #include "common/pure/base/one_line.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/denied_read.h"
@@ -186,11 +187,15 @@ int say_error(const struct invocation *invocation, const struct command_error *e
         return apm_err_exit(said.err);
     }
     /* They may quote a file, or another node. */
-    one_line_mask(said.message, true);
-    one_line_mask(said.hint, true);
+    one_line_mask(said.message, false);
+    one_line_mask(said.hint, false);
     (void)fprintf(stderr, "apm2: %s\n", said.message);
-    for (size_t i = 0; i < json_array_size(said.causes); i++)
-        (void)fprintf(stderr, "  %s\n", json_string_value(json_array_get(said.causes, i)));
+    for (size_t i = 0; i < json_array_size(said.causes); i++) {
+        char *cause = mem_strdup(json_string_value(json_array_get(said.causes, i)));
+        one_line_mask(cause, false);
+        (void)fprintf(stderr, "  %s\n", cause);
+        free(cause);
+    }
     json_decref(said.causes);
     if (said.hint[0] != 0)
         (void)fprintf(stderr, "next: %s\n", say_next(invocation, said.hint).text);
