@@ -1,7 +1,8 @@
-#include "services/cli/dev/genesis_plan.h"
-#include "services/cli/dev/genesis_report.h"
 #include "services/cli/line/key_options.h"
+#include "services/cli/line/option_values.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/ops/dev/genesis_plan.h"
+#include "services/cli/output/genesis_report.h"
 
 static bool add(const char **list, uint32_t *n, uint32_t max, const char *value)
 {
@@ -40,6 +41,7 @@ int cmd_consensus_genesis_create(const struct invocation *invocation)
 {
     struct command_error error = {0};
     const char *name = invocation->option[OPTION_name];
+    const struct option_values assignments = option_values(invocation, OPTION_parameter);
     struct genesis_choices parameters;
     struct genesis_files files = {
         .parameters = &parameters,
@@ -51,7 +53,7 @@ int cmd_consensus_genesis_create(const struct invocation *invocation)
     if (err == APM_OK)
         err = key_options_check_root(invocation, OPTION_actor_key, &error);
     if (err == APM_OK)
-        err = genesis_parameters_read(invocation, &parameters, &error);
+        err = genesis_parameters_read(option_words(&assignments), &parameters, &error);
     if (err == APM_OK)
         err = genesis_from_files(&files, &error);
     if (err == APM_OK)

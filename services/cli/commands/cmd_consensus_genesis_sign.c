@@ -1,9 +1,13 @@
+#include <stdio.h>
+
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/keys/genesis.h"
-#include "services/cli/dev/genesis_report.h"
 #include "services/cli/line/confirm.h"
+#include "services/cli/line/option_values.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/dev/genesis_plan.h"
 #include "services/cli/ops/keys/key_file.h"
+#include "services/cli/output/genesis_report.h"
 
 static enum apm_err sign(json_t *json, const char *file, struct command_error *error)
 {
@@ -44,7 +48,9 @@ static enum apm_err sign_all(const struct invocation *invocation, json_t *json,
 static enum apm_err review(const struct invocation *invocation, const struct genesis *genesis,
                            struct command_error *error)
 {
-    if (genesis_check_cards(invocation, genesis, error) != APM_OK)
+    const struct option_values cards = option_values(invocation, OPTION_card);
+
+    if (genesis_check_cards(option_words(&cards), genesis, error) != APM_OK)
         return error->err;
     if (!has_option(invocation, OPTION_card) || has_option(invocation, OPTION_yes) ||
         say_is_json(invocation) || !confirm_has_person(invocation))

@@ -1,7 +1,9 @@
 #include "common/platform/keys/genesis.h"
 #include "common/platform/keys/kernel_schema.h"
-#include "services/cli/dev/genesis_report.h"
+#include "services/cli/line/option_values.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/dev/genesis_plan.h"
+#include "services/cli/output/genesis_report.h"
 
 /* Whatever rules the file names, because its maker chooses them. */
 static enum apm_err check_founders(const char *path, struct error_detail *detail)
@@ -23,12 +25,14 @@ static enum apm_err check(const struct invocation *invocation, const char *path,
 {
     struct error_detail detail = {""};
     struct genesis *genesis = nullptr;
+    const struct option_values cards = option_values(invocation, OPTION_card);
+
     enum apm_err err = check_founders(path, &detail);
     if (err == APM_OK)
         err = genesis_read(path, &genesis, &detail);
     if (err == APM_OK)
         err = kernel_schema_check(genesis, &detail);
-    err = err == APM_OK ? genesis_check_cards(invocation, genesis, error)
+    err = err == APM_OK ? genesis_check_cards(option_words(&cards), genesis, error)
                         : command_fail(error, err, "%s", detail.text);
     genesis_destroy(&genesis);
     return err;

@@ -1,50 +1,14 @@
 #include <stdio.h>
 
-#include "services/cli/ops/cluster/watcher_client.h"
-#include "services/cli/dev/dev_claim.h"
-#include "services/cli/dev/dev_create.h"
-#include "services/cli/dev/dev_wait.h"
-#include "services/cli/gateway/dev_gateway.h"
-#include "services/cli/line/parse_value.h"
-
-constexpr unsigned CLAIM_TIMEOUT_MS = 60000;
-
-static enum apm_err add(const char *dir, struct cluster *cluster, struct command_error *error)
-{
-    struct programs programs;
-    enum apm_err err = cluster_read(dir, cluster, error);
-    if (err == APM_OK)
-        err = programs_find(cluster, &programs, error);
-    if (err == APM_OK)
-        err = dev_add_node(cluster, &programs, error);
-    if (err == APM_OK && dev_gateway_is_on(cluster))
-        err = dev_gateway_configure(cluster, error);
-    if (err == APM_OK && watcher_is_running(dir))
-        err = watcher_request(dir, "add", nullptr, nullptr, error);
-    return err;
-}
+#include "services/cli/line/say.h"
+#include "services/cli/ops/dev/dev_control.h"
 
 int cmd_dev_add_node(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    char dir[CLUSTER_PATH_MAX];
-    uint64_t timeout_ms;
     struct cluster cluster;
-    struct lock claim;
 
-    enum apm_err err = cluster_dev_current(&invocation->target, dir, &error);
-    timeout_ms = target_timeout(&invocation->target, CLAIM_TIMEOUT_MS);
-    if (err == APM_OK)
-        err = dev_check_version(dir, &error);
-    if (err == APM_OK)
-        err = dev_claim(dir, timeout_ms, &claim, &error);
-    if (err == APM_OK) {
-        err = add(dir, &cluster, &error);
-        lock_release(&claim);
-    }
-    if (err == APM_OK && watcher_is_running(dir))
-        err = dev_wait_started(&cluster, cluster.n - 1, timeout_ms, &error);
-    if (err != APM_OK)
+    if (dev_grow(&invocation->target, &cluster, &error) != APM_OK)
         return say_error(invocation, &error);
 
     const struct cluster_node *node = &cluster.nodes[cluster.n - 1];

@@ -1,5 +1,4 @@
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -8,9 +7,10 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/program.h"
+#include "services/cli/line/parse_value.h"
 #include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/ops/cluster/process.h"
-#include "services/cli/line/parse_value.h"
+#include "services/cli/ops/dev/dev_control.h"
 
 constexpr unsigned FOLLOW_PAUSE_MS = 200;
 #define CHUNK_BYTES (64u * KIB)
@@ -127,14 +127,12 @@ int cmd_dev_logs(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct cluster cluster;
-    char dir[CLUSTER_PATH_MAX];
     uint64_t n_lines = 20;
 
-    enum apm_err err = cluster_dev_current(&invocation->target, dir, &error);
+    enum apm_err err =
+        parse_u64(invocation, OPTION_lines, (struct bounds){0, 10000}, &n_lines, &error);
     if (err == APM_OK)
-        err = parse_u64(invocation, OPTION_lines, (struct bounds){0, 10000}, &n_lines, &error);
-    if (err == APM_OK)
-        err = cluster_read(dir, &cluster, &error);
+        err = dev_open(&invocation->target, &cluster, &error);
     for (uint32_t i = 0; err == APM_OK && i < invocation->n_args; i++) {
         const char *word = invocation->args[i];
         if (!is_log_name(word) && cluster_index_of(&cluster, word) == cluster.n) {

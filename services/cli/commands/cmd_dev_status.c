@@ -1,27 +1,10 @@
 #include <stdio.h>
 
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/ask.h"
-#include "services/cli/cluster/service_advice.h"
-#include "services/cli/ops/cluster/watcher_client.h"
+#include "services/cli/ops/dev/dev_control.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-
-constexpr unsigned STATUS_TIMEOUT_MS = 1000;
-
-/* Adds "consensus": the node's own status, or null. */
-static void add_heights(const struct cluster *cluster, json_t *state)
-{
-    const struct question question = {.verb = "status", .timeout_ms = STATUS_TIMEOUT_MS};
-    json_t *nodes = json_object_get(state, "nodes");
-    for (uint32_t i = 0; i < cluster->n; i++) {
-        struct command_error ignored = {0};
-        json_t *status = nullptr;
-        if (ask_one(&cluster->nodes[i], &question, &status, &ignored) != APM_OK)
-            status = json_null();
-        (void)json_object_set_new(json_array_get(nodes, i), "consensus", status);
-    }
-}
+#include "services/cli/output/service_report.h"
 
 static void add_row(struct table *table, const json_t *node, const json_t *service)
 {
@@ -65,18 +48,12 @@ int cmd_dev_status(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct cluster cluster;
-    char dir[CLUSTER_PATH_MAX];
     json_t *state = nullptr;
 
-    enum apm_err err = cluster_dev_current(&invocation->target, dir, &error);
-    if (err == APM_OK)
-        err = cluster_read(dir, &cluster, &error);
-    if (err == APM_OK)
-        err = watcher_ask(dir, "status", (struct word_list){}, &state, &error);
-    if (err != APM_OK)
+    if (dev_open(&invocation->target, &cluster, &error) != APM_OK ||
+        dev_status(&cluster, &state, &error) != APM_OK)
         return say_error(invocation, &error);
 
-    add_heights(&cluster, state);
     if (say_is_json(invocation))
         output_json(state);
     else

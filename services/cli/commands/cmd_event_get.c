@@ -1,13 +1,15 @@
 #include <stdio.h>
+#include <stdlib.h>
 
-#include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/ops/cluster/reading.h"
-#include "services/cli/ledger/archive_record.h"
-#include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
 #include "common/platform/json/party_json.h"
+#include "services/cli/line/archive_options.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/ops/cluster/key_names.h"
+#include "services/cli/ops/cluster/reading.h"
+#include "services/cli/ops/ledger/archive_record.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
 
 static enum apm_err make_args(const struct invocation *invocation, json_t **ret_args,
                               struct command_error *error)
@@ -102,7 +104,7 @@ static int print_from_archive(const struct invocation *invocation)
     struct command_error error = {0};
     struct archive_record record;
 
-    if (archive_record_find(invocation, &record, &error) != APM_OK)
+    if (archive_options_find(invocation, &record, &error) != APM_OK)
         return say_error(invocation, &error);
     /* No validator is asked, so a party that the block does not record has only its key. */
     struct key_namer namer = {.target = &invocation->target, .has_failed = true};

@@ -1,4 +1,5 @@
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/platform/os/log.h"
@@ -7,7 +8,7 @@
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/raise_limit.h"
 #include "services/cli/governance/rewind.h"
-#include "services/cli/line/parse_value.h"
+#include "services/cli/ops/base/room_text.h"
 
 static enum apm_err check(const char *assignment, struct command_error *error)
 {

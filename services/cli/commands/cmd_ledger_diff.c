@@ -1,13 +1,10 @@
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/ask.h"
-#include "services/cli/ops/cluster/ask_diff.h"
-#include "services/cli/ops/cluster/peer_name.h"
+#include "services/cli/ops/ledger/ledger_diff.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-
-constexpr unsigned STATUS_TIMEOUT_MS = 2000;
 
 typedef unsigned long long ull;
 
@@ -75,21 +72,6 @@ static void print_agreement(const json_t *body)
                      (ull)(ours > theirs ? ours - theirs : theirs - ours), (ull)theirs);
 }
 
-/* What is compared is what the node has stored, even if it cannot go on from there. */
-static bool has_consensus(const struct cluster *cluster, const char *name)
-{
-    const struct question question = {
-        .verb = "status", .timeout_ms = STATUS_TIMEOUT_MS, .cluster = cluster};
-    struct command_error ignored = {0};
-    json_t *status = nullptr;
-    uint32_t i = cluster_index_of(cluster, name);
-
-    bool is_there =
-        i < cluster->n && ask_one(&cluster->nodes[i], &question, &status, &ignored) == APM_OK;
-    json_decref(status);
-    return is_there;
-}
-
 static void print_damage(const struct invocation *invocation, const json_t *body)
 {
     const json_t *own = json_object_get(body, "own");
@@ -115,14 +97,6 @@ static void print_extent(const struct invocation *invocation, const json_t *body
 static int report(const struct invocation *invocation, const json_t *body)
 {
     const char *result = json_text(body, "result");
-    struct command_error error = {0};
-
-    if (strcmp(result, "unreachable") == 0) {
-        (void)command_fail(&error, APM_ERR_UNREACHABLE, "%s cannot be compared: %s",
-                           json_text(body, "peer"), json_text(body, "why"));
-        command_hint(&error, "apm2 consensus validators");
-        return say_error(invocation, &error);
-    }
     bool is_foreign = strcmp(result, "incompatible") == 0;
     bool is_damaged = strcmp(result, "damaged") == 0;
     bool is_different = is_foreign || strcmp(result, "different") == 0;
@@ -143,22 +117,12 @@ static int report(const struct invocation *invocation, const json_t *body)
 
 int cmd_ledger_diff(const struct invocation *invocation)
 {
-    struct invocation chosen = *invocation;
-    struct cluster cluster;
     struct command_error error = {0};
-    char peer[ID_BYTES_MAX + 1];
     json_t *body = nullptr;
-    const char *space = invocation->target.space;
 
-    if (peer_name_choose(&chosen.target, chosen.option[OPTION_peer], &cluster, peer, &error) !=
-        APM_OK)
+    if (ledger_diff(&invocation->target, invocation->option[OPTION_peer], &body, &error) != APM_OK)
         return say_error(invocation, &error);
-    enum apm_err err =
-        ask_diff(&chosen.target, peer, space != nullptr ? space : "kernel", &body, &error);
-    if (err == APM_OK)
-        json_object_set_new(body, "consensus",
-                            json_boolean(has_consensus(&cluster, chosen.target.node)));
-    int code = err == APM_OK ? report(invocation, body) : say_error(invocation, &error);
+    const int code = report(invocation, body);
     json_decref(body);
     return code;
 }

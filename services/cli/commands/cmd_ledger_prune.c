@@ -1,45 +1,11 @@
 #include <stdio.h>
 
-#include "common/platform/os/clock.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/ask.h"
-#include "services/cli/ops/cluster/node_conf.h"
-#include "services/cli/line/confirm.h"
+#include "services/cli/ops/base/phrases.h"
+#include "services/cli/ops/ledger/prune_now.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
-
-constexpr unsigned PAUSE_MS = 100;
 
 typedef unsigned long long ull;
-
-static void show(const json_t *progress)
-{
-    if (!tell_is_watched())
-        return;
-    if (json_u64(progress, "goal") > 0 && json_u64(progress, "height") > 0)
-        tell_progress("%s: block %llu of %llu", json_text(progress, "step"),
-                      (ull)json_u64(progress, "height"), (ull)json_u64(progress, "goal"));
-    else
-        tell_progress("%s", json_text(progress, "step"));
-}
-
-/* The node does the work, so interrupting this only ends the report. */
-static enum apm_err await_result(const struct target *target, const json_t *pass,
-                                 json_t **ret_answer, struct command_error *error)
-{
-    enum apm_err err;
-
-    while ((err = ask(target, "prune", pass, ret_answer, error)) == APM_OK &&
-           json_object_get(*ret_answer, "result") == nullptr) {
-        show(json_object_get(*ret_answer, "progress"));
-        json_decref(*ret_answer);
-        *ret_answer = nullptr;
-        clock_sleep_ms(PAUSE_MS);
-    }
-    if (tell_is_watched())
-        tell_progress("%s", "");
-    return err;
-}
 
 static void print_state_limit(const json_t *result)
 {
@@ -92,7 +58,8 @@ static void print_files(const struct invocation *invocation, const json_t *resul
                      size_text(now).text, say_next(invocation, "apm2 ledger prune --compact").text);
 }
 
-static void print_result(const struct invocation *invocation, const json_t *result)
+static void print_result(const struct invocation *invocation, const char *node,
+                         const json_t *result)
 {
     const ull before = json_u64(result, "floor_before"), floor = json_u64(result, "floor");
     const ull n_files = json_u64(result, "archive_files"), height = json_u64(result, "height");
@@ -104,8 +71,7 @@ static void print_result(const struct invocation *invocation, const json_t *resu
         (void)printf("added %llu file%s to the archive\n", n_files, n_files == 1 ? "" : "s");
     print_files(invocation, result);
     if (height > floor)
-        (void)printf("%s keeps the blocks %llu to %llu\n", invocation->target.node, floor + 1,
-                     height);
+        (void)printf("%s keeps the blocks %llu to %llu\n", node, floor + 1, height);
     (void)printf("%s: ", floor > before ? "no more can go" : "nothing to prune");
     print_limit(result);
     if (json_flag(result, "is_disk_full"))
@@ -115,30 +81,16 @@ static void print_result(const struct invocation *invocation, const json_t *resu
 int cmd_ledger_prune(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct invocation chosen = *invocation;
     struct cluster_node node;
-    struct conf *conf = nullptr;
-    const bool is_compacting = has_option(invocation, OPTION_compact);
-    json_t *args = json_pack("{s:b}", "compact", is_compacting), *pass = nullptr, *answer = nullptr;
+    json_t *result = nullptr;
 
-    enum apm_err err = node_conf_open(&invocation->target, &node, &conf, &error);
-    chosen.target.node = node.name;
-    if (err == APM_OK && is_compacting)
-        err = confirm(invocation,
-                      "this writes the ledger's tables anew, which needs room for a copy of what "
-                      "stays. The node may not vote meanwhile",
-                      &error);
-    if (err == APM_OK)
-        err = ask(&chosen.target, "prune", args, &pass, &error);
-    if (err == APM_OK)
-        err = await_result(&chosen.target, pass, &answer, &error);
-    if (err == APM_OK && say_is_json(invocation))
-        output_json(json_object_get(answer, "result"));
-    else if (err == APM_OK)
-        print_result(&chosen, json_object_get(answer, "result"));
-    json_decref(answer);
-    json_decref(pass);
-    json_decref(args);
-    conf_destroy(&conf);
-    return err == APM_OK ? 0 : say_error(invocation, &error);
+    if (prune_now(&invocation->target, has_option(invocation, OPTION_compact), &node, &result,
+                  &error) != APM_OK)
+        return say_error(invocation, &error);
+    if (say_is_json(invocation))
+        output_json(result);
+    else
+        print_result(invocation, node.name, result);
+    json_decref(result);
+    return 0;
 }

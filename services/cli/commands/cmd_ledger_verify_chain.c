@@ -1,41 +1,52 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/ledger/backup/ledger_import.h"
-#include "common/platform/ledger/scan/ledger_pages.h"
-#include "common/platform/ledger/verify/verify_epoch.h"
-#include "common/platform/ledger/verify/verify_keep.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/lease/lease_text.h"
-#include "services/cli/ledger/archive_report.h"
-#include "services/cli/ledger/ledger_advice.h"
-#include "services/cli/ledger/verify_height.h"
-#include "services/cli/ledger/verify_note.h"
-
-constexpr unsigned PROGRESS_BLOCKS = 500;
+#include "services/cli/line/say.h"
+#include "services/cli/ops/ledger/ledger_verify.h"
 
 typedef unsigned long long ull;
 
-static void show(uint64_t height, uint64_t tip)
+static json_t *archive_report_json(const struct archive_report *report)
 {
-    if (tell_is_watched() && height % PROGRESS_BLOCKS == 0)
-        tell_progress("%llu of %llu blocks", (unsigned long long)height, (unsigned long long)tip);
+    const struct archive_totals *totals = &report->totals;
+
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:O}", "files", (json_int_t)totals->n_files,
+                     "height", (json_int_t)totals->height, "blocks", (json_int_t)totals->blocks,
+                     "bundles", (json_int_t)totals->bundles, "records", (json_int_t)totals->records,
+                     "faults", report->faults);
 }
 
-struct verified {
-    char source[ID_BYTES_MAX + 1];
-    struct verify_totals totals;
-    struct verify_finding finding;
-    struct archive_report archive;
-    uint64_t floor;
-    uint64_t executed; /* the height of the node's consensus, or 0 if it is not known */
-    uint64_t elapsed_ms;
-};
+static void archive_report_print(const struct archive_report *report)
+{
+    const struct archive_totals *totals = &report->totals;
+    const json_t *fault = nullptr;
+    size_t i = 0;
 
-static void print_json(const struct verified *verified)
+    json_array_foreach(report->faults, i, fault)
+    {
+        const char *file = json_text(fault, "file");
+        (void)printf("BAD: archive, %s%s%s: %s\n", json_text(fault, "kind"),
+                     file[0] != 0 ? " in " : "", file, json_text(fault, "message"));
+    }
+    if (totals->n_faults > 0)
+        (void)printf("next: move foreign and overlapping files away, and copy missing or damaged "
+                     "ones back from your copy of the archive\n");
+    else if (totals->n_files == 0)
+        (void)printf("archive: it has no file, and needs none: nothing is pruned\n");
+    else
+        (void)printf("archive: %llu file%s with the blocks 1 to %llu, %llu bundles, %llu records; "
+                     "all history holds from genesis\n",
+                     (unsigned long long)totals->n_files, totals->n_files == 1 ? "" : "s",
+                     (unsigned long long)totals->height, (unsigned long long)totals->bundles,
+                     (unsigned long long)totals->records);
+}
+
+static void print_json(const struct verified *verified, const char *source, uint64_t elapsed_ms)
 {
     const struct verify_totals *totals = &verified->totals;
     json_t *archive =
@@ -50,16 +61,15 @@ static void print_json(const struct verified *verified)
                  verified->archive.totals.n_faults == 0 ? "true" : "false", (ull)totals->blocks,
                  (ull)totals->bundles, (ull)totals->records, hash_to_text(&totals->last_block).text,
                  hash_to_text(&totals->state_root).text, (ull)totals->n_recoveries,
-                 (ull)totals->recovered_height, (ull)totals->first_height,
-                 (double)verified->elapsed_ms / 1e3, verified->source,
-                 verified->executed > 0 ? "true" : "false", (ull)verified->floor,
+                 (ull)totals->recovered_height, (ull)totals->first_height, (double)elapsed_ms / 1e3,
+                 source, verified->executed > 0 ? "true" : "false", (ull)verified->floor,
                  (ull)totals->height, text != nullptr ? ", \"archive\": " : "",
                  text != nullptr ? text : "");
     free(text);
     json_decref(archive);
 }
 
-static void print_text(const struct verified *verified)
+static void print_text(const struct verified *verified, const char *source, uint64_t elapsed_ms)
 {
     const struct verify_totals *totals = &verified->totals;
 
@@ -67,8 +77,8 @@ static void print_text(const struct verified *verified)
                  "last block %s\nstate root %s\nread from %s\n",
                  verified->archive.totals.n_faults == 0 ? "ok" : "the database holds",
                  (ull)totals->blocks, (ull)totals->bundles, (ull)totals->records,
-                 (double)verified->elapsed_ms / 1e3, hash_to_text(&totals->last_block).text,
-                 hash_to_text(&totals->state_root).text, verified->source);
+                 (double)elapsed_ms / 1e3, hash_to_text(&totals->last_block).text,
+                 hash_to_text(&totals->state_root).text, source);
     if (totals->first_height > verified->floor + 1)
         (void)printf("checked now from height %llu on: an earlier run had checked what is below\n",
                      (ull)totals->first_height);
@@ -106,54 +116,13 @@ static int report_finding(const struct invocation *invocation, const char *sourc
     return apm_err_exit(APM_ERR_CORRUPT);
 }
 
-static struct db_console_setup choose_database(const struct invocation *invocation,
-                                               const struct conf *conf)
-{
-    struct db_console_setup setup =
-        node_conf_database(&invocation->target, conf, "apm2-verify-chain");
-
-    if (has_option(invocation, OPTION_from_db)) {
-        setup.conninfo = invocation->option[OPTION_from_db];
-        setup.owned_by = nullptr;
-    }
-    return setup;
-}
-
-/* In this user's cache: $XDG_CACHE_HOME/apm2, or ~/.cache/apm2. */
-static void open_keep(struct verify_keep *keep, const struct hash *chain, const char *node,
-                      bool is_new)
-{
-    char dir[VERIFY_KEEP_DIR_BYTES];
-    const bool is_known =
-        cluster_files_user_dir("XDG_CACHE_HOME", ".cache", "apm2", dir, sizeof(dir));
-
-    verify_keep_open(keep, is_known ? dir : "", chain, node, is_new);
-}
-
 /* A backup. */
 static int check_file(const struct invocation *invocation, const char *path)
 {
     struct command_error error = {0};
-    struct ledger_error fault = {0};
-    struct conf *conf = nullptr;
-    struct genesis *genesis = nullptr;
-    struct db_console_setup setup;
     struct ledger_import_report found = {0};
 
-    enum apm_err err = node_conf_read(&invocation->target, &conf, &error);
-    if (err == APM_OK)
-        err = node_conf_genesis(conf, &genesis, &error);
-    if (err == APM_OK)
-        setup = node_conf_database(&invocation->target, conf, "apm2-verify-chain");
-    if (err == APM_OK) {
-        const struct ledger_import plan = {.path = path, .genesis = genesis, .database = &setup};
-        err = ledger_check(&plan, &found, &fault);
-        if (err != APM_OK)
-            (void)command_fail(&error, err, "%s: %s", path, fault.message);
-    }
-    genesis_destroy(&genesis);
-    conf_destroy(&conf);
-    if (err != APM_OK)
+    if (ledger_verify_backup(&invocation->target, path, &found, &error) != APM_OK)
         return say_error(invocation, &error);
     char when[LEASE_TIME_BYTES];
     lease_time_text(found.source.time_ms, when);
@@ -173,84 +142,6 @@ static int check_file(const struct invocation *invocation, const char *path)
     return 0;
 }
 
-/* Damage counts wherever it was found, and a good result only if everything was checked. */
-static void note_result(const struct invocation *invocation, const struct cluster_node *node,
-                        enum apm_err err, uint64_t height)
-{
-    bool is_whole = invocation->target.space == nullptr && !has_option(invocation, OPTION_new);
-    bool is_damaged = err == APM_ERR_CORRUPT || err == APM_ERR_DB_DAMAGED;
-
-    if (invocation->option[OPTION_from_db] == nullptr &&
-        (is_damaged || (err == APM_OK && is_whole)))
-        verify_note(node, is_damaged, height);
-}
-
-static enum apm_err check_chain(const struct invocation *invocation, const struct conf *conf,
-                                struct verify_plan *plan, struct verified *verified,
-                                struct ledger_error *why)
-{
-    const char *folder = invocation->option[OPTION_archive];
-    /* A part of the records, or somebody else's database, is checked from the beginning. */
-    bool is_whole =
-        invocation->target.space == nullptr && invocation->option[OPTION_from_db] == nullptr;
-    struct verify_archive archive = {plan->genesis, folder, plan->scan, show, nullptr, nullptr};
-    struct verify_keep keep;
-
-    open_keep(&keep, &plan->genesis->chain, conf_str(conf, SETTING_node),
-              has_option(invocation, OPTION_new));
-    plan->keep = is_whole ? &keep : nullptr;
-    enum apm_err err = ledger_scan_floor_height(plan->scan, &verified->floor, why);
-    if (err == APM_OK)
-        err = verify_chain(plan, &verified->totals, &verified->finding, why);
-    if (err == APM_OK && folder != nullptr)
-        err = archive_report_make(&archive, &verified->archive, why);
-    if (tell_is_watched())
-        tell_progress("%s", "");
-    plan->keep = nullptr;
-    return err;
-}
-
-static enum apm_err check_database(const struct invocation *invocation, struct verified *verified,
-                                   struct command_error *error)
-{
-    const bool is_own = invocation->option[OPTION_from_db] == nullptr;
-    struct conf *conf = nullptr;
-    struct genesis *genesis = nullptr;
-    struct cluster_node node;
-    struct db_console_setup setup;
-    struct ledger_error why = {0};
-    struct verify_plan plan = {.space = invocation->target.space, .progress = show};
-
-    enum apm_err err = node_conf_open(&invocation->target, &node, &conf, error);
-    if (err == APM_OK)
-        err = node_conf_genesis(conf, &genesis, error);
-    if (err == APM_OK)
-        setup = choose_database(invocation, conf);
-    if (err == APM_OK && !has_option(invocation, OPTION_new))
-        err = ledger_pages_check(&setup, &why);
-    if (err == APM_OK && is_own)
-        err = verify_height_await_executed(&node, &setup, &(uint64_t){0}, error);
-    if (err == APM_OK)
-        err = ledger_scan_open(&setup, &plan.scan, &why);
-    plan.genesis = genesis;
-    if (err == APM_OK)
-        err = verify_blame(check_chain(invocation, conf, &plan, verified, &why), genesis, &setup,
-                           &why);
-    ledger_scan_close(&plan.scan);
-    err = ledger_advise(err, &why, error);
-    if (err == APM_OK && is_own)
-        err = verify_height(&node, &setup, &verified->finding, &verified->executed, error);
-    if (genesis != nullptr)
-        note_result(invocation, &node, err,
-                    err == APM_OK ? verified->totals.height : verified->finding.height);
-    if (conf != nullptr && is_own)
-        (void)snprintf(verified->source, sizeof(verified->source), "%s",
-                       conf_str(conf, SETTING_node));
-    genesis_destroy(&genesis);
-    conf_destroy(&conf);
-    return err;
-}
-
 int cmd_ledger_verify_chain(const struct invocation *invocation)
 {
     if (invocation->n_args == 1 && has_option(invocation, OPTION_archive))
@@ -259,21 +150,25 @@ int cmd_ledger_verify_chain(const struct invocation *invocation)
     if (invocation->n_args == 1)
         return check_file(invocation, invocation->args[0]);
     struct command_error error = {0};
+    const struct verify_request request = {.from_db = invocation->option[OPTION_from_db],
+                                           .archive = invocation->option[OPTION_archive],
+                                           .is_only_new = has_option(invocation, OPTION_new)};
+    struct verified verified;
     /* A connection string may hold a password. */
-    struct verified verified = {.source = "--from-db"};
+    const char *source = request.from_db != nullptr ? "--from-db" : verified.node;
     const uint64_t began_ms = clock_mono_ms();
-    enum apm_err err = check_database(invocation, &verified, &error);
+    enum apm_err err = ledger_verify(&invocation->target, &request, &verified, &error);
     int code = verified.archive.totals.n_faults > 0 ? apm_err_exit(APM_ERR_CORRUPT) : 0;
 
-    verified.elapsed_ms = clock_mono_ms() - began_ms;
+    const uint64_t elapsed_ms = clock_mono_ms() - began_ms;
     if (err == APM_ERR_CORRUPT && verified.finding.table != nullptr)
-        code = report_finding(invocation, verified.source, &verified.finding);
+        code = report_finding(invocation, source, &verified.finding);
     else if (err != APM_OK)
         code = say_error(invocation, &error);
     else if (say_is_json(invocation))
-        print_json(&verified);
+        print_json(&verified, source, elapsed_ms);
     else
-        print_text(&verified);
-    archive_report_release(&verified.archive);
+        print_text(&verified, source, elapsed_ms);
+    json_decref(verified.archive.faults);
     return code;
 }

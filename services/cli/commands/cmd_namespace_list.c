@@ -1,6 +1,6 @@
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/output/answer.h"
-#include "services/cli/output/control_text.h"
+#include "services/cli/ops/cluster/control_text.h"
 #include "services/cli/output/output_text.h"
 
 static void print_text(const json_t *body)

@@ -17,8 +17,8 @@
 #include "services/cli/host/host_database.h"
 #include "services/cli/host/host_setup.h"
 #include "services/cli/host/node_card.h"
-#include "services/cli/ledger/ledger_advice.h"
-#include "services/cli/ledger/ledger_arrival.h"
+#include "services/cli/ops/ledger/ledger_advice.h"
+#include "services/cli/ops/ledger/ledger_arrival.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
 

@@ -7,14 +7,13 @@
 #include "common/platform/proof/proof.h"
 #include "common/platform/proof/proof_content.h"
 #include "common/pure/base/text.h"
-#include "services/cli/ops/cluster/session.h"
-#include "services/cli/ops/cluster/session_key.h"
-#include "services/cli/ledger/archive_record.h"
+#include "services/cli/line/archive_options.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_json.h"
-#include "services/cli/submit/submitter.h"
 #include "services/cli/observe/observer.h"
+#include "services/cli/ops/cluster/session.h"
+#include "services/cli/ops/ledger/archive_record.h"
+#include "services/cli/output/output_json.h"
 
 constexpr unsigned PROOF_TIMEOUT_MS = 10000;
 constexpr unsigned OTHER_EVENTS_SHOWN_MAX = 20;
@@ -168,7 +167,7 @@ static int prove_from_archive(const struct invocation *invocation)
     if (invocation->n_args > 0 && !has_option(invocation, OPTION_content))
         return say_usage(
             invocation, "a bundle's proof from an archive reveals the whole bundle: add --content");
-    if (archive_record_find(invocation, &record, &error) != APM_OK)
+    if (archive_options_find(invocation, &record, &error) != APM_OK)
         return say_error(invocation, &error);
     enum apm_err err = record.proof != nullptr
                            ? hand_over(invocation, record.proof, record.report, &error)

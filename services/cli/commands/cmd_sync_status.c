@@ -1,32 +1,19 @@
-#include <stdio.h>
 #include <string.h>
 
-#include "common/pure/health/reason_table.h"
+#include "common/platform/os/clock.h"
 #include "common/pure/health/port_cause.h"
+#include "common/pure/health/reason_table.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/ask.h"
+#include "services/cli/ops/cluster/state_progress.h"
+#include "services/cli/ops/ledger/sync_status.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/output/state_progress.h"
-#include "common/platform/os/clock.h"
-
-constexpr unsigned CONSENSUS_TIMEOUT_MS = 1000;
-
-/* PORT_WORKS also if the node is too old to say. */
-static enum port_cause cause_of(const char *word)
-{
-    enum port_cause cause = PORT_UNKNOWN;
-
-    while (cause < PORT_WORKS && strcmp(port_cause_word(cause), word) != 0)
-        cause++;
-    return cause;
-}
 
 static void print_unreachable(const json_t *peers)
 {
     for (size_t i = 0; i < json_array_size(peers); i++) {
         const json_t *peer = json_array_get(peers, i);
-        const enum port_cause cause = cause_of(json_text(peer, "port"));
+        const enum port_cause cause = sync_port_cause(json_text(peer, "port"));
         if (port_cause_is_fault(cause))
             print_field("unreachable", "the %s of %s %s",
                         port_cause_is_of_name(cause) ? "name" : "anti-entropy port",
@@ -51,7 +38,7 @@ static void print_peers(const json_t *peers)
             scalar_text(json_object_get(row, columns[j]), texts[j]);
             cells[j] = texts[j];
         }
-        const enum port_cause cause = cause_of(json_text(row, "port"));
+        const enum port_cause cause = sync_port_cause(json_text(row, "port"));
         if (cause != PORT_WORKS)
             cells[1] = cause == PORT_UNKNOWN ? "connecting" : "unreachable";
         table_add(&table, cells);
@@ -160,51 +147,14 @@ static void print_text(const json_t *body)
     print_peers(json_object_get(body, "peers"));
 }
 
-/* A connection that still stands hides a peer that hangs, which the probes of consensus find. */
-static void add_probes(const json_t *validators, json_t *peers)
-{
-    for (size_t i = 0; i < json_array_size(peers); i++) {
-        json_t *peer = json_array_get(peers, i);
-        for (size_t k = 0; k < json_array_size(validators); k++) {
-            const json_t *validator = json_array_get(validators, k);
-            const json_t *ports = json_object_get(validator, "ports");
-            const char *word = json_text(ports, port_kind_word(PORT_ANTI_ENTROPY));
-            if (strcmp(json_text(validator, "id"), json_text(peer, "peer")) == 0 &&
-                port_cause_is_fault(cause_of(word)) &&
-                !port_cause_is_fault(cause_of(json_text(peer, "port"))))
-                json_object_set_new(peer, "port", json_string(word));
-        }
-    }
-}
-
-/* Consensus fetches states by itself. If it does not answer, the rest is still of use. */
-static void ask_consensus(const struct target *target, json_t *body)
-{
-    struct target same = *target;
-    struct command_error ignored = {0};
-    json_t *status = nullptr, *validators = nullptr;
-
-    same.node = json_text(body, "node");
-    target_set_timeout(&same, CONSENSUS_TIMEOUT_MS);
-    if (ask(&same, "status", nullptr, &status, &ignored) != APM_OK)
-        return;
-    if (json_object_get(status, "state_fetch") != nullptr)
-        json_object_set(body, "state_fetch", json_object_get(status, "state_fetch"));
-    if (ask(&same, "validators", nullptr, &validators, &ignored) == APM_OK)
-        add_probes(json_object_get(validators, "validators"), json_object_get(body, "peers"));
-    json_decref(validators);
-    json_decref(status);
-}
-
 int cmd_sync_status(const struct invocation *invocation)
 {
-    const struct request request = {"anti-entropy", "status", nullptr};
+
     struct command_error error = {0};
     json_t *body = nullptr;
 
-    if (ask_service(&invocation->target, &request, &body, &error) != APM_OK)
+    if (sync_status(&invocation->target, &body, &error) != APM_OK)
         return say_error(invocation, &error);
-    ask_consensus(&invocation->target, body);
     if (say_is_json(invocation))
         output_json(body);
     else

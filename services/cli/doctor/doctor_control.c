@@ -3,7 +3,7 @@
 #include "services/cli/doctor/doctor.h"
 
 #include "services/cli/ops/cluster/ask.h"
-#include "services/cli/output/control_text.h"
+#include "services/cli/ops/cluster/control_text.h"
 #include "services/cli/output/output_text.h"
 
 void doctor_control(struct doctor *doctor)

@@ -12,7 +12,7 @@
 #include "common/platform/service/admin.h"
 #include "common/platform/service/program.h"
 #include "services/cli/ops/cluster/ask.h"
-#include "services/cli/cluster/service_advice.h"
+#include "services/cli/ops/cluster/service_advice.h"
 #include "services/cli/output/output_text.h"
 
 /* Blocks must not be dated further from the validators' clocks than this allows. */

@@ -7,21 +7,23 @@
 #include <unistd.h>
 
 #include "common/platform/conf/conf.h"
+#include "common/platform/conf/conf_value.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/keygen.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/new_file.h"
+#include "services/cli/gateway/grant_plan.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/ops/cluster/programs.h"
-#include "services/cli/gateway/grant_plan.h"
+#include "services/cli/ops/dev/dev_gateway.h"
+#include "services/cli/submit/grantee.h"
 #include "services/cli/submit/key_rights.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_session.h"
-#include "common/platform/os/clock.h"
 #include "services/cli/submit/submitter.h"
-#include "services/cli/submit/grantee.h"
 
 /* ---- the folder ---- */
 

@@ -9,12 +9,10 @@
 #define APM2_CLI_CALLER_FOLDER_H
 
 #include "common/platform/keys/caller_file.h"
-#include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/cluster.h"
+#include "common/platform/service/cluster_files.h"
+#include "services/cli/line/command.h"
 
 #define GATEWAY_HOST_CONFIG "/etc/apm2-gateway/gateway.yaml"
-/* In the directory of a development cluster. */
-#define DEV_CALLERS "callers"
 
 struct caller_folder {
     const struct invocation *invocation; /* says which cluster is meant, and who signs */

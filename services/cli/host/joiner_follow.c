@@ -9,7 +9,7 @@
 #include "services/cli/host/joiner.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/output/state_progress.h"
+#include "services/cli/ops/cluster/state_progress.h"
 
 constexpr unsigned LOOK_MS = 1000;
 constexpr unsigned SILENCE_MAX_MS = 60000;

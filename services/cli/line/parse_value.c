@@ -1,7 +1,6 @@
 #include "services/cli/line/parse_value.h"
 
 #include "common/pure/base/quantity.h"
-#include "common/pure/governance/room.h"
 #include "common/pure/base/text.h"
 #include "common/pure/base/utf8.h"
 #include "common/pure/event/event.h"
@@ -158,24 +157,5 @@ enum apm_err parse_target(struct invocation *invocation, struct command_error *r
         return ret_error->err;
     if (target->request_id != nullptr && target->request_id[0] == 0)
         return command_fail(ret_error, APM_ERR_USAGE, "--request-id: the request has no name");
-    return APM_OK;
-}
-
-bool parse_names_room(const char *assignment)
-{
-    return strncmp(assignment, ROOM_PREFIX, strlen(ROOM_PREFIX)) == 0;
-}
-
-enum apm_err parse_room(const char *assignment, uint32_t *ret_mib, struct command_error *ret_error)
-{
-    const uint64_t mib = (uint64_t)MIB;
-    uint64_t bytes = 0;
-
-    if (!quantity_read(assignment + strlen(ROOM_PREFIX), size_units, &bytes) || bytes < mib ||
-        bytes > ROOM_MIB_MAX * mib)
-        return command_fail(ret_error, APM_ERR_USAGE,
-                            "%s: the room must be a size from 1MiB to %uGiB, as in room=500MiB",
-                            assignment, ROOM_MIB_MAX / 1024);
-    *ret_mib = (uint32_t)((bytes + mib - 1) / mib);
     return APM_OK;
 }

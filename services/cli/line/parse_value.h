@@ -44,10 +44,4 @@ const char *parse_prefix(const struct invocation *invocation);
 [[nodiscard]] enum apm_err parse_target(struct invocation *invocation,
                                         struct command_error *ret_error);
 
-/* Whether the assignment is about the room, whatever follows its "=". */
-bool parse_names_room(const char *assignment);
-/* Reads "room=1.5GiB", and rounds it up to whole MiB. */
-[[nodiscard]] enum apm_err parse_room(const char *assignment, uint32_t *ret_mib,
-                                      struct command_error *ret_error);
-
 #endif

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "services/cli/ops/cluster/contexts.h"
-#include "services/cli/dev/dev_create.h"
-#include "services/cli/dev/dev_ports.h"
+#include "services/cli/ops/dev/dev_create.h"
+#include "services/cli/ops/dev/dev_ports.h"
 #include "services/cli/line/confirm.h"
 
 static char dir[64];

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
-#include "services/cli/dev/genesis_plan.h"
+#include "services/cli/ops/dev/genesis_plan.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
 
