@@ -1,3 +1,4 @@
+/* Compares the validators' replies about one bundle. panel.c calls it after each reply. */
 #include "services/libapm2/transport/agreement.h"
 
 #include "common/pure/base/must.h"

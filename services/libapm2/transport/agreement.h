@@ -1,26 +1,29 @@
 /*
- * agreement - whether so many validators say the same that one of them at least is honest.
+ * agreement - decides whether enough validators give the same reply for one of them to be honest.
  *
- * Pure. Up to f = (n - 1) / 3 of n validators may lie, and tell the same lie: f + 1 have to agree.
+ * Pure. Up to f = (n - 1) / 3 of n validators may lie, and all of them may tell the same lie. A
+ * reply is therefore believed only when f + 1 validators give it.
  */
 #ifndef APM2_LIBAPM2_AGREEMENT_H
 #define APM2_LIBAPM2_AGREEMENT_H
 
 #include "common/pure/base/ids.h"
 
-/* What one validator says of one matter, as hashes. */
+/* One validator's reply, reduced to hashes that can be compared (opinion.h makes them). */
 struct opinion {
     bool has_answered;
-    struct hash fact; /* what never changes: here honest validators do not differ */
-    struct hash all;  /* with what may have changed between their answers */
+    struct hash fact; /* the part that never changes, so honest validators agree on it */
+    struct hash all;  /* the whole reply, with the parts that can change over time */
 };
 
+/* Returns f + 1. */
 uint32_t agreement_needed(uint32_t n_validators);
 
-/* Do `needed` of the n say all that the which says, itself included? */
+/* True if at least `needed` of the n opinions equal opinions[which], which counts too. */
 bool agreement_reached(const struct opinion *opinions, uint32_t n, uint32_t which, uint32_t needed);
 
-/* One of the two lies, or its state is damaged. */
+/* True if both have answered with different facts. One of them then lies, or has a damaged
+ * state. */
 bool agreement_contradicts(const struct opinion *one, const struct opinion *other);
 
 #endif

@@ -1,3 +1,6 @@
+/* Implements struct apm2_client, one connection to one node: it encodes and sends requests, and
+ * decodes the replies. It neither retries nor compares nodes; panel.c does that with one client for
+ * each validator. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -6,41 +9,39 @@
 #include "common/platform/net/client_listener.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "common/pure/event/lease_id.h"
-#include "common/pure/event/refusal.h"
 #include "common/pure/governance/rules.h"
 #include "services/libapm2/cluster/cluster.h"
 #include "services/libapm2/transport/client.h"
 #include "common/pure/read/query_table.h"
 
 #define DETAIL_BYTES_MAX (LARGE_JSON_BYTES_MAX + 1u)
-/* The time of a larger request says more about bandwidth than about distance. */
+/* A larger request is not timed, because its time would measure bandwidth and not distance. */
 #define TIMED_BYTES_MAX (16u * KIB)
-/* For so long after a typed reply, reads are sent as typed messages. libzmq reconnects unnoticed,
- * so after a longer pause the node may have gone back to a version that would drop them. */
+/* Reads are sent as typed (binary) messages for this long after a typed reply, and otherwise as
+ * JSON. After a longer pause, libzmq may have reconnected to an older version that drops them. */
 constexpr unsigned TYPED_FOR_MS = 1000;
-/* The library's own; callers number theirs from below. */
+/* The request number of the library's own query for the validators. Callers may not use it. */
 #define FOLLOW_REQUEST UINT64_MAX
 
 struct apm2_client {
-    struct apm2_leases leases; /* of the last reply */
-    struct typed_reply typed;  /* likewise */
+    struct apm2_leases leases; /* belongs to the last reply */
+    struct typed_reply typed;  /* belongs to the last reply */
     uint64_t typed_until_ms;
     struct apm2_cluster *cluster;
     struct io_socket *socket;
     struct client_traffic traffic;
-    uint64_t timed_request, timed_ms; /* one request at a time is timed; 0 ms: none */
+    uint64_t timed_request, timed_ms; /* only one request is timed at a time; 0 ms: none is */
     struct validator_poll poll;
     struct hash chain;
     bool is_signed_in;
     struct key actor;
     struct sig proof;
-    uint8_t *out; /* one message under construction */
-    char *detail; /* text of the last reply, ended with a 0 */
+    uint8_t *out; /* the message that is being encoded */
+    char *detail; /* the text of the last reply, ended with a 0 */
     char error[ID_BYTES_MAX + 1];
-    struct blobs batch; /* in the last frame; none: it is no batch */
+    struct blobs batch; /* the messages of the last frame, if it was a batch */
     size_t batch_cursor;
-    uint8_t *staged; /* the messages of a batch under construction; nullptr until the first */
+    uint8_t *staged; /* the batch that is being encoded; allocated on first use */
 };
 
 bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
@@ -57,7 +58,7 @@ bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
     struct error_detail detail = {""};
     enum apm_err err =
         io_connect(&cluster->network, &target, cluster->local_socket, &socket, &detail);
-    if (err == APM_ERR_IO) /* libzmq has no socket to give */
+    if (err == APM_ERR_IO) /* libzmq could not create a socket */
         return apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
     if (err != APM_OK)
         return apm2_fail(ret_detail, err, detail.text);
@@ -67,7 +68,7 @@ bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
     client->socket = socket;
     client->chain = cluster->genesis->chain;
     client->poll.wants_updates = options.is_observed;
-    /* Not cleared, so that only the pages in use take memory. */
+    /* These buffers are not cleared, so that only the pages in use take memory. */
     client->out = mem_resize(nullptr, CLIENT_LISTENER_FRAME_BYTES_MAX);
     client->detail = mem_resize(nullptr, DETAIL_BYTES_MAX);
     if (options.key != nullptr)
@@ -134,7 +135,7 @@ static bool transmit(struct apm2_client *client, enum wire_id id, const void *me
     return true;
 }
 
-/* The reply to a repeated request could belong to either copy, so it gives no sample. */
+/* A repeated request is not timed, because the reply could belong to either copy. */
 static void start_timing(struct apm2_client *client, uint64_t request)
 {
     uint64_t now_ms = io_now_ms();
@@ -147,7 +148,7 @@ static void start_timing(struct apm2_client *client, uint64_t request)
     }
 }
 
-/* Before other refusals, a node may have waited for a quorum. */
+/* Only a success or BUSY counts as a sample. A node may wait for a quorum before other refusals. */
 static void stop_timing(struct apm2_client *client, const struct apm2_reply *reply)
 {
     if (client->timed_ms == 0 || client->timed_request != reply->request)
@@ -158,7 +159,8 @@ static void stop_timing(struct apm2_client *client, const struct apm2_reply *rep
     client->timed_ms = 0;
 }
 
-/* Proofs are too large for a signed message, and anybody may send them. */
+/* A query that carries a proof may be too large for the signed message `read`. Anybody may send
+ * such a query, so it goes unsigned. */
 static bool send_query(struct apm2_client *client, const struct wire_query *query,
                        struct apm2_error_detail *ret_detail)
 {
@@ -171,8 +173,8 @@ static bool send_query(struct apm2_client *client, const struct wire_query *quer
     return transmit(client, WIRE_read, &read, ret_detail);
 }
 
-/* Before the caller's own message, so that its answer does not come after the last one that is
- * waited for. */
+/* The functions that send call this first, so that the list of validators arrives before the reply
+ * that the caller waits for. */
 void client_follow(struct apm2_client *client)
 {
     uint64_t now_ms = io_now_ms();
@@ -237,7 +239,7 @@ bool client_await_outcome(struct apm2_client *client, uint64_t request,
     return transmit(client, WIRE_await_outcome, &message, nullptr);
 }
 
-/* Encodes as many as fit one batch, and returns their number. */
+/* Encodes as many of the bundles as fit into one batch, and returns their number. */
 static uint32_t stage(struct apm2_client *client, uint64_t first_request,
                       const struct apm2_bundle *const *bundles, size_t n, struct span *ret_messages)
 {
@@ -257,7 +259,7 @@ static uint32_t stage(struct apm2_client *client, uint64_t first_request,
     return i;
 }
 
-/* One frame. Returns how many bundles it took. */
+/* Sends one frame, and returns the number of bundles in it. */
 static size_t submit_some(struct apm2_client *client, uint64_t first_request,
                           const struct apm2_bundle *const *bundles, size_t n,
                           struct apm2_error_detail *ret_detail)
@@ -364,22 +366,10 @@ void client_test_line(struct apm2_client *client, uint64_t request, size_t n_sen
     free(padding);
 }
 
-void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms)
-{
-    if (signed_ms == 0 || reply->kind != APM2_REFUSED)
-        return;
-    const struct refusal refusal = refusal_decode(reply->error, reply->detail);
-    /* Half of the age is left for clocks that run at different rates. */
-    if (refusal.kind != REFUSAL_PRUNED || io_now_ms() - signed_ms >= refusal.pruned_age_ms / 2)
-        return;
-    reply->error = apm_err_name(APM_ERR_REJECTED);
-    reply->detail = "EXPIRED: its expiry height had passed before it was signed";
-}
-
 static void keep_texts(struct apm2_client *client, struct span error, struct span detail,
                        struct apm2_reply *reply)
 {
-    /* Both were bounded by the decoder. */
+    /* The decoder has already limited the size of both texts. */
     (void)snprintf(client->error, sizeof(client->error), "%.*s", (int)error.size,
                    (const char *)error.data);
     make_printable(client->error);
@@ -402,77 +392,6 @@ static void take_submit_reply(struct apm2_client *client, const struct wire_subm
     reply->kind = apm_err_named(reply->error) == APM_OK ? APM2_ACCEPTED : APM2_REFUSED;
 }
 
-void leases_skip(struct apm2_leases *leases)
-{
-    if (leases->first < leases->list.n)
-        (void)blobs_next(&leases->list, &leases->cursor, &(struct span){nullptr, 0});
-    leases->first++;
-}
-
-/* What the outcome tells of an event besides its code. Empty: nothing. */
-static struct span blob_of(const struct apm2_reply *reply, uint32_t event)
-{
-    struct span bytes = {nullptr, 0};
-
-    if (reply->leases == nullptr || event >= reply->leases->list.n)
-        return bytes;
-    size_t cursor = reply->leases->cursor;
-    for (uint32_t i = reply->leases->first; i <= event; i++)
-        (void)blobs_next(&reply->leases->list, &cursor, &bytes);
-    return bytes;
-}
-
-uint64_t reply_revision(const struct apm2_reply *reply, uint32_t event)
-{
-    struct wire_written written;
-    struct apm2_lease lease;
-    struct hash bundle;
-
-    if (wire_decode_as(WIRE_written, blob_of(reply, event), &written) == WIRE_OK)
-        return written.revision;
-    memcpy(bundle.b, reply->bundle, sizeof(bundle.b));
-    const struct hash own = lease_id(&bundle, event);
-    bool is_grant =
-        apm2_reply_lease(reply, event, &lease) && memcmp(lease.id, own.b, sizeof(own.b)) == 0;
-    return is_grant ? lease.token + 1 : 0;
-}
-
-void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, size_t capacity)
-{
-    struct wire_step_note note;
-
-    ret_text[0] = 0;
-    if (wire_decode_as(WIRE_step_note, blob_of(reply, event), &note) != WIRE_OK)
-        return;
-    (void)snprintf(ret_text, capacity, "%.*s", (int)note.text.size, (const char *)note.text.data);
-    make_printable(ret_text);
-}
-
-bool apm2_reply_lease(const struct apm2_reply *reply, uint32_t event, struct apm2_lease *ret_lease)
-{
-    struct wire_lease got;
-
-    if (wire_decode_as(WIRE_lease, blob_of(reply, event), &got) != WIRE_OK)
-        return false;
-
-    struct apm2_lease lease = {.token = got.token, .expires_ms = got.expires_at_ms};
-    memcpy(lease.id, got.id.b, sizeof(lease.id));
-    memcpy(lease.issuer, got.issuer.b, sizeof(lease.issuer));
-    MUST(got.holder.size < sizeof(lease.holder)); /* the decoder's limit */
-    memcpy(lease.holder, got.holder.data, got.holder.size);
-    *ret_lease = lease;
-    return true;
-}
-
-void apm2_lease_id(const struct apm2_bundle *bundle, uint32_t event,
-                   uint8_t ret_id[APM2_HASH_BYTES])
-{
-    struct hash id;
-    memcpy(id.b, bundle->id, sizeof(id.b));
-    id = lease_id(&id, event);
-    memcpy(ret_id, id.b, sizeof(id.b));
-}
-
 static void take_outcome(struct apm2_client *client, const struct wire_outcome *got,
                          struct apm2_reply *reply)
 {
@@ -490,7 +409,8 @@ static void take_outcome(struct apm2_client *client, const struct wire_outcome *
     memcpy(reply->block, got->block.b, sizeof(reply->block));
 }
 
-/* False if this is no reply to a client, as from a newer or a broken node. */
+/* Decodes one message. Returns false if it is not a reply for the caller: the library has used it
+ * itself, or a newer or faulty node has sent something unknown. */
 static bool take(struct apm2_client *client, struct span bytes, struct apm2_reply *reply)
 {
     struct wire_message message;
@@ -533,7 +453,7 @@ static bool take(struct apm2_client *client, struct span bytes, struct apm2_repl
     return false;
 }
 
-/* The next message of the present batch, or else of the next frame. */
+/* Gets the next message from the current batch, or else from the next frame. */
 static bool receive(struct apm2_client *client, struct span *ret_bytes)
 {
     struct wire_batch batch;
@@ -553,7 +473,7 @@ static bool receive(struct apm2_client *client, struct span *ret_bytes)
     return true;
 }
 
-/* Such replies make no descriptor readable. */
+/* The rest of a batch is already in memory, so polling the socket would not report it. */
 static bool has_batched_replies(const struct apm2_client *client)
 {
     return client->batch_cursor < client->batch.raw.size;
@@ -565,7 +485,8 @@ bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
 
     if (cluster_is_inherited(client->cluster))
         return false;
-    /* A node may send without end what is no reply. An honest one does so once in a while. */
+    /* A faulty node could send other messages than replies without end, so the loop has a time
+     * limit. An honest node sends one now and then, so two are always read. */
     for (uint32_t n_dropped = 0; n_dropped < 2 || io_now_ms() < until_ms; n_dropped++) {
         struct apm2_reply reply = {0};
         struct span bytes;

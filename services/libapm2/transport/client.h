@@ -1,5 +1,8 @@
 /*
- * client - what the library knows of one connection and its replies beyond apm2.h.
+ * client - the library's internal functions for one connection to one node (struct apm2_client).
+ *
+ * apm2.h has the public ones. A link (link.h) opens a client, sends requests with these functions,
+ * and reads the replies with apm2_client_next. Nothing here blocks or retries.
  */
 #ifndef APM2_CLIENT_H
 #define APM2_CLIENT_H
@@ -8,46 +11,49 @@
 #include "services/libapm2/transport/validator_poll.h"
 #include "services/libapm2/transport/traffic.h"
 
-/* What a reply holds beyond its public fields. */
+/* The data of a reply beyond its public fields. In an outcome, `list` has a blob for each event. */
 struct apm2_leases {
     struct blobs list;
-    const struct typed_reply *typed; /* of an answer; nullptr: it is JSON */
-    uint32_t first; /* the event whose blob is at `cursor`; those before it are out of reach */
+    const struct typed_reply *typed; /* the answer to a typed read; nullptr: the answer is JSON */
+    uint32_t first; /* the event whose blob is at `cursor`; earlier ones cannot be read */
     size_t cursor;
 };
 
-/* Moves on by one event, so that reading all of them in order does not begin anew each time. */
+/* Advances `first` by one event, so that reading all events in order takes linear time. */
 void leases_skip(struct apm2_leases *leases);
 
-/* A node that has pruned cannot tell whether an old bundle was applied. If the bundle was first
- * signed at `signed_ms` (io_now_ms; 0: not known), after the pruned blocks were made, it was
- * not: then the reply becomes the refusal that a node with all blocks would give. */
+/* A node that has pruned its ledger cannot tell whether an old bundle was applied. But a bundle
+ * that was first signed after the pruned blocks were made cannot be in them. In that case this
+ * function turns the reply into EXPIRED, which a node with all blocks would have sent. `signed_ms`
+ * is by io_now_ms, or 0 if it is not known. */
 void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms);
 
-/* Of an OUTCOME's event (from 0): the revision that it wrote or granted. 0: none. */
+/* Returns the revision that an event of an APM2_OUTCOME wrote or granted, or 0. Events count from
+ * 0. */
 uint64_t reply_revision(const struct apm2_reply *reply, uint32_t event);
-/* Likewise: why it was rejected, in words. Empty: the outcome says it all. */
+/* Copies the node's explanation of why the event was rejected. It is empty if there is none. */
 void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, size_t capacity);
 
-/* For so long one connection is read, at most, before others have their turn. */
+/* One connection is read for at most this long before the others are read. */
 #define CLIENT_TURN_MS 2u
 
 struct client_options {
-    bool is_observed; /* as in struct client_target; the node then also sends new cards unasked */
+    bool is_observed; /* as in struct client_target; the node then also pushes new cards */
     const struct apm2_key *key; /* the client signs in with it, unless it is nullptr */
 };
 
-/* As apm2_client_new. */
+/* Works like apm2_client_new, with options. */
 bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_options options,
                  struct apm2_client **ret_client, struct apm2_error_detail *ret_detail);
-/* The same for any card, of which it takes the address, the client port and the transport key. */
+/* Connects to the node of any card, using its address, client port and transport key. */
 bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
                     struct client_options options, struct apm2_client **ret_client,
                     struct apm2_error_detail *ret_detail);
-/* Asks the node who the validators are, if its validator_poll is due. */
+/* Asks the node who the validators are, if the client's validator_poll is due. */
 void client_follow(struct apm2_client *client);
 struct validator_poll *client_validator_poll(struct apm2_client *client);
-/* The messages submit_quietly and await_outcome. False: nothing was sent. */
+/* These send the messages submit_quietly (the node replies only with the outcome or a refusal) and
+ * await_outcome (which names the bundle by its id). They return false if nothing was sent. */
 bool client_submit_quietly(struct apm2_client *client, uint64_t request,
                            const struct apm2_bundle *bundle, struct apm2_error_detail *ret_detail);
 bool client_await_outcome(struct apm2_client *client, uint64_t request,
@@ -55,13 +61,14 @@ bool client_await_outcome(struct apm2_client *client, uint64_t request,
 struct io_socket *client_socket(const struct apm2_client *client);
 
 struct client_traffic *client_traffic(struct apm2_client *client);
-/* Sends padding, and asks for some. The answer shows in the traffic. */
+/* Starts a bandwidth test (line.h): sends `n_sent` bytes of padding, and asks for `n_asked`. The
+ * answer is recorded in the `filler` of the client's traffic. */
 void client_test_line(struct apm2_client *client, uint64_t request, size_t n_sent, size_t n_asked);
 
 /* Like apm2_client_query. The read goes as a typed message if the node is known to take those. */
 bool client_read(struct apm2_client *client, uint64_t request, const struct typed_read *read,
                  struct apm2_error_detail *ret_detail);
-/* Like apm2_client_query, for a signed report. The client has signed in. */
+/* Like apm2_client_query, but sends a signed report. The client must have signed in. */
 bool client_report(struct apm2_client *client, uint64_t request, struct span report,
                    struct apm2_error_detail *ret_detail);
 

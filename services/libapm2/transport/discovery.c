@@ -1,7 +1,9 @@
+/* Runs one discovery: it fetches a node's greeting if necessary, connects, and asks for the
+ * validators. discovery.h describes the states. */
 #include "services/libapm2/transport/discovery.h"
 
-/* For the handshake and the answers. The discovery that follows goes on where this one has ended.
- */
+/* The time for the handshake and the answers. What was proved until then is kept, so the next
+ * discovery continues from there. */
 constexpr unsigned ASK_MS = 3000;
 constexpr unsigned ASK_ROUND_TRIPS = 12;
 constexpr unsigned ASK_MAX_MS = 20000;
@@ -57,8 +59,8 @@ static void take_greeting(struct discovery *discovery, struct apm2_cluster *clus
     discovery_ask(discovery, cluster, target);
 }
 
-/* The client itself passes the answer to the cluster handle. A node that sends anything else is not
- * listened to any further. */
+/* The client itself passes the answer to the cluster handle. The discovery also ends if the node
+ * sends anything else. */
 static bool has_finished(struct discovery *discovery)
 {
     const struct validator_poll *poll = client_validator_poll(discovery->client);

@@ -1,42 +1,52 @@
 /*
- * discovery - asks a node that is not known as a validator to prove who the validators are.
+ * discovery - a short-lived connection that asks an untrusted node to prove who the validators are.
  *
- * Whoever answers may be a stranger. So a discovery never signs in, takes only what the cluster
- * handle can verify, and ends after a bounded time. Nothing here blocks.
+ * Anybody may answer at the address. So a discovery never signs in, accepts only what the cluster
+ * handle can verify, and ends after a bounded time. Nothing here blocks. Its states are:
+ *
+ *   idle       `greeting` and `client` are nullptr.
+ *   greeting   It fetches the greeting, in which a node names its cluster, key and client port.
+ *   asking     It has a client for the node, and waits for the proofs.
+ *
+ * For example, n2 has a new key after a recovery, so its link fails in the handshake. The search
+ * calls discovery_greet, learns the new key, connects with it, and gets the proof of the new
+ * epoch.
  */
 #ifndef APM2_DISCOVERY_H
 #define APM2_DISCOVERY_H
 
 #include "services/libapm2/transport/client.h"
 
-/* Nothing announces a discovery's progress, so it gets a turn this often while it is out. */
+/* No event signals progress, so discovery_turn has to be called this often while it is running. */
 #define DISCOVERY_POLL_MS 20u
 
-/* What the last greeting has claimed. It proves nothing, and only serves to explain. */
+/* What the last greeting has claimed. A greeting proves nothing, so this only serves for
+ * messages. */
 enum discovery_finding {
     DISCOVERY_NOTHING,
     DISCOVERY_OTHER_CLUSTER,
     DISCOVERY_OTHER_KEYS, /* a node of this cluster, whose transport key is not the card's */
 };
 
-/* Zeroed: it has never been out. */
+/* A zeroed discovery is idle. */
 struct discovery {
     struct card target;
     struct io_greeting *greeting; /* nullptr: none is being fetched */
     struct apm2_client *client;   /* nullptr: no node is being asked */
     uint64_t asked_ms, ended_ms;
-    bool was_answered; /* by the node that it asked last */
+    bool was_answered; /* the node that it asked last has replied */
     enum discovery_finding finding;
 };
 
-/* Fetches the greeting at the card's address, and asks its sender unless the card describes it. */
+/* Fetches the greeting at the card's address. If it names the same cluster but another key or port
+ * than the card, the discovery goes on to ask that node. */
 void discovery_greet(struct discovery *discovery, const struct card *card);
 /* Asks the node that the card describes. */
 void discovery_ask(struct discovery *discovery, struct apm2_cluster *cluster,
                    const struct card *card);
 bool discovery_is_running(const struct discovery *discovery);
 void discovery_turn(struct discovery *discovery, struct apm2_cluster *cluster);
-/* Ends it, and forgets what it has found. */
+/* Ends the discovery, and forgets its finding. */
 void discovery_release(struct discovery *discovery, const struct apm2_cluster *cluster);
 
 #endif

@@ -1,8 +1,10 @@
+/* Tracks the one copy of a large bundle that is in transit, so that panel.c does not send a second
+ * one too early. */
 #include "services/libapm2/transport/large_copy.h"
 
 #include "services/libapm2/base/peer_set.h"
 
-/* For the nodes to answer, beside the allowance for a round trip. */
+/* The time for the nodes to answer. The allowance for a round trip is added to it. */
 constexpr unsigned ANSWER_MS = 2000;
 constexpr unsigned ROUND_MS = 500;
 
@@ -23,7 +25,8 @@ void large_copy_sent(struct large_copy *copy, const struct link *link, uint64_t 
     extend_wait(copy);
 }
 
-/* After the outcome from the copy's node, the others get as long again as it has taken so far. */
+/* Once the node that got the copy has sent the outcome, the other nodes get as much time again as
+ * the bundle has taken so far. */
 void large_copy_hear(struct large_copy *copy, const struct link *from,
                      const struct apm2_reply *reply, uint32_t n_needed)
 {
@@ -55,7 +58,8 @@ bool large_copy_is_awaited(struct large_copy *copy)
     return io_now_ms() < copy->until_ms;
 }
 
-/* During the upload one question is enough, which makes the node tell the outcome. */
+/* During the upload each node is asked only once, because it will then send the outcome by
+ * itself. */
 bool large_copy_asks(struct large_copy *copy, const struct link *link)
 {
     if (copy->has_arrived && io_now_ms() >= copy->round_ms) {

@@ -1,9 +1,10 @@
 /*
- * large_copy - when a large bundle may be sent to a further node.
+ * large_copy - decides when a large bundle may be sent to another node.
  *
- * Copies share the client's line, and each node that gets one passes it on over its own. So there
- * is only one at a time. It is waited for while it is being uploaded, and then for as long as f + 1
- * nodes keep saying that they have the bundle or are receiving it. They are asked by its id.
+ * All copies share the client's bandwidth, and each node that gets one forwards it to the other
+ * validators. The panel therefore sends only one copy at a time. It waits while that copy is being
+ * uploaded, and then for as long as f + 1 nodes keep saying that they have the bundle or are
+ * receiving it. It asks them by the bundle's id, which is cheap.
  */
 #ifndef APM2_LARGE_COPY_H
 #define APM2_LARGE_COPY_H
@@ -12,30 +13,30 @@
 
 #define LARGE_COPY_BYTES_MIN (32u * KIB)
 
-/* The newest copy of a bundle. Zeroed: there is none, or it is no reason to wait. */
+/* The newest copy of a bundle. If `link` is nullptr, there is no copy to wait for. */
 struct large_copy {
     const struct link *link;
-    uint64_t end_bytes; /* it has arrived when the link's upload has come this far */
+    uint64_t end_bytes; /* the copy has arrived when the link's upload reaches this position */
     uint64_t sent_ms, until_ms;
     bool has_arrived;
-    uint64_t acceptors; /* the peers that have accepted it since `until_ms` was last put off */
+    uint64_t acceptors; /* the peers that have accepted it since `until_ms` was last extended */
     uint64_t asked;     /* the peers that were asked by id in this round */
     uint64_t round_ms;  /* when the next round begins */
 };
 
-/* What a default timeout allows for the nodes to pass it on: three copies at 750 kbit/s. */
+/* The time that a default timeout adds for forwarding the bundle: three copies at 750 kbit/s. */
 static inline uint64_t large_copy_spreading_ms(uint64_t size)
 {
     return size >= LARGE_COPY_BYTES_MIN ? size / 32 : 0;
 }
 
 void large_copy_sent(struct large_copy *copy, const struct link *link, uint64_t size);
-/* For any reply about the bundle. `n_needed` is f + 1. */
+/* Call it for every reply about the bundle. `n_needed` is f + 1. */
 void large_copy_hear(struct large_copy *copy, const struct link *from,
                      const struct apm2_reply *reply, uint32_t n_needed);
-/* True: no further copy is to be sent now. Ask several times a second while that matters. */
+/* True if no further copy should be sent yet. Call it several times a second while one is due. */
 bool large_copy_is_awaited(struct large_copy *copy);
-/* Meanwhile: true if this node is to be asked by id now. */
+/* While the copy is awaited: returns true if this node should be asked by id now. */
 bool large_copy_asks(struct large_copy *copy, const struct link *link);
 
 #endif

@@ -1,11 +1,14 @@
+/* Measures the transfers on all links of a panel, and runs the bandwidth tests. The peer table
+ * calls line_look in each maintenance. */
 #include "services/libapm2/transport/line.h"
 
 #include "common/pure/governance/rules.h"
 #include "services/libapm2/base/peer_set.h"
 
-/* From the last look at a frame until its receiver has it, or the next one has begun. */
+/* A transfer counts as moving for this long after its last progress. That covers the time until the
+ * receiver has the frame, or until the next frame begins. */
 constexpr unsigned LINGER_MS = 500;
-/* Shorter transfers fit into any timeout. */
+/* A shorter transfer fits into any timeout, so it causes no delay. */
 constexpr unsigned NOTABLE_MS = 1000;
 constexpr unsigned DELAY_KEPT_MIN_MS = 10000;
 constexpr unsigned DELAY_MAX_MS = 300000;
@@ -35,7 +38,7 @@ static bool can_be_tested(const struct link *link)
            !link->is_over_limit;
 }
 
-/* The number is random, so that a liar cannot answer in advance. */
+/* The test's number is random, so that a lying node cannot answer in advance. */
 static void begin_test(struct client_line *line, struct line_direction *direction,
                        struct link *const *by_peer, uint32_t n)
 {
@@ -69,7 +72,7 @@ static void end_test(struct line_direction *direction, const struct link *link, 
                     filler->heard_ms);
 }
 
-/* ---- looking ---- */
+/* ---- measuring ---- */
 
 static struct link_direction judge(const struct inflow *inflow, uint32_t peer, uint64_t left)
 {

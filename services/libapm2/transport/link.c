@@ -1,3 +1,4 @@
+/* Opens, observes and replaces the connections to one node. link.h describes a link's states. */
 #include "services/libapm2/transport/link.h"
 
 #include "common/platform/os/log.h"
@@ -10,12 +11,13 @@ constexpr unsigned DIALING_MS = 2000;
 constexpr unsigned HANDSHAKING_MS = 3000;
 constexpr unsigned OBSERVE_MIN_MS = 5;
 constexpr unsigned OBSERVE_MAX_MS = 250;
-/* A proxy may acknowledge bytes and drop them, and libzmq stops dialling after some errors. */
+/* A connection that owes an answer for this long is replaced, because a proxy may acknowledge bytes
+ * and drop them, and libzmq stops dialling after some errors. */
 constexpr unsigned STALLED_MS = 10000;
 constexpr unsigned STALLED_MAX_MS = 40000;
 /* A link that was heard within this time is not probed. */
 constexpr unsigned QUIET_MS = 1000;
-/* From a probe until a new connection is tried, and between two such trials. */
+/* The time from a probe until a trial connection is opened, and between two trials. */
 constexpr unsigned TRIAL_AFTER_MS = 300;
 constexpr unsigned SLOWEST_BYTES_PER_MS = 8;
 constexpr unsigned ABANDONED_MS = 15000;
@@ -24,10 +26,10 @@ constexpr unsigned CLOSED_MAX_MS = 8000;
 /* A node without a quorum takes 2 s to say so. */
 constexpr unsigned ANSWERING_MS = 2500;
 constexpr unsigned MUTE_MS = 6000;
-/* Round trips that differ by less count as equal, as do those between the zones of one region. */
+/* Round trips that differ by less count as equal, such as those between the zones of one region. */
 constexpr unsigned NEAR_US = 2000;
-/* The urgent_client is opened when a transfer has lasted this long. It is used in the pauses
- * between transfers too, and is closed some time after the last one. */
+/* The urgent connection is opened when a transfer has lasted CLOGGED_MS. It is also used in the
+ * pauses between transfers, and is closed some time after the last one. */
 constexpr unsigned CLOGGED_MS = 300;
 constexpr unsigned URGENT_CLIENT_USED_MS = 3000;
 constexpr unsigned URGENT_CLIENT_KEPT_MS = 20000;
@@ -129,7 +131,7 @@ struct round_trip link_round_trip(const struct link *link)
         return client_traffic(link->client)->trip;
     if (link_is_up(link) || link->status.state == CONNECTION_HANDSHAKING)
         round_trip_add(&trip, link->status.round_trip_ms);
-    trip.least_ms = 0; /* a busy host makes a handshake slow too */
+    trip.least_ms = 0; /* a handshake does not measure distance, because a busy host slows it too */
     return trip;
 }
 
@@ -168,7 +170,7 @@ bool link_may_carry_answer(const struct link *link, uint64_t moved_bytes)
            link->moved_bytes - moved_bytes < 2 * (uint64_t)LARGE_JSON_BYTES_MAX;
 }
 
-/* ---- the urgent_client ---- */
+/* ---- the urgent connection ---- */
 
 static bool is_urgent_client_up(const struct link *link)
 {
@@ -235,7 +237,8 @@ void link_probe(struct link *link)
     client_follow(link->client);
 }
 
-/* True: the node answers on a new connection, and still not on this one. */
+/* Runs the trial connection of a probe. Returns true if the node answers there while the link
+ * itself stays silent. */
 static bool is_bypassed(struct link *link, uint64_t now_ms)
 {
     const struct membership *members = &link->cluster->members;
@@ -248,7 +251,7 @@ static bool is_bypassed(struct link *link, uint64_t now_ms)
         end_probe(link);
         return false;
     }
-    /* A node that wakes answers both, in any order. */
+    /* A node that was only stalled answers on both connections, in any order, so wait a little. */
     if (trial->was_answered)
         return now_ms >= trial->ended_ms + TRIAL_AFTER_MS + allowance_ms(link);
     if (!discovery_is_running(trial) &&
@@ -278,7 +281,8 @@ uint64_t link_maintain(struct link *link, uint64_t now_ms)
     return now_ms + min_u64(OBSERVE_MIN_MS + (io_now_ms() - link->changed_ms) / 16, OBSERVE_MAX_MS);
 }
 
-/* A refused client makes room, or the node would cut off others, which would connect again. */
+/* A client that is refused for the connection limit closes its connection for a while, unless it
+ * holds leases. Otherwise the node would disconnect other clients, which would all reconnect. */
 void link_hear(struct link *link, const struct apm2_reply *reply)
 {
     struct apm2_error_detail why;
@@ -311,7 +315,8 @@ bool link_is_out_of_reach(const struct link *link)
     return !link_is_up(link) && link->changed_ms != 0 && io_now_ms() >= link->changed_ms + limit_ms;
 }
 
-/* A full node also closes connections during their handshake. */
+/* A node at its limit also closes connections during the handshake, so the flag holds in every
+ * state but CONNECTION_REFUSED. */
 bool link_is_over_limit(const struct link *link)
 {
     return link->is_over_limit && link->status.state != CONNECTION_REFUSED;

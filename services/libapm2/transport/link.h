@@ -1,12 +1,20 @@
 /*
- * link - a panel's connection to one node, and what has been observed of it.
+ * link - a panel's connection to one node, and what the client has observed about that node.
  *
- * A link is opened when it is first needed, and kept however slow it is. It is replaced only when
- * the node's address or key has changed, after a much longer silence than any round trip, or if it
- * stays silent while its node answers on a new connection, as when a NAT has forgotten it.
+ * A link is opened when it is first needed, and is kept however slow it is. Its states are:
  *
- * A large frame holds up all that follows it on a connection. While one takes long, a client that
- * keeps leases opens a second connection to the node, the *urgent_client*, for what they depend on.
+ *   closed    `client` is nullptr.
+ *   down      It is connecting, or has lost its connection. See link_is_failing.
+ *   up        Requests can be sent.
+ *   probed    It is up, but an answer is overdue. See link_probe.
+ *
+ * The connection is replaced if the node's address or key changes, if it is silent for much longer
+ * than any round trip, or if a probe fails. For example, a NAT drops an idle connection, and the
+ * next request gets no answer. The engine calls link_probe, whose query gets no answer either.
+ * link_maintain then opens a trial connection, the node answers there, and the link reconnects.
+ *
+ * A large frame delays everything behind it on a connection. While that lasts, a client with leases
+ * opens a second connection to the node, `urgent_client`, for the requests that they depend on.
  */
 #ifndef APM2_LINK_H
 #define APM2_LINK_H
@@ -14,64 +22,69 @@
 #include "services/libapm2/transport/discovery.h"
 
 #define PEER_NONE UINT32_MAX
-/* For so long after its last urgent request, a client counts as one that keeps leases. */
+/* A client counts as a holder of leases for this long after its last urgent request. */
 #define LINK_HOLDER_MS 60000u
 
-/* The large frames in one direction, as line.h has judged them. */
+/* The state of the large frames in one direction. line.c sets it. */
 struct link_direction {
     bool is_moving;
-    bool is_delivering; /* and no other node would be much faster */
-    uint64_t moving_ms; /* for how long, without a pause */
+    bool is_delivering; /* it is moving, and no other node would be much faster */
+    uint64_t moving_ms; /* how long it has been moving without a pause */
 };
 
 /* The caller sets the first four members, and zeroes the rest. */
 struct link {
     struct apm2_cluster *cluster;
-    const struct apm2_key *key; /* nullptr: it does not sign in */
+    const struct apm2_key *key; /* nullptr: the link does not sign in */
     char node[ID_BYTES_MAX + 1];
+    /* The node's number in the peer table, or PEER_NONE. */
     uint32_t peer;
 
     struct apm2_client *client; /* nullptr: closed */
-    struct hash endpoint;       /* a digest of what it has dialled */
+    struct hash endpoint;       /* a hash of the address and key that were dialled */
     struct connection_status status;
     uint64_t opened_ms;
-    uint64_t changed_ms; /* it came up or went down; 0: it was never needed */
-    uint64_t urgent_ms;  /* the last renewal was sent */
-    /* After the node has refused the connection for its limit, only a renewal reopens it early. */
+    uint64_t changed_ms; /* when it last came up or went down; 0: it was never needed */
+    uint64_t urgent_ms;  /* when the last urgent request was sent */
+    /* The node has refused the connection for its limit. Only an urgent request reopens it
+     * earlier. */
     uint64_t closed_until_ms;
-    uint64_t demotion; /* see peer_table_demote; a later one is higher, and 0 is none */
+    uint64_t demotion; /* see peer_table_demote; a later demotion is higher; 0: none */
     uint32_t n_closings, n_stalls;
     bool is_over_limit;
     bool lacks_descriptors;
     struct discovery discovery; /* finds out who else answers at the node's address */
-    uint64_t probed_ms;         /* see link_probe; 0: the node has been heard since */
-    struct discovery trial;     /* the new connection of that probe */
-    bool was_replaced;          /* the last link_maintain has replaced it after a probe */
+    uint64_t probed_ms;         /* when link_probe asked; 0: the node has answered since */
+    struct discovery trial;     /* the trial connection of that probe */
+    bool was_replaced;          /* the last link_maintain has reconnected after a failed probe */
 
     struct link_direction down, up;
-    uint64_t moved_bytes; /* in both directions; it begins anew with a new connection */
-    bool is_outpaced;     /* lately */
+    uint64_t moved_bytes;              /* in both directions, since the connection was opened */
+    bool is_outpaced;                  /* another node has recently been much faster */
     struct apm2_client *urgent_client; /* nullptr: closed */
-    uint64_t clogged_ms;               /* when a large frame last held up the first connection */
+    uint64_t clogged_ms;               /* when a large frame last delayed the main connection */
 };
 
 bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_detail);
 void link_close(struct link *link);
-/* The peers are numbered anew. */
+/* Call it when the peers are renumbered. */
 void link_clear_peer(struct link *link);
-/* Closes it if the node's card names another address or key by now, and then returns true. */
+/* If the node's card now names another address or key, closes the link and returns true. */
 bool link_check_card(struct link *link);
-/* Reads the connection's state. Returns true if it has come up. */
+/* Reads the connection's state. Returns true if the link has just come up. */
 bool link_observe(struct link *link);
-/* An answer is overdue. Asks a question that every node answers at once, and if the link stays
- * silent, asks it on a new connection too. A slow node thus keeps its link and what was sent. */
+/* Call it when an answer is overdue. It sends a query that every node answers at once. If the link
+ * stays silent, link_maintain repeats the query on a trial connection. A node that is merely slow
+ * thus keeps its connection, and the requests that are queued there. */
 void link_probe(struct link *link);
-/* Replaces a dead connection. Returns when to observe it again. No reply may be in use. */
+/* Replaces a dead connection, and returns the time for the next call. It invalidates replies. */
 uint64_t link_maintain(struct link *link, uint64_t now_ms);
-/* Opens and closes the urgent_client. Returns when to call it again. No reply may be in use. */
+/* Opens or closes the urgent connection, and returns the time for the next call. It invalidates
+ * replies. */
 uint64_t link_maintain_urgent_client(struct link *link, bool keeps_leases, uint64_t now_ms);
-/* nullptr: it is not connected, or not needed. */
+/* Returns the urgent connection, or nullptr if that is not connected or not needed. */
 struct apm2_client *link_urgent_client(const struct link *link);
+/* Call it for every reply, so that the link notices the node's connection limit. */
 void link_hear(struct link *link, const struct apm2_reply *reply);
 
 static inline bool link_is_up(const struct link *link)
@@ -81,39 +94,43 @@ static inline bool link_is_up(const struct link *link)
 
 /* The last attempt to connect has failed. */
 bool link_is_refused(const struct link *link);
-/* The node has refused it for its limit of connections. */
+/* The node has refused the link because of its limit of connections. */
 bool link_is_over_limit(const struct link *link);
-/* It has been down for longer than connecting takes. */
+/* The link has been down for longer than connecting takes. */
 bool link_is_out_of_reach(const struct link *link);
-/* It is down, and not just making its first connection. */
+/* The link is down, and is not just making its first connection. */
 bool link_is_failing(const struct link *link);
-/* It is failing, or was much slower than another lately. */
+/* The link is failing, or has recently been much slower than another. */
 bool link_is_of_little_use(const struct link *link);
-/* It is up, but has owed an answer for longer than any query waits at a node. */
+/* The link is up, but has owed an answer for longer than any query waits at a node. */
 bool link_is_mute(const struct link *link);
-/* Since when it has been failing or mute. 0: it is neither, or its node is only full. */
+/* Returns the time since which the link is failing or mute. Returns 0 if it is neither, or if its
+ * node is only at its connection limit. */
 uint64_t link_lost_ms(const struct link *link);
-/* Its node is no validator any more. */
+/* The link's node is no longer a validator. */
 bool link_has_departed(const struct link *link);
-/* A large frame is under direction to or from this node, so asking it again would only add to the
- * queue. A liar can keep this up for ever, so it is no reason to wait before asking others. */
+/* A large frame is in transit to or from this node, so a repeated request would only queue behind
+ * it. A lying node can keep this up for ever, so it is no reason to wait before asking others. */
 bool link_is_transferring(const struct link *link);
-/* Likewise, and asking another node would gain nothing, because the line is what takes the time. */
+/* The link is transferring, and the client's own line is the bottleneck, so asking another node
+ * would not be faster. */
 bool link_is_delivering(const struct link *link);
-/* Likewise, and the transfer may be that of a request which was sent when `moved_bytes` had this
- * value. Otherwise a liar could fill the line with other frames in place of the answer. */
+/* The link is delivering, and the transfer can belong to a request that was sent when the link's
+ * `moved_bytes` had this value. The bound keeps a lying node from sending other frames for ever. */
 bool link_may_carry_answer(const struct link *link, uint64_t moved_bytes);
-/* Nothing announces the end of these states, so a waiting task looks again after this time. */
+/* No event signals the end of a transfer, so a waiting task checks again after this time. */
 #define LINK_TRANSFER_POLL_MS 100u
-/* Since its last reply, or since it came up. 0 while it is down. */
+/* Returns the time since the last reply or since the link came up, and 0 while it is down or busy
+ * with a transfer. */
 uint64_t link_silence_ms(const struct link *link);
-/* Before the first reply, this comes from the handshake. */
+/* Before the first reply, the estimate comes from the handshake. */
 struct round_trip link_round_trip(const struct link *link);
-/* Its node is so far away that another one may be noticeably nearer. */
+/* The node is so far away that another one may be noticeably nearer. */
 bool link_is_distant(const struct link *link);
-/* Both are connected, and the difference is worth more than an even load on the nodes. */
+/* `link` is up, and so much nearer than `other` that this outweighs an even load on the nodes. */
 bool link_is_much_nearer(const struct link *link, const struct link *other);
-/* What was observed, to follow the node's name: "connection refused". nullptr: nothing is wrong. */
+/* Returns the problem as text to put after the node's name, such as "connection refused", or
+ * nullptr if there is none. */
 const char *link_trouble(const struct link *link);
 
 #endif

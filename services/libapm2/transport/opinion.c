@@ -1,3 +1,4 @@
+/* Hashes the replies about a bundle, so that panel.c can compare them between nodes. */
 #include "services/libapm2/transport/opinion.h"
 
 #include <stdio.h>

@@ -1,5 +1,7 @@
 /*
- * opinion - what a node's reply says, to be compared with others'.
+ * opinion - reduces a node's reply about a bundle to values that can be compared with other nodes'.
+ *
+ * The panel stores them for each node, and agreement.h counts the equal ones.
  */
 #ifndef APM2_LIBAPM2_OPINION_H
 #define APM2_LIBAPM2_OPINION_H
@@ -10,9 +12,9 @@
 #include "services/libapm2/apm2.h"
 
 struct opinion opinion_of_outcome(const struct apm2_reply *reply);
-/* Of a node that refuses a bundle, or says that it has expired. */
+/* Hashes a refusal with its exact text. All forms of "expired" get the same hash. */
 struct hash opinion_of_refusal(const struct apm2_reply *reply);
-/* Equal for refusals that a program gets under the same name. */
+/* Returns a number that is equal for all refusals that a program sees under the same error name. */
 uint32_t opinion_of_cause(const struct apm2_reply *reply);
 
 #endif

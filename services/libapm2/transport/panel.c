@@ -1,4 +1,5 @@
-/* Several connections that look like one, and are believed only if enough of them agree. */
+/* Sends a request to the validators, repeats it as needed, and passes a reply to the caller once
+ * enough of them agree. panel.h describes the states of a bundle. */
 #include <limits.h>
 #include <stdlib.h>
 
@@ -7,31 +8,34 @@
 #include "services/libapm2/transport/panel.h"
 #include "common/pure/governance/rules.h"
 
-/* Between attempts to ask a node that is not connected, and one that is busy. */
+/* The pauses before another attempt at a node that is not connected, or is busy. */
 constexpr unsigned CONNECT_MS = 5;
 constexpr unsigned ABSENT_MS = 50;
 constexpr unsigned BUSY_MS = 50;
 constexpr unsigned BUSY_MAX_MS = 1000;
-/* These get the allowance for a round trip on top. From the first word until all are asked: */
+/* The next four times get the allowance for a round trip added. This one runs from the first
+ * outcome or refusal until all peers are asked. */
 constexpr unsigned ROUND_MS = 400;
 constexpr unsigned ROUND_MAX_MS = 6400;
-/* Until the outcome of a bundle whose turn it is; then others are asked: */
+/* How long the first peer may take for the outcome of its oldest bundle before others are asked. */
 constexpr unsigned SILENT_MS = 2000;
-/* Until the first node has accepted a renewal; then others are asked: */
+/* How long the first peer may take to accept a renewal before others are asked. */
 constexpr unsigned UNACCEPTED_MS = 400;
-/* Until a node gets a bundle that it should still have, in case it has restarted unnoticed: */
+/* When a node gets a bundle again that it should still have, in case it has restarted unnoticed. */
 constexpr unsigned REPEAT_MS = 1500;
 constexpr unsigned REPEAT_MAX_MS = 12000;
 constexpr unsigned REPEAT_BYTES_PER_MS = 64;
-/* Usually f other peers are asked for a bundle's outcome at once, by its id. If they have not told
- * it this long after the first peer, 2f peers get the bundle. The time so far comes on top. */
+/* Usually f other peers are asked at once for a bundle's outcome, by its id. After the first peer's
+ * outcome they get AWAIT_MS plus the time taken so far. Then 2f peers get the whole bundle. */
 constexpr unsigned AWAIT_MS = 5;
 constexpr unsigned AWAIT_MAX_MS = 50;
-/* While outcomes take less than half of this, no acceptance is asked for, until this has passed. */
+/* While outcomes take less than half of this time, bundles are sent without asking for an
+ * acceptance. A bundle that has no outcome after this time is sent again in the usual way. */
 constexpr unsigned QUIET_MS = 200;
 #define QUIET_BYTES_MAX (32u * KIB)
-/* A distant client sends the whole bundle to 2f other peers, because a second attempt would take
- * long. A delay lets the first node pass it on. */
+/* A distant client sends the whole bundle to 2f other peers without waiting, because a second
+ * attempt would take long. A short delay lets the first peer forward it before those copies
+ * arrive. */
 constexpr unsigned DISTANT_MS = 100;
 #define DISTANT_BYTES_MAX (8u * KIB)
 
@@ -91,7 +95,7 @@ uint32_t apm2_panel_told(struct apm2_panel *panel, uint64_t request)
     return n_told;
 }
 
-/* ---- out ---- */
+/* ---- sending ---- */
 
 static bool transmit(struct apm2_client *client, const struct panel_request *request, bool is_quiet,
                      struct apm2_error_detail *ret_detail)
@@ -125,7 +129,7 @@ static bool send_to(struct apm2_panel *panel, const struct panel_request *reques
     return is_sent;
 }
 
-/* The earliest time for another copy to this peer. */
+/* Returns the earliest time at which this peer may get another copy. */
 static uint64_t repeat_ms(const struct apm2_panel *panel, const struct pending *pending, uint32_t i)
 {
     const struct pending_peer *peer = &pending->peers[i];
@@ -170,7 +174,8 @@ static uint64_t other_peers(const struct apm2_panel *panel, const struct pending
     return peer_table_usual(&panel->peers) & ~peer_bit(pending->first) & ~pending->sent_early;
 }
 
-/* A renewal asks more nodes sooner. */
+/* The shortcut asks f peers by the bundle's id. A renewal does not take it, because it has to reach
+ * more nodes sooner. */
 static bool has_shortcut(const struct apm2_panel *panel, const struct panel_request *request)
 {
     return request->may_take_shortcut && request->bundle != nullptr && !request->is_urgent &&
@@ -178,7 +183,7 @@ static bool has_shortcut(const struct apm2_panel *panel, const struct panel_requ
            panel->peers.cluster->newest->members.set.rules >= RULES_AWAITED_OUTCOMES;
 }
 
-/* The node was among the first to tell the last outcome. */
+/* True if the node was among the f + 1 that confirmed the last outcome. */
 static bool has_confirmed_last(const struct link *link)
 {
     const struct apm2_cluster *cluster = link->cluster;
@@ -226,6 +231,7 @@ static struct pending *add_pending(struct apm2_panel *panel, const struct panel_
     return pending;
 }
 
+/* Schedules the bundle for the other peers among the usual 2f + 1. */
 static void spread(const struct apm2_panel *panel, struct pending *pending)
 {
     const uint64_t now_ms = io_now_ms();
@@ -308,7 +314,8 @@ static void ask_peer(struct apm2_panel *panel, struct pending *pending, uint32_t
         pending->sent_early |= peer_bit(i);
 }
 
-/* Some are silent, or honest ones have seen different moments. */
+/* Asks all peers again, because some are silent, or honest ones have answered at different
+ * heights. */
 static void begin_round(const struct apm2_panel *panel, struct pending *pending, uint64_t now_ms)
 {
     pending_ask(pending, UINT64_MAX, now_ms);
@@ -322,7 +329,7 @@ static uint64_t silent_ms(const struct apm2_panel *panel)
     return SILENT_MS + panel->peers.allowance_ms;
 }
 
-/* While the first node tells the outcomes of older bundles, this one is waiting for its turn. */
+/* The first peer is not late while it is still reporting the outcomes of older bundles. */
 static void spread_unless_queued(const struct apm2_panel *panel, struct pending *pending,
                                  uint64_t now_ms)
 {
@@ -331,11 +338,11 @@ static void spread_unless_queued(const struct apm2_panel *panel, struct pending 
         pending->spread_ms = panel->progress_ms + silent_ms(panel);
         return;
     }
-    pending->sent_early = 0; /* what they were shown may have been lost */
+    pending->sent_early = 0; /* the early copies may have been lost */
     spread(panel, pending);
 }
 
-/* The first node is not late while its copy travels. */
+/* The first peer is not late while a large copy is in transit. */
 static void watch_copy(struct apm2_panel *panel, struct pending *pending, uint64_t now_ms)
 {
     pending->watch_ms = CLOCK_NEVER;
@@ -370,7 +377,7 @@ static void ask_due(struct apm2_panel *panel)
     }
 }
 
-/* ---- in ---- */
+/* ---- receiving ---- */
 
 static void record_confirmers(const struct apm2_panel *panel, const struct pending *pending,
                               uint32_t which)
@@ -393,7 +400,7 @@ static void ask_others(const struct apm2_panel *panel, struct pending *pending)
     spread(panel, pending);
 }
 
-/* True: enough say it now. */
+/* Returns true if f + 1 peers now agree on the outcome. */
 static bool hear_outcome(struct apm2_panel *panel, struct pending *pending, uint32_t peer,
                          const struct apm2_reply *reply)
 {
@@ -417,48 +424,8 @@ static bool hear_outcome(struct apm2_panel *panel, struct pending *pending, uint
     return true;
 }
 
-static uint32_t count_same_cause(const struct pending *pending, uint32_t peer)
-{
-    uint32_t n = 0;
-
-    for (uint64_t left = pending->refusers; left != 0; left &= left - 1)
-        n += pending->peers[peer_set_first(left)].cause == pending->peers[peer].cause;
-    return n;
-}
-
-/* A liar must not choose the error. If no cause has f + 1 among 2f + 1 refusals, honest validators
- * differ too, and any cause will do. */
-static bool is_cause_credible(const struct pending *pending, uint32_t peer, uint32_t n_needed)
-{
-    for (uint64_t left = pending->refusers; left != 0; left &= left - 1)
-        if (count_same_cause(pending, peer_set_first(left)) >= n_needed)
-            return count_same_cause(pending, peer) >= n_needed;
-    return peer_set_count(pending->refusers) >= 2 * n_needed - 1;
-}
-
-/* Honest validators use the same words, unless they are of different versions or at different
- * heights. So other refusals will do, but only once all have been asked a second time. That
- * also gives one that lags the time to learn of a bundle that another has taken. */
-static bool is_refusal_final(const struct apm2_panel *panel, const struct pending *pending,
-                             uint32_t peer)
-{
-    uint32_t n_alike = 0;
-    bool has_outcome = false;
-
-    for (uint32_t i = 0; i < panel->peers.n; i++) {
-        bool has_refused = (pending->refusers >> i & 1) != 0;
-        n_alike +=
-            has_refused && hash_eq(&pending->peers[i].refusal, &pending->peers[peer].refusal);
-        has_outcome |= pending->opinions[i].has_answered;
-    }
-    const struct peer_table *peers = &panel->peers;
-    bool is_taken =
-        has_outcome || peer_set_has(pending->acceptors & ~pending->refusers, pending->first);
-    return (n_alike >= peers->n_needed && !is_taken) ||
-           (pending->n_rounds > 1 && is_cause_credible(pending, peer, peers->n_needed));
-}
-
-/* That the first node is busy is its own word. Others are asked again if their word is needed. */
+/* Returns true if the caller gets the refusal. A transient one, such as BUSY, needs no confirmation
+ * if it comes from the first peer. Any other peer is asked again later. */
 static bool hear_refusal(const struct apm2_panel *panel, struct pending *pending, uint32_t peer,
                          const struct apm2_reply *reply)
 {
@@ -469,7 +436,7 @@ static bool hear_refusal(const struct apm2_panel *panel, struct pending *pending
         pending->refusers |= peer_bit(peer);
         refuser->refusal = opinion_of_refusal(reply);
         refuser->cause = opinion_of_cause(reply);
-        if (is_refusal_final(panel, pending, peer))
+        if (pending_refusal_is_final(pending, peer, panel->peers.n_needed))
             return true;
         ask_others(panel, pending);
         return false;
@@ -495,14 +462,15 @@ static bool hear_acceptance(const struct apm2_panel *panel, struct pending *pend
 static bool hear_of_bundle(struct apm2_panel *panel, struct pending *pending, uint32_t peer,
                            const struct apm2_reply *reply)
 {
-    bool is_ordered = reply->kind == APM2_OUTCOME && reply->height != 0; /* else it has expired */
+    /* Otherwise it has expired. */
+    bool is_ordered = reply->kind == APM2_OUTCOME && reply->height != 0;
 
     if (reply->kind == APM2_ACCEPTED)
         return hear_acceptance(panel, pending, peer);
     pending->peers[peer].sent_ms = 0;
     pending->peers[peer].ask_ms = CLOCK_NEVER;
-    /* An early reply settles nothing, so that the first node is not behind what its client knows. A
-     * renewal cannot wait for that. */
+    /* A reply to an early copy is only stored. The outcome waits for the first peer, so that this
+     * node is never behind what its client knows. A renewal cannot afford that wait. */
     if (!pending->is_spread && peer_set_has(pending->sent_early, peer) &&
         !(is_ordered && pending->is_urgent)) {
         if (is_ordered)
@@ -514,14 +482,15 @@ static bool hear_of_bundle(struct apm2_panel *panel, struct pending *pending, ui
                       : hear_refusal(panel, pending, peer, reply);
 }
 
-/* True: the reply is for the caller. */
+/* Returns true if the reply goes to the caller. */
 static bool take(struct apm2_panel *panel, struct link *link, struct apm2_reply *reply)
 {
     struct pending *pending = pending_find(&panel->pending, reply->request);
 
     if (link->peer == PEER_NONE || (pending == nullptr && panel->peers.n_needed > 1))
         return false;
-    /* Parsing answers that are not owed would keep us from the other peers. */
+    /* Answers that nobody asked for are dropped, so that a faulty node cannot keep the client
+     * busy. */
     if (pending != nullptr && (reply->kind == APM2_ANSWER ? pending->peers[link->peer].n_owed == 0
                                                           : pending->bundle == nullptr))
         return false;
@@ -535,13 +504,14 @@ static bool take(struct apm2_panel *panel, struct link *link, struct apm2_reply 
     reply_resolve_pruned(reply, pending->signed_ms);
     large_copy_hear(&pending->copy, link, reply, panel->peers.n_needed);
     bool has_answered = hear_of_bundle(panel, pending, link->peer, reply);
-    pending = pending_find(&panel->pending, reply->request); /* an agreement has ended it */
+    /* It is gone if the peers have agreed. */
+    pending = pending_find(&panel->pending, reply->request);
     if (pending != nullptr)
         pending_schedule(&panel->pending, pending);
     return has_answered;
 }
 
-/* The links take turns, so that one that never stops does not drown the others. */
+/* The links are read in turn, so that a node that never stops sending cannot starve the others. */
 bool panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
 {
     struct apm2_reply reply;

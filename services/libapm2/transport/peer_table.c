@@ -1,3 +1,5 @@
+/* Numbers the validators, maintains their links, chooses which ones to ask, and describes their
+ * problems for error messages. */
 #include "services/libapm2/transport/peer_table.h"
 
 #include <stdio.h>
@@ -10,12 +12,13 @@
 #include "common/platform/os/buf.h"
 #include "services/libapm2/transport/agreement.h"
 
-/* If a link takes longer to come up, or its node is distant, the other nodes are dialled too. */
+/* If a link takes longer to come up, or its node is distant, all other nodes are dialled too. */
 constexpr unsigned SPARE_AFTER_MS = 100;
 constexpr unsigned DESCRIPTORS_TO_CONNECT = 2;
 /* A shorter round trip is not worth mentioning in an error. */
 constexpr unsigned NOTABLE_MS = 50;
-/* Too few validators have to answer for so long, and for the round trips of a new connection. */
+/* An outage begins when too few validators have answered for this long, plus the round trips that a
+ * new connection takes. */
 constexpr unsigned TOO_FEW_MS = 4000;
 constexpr unsigned TOO_FEW_ROUND_TRIPS = 6;
 
@@ -66,7 +69,8 @@ static uint32_t count_validators(const struct apm2_cluster *cluster)
     return cluster->members.n - peer_set_count(cluster->departed);
 }
 
-/* A first node that is no validator any more may lie beside f of them. */
+/* Renumbers the peers, starting with `first`. If that node is no longer a validator, it may lie in
+ * addition to f validators, so one more reply is needed. */
 static void assign(struct peer_table *peers, uint32_t first)
 {
     const struct apm2_cluster *cluster = peers->cluster;
@@ -140,7 +144,8 @@ static void insert_sorted(uint64_t *values, uint32_t n, uint64_t value)
     values[n] = value;
 }
 
-/* A handshake that stands still looks fast, so it does not count. */
+/* Sets the allowance and the distance. A stalled handshake looks like a fast one, so a link that is
+ * not up counts only if it has measured a long round trip. */
 static void estimate(struct peer_table *peers)
 {
     UNCLEARED uint64_t allowances_ms[IO_WAIT_MAX], distances_ms[IO_WAIT_MAX];
@@ -162,7 +167,7 @@ static void estimate(struct peer_table *peers)
     peers->distance_ms = distances_ms[rank];
 }
 
-/* Only the other validators can tell where a lost node is now, or who came after a former one. */
+/* Only the other validators can tell where a lost node is now, or which node has replaced it. */
 static void open_all_validators(struct peer_table *peers)
 {
     const struct apm2_cluster *cluster = peers->cluster;
@@ -172,7 +177,7 @@ static void open_all_validators(struct peer_table *peers)
             (void)link_open(link_for(peers, cluster->members.cards[i].id), false, nullptr);
 }
 
-/* A node that has moved keeps its peer, so a move disturbs no request to the others. */
+/* A node that has moved keeps its number, so the requests to the other nodes are not disturbed. */
 static void follow_cards(struct peer_table *peers)
 {
     peers->n_cards_taken = peers->cluster->n_cards_taken;
@@ -183,7 +188,7 @@ static void follow_cards(struct peer_table *peers)
     }
 }
 
-/* A node that has not been needed yet, or is only full, is not absent. */
+/* A node that has not been needed yet, or is only at its connection limit, is not absent. */
 static bool is_absent(const struct link *link)
 {
     return link->client != nullptr && !link_is_over_limit(link) &&
@@ -467,7 +472,7 @@ void peer_table_fail(const struct peer_table *peers, enum apm_err err, const cha
     peer_table_describe(peers, ret_detail->text + size, sizeof(ret_detail->text) - size);
 }
 
-/* The hint is never cut. What was observed of many nodes may be, and then ends with "...". */
+/* The hint is never cut. The list of the nodes' problems may be, and then ends with "...". */
 void peer_table_explain_outage(const struct peer_table *peers, struct apm2_error_detail *ret_detail)
 {
     const struct membership *unproven = cluster_unproven(peers->cluster);
@@ -499,7 +504,7 @@ static bool lacks_descriptors(const struct link *link)
 
 void peer_table_explain_unsent(const struct peer_table *peers, struct apm2_error_detail *ret_detail)
 {
-    /* libzmq keeps quiet when it gets no descriptor for a connection. */
+    /* libzmq reports no error when it cannot get a descriptor for a connection. */
     if (peer_table_where(peers, lacks_descriptors) != 0 ||
         !descriptors_are_free(DESCRIPTORS_TO_CONNECT)) {
         (void)apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);

@@ -1,3 +1,5 @@
+/* The table of a panel's open requests. It finds them by number and by their next due time, and
+ * counts the refusals of a bundle. */
 #include "services/libapm2/transport/pending.h"
 
 #include <stdlib.h>
@@ -69,4 +71,46 @@ void pending_schedule(struct pending_table *table, struct pending *pending)
 struct pending *pending_take_due(struct pending_table *table, uint64_t now_ms)
 {
     return OWNER_OF(timer_heap_take(&table->timers, now_ms), struct pending, timer);
+}
+
+/* ---- refusals ---- */
+
+static uint32_t count_same_cause(const struct pending *pending, uint32_t peer)
+{
+    uint32_t n = 0;
+
+    for (uint64_t left = pending->refusers; left != 0; left &= left - 1)
+        n += pending->peers[peer_set_first(left)].cause == pending->peers[peer].cause;
+    return n;
+}
+
+/* A lying node must not be able to choose the error, so a cause needs f + 1 refusals. If none of 2f
+ * + 1 refusals has that many, honest validators differ too, and any cause is accepted. */
+static bool is_cause_credible(const struct pending *pending, uint32_t peer, uint32_t n_needed)
+{
+    for (uint64_t left = pending->refusers; left != 0; left &= left - 1)
+        if (count_same_cause(pending, peer_set_first(left)) >= n_needed)
+            return count_same_cause(pending, peer) >= n_needed;
+    return peer_set_count(pending->refusers) >= 2 * n_needed - 1;
+}
+
+/* f + 1 refusals with the same text are final, unless a node has taken the bundle. Honest
+ * validators of different versions or heights may word a refusal differently, so equal causes
+ * suffice after all peers have been asked twice. A lagging node has learned of a taken bundle by
+ * then. */
+bool pending_refusal_is_final(const struct pending *pending, uint32_t peer, uint32_t n_needed)
+{
+    uint32_t n_alike = 0;
+    bool has_outcome = false;
+
+    for (uint32_t i = 0; i < pending->n_peers; i++) {
+        bool has_refused = (pending->refusers >> i & 1) != 0;
+        n_alike +=
+            has_refused && hash_eq(&pending->peers[i].refusal, &pending->peers[peer].refusal);
+        has_outcome |= pending->opinions[i].has_answered;
+    }
+    bool is_taken =
+        has_outcome || peer_set_has(pending->acceptors & ~pending->refusers, pending->first);
+    return (n_alike >= n_needed && !is_taken) ||
+           (pending->n_rounds > 1 && is_cause_credible(pending, peer, n_needed));
 }

@@ -1,5 +1,7 @@
 /*
- * pending - a request that a panel has sent, until enough of its nodes agree about it.
+ * pending - the state of a request that a panel has sent, until enough peers agree on the reply.
+ *
+ * panel.c sends the requests and records the replies here, and panel.h describes the states.
  */
 #ifndef APM2_PENDING_H
 #define APM2_PENDING_H
@@ -11,50 +13,53 @@
 #include "services/libapm2/transport/large_copy.h"
 #include "services/libapm2/transport/peer_table.h"
 
-/* When a lasting refusal of a bundle counts. */
+/* Says when a permanent refusal of a bundle is passed to the caller. */
 enum refusal_rule {
     REFUSAL_CONFIRMED, /* f + 1 validators have refused */
+    /* The first peer has refused. */
     REFUSAL_OF_FIRST,
 };
 
-/* What one peer was sent, and has said. */
+/* What one peer was sent, and what it has replied. */
 struct pending_peer {
-    uint64_t ask_ms;    /* CLOCK_NEVER: it is not to be asked */
-    uint64_t sent_ms;   /* of a copy that it still has to settle; 0: it has none */
-    uint32_t n_repeats; /* of such copies, or after it was busy */
-    uint32_t n_owed;    /* answers to a query */
+    uint64_t ask_ms;    /* when to ask it; CLOCK_NEVER: it is not to be asked */
+    uint64_t sent_ms;   /* when it got a copy that has no result yet; 0: it has none */
+    uint32_t n_repeats; /* repeated copies, and attempts after BUSY */
+    uint32_t n_owed;    /* answers to a query that are still outstanding */
     struct hash refusal;
-    uint32_t cause; /* of that refusal, without its wording */
+    uint32_t cause; /* of that refusal; see opinion_of_cause */
 };
 
 struct pending {
     struct hash_link request; /* its key is the request's number */
     struct list_link link;
     struct heap_timer timer;
-    uint64_t age_rank;          /* a newer request has a higher one */
-    struct apm2_bundle *bundle; /* nullptr: a query, which one node's answer settles */
-    uint64_t signed_ms;         /* as in struct panel_request */
+    uint64_t age_rank; /* a newer request has a higher one */
+    /* nullptr: it is a query, whose answers go straight to the caller. */
+    struct apm2_bundle *bundle;
+    uint64_t signed_ms; /* as in struct panel_request */
     enum refusal_rule refusal_rule;
     bool is_urgent;
     uint64_t began_ms;
 
-    uint32_t first; /* the peer that was the first when the caller last sent it */
+    uint32_t first; /* the peer that was first when the caller last sent the request */
+    /* These are sets of peers. */
     uint64_t acceptors, refusers;
-    uint64_t sent_early;   /* the peers that got it early, and have not answered */
+    uint64_t sent_early;   /* they got it before it was spread, and have not replied */
     uint64_t sent_id_only; /* those of them that got only its id */
-    bool is_spread;        /* other peers than the first are asked */
-    uint64_t spread_ms;    /* when they are, if the first has accepted it and tells no outcome */
-    uint64_t round_ms;     /* when all are asked again; CLOCK_NEVER until it is spread */
+    bool is_spread;        /* other peers than the first are being asked */
+    uint64_t spread_ms;    /* when to spread it if the first peer sends no outcome */
+    uint64_t round_ms;     /* when to ask all peers again; CLOCK_NEVER until it is spread */
     uint32_t n_rounds;
     struct large_copy copy;
-    uint64_t watch_ms; /* when to look at that copy again */
+    uint64_t watch_ms; /* when to check that copy again */
 
     uint32_t n_peers;
     struct opinion *opinions; /* by peer */
     struct pending_peer peers[];
 };
 
-/* Zeroed: it is empty. */
+/* A zeroed table is empty. */
 struct pending_table {
     struct list all;
     struct hash_table by_request;
@@ -62,18 +67,22 @@ struct pending_table {
     uint64_t last_rank;
 };
 
-/* nullptr: there is none. */
+/* Returns nullptr if there is no such request. */
 struct pending *pending_find(const struct pending_table *table, uint64_t request);
 struct pending *pending_add(struct pending_table *table, uint32_t n_peers, uint64_t request);
-/* nullptr is fine. */
+/* Frees the request, which may be nullptr. */
 void pending_end(struct pending_table *table, struct pending *pending);
 void pending_end_all(struct pending_table *table);
 
-/* Has these peers asked by then. */
+/* Marks these peers to be asked at `at_ms`, unless they are due earlier. */
 void pending_ask(struct pending *pending, uint64_t peers, uint64_t at_ms);
-/* After one of its times has changed. */
+/* Call it after changing any of the request's times. */
 void pending_schedule(struct pending_table *table, struct pending *pending);
-/* One whose time has come; schedule it again. nullptr: there is none. */
+/* Returns a request that is due, or nullptr. The caller has to schedule it again. */
 struct pending *pending_take_due(struct pending_table *table, uint64_t now_ms);
+
+/* True if enough peers have refused the bundle for this peer's refusal to go to the caller.
+ * `n_needed` is f + 1. */
+bool pending_refusal_is_final(const struct pending *pending, uint32_t peer, uint32_t n_needed);
 
 #endif

@@ -1,4 +1,5 @@
-/* Finds out which of the validators answer, for `apm2 consensus find`. */
+/* Implements apm2_roll_call for `apm2 consensus find`: it connects to all validators, follows their
+ * proofs of newer epochs, and counts those that answer. */
 #include "common/pure/cert/cert.h"
 #include "services/libapm2/transport/panel.h"
 

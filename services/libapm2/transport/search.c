@@ -1,11 +1,12 @@
+/* Decides whom to ask for lost validators, and when. search.h lists the sources. */
 #include "services/libapm2/transport/search.h"
 
 constexpr unsigned PAUSE_MAX_MS = 10000;
 constexpr unsigned OUTAGE_PAUSE_MAX_MS = 2000;
-/* A pause lasts this fraction of the time for which the search has been in vain. */
+/* A pause lasts this fraction of the time for which the search has had no success. */
 constexpr unsigned PAUSE_DIVISOR = 8;
 constexpr unsigned LOOK_MS = 1000;
-/* Within this time the other validators usually tell a node's new keys. */
+/* Within this time, the other validators usually announce a node's new keys. */
 constexpr unsigned GREET_AFTER_MS = 200;
 
 static uint64_t pause_ms(const struct search_scope *scope, uint64_t since_ms, uint64_t now_ms)
@@ -16,7 +17,8 @@ static uint64_t pause_ms(const struct search_scope *scope, uint64_t since_ms, ui
                    scope->is_outage ? OUTAGE_PAUSE_MAX_MS : PAUSE_MAX_MS);
 }
 
-/* The nodes take turns, so that one that withholds news delays them by a single pause. */
+/* The nodes are asked in turn, so that one that hides a change delays the client by only one
+ * pause. */
 static void ask_next(struct search *search, const struct search_scope *scope, uint64_t now_ms)
 {
     search->asked_ms = now_ms;
@@ -30,8 +32,9 @@ static void ask_next(struct search *search, const struct search_scope *scope, ui
     }
 }
 
-/* A node with other keys ends the handshake. One with another client port refuses the connection,
- * but so does a stopped one, which is far more common. */
+/* A node with other keys aborts the handshake, so that case is examined soon. A node with another
+ * client port refuses the connection, but so does a stopped node, which is far more common. That
+ * case is examined only in an outage. */
 static bool is_greeting_due(const struct search_scope *scope, const struct link *link,
                             uint64_t now_ms)
 {
@@ -45,7 +48,7 @@ static bool is_greeting_due(const struct search_scope *scope, const struct link 
            now_ms >= max_u64(ended_ms, lost_ms) + PAUSE_MAX_MS;
 }
 
-/* These two return whether the discovery is out. */
+/* This function and the next return true while their discovery is running. */
 static bool discover_at_address(const struct search_scope *scope, struct link *link,
                                 uint64_t now_ms)
 {

@@ -1,27 +1,29 @@
 /*
  * search - looks for validators that a panel has lost, because they may have moved, taken new keys
- * or been replaced. It has three sources:
+ * or been replaced. The peer table calls search_turn in each maintenance. There are three sources:
  *
  *   - the nodes that still answer, which it asks more often than usual;
  *   - a node that answers at a validator's address with other keys, as after a recovery;
  *   - validators.json, which `apm2 consensus find` or a node on this host has written.
  *
- * Its pauses grow with the age of the latest loss, so a validator that stays down costs little.
+ * The pauses grow with the time since the latest loss, so a validator that stays down costs
+ * little.
  */
 #ifndef APM2_SEARCH_H
 #define APM2_SEARCH_H
 
 #include "services/libapm2/transport/link.h"
 
-/* Zeroed at first. */
+/* A search starts zeroed. */
 struct search {
     uint64_t asked_ms;
     uint32_t n_asked;
-    struct discovery discovery; /* asks the validators that the file names, in turn */
+    struct discovery discovery; /* asks the validators that validators.json names, in turn */
     uint32_t n_cards_tried;
-    uint64_t unproven_epoch, unproven_ms; /* the file's epoch, and when it was noticed */
+    uint64_t unproven_epoch, unproven_ms; /* the file's unproved epoch, and when it was noticed */
 };
 
+/* The part of the peer table that the search works on. */
 struct search_scope {
     struct apm2_cluster *cluster;
     struct link *const *links;
@@ -29,7 +31,8 @@ struct search_scope {
     bool is_outage; /* too few validators answer, so the pauses stay short */
 };
 
-/* Returns when it needs its next turn, beyond those that the links need. */
+/* Does what is due. Returns the time for the next call if a discovery is running, and otherwise
+ * CLOCK_NEVER. */
 uint64_t search_turn(struct search *search, const struct search_scope *scope, uint64_t now_ms);
 void search_release(struct search *search, const struct apm2_cluster *cluster);
 

@@ -1,6 +1,7 @@
+/* Follows the progress of one connection's large frames, using the socket's byte counts. */
 #include "services/libapm2/transport/traffic.h"
 
-/* Asking the kernel costs a system call, which is not worth it for less. */
+/* A smaller upload is not followed, because asking the kernel costs a system call. */
 constexpr unsigned UPLOAD_BYTES_MIN = 16 * KIB;
 
 static void follow_upload(struct client_upload *upload, const struct io_socket *socket)
@@ -12,7 +13,8 @@ static void follow_upload(struct client_upload *upload, const struct io_socket *
     upload->at = n_delivered;
 }
 
-/* The acknowledged bytes include those of the encryption, so an upload ends a little early. */
+/* The acknowledged bytes include the overhead of encryption, so an upload seems to end a little
+ * early. */
 void traffic_note_sending(struct client_traffic *traffic, const struct io_socket *socket,
                           size_t size)
 {
@@ -26,7 +28,8 @@ void traffic_note_sending(struct client_traffic *traffic, const struct io_socket
     }
 }
 
-/* Of an arriving frame, the size of the lacking part is known from its first packet on. */
+/* The size of an arriving frame is known from its first packet on, and so is the part that is
+ * missing. */
 void traffic_measure(struct client_traffic *traffic, const struct io_socket *socket,
                      struct inflow_sample *ret_down, struct inflow_sample *ret_up)
 {

@@ -1,5 +1,7 @@
 /*
- * traffic - what has passed one connection, and how far its large frames have come.
+ * traffic - the statistics of one connection: its round trip, what is unanswered, and the progress
+ * of its large frames. client.c updates them, and link.c and line.c judge the connection by
+ * them.
  */
 #ifndef APM2_TRAFFIC_H
 #define APM2_TRAFFIC_H
@@ -9,12 +11,14 @@
 #include "services/libapm2/base/timing.h"
 
 struct client_traffic {
-    struct round_trip trip; /* of requests that a node answers at once */
+    struct round_trip trip; /* measured with requests that a node answers at once */
+    /* When the last frame arrived. */
     uint64_t heard_ms;
-    uint64_t unanswered_ms; /* the first send since then; 0: there was none */
+    uint64_t unanswered_ms; /* when the first request since then was sent; 0: none was */
     uint64_t unanswered_bytes;
-    /* The bytes that the node had acknowledged when much was sent, has now, and will have at the
-     * end. The upload is over when `at` has reached `to`. */
+    /* The number of bytes that the node had acknowledged when a large upload began, has
+     * acknowledged now, and will have acknowledged at its end. The upload is over when `at` reaches
+     * `to`. */
     struct client_upload {
         uint64_t from, at, to;
     } upload;
@@ -23,10 +27,11 @@ struct client_traffic {
     } filler; /* the answer to the last line test */
 };
 
-/* Before a frame of this size is sent. */
+/* Call it before sending a frame of this size. */
 void traffic_note_sending(struct client_traffic *traffic, const struct io_socket *socket,
                           size_t size);
-/* For inflow.h: what is arriving here, and what is arriving at the node. */
+/* Takes the samples for inflow.h: `ret_down` of what arrives here, and `ret_up` of what arrives at
+ * the node. */
 void traffic_measure(struct client_traffic *traffic, const struct io_socket *socket,
                      struct inflow_sample *ret_down, struct inflow_sample *ret_up);
 

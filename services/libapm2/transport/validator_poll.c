@@ -1,3 +1,4 @@
+/* The timing and the limits of a connection's query for the validators. client.c applies them. */
 #include "services/libapm2/transport/validator_poll.h"
 
 bool validator_poll_is_due(const struct validator_poll *poll, uint64_t now_ms)
@@ -19,7 +20,7 @@ void validator_poll_note_asked(struct validator_poll *poll, uint32_t n_validator
         poll->wants_updates ? VALIDATOR_POLL_UPDATES_PER_VALIDATOR * n_validators : 0;
 }
 
-/* News may overtake the answer, and look like a short one. */
+/* An update may arrive before the answer, and cannot be told apart from a short answer. */
 bool validator_poll_admit(struct validator_poll *poll, size_t size)
 {
     const bool is_long = size > VALIDATOR_POLL_UPDATE_BYTES_MAX;
