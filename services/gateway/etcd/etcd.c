@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "services/gateway/etcd/steps/etcd_feed.h"
+#include "services/gateway/etcd/steps/etcd_cursor.h"
 #include "services/gateway/etcd/calls/etcd_handlers.h"
 #include "services/gateway/etcd/mirror/etcd_mirrors.h"
 #include "services/gateway/etcd/request/etcd_request.h"
@@ -20,7 +20,7 @@ static void close_caller(struct caller *, void *state)
     struct etcd_memory *memory = state;
 
     etcd_lock_cancel_withdrawals(&memory->withdrawals);
-    etcd_feeds_close(&memory->feeds);
+    etcd_cursors_close(&memory->cursors);
     etcd_survey_close(&memory->survey);
     etcd_mirror_close(&memory->mirror);
     free(memory->leases);

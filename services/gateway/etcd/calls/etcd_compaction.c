@@ -76,7 +76,7 @@ static void write_floor(struct job *job, uint64_t if_revision)
                                          .value = log_text(value),
                                          .has_if_revision = is_conditional,
                                          .if_revision = is_conditional ? if_revision : 0};
-    etcd_request_change(&job->request, &edits, (struct etcd_sequel){&job->call, on_written, job});
+    etcd_request_change(&job->request, &edits, (struct etcd_callback){&job->call, on_written, job});
 }
 
 static void on_floor(void *state, struct apm2_call *call)
@@ -103,7 +103,7 @@ static void on_floor(void *state, struct apm2_call *call)
 static void read_floor(struct job *job)
 {
     etcd_request_list(&job->request, (struct apm2_selection){.name = job->name.text},
-                      (struct etcd_sequel){&job->call, on_floor, job});
+                      (struct etcd_callback){&job->call, on_floor, job});
 }
 
 void etcd_kv_compact(struct exchange *exchange)

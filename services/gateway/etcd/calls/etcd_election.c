@@ -90,7 +90,7 @@ void etcd_election_resign(struct exchange *exchange)
 
 static void find_leader(struct etcd_queue *queue, etcd_run_fn *done)
 {
-    etcd_feed_stop(&queue->feed);
+    etcd_cursor_stop(&queue->cursor);
     etcd_request_extend(&queue->request);
     queue->all.limit = 1;
     etcd_run_start(&queue->run, &queue->request, &queue->all, done);
@@ -176,20 +176,20 @@ static void on_news(void *state)
     struct etcd_queue *queue = &job->queue;
     struct etcd_batch batch;
 
-    if (!queue->feed.is_started)
+    if (!queue->cursor.is_started)
         return;
     if (!exchange_has_room(queue->request.exchange)) {
-        etcd_feed_pause(&queue->feed);
+        etcd_cursor_pause(&queue->cursor);
         return;
     }
     if (!exchange_has_bulk_room(queue->request.exchange)) {
-        etcd_feed_wake_in(&queue->feed, EXCHANGE_BULK_PAUSE_MS);
+        etcd_cursor_wake_in(&queue->cursor, EXCHANGE_BULK_PAUSE_MS);
         return;
     }
-    enum etcd_feed_news news = etcd_feed_next(&queue->feed, &batch);
-    if (news == ETCD_FEED_COMPACTED || news == ETCD_FEED_FAILED)
+    enum etcd_cursor_status status = etcd_cursor_next(&queue->cursor, &batch);
+    if (status == ETCD_CURSOR_COMPACTED || status == ETCD_CURSOR_FAILED)
         etcd_queue_try_again(queue, nullptr, look_again);
-    if (news != ETCD_FEED_CHANGES)
+    if (status != ETCD_CURSOR_CHANGES)
         return;
     size_t i = 0;
     while (i < batch.n && take_change(job, batch.changes[i]))
@@ -197,7 +197,7 @@ static void on_news(void *state)
     if (i < batch.n)
         look_again(queue);
     else
-        etcd_feed_wake_in(&queue->feed, 0);
+        etcd_cursor_wake_in(&queue->cursor, 0);
 }
 
 static void on_observed(void *state, const struct etcd_result *result)

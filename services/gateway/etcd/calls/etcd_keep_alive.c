@@ -115,7 +115,7 @@ static void on_renewed(void *state)
         struct keep_alive *served = OWNER_OF(lease->served.first, struct keep_alive, in_lease);
         list_remove(&served->in_lease);
         served->lease = nullptr;
-        served->ttl_s = lease->grant->is_there ? lease->grant->lease.ttl_s : 0;
+        served->ttl_s = lease->grant->exists ? lease->grant->lease.ttl_s : 0;
         if (served->job->active.first == &served->in_job)
             go_on_soon(served->job);
     }

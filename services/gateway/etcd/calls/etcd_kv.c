@@ -1,13 +1,13 @@
 /* Range, put, delete and transaction. */
 #include "services/gateway/etcd/calls/etcd_handlers.h"
-#include "services/gateway/etcd/steps/etcd_adoption.h"
-#include "services/gateway/etcd/steps/etcd_sweep.h"
+#include "services/gateway/etcd/steps/etcd_owner_check.h"
+#include "services/gateway/etcd/steps/etcd_split_delete.h"
 
 struct job {
     struct etcd_request request;
     struct etcd_run run;
-    struct etcd_adoption adoption;
-    struct etcd_sweep sweep;
+    struct etcd_owner_check owner_check;
+    struct etcd_split_delete split;
     const void *message;
 };
 
@@ -15,8 +15,8 @@ static void release(void *state)
 {
     struct job *job = state;
 
-    etcd_adoption_cancel(&job->adoption);
-    etcd_sweep_release(&job->sweep);
+    etcd_owner_check_cancel(&job->owner_check);
+    etcd_split_delete_release(&job->split);
     etcd_run_cancel(&job->run);
     etcd_request_release(&job->request);
 }
@@ -25,14 +25,14 @@ static void on_done(void *state, const struct etcd_result *result)
 {
     struct job *job = state;
 
-    if (job->sweep.run != nullptr)
-        etcd_sweep_take(&job->sweep, result);
-    else if (result->error != nullptr && etcd_sweep_can_help(&job->run, result->error))
-        etcd_sweep_start(&job->sweep, &job->run, job->message);
+    if (job->split.run != nullptr)
+        etcd_split_delete_take(&job->split, result);
+    else if (result->error != nullptr && etcd_split_delete_can_help(&job->run, result->error))
+        etcd_split_delete_start(&job->split, &job->run, job->message);
     else if (result->error != nullptr)
         etcd_request_fail(&job->request, result->error);
-    else if (etcd_adoption_allows(&job->adoption,
-                                  etcd_entry_in_the_way(&job->run.plan, job->run.op)))
+    else if (etcd_owner_check_allows(&job->owner_check,
+                                     etcd_entry_in_the_way(&job->run.plan, job->run.op)))
         etcd_request_answer(&job->request, result->response, result->revision);
 }
 
@@ -49,7 +49,7 @@ static void run(struct exchange *exchange, const ProtobufCMessageDescriptor *typ
 
     etcd_request_begin(&job->request, exchange);
     job->request.is_one_run = true;
-    job->adoption = (struct etcd_adoption){.request = &job->request, .again = start};
+    job->owner_check = (struct etcd_owner_check){.request = &job->request, .again = start};
     job->message = etcd_request_read(&job->request, type);
     if (job->message != nullptr)
         start(job);

@@ -48,7 +48,7 @@ static void list_keys(struct job *job, pending_fn *done)
                                         .lease = job->grant.resource,
                                         .omits_values = true};
 
-    etcd_request_list(&job->request, keys, (struct etcd_sequel){&job->read, done, job});
+    etcd_request_list(&job->request, keys, (struct etcd_callback){&job->read, done, job});
 }
 
 /* False: that was the last one. */
@@ -72,7 +72,7 @@ static void on_granted(void *state)
 
     response.id = job->grant.lease.id;
     response.ttl = job->grant.lease.ttl_s;
-    if (job->grant.is_there)
+    if (job->grant.exists)
         etcd_request_answer(&job->request, &response, job->request.memory->revision);
     else
         etcd_request_refuse(&job->request, ETCD_GRANT_ENDED);
@@ -122,7 +122,7 @@ static void on_revoked(void *state)
 {
     struct job *job = state;
 
-    if (job->grant.is_there)
+    if (job->grant.exists)
         look_for_keys(job);
     else
         etcd_request_refuse(&job->request, ETCD_LEASE_NOT_FOUND);
@@ -146,10 +146,10 @@ static void answer_time_to_live(struct job *job)
     struct etcd_request *request = &job->request;
 
     response.id = grant->lease.id;
-    response.ttl = grant->is_there
+    response.ttl = grant->exists
                        ? etcd_term_left_s(grant->lease.ttl_s, grant->expires_ms, clock_wall_ms())
                        : -1;
-    response.grantedttl = grant->is_there ? grant->lease.ttl_s : 0;
+    response.grantedttl = grant->exists ? grant->lease.ttl_s : 0;
     response.keys = job->keys;
     response.n_keys = job->n_keys;
     etcd_request_answer(request, &response, request->memory->revision);
@@ -190,7 +190,7 @@ static void on_found(void *state)
 {
     struct job *job = state;
 
-    if (job->wants_keys && job->grant.is_there)
+    if (job->wants_keys && job->grant.exists)
         list_keys(job, on_keys);
     else
         answer_time_to_live(job);

@@ -8,7 +8,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"
-#include "services/gateway/etcd/steps/etcd_adoption.h"
+#include "services/gateway/etcd/steps/etcd_owner_check.h"
 #include "services/gateway/etcd/steps/etcd_grant.h"
 #include "services/gateway/etcd/calls/etcd_handlers.h"
 #include "services/gateway/etcd/steps/etcd_queue.h"
@@ -22,7 +22,7 @@ constexpr unsigned RECORDS_OF_GRANT = 2;
 struct job {
     struct etcd_queue queue;
     struct etcd_grant grant;
-    struct etcd_adoption adoption;
+    struct etcd_owner_check owner_check;
     uint64_t entered_until; /* the last revision that belongs to the write of its key */
     Etcd__LeaderKey own;    /* its `rev` is the key's creation revision, or 0 for a new key */
     ProtobufCBinaryData value;
@@ -83,7 +83,7 @@ static void release(void *state)
     struct job *job = state;
 
     etcd_grant_cancel(&job->grant);
-    etcd_adoption_cancel(&job->adoption);
+    etcd_owner_check_cancel(&job->owner_check);
     if (job->is_waiting)
         withdraw(job);
     etcd_queue_release(&job->queue);
@@ -97,22 +97,22 @@ static void list_contenders(void *state)
 {
     struct etcd_queue *queue = state;
 
-    etcd_feed_stop(&queue->feed);
+    etcd_cursor_stop(&queue->cursor);
     etcd_request_extend(&queue->request);
     queue->all.keys_only = true;
     etcd_run_start(&queue->run, &queue->request, &queue->all, on_contenders);
 }
 
-/* The feed only says when to look again. The list decides. */
+/* The cursor only says when to look again. The list decides. */
 static void on_news(void *state)
 {
     struct etcd_queue *queue = state;
     struct etcd_batch batch;
-    enum etcd_feed_news news = etcd_feed_next(&queue->feed, &batch);
+    enum etcd_cursor_status status = etcd_cursor_next(&queue->cursor, &batch);
 
-    if (news == ETCD_FEED_CHANGES)
+    if (status == ETCD_CURSOR_CHANGES)
         list_contenders(queue);
-    else if (news != ETCD_FEED_NOTHING)
+    else if (status != ETCD_CURSOR_NOTHING)
         etcd_queue_try_again(queue, nullptr, list_contenders);
 }
 
@@ -210,7 +210,7 @@ static void on_entered(void *state, const struct etcd_result *result)
         list_contenders(job);
     } else {
         const struct etcd_entry entry = etcd_entry_in_the_way(&run->plan, run->op);
-        if (etcd_adoption_allows(&job->adoption, entry))
+        if (etcd_owner_check_allows(&job->owner_check, entry))
             write_key(job, entry.found != nullptr ? entry.found->created_revision : 0);
     }
 }
@@ -248,7 +248,7 @@ static void enter(void *state)
     job->own.key = etcd_bytes(etcd_arena_copy(&request->arena, key.data, key.size), key.size);
     buf_release(&key);
     (void)key_space_name(request->parser.space, etcd_span(job->own.key), &job->name);
-    job->adoption = (struct etcd_adoption){.request = request, .again = write_new_key};
+    job->owner_check = (struct etcd_owner_check){.request = request, .again = write_new_key};
     write_new_key(job);
 }
 

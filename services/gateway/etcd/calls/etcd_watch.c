@@ -125,7 +125,7 @@ static void tell_progress(struct job *job)
         if (watcher_of(link)->sent_up_to > job->progress_revision)
             job->progress_revision = watcher_of(link)->sent_up_to;
     for (struct list_link *link = job->watchers.first; link != nullptr; link = link->next)
-        has_all &= etcd_feed_reach(&watcher_of(link)->feed, job->progress_revision);
+        has_all &= etcd_cursor_reach(&watcher_of(link)->cursor, job->progress_revision);
     job->has_progress = has_all;
     for (; has_all && job->n_progress_owed > 0 && exchange_has_room(job->request.exchange);
          job->n_progress_owed--)
@@ -177,10 +177,10 @@ static void on_ticked(void *state, const struct etcd_error *error)
         Etcd__WatchResponse response = response_for(watcher->id);
         if (!watcher->wants_progress)
             continue;
-        (void)etcd_feed_reach(&watcher->feed, present);
-        if (!watcher->has_sent && watcher->feed.revision > 0 && watcher->feed.revision <= present &&
-            exchange_has_room(job->request.exchange))
-            etcd_request_send(&job->request, &response, watcher->feed.revision);
+        (void)etcd_cursor_reach(&watcher->cursor, present);
+        if (!watcher->has_sent && watcher->cursor.revision > 0 &&
+            watcher->cursor.revision <= present && exchange_has_room(job->request.exchange))
+            etcd_request_send(&job->request, &response, watcher->cursor.revision);
         watcher->has_sent = false;
     }
     await_tick(job);
@@ -192,7 +192,7 @@ static void read_wishes(void *state);
 
 static struct etcd_redirect begin_redirect(const struct etcd_watcher *watcher)
 {
-    const struct etcd_range *range = &watcher->feed.range;
+    const struct etcd_range *range = &watcher->cursor.range;
     const struct span parts[] = {span_of(&watcher->start_revision, sizeof(watcher->start_revision)),
                                  span_of_text(range->kind != ETCD_RANGE_EMPTY ? range->from : "")};
     const struct hash identity = hash_tagged("apm2/etcd-watch/1", parts, N_ELEMENTS(parts));
@@ -201,16 +201,16 @@ static struct etcd_redirect begin_redirect(const struct etcd_watcher *watcher)
                                span_of(identity.b, sizeof(identity.b)));
 }
 
-/* Even a watch that the ledger can feed catches up faster from another gateway's mirror. */
+/* Even a watch that the ledger can serve catches up faster from another gateway's mirror. */
 static bool is_better_elsewhere(const struct job *job, const struct wish *wish)
 {
     if (wish->kind != WISH_CREATE || wish->flaw != nullptr)
         return false;
     const uint64_t after = wish->revision != 0 ? wish->revision - 1 : job->sync.revision;
-    const enum etcd_feed_outlook outlook = etcd_feed_outlook(&wish->watcher->feed, after);
+    const enum etcd_cursor_outlook outlook = etcd_cursor_outlook(&wish->watcher->cursor, after);
 
-    return outlook == ETCD_FEED_SILENT ||
-           (outlook == ETCD_FEED_ON_LEDGER && after < job->sync.revision &&
+    return outlook == ETCD_CURSOR_SILENT ||
+           (outlook == ETCD_CURSOR_ON_LEDGER && after < job->sync.revision &&
             etcd_redirect_is_invisible(&job->request));
 }
 
@@ -237,7 +237,7 @@ static bool may_fulfil(struct job *job)
 
 static bool wants_to_leave(const struct etcd_watcher *watcher)
 {
-    return etcd_feed_awaits_load(&watcher->feed) &&
+    return etcd_cursor_awaits_load(&watcher->cursor) &&
            (watcher->has_run || etcd_redirect_is_invisible(watcher->request));
 }
 
@@ -258,7 +258,7 @@ static void look_at_load(void *state)
 
 static void note_load(struct job *job, struct etcd_watcher *watcher)
 {
-    watcher->has_run |= !etcd_feed_awaits_load(&watcher->feed);
+    watcher->has_run |= !etcd_cursor_awaits_load(&watcher->cursor);
     if (job->redirect.since_ms != 0 || !wants_to_leave(watcher) ||
         !etcd_redirect_is_possible(&job->request))
         return;
@@ -310,19 +310,19 @@ static void on_news(void *state)
 
     if (watcher->has_ended)
         return;
-    enum etcd_feed_news news = etcd_watcher_send(watcher, &batch);
+    enum etcd_cursor_status status = etcd_watcher_send(watcher, &batch);
     note_load(job, watcher);
-    if (news == ETCD_FEED_FAILED) {
+    if (status == ETCD_CURSOR_FAILED) {
         fail_watcher(job, watcher, &batch.error);
-    } else if (news == ETCD_FEED_COMPACTED) {
+    } else if (status == ETCD_CURSOR_COMPACTED) {
         watcher->has_ended = true;
-        etcd_feed_stop(&watcher->feed);
+        etcd_cursor_stop(&watcher->cursor);
         add_wish(job, (struct wish){.kind = WISH_COMPACTED,
                                     .id = watcher->id,
                                     .revision = batch.oldest_revision});
         read_wishes(job);
     } else if (!exchange_has_room(job->request.exchange)) {
-        etcd_feed_pause(&watcher->feed);
+        etcd_cursor_pause(&watcher->cursor);
         if (watcher->in_blocked.list == nullptr)
             list_append(&job->blocked, &watcher->in_blocked);
     }
@@ -363,7 +363,7 @@ static const char *admit(struct job *job, const struct wish *wish)
 {
     if (wish->flaw != nullptr)
         return wish->flaw;
-    if (!etcd_request_may(&job->request, &wish->watcher->feed.range, false))
+    if (!etcd_request_may(&job->request, &wish->watcher->cursor.range, false))
         return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
     if (wish->watcher->id != 0 && find(job, wish->watcher->id) != nullptr)
         return "mvcc: duplicate watch ID provided on the WatchStream";
@@ -396,8 +396,9 @@ static void create(struct job *job, struct wish *wish)
     const void *place = tsearch(watcher, &job->by_id, etcd_id_order);
     MUST(place != nullptr);
     job->n_watchers++;
-    watcher->feed.wake = on_news;
-    etcd_feed_start(&watcher->feed, wish->revision != 0 ? wish->revision - 1 : job->sync.revision);
+    watcher->cursor.wake = on_news;
+    etcd_cursor_start(&watcher->cursor,
+                      wish->revision != 0 ? wish->revision - 1 : job->sync.revision);
     if (!job->is_ticking && watcher->wants_progress)
         await_tick(job);
     if (wish->revision != 0 && wish->revision < compacted)
@@ -450,7 +451,7 @@ static void on_synced(void *state, const struct etcd_error *error)
         return;
     for (struct list_link *link = job->asked.first; link != nullptr; link = link->next)
         fulfil(job, OWNER_OF(link, struct wish, link));
-    job->request.memory->feeds.synced = job->sync.revision;
+    job->request.memory->cursors.synced = job->sync.revision;
     free_wishes(job, &job->asked);
     tell_progress(job);
     read_wishes(job);

@@ -1,8 +1,8 @@
 /*
- * etcd_hub - feeds that have read a follower's whole log, and sleep until their range changes.
+ * etcd_hub - cursors that have read a follower's whole log, and sleep until their range changes.
  *
- * A change costs one search, and nothing for the feeds that it does not concern. The hub's revision
- * stands for those of all its sleepers.
+ * A change costs one search, and nothing for the cursors that it does not concern. The hub's
+ * revision stands for those of all its sleepers.
  */
 #ifndef APM2_GATEWAY_ETCD_HUB_H
 #define APM2_GATEWAY_ETCD_HUB_H

@@ -6,7 +6,8 @@
 #define KEPT_BYTES_MAX ((size_t)8 * MIB)
 constexpr unsigned LOOK_MS = 50;
 constexpr unsigned START_GAP_MS = 1000;
-/* Its changes are kept until no feed has read them for a moment, but one slow feed is left behind.
+/* Its changes are kept until no cursor has read them for a moment, but one slow cursor is left
+ * behind.
  */
 constexpr unsigned UNREAD_MS = 200;
 constexpr unsigned FULL_MAX_MS = 2000;
@@ -23,7 +24,7 @@ void etcd_replay_stop(struct etcd_replay *replay)
     timer_cancel(&replay->turn);
 }
 
-/* False: feeds are still reading what fills it. */
+/* False: cursors are still reading what fills it. */
 static bool make_room(struct etcd_replay *replay, uint64_t now_ms)
 {
     struct etcd_store *store = &replay->follower.store;
@@ -33,7 +34,7 @@ static bool make_room(struct etcd_replay *replay, uint64_t now_ms)
         return true;
     if (replay->full_ms == 0) {
         replay->full_ms = now_ms;
-        return false; /* the feeds that have just woken go first */
+        return false; /* the cursors that have just woken go first */
     }
     if (now_ms < replay->read_ms + UNREAD_MS && now_ms < replay->full_ms + FULL_MAX_MS)
         return false;

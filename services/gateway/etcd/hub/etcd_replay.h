@@ -1,9 +1,9 @@
 /*
- * etcd_replay - one pass over the ledger, shared by many feeds that cannot read the mirror.
+ * etcd_replay - one pass over the ledger, shared by many cursors that cannot read the mirror.
  *
  * Thousands of quiet watches may resume from before the mirror's floor, and a pass for each would
  * take hours. The replay follows all of the caller's keys, and keeps only its latest changes. It
- * hands its feeds over to the mirror if there is one, and ends when none uses it.
+ * hands its cursors over to the mirror if there is one, and ends when none uses it.
  */
 #ifndef APM2_GATEWAY_ETCD_REPLAY_H
 #define APM2_GATEWAY_ETCD_REPLAY_H
@@ -16,8 +16,8 @@ struct etcd_replay {
     const struct etcd_mirror *mirror;
     struct etcd_hub hub;
     struct etcd_follower follower;
-    uint64_t read_ms; /* when a feed last read it; the feeds set this */
-    uint64_t full_ms; /* since when it waits for feeds to read its changes; 0: it does not */
+    uint64_t read_ms; /* when a cursor last read it; the cursors set this */
+    uint64_t full_ms; /* since when it waits for cursors to read its changes; 0: it does not */
     uint64_t next_start_ms;
     uint64_t oldest_revision; /* the validators have pruned what is older */
     struct timer turn;

@@ -1,8 +1,8 @@
 /*
  * etcd_mirror - a confirmed copy of one caller's keys with their recent history, and waits for it.
  *
- * Confirmed lists fill it, and one confirmed watch feeds it. It is only a cache: while it loads, or
- * if the keys do not fit (etcd_mirrors.h), the caller is served from the validators.
+ * Confirmed lists fill it, and one confirmed watch updates it. It is only a cache: while it loads,
+ * or if the keys do not fit (etcd_mirrors.h), the caller is served from the validators.
  *
  * A read is linearizable if it first waits in etcd_mirror_sync. That asks the validators for their
  * revision after the read has arrived. All reads that wait share one question.

@@ -14,12 +14,12 @@
 #include "services/gateway/etcd/hub/etcd_replay.h"
 #include "services/gateway/server/caller.h"
 
-/* What a caller's feeds share. See etcd_feed.c. */
-struct etcd_feeds {
+/* What a caller's cursors share. See etcd_cursor.c. */
+struct etcd_cursors {
     struct etcd_listener listener;
     struct etcd_hub hub; /* of the mirror */
     struct etcd_replay replay;
-    struct list on_ledger; /* feeds that follow the ledger by themselves */
+    struct list on_ledger; /* cursors that follow the ledger by themselves */
     struct list queued;    /* for a place among those */
     struct list postponed; /* until the mirror has loaded */
     uint32_t n_on_ledger;
@@ -33,10 +33,10 @@ struct etcd_memory {
     /* The newest that was seen. Answers about leases carry it, as etcd's carry their member's. */
     uint64_t revision;
     uint32_t n_large; /* requests under way that may read much */
-    uint32_t n_rewinds;
-    uint64_t failed_rewind,
-        failed_rewind_ms; /* the revision of the last one that gave up, and when */
-    struct etcd_feeds feeds;
+    uint32_t n_old_ranges;
+    uint64_t failed_old_range,
+        failed_old_range_ms; /* the revision of the last one that gave up, and when */
+    struct etcd_cursors cursors;
     void *renewals;         /* a tree of tsearch; see etcd_keep_alive.c */
     size_t n_refused_bytes; /* of the write that has raised NOSPACE; 0: none has */
     uint32_t n_refused_keys;

@@ -401,7 +401,7 @@ enum outcome etcd_call_rejection(const struct apm2_call *call)
 /* ---- calls ---- */
 
 void etcd_request_list(struct etcd_request *request, struct apm2_selection selection,
-                       struct etcd_sequel sequel)
+                       struct etcd_callback callback)
 {
     struct apm2_error_detail why;
     struct apm2_call *call;
@@ -411,7 +411,7 @@ void etcd_request_list(struct etcd_request *request, struct apm2_selection selec
     if (selection.bytes_max == 0)
         selection.bytes_max = LIST_BYTES_MAX;
     if (apm2_call_list(caller_session(request->caller), &selection, &call, &why))
-        pending_start(sequel.pending, call, sequel.done, sequel.state);
+        pending_start(callback.pending, call, callback.done, callback.state);
     else
         etcd_request_fail_for(request, &why);
 }
@@ -442,7 +442,7 @@ static uint64_t spreading_ms(const struct etcd_request *request, const struct ob
 }
 
 void etcd_request_change(struct etcd_request *request, const struct object_edits *edits,
-                         struct etcd_sequel sequel)
+                         struct etcd_callback callback)
 {
     struct apm2_error_detail why;
     struct apm2_call *call;
@@ -453,7 +453,7 @@ void etcd_request_change(struct etcd_request *request, const struct object_edits
                             spreading_ms(request, edits) + LATE_WRITE_MS;
     note_write(request, edits);
     if (apm2_call_edits(caller_session(request->caller), &transaction, edits, &call, &why))
-        pending_start(sequel.pending, call, sequel.done, sequel.state);
+        pending_start(callback.pending, call, callback.done, callback.state);
     else
         etcd_request_fail_for(request, &why);
 }

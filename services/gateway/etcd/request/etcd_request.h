@@ -110,7 +110,7 @@ enum outcome etcd_call_rejection(const struct apm2_call *call);
 /* ---- calls ---- */
 
 /* Where the result of a call goes. */
-struct etcd_sequel {
+struct etcd_callback {
     struct pending *pending;
     pending_fn *done;
     void *state;
@@ -120,8 +120,8 @@ struct object_edits;
 
 /* These add the limits of time and bytes. If the call cannot start, they answer with the error. */
 void etcd_request_list(struct etcd_request *request, struct apm2_selection selection,
-                       struct etcd_sequel sequel);
+                       struct etcd_callback callback);
 void etcd_request_change(struct etcd_request *request, const struct object_edits *edits,
-                         struct etcd_sequel sequel);
+                         struct etcd_callback callback);
 
 #endif

@@ -1,3 +1,5 @@
+/* Submits the events and queries behind etcd's calls for leases, and caches each caller's leases.
+ * etcd_grant.h describes the operations. */
 #include "services/gateway/etcd/steps/etcd_grant.h"
 
 #include <inttypes.h>
@@ -12,7 +14,7 @@
 #include "common/pure/governance/rules.h"
 #include "common/platform/os/mem.h"
 
-/* Leases whose grant and TTL are remembered, so that a renewal needs no read. */
+/* The cache holds the grant and the TTL of recent leases, so that a renewal needs no read. */
 constexpr unsigned CACHE_SETS = 8191;
 constexpr unsigned CACHE_WAYS = 8;
 
@@ -29,7 +31,8 @@ struct etcd_lease etcd_grant_recall(const struct etcd_memory *memory, int64_t id
     return (struct etcd_lease){.id = id};
 }
 
-/* The lease's entry. A new one has no TTL, and replaces the least recently used of its set. */
+/* Returns the lease's cache entry. A new entry has no TTL, and replaces the least recently used one
+ * of its set. */
 static struct etcd_lease *cached(const struct etcd_grant *grant)
 {
     struct etcd_memory *memory = grant->request->memory;
@@ -54,8 +57,8 @@ void etcd_grant_cancel(struct etcd_grant *grant)
 
 static bool begin(struct etcd_grant *grant, int64_t id)
 {
-    struct etcd_arena arena = {.blocks =
-                                   nullptr}; /* a stream of renewals must not fill the request's */
+    /* A stream of renewals would fill the request's arena, so this uses its own. */
+    struct etcd_arena arena = {.blocks = nullptr};
     struct etcd_parser parser = {.arena = &arena, .prefix = grant->request->parser.prefix};
 
     etcd_large_writes_note_lease(&grant->request->memory->large_writes, clock_mono_ms());
@@ -71,15 +74,15 @@ static bool begin(struct etcd_grant *grant, int64_t id)
     return etcd_request_is_valid(grant->request);
 }
 
-static void end(struct etcd_grant *grant, bool is_there)
+static void end(struct etcd_grant *grant, bool exists)
 {
-    if (is_there)
+    if (exists)
         *cached(grant) = grant->lease;
-    grant->is_there = is_there;
+    grant->exists = exists;
     grant->done(grant->state);
 }
 
-/* Takes the payload, and adds the resource. */
+/* Submits an event. It takes ownership of the payload, and adds the resource to it. */
 static void submit(struct etcd_grant *grant, const char *type, json_t *payload, pending_fn *done)
 {
     struct etcd_request *request = grant->request;
@@ -134,14 +137,15 @@ static void on_found(void *state, struct apm2_call *call)
     json_t *body = json_loads(apm2_call_json(call), 0, nullptr);
     const json_t *rows = json_object_get(body, "leases");
     bool is_gone = json_is_array(rows) && json_array_size(rows) == 0;
-    bool is_there = read_row(grant, json_array_get(rows, 0));
-    bool is_foreign = !is_there && json_array_size(rows) > 0;
+    bool exists = read_row(grant, json_array_get(rows, 0));
+    bool is_foreign = !exists && json_array_size(rows) > 0;
     json_decref(body);
-    /* Anybody can take the name of an ended lease. An error for it would end a stream of
-     * keep-alives, and with it the client's other leases. */
+    /* Anybody can take the name of a lease that has ended. For a renewal that counts as "gone",
+     * because an error would end the stream of keep-alives, and with it the client's other
+     * leases. */
     if (is_gone || (is_foreign && grant->found == begin_renewal)) {
         end(grant, false);
-    } else if (is_there) {
+    } else if (exists) {
         grant->found(grant);
     } else {
         (void)etcd_error_explain(&error, ETCD_DENIED, "%s was not granted through the etcd API",
@@ -210,7 +214,7 @@ static void begin_renewal(struct etcd_grant *grant)
     renew(grant);
 }
 
-/* A key's limit of the ttl may allow the TTL, but not the margin on top of it. */
+/* The key's limit may allow the client's TTL, but not the margin that the gateway adds. */
 static bool may_fit_without_margin(struct etcd_grant *grant, const struct apm2_call *call)
 {
     if (etcd_call_rejection(call) != OUTCOME_LEASE_TTL_TOO_LONG)
@@ -229,14 +233,15 @@ static void give_up(struct etcd_grant *grant)
     etcd_request_fail(grant->request, &error);
 }
 
-/* The receipt shows the resource as it was when the validators answered. If this grant is not there
- * any more, the next renewal finds that out. */
-static void settle(struct etcd_grant *grant, const struct apm2_call *call)
+/* Ends the operation if the receipt shows that the lease lasts long enough, and otherwise renews
+ * it. The receipt may show a later state of the resource; if the grant has ended, the renewal finds
+ * out. */
+static void check_receipt(struct etcd_grant *grant, const struct apm2_call *call)
 {
     struct apm2_receipt receipt;
 
     apm2_call_receipt(call, &receipt);
-    bool lacks_grace = grant->is_new && grant->wants_grace; /* only a renewal can ask for it */
+    bool lacks_grace = grant->is_new && grant->wants_grace; /* only a renewal can ask for grace */
     grant->is_new = false;
     grant->lease.renewed_ms = (uint32_t)grant->asked_ms;
     if (!lacks_grace && receipt.has_lease &&
@@ -265,17 +270,17 @@ static void on_renewed(void *state, struct apm2_call *call)
         end(grant, false);
     } else if (outcome == OUTCOME_NO_RIGHT &&
                grant->expires_ms >= grant->asked_ms + 1000 * (uint64_t)grant->lease.ttl_s) {
-        end(grant, true); /* a caller that may not renew has no use for grace */
+        end(grant, true); /* a caller that may not renew does not need grace */
     } else if (may_fit_without_margin(grant, call)) {
         renew(grant);
     } else if (etcd_request_check(grant->request, call)) {
-        settle(grant, call);
+        check_receipt(grant, call);
     }
 }
 
-/* A client takes a renewal to mean that it still has all keys of the lease, such as its lock. A
- * recovery may have undone their puts and kept the lease, so no lease is renewed across one. Its
- * keys stay until it expires, because an earlier holder may still rely on them. */
+/* A client takes a successful renewal to mean that it still has all keys of the lease, such as its
+ * lock. A recovery may have undone their puts and kept the lease, so no lease is renewed across a
+ * recovery. Its keys stay until it expires, because an earlier holder may still rely on them. */
 void etcd_grant_renew(struct etcd_grant *grant, int64_t id)
 {
     if (!begin(grant, id))
@@ -322,7 +327,7 @@ static void on_issued(void *state, struct apm2_call *call)
     grant->is_new = true;
     grant->expires_ms = receipt.lease.expires_ms;
     memcpy(grant->lease.grant, receipt.lease.id, APM2_HASH_BYTES);
-    settle(grant, call);
+    check_receipt(grant, call);
 }
 
 void etcd_grant_issue(struct etcd_grant *grant, int64_t id, int64_t ttl_s)

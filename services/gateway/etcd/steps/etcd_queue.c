@@ -1,3 +1,5 @@
+/* The parts that the handlers of locks and elections share: the range of a queue's keys, following
+ * it, and waiting through an outage. */
 #include "services/gateway/etcd/steps/etcd_queue.h"
 
 #include <string.h>
@@ -9,7 +11,7 @@ void etcd_queue_release(void *state)
     struct etcd_queue *queue = state;
 
     etcd_run_cancel(&queue->run);
-    etcd_feed_stop(&queue->feed);
+    etcd_cursor_stop(&queue->cursor);
     timer_cancel(&queue->pause);
     etcd_request_release(&queue->request);
 }
@@ -36,15 +38,15 @@ void etcd_queue_follow(struct etcd_queue *queue, struct etcd_range range, uint64
                        void (*wake)(void *state))
 {
     etcd_run_cancel(&queue->run);
-    queue->feed = (struct etcd_feed){
+    queue->cursor = (struct etcd_cursor){
         .memory = queue->request.memory, .range = range, .wake = wake, .state = queue};
-    etcd_feed_start(&queue->feed, revision);
+    etcd_cursor_start(&queue->cursor, revision);
 }
 
 void etcd_queue_try_again(struct etcd_queue *queue, const struct etcd_error *error,
                           void (*again)(void *state))
 {
-    etcd_feed_stop(&queue->feed);
+    etcd_cursor_stop(&queue->cursor);
     if (error == nullptr || error->kind == ETCD_UNAVAILABLE || error->kind == ETCD_UNDECIDED)
         timer_start(&queue->pause, queue->request.caller, OUTAGE_PAUSE_MS, again, queue);
     else

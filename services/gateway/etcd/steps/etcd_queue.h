@@ -1,29 +1,32 @@
 /*
- * etcd_queue - the keys NAME/LEASE of a lock or an election. The oldest one is the holder.
+ * etcd_queue - the queue of a lock or an election. It consists of the keys NAME/LEASE, and the
+ * oldest key belongs to the holder.
  *
- * Clients that follow this recipe with plain keys share the queue. A struct etcd_queue is the first
- * member of a handler's state, and is the state of its callbacks.
+ * Clients that follow etcd's recipe with plain keys share the same queue. A handler makes a struct
+ * etcd_queue the first member of its state, so both have the same address in callbacks.
  */
 #ifndef APM2_ETCD_QUEUE_H
 #define APM2_ETCD_QUEUE_H
 
-#include "services/gateway/etcd/steps/etcd_feed.h"
+#include "services/gateway/etcd/steps/etcd_cursor.h"
 #include "services/gateway/etcd/steps/etcd_run.h"
 
 struct etcd_queue {
     struct etcd_request request;
     struct etcd_run run;
-    struct etcd_feed feed;
+    struct etcd_cursor cursor;
     struct timer pause;
-    Etcd__RangeRequest all; /* its keys by age */
+    Etcd__RangeRequest all; /* lists the queue's keys, oldest first */
 };
 
 void etcd_queue_release(void *state);
+/* Sets `all` for the lock or election with this name. */
 void etcd_queue_name(struct etcd_queue *queue, ProtobufCBinaryData name);
-/* Follows the range after the revision, and frees the run's result. */
+/* Frees the run's result, and starts the cursor on the range after this revision. */
 void etcd_queue_follow(struct etcd_queue *queue, struct etcd_range range, uint64_t revision,
                        void (*wake)(void *state));
-/* A waiter outlasts an outage. Any other error ends its request. */
+/* Calls `again` after a pause if `error` is nullptr or comes from an outage. Any other error ends
+ * the request. */
 void etcd_queue_try_again(struct etcd_queue *queue, const struct etcd_error *error,
                           void (*again)(void *state));
 

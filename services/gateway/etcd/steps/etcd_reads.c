@@ -1,3 +1,5 @@
+/* Fills in the results of a plan's reads, either at once from a store in memory, or by lists from
+ * the validators. */
 #include "services/gateway/etcd/steps/etcd_reads.h"
 
 #include <stdlib.h>
@@ -5,8 +7,8 @@
 
 #include "common/platform/os/mem.h"
 
-/* Without a mirror, a request is small while it has few items and each of its lists is short. Large
- * ones take turns, which bounds the memory that one caller's reads can fill. */
+/* Without a mirror, a request is *small* while it has few items and each of its lists is short.
+ * Only a few large ones run at once, which bounds the memory that one caller's reads can take. */
 constexpr unsigned SMALL_ITEMS_MAX = 16;
 constexpr unsigned SMALL_LIST_BYTES_MAX = 64u * 1024u;
 constexpr unsigned LARGE_REQUESTS_MAX = 2;
@@ -59,13 +61,13 @@ static bool is_full(const struct etcd_read *read)
 static void add_object(struct etcd_read *read, const struct apm2_object *object)
 {
     read->count++;
-    if ((read->n & (read->n + 1)) == 0) /* the room doubles */
+    if ((read->n & (read->n + 1)) == 0) /* double the array when it is full */
         read->objects =
             mem_resize((void *)read->objects, (2 * read->n + 1) * sizeof(struct apm2_object *));
     read->objects[read->n++] = object;
 }
 
-/* The plan refuses a revision that is too old or too new, whatever was found. */
+/* The revision is not checked here, because the plan refuses one that is too old or too new. */
 static void read_store(const struct etcd_store *store, struct etcd_read *read, uint64_t revision)
 {
     const struct etcd_range *range = read->range;
@@ -122,7 +124,7 @@ static size_t text_size(const char *text)
     return text != nullptr ? strlen(text) + 1 : 0;
 }
 
-static void *stow(char **room, const void *bytes, size_t size)
+static void *append_bytes(char **room, const void *bytes, size_t size)
 {
     if (bytes == nullptr)
         return nullptr;
@@ -130,7 +132,8 @@ static void *stow(char **room, const void *bytes, size_t size)
     return memcpy(*room - size, bytes, size);
 }
 
-/* One allocation, whose size is returned. The library's list ends with its call. */
+/* Copies the list into one allocation, because the library frees it with the call. Returns the
+ * size. */
 static size_t copy_objects(const struct apm2_objects *found, struct etcd_read *read)
 {
     size_t size = found->n * (sizeof(struct apm2_object *) + sizeof(struct apm2_object));
@@ -144,9 +147,9 @@ static size_t copy_objects(const struct apm2_objects *found, struct etcd_read *r
     char *room = (char *)(object + found->n);
     for (size_t i = 0; i < found->n; i++, object++) {
         *object = *found->list[i];
-        object->name = stow(&room, object->name, text_size(object->name));
-        object->lease = stow(&room, object->lease, text_size(object->lease));
-        object->value = stow(&room, object->value, object->value_size);
+        object->name = append_bytes(&room, object->name, text_size(object->name));
+        object->lease = append_bytes(&room, object->lease, text_size(object->lease));
+        object->value = append_bytes(&room, object->value, object->value_size);
         object->value_size = object->value != nullptr ? object->value_size : 0;
         object->type = object->state = nullptr;
         read->objects[i] = object;
@@ -226,11 +229,11 @@ static void start_read(struct etcd_reads *reads, const struct etcd_read *read,
     reading->reads = reads;
     reads->n_awaited++;
     etcd_request_list(reads->request, selection,
-                      (struct etcd_sequel){&reading->pending, on_read, reading});
+                      (struct etcd_callback){&reading->pending, on_read, reading});
 }
 
-/* Reads that start together are likely to be answered at one revision. Lists that may be long go
- * one after the other, to bound the memory. */
+/* Reads that start together are likely to be answered at the same revision. But lists that may be
+ * long run one after the other, to bound the memory. */
 void etcd_reads_fetch(struct etcd_reads *reads)
 {
     const struct etcd_plan *plan = reads->plan;

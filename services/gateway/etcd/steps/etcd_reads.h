@@ -1,5 +1,9 @@
 /*
- * etcd_reads - does the reads that a plan asks for: from the mirror, or else from the validators.
+ * etcd_reads - performs the reads that a plan (etcd_plan.h) asks for.
+ *
+ * With a mirror, etcd_reads_plan alternates between planning and reading until the plan is
+ * complete, and does not wait. Without one, the run calls etcd_reads_fetch each time the plan wants
+ * reads, and plans again in `done`.
  */
 #ifndef APM2_ETCD_READS_H
 #define APM2_ETCD_READS_H
@@ -7,7 +11,7 @@
 #include "services/gateway/etcd/plan/etcd_plan.h"
 #include "services/gateway/etcd/request/etcd_request.h"
 
-/* Zeroed, it is idle. Set the first four members. */
+/* A zeroed struct is idle. The caller sets the first four members. */
 struct etcd_reads {
     struct etcd_request *request;
     struct etcd_plan *plan;
@@ -20,21 +24,21 @@ struct etcd_reads {
     struct timer pause;
 };
 
-/* How many keys one request may look at, which bounds the time for which others wait. */
+/* Returns how many keys one request may scan, which bounds the time for which it blocks others. */
 size_t etcd_reads_rows_max(const struct etcd_mirror *mirror);
 
-/* Plans the request on the mirror as of the revision. The plan borrows from the mirror, so use it
- * before the running callback returns. */
+/* Plans the request on the mirror as of the revision. The plan points into the mirror, so use it
+ * before returning to the event loop. */
 enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *request,
                                   uint64_t revision);
-/* Likewise on another store. */
+/* Does the same on another store. */
 enum etcd_verdict etcd_reads_plan_on(struct etcd_reads *reads, struct etcd_op *request,
                                      const struct etcd_store *store, uint64_t revision);
-/* All objects of the range. */
+/* Returns the selection of all objects in the range. */
 struct apm2_selection etcd_reads_select(const struct etcd_range *range);
 /* Asks the validators for the plan's reads that are not done, and then calls `done`. */
 void etcd_reads_fetch(struct etcd_reads *reads);
-/* The plan has no reads afterwards. */
+/* Cancels the reads and frees their results, so that the plan has none. */
 void etcd_reads_forget(struct etcd_reads *reads);
 
 #endif

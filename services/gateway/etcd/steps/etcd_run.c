@@ -1,3 +1,5 @@
+/* Drives one range, put, delete or transaction from parsing to its answer. Every wait leads back to
+ * `decide`, which takes the next step. etcd_run.h describes the states. */
 #include "services/gateway/etcd/steps/etcd_run.h"
 
 #include <sodium.h>
@@ -9,7 +11,7 @@
 #include "services/gateway/etcd/plan/etcd_edits.h"
 #include "services/gateway/etcd/plan/etcd_response.h"
 #include "services/gateway/etcd/plan/etcd_rights.h"
-#include "services/gateway/etcd/steps/etcd_tally.h"
+#include "services/gateway/etcd/steps/etcd_totals.h"
 
 constexpr unsigned LOAD_PAUSE_MS = 25;
 constexpr unsigned PAUSE_MAX_MS = 100;
@@ -45,9 +47,9 @@ void etcd_run_cancel(struct etcd_run *run)
     if (run->request == nullptr)
         return;
     etcd_reads_forget(&run->reads);
-    etcd_detour_end(&run->detour);
+    etcd_fallback_end(&run->fallback);
     etcd_wait_cancel(&run->wait);
-    etcd_turn_cancel(&run->turn);
+    etcd_lock_wait_cancel(&run->lock_wait);
     pending_cancel(&run->write);
     list_remove(&run->pin.link);
     timer_cancel(&run->pause);
@@ -57,9 +59,9 @@ void etcd_run_cancel(struct etcd_run *run)
     memset(run, 0, sizeof(*run));
 }
 
-/* ---- the end ---- */
+/* ---- answering and failing ---- */
 
-/* Some limits hold only without a mirror. */
+/* Some limits apply only without a mirror, so a request that has hit one may succeed with it. */
 static bool may_mirror_help(const struct etcd_run *run, const struct etcd_error *error)
 {
     return (error->kind == ETCD_UNIMPLEMENTED || error->kind == ETCD_ANSWER_TOO_LARGE) &&
@@ -81,7 +83,7 @@ static void fail(struct etcd_run *run, const struct etcd_error *error)
         may_mirror_help(run, error) && (has_mirror(run) || etcd_mirror_is_loading(mirror_of(run)));
     if (run->needs_mirror)
         timer_start(&run->pause, run->request->caller, 0, decide, run);
-    else if (!may_mirror_help(run, error) || !etcd_detour_if_outgrown(&run->detour))
+    else if (!may_mirror_help(run, error) || !etcd_fallback_if_outgrown(&run->fallback))
         run->done(run->request, &(struct etcd_result){.error = &told});
 }
 
@@ -93,7 +95,7 @@ static void fail_in_line(void *run)
     fail(run, &crowded);
 }
 
-static void wait_for_turn(struct etcd_run *run, uint64_t pause_ms, void (*again)(void *state))
+static void retry_in_line(struct etcd_run *run, uint64_t pause_ms, void (*again)(void *state))
 {
     end_large_write(run);
     etcd_reads_forget(&run->reads);
@@ -103,17 +105,17 @@ static void wait_for_turn(struct etcd_run *run, uint64_t pause_ms, void (*again)
         timer_start(&run->pause, run->request->caller, pause_ms, again, run);
 }
 
-/* False: it has failed, or will try again. A request must not take effect and then be refused, so
- * this is also asked before the write. */
+/* Returns false if the run has failed, or will try again later. It is also called before the write,
+ * because a request must not take effect and then be refused. */
 static bool has_room_for_answer(struct etcd_run *run)
 {
-    size_t size = etcd_tally_bytes(run->op);
+    size_t size = etcd_totals_answer_bytes(run->op);
 
     if (size > etcd_request_answer_max(run->request))
         fail(run, &(struct etcd_error){.kind = ETCD_ANSWER_TOO_LARGE});
     else if (size > EXCHANGE_BULK_BYTES && !exchange_has_bulk_room(run->request->exchange) &&
              (run->written == 0 || run->plan.has_mirror))
-        wait_for_turn(run, EXCHANGE_BULK_PAUSE_MS, decide);
+        retry_in_line(run, EXCHANGE_BULK_PAUSE_MS, decide);
     else
         return true;
     return false;
@@ -133,7 +135,7 @@ static void answer(struct etcd_run *run, uint64_t revision)
     if (!has_room_for_answer(run))
         return;
     list_remove(&run->pin.link);
-    etcd_tally_operations(caller_env(run->request->caller)->metrics, run->op);
+    etcd_totals_count_operations(caller_env(run->request->caller)->metrics, run->op);
     const struct etcd_result result = {nullptr, etcd_response_make(&response, run->op), revision};
     if (etcd_arena_is_good(&arena))
         run->done(run->request, &result);
@@ -196,13 +198,13 @@ static void await_load(struct etcd_run *run)
 
     end_large_write(run);
     etcd_reads_forget(&run->reads);
-    const enum etcd_detour_step step = etcd_detour_next(&run->detour);
-    if (step == ETCD_DETOUR_PLANNED) {
+    const enum etcd_fallback_step step = etcd_fallback_next(&run->fallback);
+    if (step == ETCD_FALLBACK_PLANNED) {
         run->is_fetching = false;
         answer(run, run->plan.revision);
-    } else if (step == ETCD_DETOUR_WAIT && etcd_request_is_late(run->request)) {
+    } else if (step == ETCD_FALLBACK_WAIT && etcd_request_is_late(run->request)) {
         fail(run, &loading);
-    } else if (step == ETCD_DETOUR_WAIT) {
+    } else if (step == ETCD_FALLBACK_WAIT) {
         timer_start(&run->pause, run->request->caller, LOAD_PAUSE_MS, decide, run);
     }
 }
@@ -229,28 +231,28 @@ static void retry(struct etcd_run *run)
 
 /* ---- writing ---- */
 
-/* Some rejections only show that the attempt has guessed wrong. Each of those is tried once. */
-static bool learn_from(struct etcd_run *run, enum outcome outcome)
+/* Returns true if the run should try again. Some rejections show that it chose the wrong way to
+ * write. Each of them sets a flag that changes the next attempt, and is retried only once. */
+static bool adapt_to_rejection(struct etcd_run *run, enum outcome outcome)
 {
-    bool *lesson = nullptr;
+    bool *flag = nullptr;
 
     if (outcome == OUTCOME_OBJECT_RANGE_EXCEEDED)
-        lesson = &run->has_outgrown;
+        flag = &run->has_exceeded_range;
     else if (outcome == OUTCOME_OBJECT_WRITES_CLASH || outcome == OUTCOME_OBJECT_TYPED)
-        lesson = &run->has_clashed;
+        flag = &run->has_clashed;
     else if (outcome == OUTCOME_UNKNOWN_TYPE)
-        lesson = &run->plan.is_small;
+        flag = &run->plan.is_small;
     else if (outcome == OUTCOME_NO_RIGHT && run->op->kind != ETCD_OP_PUT)
-        lesson = &run->is_write_denied;
-    if (lesson == nullptr || *lesson)
+        flag = &run->is_write_denied;
+    if (flag == nullptr || *flag)
         return outcome == OUTCOME_REVISION_MISMATCH;
-    *lesson = true;
+    *flag = true;
     return true;
 }
 
-/* The alarm for a full store ends with a delete, or when a write as large as the refused one fits.
- */
-static void note_room(const struct etcd_run *run)
+/* The alarm for a full store ends with a delete, or with a write as large as the refused one. */
+static void update_space_alarm(const struct etcd_run *run)
 {
     struct etcd_memory *memory = run->request->memory;
     bool has_room = run->n_write_bytes >= memory->n_refused_bytes;
@@ -261,7 +263,7 @@ static void note_room(const struct etcd_run *run)
         memory->n_refused_bytes = 0;
 }
 
-static void on_turn(void *run, const struct etcd_error *error)
+static void on_lock_wait(void *run, const struct etcd_error *error)
 {
     if (error != nullptr)
         fail(run, error);
@@ -269,11 +271,11 @@ static void on_turn(void *run, const struct etcd_error *error)
         refresh(run);
 }
 
-static void await_turn(struct etcd_run *run)
+static void await_lock(struct etcd_run *run)
 {
     list_remove(&run->pin.link);
-    run->turn = (struct etcd_turn){run->request, on_turn, run, run->turn.wait};
-    if (!etcd_turn_await(&run->turn, &run->plan))
+    run->lock_wait = (struct etcd_lock_wait){run->request, on_lock_wait, run, run->lock_wait.wait};
+    if (!etcd_lock_wait_start(&run->lock_wait, &run->plan))
         retry(run);
 }
 
@@ -285,7 +287,7 @@ static void on_write(void *state, struct apm2_call *call)
 
     end_large_write(run);
     if (apm2_call_result(call, &why)) {
-        note_room(run);
+        update_space_alarm(run);
         run->request->has_written = run->plan.n_changes > 0;
         run->written = run->request->has_written ? apm2_call_revision(call) : 0;
         exchange_note_revision(run->request->exchange, run->written);
@@ -294,8 +296,8 @@ static void on_write(void *state, struct apm2_call *call)
         else
             answer(run, apm2_call_revision(call));
     } else if (etcd_call_rejection(call) == OUTCOME_LEASE_CONFLICT) {
-        await_turn(run);
-    } else if (learn_from(run, etcd_call_rejection(call))) {
+        await_lock(run);
+    } else if (adapt_to_rejection(run, etcd_call_rejection(call))) {
         retry(run);
     } else {
         if (etcd_call_rejection(call) != OUTCOME_LEASE_LOST)
@@ -319,7 +321,7 @@ static size_t bytes_of(const struct object_edits *edits)
     return size;
 }
 
-/* 0: they are not large. */
+/* Returns the size of the edits if they make a large write, and otherwise 0. */
 static size_t large_bytes_of(const struct object_edits *edits)
 {
     const size_t size = bytes_of(edits);
@@ -327,7 +329,7 @@ static size_t large_bytes_of(const struct object_edits *edits)
     return size > EVENT_BYTES_MAX ? size : 0;
 }
 
-/* Why the rules in force do not take the edits. nullptr: they do. */
+/* Returns why the edits exceed the limits of the current rules, or nullptr if they do not. */
 static const char *find_excess(const struct etcd_run *run, const struct object_edits *edits)
 {
     if (!run->plan.is_small)
@@ -346,8 +348,8 @@ static void stay_in_line(void *state)
         fail_in_line(run);
 }
 
-/* False: end_large_write of another run will have it decide again. */
-static bool has_turn(struct etcd_run *run, const struct object_edits *edits)
+/* Returns false if a large write has to queue. Another run's end_large_write then resumes it. */
+static bool may_write_now(struct etcd_run *run, const struct object_edits *edits)
 {
     struct etcd_request *request = run->request;
     const size_t size = large_bytes_of(edits);
@@ -369,10 +371,11 @@ static void start_write(struct etcd_run *run, const struct object_edits *edits)
         (void)etcd_error_explain(&error, ETCD_UNIMPLEMENTED,
                                  "%s, until the cluster has version 4 of the rules", excess);
         fail(run, &error);
-    } else if (has_turn(run, edits) && has_room_for_answer(run)) {
+    } else if (may_write_now(run, edits) && has_room_for_answer(run)) {
         run->n_write_bytes = bytes_of(edits);
-        etcd_request_change(run->request, edits, (struct etcd_sequel){&run->write, on_write, run});
-        run->plan.has_mirror &= run->plan.n_reads > 0; /* a blind put needs none for its answer */
+        etcd_request_change(run->request, edits,
+                            (struct etcd_callback){&run->write, on_write, run});
+        run->plan.has_mirror &= run->plan.n_reads > 0; /* a put that read nothing needs no mirror */
         if (run->plan.has_mirror) {
             etcd_reads_forget(&run->reads);
             etcd_mirror_pin(mirror_of(run), &run->pin);
@@ -406,8 +409,8 @@ static void on_fetched(void *state, const struct etcd_error *error)
     case ETCD_PLAN_REFUSE:
         answer(run, run->plan.revision);
         break;
-    case ETCD_PLAN_TORN: /* if reading again has not helped, a write without changes confirms the
-                            reads */
+    /* If a second read is torn too, a write without changes checks the reads. */
+    case ETCD_PLAN_TORN:
         if (run->n_retries > 0 && !run->is_write_denied && etcd_plan_can_expect(&run->plan))
             write_plan(run);
         else
@@ -432,7 +435,7 @@ static void try_whole(struct etcd_run *run, struct etcd_facts *facts,
 {
     const struct etcd_mirror *mirror = mirror_of(run);
     const struct etcd_store *store = &mirror->follower.store;
-    const struct etcd_guess guess = {store, mirror->follower.revision, run->has_outgrown};
+    const struct etcd_guess guess = {store, mirror->follower.revision, run->has_exceeded_range};
     uint64_t compacted = run->op->kind != ETCD_OP_PUT ? etcd_mirror_compaction(mirror).revision : 0;
 
     run->plan.oldest_revision = compacted > store->floor ? compacted : store->floor;
@@ -473,7 +476,7 @@ static struct etcd_facts facts_of(const struct etcd_run *run)
         .has_mirror = has_mirror(run),
         .is_loading = etcd_mirror_is_loading(mirror_of(run)),
         .needs_more =
-            (run->needs_mirror || etcd_detour_is_certain(&run->detour)) && !has_mirror(run),
+            (run->needs_mirror || etcd_fallback_is_certain(&run->fallback)) && !has_mirror(run),
         .is_synced = is_synced(run),
         .may_be_stale =
             etcd_op_is_serializable(run->op) && etcd_mirror_lacks_leader(mirror_of(run)),
@@ -482,7 +485,8 @@ static struct etcd_facts facts_of(const struct etcd_run *run)
     };
 }
 
-/* True: it was a trial, which has added to the facts. */
+/* Returns true if the step was a trial that has added to the facts, so that another step
+ * follows. */
 static bool take_step(struct etcd_run *run, struct etcd_facts *facts, struct object_edits *whole)
 {
     switch (etcd_choose(facts)) {
@@ -560,7 +564,7 @@ void etcd_run_start(struct etcd_run *run, struct etcd_request *request, const vo
                                   "a key is outside the caller's rights; see `apm2 gateway list`"});
         return;
     }
-    run->detour = etcd_detour_of(&run->reads, run->op, run->parser.names_revision);
+    run->fallback = etcd_fallback_of(&run->reads, run->op, run->parser.names_revision);
     plan->prefix = run->parser.prefix;
     plan->is_small = exchange_rules(request->exchange) < RULES_TRANSACTIONS;
     plan->reads_max = run->parser.n_items + 1;

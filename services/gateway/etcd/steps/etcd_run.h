@@ -1,27 +1,41 @@
 /*
- * etcd_run - carries out one range, put, delete or transaction.
+ * etcd_run - carries out one range, put, delete or transaction, and passes the result to `done`.
  *
- * etcd_choice.h decides each step. A conditional write whose condition fails starts again.
+ * etcd_choice.h chooses each step. Between the steps, a run waits in one of these states:
+ *
+ *   syncing    The mirror catches up with the validators, so that a read is linearizable (`wait`).
+ *   loading    The request needs what the mirror is still loading (`fallback`).
+ *   fetching   There is no mirror, and keys are being read from the validators (`reads`).
+ *   queued     It waits behind the caller's other large writes or answers (`pause`).
+ *   writing    Its event has been submitted (`write`).
+ *   locking    Its key of a lock has to wait behind other kinds of clients (`lock_wait`).
+ *   written    The mirror catches up with the revision before the write, for the answer (`wait`).
+ *
+ * For example, a transaction compares a key and puts it. The validators evaluate it whole, and
+ * write revision 41. The run waits until the mirror has revision 40, and evaluates the request
+ * there to build the answer. A write that depends on the gateway's own reads starts again if they
+ * are outdated.
  */
 #ifndef APM2_ETCD_RUN_H
 #define APM2_ETCD_RUN_H
 
 #include "services/gateway/etcd/plan/etcd_large_writes.h"
-#include "services/gateway/etcd/steps/etcd_detour.h"
-#include "services/gateway/etcd/steps/etcd_turn.h"
+#include "services/gateway/etcd/steps/etcd_fallback.h"
+#include "services/gateway/etcd/steps/etcd_lock_wait.h"
 
 struct etcd_result {
     const struct etcd_error *error; /* nullptr: none */
-    void *response;                 /* of the request's kind */
+    void *response;                 /* the message that answers this kind of request */
     uint64_t revision;
 };
 
-/* The result is valid until this returns, or starts the run anew. */
+/* The result is valid until the callback returns, or starts the run again. */
 typedef void etcd_run_fn(void *state, const struct etcd_result *result);
 
-/* Zeroed, it is idle. */
+/* A zeroed run is idle. */
 struct etcd_run {
-    struct etcd_request *request; /* also the state for `done`: the first member of its job */
+    /* Also the argument of `done`; the first member of a handler's state. */
+    struct etcd_request *request;
     etcd_run_fn *done;
     struct etcd_arena arena;
     struct etcd_parser parser;
@@ -29,9 +43,9 @@ struct etcd_run {
     struct etcd_op *op;
     struct etcd_plan plan;
     struct etcd_reads reads;
-    struct etcd_detour detour;
+    struct etcd_fallback fallback;
     struct etcd_wait wait;
-    struct etcd_turn turn;
+    struct etcd_lock_wait lock_wait;
     struct pending write;
     size_t n_write_bytes;
     struct etcd_pin pin;
@@ -40,12 +54,15 @@ struct etcd_run {
     uint64_t synced;  /* the revision of its last sync, plus 1; 0: none yet */
     uint32_t n_retries;
     struct etcd_large_write large_write;
-    bool is_write_denied, has_clashed, has_outgrown;
-    bool is_fetching;  /* this attempt does without a mirror */
-    bool needs_mirror; /* it was refused without one */
+    /* Rejections that earlier attempts got: no right, clashing writes, a range that was too
+     * large. */
+    bool is_write_denied, has_clashed, has_exceeded_range;
+    bool is_fetching;  /* this attempt runs without a mirror */
+    bool needs_mirror; /* an attempt without a mirror has hit a limit */
 };
 
-/* `message` is as for etcd_parse. Its values have to outlive the run. `done` may run at once. */
+/* `message` is as for etcd_parse, and its values have to outlive the run. `done` may be called
+ * before this function returns. */
 void etcd_run_start(struct etcd_run *run, struct etcd_request *request, const void *message,
                     etcd_run_fn *done);
 void etcd_run_cancel(struct etcd_run *run);

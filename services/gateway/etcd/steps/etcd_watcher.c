@@ -1,10 +1,12 @@
+/* Turns the batches of one watch's cursor into etcd's watch responses, as far as the stream has
+ * room. */
 #include "services/gateway/etcd/steps/etcd_watcher.h"
 
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
 
-/* One watcher sends so many messages, and then lets others have their turn. */
+/* A watcher sends this many messages, and then yields to the event loop. */
 constexpr unsigned TURN_MESSAGES = 64;
 
 struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__WatchCreate *asked)
@@ -23,11 +25,11 @@ struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__
         watcher->drops_puts |= asked->filters[i] == ETCD__WATCH_CREATE__FILTER__NOPUT;
         watcher->drops_deletes |= asked->filters[i] == ETCD__WATCH_CREATE__FILTER__NODELETE;
     }
-    watcher->feed =
-        (struct etcd_feed){.memory = request->memory,
-                           .range = etcd_parse_range(&parser, key, etcd_span(asked->range_end)),
-                           .wants_previous = asked->prev_kv,
-                           .state = watcher};
+    watcher->cursor =
+        (struct etcd_cursor){.memory = request->memory,
+                             .range = etcd_parse_range(&parser, key, etcd_span(asked->range_end)),
+                             .wants_previous = asked->prev_kv,
+                             .state = watcher};
     return watcher;
 }
 
@@ -35,7 +37,7 @@ void etcd_watcher_free(struct etcd_watcher *watcher)
 {
     if (watcher == nullptr)
         return;
-    etcd_feed_stop(&watcher->feed);
+    etcd_cursor_stop(&watcher->cursor);
     etcd_arena_release(&watcher->arena);
     list_remove(&watcher->link);
     list_remove(&watcher->in_blocked);
@@ -54,14 +56,15 @@ static void describe(const struct etcd_watcher *watcher, struct etcd_arena *aren
     event->message.type = change->is_delete ? ETCD__EVENT__TYPE__DELETE : ETCD__EVENT__TYPE__PUT;
     event->kv = etcd_message_kv(arena, &watcher->form, &change->object);
     event->message.kv = &event->kv;
-    if (!watcher->feed.wants_previous || change->older == nullptr || change->older->is_delete)
+    if (!watcher->cursor.wants_previous || change->older == nullptr || change->older->is_delete)
         return;
     event->previous = etcd_message_kv(arena, &watcher->form, &change->older->object);
     event->message.prev_kv = &event->previous;
 }
 
-/* The changes of one revision are one message, so that a client never resumes between them. A
- * client that takes fragments joins them itself. False: they are too large for JSON. */
+/* The changes of one revision form one message, so that a client never resumes in the middle of it.
+ * A client that accepts fragments joins them itself. Returns false if the message is too large for
+ * JSON. */
 static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *batch)
 {
     Etcd__WatchResponse response = ETCD__WATCH_RESPONSE__INIT;
@@ -75,13 +78,13 @@ static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *ba
     for (size_t i = 0; i < batch->n; i++) {
         const struct etcd_version *change = batch->changes[i];
         if ((change->is_delete ? watcher->drops_deletes : watcher->drops_puts) ||
-            !etcd_range_has(&watcher->feed.range, change->object.name))
+            !etcd_range_has(&watcher->cursor.range, change->object.name))
             continue;
         describe(watcher, &arena, change, &events[i]);
         size_t more =
             watcher->takes_fragments ? etcd__event__get_packed_size(&events[i].message) : 0;
         if (size > 0 && size + more > ETCD_REQUEST_BYTES_MAX) {
-            etcd_request_send(watcher->request, &response, watcher->feed.revision);
+            etcd_request_send(watcher->request, &response, watcher->cursor.revision);
             response.n_events = size = 0;
         }
         size += more;
@@ -89,7 +92,7 @@ static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *ba
     }
     response.fragment = false;
     const bool fits = response.n_events == 0 ||
-                      etcd_request_try_send(watcher->request, &response, watcher->feed.revision);
+                      etcd_request_try_send(watcher->request, &response, watcher->cursor.revision);
     if (response.n_events > 0 && fits) {
         watcher->has_sent = true;
         watcher->sent_up_to = batch->whole_at;
@@ -98,44 +101,46 @@ static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *ba
     return fits;
 }
 
-/* Roughly, and only up to the size from which a message is large. */
+/* Estimates the batch's size. It stops counting once the message counts as large. */
 static size_t measure(const struct etcd_watcher *watcher, const struct etcd_batch *batch)
 {
     size_t size = 0;
 
     for (size_t i = 0; i < batch->n && size <= EXCHANGE_BULK_BYTES; i++) {
         const struct etcd_version *change = batch->changes[i];
-        if (etcd_range_has(&watcher->feed.range, change->object.name))
-            size += change->n_bytes + (watcher->feed.wants_previous && change->older != nullptr
+        if (etcd_range_has(&watcher->cursor.range, change->object.name))
+            size += change->n_bytes + (watcher->cursor.wants_previous && change->older != nullptr
                                            ? change->older->n_bytes
                                            : 0);
     }
     return size;
 }
 
-enum etcd_feed_news etcd_watcher_send(struct etcd_watcher *watcher, struct etcd_batch *ret_batch)
+enum etcd_cursor_status etcd_watcher_send(struct etcd_watcher *watcher,
+                                          struct etcd_batch *ret_batch)
 {
     const struct exchange *exchange = watcher->request->exchange;
 
     for (uint32_t n = 0; n < TURN_MESSAGES; n++) {
         if (!exchange_has_room(exchange))
-            return ETCD_FEED_CHANGES;
-        watcher->feed.lacks_bulk_room = !exchange_has_bulk_room(exchange);
-        enum etcd_feed_news news = etcd_feed_next(&watcher->feed, ret_batch);
-        if (news != ETCD_FEED_CHANGES)
-            return news;
+            return ETCD_CURSOR_CHANGES;
+        watcher->cursor.lacks_bulk_room = !exchange_has_bulk_room(exchange);
+        enum etcd_cursor_status status = etcd_cursor_next(&watcher->cursor, ret_batch);
+        if (status != ETCD_CURSOR_CHANGES)
+            return status;
         if (!exchange_can_afford(exchange, measure(watcher, ret_batch))) {
-            watcher->feed.revision--; /* it comes again */
-            etcd_feed_wake_in(&watcher->feed, EXCHANGE_BULK_PAUSE_MS);
-            return news;
+            watcher->cursor.revision--; /* the cursor returns this batch again */
+            etcd_cursor_wake_in(&watcher->cursor, EXCHANGE_BULK_PAUSE_MS);
+            return status;
         }
-        if (!send_batch(watcher, ret_batch)) { /* the client lists again, and watches from there */
-            ret_batch->oldest_revision = watcher->feed.revision + 1;
-            watcher->feed.revision--;
-            return ETCD_FEED_COMPACTED;
+        /* The client has to list again, and watch from there. */
+        if (!send_batch(watcher, ret_batch)) {
+            ret_batch->oldest_revision = watcher->cursor.revision + 1;
+            watcher->cursor.revision--;
+            return ETCD_CURSOR_COMPACTED;
         }
-        etcd_feed_forget(&watcher->feed);
+        etcd_cursor_forget(&watcher->cursor);
     }
-    etcd_feed_wake_in(&watcher->feed, 0);
-    return ETCD_FEED_CHANGES;
+    etcd_cursor_wake_in(&watcher->cursor, 0);
+    return ETCD_CURSOR_CHANGES;
 }

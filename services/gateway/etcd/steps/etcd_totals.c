@@ -1,8 +1,10 @@
-#include "services/gateway/etcd/steps/etcd_tally.h"
+/* Walks the branches that an evaluated request has taken, to size its answer and to count it in the
+ * metrics. */
+#include "services/gateway/etcd/steps/etcd_totals.h"
 
 #include <string.h>
 
-size_t etcd_tally_bytes(const struct etcd_op *op)
+size_t etcd_totals_answer_bytes(const struct etcd_op *op)
 {
     const struct etcd_branch *branch =
         op->taken.has_succeeded ? &op->txn.success : &op->txn.failure;
@@ -10,7 +12,7 @@ size_t etcd_tally_bytes(const struct etcd_op *op)
     size_t size = 0, largest = 0;
 
     for (size_t i = 0; i < branch->n; i++)
-        size += etcd_tally_bytes(&branch->ops[i]);
+        size += etcd_totals_answer_bytes(&branch->ops[i]);
     if (read == nullptr || op->get.is_count_only ||
         (op->kind != ETCD_OP_GET && !op->wants_previous))
         return size;
@@ -25,7 +27,7 @@ size_t etcd_tally_bytes(const struct etcd_op *op)
                : size;
 }
 
-void etcd_tally_operations(struct metrics *metrics, const struct etcd_op *op)
+void etcd_totals_count_operations(struct metrics *metrics, const struct etcd_op *op)
 {
     static const enum metric counters[] = {[ETCD_OP_GET] = METRIC_etcd_ranges,
                                            [ETCD_OP_PUT] = METRIC_etcd_puts,
@@ -36,5 +38,5 @@ void etcd_tally_operations(struct metrics *metrics, const struct etcd_op *op)
 
     metric_add(metrics, counters[op->kind], LABEL_none, 1);
     for (size_t i = 0; i < branch->n; i++)
-        etcd_tally_operations(metrics, &branch->ops[i]);
+        etcd_totals_count_operations(metrics, &branch->ops[i]);
 }

@@ -1,11 +1,13 @@
-#include "services/gateway/etcd/steps/etcd_turn.h"
+/* Queues a request for the lease that has a lock's name, so that it may then create its key.
+ * etcd_lock_wait.h describes the states. */
+#include "services/gateway/etcd/steps/etcd_lock_wait.h"
 
 #include <stdio.h>
 
-/* For how long the lease lasts if no key takes it over, as after the client has hung up. */
+/* The lease lasts this long if no key takes it over, for example because the client has hung up. */
 constexpr unsigned TAKE_OVER_WITHIN_MS = 8000;
 
-struct etcd_turn_wait {
+struct etcd_lock_wait_state {
     struct etcd_grant grant;
     struct pending pending;
     struct etcd_lock_name lock;
@@ -14,30 +16,30 @@ struct etcd_turn_wait {
 
 static const struct etcd_error lease_not_found = {.kind = ETCD_LEASE_NOT_FOUND};
 
-void etcd_turn_cancel(struct etcd_turn *turn)
+void etcd_lock_wait_cancel(struct etcd_lock_wait *lock_wait)
 {
-    if (turn->wait == nullptr)
+    if (lock_wait->wait == nullptr)
         return;
-    etcd_grant_cancel(&turn->wait->grant);
-    pending_cancel(&turn->wait->pending);
+    etcd_grant_cancel(&lock_wait->wait->grant);
+    pending_cancel(&lock_wait->wait->pending);
 }
 
 static void on_acquired(void *state, struct apm2_call *call)
 {
-    struct etcd_turn *turn = state;
+    struct etcd_lock_wait *lock_wait = state;
 
-    etcd_request_extend(turn->request);
+    etcd_request_extend(lock_wait->request);
     if (etcd_call_rejection(call) == OUTCOME_LEASE_NO_SESSION)
-        turn->done(turn->state, &lease_not_found);
-    else if (etcd_request_check(turn->request, call))
-        turn->done(turn->state, nullptr);
+        lock_wait->done(lock_wait->state, &lease_not_found);
+    else if (etcd_request_check(lock_wait->request, call))
+        lock_wait->done(lock_wait->state, nullptr);
 }
 
 static void acquire(void *state)
 {
-    struct etcd_turn *turn = state;
-    struct etcd_turn_wait *wait = turn->wait;
-    struct etcd_request *request = turn->request;
+    struct etcd_lock_wait *lock_wait = state;
+    struct etcd_lock_wait_state *wait = lock_wait->wait;
+    struct etcd_request *request = lock_wait->request;
     const struct apm2_acquisition options = {.resource = wait->resource,
                                              .holder = wait->lock.holder,
                                              .ttl_ms = TAKE_OVER_WITHIN_MS,
@@ -47,10 +49,10 @@ static void acquire(void *state)
     struct apm2_error_detail why;
     struct apm2_call *call;
 
-    if (!wait->grant.is_there)
-        turn->done(turn->state, &lease_not_found);
+    if (!wait->grant.exists)
+        lock_wait->done(lock_wait->state, &lease_not_found);
     else if (apm2_call_acquire(caller_session(request->caller), &options, &call, &why))
-        pending_start(&wait->pending, call, on_acquired, turn);
+        pending_start(&wait->pending, call, on_acquired, lock_wait);
     else
         etcd_request_fail_for(request, &why);
 }
@@ -61,22 +63,22 @@ static struct etcd_lock_name lock_of(const struct apm2_change *change)
                              span_of_text(change->lease != nullptr ? change->lease : ""));
 }
 
-static void begin(struct etcd_turn *turn, const struct apm2_change *key)
+static void begin(struct etcd_lock_wait *lock_wait, const struct apm2_change *key)
 {
-    struct etcd_request *request = turn->request;
+    struct etcd_request *request = lock_wait->request;
 
-    if (turn->wait == nullptr)
-        turn->wait = etcd_arena_new(&request->arena, 1, sizeof(*turn->wait));
-    struct etcd_turn_wait *wait = turn->wait;
+    if (lock_wait->wait == nullptr)
+        lock_wait->wait = etcd_arena_new(&request->arena, 1, sizeof(*lock_wait->wait));
+    struct etcd_lock_wait_state *wait = lock_wait->wait;
     wait->lock = lock_of(key);
     (void)snprintf(wait->resource, sizeof(wait->resource), "%.*s", (int)wait->lock.resource.size,
                    key->name);
-    wait->grant = (struct etcd_grant){.request = request, .done = acquire, .state = turn};
+    wait->grant = (struct etcd_grant){.request = request, .done = acquire, .state = lock_wait};
     if (etcd_request_count_waiter(request))
         etcd_grant_find(&wait->grant, etcd_name_to_lease(request->parser.prefix, key->lease));
 }
 
-bool etcd_turn_await(struct etcd_turn *turn, const struct etcd_plan *plan)
+bool etcd_lock_wait_start(struct etcd_lock_wait *lock_wait, const struct etcd_plan *plan)
 {
     static const struct etcd_error several = {
         ETCD_UNIMPLEMENTED,
@@ -90,8 +92,8 @@ bool etcd_turn_await(struct etcd_turn *turn, const struct etcd_plan *plan)
             n_keys++;
         }
     if (n_keys > 1)
-        turn->done(turn->state, &several);
+        lock_wait->done(lock_wait->state, &several);
     else if (n_keys == 1)
-        begin(turn, key);
+        begin(lock_wait, key);
     return n_keys > 0;
 }
