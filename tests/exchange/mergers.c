@@ -90,7 +90,7 @@ void mergers_start(struct node *node)
                                     .horizon_ms = 3600000,
                                     .share = 64u * MIB};
     for (uint32_t i = 0; i < world->n; i++) {
-        mark_put(config.validators, i, mark_of(world_text(world->nodes[i].name)));
+        u64_list_set(config.validators, i, hash64_of(world_text(world->nodes[i].name)));
         config.signers[i] = world->nodes[i].key;
         feed_keys_add(&config.feed_keys, world->nodes[i].name, &world->nodes[i].key);
     }
@@ -158,7 +158,7 @@ static void tell_joint(struct node *node)
     answer(node, WIRE_joint_news,
            &(struct wire_joint_news){
                space_set_span(&joint),
-               span_of(joint.marks, hosting->joint_from_ms == 0 ? joint.size : 0)});
+               span_of(joint.hashes, hosting->joint_from_ms == 0 ? joint.size : 0)});
 }
 
 static void endorse(struct node *node, const struct wire_report_query *query)

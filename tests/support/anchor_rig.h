@@ -30,7 +30,7 @@ static inline struct span text(const char *string)
 
 static inline uint64_t mark(uint32_t validator)
 {
-    return mark_of(text(names[validator]));
+    return hash64_of(text(names[validator]));
 }
 
 static inline void rig_reset(void)
@@ -38,7 +38,7 @@ static inline void rig_reset(void)
     feed_keys.n = 0;
     for (uint8_t i = 0; i < 4; i++) {
         (void)crypto_sign_seed_keypair(keys[i].b, secrets[i], (uint8_t[32]){i});
-        mark_put(marks, i, mark(i));
+        u64_list_set(marks, i, mark(i));
         feed_keys_add(&feed_keys, names[i], &keys[i]);
     }
     memset(feeds, 0, sizeof(feeds));
@@ -53,7 +53,7 @@ static inline void rig_reset(void)
         .feed_keys = &feed_keys,
         .cut_bytes_max = MIB,
         .interval_ms = INTERVAL_MS,
-        .patience_ms = HOUR_MS,
+        .horizon_delay_ms = HOUR_MS,
         .history_bytes_max = MIB,
         .ledger_number = 3,
         .ledger_manifest = {{3}},
@@ -92,14 +92,14 @@ static inline struct feed_view *add_feed(uint32_t author, uint64_t anchored_size
     feeds[i] = (struct feed_view){
         .id = feed_id(&name),
         .author = mark(author),
-        .space = mark_of(name.space),
+        .space = hash64_of(name.space),
         .incarnation = i,
         .head = signed_head(&name, size, author, heads[i]),
         .size = size,
         .anchored_size = anchored_size,
         .is_telemetry = true,
         .is_matched = true,
-        .has_news = size > anchored_size,
+        .has_new_records = size > anchored_size,
     };
     return &feeds[i];
 }

@@ -20,7 +20,7 @@ static inline void map_walk(void *context, enum entry_range range, const struct 
     for (uint32_t at = map_place(span_of(&(uint8_t){(uint8_t)range}, 1));
          at < map.n && map.rows[at]->key.data[0] == range;) {
         const struct map_row *row = map.rows[at];
-        walk->plan(walk->context, row->key, &row->entry);
+        walk->prefetch(walk->context, row->key, &row->entry);
         walk->visit(walk->context, row->key, &row->entry);
         at = map_after(row->key);
     }
@@ -58,7 +58,7 @@ static inline void rig_begin(bool uses_rules_5)
     static uint8_t marks[4 * sizeof(uint64_t)];
 
     for (size_t i = 0; i < 4; i++)
-        mark_put(marks, i, mark_of(text(draw_nodes[i])));
+        u64_list_set(marks, i, hash64_of(text(draw_nodes[i])));
     map_clear();
     merge = (struct merge){
         .map = {nullptr, map_get, map_put, map_walk, map_search, map_expect, map_expect},
@@ -83,8 +83,8 @@ static inline void job_begin(struct job *job, const struct drawn *drawn, uint32_
 
     job->progress = (struct merge_progress){.index = 0};
     encode_drawn(drawn, out);
-    mark_put(accounts, 0, 1);
-    mark_put(accounts, 1, 10 + origin);
+    u64_list_set(accounts, 0, 1);
+    u64_list_set(accounts, 1, 10 + origin);
     const struct span claim =
         claim_encode(&(struct wire_author_claim){key_numbered(drawn->key), key_numbered(origin),
                                                  span_of(accounts, 16)},
@@ -124,7 +124,7 @@ static inline void rig_release(void)
     do {
         merge.budget = 1 + rng_below(&slicing, 3);
         MUST(n++ < 100000);
-    } while (!merge_release(&merge, &at));
+    } while (!merge_release_waiting(&merge, &at));
 }
 
 static inline void rig_show_own(void)
@@ -194,7 +194,7 @@ static inline void derive_quota(const struct wire_state_entry *entry, struct spa
         claim.accounts.size = row_at(&key).value.size > 0 ? 0 : claim.accounts.size;
     }
     for (size_t i = 0; i < claim.accounts.size / 8; i++) {
-        entry_key_numbered(&key, RANGE_ACCOUNT, entry->space, mark_at(claim.accounts, i));
+        entry_key_numbered(&key, RANGE_ACCOUNT, entry->space, u64_list_get(claim.accounts, i));
         derive(&key, quota, room - quota);
     }
     entry_key_usage(&key, entry->space, actor);
@@ -210,7 +210,7 @@ static inline void derive_from(const struct map_row *row)
 
     MUST(entry->carrier.size > 0 || wire_decode_as(WIRE_sum_state, entry->seen, &payer) == WIRE_OK);
     entry_key_usage(&key, payer.carrier, text(""));
-    derive(&key, entry_room(entry), range == RANGE_LATE);
+    derive(&key, entry_charged_bytes(entry), range == RANGE_LATE);
     entry_key_usage(&key, entry->space, payer.actor);
     if (payer.actor.size > 0) {
         derive(&key, 0, range == RANGE_LATE);

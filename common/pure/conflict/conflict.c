@@ -17,10 +17,10 @@ static bool knew_of(const struct wire_state_entry *winner, const struct wire_sta
         return true;
     if (span_eq(winner->carrier, loser->carrier))
         return winner->carried > loser->carried;
-    const uint64_t carrier = mark_of(loser->carrier);
+    const uint64_t carrier = hash64_of(loser->carrier);
     for (size_t i = 0; i < winner->seen.size / (2 * sizeof(uint64_t)); i++)
-        if (mark_at(winner->seen, 2 * i) == carrier)
-            return mark_at(winner->seen, 2 * i + 1) >= loser->carried;
+        if (u64_list_get(winner->seen, 2 * i) == carrier)
+            return u64_list_get(winner->seen, 2 * i + 1) >= loser->carried;
     return false;
 }
 

@@ -79,7 +79,7 @@ uint64_t fold_place_after(uint64_t replaced, uint64_t hlc)
     return replaced < INT64_MAX ? replaced + 1 : INT64_MAX;
 }
 
-uint64_t fold_mark(const struct hash *hash)
+uint64_t fold_hash64(const struct hash *hash)
 {
     return u64_of_bytes(hash->b) >> 1 | 1;
 }
@@ -91,5 +91,5 @@ uint64_t fold_name_of(const struct hash *object, const struct hash *id)
                                  span_of(id->b, sizeof(id->b))};
     const struct hash name = hash_tagged("apm2/claim/1", parts, N_ELEMENTS(parts));
 
-    return fold_mark(&name);
+    return fold_hash64(&name);
 }

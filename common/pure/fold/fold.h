@@ -30,8 +30,8 @@ uint64_t fold_place_after(uint64_t replaced, uint64_t hlc);
 /* What the record is about. */
 struct hash fold_object_of(const struct wire_feed_record *record);
 /* A hash as a database's signed integer: 63 bits, never 0. */
-uint64_t fold_mark(const struct hash *hash);
-/* The mark by which later records of this object name the one with this id. */
+uint64_t fold_hash64(const struct hash *hash);
+/* The hash64 by which later records of this object name the one with this id. */
 uint64_t fold_name_of(const struct hash *object, const struct hash *id);
 
 #endif

@@ -1,3 +1,5 @@
+/* Counts the validators that have made each claim, confirms the claim when enough have, and keeps
+ * the table from keys to their origins. merge.c calls it for every claim in a record. */
 #include "common/pure/observe/authors.h"
 
 #include "common/pure/observe/claim.h"
@@ -19,7 +21,8 @@ struct span authors_origin(const struct merge *merge, struct span space, struct 
     return row.value;
 }
 
-/* A key keeps its origin, even if the ledger has forgotten the key and grants to it again. */
+/* Adds `change` to the number of confirmed claims about the key. The first claim fixes the key's
+ * origin, even if the ledger later forgets the key and grants to it again. */
 static void count_confirmed(struct merge *merge, const struct wire_state_entry *claim_row,
                             int64_t change)
 {
@@ -33,17 +36,17 @@ static void count_confirmed(struct merge *merge, const struct wire_state_entry *
     if (!merge_get(merge, &key, &row)) {
         row.value = span_of(claim.origin.b, sizeof(claim.origin.b));
         merge_put(merge, &key, &row);
-        merge->due_ms = 0; /* items may be waiting for it */
+        merge->due_ms = 0; /* items may be waiting for this origin */
     }
     merge->has_dispute |=
         change > 0 && !span_eq(row.value, span_of(claim.origin.b, sizeof(claim.origin.b)));
     merge_count(merge, &key, 0, change);
 }
 
-static bool is_witness(const struct wire_state_entry *row, uint64_t mark)
+static bool is_witness(const struct wire_state_entry *row, uint64_t hash64)
 {
-    for (size_t i = 0; i < row->seen.size / sizeof(mark); i++)
-        if (mark_at(row->seen, i) == mark)
+    for (size_t i = 0; i < row->seen.size / sizeof(hash64); i++)
+        if (u64_list_get(row->seen, i) == hash64)
             return true;
     return false;
 }
@@ -72,7 +75,7 @@ void authors_witness(struct merge *merge, const struct wire_feed_record *record,
     UNCLEARED struct entry_key key;
     struct wire_state_entry row, marker;
 
-    entry_key_numbered(&key, RANGE_CLAIM, record->space, claim_mark(claim));
+    entry_key_numbered(&key, RANGE_CLAIM, record->space, claim_hash64(claim));
     struct entry_key unconfirmed = key;
     unconfirmed.bytes[0] = RANGE_UNCONFIRMED;
     merge_expect(merge, &unconfirmed);
@@ -86,14 +89,14 @@ void authors_witness(struct merge *merge, const struct wire_feed_record *record,
     }
     if (!merge_get(merge, &unconfirmed, &marker))
         return;
-    const uint64_t mark = mark_of(record->author);
-    if (merge_is_validator(merge, mark) && !is_witness(&row, mark)) {
-        /* An unconfirmed claim has at most f witnesses, so there is room. */
-        const size_t n = row.seen.size / sizeof(mark);
+    const uint64_t hash64 = hash64_of(record->author);
+    if (merge_is_validator(merge, hash64) && !is_witness(&row, hash64)) {
+        /* An unconfirmed claim has at most f witnesses, so the list has room for another. */
+        const size_t n = row.seen.size / sizeof(hash64);
         for (size_t i = 0; i < n; i++)
-            mark_put(witnesses, i, mark_at(row.seen, i));
-        mark_put(witnesses, n, mark);
-        row.seen = span_of(witnesses, row.seen.size + sizeof(mark));
+            u64_list_set(witnesses, i, u64_list_get(row.seen, i));
+        u64_list_set(witnesses, n, hash64);
+        row.seen = span_of(witnesses, row.seen.size + sizeof(hash64));
         merge_put(merge, &key, &row);
     }
     authors_review(merge, &unconfirmed);

@@ -1,10 +1,12 @@
+/* Encodes and checks cuts and manifests, and computes the range in which an anchor's horizon may
+ * lie. */
 #include "common/pure/observe/cut.h"
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/observe/report.h"
 
-/* For a report between its admission and its record, and for clocks that differ. */
+/* This allows for the time between a report's admission and its record, and for clock skew. */
 constexpr unsigned SLACK_MS = 60000;
 #define ALL_FLAGS (ANCHORED_CLOSED | ANCHORED_OLDEST | ANCHORED_UNMOVED)
 
@@ -43,7 +45,7 @@ static bool are_in_order(const struct blobs *feeds)
     return true;
 }
 
-static bool are_marks(struct span list)
+static bool is_hash64_list(struct span list)
 {
     return list.size > 0 && list.size % sizeof(uint64_t) == 0;
 }
@@ -51,7 +53,7 @@ static bool are_marks(struct span list)
 bool cut_decode(struct span bytes, struct wire_feed_cut *ret_cut)
 {
     return wire_decode_as(WIRE_feed_cut, bytes, ret_cut) == WIRE_OK &&
-           are_marks(ret_cut->validators) && are_in_order(&ret_cut->feeds);
+           is_hash64_list(ret_cut->validators) && are_in_order(&ret_cut->feeds);
 }
 
 bool manifest_decode(struct span bytes, struct wire_feed_manifest *ret_manifest)
@@ -59,7 +61,7 @@ bool manifest_decode(struct span bytes, struct wire_feed_manifest *ret_manifest)
     return wire_decode_as(WIRE_feed_manifest, bytes, ret_manifest) == WIRE_OK &&
            ret_manifest->roots.size == ENTRY_BUCKETS * sizeof(struct hash) &&
            ret_manifest->sizes.size == ENTRY_BUCKETS * sizeof(uint64_t) &&
-           are_marks(ret_manifest->validators) && are_in_order(&ret_manifest->feeds);
+           is_hash64_list(ret_manifest->validators) && are_in_order(&ret_manifest->feeds);
 }
 
 struct hash manifest_id(struct span bytes)
@@ -125,10 +127,10 @@ bool sealed_cut_decode(struct span bytes, struct wire_sealed_cut *ret_cut)
             return false;
         last = feed.id;
     }
-    return are_marks(ret_cut->validators);
+    return is_hash64_list(ret_cut->validators);
 }
 
-/* A head has only one encoding, so its author's signature fits the restored bytes. */
+/* A head has only one encoding, so its author's signature is valid for the restored bytes. */
 size_t sealed_restore(const struct sealed *feed, struct span space, uint8_t out[CUT_FEED_BYTES_MAX])
 {
     struct wire_feed_head head = feed->head;
@@ -144,7 +146,7 @@ size_t sealed_restore(const struct sealed *feed, struct span space, uint8_t out[
 
 /* ---- horizons ---- */
 
-/* The horizon goes back only if clocks that were ahead have put it into the future. */
+/* The horizon moves back only if clocks that were ahead have put it into the future. */
 uint64_t horizon_lowest_ms(const struct horizon_facts *facts)
 {
     return facts->base->horizon_ms > facts->now_ms ? minus_u64(facts->now_ms, SLACK_MS)
@@ -155,13 +157,13 @@ uint64_t horizon_highest_ms(const struct horizon_facts *facts, bool is_unanimous
 {
     const uint64_t last_ms = facts->base->horizon_ms;
     const uint64_t complete_ms =
-        facts->own_left_ms < facts->now_ms ? facts->own_left_ms : facts->now_ms;
+        facts->own_omitted_ms < facts->now_ms ? facts->own_omitted_ms : facts->now_ms;
     const uint64_t next_ms = is_unanimous ? minus_u64(complete_ms, REPORT_AGE_MAX_MS + SLACK_MS)
-                                          : minus_u64(facts->now_ms, facts->patience_ms);
+                                          : minus_u64(facts->now_ms, facts->horizon_delay_ms);
 
     if (last_ms > facts->now_ms)
         return facts->now_ms;
-    /* Records from before the first anchor get their full time to arrive. */
+    /* Records from before the first anchor also get the full time to arrive. */
     return facts->base->number > 0 && next_ms > facts->base->began_ms && next_ms > last_ms
                ? next_ms
                : last_ms;

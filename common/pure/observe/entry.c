@@ -1,10 +1,11 @@
+/* Builds and parses the keys of the merged state, compares entries, and hashes them for anchors. */
 #include "common/pure/observe/entry.h"
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/observe/report.h"
 
-/* The row and the index entries around an entry. */
+/* An estimate of the database's overhead for one entry: its row and its index entries. */
 constexpr unsigned ROW_BYTES = 400;
 
 void entry_key_add(struct entry_key *key, struct span bytes)
@@ -41,7 +42,7 @@ void entry_key_number(struct entry_key *key, uint64_t number)
 {
     uint8_t bytes[sizeof(number)];
 
-    mark_put(bytes, 0, number);
+    u64_list_set(bytes, 0, number);
     entry_key_add(key, span_of(bytes, sizeof(bytes)));
 }
 
@@ -163,7 +164,8 @@ bool entry_beats(const struct wire_state_entry *a, const struct wire_state_entry
         return a->total > b->total;
     if (rule == FOLD_LWW || rule == FOLD_COUNTER)
         return entry_age_cmp(a, b) > 0;
-    /* Nobody can take a file away by reporting its description alone. */
+    /* An entry with a file beats the same value without one, so that nobody can remove a file by
+     * reporting only its description. */
     if (a->file.size != b->file.size && span_eq(a->value, b->value) &&
         (rule == FOLD_SET || a->anchor == b->anchor))
         return a->file.size > 0;
@@ -175,18 +177,18 @@ bool entry_beats(const struct wire_state_entry *a, const struct wire_state_entry
 uint64_t entry_newest_stamp(const struct wire_state_entry *entry)
 {
     return entry->seen.size == sizeof(uint64_t) && fold_rule_of(entry->kind) != FOLD_LWW
-               ? mark_at(entry->seen, 0)
+               ? u64_list_get(entry->seen, 0)
                : entry->stamp;
 }
 
-uint64_t entry_room(const struct wire_state_entry *entry)
+uint64_t entry_charged_bytes(const struct wire_state_entry *entry)
 {
     return ROW_BYTES + entry->id.size + entry->value.size + entry->file_size;
 }
 
 uint32_t entry_bucket(struct span key)
 {
-    return (uint32_t)(mark_of(key) >> 1) % ENTRY_BUCKETS;
+    return (uint32_t)(hash64_of(key) >> 1) % ENTRY_BUCKETS;
 }
 
 struct hash entry_leaf(struct span key, struct span bytes)
@@ -197,19 +199,19 @@ struct hash entry_leaf(struct span key, struct span bytes)
     return hash_tagged("apm2/state-entry/1", parts, N_ELEMENTS(parts));
 }
 
-uint64_t mark_at(struct span list, size_t index)
+uint64_t u64_list_get(struct span list, size_t index)
 {
     return u64_of_bytes(list.data + index * sizeof(uint64_t));
 }
 
-void mark_put(uint8_t *list, size_t index, uint64_t value)
+void u64_list_set(uint8_t *list, size_t index, uint64_t value)
 {
     u64_to_bytes(list + index * sizeof(value), value);
 }
 
-uint64_t mark_of(struct span name)
+uint64_t hash64_of(struct span name)
 {
     const struct hash hash = hash_bytes(name);
 
-    return fold_mark(&hash);
+    return fold_hash64(&hash);
 }

@@ -1,3 +1,6 @@
+/* The entry points of the merge. A record or a report's item becomes an entry, which `admit` checks
+ * against the horizon and the clock. `apply` then checks it against removals, finds its author, and
+ * passes it to register.c or sum.c. */
 #include "common/pure/observe/merge.h"
 
 #include <sodium.h>
@@ -14,34 +17,36 @@
 #include "common/pure/observe/sum.h"
 #include "common/pure/observe/witness.h"
 
-/* ---- whose item it is ---- */
+/* ---- attributing an item to its author ---- */
 
-/* Until its author is known, an amount with a request id has its index plus one as `count`. */
-static bool is_unnamed_request(const struct wire_state_entry *entry)
+/* True for an amount with a request id that has not been attributed yet. Until then, its `count` is
+ * its index in the report plus one. */
+static bool is_unattributed_request(const struct wire_state_entry *entry)
 {
     return report_op_is_amount(entry->op) && entry->count > 0;
 }
 
 static bool needs_origin(const struct merge *merge, const struct wire_state_entry *entry)
 {
-    return merge->uses_rules_5 && entry_claim_mark(entry) != 0 &&
-           (is_unnamed_request(entry) ||
+    return merge->uses_rules_5 && entry_claim_hash64(entry) != 0 &&
+           (is_unattributed_request(entry) ||
             (entry->op == REPORT_PUT && fold_rule_of(entry->kind) == FOLD_COUNTER));
 }
 
-/* Repeats of a request get the same source, and an actor's totals the same slot. */
-static void credit(struct wire_state_entry *entry, struct span origin)
+/* Ties the entry to the actor and not to its current key. All repeats of a request then have the
+ * same source, and all totals of an actor the same slot. */
+static void attribute_to_origin(struct wire_state_entry *entry, struct span origin)
 {
     static const struct key nobody;
     uint8_t request[sizeof(entry->writer)];
     const struct span parts[] = {origin.size > 0 ? origin : span_of(nobody.b, sizeof(nobody.b)),
                                  span_of(request, sizeof(request))};
 
-    if (!is_unnamed_request(entry)) {
+    if (!is_unattributed_request(entry)) {
         entry->actor = origin;
         return;
     }
-    mark_put(request, 0, entry->writer - 1);
+    u64_list_set(request, 0, entry->writer - 1);
     entry->source = hash_tagged("apm2/addition/1", parts, N_ELEMENTS(parts));
     entry_number_source(&entry->source, entry->count - 1);
     entry->count = 0;
@@ -55,9 +60,11 @@ static void key_of_waiting(struct entry_key *key, const struct wire_state_entry 
     key->bytes[0] = RANGE_WAITING;
 }
 
-/* `vouched` is the origin that the witnesses of the report have named, and otherwise nullptr.
- * Returns false if the entry has to wait for its author's origin. */
-static bool apply(struct merge *merge, struct wire_state_entry entry, const struct key *vouched)
+/* Applies a put or an amount. `witnessed_origin` is the origin that the report's witnesses have
+ * named, or nullptr outside joint namespaces. Returns false if the entry has to wait for its key's
+ * origin. */
+static bool apply(struct merge *merge, struct wire_state_entry entry,
+                  const struct key *witnessed_origin)
 {
     UNCLEARED struct entry_key key;
 
@@ -66,15 +73,16 @@ static bool apply(struct merge *merge, struct wire_state_entry entry, const stru
         return true;
     struct span origin = entry.actor;
     if (needs_origin(merge, &entry))
-        origin = vouched != nullptr ? span_of(vouched->b, sizeof(vouched->b))
-                                    : authors_origin(merge, entry.space, entry.actor);
+        origin = witnessed_origin != nullptr
+                     ? span_of(witnessed_origin->b, sizeof(witnessed_origin->b))
+                     : authors_origin(merge, entry.space, entry.actor);
     if (origin.size == 0 && entry.actor.size > 0) {
         key_of_waiting(&key, &entry);
         entry_key_add(&key, hash_span(&entry.source));
         merge_store(merge, &key, &entry);
         return false;
     }
-    credit(&entry, origin);
+    attribute_to_origin(&entry, origin);
     if (!merge->uses_rules_5)
         merge_rules_4_put(merge, &entry);
     else if (report_op_is_amount(entry.op))
@@ -108,49 +116,51 @@ static void list_as_late(struct merge *merge, const struct wire_state_entry *ent
 
     entry_key_value(&key, entry);
     if (merge_get(merge, &key, &known) && hash_eq(&known.source, &entry->source))
-        return; /* another copy came in time */
+        return; /* another copy of it arrived in time */
     merge_list_late(merge, *entry);
     merge->n_late++;
 }
 
-/* As `apply`. An entry that is vouched for is never held: an honest witness has checked its stamp.
- */
-static bool enter(struct merge *merge, const struct wire_state_entry *entry,
-                  const struct key *vouched)
+/* Lists the entry as late, holds it until its time comes, or applies it. Returns false as `apply`
+ * does. A witnessed entry is never held, because an honest witness has checked its stamp. */
+static bool admit(struct merge *merge, const struct wire_state_entry *entry,
+                  const struct key *witnessed_origin)
 {
     const uint64_t ahead_max_ms = entry_is_report(entry) ? REPORT_AHEAD_MAX_MS : HLC_AHEAD_MAX_MS;
     const uint64_t stamp_ms = feed_hlc_ms(entry->stamp);
 
     if (is_late(merge, entry))
         list_as_late(merge, entry);
-    else if (vouched == nullptr && stamp_ms > merge->now_ms + ahead_max_ms)
+    else if (witnessed_origin == nullptr && stamp_ms > merge->now_ms + ahead_max_ms)
         hold(merge, entry, stamp_ms - ahead_max_ms);
     else
-        return apply(merge, *entry, vouched);
+        return apply(merge, *entry, witnessed_origin);
     return true;
 }
 
-/* The file is held for as long as the entry looks for its place. */
-static void enter_with_file(struct merge *merge, struct wire_state_entry entry, struct span file,
-                            const struct key *vouched)
+/* The file is stored with a temporary reference first. It stays afterwards only if the entry was
+ * stored too, and has added its own reference. */
+static void admit_with_file(struct merge *merge, struct wire_state_entry entry, struct span file,
+                            const struct key *witnessed_origin)
 {
     uint8_t digest[crypto_hash_sha256_BYTES];
     UNCLEARED struct entry_key key;
 
     (void)crypto_hash_sha256(digest, file.data, file.size);
     entry.file = span_of(digest, sizeof(digest));
-    merge_hold_file(merge, entry.file, file, &key);
-    (void)enter(merge, &entry, vouched);
+    merge_pin_file(merge, entry.file, file, &key);
+    (void)admit(merge, &entry, witnessed_origin);
     merge_count(merge, &key, 0, -1);
 }
 
-/* Only a put that is not simply the last one is likely to become a reserve. */
-static void plan(struct merge *merge, const struct wire_state_entry *entry)
+/* Tells the map which keys the entry will need. A last value rarely becomes a runner-up, so that
+ * key is not fetched for it. */
+static void prefetch(struct merge *merge, const struct wire_state_entry *entry)
 {
     UNCLEARED struct entry_key key, other;
 
-    merge_spend(merge, entry);
-    removal_plan(merge, entry);
+    merge_spend_budget(merge, entry);
+    removal_prefetch(merge, entry);
     if (entry->op == REPORT_REMOVE)
         return;
     entry_key_value(&key, entry);
@@ -161,7 +171,7 @@ static void plan(struct merge *merge, const struct wire_state_entry *entry)
         entry_key_source(&other, RANGE_KEPT, entry);
         merge_expect(merge, &other);
     } else if (merge->uses_rules_5 && fold_rule_of(entry->kind) != FOLD_LWW) {
-        register_reserve_key(&other, entry_key_span(&key), entry);
+        register_runner_up_key(&other, entry_key_span(&key), entry);
         merge_expect(merge, &other);
     }
 }
@@ -175,13 +185,15 @@ static uint64_t total_of(struct span kind, struct span value)
 
 /* ---- nodes' records ---- */
 
-static bool is_trespass(const struct merge *merge, const struct wire_state_entry *entry)
+/* In a joint namespace, a write without a key may only go below node/ID/ of its own node. */
+static bool is_outside_node_prefix(const struct merge *merge, const struct wire_state_entry *entry)
 {
     return entry->actor.size == 0 && space_set_has(&merge->joint, entry->space) &&
            !joint_id_is_of_node(entry->id, entry->carrier);
 }
 
-/* Notices are read from the feeds, so nobody misses their values. */
+/* A refused notice is not listed, because notices are read from the feeds and not from the
+ * state. */
 static void refuse(struct merge *merge, const struct wire_state_entry *entry)
 {
     if (!notice_is_kind(entry->kind))
@@ -231,23 +243,23 @@ bool merge_record(struct merge *merge, const struct wire_feed_record *record, co
 
     if (merge->budget <= 0 || removal_blocks(merge, &entry, nullptr))
         return false;
-    merge_spend(merge, &entry);
-    if (is_trespass(merge, &entry))
+    merge_spend_budget(merge, &entry);
+    if (is_outside_node_prefix(merge, &entry))
         refuse(merge, &entry);
     else if (has_known_schema && fold_takes(record->kind, record->payload))
-        (void)enter(merge, &entry, nullptr);
+        (void)admit(merge, &entry, nullptr);
     else
         count_unusable(merge, entry);
     merge_write_charges(merge);
     return true;
 }
 
-void merge_plan_record(struct merge *merge, const struct wire_feed_record *record,
-                       const struct hash *id)
+void merge_prefetch_record(struct merge *merge, const struct wire_feed_record *record,
+                           const struct hash *id)
 {
     const struct wire_state_entry entry = entry_of_record(record, id);
 
-    plan(merge, &entry);
+    prefetch(merge, &entry);
 }
 
 /* ---- reports ---- */
@@ -272,13 +284,13 @@ struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
 
 struct copy {
     struct report_copy is;
-    uint64_t mark;             /* of its claim; 0: only its carrier pays */
-    const struct key *vouched; /* as for `apply` */
+    uint64_t hash64; /* of its claim; 0: it has none, and only its carrier pays */
+    const struct key *witnessed_origin; /* see `apply` */
     struct wire_author_claim decoded;
     uint8_t implied[CLAIM_BYTES_MAX];
 };
 
-/* A report without a claim was accepted under the rules 4, when every key was its own origin. */
+/* A report without a claim was accepted under rules 4, when every key was its own origin. */
 static void find_claim(const struct merge *merge, struct copy *copy)
 {
     const struct key *key = &copy->is.carried->report.actor;
@@ -289,7 +301,7 @@ static void find_claim(const struct merge *merge, struct copy *copy)
     if (!blobs_next(&copy->is.carried->claims, &cursor, &copy->is.claim))
         copy->is.claim =
             claim_encode(&(struct wire_author_claim){.key = *key, .origin = *key}, copy->implied);
-    copy->mark = claim_mark(copy->is.claim);
+    copy->hash64 = claim_hash64(copy->is.claim);
 }
 
 static struct wire_state_entry entry_of_item(const struct merge *merge, const struct copy *copy,
@@ -301,19 +313,20 @@ static struct wire_state_entry entry_of_item(const struct merge *merge, const st
     entry.carrier = copy->is.record->author;
     entry.carried = copy->is.record->hlc;
     entry.stamp = report->stamp + index;
-    entry.place = copy->mark != 0 ? copy->mark : entry.stamp;
+    entry.place = copy->hash64 != 0 ? copy->hash64 : entry.stamp;
     entry.source = copy->is.carried->id;
     entry_number_source(&entry.source, index);
     if (report_op_is_amount(item->op) && report_has_request_id(report))
         entry.count = index + 1;
     if (!merge->uses_rules_5)
-        credit(&entry, entry.actor);
+        attribute_to_origin(&entry, entry.actor);
     if (item->op == REPORT_PUT && fold_rule_of(item->kind) == FOLD_LWW)
         entry.seen = copy->is.carried->seen;
     return entry;
 }
 
-/* A removal is never held: an honest witness has checked its stamp. */
+/* Returns false if the item has to be tried again in a later slice. A removal is never held for a
+ * future stamp, because an honest witness has checked that. */
 static bool merge_item(struct merge *merge, const struct copy *copy,
                        const struct wire_reported *item, struct merge_progress *progress)
 {
@@ -322,7 +335,7 @@ static bool merge_item(struct merge *merge, const struct copy *copy,
 
     if (merge->budget <= 0 || removal_blocks(merge, &entry, &progress->sweep))
         return false;
-    merge_spend(merge, &entry);
+    merge_spend_budget(merge, &entry);
     if (verdict->effect == COPY_IS_LATE) {
         entry.file_size = 0;
         list_as_late(merge, &entry);
@@ -330,20 +343,20 @@ static bool merge_item(struct merge *merge, const struct copy *copy,
     }
     if (item->op == REPORT_REMOVE && !is_late(merge, &entry)) {
         entry.anchor = merge->anchor;
-        return removal_apply(merge, &entry, copy->is.carrier_mark, verdict->effect,
+        return removal_apply(merge, &entry, copy->is.carrier_hash64, verdict->effect,
                              &progress->sweep);
     }
     if (verdict->skips_writes)
         return true;
-    if (copy->vouched != nullptr && report_op_is_amount(item->op)) {
+    if (copy->witnessed_origin != nullptr && report_op_is_amount(item->op)) {
         entry.source = verdict->amounts_id;
         entry_number_source(&entry.source, progress->index);
     }
-    if (is_trespass(merge, &entry))
+    if (is_outside_node_prefix(merge, &entry))
         refuse(merge, &entry);
     else if (item->file.size > 0)
-        enter_with_file(merge, entry, item->file, copy->vouched);
-    else if (!enter(merge, &entry, copy->vouched))
+        admit_with_file(merge, entry, item->file, copy->witnessed_origin);
+    else if (!admit(merge, &entry, copy->witnessed_origin))
         progress->has_waiting = true;
     return true;
 }
@@ -361,7 +374,7 @@ static bool merge_items(struct merge *merge, const struct copy *copy,
     return progress->index == report->items.n;
 }
 
-/* A copy keeps its verdict through all its slices. */
+/* The verdict on a copy is reached in its first slice, and holds for all later ones. */
 static bool merge_copy(struct merge *merge, struct copy *copy, struct merge_progress *progress)
 {
     const struct carried *carried = copy->is.carried;
@@ -371,16 +384,16 @@ static bool merge_copy(struct merge *merge, struct copy *copy, struct merge_prog
         *verdict = (struct copy_verdict){.effect = COPY_COUNTS};
     else if (!progress->is_unfinished)
         *verdict = witness_take(merge, &copy->is);
-    if (verdict->effect == COPY_IS_PASSED)
+    if (verdict->effect == COPY_IS_SKIPPED)
         return true;
     if (verdict->effect == COPY_IS_LATE)
-        copy->mark = 0;
+        copy->hash64 = 0;
     else if (verdict->effect != COPY_COUNTS && claim_decode(copy->is.claim, &copy->decoded))
-        copy->vouched = &copy->decoded.origin;
+        copy->witnessed_origin = &copy->decoded.origin;
     const bool has_work = !verdict->skips_writes || carried->summary.removes;
     if (has_work && !merge_items(merge, copy, progress))
         return false;
-    if (copy->vouched != nullptr)
+    if (copy->witnessed_origin != nullptr)
         witness_finish(merge, carried, verdict->effect);
     return true;
 }
@@ -388,15 +401,15 @@ static bool merge_copy(struct merge *merge, struct copy *copy, struct merge_prog
 bool merge_report(struct merge *merge, const struct wire_feed_record *record,
                   const struct carried *carried, struct merge_progress *progress)
 {
-    struct copy copy = {.is = {record, carried, .carrier_mark = mark_of(record->author)}};
+    struct copy copy = {.is = {record, carried, .carrier_hash64 = hash64_of(record->author)}};
     struct span claim;
 
     if (!merge->uses_rules_5 && carried_needs_rules_5(carried))
         return true;
     find_claim(merge, &copy);
-    if (copy.mark != 0)
+    if (copy.hash64 != 0)
         authors_witness(merge, record, copy.is.claim);
-    for (size_t cursor = 0; copy.mark == 0 && blobs_next(&carried->claims, &cursor, &claim);) {
+    for (size_t cursor = 0; copy.hash64 == 0 && blobs_next(&carried->claims, &cursor, &claim);) {
         authors_witness(merge, record, claim);
         merge->budget--;
     }
@@ -405,9 +418,9 @@ bool merge_report(struct merge *merge, const struct wire_feed_record *record,
     return !progress->is_unfinished;
 }
 
-/* The plan takes the carrier's word for the origin. */
-void merge_plan_report(struct merge *merge, const struct wire_feed_record *record,
-                       const struct carried *carried, const struct merge_progress *progress)
+/* Prefetching trusts the carrier's claim, because a wrong guess only costs time. */
+void merge_prefetch_report(struct merge *merge, const struct wire_feed_record *record,
+                           const struct carried *carried, const struct merge_progress *progress)
 {
     struct copy copy = {.is = {.record = record, .carried = carried}};
     struct wire_author_claim claim = {.origin = carried->report.actor};
@@ -417,16 +430,16 @@ void merge_plan_report(struct merge *merge, const struct wire_feed_record *recor
     find_claim(merge, &copy);
     (void)claim_decode(copy.is.claim, &claim);
     if (progress->index == 0 && witness_applies(merge, carried)) {
-        copy.is.carrier_mark = mark_of(record->author);
-        witness_plan(merge, &copy.is);
+        copy.is.carrier_hash64 = hash64_of(record->author);
+        witness_prefetch(merge, &copy.is);
     }
     for (uint32_t i = progress->index;
          merge->budget > 0 && report_next(&carried->report, &cursor, &item); i++) {
         struct wire_state_entry entry = entry_of_item(merge, &copy, &item, i);
         entry.anchor = merge->anchor;
-        const bool may_repeat = is_unnamed_request(&entry);
-        credit(&entry, span_of(claim.origin.b, entry.actor.size));
-        plan(merge, &entry);
+        const bool may_repeat = is_unattributed_request(&entry);
+        attribute_to_origin(&entry, span_of(claim.origin.b, entry.actor.size));
+        prefetch(merge, &entry);
         if (may_repeat) {
             UNCLEARED struct entry_key key;
             sum_repeat_key(&key, &entry);
@@ -437,14 +450,15 @@ void merge_plan_report(struct merge *merge, const struct wire_feed_record *recor
 
 /* ---- entries that have waited ---- */
 
-/* Deals with one row. Moves the key further if the rows behind it have to wait too. */
+/* Reviews one waiting row. If the following rows have to wait too, it advances the key past them.
+ * Returns false if an unfinished removal is in the way. */
 static bool release_row(struct merge *merge, struct entry_key *key)
 {
     struct wire_state_entry entry;
 
     if (!merge_get(merge, key, &entry))
         return true; /* the map has failed */
-    merge_spend(merge, &entry);
+    merge_spend_budget(merge, &entry);
     if (key->bytes[0] == RANGE_PENDING) {
         pending_review(merge, key, entry);
         return true;
@@ -453,7 +467,7 @@ static bool release_row(struct merge *merge, struct entry_key *key)
         authors_review(merge, key);
         return true;
     }
-    const uint64_t due_ms = mark_at(span_of(key->bytes + 1, sizeof(uint64_t)), 0);
+    const uint64_t due_ms = u64_list_get(span_of(key->bytes + 1, sizeof(uint64_t)), 0);
     if (key->bytes[0] == RANGE_HELD && due_ms > merge->now_ms) {
         merge_note_due(merge, due_ms);
         entry_key_start(key, RANGE_WAITING);
@@ -479,7 +493,7 @@ static enum entry_range range_after(uint8_t range)
     return range == RANGE_UNCONFIRMED ? RANGE_HELD : RANGE_WAITING;
 }
 
-bool merge_release(struct merge *merge, struct entry_key *at)
+bool merge_release_waiting(struct merge *merge, struct entry_key *at)
 {
     if (at->size == 0)
         entry_key_start(at, merge->ever_joint.size > 0 ? RANGE_PENDING : RANGE_UNCONFIRMED);
@@ -506,14 +520,14 @@ bool merge_release(struct merge *merge, struct entry_key *at)
 void merge_request_key(struct entry_key *key, struct wire_state_entry amount, uint32_t index)
 {
     amount.count = index + 1;
-    credit(&amount, amount.actor);
+    attribute_to_origin(&amount, amount.actor);
     entry_key_source(key, RANGE_KEPT, &amount);
 }
 
 bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
-                               uint64_t mark)
+                               uint64_t hash64)
 {
-    return removal_was_carried_by(&(struct merge){.map = map}, entry, mark);
+    return removal_was_carried_by(&(struct merge){.map = map}, entry, hash64);
 }
 
 uint64_t merge_due_stamp(bool uses_rules_5, struct span key, const struct wire_state_entry *entry)

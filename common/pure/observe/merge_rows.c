@@ -1,9 +1,11 @@
+/* Reads and writes rows for all parts of the merge. It collects the changes of usage, and counts
+ * the references to files. */
 #include "common/pure/observe/merge_rows.h"
 
 #include "common/pure/cert/cert.h"
 #include "common/pure/observe/claim.h"
 
-/* A file is a row of its own, which is read alone. */
+/* The budget that a file costs, because it is a row of its own that has to be read separately. */
 constexpr int FILE_WORK = 16;
 constexpr unsigned LOST_VALUE_BYTES_MAX = 256;
 
@@ -55,12 +57,12 @@ void merge_charge_claim(const struct merge *merge, const struct wire_state_entry
         return;
     }
     for (size_t i = 0; i < claim_n_accounts(&claim); i++) {
-        entry_key_numbered(&key, RANGE_ACCOUNT, claim_row->space, mark_at(claim.accounts, i));
+        entry_key_numbered(&key, RANGE_ACCOUNT, claim_row->space, u64_list_get(claim.accounts, i));
         merge_count(merge, &key, quota_bytes, sign * (int64_t)claim_row->count);
     }
 }
 
-static void settle_claim(const struct merge *merge, const struct pending_charge *charge)
+static void write_claim_charge(const struct merge *merge, const struct unwritten_charge *charge)
 {
     struct wire_state_entry row, marker;
     UNCLEARED struct entry_key key;
@@ -82,7 +84,7 @@ void merge_write_charges(struct merge *merge)
     UNCLEARED struct entry_key key;
 
     while (merge->n_charges > 0) {
-        const struct pending_charge *charge = &merge->charges[--merge->n_charges];
+        const struct unwritten_charge *charge = &merge->charges[--merge->n_charges];
         entry_key_usage(&key, span_of(charge->carrier, charge->carrier_size), span_of(nullptr, 0));
         merge_count(merge, &key, charge->quota_bytes + charge->other_bytes, charge->n_late);
         entry_key_usage(&key, span_of(charge->space, charge->space_size),
@@ -90,7 +92,7 @@ void merge_write_charges(struct merge *merge)
         if (charge->actor_size > 0)
             merge_count(merge, &key, charge->claim == 0 ? charge->quota_bytes : 0, charge->n_late);
         if (charge->claim != 0 && (charge->quota_bytes != 0 || charge->other_bytes != 0))
-            settle_claim(merge, charge);
+            write_claim_charge(merge, charge);
     }
 }
 
@@ -101,16 +103,18 @@ static size_t copy(uint8_t *out, struct span bytes)
     return bytes.size;
 }
 
-/* A shared sum shows no author, but the author of its newest amount pays for it. */
-static struct pending_charge *find_charge(struct merge *merge, const struct wire_state_entry *entry)
+/* Returns the unwritten charge for the entry's payer, and adds one if there is none. A sum with
+ * several authors shows none, but the author of its newest amount pays for it. */
+static struct unwritten_charge *find_charge(struct merge *merge,
+                                            const struct wire_state_entry *entry)
 {
     struct wire_sum_state payer = {.actor = entry->actor, .carrier = entry->carrier};
 
     if (entry->carrier.size == 0)
         (void)wire_decode_as(WIRE_sum_state, entry->seen, &payer);
     for (uint32_t i = 0; i < merge->n_charges; i++) {
-        struct pending_charge *charge = &merge->charges[i];
-        if (charge->claim == entry_claim_mark(entry) &&
+        struct unwritten_charge *charge = &merge->charges[i];
+        if (charge->claim == entry_claim_hash64(entry) &&
             span_eq(span_of(charge->carrier, charge->carrier_size), payer.carrier) &&
             span_eq(span_of(charge->actor, charge->actor_size), payer.actor) &&
             span_eq(span_of(charge->space, charge->space_size), entry->space))
@@ -118,20 +122,21 @@ static struct pending_charge *find_charge(struct merge *merge, const struct wire
     }
     if (merge->n_charges == N_ELEMENTS(merge->charges))
         merge_write_charges(merge);
-    struct pending_charge *charge = &merge->charges[merge->n_charges++];
-    *charge = (struct pending_charge){.claim = entry_claim_mark(entry)};
+    struct unwritten_charge *charge = &merge->charges[merge->n_charges++];
+    *charge = (struct unwritten_charge){.claim = entry_claim_hash64(entry)};
     charge->space_size = copy(charge->space, entry->space);
     charge->carrier_size = copy(charge->carrier, payer.carrier);
     charge->actor_size = copy(charge->actor, payer.actor);
     return charge;
 }
 
-/* A quota counts only what a removal frees. Under the rules 4, it counted only values. */
+/* A quota counts only the entries that a removal would free. Under rules 4 those are only
+ * values. */
 static void charge_entry(struct merge *merge, uint8_t range, const struct wire_state_entry *entry,
                          int64_t sign)
 {
-    struct pending_charge *charge = find_charge(merge, entry);
-    const int64_t bytes = sign * (int64_t)entry_room(entry);
+    struct unwritten_charge *charge = find_charge(merge, entry);
+    const int64_t bytes = sign * (int64_t)entry_charged_bytes(entry);
 
     if (range == RANGE_VALUE || (range == RANGE_KEPT && charge->claim != 0))
         charge->quota_bytes += bytes;
@@ -153,7 +158,7 @@ static void refer_to_file(const struct merge *merge, struct span digest, int64_t
     merge_count(merge, &key, 0, change);
 }
 
-/* Only proofs need the sizes, so the live state does without them. */
+/* Only proofs need the sizes, so the live state does not keep them. */
 bool merge_size_key(const struct merge *merge, struct span key,
                     const struct wire_state_entry *entry, struct entry_key *ret_key)
 {
@@ -183,7 +188,7 @@ void merge_replace(struct merge *merge, const struct entry_key *key,
     refer_to_file(merge, entry->file, 1);
     refer_to_file(merge, old_file, -1);
     if (old != nullptr)
-        merge_spend(merge, old);
+        merge_spend_budget(merge, old);
 }
 
 void merge_store(struct merge *merge, const struct entry_key *key,
@@ -223,8 +228,8 @@ void merge_list_lost(struct merge *merge, struct wire_state_entry entry, const c
     merge_list_late(merge, entry);
 }
 
-void merge_hold_file(const struct merge *merge, struct span digest, struct span file,
-                     struct entry_key *ret_key)
+void merge_pin_file(const struct merge *merge, struct span digest, struct span file,
+                    struct entry_key *ret_key)
 {
     struct wire_state_entry kept;
 
@@ -235,9 +240,9 @@ void merge_hold_file(const struct merge *merge, struct span digest, struct span 
     merge_put(merge, ret_key, &kept);
 }
 
-/* ---- settings ---- */
+/* ---- budget, time and validators ---- */
 
-void merge_spend(struct merge *merge, const struct wire_state_entry *entry)
+void merge_spend_budget(struct merge *merge, const struct wire_state_entry *entry)
 {
     merge->budget -= 1 + (int64_t)((entry->value.size + entry->file_size) / KIB);
     if (entry->file_size > 0)
@@ -250,11 +255,11 @@ void merge_note_due(struct merge *merge, uint64_t due_ms)
         merge->due_ms = due_ms;
 }
 
-bool merge_is_validator(const struct merge *merge, uint64_t mark)
+bool merge_is_validator(const struct merge *merge, uint64_t hash64)
 {
     for (size_t k = 0; k < N_ELEMENTS(merge->validators); k++)
-        for (size_t i = 0; i < merge->validators[k].size / sizeof(mark); i++)
-            if (mark_at(merge->validators[k], i) == mark)
+        for (size_t i = 0; i < merge->validators[k].size / sizeof(hash64); i++)
+            if (u64_list_get(merge->validators[k], i) == hash64)
                 return true;
     return false;
 }

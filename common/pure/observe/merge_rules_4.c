@@ -1,8 +1,11 @@
+/* The merge of puts, additions and removals under rules 4. merge.c and removal.c call it until the
+ * state has been converted. */
 #include "common/pure/observe/merge_rules_4.h"
 
 #include "common/pure/observe/merge_rows.h"
 
-/* A removal between the two stamps would take the winner and leave the loser. */
+/* Keeps a loser that is newer than the winner, because a removal between the two stamps would
+ * delete only the winner. */
 static void keep_runner_up(struct merge *merge, struct entry_key key, struct wire_state_entry loser)
 {
     struct wire_state_entry old;
@@ -45,7 +48,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
         merge_replace(merge, key, &winner, &old);
 }
 
-/* The sum has the author and the stamp of the newest addition. */
+/* A sum gets the author and the stamp of its newest addition. */
 static void add_to_sum(struct merge *merge, const struct wire_state_entry *entry)
 {
     UNCLEARED struct entry_key key;
@@ -71,7 +74,7 @@ static void add(struct merge *merge, const struct wire_state_entry *entry)
     if (!is_counted) {
         merge_store(merge, &key, entry);
         add_to_sum(merge, entry);
-    } else if (entry->stamp > counted.stamp) { /* a repetition under one request id */
+    } else if (entry->stamp > counted.stamp) { /* a repeat with the same request id */
         counted.stamp = counted.place = entry->stamp;
         merge_store(merge, &key, &counted);
     }
@@ -99,7 +102,7 @@ bool merge_rules_4_is_always_due(struct span key, const struct wire_state_entry 
            (is_slot && fold_rule_of(entry->kind) == FOLD_ONCE);
 }
 
-/* Its conflicts are known already. */
+/* The entry's conflicts were reported when it first competed, so they are not reported again. */
 static void compete_again(struct merge *merge, const struct wire_state_entry *entry)
 {
     merge_displaced *const displaced = merge->displaced;
@@ -109,8 +112,9 @@ static void compete_again(struct merge *merge, const struct wire_state_entry *en
     merge->displaced = displaced;
 }
 
-/* Sums go too. Additions that have expired are older than any removal that still counts. A defect
- * or a runner-up may have lost only to what is removed now, so it is set aside to compete again. */
+/* A sum is dropped, and rebuilt from the additions that survive. Those that have expired are older
+ * than any removal that still counts. A surviving defect or runner-up may have lost only to a value
+ * that is now removed, so it is set aside and competes again in the last pass. */
 void merge_rules_4_sweep(struct merge *merge, const struct sweep *sweep, struct span key,
                          const struct wire_state_entry *entry)
 {

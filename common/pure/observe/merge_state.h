@@ -1,7 +1,8 @@
 /*
- * merge_state - what all parts of the merge work on: the caller's map of entries, and the settings.
+ * merge_state - the types that all parts of the merge share: the map of entries, and struct merge.
  *
- * Pure. A node implements the map as a cache of its database, and tests as a sorted array.
+ * Pure. The caller implements struct entry_map: a node as a cache of its database, and the tests as
+ * a sorted array. If the map fails, it returns no rows, and its owner discards the result.
  */
 #ifndef APM2_OBSERVE_MERGE_STATE_H
 #define APM2_OBSERVE_MERGE_STATE_H
@@ -16,57 +17,58 @@
 typedef void entry_visit(void *context, struct span key, const struct wire_state_entry *entry);
 struct entry_walk {
     void *context;
-    entry_visit *plan;  /* may be called ahead of `visit`, and only names keys to expect */
-    entry_visit *visit; /* may change its own key, and keys of other ranges */
+    entry_visit *prefetch; /* may run ahead of `visit`; it only calls the map's `expect` */
+    entry_visit *visit;    /* may change its own row, and rows of other ranges */
 };
 
 enum entry_search { SEARCH_FOUND, SEARCH_ENDED, SEARCH_UNFINISHED };
 
-/* Entries that the map hands out stay valid until the call of the merge returns, or during a walk
+/* An entry that the map returns stays valid until the merge's function returns, or during a walk
  * until the visit does. */
 struct entry_map {
     void *context;
     bool (*get)(void *context, struct span key, struct wire_state_entry *ret_entry);
-    /* nullptr deletes. */
+    /* An `entry` of nullptr deletes the row. */
     void (*put)(void *context, struct span key, const struct wire_state_entry *entry);
     void (*walk)(void *context, enum entry_range range, const struct entry_walk *walk);
-    /* Moves `key` to the next higher key that begins with `prefix`, and whose merge_due_stamp is at
-     * most `stamp`. The prefix is one of merge_prefixes. SEARCH_UNFINISHED: the map has done a
-     * slice of reading, and has to be asked again. */
+    /* Advances `key` to the next key that begins with `prefix` and whose merge_due_stamp is at most
+     * `stamp`. The prefix is one that merge_prefixes gives. SEARCH_UNFINISHED means that the map
+     * has read enough for one slice, and has to be asked again. */
     enum entry_search (*search)(void *context, struct span prefix, uint64_t stamp,
                                 struct entry_key *key);
-    /* The key is about to be read, or the prefix to be searched. */
+    /* These are hints for prefetching: the key is about to be read, or the prefix to be
+     * searched. */
     void (*expect)(void *context, struct span key);
     void (*expect_search)(void *context, struct span prefix);
 };
 
-/* How far a removal has got. While it is unfinished, nothing else may change its id. */
+/* The progress of a removal's sweep (removal.h). Until it ends, nothing else may change that id. */
 struct sweep {
-    struct sweep *next; /* of the unfinished ones */
-    uint64_t up_to;     /* 0: no removal is under way */
+    struct sweep *next; /* in the list of unfinished sweeps */
+    uint64_t up_to;     /* the stamp up to which it removes; 0: it is not running */
     uint32_t pass, n_rows;
-    size_t id_size;          /* of the part of `target` that ends with the id */
+    size_t id_size;          /* the length of the prefix of `target` that ends with the id */
     struct entry_key target; /* the key of its tombstone */
-    struct entry_key at;     /* the last key that the pass has dealt with */
+    struct entry_key at;     /* the last key that the current pass has handled */
 };
 
 /* What a copy of a report does. All but the first occur only in joint namespaces (witness.h). */
 enum copy_effect {
-    COPY_COUNTS,    /* by itself */
-    COPY_CONFIRMS,  /* it has brought enough witnesses together, so the report counts */
-    COPY_IS_SHOWN,  /* its writes count only in the live state of the node that has accepted it */
-    COPY_IS_LATE,   /* it is behind the horizon */
-    COPY_IS_PASSED, /* the report still lacks witnesses, or has been merged already */
+    COPY_COUNTS,     /* it needs no witnesses */
+    COPY_CONFIRMS,   /* it brings the last missing witness, so the report now counts */
+    COPY_IS_SHOWN,   /* it is this node's own, and its writes appear only in the live state */
+    COPY_IS_LATE,    /* it is behind the horizon */
+    COPY_IS_SKIPPED, /* the report still lacks witnesses, or is already merged */
 };
 
 struct copy_verdict {
     enum copy_effect effect;
-    bool skips_writes;      /* this layer has them already */
-    struct hash amounts_id; /* stands for the report's id in the sources of its amounts */
+    bool skips_writes;      /* the live state has them already */
+    struct hash amounts_id; /* replaces the report's id in the sources of its amounts */
 };
 
-/* Changes of usage that are not in the map yet, so that a run of items writes them once. */
-struct pending_charge {
+/* Changes of one payer's usage. They are collected, so that many items cause only one write. */
+struct unwritten_charge {
     uint64_t claim;
     uint8_t space[ID_BYTES_MAX], carrier[ID_BYTES_MAX], actor[sizeof(struct key)];
     size_t space_size, carrier_size, actor_size;
@@ -77,37 +79,39 @@ typedef void merge_displaced(void *context, const struct wire_state_entry *winne
                              const struct wire_state_entry *loser);
 
 struct merge {
-    /* Set by the caller. */
+    /* The caller sets these. */
     struct entry_map map;
-    bool uses_rules_5; /* the rules 5 apply, and the state has been converted to them */
-    uint64_t anchor;   /* that is being computed; 0: the live state */
+    bool uses_rules_5; /* rules 5 apply, and the state has been converted to them */
+    uint64_t anchor;   /* the anchor that is being computed; 0: this is the live state */
     uint64_t now_ms;
+    /* The horizons for reports, and for the records that nodes write themselves. */
     uint64_t horizon_ms, node_horizon_ms;
-    /* Marks of the validators of the last anchor, and of the present ones. A removal or a claim
-     * takes effect when more than f of them have carried it, so an honest node has checked it. */
+    /* Lists of hash64: the validators of the last anchor, and the current ones. A removal or a
+     * claim takes effect when more than f of them have carried it, because an honest one has then
+     * checked it. */
     struct span validators[2];
-    uint64_t self; /* in the live state this node's mark: its own claims need no other witness */
-    /* Two different values have competed. May be nullptr. */
+    uint64_t self; /* in the live state this node's hash64; its own claims need no other witness */
+    /* Is called when two different values have competed. It may be nullptr. */
     merge_displaced *displaced;
     void *context;
-    /* Work that may still be done, in small entries. It changes no result. */
+    /* The work that this slice may still do, counted in small entries. It affects no result. */
     int64_t budget;
 
-    /* Read and reset by the caller. */
-    uint64_t n_late;      /* counts the items that came after the horizon, or lack witnesses */
-    uint64_t due_ms;      /* is lowered to when merge_release has work */
-    bool has_unconfirmed; /* a claim has been seen that lacks witnesses */
-    bool has_pending;     /* likewise a report */
+    /* The caller reads and resets these. */
+    uint64_t n_late;      /* the items that came after the horizon, or lack witnesses */
+    uint64_t due_ms;      /* the earliest time at which merge_release_waiting has work */
+    bool has_unconfirmed; /* a claim lacks witnesses */
+    bool has_pending;     /* a report lacks witnesses */
     bool has_dispute;     /* a confirmed claim gives a key another origin than the one in use */
-    bool has_cut_short;   /* the horizon has ended a report that had no time to find witnesses */
+    bool has_cut_short;   /* the horizon has passed a report before it could find witnesses */
 
-    /* Kept in the state (merge_upkeep.h). The second set includes the first. */
+    /* The namespaces that are joint now, and those that ever were. merge_upkeep.h stores them. */
     struct space_set joint, ever_joint;
 
-    /* The merge's own, which begins as zeros. */
+    /* These are internal to the merge, and start zeroed. */
     struct sweep *unfinished;
     uint32_t n_charges;
-    struct pending_charge charges[4];
+    struct unwritten_charge charges[4];
 };
 
 #endif

@@ -1,3 +1,5 @@
+/* Walks over whole ranges of the state, to expire rows, to convert them to rules 5, or to refuse
+ * held writes in namespaces that have become joint. */
 #include "common/pure/observe/merge_upkeep.h"
 
 #include "common/pure/observe/authors.h"
@@ -17,7 +19,7 @@ static bool is_counted_amount(const struct merge *merge, struct span key)
     return merge->uses_rules_5 && key.data[0] == RANGE_KEPT && sum_is_counted(key);
 }
 
-static void plan_row(void *context, struct span key, const struct wire_state_entry *entry)
+static void prefetch_row(void *context, struct span key, const struct wire_state_entry *entry)
 {
     const struct merge *merge = ((const struct upkeep *)context)->merge;
     UNCLEARED struct entry_key other;
@@ -34,7 +36,7 @@ static void walk(struct upkeep *upkeep, enum entry_range range, entry_visit *vis
 {
     const struct entry_map *map = &upkeep->merge->map;
 
-    map->walk(map->context, range, &(struct entry_walk){upkeep, plan_row, visit});
+    map->walk(map->context, range, &(struct entry_walk){upkeep, prefetch_row, visit});
     merge_write_charges(upkeep->merge);
 }
 
@@ -77,7 +79,7 @@ static void expire_report(void *context, struct span key, const struct wire_stat
         merge_drop(upkeep->merge, key, row);
 }
 
-/* Under a very short horizon, a copy stays until it has been listed. */
+/* Even if the horizon is very short, a copy stays until it has been listed as late. */
 static void expire_pending(void *context, struct span key, const struct wire_state_entry *row)
 {
     const struct upkeep *upkeep = context;
@@ -103,9 +105,10 @@ void merge_expire(struct merge *merge, uint64_t horizon_ms)
         walk(&upkeep, ranges[i], expire_row);
 }
 
-/* ---- from the rules 4 to the rules 5 ---- */
+/* ---- converting from rules 4 to rules 5 ---- */
 
-/* A loser of the rules 4 waits in RANGE_SURVIVOR, because a walk may not change its neighbours. */
+/* A loser of rules 4 is set aside in RANGE_SURVIVOR, because a visit may not change other rows of
+ * its own range. */
 static void convert_value(void *context, struct span key, const struct wire_state_entry *entry)
 {
     struct merge *merge = ((const struct upkeep *)context)->merge;
@@ -128,8 +131,8 @@ static void convert_addition(void *context, struct span, const struct wire_state
     sum_change(((const struct upkeep *)context)->merge, entry, SUM_UNSETTLED);
 }
 
-/* The rules 4 ranked equal values of once: by their files, so a loser may be older than the final
- * value. It enters as if it were new, and cannot displace that. */
+/* Rules 4 ranked equal values of once: by their files, so a loser may be older than the final
+ * value. It therefore gets the current anchor, with which it cannot displace that value. */
 static void convert_loser(void *context, struct span key, const struct wire_state_entry *entry)
 {
     struct merge *merge = ((const struct upkeep *)context)->merge;
@@ -182,13 +185,14 @@ static void store_joint(struct merge *merge)
                                          .value = space_set_span(&merge->joint)});
 }
 
-void merge_found_joint(struct merge *merge, const struct space_set *founded)
+void merge_add_founded_joint(struct merge *merge, const struct space_set *founded)
 {
     if (space_set_unite(&merge->joint, space_set_span(founded)))
         store_joint(merge);
 }
 
-/* Nobody has checked the right of a write that was stamped to take effect after the hand-over. */
+/* A held write would take effect after the namespace has become joint, but no f + 1 validators have
+ * checked its right. */
 static void refuse_held(void *context, struct span key, const struct wire_state_entry *entry)
 {
     struct merge *merge = ((const struct upkeep *)context)->merge;

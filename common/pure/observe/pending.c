@@ -1,29 +1,32 @@
+/* Stores the copies that wait for witnesses, lists them as late when they are overdue, and removes
+ * them when their report counts. pending.h describes the states. */
 #include "common/pure/observe/pending.h"
 
 #include "common/pure/base/hash.h"
 #include "common/pure/observe/merge.h"
 #include "common/pure/observe/merge_rows.h"
 
-/* The live state looks for overdue copies at most this often. */
+/* The live state looks for overdue copies at most once in this time. */
 constexpr unsigned REVIEW_GAP_MS = 1000;
-/* Once a carrier has so many late entries, only the first item of each copy is listed. Otherwise
- * each record of a liar could add a thousand rows to the next anchor. */
+/* Once a carrier has this many late entries, only the first item of each copy is listed. Otherwise
+ * each record of a lying node could add a thousand rows to the next anchor. */
 constexpr unsigned LISTED_ITEMS_MAX = 20000;
 
-void pending_prefix(struct entry_key *key, uint64_t carrier_mark)
+void pending_prefix(struct entry_key *key, uint64_t carrier_hash64)
 {
     entry_key_start(key, RANGE_PENDING);
-    entry_key_number(key, carrier_mark);
+    entry_key_number(key, carrier_hash64);
 }
 
-static void key_of_copy(struct entry_key *key, uint64_t carrier_mark, const struct carried *carried)
+static void key_of_copy(struct entry_key *key, uint64_t carrier_hash64,
+                        const struct carried *carried)
 {
-    pending_prefix(key, carrier_mark);
+    pending_prefix(key, carrier_hash64);
     entry_key_number(key, carried->report.stamp);
     entry_key_add(key, hash_span(&carried->id));
 }
 
-/* The id and the signature determine the bytes, so these need not be hashed again. */
+/* The id and the signature determine the report's bytes, so those need not be hashed again. */
 static struct hash digest_of(const struct carried *carried)
 {
     const struct span parts[] = {hash_span(&carried->id),
@@ -42,22 +45,22 @@ struct span pending_report(const struct merge *merge, const struct wire_state_en
     return file.value;
 }
 
-void pending_plan(const struct merge *merge, const struct report_copy *copy)
+void pending_prefetch(const struct merge *merge, const struct report_copy *copy)
 {
     const struct hash digest = digest_of(copy->carried);
     UNCLEARED struct entry_key key;
 
-    key_of_copy(&key, copy->carrier_mark, copy->carried);
+    key_of_copy(&key, copy->carrier_hash64, copy->carried);
     merge_expect(merge, &key);
     entry_key_file(&key, hash_span(&digest));
     merge_expect(merge, &key);
 }
 
-/* An anchor reviews after all its records. A live state may still be reading the other copies of an
- * old report, so it counts from the arrival. */
+/* An anchor reviews its copies after all its records, so it counts from the stamp. A live state may
+ * not have read the other copies of an old report yet, so it counts from the copy's arrival. */
 static uint64_t overdue_ms(const struct merge *merge, const struct wire_state_entry *row)
 {
-    return PENDING_PATIENCE_MS +
+    return PENDING_OVERDUE_MS +
            (merge->anchor != 0 ? feed_hlc_ms(row->stamp) : pending_since_ms(row));
 }
 
@@ -68,7 +71,7 @@ void pending_keep(struct merge *merge, const struct report_copy *copy)
     UNCLEARED struct entry_key key, file_key;
     struct wire_state_entry row;
 
-    key_of_copy(&key, copy->carrier_mark, carried);
+    key_of_copy(&key, copy->carrier_hash64, carried);
     if (merge_get(merge, &key, &row))
         return;
     row = (struct wire_state_entry){.space = copy->record->space,
@@ -81,7 +84,7 @@ void pending_keep(struct merge *merge, const struct report_copy *copy)
                                     .file = hash_span(&digest),
                                     .file_size = carried->bytes.size,
                                     .value = copy->claim};
-    merge_hold_file(merge, row.file, carried->bytes, &file_key);
+    merge_pin_file(merge, row.file, carried->bytes, &file_key);
     merge_replace(merge, &key, &row, nullptr);
     merge_count(merge, &file_key, 0, -1);
     merge->budget -= (int64_t)(row.file_size / KIB);
@@ -91,9 +94,10 @@ void pending_keep(struct merge *merge, const struct report_copy *copy)
 
 /* ---- the list of late writes ---- */
 
-enum listing_step { LISTING_PLAN, LISTING_ADD, LISTING_ADD_FIRST, LISTING_DROP };
+enum listing_step { LISTING_PREFETCH, LISTING_ADD, LISTING_ADD_FIRST, LISTING_DROP };
 
-/* The entries name no claim, so they count against no account. */
+/* Adds the report's items to the list of late writes, drops them, or prefetches their keys. The
+ * entries name no claim, so they count against no account. */
 static void change_list(struct merge *merge, const struct wire_state_entry *row,
                         const struct wire_signed_report *report, enum listing_step step)
 {
@@ -110,7 +114,7 @@ static void change_list(struct merge *merge, const struct wire_state_entry *row,
         entry_number_source(&entry.source, i);
         entry_key_source(&key, RANGE_LATE, &entry);
         merge->budget--;
-        if (step == LISTING_PLAN)
+        if (step == LISTING_PREFETCH)
             merge_expect(merge, &key);
         else if (step != LISTING_DROP)
             merge_list_lost(merge, entry, ENTRY_UNCONFIRMED);
@@ -127,11 +131,11 @@ void pending_resolve(struct merge *merge, const struct carried *carried, struct 
     struct wire_state_entry row;
 
     for (size_t i = 0; i < carriers.size / sizeof(uint64_t); i++) {
-        key_of_copy(&key, mark_at(carriers, i), carried);
+        key_of_copy(&key, u64_list_get(carriers, i), carried);
         if (!merge_get(merge, &key, &row))
             continue;
         if (pending_is_listed(&row)) {
-            change_list(merge, &row, &carried->report, LISTING_PLAN);
+            change_list(merge, &row, &carried->report, LISTING_PREFETCH);
             change_list(merge, &row, &carried->report, LISTING_DROP);
         }
         merge_drop(merge, entry_key_span(&key), &row);
@@ -160,7 +164,7 @@ void pending_review(struct merge *merge, const struct entry_key *key, struct wir
     if (wire_decode_as(WIRE_signed_report, pending_report(merge, &row), &report) != WIRE_OK)
         return; /* the map has failed */
     if (has_room_in_list(merge, row.carrier)) {
-        change_list(merge, &row, &report, LISTING_PLAN);
+        change_list(merge, &row, &report, LISTING_PREFETCH);
         change_list(merge, &row, &report, LISTING_ADD);
     } else {
         change_list(merge, &row, &report, LISTING_ADD_FIRST);
@@ -172,7 +176,8 @@ void pending_review(struct merge *merge, const struct entry_key *key, struct wir
 
 /* ---- this node's own copies ---- */
 
-/* False: a removal is changing one of its ids, so the copy has to be given again. */
+/* Merges one stored copy. Returns false if a removal is changing one of its ids, so that it has to
+ * be tried again. */
 static bool show(struct merge *merge, const struct entry_key *key)
 {
     struct merge_progress progress = {.index = 0};
@@ -191,7 +196,7 @@ static bool show(struct merge *merge, const struct entry_key *key)
         return true;
     const int64_t budget = merge->budget;
     merge->budget = INT32_MAX;
-    merge_plan_report(merge, &record, &carried, &progress);
+    merge_prefetch_report(merge, &record, &carried, &progress);
     const bool is_done = merge_report(merge, &record, &carried, &progress);
     merge->budget += budget - INT32_MAX;
     return is_done;

@@ -1,29 +1,36 @@
 /*
- * pending - the copies of reports that still lack witnesses (witness.h).
+ * pending - stores the copies of reports in joint namespaces that still lack witnesses (witness.h).
  *
- * Pure. The state keeps each such copy, so that validators can endorse it after its record has been
- * anchored and dropped. Only its carrier pays for it, so a liar's copies fill nothing but its own
- * share. A copy that has waited for PENDING_PATIENCE_MS is listed among the late writes.
+ * Pure. The state keeps such a copy so that other validators can endorse it even after its record
+ * has been anchored and dropped. Only its carrier pays for it, so a lying node fills only its own
+ * share. A copy is in one of two states:
  *
- * A row of RANGE_PENDING has the carrier's claim as `value`, the report's id as `source`, and the
- * signed report as its file. `total` is the time at which it entered this state, and `count` is 1
- * once it is listed.
+ *   waiting   It is younger than PENDING_OVERDUE_MS.
+ *   listed    It is overdue, and its items appear among the late writes as "unconfirmed".
+ *
+ * For example, a node that is cut off accepts a report, and lists it after 10 s. When the network
+ * heals, a second of the four validators endorses it. pending_resolve then removes the copy and its
+ * listing. If that does not happen before the horizon, the copy expires.
+ *
+ * A row in RANGE_PENDING has the carrier's claim as `value`, the report's id as `source`, and the
+ * signed report as its file. `total` is the time at which it was stored, and `count` is 1 if
+ * listed.
  */
 #ifndef APM2_OBSERVE_PENDING_H
 #define APM2_OBSERVE_PENDING_H
 
 #include "common/pure/observe/merge_state.h"
 
-#define PENDING_PATIENCE_MS 10000u
-/* A search with this stamp passes over the listed copies. */
+#define PENDING_OVERDUE_MS 10000u
+/* A search with this stamp skips the listed copies. */
 #define PENDING_UNLISTED_STAMP (UINT64_MAX - 1)
 
-/* A report as one node has carried it. */
+/* A *copy*: a report as one node has carried it in its feed. */
 struct report_copy {
     const struct wire_feed_record *record;
     const struct carried *carried;
-    struct span claim; /* empty: it has no key, or the rules 4 apply */
-    uint64_t carrier_mark;
+    struct span claim; /* empty: the report has no key, or rules 4 apply */
+    uint64_t carrier_hash64;
 };
 
 static inline uint64_t pending_since_ms(const struct wire_state_entry *row)
@@ -36,22 +43,24 @@ static inline bool pending_is_listed(const struct wire_state_entry *row)
     return row->count != 0;
 }
 
-/* What the keys of all copies of one carrier begin with. */
-void pending_prefix(struct entry_key *key, uint64_t carrier_mark);
-/* The signed report of a row. It is empty if the map has failed. */
+/* Builds the prefix of the keys of all copies that one node has carried. */
+void pending_prefix(struct entry_key *key, uint64_t carrier_hash64);
+/* Returns the row's signed report, or an empty span if the map has failed. */
 struct span pending_report(const struct merge *merge, const struct wire_state_entry *row);
 
-/* Merges this node's unlisted copies into a live state that has begun anew on top of an anchor. It
- * works in slices like merge_release, but each report takes only one. `at` begins empty. */
+/* After an anchor, the live state starts empty. This merges the node's own waiting copies into it
+ * again. It works in slices like merge_release_waiting, but never splits a report. `at` starts
+ * empty. */
 bool pending_show_own(struct merge *merge, struct entry_key *at);
 
 /* ---- private to the merge ---- */
 
-void pending_plan(const struct merge *merge, const struct report_copy *copy);
+void pending_prefetch(const struct merge *merge, const struct report_copy *copy);
 void pending_keep(struct merge *merge, const struct report_copy *copy);
-/* The report counts now. Drops the copies of the carriers with these marks, and their listing. */
+/* Call it when the report counts. It drops the copies of these carriers (a list of hash64), and
+ * their entries among the late writes. */
 void pending_resolve(struct merge *merge, const struct carried *carried, struct span carriers);
-/* Lists the items of an unlisted copy if it is overdue. */
+/* Lists the items of a waiting copy as late, if the copy is overdue. */
 void pending_review(struct merge *merge, const struct entry_key *key, struct wire_state_entry row);
 
 #endif

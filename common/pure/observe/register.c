@@ -1,8 +1,10 @@
+/* Lets a put compete with the current winner of its row, and keeps the loser if a later removal
+ * could make it the winner. */
 #include "common/pure/observe/register.h"
 
 #include "common/pure/observe/merge_rows.h"
 
-/* The stronger put has the lower bytes. */
+/* A put's rank, encoded so that the put that wins is the lower one by memcmp. */
 struct rank_bytes {
     uint8_t b[3 * sizeof(uint64_t) + sizeof(struct hash)];
 };
@@ -12,18 +14,19 @@ static struct rank_bytes rank_of(struct span key, const struct wire_state_entry 
     const enum fold_rule rule = fold_rule_of(entry->kind);
     struct rank_bytes rank;
 
-    mark_put(rank.b, 1, entry_place(entry));
-    mark_put(rank.b, 2, entry->stamp);
+    u64_list_set(rank.b, 1, entry_place(entry));
+    u64_list_set(rank.b, 2, entry->stamp);
     memcpy(rank.b + 3 * sizeof(uint64_t), entry->source.b, sizeof(entry->source.b));
     if (rule == FOLD_LWW || rule == FOLD_COUNTER) {
-        mark_put(rank.b, 0, entry->total);
+        u64_list_set(rank.b, 0, entry->total);
         for (size_t i = 0; i < sizeof(rank.b); i++)
-            rank.b[i] = (uint8_t)~rank.b[i]; /* the highest and the latest come first */
+            rank.b[i] = (uint8_t)~rank.b[i]; /* the highest total and the latest stamp win */
     } else if (entry_key_part(key) == PART_WINNER) {
-        mark_put(rank.b, 0, entry->anchor != 0 ? entry->anchor : UINT64_MAX);
+        u64_list_set(rank.b, 0, entry->anchor != 0 ? entry->anchor : UINT64_MAX);
     } else {
-        /* Nobody can take a file away by reporting its description alone. */
-        mark_put(rank.b, 0, entry->file_size == 0);
+        /* An entry with a file beats the same value without one, so that nobody can remove a file
+         * by reporting only its description. */
+        u64_list_set(rank.b, 0, entry->file_size == 0);
     }
     return rank;
 }
@@ -36,8 +39,8 @@ static bool ranks_before(struct span key, const struct wire_state_entry *a,
     return memcmp(of_a.b, of_b.b, sizeof(of_a.b)) < 0;
 }
 
-void register_reserve_key(struct entry_key *key, struct span register_key,
-                          const struct wire_state_entry *entry)
+void register_runner_up_key(struct entry_key *key, struct span register_key,
+                            const struct wire_state_entry *entry)
 {
     const struct rank_bytes rank = rank_of(register_key, entry);
 
@@ -46,14 +49,15 @@ void register_reserve_key(struct entry_key *key, struct span register_key,
     entry_key_add(key, span_of(rank.b, sizeof(rank.b)));
 }
 
-/* A clean-up by age has to know that a member was added again, also after the horizon. */
+/* The winner remembers the newest stamp, because a clean-up by age has to know that a member was
+ * put again, even after the horizon. */
 void register_store(struct merge *merge, const struct entry_key *key,
                     struct wire_state_entry winner, uint64_t newest_stamp,
                     const struct wire_state_entry *old)
 {
     uint8_t seen[sizeof(newest_stamp)];
 
-    mark_put(seen, 0, newest_stamp);
+    u64_list_set(seen, 0, newest_stamp);
     if (newest_stamp > entry_newest_stamp(&winner) && fold_rule_of(winner.kind) != FOLD_LWW)
         winner.seen = span_of(seen, sizeof(seen));
     merge_replace(merge, key, &winner, old);
@@ -82,7 +86,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
     if (rule != FOLD_COUNTER && merge->displaced != nullptr && !span_eq(old.value, entry->value))
         merge->displaced(merge->context, &winner, &loser);
     if (loser.stamp > winner.stamp) {
-        register_reserve_key(&other, at, &loser);
+        register_runner_up_key(&other, at, &loser);
         merge_store(merge, &other, &loser);
     }
     if (rule == FOLD_ONCE && entry_key_part(at) == PART_WINNER) {

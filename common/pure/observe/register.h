@@ -1,13 +1,15 @@
 /*
- * register - a row for which puts compete, under the rules 5: a last value, a first value, a member
- * of a set, or an author's total.
+ * register - a row for which puts compete, under rules 5. It holds a last value, a first value, a
+ * member of a set, or one author's total.
  *
  * Pure; private to the merge. The puts of a register have a total order, and the row holds the
- * strongest. A loser with a later stamp than the winner would survive a removal between the two
- * stamps, so it is kept as a reserve until the horizon. Any other loser can never be seen again.
+ * winner. A loser with a later stamp than the winner is kept as a *runner-up* until the horizon.
+ * For example, a member is put at 10 and at 20, and the first put wins. If a removal with the stamp
+ * 15 arrives, the second put has to take its place. A loser with an earlier stamp can never be
+ * needed.
  *
- * A reserve's key is that of its register in RANGE_KEPT, followed by its rank. The first reserve
- * that a removal leaves is therefore the next winner.
+ * A runner-up is stored in RANGE_KEPT, under its register's key followed by its rank. The first one
+ * that survives a removal is therefore the next winner.
  */
 #ifndef APM2_OBSERVE_REGISTER_H
 #define APM2_OBSERVE_REGISTER_H
@@ -15,11 +17,12 @@
 #include "common/pure/observe/merge_state.h"
 
 void register_put(struct merge *merge, const struct wire_state_entry *entry);
-/* Replaces `old` by a winner that has beaten a put of this stamp. */
+/* Stores `winner` in place of `old`, which may be nullptr. `newest_stamp` is the latest stamp among
+ * the puts that it has beaten. */
 void register_store(struct merge *merge, const struct entry_key *key,
                     struct wire_state_entry winner, uint64_t newest_stamp,
                     const struct wire_state_entry *old);
-void register_reserve_key(struct entry_key *key, struct span register_key,
-                          const struct wire_state_entry *entry);
+void register_runner_up_key(struct entry_key *key, struct span register_key,
+                            const struct wire_state_entry *entry);
 
 #endif

@@ -1,3 +1,5 @@
+/* Maintains the tombstones, checks writes against them, and sweeps away the rows that a removal
+ * covers. removal.h describes a removal's states. */
 #include "common/pure/observe/removal.h"
 
 #include "common/pure/observe/merge_rows.h"
@@ -15,8 +17,9 @@ static uint64_t removed_up_to(const struct wire_state_entry *tombstone)
     return tombstone->total;
 }
 
-/* The tombstones that can cover an entry are prefixes of one key. Returns their number. For a
- * removal, the whole key is its target. */
+/* The tombstones that can cover an entry are prefixes of one key: its id, its kind and its member.
+ * This builds the key, lists the prefixes' sizes, and returns their number. For a removal, the
+ * whole key is its target. */
 static size_t find_tombstones(const struct wire_state_entry *entry, struct entry_key *ret_key,
                               size_t ret_sizes[3])
 {
@@ -33,38 +36,41 @@ static size_t find_tombstones(const struct wire_state_entry *entry, struct entry
     return 3;
 }
 
-/* A tombstone's value lists each carrier's mark and the highest stamp that it has carried. */
-static struct span add_witness(struct span old, uint64_t mark, uint64_t stamp, uint8_t *out)
+/* Returns the tombstone's list of witnesses with this one added or updated. The list has a pair for
+ * each validator: its hash64, and the highest stamp of a removal that it has carried. */
+static struct span add_witness(struct span old, uint64_t hash64, uint64_t stamp, uint8_t *out)
 {
     size_t n = 1;
 
     for (size_t i = 0; i < old.size / WITNESS_BYTES && n < WITNESSES_MAX; i++) {
-        if (mark_at(old, 2 * i) != mark)
+        if (u64_list_get(old, 2 * i) != hash64)
             memcpy(out + n++ * WITNESS_BYTES, old.data + i * WITNESS_BYTES, WITNESS_BYTES);
-        else if (mark_at(old, 2 * i + 1) > stamp)
-            stamp = mark_at(old, 2 * i + 1);
+        else if (u64_list_get(old, 2 * i + 1) > stamp)
+            stamp = u64_list_get(old, 2 * i + 1);
     }
-    mark_put(out, 0, mark);
-    mark_put(out, 1, stamp);
+    u64_list_set(out, 0, hash64);
+    u64_list_set(out, 1, stamp);
     return span_of(out, n * WITNESS_BYTES);
 }
 
+/* Returns the highest stamp that f + 1 witnesses have reached, or 0. */
 static uint64_t witnessed_stamp(const struct merge *merge, struct span witnesses)
 {
     uint64_t highest = 0;
 
     for (size_t i = 0; i < witnesses.size / WITNESS_BYTES; i++) {
-        const uint64_t stamp = mark_at(witnesses, 2 * i + 1);
+        const uint64_t stamp = u64_list_get(witnesses, 2 * i + 1);
         uint32_t n = 0;
         for (size_t k = 0; k < witnesses.size / WITNESS_BYTES; k++)
-            n += mark_at(witnesses, 2 * k + 1) >= stamp;
+            n += u64_list_get(witnesses, 2 * k + 1) >= stamp;
         if (n >= merge_witnesses_needed(merge) && stamp > highest)
             highest = stamp;
     }
     return highest;
 }
 
-/* A write that was accepted after the removal, but stamped before it, never has an effect. */
+/* A write that was accepted after the removal, but stamped before it, would vanish unnoticed. So it
+ * is listed as late, unless the same writer has made both. */
 static void list_if_lost(struct merge *merge, struct wire_state_entry entry,
                          const struct wire_state_entry *removal)
 {
@@ -91,7 +97,7 @@ bool removal_covers(struct merge *merge, const struct wire_state_entry *entry)
 }
 
 bool removal_was_carried_by(const struct merge *merge, const struct wire_state_entry *entry,
-                            uint64_t mark)
+                            uint64_t hash64)
 {
     UNCLEARED struct entry_key key;
     struct wire_state_entry tombstone;
@@ -101,16 +107,17 @@ bool removal_was_carried_by(const struct merge *merge, const struct wire_state_e
         key.size = sizes[i];
         (void)merge_get(merge, &key, &tombstone);
         for (size_t k = 0; k < tombstone.value.size / WITNESS_BYTES; k++)
-            if (mark_at(tombstone.value, 2 * k) == mark &&
-                mark_at(tombstone.value, 2 * k + 1) >= entry->stamp)
+            if (u64_list_get(tombstone.value, 2 * k) == hash64 &&
+                u64_list_get(tombstone.value, 2 * k + 1) >= entry->stamp)
                 return true;
     }
     return false;
 }
 
-/* A tombstone names the writer of the removal in force, or of the last one while none is. */
+/* A tombstone's `writer` is that of the removal in force, or of the latest removal while none
+ * is. */
 uint64_t removal_known_stamp(const struct merge *merge, const struct wire_state_entry *entry,
-                             uint64_t mark)
+                             uint64_t hash64)
 {
     UNCLEARED struct entry_key key;
     struct wire_state_entry tombstone;
@@ -124,15 +131,15 @@ uint64_t removal_known_stamp(const struct merge *merge, const struct wire_state_
         const uint64_t in_force = removed_up_to(&tombstone);
         uint64_t stamp = in_force;
         for (size_t k = 0; k < tombstone.value.size / WITNESS_BYTES; k++)
-            if (mark_at(tombstone.value, 2 * k) == mark)
-                stamp = max_u64(stamp, mark_at(tombstone.value, 2 * k + 1));
+            if (u64_list_get(tombstone.value, 2 * k) == hash64)
+                stamp = max_u64(stamp, u64_list_get(tombstone.value, 2 * k + 1));
         if (tombstone.writer != entry->writer || (in_force != 0 && stamp > in_force))
             highest = max_u64(highest, stamp);
     }
     return highest;
 }
 
-void removal_plan(const struct merge *merge, const struct wire_state_entry *entry)
+void removal_prefetch(const struct merge *merge, const struct wire_state_entry *entry)
 {
     UNCLEARED struct entry_key key;
     size_t sizes[3];
@@ -150,7 +157,7 @@ void removal_plan(const struct merge *merge, const struct wire_state_entry *entr
 
 /* ---- the sweep ---- */
 
-/* Searches the target's keys in the range of `key`. */
+/* Finds the next key below the sweep's target, in the same range as `key`. */
 static enum entry_search search(const struct merge *merge, const struct sweep *sweep,
                                 uint64_t stamp, struct entry_key *key)
 {
@@ -166,12 +173,13 @@ static enum entry_search search(const struct merge *merge, const struct sweep *s
     return result;
 }
 
-/* The removed reserves are gone already, so the first one takes the place of the winner. */
+/* Removes a winner. The previous pass has dropped the removed runners-up, so the first remaining
+ * one takes its place. Returns false if the search is unfinished. */
 static bool replace_winner(struct merge *merge, const struct sweep *sweep,
                            const struct entry_key *key, const struct wire_state_entry *winner)
 {
     UNCLEARED struct entry_key first;
-    struct wire_state_entry reserve;
+    struct wire_state_entry runner_up;
 
     entry_key_set(&first, entry_key_span(key));
     first.bytes[0] = RANGE_KEPT;
@@ -181,16 +189,17 @@ static bool replace_winner(struct merge *merge, const struct sweep *sweep,
     if (result == SEARCH_FOUND &&
         span_begins_with(span_of(first.bytes + 1, first.size - 1),
                          span_of(key->bytes + 1, key->size - 1)) &&
-        merge_get(merge, &first, &reserve)) {
-        register_store(merge, key, reserve, entry_newest_stamp(winner), winner);
-        merge_drop(merge, entry_key_span(&first), &reserve);
+        merge_get(merge, &first, &runner_up)) {
+        register_store(merge, key, runner_up, entry_newest_stamp(winner), winner);
+        merge_drop(merge, entry_key_span(&first), &runner_up);
     } else {
         merge_drop(merge, entry_key_span(key), winner);
     }
     return true;
 }
 
-/* The earliest repeat that the removal leaves counts in place of the amount. */
+/* Removes an amount from its sum. If a repeat of the request survives, the earliest one counts
+ * instead. Returns false if the search is unfinished. */
 static bool remove_amount(struct merge *merge, const struct sweep *sweep,
                           const struct entry_key *key, const struct wire_state_entry *amount)
 {
@@ -206,7 +215,7 @@ static bool remove_amount(struct merge *merge, const struct sweep *sweep,
         return false;
     sum_change(merge, amount, SUM_REMOVED);
     if (result == SEARCH_FOUND && merge_get(merge, &next, &repeat)) {
-        sum_change(merge, &repeat, SUM_UNCOVERED);
+        sum_change(merge, &repeat, SUM_PROMOTED);
         register_store(merge, key, repeat, entry_newest_stamp(amount), amount);
         merge_drop(merge, entry_key_span(&next), &repeat);
     } else {
@@ -215,7 +224,7 @@ static bool remove_amount(struct merge *merge, const struct sweep *sweep,
     return true;
 }
 
-/* False: the row has to be given again. */
+/* Returns false if the row has to be tried again. */
 static bool sweep_row(struct merge *merge, const struct wire_state_entry *removal,
                       const struct sweep *sweep, const struct entry_key *key)
 {
@@ -224,7 +233,7 @@ static bool sweep_row(struct merge *merge, const struct wire_state_entry *remova
 
     if (!merge_get(merge, key, &entry))
         return true; /* the map has failed */
-    merge_spend(merge, &entry);
+    merge_spend_budget(merge, &entry);
     if (!merge->uses_rules_5) {
         merge_rules_4_sweep(merge, sweep, at, &entry);
     } else if (key->bytes[0] == RANGE_KEPT) {
@@ -252,7 +261,8 @@ static bool run_pass(struct merge *merge, const struct wire_state_entry *removal
     if (sweep->at.size == 0) {
         entry_key_set(&sweep->at, entry_key_span(&sweep->target));
         sweep->at.bytes[0] = (uint8_t)range;
-        /* The target of a member is that member's own key, so the search begins below it. */
+        /* If the target is a set's member, it is that row's own key, so the search starts just
+         * before it. */
         sweep->at.size -= range == RANGE_VALUE;
     }
     for (;;) {
@@ -264,7 +274,7 @@ static bool run_pass(struct merge *merge, const struct wire_state_entry *removal
             return false;
         entry_key_set(&sweep->at, entry_key_span(&key));
         if (sweep->n_rows++ == 0)
-            merge->budget++; /* the item has paid for one row */
+            merge->budget++; /* the item's own cost covers the first row */
         if (merge->budget < 0)
             return false;
     }
@@ -273,9 +283,9 @@ static bool run_pass(struct merge *merge, const struct wire_state_entry *removal
 static bool run_sweep(struct merge *merge, const struct wire_state_entry *removal,
                       struct sweep *sweep)
 {
-    static const uint8_t lawful[] = {RANGE_KEPT, RANGE_VALUE, 0},
-                         released[] = {RANGE_VALUE, RANGE_KEPT, RANGE_SURVIVOR, 0};
-    const uint8_t *passes = merge->uses_rules_5 ? lawful : released;
+    static const uint8_t under_rules_5[] = {RANGE_KEPT, RANGE_VALUE, 0},
+                         under_rules_4[] = {RANGE_VALUE, RANGE_KEPT, RANGE_SURVIVOR, 0};
+    const uint8_t *passes = merge->uses_rules_5 ? under_rules_5 : under_rules_4;
 
     for (; passes[sweep->pass] != 0; sweep->pass++, sweep->at.size = 0)
         if (!run_pass(merge, removal, sweep, passes[sweep->pass]))
@@ -301,23 +311,24 @@ bool removal_blocks(const struct merge *merge, const struct wire_state_entry *en
     return false;
 }
 
-bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t mark,
+bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t hash64,
                    enum copy_effect effect, struct sweep *sweep)
 {
     UNCLEARED uint8_t witnesses[WITNESSES_MAX * WITNESS_BYTES];
     struct wire_state_entry old, tombstone = *removal;
     size_t sizes[3];
 
-    if (sweep->up_to == 0 && effect == COPY_COUNTS && !merge_is_validator(merge, mark))
+    if (sweep->up_to == 0 && effect == COPY_COUNTS && !merge_is_validator(merge, hash64))
         return true;
-    /* After a hand-back, its mark would count together with those of later removals. */
+    /* If the namespace is no longer joint, this node would count as a witness of later removals
+     * too. */
     if (effect == COPY_IS_SHOWN && !space_set_has(&merge->joint, removal->space))
         return true;
     (void)find_tombstones(removal, &sweep->target, sizes);
     (void)merge_get(merge, &sweep->target, &old);
     tombstone.value = effect == COPY_CONFIRMS
                           ? old.value
-                          : add_witness(old.value, mark, removal->stamp, witnesses);
+                          : add_witness(old.value, hash64, removal->stamp, witnesses);
     tombstone.stamp = old.stamp > removal->stamp ? old.stamp : removal->stamp;
     tombstone.total = removed_up_to(&old);
     const uint64_t up_to =

@@ -1,35 +1,44 @@
 /*
- * removal - tombstones, and the sweep that deletes what a removal covers.
+ * removal - applies removals: it keeps their tombstones, and deletes the rows that they cover.
  *
- * Pure. A removal's target is an id, one kind of it, or one member of a set.
- * The target's tombstone lists the highest stamp that each validator has carried. Everything up to
- * the stamp that more than f of them have reached is removed, whenever it arrives. In a joint
- * namespace the whole report has its witnesses (witness.h), so a confirmed removal needs no more.
+ * Pure. A removal's *target* is an id, one kind of an id, or one member of a set. The target's
+ * *tombstone* lists the highest stamp of a removal that each validator has carried. A removal goes
+ * through these states:
  *
- * The map searches by stamp, so a sweep visits only the rows that it changes. A tombstone takes
- * effect when its sweep ends, so a node that stops in between simply merges the removal again.
+ *   noted      At most f validators have reached its stamp, so it has no effect yet.
+ *   sweeping   More than f have. The *sweep* deletes the target's rows up to the stamp, in slices.
+ *   in force   The tombstone's `total` is the stamp. Older writes are dropped whenever they arrive.
+ *
+ * For example, with four validators, n1's copy of a removal with the stamp 50 is only noted. n2's
+ * copy starts the sweep. A put with the stamp 40 that arrives afterwards has no effect. In a joint
+ * namespace the whole report needs witnesses (witness.h), so a confirmed removal starts its sweep
+ * at once.
+ *
+ * The map searches by stamp, so a sweep visits only the rows that it changes. The tombstone is
+ * written when the sweep ends, so a node that stops in between simply merges the removal again.
  */
 #ifndef APM2_OBSERVE_REMOVAL_H
 #define APM2_OBSERVE_REMOVAL_H
 
 #include "common/pure/observe/merge_state.h"
 
-/* `mark` is its carrier's. False: the budget has run out, and the same removal has to be given
- * again. */
-bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t mark,
+/* Merges one copy of a removal. `hash64` is that of its carrier. Returns false if the budget has
+ * run out, and the call has to be repeated. */
+bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t hash64,
                    enum copy_effect effect, struct sweep *sweep);
-/* True if a put or an amount is removed already. It is then listed if its author would miss it. */
+/* True if a removal in force covers this put or amount. It may then also list the entry as late. */
 bool removal_covers(struct merge *merge, const struct wire_state_entry *entry);
-/* True while another sweep than `own` is changing the entry's id. */
+/* True while a sweep other than `own` is changing the entry's id. */
 bool removal_blocks(const struct merge *merge, const struct wire_state_entry *entry,
                     const struct sweep *own);
 /* Tells the map what removal_apply or removal_covers will read. */
-void removal_plan(const struct merge *merge, const struct wire_state_entry *entry);
+void removal_prefetch(const struct merge *merge, const struct wire_state_entry *entry);
 bool removal_was_carried_by(const struct merge *merge, const struct wire_state_entry *entry,
-                            uint64_t mark);
-/* The highest stamp of a removal that names this put or amount, and that is in force or was carried
- * by `mark`. A removal by the entry's own writer is left out: that program has ordered the two. */
+                            uint64_t hash64);
+/* Returns the highest stamp among the removals of this put's or amount's target that are in force,
+ * or that the validator `hash64` has carried. It ignores removals by the entry's own writer,
+ * because that program has already put the two in order. */
 uint64_t removal_known_stamp(const struct merge *merge, const struct wire_state_entry *entry,
-                             uint64_t mark);
+                             uint64_t hash64);
 
 #endif

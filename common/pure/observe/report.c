@@ -1,3 +1,5 @@
+/* Decodes and checks reports, both as clients send them and as feeds carry them, and verifies their
+ * signatures. */
 #include "common/pure/observe/report.h"
 
 #include "common/pure/base/hash.h"

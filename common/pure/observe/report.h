@@ -1,16 +1,18 @@
 /*
- * report - observations that an actor has signed, and that any node may carry in its feed.
+ * report - a batch of observations that an actor has signed, and that any node may carry in its
+ * feed.
  *
- * Pure. A report's id is the hash of its bytes without the signature. Merging a report twice
- * changes nothing, so a client hands the same bytes to several nodes. An even `writer` stands for a
- * request id: additions under it count once, also if they are signed again.
+ * Pure. Clients, admission and the merge all check reports with these functions. A report's id is
+ * the hash of its bytes without the signature. Merging a report twice changes nothing, so a client
+ * gives the same bytes to several nodes. If `writer` is even, it stands for a request id: the
+ * additions under that id count once, even if they are signed again.
  */
 #ifndef APM2_OBSERVE_REPORT_H
 #define APM2_OBSERVE_REPORT_H
 
 #include "common/pure/feed/feed.h"
 
-/* How far a report's stamp may be from the clock of the node that takes it. */
+/* How far a report's stamp may be ahead of, or behind, the clock of the node that accepts it. */
 #define REPORT_AHEAD_MAX_MS 10000u
 #define REPORT_AGE_MAX_MS 300000u
 
@@ -22,9 +24,11 @@
 #define REPORT_RULES_TEXT                                                                          \
     "this needs version 4 of the rules: see `apm2 consensus status` and docs/upgrade.md"
 
-/* A removal without a kind is for all kinds of its id, and one with a value for a set's member. */
+/* A removal without a kind covers all kinds of its id. One with a value covers that member of a
+ * set. */
 enum report_op { REPORT_PUT, REPORT_ADD, REPORT_REMOVE, REPORT_SUBTRACT, REPORT_OPS };
 
+/* An *amount* is an item that increases or decreases a counter. */
 static inline bool report_op_is_amount(uint64_t op)
 {
     return op == REPORT_ADD || op == REPORT_SUBTRACT;
@@ -35,52 +39,53 @@ static inline bool report_has_request_id(const struct wire_signed_report *report
     return report->writer % 2 == 0;
 }
 
+/* Returns the name of the right that the operation needs. */
 const char *report_right(uint64_t op);
-/* These return what is wrong, or nullptr. report_decode checks every item, but not the signature.
- */
+/* These two return what is wrong, or nullptr. report_decode checks all items, but not the
+ * signature. */
 const char *report_item_flaw(const struct wire_reported *item);
 const char *report_decode(struct span bytes, struct wire_signed_report *ret_report);
-/* Start with *cursor = 0. */
+/* Decodes the next item, or returns false at the end. Start with *cursor = 0. */
 bool report_next(const struct wire_signed_report *report, size_t *cursor,
                  struct wire_reported *ret_item);
 
-/* Of bytes that decode. */
+/* The bytes must have passed report_decode. */
 struct hash report_id(struct span bytes);
 void report_statement(const struct hash *chain, const struct hash *id,
                       uint8_t ret_bytes[REPORT_STATEMENT_BYTES]);
-/* True also for a report without an actor, which its carrier's feed vouches for. */
+/* It also returns true for a report without an actor, because its carrier has signed the feed. */
 bool report_verify(const struct hash *chain, const struct hash *id,
                    const struct wire_signed_report *report);
 
 /* What the items of a report do. */
 struct report_summary {
     bool removes, subtracts, has_once, has_amounts;
-    bool writes;      /* it has other items than removals */
-    bool accumulates; /* it has more than last values and totals, which replace earlier ones */
-    struct span first_id, last_id; /* in the order of bytes */
+    bool writes;      /* it has items other than removals */
+    bool accumulates; /* not all items are last values or totals, which replace earlier ones */
+    struct span first_id, last_id; /* the lowest and the highest id */
 };
-/* As report_decode. */
+/* Works like report_decode, and also fills in the summary. */
 const char *report_summarise(struct span bytes, struct wire_signed_report *ret_report,
                              struct report_summary *ret_summary);
 
-/* A report in a feed. It has no items if the record only endorses claims. */
+/* A report as decoded from a feed's record. It has no items if the record only endorses claims. */
 struct carried {
     struct wire_signed_report report;
     struct report_summary summary;
     struct hash id;
     struct span bytes; /* of the report */
     struct span seen;
-    struct blobs claims; /* author_claim records; none before the rules 5 */
-    bool is_from_state;  /* a pending copy that is shown again, and is no new witness */
+    struct blobs claims; /* author_claim records; none before rules 5 */
+    bool is_from_state;  /* a pending copy that is merged again; it adds no witness */
 };
 
-/* A merge under the rules 4 ignores such a record, as released nodes do. */
+/* A merge under rules 4 ignores such a record, as released nodes do. */
 static inline bool carried_needs_rules_5(const struct carried *carried)
 {
     return carried->claims.n > 0 || carried->summary.subtracts;
 }
 
-/* False: no honest node writes such a record. Does not check the signature. */
+/* Returns false for a record that no honest node would write. It does not check the signature. */
 bool carried_decode(const struct wire_feed_record *record, struct carried *ret_carried);
 
 #endif

@@ -1,47 +1,49 @@
+/* Small sets of namespaces as packed lists of hash64, and the rule for writes without a key in a
+ * joint namespace. */
 #include "common/pure/observe/space_set.h"
 
 #include "common/pure/observe/entry.h"
 
-static bool has_mark(const struct space_set *set, uint64_t mark)
+static bool has_hash64(const struct space_set *set, uint64_t hash64)
 {
-    for (size_t i = 0; i < set->size / sizeof(mark); i++)
-        if (mark_at(space_set_span(set), i) == mark)
+    for (size_t i = 0; i < set->size / sizeof(hash64); i++)
+        if (u64_list_get(space_set_span(set), i) == hash64)
             return true;
     return false;
 }
 
-static void add_mark(struct space_set *set, uint64_t mark)
+static void add_hash64(struct space_set *set, uint64_t hash64)
 {
-    if (set->size == sizeof(set->marks) || has_mark(set, mark))
+    if (set->size == sizeof(set->hashes) || has_hash64(set, hash64))
         return;
-    mark_put(set->marks, set->size / sizeof(mark), mark);
-    set->size += sizeof(mark);
+    u64_list_set(set->hashes, set->size / sizeof(hash64), hash64);
+    set->size += sizeof(hash64);
 }
 
-struct space_set space_set_of(struct span marks)
+struct space_set space_set_of(struct span hashes)
 {
     struct space_set set = {.size = 0};
 
-    (void)space_set_unite(&set, marks);
+    (void)space_set_unite(&set, hashes);
     return set;
 }
 
 bool space_set_has(const struct space_set *set, struct span name)
 {
-    return set->size > 0 && has_mark(set, mark_of(name));
+    return set->size > 0 && has_hash64(set, hash64_of(name));
 }
 
 void space_set_add(struct space_set *set, struct span name)
 {
-    add_mark(set, mark_of(name));
+    add_hash64(set, hash64_of(name));
 }
 
-bool space_set_unite(struct space_set *set, struct span marks)
+bool space_set_unite(struct space_set *set, struct span hashes)
 {
     const size_t size_before = set->size;
 
-    for (size_t i = 0; i < marks.size / sizeof(uint64_t); i++)
-        add_mark(set, mark_at(marks, i));
+    for (size_t i = 0; i < hashes.size / sizeof(uint64_t); i++)
+        add_hash64(set, u64_list_get(hashes, i));
     return set->size > size_before;
 }
 

@@ -1,3 +1,5 @@
+/* Adds amounts to a counter's sums, decides which repeat of a request counts, and takes amounts out
+ * again for removals. */
 #include "common/pure/observe/sum.h"
 
 #include <stdckdint.h>
@@ -6,7 +8,7 @@
 #include "common/pure/observe/register.h"
 
 struct sum {
-    struct wire_state_entry newest; /* with its author */
+    struct wire_state_entry newest; /* the newest amount, with its author */
     struct wire_sum_state state;
 };
 
@@ -68,7 +70,7 @@ void sum_change(struct merge *merge, const struct wire_state_entry *amount, enum
         lower_kept(&sum.state, amount->total);
         sum.newest.anchor = merge->anchor;
         break;
-    case SUM_UNCOVERED:
+    case SUM_PROMOTED:
         raise_kept(&sum.state, amount->total);
         sum.newest.anchor = merge->anchor;
         break;
@@ -77,7 +79,8 @@ void sum_change(struct merge *merge, const struct wire_state_entry *amount, enum
         sum.state.settled = entry_sum(sum.state.settled, amount->total);
         break;
     case SUM_UNSETTLED:
-        if (amount->stamp > sum.newest.stamp) /* a repeat did not move a sum of the rules 4 */
+        /* Under rules 4, a repeat did not update the sum's stamp. */
+        if (amount->stamp > sum.newest.stamp)
             sum.state.shared_stamp = sum.newest.stamp = sum.newest.place = amount->stamp;
         raise_kept(&sum.state, amount->total);
         sum.state.settled -= amount->total < sum.state.settled ? amount->total : sum.state.settled;
@@ -103,7 +106,7 @@ void sum_skip_repeats(struct entry_key *key, uint64_t up_to)
     entry_key_number(key, up_to + 1);
 }
 
-/* The keys of repeats ascend as repeat_cmp prefers them. */
+/* The keys of repeats are sorted so that the one that repeat_cmp prefers comes first. */
 void sum_repeat_key(struct entry_key *key, const struct wire_state_entry *repeat)
 {
     entry_key_source(key, RANGE_KEPT, repeat);
@@ -112,7 +115,7 @@ void sum_repeat_key(struct entry_key *key, const struct wire_state_entry *repeat
     entry_key_number(key, ~repeat->total);
 }
 
-/* Positive if the first one counts. */
+/* Returns a positive number if `a` counts in place of `b`. */
 static int repeat_cmp(const struct wire_state_entry *a, const struct wire_state_entry *b)
 {
     if (a->stamp != b->stamp)
@@ -120,7 +123,8 @@ static int repeat_cmp(const struct wire_state_entry *a, const struct wire_state_
     return a->op != b->op ? u64_cmp(a->op, b->op) : u64_cmp(a->total, b->total);
 }
 
-/* A repeat that loses still shows in the stamp and the author, as it would if it had come first. */
+/* A repeat that loses still affects the sum's stamp and author, as it would if it had arrived
+ * first. */
 void sum_add(struct merge *merge, const struct wire_state_entry *amount)
 {
     UNCLEARED struct entry_key key;
@@ -136,9 +140,9 @@ void sum_add(struct merge *merge, const struct wire_state_entry *amount)
     if (order > 0 && is_repeat)
         sum_change(merge, &counted, SUM_REMOVED);
     if (loser->stamp > winner->stamp) {
-        UNCLEARED struct entry_key reserve;
-        sum_repeat_key(&reserve, loser);
-        merge_store(merge, &reserve, loser);
+        UNCLEARED struct entry_key runner_up;
+        sum_repeat_key(&runner_up, loser);
+        merge_store(merge, &runner_up, loser);
     }
     register_store(merge, &key, *winner, entry_newest_stamp(loser), is_repeat ? &counted : nullptr);
     struct sum sum = load(merge, amount);

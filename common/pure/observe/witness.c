@@ -1,9 +1,10 @@
-/*
- * A report's row in RANGE_REPORT lists the marks of all its carriers as `seen`. Its `value` is the
+/* Counts the witnesses of each report in a joint namespace, and gives merge.c the verdict on each
+ * copy. witness.h describes a report's states.
+ *
+ * A report's row in RANGE_REPORT lists the hash64 of all its carriers in `seen`. Its `value` is the
  * first claim, or later the confirmed one, and `count` has a bit for each carrier that has made
- * that claim. Any other claim is counted in a row of the same form, whose key continues with the
- * claim's hash. `total` holds the flags below.
- */
+ * that claim. Each other claim is counted in a row of the same form, whose key is extended by the
+ * claim's hash. `total` holds the flags below. */
 #include "common/pure/observe/witness.h"
 
 #include "common/pure/base/hash.h"
@@ -16,8 +17,8 @@ constexpr unsigned CARRIERS_MAX = 64;
 enum report_flag {
     FLAG_CONFIRMED = 1,
     FLAG_MERGED = 2,
-    FLAG_ONLY_REPLACES = 4, /* set together with FLAG_MERGED */
-    FLAG_SHOWN = 8,         /* never anchored */
+    FLAG_ONLY_REPLACES = 4, /* it has only last values and totals; set with FLAG_MERGED */
+    FLAG_SHOWN = 8,         /* only in the live state */
 };
 
 struct tally {
@@ -43,11 +44,11 @@ static size_t count_carriers(const struct wire_state_entry *row)
     return row->seen.size / sizeof(uint64_t);
 }
 
-static size_t find_carrier(const struct wire_state_entry *row, uint64_t mark)
+static size_t find_carrier(const struct wire_state_entry *row, uint64_t hash64)
 {
     size_t at = 0;
 
-    while (at < count_carriers(row) && mark_at(row->seen, at) != mark)
+    while (at < count_carriers(row) && u64_list_get(row->seen, at) != hash64)
         at++;
     return at;
 }
@@ -59,17 +60,18 @@ static struct wire_state_entry new_row(const struct report_copy *copy)
                                      .stamp = copy->carried->report.stamp};
 }
 
-/* Until a claim is believed, only the carrier pays for a row. */
+/* Makes the report's author pay for the row. Until the claim is believed, only the carrier pays. */
 static void charge_author(struct wire_state_entry *row, const struct report_copy *copy)
 {
     row->actor = span_of(copy->carried->report.actor.b, sizeof(struct key));
     row->writer = 1;
-    row->place = claim_mark(copy->claim);
+    row->place = claim_hash64(copy->claim);
 }
 
 /* ---- counting ---- */
 
-/* Reads the row of the tally's key, and adds the copy to it. The caller stores it. */
+/* Reads the row at the tally's key, and adds the copy's carrier to it. The caller stores the
+ * row. */
 static void add_copy(const struct merge *merge, struct tally *tally, const struct report_copy *copy)
 {
     struct wire_state_entry *row = &tally->row;
@@ -78,27 +80,27 @@ static void add_copy(const struct merge *merge, struct tally *tally, const struc
         *row = new_row(copy);
         row->value = copy->claim;
     }
-    const size_t at = find_carrier(row, copy->carrier_mark);
+    const size_t at = find_carrier(row, copy->carrier_hash64);
     if (at == CARRIERS_MAX)
         return;
     if (at == count_carriers(row)) {
         for (size_t i = 0; i < at; i++)
-            mark_put(tally->carriers, i, mark_at(row->seen, i));
-        mark_put(tally->carriers, at, copy->carrier_mark);
+            u64_list_set(tally->carriers, i, u64_list_get(row->seen, i));
+        u64_list_set(tally->carriers, at, copy->carrier_hash64);
         row->seen = span_of(tally->carriers, row->seen.size + sizeof(uint64_t));
     }
     if (span_eq(row->value, copy->claim))
         row->count |= UINT64_C(1) << at;
 }
 
-/* The word of a validator that has left counts no longer, or liars of different times would add up.
- */
+/* Former validators do not count, because faulty nodes of different epochs could add up to f +
+ * 1. */
 static bool has_enough(const struct merge *merge, const struct wire_state_entry *row)
 {
     uint32_t n = 0;
 
     for (size_t i = 0; i < count_carriers(row); i++)
-        n += (row->count >> i & 1) != 0 && merge_is_validator(merge, mark_at(row->seen, i));
+        n += (row->count >> i & 1) != 0 && merge_is_validator(merge, u64_list_get(row->seen, i));
     return n >= merge_witnesses_needed(merge);
 }
 
@@ -124,7 +126,7 @@ static bool may_count_twice(const struct carried *carried)
     return carried->summary.has_amounts && !report_has_request_id(&carried->report);
 }
 
-/* Stands for everything in the report but its key and its signature. */
+/* Builds a key from everything in the report except its signing key and its signature. */
 static void key_of_content(struct entry_key *key, const struct carried *carried)
 {
     const uint8_t *after_key = carried->report.instance.data;
@@ -135,8 +137,9 @@ static void key_of_content(struct entry_key *key, const struct carried *carried)
     key_of_report(key, carried->report.stamp, &digest);
 }
 
-/* A client signs a report again if all nodes refuse its former key. A liar may carry the first one
- * nonetheless, and the others endorse it. The amounts of both therefore get the same sources. */
+/* A client signs a report again if all nodes refuse its former key. A lying node may still carry
+ * the first version, and the others then endorse it. So the amounts of both versions get their
+ * sources from the id of the one that was merged first, and count once. */
 static struct hash find_amounts_id(struct merge *merge, const struct report_copy *copy)
 {
     UNCLEARED struct entry_key key;
@@ -166,8 +169,9 @@ bool witness_is_outdated(const struct merge *merge, const struct wire_state_entr
     return has_flag(row, FLAG_ONLY_REPLACES) && is_beyond_memory(merge, row->stamp);
 }
 
-/* A replay of a forgotten report looks like a report from a long split. If it could change no
- * value, it is neither endorsed nor listed. */
+/* True for an old report that could no longer change any value. It may be a replay of one that the
+ * state has forgotten, so it is neither endorsed nor listed as late. The first pass only
+ * prefetches. */
 static bool is_superseded(struct merge *merge, const struct report_copy *copy)
 {
     const struct wire_signed_report *report = &copy->carried->report;
@@ -202,13 +206,13 @@ bool witness_applies(const struct merge *merge, const struct carried *carried)
            !key_is_zero(&carried->report.actor);
 }
 
-void witness_plan(const struct merge *merge, const struct report_copy *copy)
+void witness_prefetch(const struct merge *merge, const struct report_copy *copy)
 {
     UNCLEARED struct entry_key key;
 
     key_of_report(&key, copy->carried->report.stamp, &copy->carried->id);
     merge_expect(merge, &key);
-    pending_plan(merge, copy);
+    pending_prefetch(merge, copy);
     if (may_count_twice(copy->carried)) {
         key_of_content(&key, copy->carried);
         merge_expect(merge, &key);
@@ -232,14 +236,14 @@ static enum copy_effect take_unconfirmed(struct merge *merge, struct tally *tall
     merge_store(merge, &tally->key, row);
     if (is_confirmed)
         return COPY_CONFIRMS;
-    return copy->carrier_mark == merge->self ? COPY_IS_SHOWN : COPY_IS_PASSED;
+    return copy->carrier_hash64 == merge->self ? COPY_IS_SHOWN : COPY_IS_SKIPPED;
 }
 
-/* A report that arrived while its namespace was joint needs its witnesses also afterwards. */
+/* A report that arrived while its namespace was joint still needs its witnesses afterwards. */
 struct copy_verdict witness_take(struct merge *merge, const struct report_copy *copy)
 {
     const struct wire_signed_report *report = &copy->carried->report;
-    enum copy_effect effect = COPY_CONFIRMS; /* a merge that was interrupted begins again */
+    enum copy_effect effect = COPY_CONFIRMS; /* stays so if an interrupted merge starts again */
     UNCLEARED struct tally tally;
 
     key_of_report(&tally.key, report->stamp, &copy->carried->id);
@@ -253,7 +257,7 @@ struct copy_verdict witness_take(struct merge *merge, const struct report_copy *
     else if (!has_flag(&tally.row, FLAG_CONFIRMED))
         effect = take_unconfirmed(merge, &tally, copy);
     else if (has_flag(&tally.row, FLAG_MERGED) || !span_eq(tally.row.value, copy->claim))
-        effect = COPY_IS_PASSED;
+        effect = COPY_IS_SKIPPED;
     if (effect != COPY_CONFIRMS && effect != COPY_IS_SHOWN)
         return (struct copy_verdict){.effect = effect};
     return (struct copy_verdict){effect, has_flag(&tally.row, FLAG_SHOWN),

@@ -1,36 +1,38 @@
+/* Chooses the feeds and the horizon for this node's proposal of an anchor, and counts the failed
+ * proposals for which each author is blamed. */
 #include "services/anti-entropy/agreement/choice.h"
 
-/* An author with more feeds than this retires those that it has left. */
+/* A node with more feeds of its own than this retires those that it no longer writes to. */
 constexpr unsigned OWN_FEEDS_MAX = 64;
-/* Signers whose clocks are a little behind still accept the horizon. */
+/* The proposed horizon is lower by this margin, so that signers with slower clocks accept it. */
 constexpr unsigned CLOCK_MARGIN_MS = 2000;
 /* A prime, so that consecutive anchors prefer different feeds. */
 constexpr unsigned ROTATION_STEP = 7919;
 
-/* ---- setbacks ---- */
+/* ---- blame ---- */
 
-static uint32_t slot_of(const struct setbacks *setbacks, uint64_t author)
+static uint32_t slot_of(const struct blame *blame, uint64_t author)
 {
     uint32_t slot = 0;
 
-    while (slot < VALIDATORS_MAX && setbacks->of[slot].author != author)
+    while (slot < VALIDATORS_MAX && blame->of[slot].author != author)
         slot++;
     return slot;
 }
 
-uint32_t setbacks_of(const struct setbacks *setbacks, uint64_t author)
+uint32_t blame_count(const struct blame *blame, uint64_t author)
 {
-    const uint32_t slot = slot_of(setbacks, author);
+    const uint32_t slot = slot_of(blame, author);
 
-    return slot < VALIDATORS_MAX ? setbacks->of[slot].n : 0;
+    return slot < VALIDATORS_MAX ? blame->of[slot].n : 0;
 }
 
-void setbacks_add(struct setbacks *setbacks, uint64_t author)
+void blame_add(struct blame *blame, uint64_t author)
 {
-    const uint32_t n = setbacks_of(setbacks, author), slot = slot_of(setbacks, n > 0 ? author : 0);
+    const uint32_t n = blame_count(blame, author), slot = slot_of(blame, n > 0 ? author : 0);
 
     if (slot < VALIDATORS_MAX && author != 0)
-        setbacks->of[slot] = (struct setback){author, n + 1};
+        blame->of[slot] = (struct blamed_author){author, n + 1};
 }
 
 static bool has_open_fork(const struct anchor_view *view, uint64_t author)
@@ -42,11 +44,11 @@ static bool has_open_fork(const struct anchor_view *view, uint64_t author)
     return false;
 }
 
-void setbacks_renew(struct setbacks *setbacks, const struct anchor_view *view)
+void blame_note_anchor(struct blame *blame, const struct anchor_view *view)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
-        if (!has_open_fork(view, setbacks->of[i].author) || setbacks->of[i].n >= SETBACKS_MAX)
-            setbacks->of[i] = (struct setback){0, 0};
+        if (!has_open_fork(view, blame->of[i].author) || blame->of[i].n >= BLAME_MAX)
+            blame->of[i] = (struct blamed_author){0, 0};
 }
 
 /* ---- retiring feeds ---- */
@@ -56,16 +58,17 @@ static bool has_many_feeds(const struct anchor_view *view)
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < view->n_feeds; i++)
-        n += view->feeds[i].author == view_own_mark(view) && !view->feeds[i].is_retired;
+        n += view->feeds[i].author == view_own_hash64(view) && !view->feeds[i].is_retired;
     return n > OWN_FEEDS_MAX;
 }
 
-/* Is it this node's newest anchored feed of its namespace, after others that are anchored whole? */
+/* True if this is the node's newest anchored feed of its namespace, and it has earlier ones that
+ * are all completely anchored. Those can then be retired. */
 static bool is_successor(const struct anchor_view *view, const struct feed_view *feed)
 {
     bool has_earlier = false;
 
-    if (feed->author != view_own_mark(view) || !feed->is_telemetry || !feed->is_matched ||
+    if (feed->author != view_own_hash64(view) || !feed->is_telemetry || !feed->is_matched ||
         feed->anchored_size == 0)
         return false;
     for (uint32_t i = 0; i < view->n_feeds; i++) {
@@ -74,7 +77,7 @@ static bool is_successor(const struct anchor_view *view, const struct feed_view 
             other->is_retired)
             continue;
         if (other->incarnation > feed->incarnation ? other->anchored_size > 0
-                                                   : !other->is_matched || other->has_news)
+                                                   : !other->is_matched || other->has_new_records)
             return false;
         has_earlier |= other->incarnation < feed->incarnation;
     }
@@ -87,8 +90,8 @@ bool choice_may_retire(const struct anchor_view *view)
 
     for (uint32_t i = 0; has_many && i < view->n_feeds; i++) {
         const struct feed_view *feed = &view->feeds[i];
-        if (is_successor(view, feed) ||
-            (feed->author == view_own_mark(view) && feed->anchored_size == 0 && feed->has_news))
+        if (is_successor(view, feed) || (feed->author == view_own_hash64(view) &&
+                                         feed->anchored_size == 0 && feed->has_new_records))
             return true;
     }
     return false;
@@ -96,32 +99,34 @@ bool choice_may_retire(const struct anchor_view *view)
 
 /* ---- the cut ---- */
 
-/* No quorum has this branch. Each attempt goes further back, towards what the branches share. */
-static uint64_t closing_size(const struct feed_view *feed, uint32_t n_setbacks)
+/* Returns the size at which to close a forked feed. Each failed attempt goes further back from the
+ * fork, towards the records that all branches share. */
+static uint64_t closing_size(const struct feed_view *feed, uint32_t n_blamed)
 {
-    const uint64_t back = UINT64_C(1) << 2 * (n_setbacks - SETBACKS_OF_BRANCH);
-    const bool is_last_attempt = n_setbacks + 1 == SETBACKS_MAX;
+    const uint64_t back = UINT64_C(1) << 2 * (n_blamed - BLAME_BEFORE_CLOSING);
+    const bool is_last_attempt = n_blamed + 1 == BLAME_MAX;
 
     return is_last_attempt || back > feed->fork_at ? 0 : feed->fork_at - back;
 }
 
 static struct chosen_feed choose_feed(const struct anchor_view *view, const struct feed_view *feed,
-                                      uint32_t n_setbacks, bool retires)
+                                      uint32_t n_blamed, bool retires)
 {
     const bool is_oldest = retires && is_successor(view, feed);
 
-    if (n_setbacks > 0 && (!feed->has_news || feed->fork_at == 0 || n_setbacks >= SETBACKS_MAX))
+    if (n_blamed > 0 && (!feed->has_new_records || feed->fork_at == 0 || n_blamed >= BLAME_MAX))
         return (struct chosen_feed){.is_chosen = false};
-    if (n_setbacks >= SETBACKS_OF_BRANCH &&
+    if (n_blamed >= BLAME_BEFORE_CLOSING &&
         view->now_ms > feed->forked_ms + (view->n + 1ull) * PROPOSER_TURN_MS)
-        return (struct chosen_feed){.is_chosen = true,
-                                    .flags = ANCHORED_CLOSED,
-                                    .size_max = closing_size(feed, n_setbacks)};
-    return (struct chosen_feed){.is_chosen = feed->has_news || is_oldest,
+        return (struct chosen_feed){
+            .is_chosen = true, .flags = ANCHORED_CLOSED, .size_max = closing_size(feed, n_blamed)};
+    return (struct chosen_feed){.is_chosen = feed->has_new_records || is_oldest,
                                 .flags = (is_oldest ? ANCHORED_OLDEST : 0u) |
-                                         (feed->has_news ? 0u : ANCHORED_UNMOVED)};
+                                         (feed->has_new_records ? 0u : ANCHORED_UNMOVED)};
 }
 
+/* Returns the feed's position among its author's feeds with new records. The order rotates with
+ * each anchor. */
 static uint32_t rank_of(const struct anchor_view *view, uint32_t i)
 {
     const uint32_t n = view->n_feeds,
@@ -129,7 +134,7 @@ static uint32_t rank_of(const struct anchor_view *view, uint32_t i)
     uint32_t rank = 0;
 
     for (uint32_t k = 0; k < n; k++)
-        rank += view->feeds[k].has_news && view->feeds[k].author == view->feeds[i].author &&
+        rank += view->feeds[k].has_new_records && view->feeds[k].author == view->feeds[i].author &&
                 (k + shift) % n < (i + shift) % n;
     return rank;
 }
@@ -146,8 +151,9 @@ static bool take_room(const struct anchor_view *view, const struct feed_view *fe
     return true;
 }
 
-/* If not all feeds fit, each author gets as many places, and its feeds take turns. */
-void choice_of_cut(const struct anchor_view *view, const struct setbacks *setbacks,
+/* If not all feeds fit into the cut, each author gets the same number of places, and its feeds take
+ * turns. */
+void choice_of_cut(const struct anchor_view *view, const struct blame *blame,
                    struct cut_choice *choice)
 {
     const bool retires = has_many_feeds(view);
@@ -157,8 +163,8 @@ void choice_of_cut(const struct anchor_view *view, const struct setbacks *setbac
     for (uint32_t i = 0; i < view->n_feeds; i++) {
         const struct feed_view *feed = &view->feeds[i];
         struct chosen_feed *chosen = &choice->feeds[i];
-        *chosen = choose_feed(view, feed, setbacks_of(setbacks, feed->author), retires);
-        chosen->rank = feed->has_news ? rank_of(view, i) : 0;
+        *chosen = choose_feed(view, feed, blame_count(blame, feed->author), retires);
+        chosen->rank = feed->has_new_records ? rank_of(view, i) : 0;
         highest = chosen->rank > highest ? chosen->rank : highest;
     }
     for (uint32_t rank = 0; rank <= highest; rank++)
@@ -173,14 +179,14 @@ struct horizon_choice choice_of_horizon(struct horizon_facts facts, enum horizon
 {
     const uint64_t last_ms = facts.base->horizon_ms;
 
-    /* The margin must not make the last horizon seem to be in the future. */
+    /* The margin is not applied if it would make the last horizon seem to be in the future. */
     if (last_ms + CLOCK_MARGIN_MS < facts.now_ms || last_ms > facts.now_ms)
         facts.now_ms -= CLOCK_MARGIN_MS;
     const uint64_t by_quorum_ms = horizon_highest_ms(&facts, false);
-    /* The others' latest records may not be here yet. */
+    /* The other nodes' latest records may not have arrived yet. */
     const uint64_t complete_ms =
-        facts.own_left_ms < facts.now_ms ? facts.own_left_ms : facts.now_ms;
-    facts.own_left_ms = complete_ms > RECORDS_WAIT_MS ? complete_ms - RECORDS_WAIT_MS : 0;
+        facts.own_omitted_ms < facts.now_ms ? facts.own_omitted_ms : facts.now_ms;
+    facts.own_omitted_ms = complete_ms > RECORDS_WAIT_MS ? complete_ms - RECORDS_WAIT_MS : 0;
     const uint64_t by_all_ms = horizon_highest_ms(&facts, true);
     if (aim == HORIZON_BY_ALL && by_all_ms > by_quorum_ms)
         return (struct horizon_choice){by_all_ms, true};

@@ -1,7 +1,10 @@
+/* Checks a proposed anchor against this node's own view: its predecessor, validators, time and
+ * horizon, and each feed of its cut. */
 #include "services/anti-entropy/agreement/judge.h"
 
 constexpr unsigned AHEAD_MAX_MS = 60000;
-/* Proofs show an anchor's time, so it may be older only by what its records take to merge. */
+/* Proofs show an anchor's time, so it may be older than AGE_MAX_MS only by the time that merging
+ * its records takes. */
 constexpr unsigned MERGED_BYTES_PER_MS = 1000;
 constexpr unsigned AGE_MAX_MS = 60000;
 
@@ -24,7 +27,8 @@ static bool is_signed(const struct anchor_view *view, const struct anchored *lis
     return false;
 }
 
-/* Closing loses records, so every validator has had its turn to propose a whole branch before. */
+/* True if the cut may list this feed with its flags and head. Closing a feed loses records, so it
+ * is allowed only after every validator has had a turn to propose a whole branch. */
 static bool may_list(const struct anchor_view *view, uint32_t proposer,
                      const struct anchored *listed)
 {
@@ -37,7 +41,7 @@ static bool may_list(const struct anchor_view *view, uint32_t proposer,
          view->now_ms < feed->forked_ms + (uint64_t)view->n * PROPOSER_TURN_MS))
         return false;
     if ((listed->flags & ANCHORED_OLDEST) != 0 &&
-        (feed->author != mark_at(view->validators, proposer) || !feed->is_telemetry))
+        (feed->author != u64_list_get(view->validators, proposer) || !feed->is_telemetry))
         return false;
     if ((listed->flags & ANCHORED_UNMOVED) == 0 &&
         (feed->is_closed || listed->head.size <= feed->anchored_size))
@@ -55,10 +59,10 @@ static uint64_t size_after(const struct wire_feed_cut *cut, const struct feed_vi
     return feed->anchored_size;
 }
 
-uint64_t judge_first_left_out(const struct anchor_view *view, const struct wire_feed_cut *cut,
-                              const struct feed_view *feed)
+uint64_t judge_first_omitted(const struct anchor_view *view, const struct wire_feed_cut *cut,
+                             const struct feed_view *feed)
 {
-    if (feed->author != view_own_mark(view) || !feed->has_news)
+    if (feed->author != view_own_hash64(view) || !feed->has_new_records)
         return 0;
     const uint64_t size = size_after(cut, feed);
     return size < feed->size ? size + 1 : 0;
@@ -75,15 +79,15 @@ static bool is_timely(const struct anchor_view *view, uint64_t time_ms)
 
 static const char *find_flaw(const struct anchor_view *view, const struct anchor_proposal *proposal)
 {
-    const struct horizon_facts facts = view_horizon_facts(view, proposal->own_left_ms);
+    const struct horizon_facts facts = view_horizon_facts(view, proposal->own_omitted_ms);
     const struct wire_feed_cut *cut = proposal->cut;
 
-    if (proposal->lacking != 0)
+    if (proposal->lacking_author != 0)
         return "some of its records are not here";
     if (!hash_eq(&proposal->anchor->follows, &view->ledger_manifest) ||
         !hash_eq(&cut->base, &view->base_id))
         return "it follows another anchor";
-    if (proposal->is_sealed != view->seals)
+    if (proposal->is_sealed != view->needs_sealed_cuts)
         return "it is for another version of the rules";
     if (!span_eq(cut->validators, view->validators))
         return "it names other validators";
@@ -102,15 +106,15 @@ struct anchor_judgement judge_anchor(const struct anchor_view *view,
 {
     struct anchored listed;
 
-    if (proposal->may_come && view->now_ms < proposal->came_ms + RECORDS_WAIT_MS)
+    if (proposal->may_arrive && view->now_ms < proposal->came_ms + RECORDS_WAIT_MS)
         return (struct anchor_judgement){.verdict = ANCHOR_EARLY};
     const char *flaw = find_flaw(view, proposal);
     if (flaw != nullptr)
-        return (struct anchor_judgement){ANCHOR_BAD, flaw, proposal->lacking};
+        return (struct anchor_judgement){ANCHOR_BAD, flaw, proposal->lacking_author};
     for (size_t cursor = 0; anchored_next(&proposal->cut->feeds, &cursor, &listed);)
         if (!may_list(view, proposal->proposer, &listed))
             return (struct anchor_judgement){ANCHOR_BAD,
                                              "it closes, retires or extends a feed without cause",
-                                             mark_of(listed.head.author)};
+                                             hash64_of(listed.head.author)};
     return (struct anchor_judgement){.verdict = ANCHOR_GOOD};
 }

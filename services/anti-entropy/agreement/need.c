@@ -1,19 +1,23 @@
+/* Tests the reasons for an anchor in the order of their urgency. docs/reference/observations.md
+ * lists them for operators. */
 #include "services/anti-entropy/agreement/need.h"
 
 #include "services/anti-entropy/agreement/choice.h"
 
-/* A tiny retention does not cause an anchor for every report. */
+/* This minimum keeps a tiny retention from causing an anchor for every report. */
 #define FILLING_BYTES_MIN (256u * KIB)
-/* Refused writes cause anchors at most this often, and for this part of the worker's time. */
+/* Urgent reasons, such as refused writes, cause an anchor at most once in SHORT_GAP_MS, and take at
+ * most one part in SHORT_DUTY of the worker's time. */
 constexpr unsigned SHORT_GAP_MS = 5000;
 constexpr unsigned SHORT_DUTY = 8;
-/* A request for a proof does not wait for this. */
+/* The pause before a pruned anchor is replaced. A request for a proof does not wait for it. */
 constexpr unsigned PRUNED_GAP_MS = 30000;
-/* In this time, the records from before a hand-over reach the proposer. */
+/* After the joint namespaces change, the records from before get this long to reach the
+ * proposer. */
 constexpr unsigned SWITCH_DELAY_MS = 1000;
 constexpr unsigned DOUBLINGS_MAX = 16;
 
-static bool has_rested(const struct anchor_view *view, uint64_t gap_ms)
+static bool is_base_older_than(const struct anchor_view *view, uint64_t gap_ms)
 {
     return view->now_ms >= view->adopted_ms + gap_ms;
 }
@@ -23,17 +27,18 @@ static uint64_t short_gap_ms(const struct anchor_view *view)
     return SHORT_GAP_MS + SHORT_DUTY * view->draft_ms;
 }
 
-/* Only anchored history can be dropped, and horizons count from the first anchor. */
+/* True if an anchor would free room. Only anchored history can be dropped, and no horizon moves
+ * before the first anchor. */
 static bool needs_room(const struct anchor_view *view)
 {
     uint64_t own_bytes = 0;
 
     for (uint32_t i = 0; i < view->n_feeds; i++)
-        if (view->feeds[i].author == view_own_mark(view) && view->feeds[i].is_telemetry)
+        if (view->feeds[i].author == view_own_hash64(view) && view->feeds[i].is_telemetry)
             own_bytes += view->feeds[i].unanchored_bytes;
     if (own_bytes > view->history_bytes_max / 2 && own_bytes > FILLING_BYTES_MIN)
         return true;
-    if (!view->is_short_of_room || !has_rested(view, short_gap_ms(view)))
+    if (!view->is_short_of_room || !is_base_older_than(view, short_gap_ms(view)))
         return false;
     return view->base->number == 0 ||
            (view->drops_history && own_bytes > view->history_bytes_max / 8);
@@ -41,47 +46,49 @@ static bool needs_room(const struct anchor_view *view)
 
 static bool needs_switch(const struct anchor_view *view)
 {
-    return view->is_current && view->seals && view->now_ms >= view->joint_ms + SWITCH_DELAY_MS &&
+    return view->is_current && view->needs_sealed_cuts &&
+           view->now_ms >= view->joint_ms + SWITCH_DELAY_MS &&
            !span_eq(space_set_span(&view->joint.all), space_set_span(&view->base_joint));
 }
 
 static bool needs_proofs(const struct anchor_view *view)
 {
-    if (view->seals && view->ledger_number > 0 && !view->is_ledger_sealed)
+    if (view->needs_sealed_cuts && view->ledger_number > 0 && !view->is_ledger_sealed)
         return true;
     return view->is_ledger_pruned &&
-           (has_rested(view, PRUNED_GAP_MS) || has_rested(view, view->interval_ms));
+           (is_base_older_than(view, PRUNED_GAP_MS) || is_base_older_than(view, view->interval_ms));
 }
 
-/* Do records wait that a former key may have signed? The ledger lacks the cards that came with a
- * recovery, so a validator that joins later gets the records of such keys only in an anchor. */
-static bool has_former_news(const struct anchor_view *view)
+/* True if unanchored records may have been signed by a former key. The ledger lacks the cards that
+ * came with a recovery, so a validator that joins later can get such records only through an
+ * anchor. */
+static bool has_former_key_records(const struct anchor_view *view)
 {
     struct wire_feed_head head;
 
     for (uint32_t i = 0; view->has_unlisted_key && i < view->n_feeds; i++)
-        if (view->feeds[i].has_news && feed_head_decode(view->feeds[i].head, &head) == FEED_OK &&
-            head.key_epoch < view->epoch)
+        if (view->feeds[i].has_new_records &&
+            feed_head_decode(view->feeds[i].head, &head) == FEED_OK && head.key_epoch < view->epoch)
             return true;
     return false;
 }
 
-static bool needs_former_news(struct anchor_need *need, const struct anchor_view *view)
+static bool needs_former_key_anchor(struct anchor_need *need, const struct anchor_view *view)
 {
-    if (has_former_news(view))
-        return has_rested(view, short_gap_ms(view) << need->n_missed);
+    if (has_former_key_records(view))
+        return is_base_older_than(view, short_gap_ms(view) << need->n_missed);
     need->n_missed = 0;
     return false;
 }
 
-/* The view knows only when anchored entries expire, but those that wait for an anchor take room
- * too. */
+/* Returns the lowest horizon that would free something. The view knows only when anchored entries
+ * expire, but unanchored ones take room too. */
 static uint64_t first_expiry_ms(const struct anchor_need *need, const struct anchor_view *view)
 {
-    if (!view->is_short_of_room || need->news_ms == 0)
+    if (!view->is_short_of_room || need->new_records_ms == 0)
         return view->expiry_ms;
-    const uint64_t news_wall_ms = view->wall_ms - (view->now_ms - need->news_ms);
-    return news_wall_ms < view->expiry_ms ? news_wall_ms : view->expiry_ms;
+    const uint64_t records_wall_ms = view->wall_ms - (view->now_ms - need->new_records_ms);
+    return records_wall_ms < view->expiry_ms ? records_wall_ms : view->expiry_ms;
 }
 
 static bool reaches_expiry(const struct anchor_view *view, uint64_t expiry_ms, enum horizon_aim aim)
@@ -94,48 +101,48 @@ static bool reaches_expiry(const struct anchor_view *view, uint64_t expiry_ms, e
 static bool may_try_expiry(const struct anchor_view *view, uint32_t n_attempts)
 {
     if (!view->is_short_of_room)
-        return has_rested(view, view->interval_ms << n_attempts);
-    return has_rested(view, short_gap_ms(view) << n_attempts) ||
-           has_rested(view, view->interval_ms);
+        return is_base_older_than(view, view->interval_ms << n_attempts);
+    return is_base_older_than(view, short_gap_ms(view) << n_attempts) ||
+           is_base_older_than(view, view->interval_ms);
 }
 
 static enum anchor_reason need_of_expiry(struct anchor_need *need, const struct anchor_view *view)
 {
     const uint64_t expiry_ms = first_expiry_ms(need, view);
-    const uint32_t n_attempts = expiry_ms == need->sought_ms ? need->n_attempts : 0;
+    const uint32_t n_attempts = expiry_ms == need->target_horizon_ms ? need->n_attempts : 0;
 
     if (!may_try_expiry(view, n_attempts) || !reaches_expiry(view, expiry_ms, HORIZON_BY_ALL))
         return ANCHOR_NOT_NEEDED;
     if (!view->do_all_answer && !reaches_expiry(view, expiry_ms, HORIZON_BY_QUORUM))
         return ANCHOR_IF_ALL_ANSWER;
-    need->sought_ms = expiry_ms;
+    need->target_horizon_ms = expiry_ms;
     need->n_attempts = n_attempts;
-    need->is_seeking = true;
+    need->is_for_expiry = true;
     return ANCHOR_FOR_EXPIRY;
 }
 
 enum anchor_reason need_of_anchor(struct anchor_need *need, const struct anchor_view *view)
 {
-    bool has_news = false, has_fork = false;
+    bool has_new_records = false, has_fork = false;
 
     for (uint32_t i = 0; i < view->n_feeds; i++) {
         const struct feed_view *feed = &view->feeds[i];
-        has_news |= feed->has_news;
-        has_fork |= feed->has_news && feed->fork_at > feed->anchored_size;
+        has_new_records |= feed->has_new_records;
+        has_fork |= feed->has_new_records && feed->fork_at > feed->anchored_size;
     }
-    if (!has_news)
-        need->news_ms = 0;
-    else if (need->news_ms == 0)
-        need->news_ms = view->now_ms;
+    if (!has_new_records)
+        need->new_records_ms = 0;
+    else if (need->new_records_ms == 0)
+        need->new_records_ms = view->now_ms;
     if (view->now_ms < need->wanted_until_ms)
         return ANCHOR_FOR_REQUEST;
     if (has_fork)
         return ANCHOR_FOR_FORK;
     if (needs_switch(view))
         return ANCHOR_FOR_SWITCH;
-    if (has_news && view->has_dispute && has_rested(view, short_gap_ms(view)))
+    if (has_new_records && view->has_dispute && is_base_older_than(view, short_gap_ms(view)))
         return ANCHOR_FOR_DISPUTE;
-    if (needs_former_news(need, view))
+    if (needs_former_key_anchor(need, view))
         return ANCHOR_FOR_FORMER_KEY;
     if (needs_room(view))
         return ANCHOR_FOR_ROOM;
@@ -143,17 +150,17 @@ enum anchor_reason need_of_anchor(struct anchor_need *need, const struct anchor_
         return ANCHOR_FOR_RETIREMENT;
     if (needs_proofs(view))
         return ANCHOR_FOR_PROOFS;
-    if (has_news && view->now_ms >= need->news_ms + view->interval_ms)
-        return ANCHOR_FOR_NEWS;
+    if (has_new_records && view->now_ms >= need->new_records_ms + view->interval_ms)
+        return ANCHOR_FOR_NEW_RECORDS;
     return need_of_expiry(need, view);
 }
 
-void need_renew(struct anchor_need *need)
+void need_note_anchor(struct anchor_need *need)
 {
-    if (need->is_seeking && need->n_attempts < DOUBLINGS_MAX)
+    if (need->is_for_expiry && need->n_attempts < DOUBLINGS_MAX)
         need->n_attempts++;
     if (need->n_missed < DOUBLINGS_MAX)
         need->n_missed++;
-    need->is_seeking = false;
-    need->news_ms = need->wanted_until_ms = 0;
+    need->is_for_expiry = false;
+    need->new_records_ms = need->wanted_until_ms = 0;
 }

@@ -1,32 +1,36 @@
+/* Decides this node's next action in the round for an anchor, both as a signer of other nodes'
+ * proposals and as a proposer. round.h describes the states. */
 #include "services/anti-entropy/agreement/round.h"
 
 #include "common/pure/base/must.h"
 #include "common/pure/cert/cert.h"
 
+/* A call is repeated after CALL_MS, and a peer counts as present for PRESENT_MS after its call. */
 constexpr unsigned CALL_MS = 1000;
 constexpr unsigned PRESENT_MS = 4000;
-/* For the calls of the others, and after a quorum's votes for the last ones. */
+/* A proposer waits GATHER_MS for further calls, and UNANIMITY_MS for the votes beyond a quorum. */
 constexpr unsigned GATHER_MS = 300;
 constexpr unsigned UNANIMITY_MS = 1500;
 constexpr unsigned VOTES_MS = 10000;
 constexpr unsigned SUBMIT_MS = 5000;
 constexpr unsigned ORDERING_MS = 30000;
-/* Many small reports take far longer to merge one by one than together. */
+/* The estimate is capped, because it comes from merging reports one by one, which is far slower
+ * than merging them together. */
 constexpr unsigned ESTIMATE_MAX_MS = 20000;
 constexpr unsigned GAP_MIN_MS = 1000;
 constexpr unsigned JUDGE_AGAIN_MS = 20;
-/* Computing anchors takes at most about one part in so many of the worker's time. */
+/* Computing anchors takes at most about one part in DUTY of the worker's time. */
 constexpr unsigned DUTY = 4;
 
-/* How long a peer may be silent because it computes the next state. */
+/* Returns how long a peer may be silent because it is computing the next state. */
 static uint64_t computing_ms(const struct anchor_round *round, const struct anchor_view *view)
 {
     return max_u64(view->draft_ms, round->progress.estimate_ms);
 }
 
-/* Costly anchors in a row leave time for other work, but a single one does not delay a small one.
- */
-static uint64_t rest_ms(const struct anchor_round *round, const struct anchor_view *view)
+/* Returns the pause after an anchor. Several costly anchors in a row leave time for other work, but
+ * a single costly one does not delay a small one. */
+static uint64_t pause_ms(const struct anchor_round *round, const struct anchor_view *view)
 {
     return GAP_MIN_MS +
            2 * min_u64(round->last_draft_ms, max_u64(round->earlier_draft_ms, view->next_draft_ms));
@@ -50,7 +54,8 @@ static uint32_t count_present(const struct anchor_round *round, const struct anc
     return n;
 }
 
-/* The validators take turns at going first, so that none can leave records out for long. */
+/* Returns when this validator's turn to propose begins. Each anchor has a different first proposer,
+ * so that no validator can keep records out for long. */
 static uint64_t turn_ms(const struct anchor_round *round, const struct anchor_view *view,
                         uint32_t validator)
 {
@@ -63,7 +68,7 @@ static uint64_t turn_ms(const struct anchor_round *round, const struct anchor_vi
     return at_ms;
 }
 
-/* The first call may just be faster than this node's ledger. */
+/* A peer's first call for a later anchor may only mean that this node's ledger lags a little. */
 bool round_take_call(struct anchor_round *round, const struct anchor_view *view, uint32_t peer,
                      uint64_t number)
 {
@@ -91,7 +96,8 @@ static bool is_to_judge(const struct anchor_round *round, const struct anchor_vi
            view->now_ms >= turn_ms(round, view, peer);
 }
 
-/* A signed proposal gets time to reach the ledger, but each peer can delay this node only once. */
+/* After signing, this node delays its own proposal so that the signed one can reach the ledger.
+ * Each peer can cause that delay only once. */
 void round_judged(struct anchor_round *round, const struct anchor_view *view, uint32_t peer,
                   enum anchor_verdict verdict, uint64_t took_ms)
 {
@@ -100,9 +106,9 @@ void round_judged(struct anchor_round *round, const struct anchor_view *view, ui
     round->peers[peer].judge_ms = view->now_ms + JUDGE_AGAIN_MS + DUTY * took_ms;
     if (verdict != ANCHOR_EARLY)
         round->peers[peer].proposed_number = 0;
-    if (verdict != ANCHOR_GOOD || (round->progress.served & bit) != 0)
+    if (verdict != ANCHOR_GOOD || (round->progress.signed_for & bit) != 0)
         return;
-    round->progress.served |= bit;
+    round->progress.signed_for |= bit;
     round->progress.propose_ms = view->now_ms + 2 * (PROPOSER_TURN_MS + view->draft_ms);
 }
 
@@ -143,8 +149,9 @@ void round_take_vote(struct anchor_round *round, const struct anchor_view *view,
                           (attempt->n_refusals > 0 ? RECORDS_WAIT_MS : 0);
 }
 
-/* A proposal that needed all validators is followed at once by one for a quorum. A liar may blame
- * anybody, so any other failure follows only one refusal, and the refusals take turns. */
+/* Ends this node's failed proposal. If it needed all validators, one for a quorum follows at once.
+ * Otherwise an author is blamed. A lying node may name anybody, so only one refusal is believed,
+ * and a different one each time. */
 static void give_up(struct anchor_round *round, const struct anchor_view *view)
 {
     struct round_attempt *attempt = &round->attempt;
@@ -154,7 +161,7 @@ static void give_up(struct anchor_round *round, const struct anchor_view *view)
     if (attempt->proposal.is_unanimous)
         return;
     if (attempt->n_refusals > 0)
-        setbacks_add(&round->setbacks, attempt->blamed[turn % attempt->n_refusals]);
+        blame_add(&round->blame, attempt->blamed[turn % attempt->n_refusals]);
     round->progress.propose_ms = view->now_ms + PROPOSER_TURN_MS + DUTY * view->draft_ms;
 }
 
@@ -166,11 +173,12 @@ void round_proposed(struct anchor_round *round, const struct anchor_view *view,
                                                       DUTY * computing_ms(round, view)};
     if (proposal->is_made)
         return;
-    setbacks_add(&round->setbacks, proposal->author);
+    blame_add(&round->blame, proposal->author);
     give_up(round, view);
 }
 
-/* The second attempt asks for a quorum only, and later ones leave the horizon alone. */
+/* The first attempt asks all validators if they are present, and the second only a quorum. Later
+ * ones leave the horizon where it is. */
 static enum horizon_aim aim_of(const struct anchor_round *round, const struct anchor_view *view)
 {
     if (round->progress.n_failures == 0 && count_present(round, view) == view->n)
@@ -178,8 +186,8 @@ static enum horizon_aim aim_of(const struct anchor_round *round, const struct an
     return round->progress.n_failures > 1 ? HORIZON_STAYS : HORIZON_BY_QUORUM;
 }
 
-static struct round_action lead(struct anchor_round *round, const struct anchor_view *view,
-                                bool has_quorum)
+static struct round_action act_as_proposer(struct anchor_round *round,
+                                           const struct anchor_view *view, bool has_quorum)
 {
     struct round_attempt *attempt = &round->attempt;
 
@@ -187,7 +195,8 @@ static struct round_action lead(struct anchor_round *round, const struct anchor_
         if (has_quorum && view->now_ms >= round->progress.propose_ms &&
             view->now_ms >= turn_ms(round, view, view->self) + GATHER_MS)
             return (struct round_action){.kind = ROUND_PROPOSE, .aim = aim_of(round, view)};
-    } else if (view->now_ms >= attempt->end_ms || attempt->proposal.is_sealed != view->seals) {
+    } else if (view->now_ms >= attempt->end_ms ||
+               attempt->proposal.is_sealed != view->needs_sealed_cuts) {
         give_up(round, view);
     } else if (is_signed(attempt, view) && view->now_ms >= attempt->submit_ms) {
         attempt->submit_ms = view->now_ms + SUBMIT_MS;
@@ -204,7 +213,7 @@ static void begin_number(struct anchor_round *round, const struct anchor_view *v
     round->earlier_draft_ms = round->last_draft_ms;
     round->progress = (struct round_progress){.has_begun = false};
     round->attempt.proposal.is_made = false;
-    setbacks_renew(&round->setbacks, view);
+    blame_note_anchor(&round->blame, view);
 }
 
 struct round_action round_next(struct anchor_round *round, const struct anchor_view *view,
@@ -220,9 +229,9 @@ struct round_action round_next(struct anchor_round *round, const struct anchor_v
         progress->estimate_ms = min_u64(view->next_draft_ms, ESTIMATE_MAX_MS);
     const uint32_t n_present = count_present(round, view);
     const bool is_called = progress->has_begun || is_needed || n_present > 1;
-    const bool is_resting =
-        !progress->has_begun && view->now_ms < view->adopted_ms + rest_ms(round, view);
-    if (!is_called || !view->is_current || is_resting)
+    const bool is_pausing =
+        !progress->has_begun && view->now_ms < view->adopted_ms + pause_ms(round, view);
+    if (!is_called || !view->is_current || is_pausing)
         return (struct round_action){.kind = ROUND_WAIT};
     progress->has_begun = true;
     if (view->now_ms >= progress->call_ms) {
@@ -237,5 +246,5 @@ struct round_action round_next(struct anchor_round *round, const struct anchor_v
         if (is_to_judge(round, view, peer))
             return (struct round_action){.kind = ROUND_JUDGE, .peer = peer};
     }
-    return lead(round, view, has_quorum);
+    return act_as_proposer(round, view, has_quorum);
 }

@@ -1,3 +1,5 @@
+/* Derives the verdict on this node's stored observations from its peers' answers. start_check.h
+ * describes the states. */
 #include "services/anti-entropy/agreement/start_check.h"
 
 #include "common/pure/cert/cert.h"

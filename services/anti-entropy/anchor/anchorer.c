@@ -44,12 +44,12 @@ static struct anchor_view view_without_feeds(const struct anchorer *anchorer)
         .signers = config->signers,
         .feed_keys = &config->feed_keys,
         .has_unlisted_key = config->has_unlisted_key,
-        .seals = config->rules >= RULES_LAWFUL_MERGE || anchorer->is_base_converted,
+        .needs_sealed_cuts = config->rules >= RULES_LAWFUL_MERGE || anchorer->is_base_converted,
         .joint = state->joint,
         .joint_ms = state->joint_ms,
         .cut_bytes_max = config->cut_bytes_max,
         .interval_ms = config->interval_ms,
-        .patience_ms = config->horizon_ms,
+        .horizon_delay_ms = config->horizon_ms,
         .history_bytes_max = merged_history_max(state),
         .drops_history = config->keep_ms > 0 || config->keep_bytes > 0,
         .ledger_number = follower->ledger.is.number,
@@ -94,7 +94,7 @@ static struct anchor_view view_of(struct anchorer *anchorer)
             .head = span_of(feed->head, feed->head_size),
             .unanchored_bytes = feed->merged_room,
             .is_closed = (feed->flags & ANCHORED_CLOSED) != 0,
-            .has_news = merged_has_news(feed),
+            .has_new_records = merged_has_news(feed),
         };
     }
     return view;
@@ -136,13 +136,13 @@ static void judge(struct anchorer *anchorer, const struct anchor_view *view, uin
 
 static void propose(struct anchorer *anchorer, const struct anchor_view *view, enum horizon_aim aim)
 {
-    const struct setbacks *setbacks = &anchorer->round.setbacks;
-    struct own_proposal own = anchor_propose(anchorer->state, view, setbacks, aim, &anchorer->own);
+    const struct blame *blame = &anchorer->round.blame;
+    struct own_proposal own = anchor_propose(anchorer->state, view, blame, aim, &anchorer->own);
 
     /* The others would not sign it (see anchor_examine). */
     if (own.is_made && own.is_unanimous && anchorer->state->has_draft_cut_short) {
         const struct anchor_view later = view_of(anchorer);
-        own = anchor_propose(anchorer->state, &later, setbacks, HORIZON_BY_QUORUM, &anchorer->own);
+        own = anchor_propose(anchorer->state, &later, blame, HORIZON_BY_QUORUM, &anchorer->own);
     }
     const struct anchor_view after = view_without_feeds(anchorer);
 
@@ -198,7 +198,7 @@ void anchorer_turn(struct anchorer *anchorer)
     if (anchorer->n_adopted != anchorer->state->n_adopted) {
         anchorer->n_adopted = anchorer->state->n_adopted;
         anchorer->due_ms = 0;
-        need_renew(&anchorer->need);
+        need_note_anchor(&anchorer->need);
     }
     if (view.self >= view.n)
         return;

@@ -18,13 +18,13 @@ struct listing {
 };
 
 /* A record that cannot be read keeps the horizon where it is. */
-static uint64_t own_left_ms(struct merged_state *state, const struct anchor_view *view,
-                            const struct wire_feed_cut *cut)
+static uint64_t own_omitted_ms(struct merged_state *state, const struct anchor_view *view,
+                               const struct wire_feed_cut *cut)
 {
     uint64_t oldest_ms = UINT64_MAX;
 
     for (uint32_t i = 0; i < view->n_feeds; i++) {
-        const uint64_t seq = judge_first_left_out(view, cut, &view->feeds[i]);
+        const uint64_t seq = judge_first_omitted(view, cut, &view->feeds[i]);
         if (seq == 0)
             continue;
         struct table_rows rows = merged_records(state, &view->feeds[i].id, seq - 1, seq);
@@ -63,11 +63,11 @@ static void list_closed(struct tables *tables, struct listing *listing,
 
 /* Returns true if all validators have to sign it. */
 static bool write_cut(struct merged_state *state, const struct anchor_view *view,
-                      const struct setbacks *setbacks, enum horizon_aim aim, struct buf *ret_bytes)
+                      const struct blame *blame, enum horizon_aim aim, struct buf *ret_bytes)
 {
     struct listing *listing = mem_new(1, sizeof(*listing));
 
-    choice_of_cut(view, setbacks, &listing->choice);
+    choice_of_cut(view, blame, &listing->choice);
     for (uint32_t i = 0; i < view->n_feeds; i++) {
         const struct chosen_feed *chosen = &listing->choice.feeds[i];
         if (chosen->is_chosen && chosen->flags == ANCHORED_CLOSED)
@@ -78,7 +78,7 @@ static bool write_cut(struct merged_state *state, const struct anchor_view *view
     struct wire_feed_cut cut = {
         view->base_id, 0, view->validators, {.n = listing->n, .items = listing->open.items}};
     const struct horizon_choice horizon =
-        choice_of_horizon(view_horizon_facts(view, own_left_ms(state, view, &cut)), aim);
+        choice_of_horizon(view_horizon_facts(view, own_omitted_ms(state, view, &cut)), aim);
     const struct wire_sealed_cut sealed = {cut.base,
                                            horizon.ms,
                                            cut.validators,
@@ -87,7 +87,7 @@ static bool write_cut(struct merged_state *state, const struct anchor_view *view
                                            space_set_span(&view->joint.founded)};
     cut.horizon_ms = horizon.ms;
     buf_init(ret_bytes, FRAME_BYTES_MAX);
-    if (view->seals)
+    if (view->needs_sealed_cuts)
         buf_wire(ret_bytes, WIRE_sealed_cut, &sealed);
     else
         buf_wire(ret_bytes, WIRE_feed_cut, &cut);
@@ -107,12 +107,12 @@ static bool set_payload(struct anchor_copy *copy, const struct payload_Observati
 
 /* The state is computed from the encoded cut, exactly as the signers will compute it. */
 struct own_proposal anchor_propose(struct merged_state *state, const struct anchor_view *view,
-                                   const struct setbacks *setbacks, enum horizon_aim aim,
+                                   const struct blame *blame, enum horizon_aim aim,
                                    struct anchor_copy *ret_anchor)
 {
     struct buf cut;
-    struct own_proposal own = {.is_unanimous = write_cut(state, view, setbacks, aim, &cut),
-                               .is_sealed = view->seals};
+    struct own_proposal own = {.is_unanimous = write_cut(state, view, blame, aim, &cut),
+                               .is_sealed = view->needs_sealed_cuts};
     struct payload_ObservationsAnchored anchor = {.number = view_next_number(view),
                                                   .follows = view->ledger_manifest,
                                                   .time_ms = view->wall_ms,
@@ -120,10 +120,10 @@ struct own_proposal anchor_propose(struct merged_state *state, const struct anch
                                                   .manifest = view->base_id,
                                                   .cut = buf_span(&cut),
                                                   .unanimous = own.is_unanimous};
-    bool may_come = false;
+    bool may_arrive = false;
 
     if (set_payload(ret_anchor, &anchor)) {
-        own.author = cut_lacks(state, ret_anchor, &may_come);
+        own.author = cut_lacks(state, ret_anchor, &may_arrive);
         own.is_made = own.author == 0 && draft_make(state, ret_anchor, &own.author);
     }
     if (own.is_made) {
@@ -147,9 +147,9 @@ struct anchor_judgement anchor_examine(struct merged_state *state, const struct 
                                        .came_ms = anchor->came_ms};
     uint64_t author = 0;
 
-    proposal.lacking = cut_lacks(state, anchor, &proposal.may_come);
-    if (proposal.lacking == 0)
-        proposal.own_left_ms = own_left_ms(state, view, &anchor->cut);
+    proposal.lacking_author = cut_lacks(state, anchor, &proposal.may_arrive);
+    if (proposal.lacking_author == 0)
+        proposal.own_omitted_ms = own_omitted_ms(state, view, &anchor->cut);
     const struct anchor_judgement judgement = judge_anchor(view, &proposal);
     if (judgement.verdict != ANCHOR_GOOD)
         return judgement;

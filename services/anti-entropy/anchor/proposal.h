@@ -10,7 +10,7 @@
 
 /* Sets `ret_anchor`. Both functions may take long, after which the view is out of date. */
 struct own_proposal anchor_propose(struct merged_state *state, const struct anchor_view *view,
-                                   const struct setbacks *setbacks, enum horizon_aim aim,
+                                   const struct blame *blame, enum horizon_aim aim,
                                    struct anchor_copy *ret_anchor);
 struct anchor_judgement anchor_examine(struct merged_state *state, const struct anchor_view *view,
                                        uint32_t proposer, struct anchor_copy *anchor);

@@ -18,7 +18,7 @@ struct worker_config {
     uint32_t n, self;            /* `self` may be above the others */
     uint64_t epoch, rules;       /* those in force */
     bool has_anchors;            /* the rules allow them */
-    uint8_t validators[8 * VALIDATORS_MAX], founders[8 * VALIDATORS_MAX]; /* marks */
+    uint8_t validators[8 * VALIDATORS_MAX], founders[8 * VALIDATORS_MAX]; /* as hash64 */
     uint32_t n_founders;
     struct key signers[VALIDATORS_MAX];
     struct feed_keys feed_keys; /* present and former ones */

@@ -216,8 +216,9 @@ static struct span list_seen(const struct relayed *relayed, struct span space, u
         *of_author = feed->durable_hlc > *of_author ? feed->durable_hlc : *of_author;
     }
     for (size_t i = 0; i < n; i++) {
-        mark_put(out, 2 * i, mark_of(log_text(feed_roster_name_of(relayed->roster, (uint32_t)i))));
-        mark_put(out, 2 * i + 1, newest[i]);
+        u64_list_set(out, 2 * i,
+                     hash64_of(log_text(feed_roster_name_of(relayed->roster, (uint32_t)i))));
+        u64_list_set(out, 2 * i + 1, newest[i]);
     }
     return span_of(out, 2 * sizeof(uint64_t) * n);
 }

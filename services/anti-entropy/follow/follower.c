@@ -112,7 +112,7 @@ static void begin_bucket(struct follower *follower)
         tables_blank(state->tables, fetch->bucket);
         fetch->have[fetch->bucket] = (struct hash){{0}};
 
-        if (mark_at(fetch->target.is.sizes, fetch->bucket) > 0)
+        if (u64_list_get(fetch->target.is.sizes, fetch->bucket) > 0)
             return;
         fetch->have[fetch->bucket] = merkle_frontier_root(&fetch->tree);
     }
@@ -148,11 +148,11 @@ static bool take_row(struct fetch *fetch, const struct table_row *row)
     fetch->size += row->key.size + row->bytes.size;
     if (row->bucket != fetch->bucket || row->bytes.size == 0 ||
         entry_key_cmp(entry_key_span(&fetch->last), row->key) >= 0 ||
-        fetch->size > mark_at(fetch->target.is.sizes, fetch->bucket))
+        fetch->size > u64_list_get(fetch->target.is.sizes, fetch->bucket))
         return false;
     entry_key_set(&fetch->last, row->key);
     merkle_frontier_append(&fetch->tree, &row->leaf);
-    if (fetch->size < mark_at(fetch->target.is.sizes, fetch->bucket))
+    if (fetch->size < u64_list_get(fetch->target.is.sizes, fetch->bucket))
         return true;
     const struct hash root = merkle_frontier_root(&fetch->tree);
     fetch->have[fetch->bucket] = root;

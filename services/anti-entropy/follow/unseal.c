@@ -4,7 +4,7 @@
 #include "common/pure/base/must.h"
 #include "services/anti-entropy/merged/draft.h"
 
-/* Returns the mark of an author whose feed is unknown, or 0. */
+/* Returns the hash64 of an author whose feed is unknown, or 0. */
 static uint64_t restore(const struct merged_state *state, struct anchor_copy *anchor)
 {
     const size_t max = (size_t)anchor->sealed_feeds.n * CUT_FEED_BYTES_MAX;
@@ -19,7 +19,7 @@ static uint64_t restore(const struct merged_state *state, struct anchor_copy *an
         const size_t size =
             feed != nullptr ? sealed_restore(&sealed, log_text(feed->space_name), bytes) : 0;
         if (size == 0)
-            return mark_of(sealed.head.author);
+            return hash64_of(sealed.head.author);
         writer_bin(&list, span_of(bytes, size));
     }
     MUST(!list.overflow);

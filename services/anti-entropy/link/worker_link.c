@@ -76,13 +76,13 @@ static void tell_config(struct worker_link *link)
     config->fence = feed_store_fence(link->store);
     for (; config->n < members->n; config->n++) {
         const struct card *card = &members->cards[config->n];
-        mark_put(config->validators, config->n, mark_of(log_text(card->id)));
+        u64_list_set(config->validators, config->n, hash64_of(log_text(card->id)));
         config->signers[config->n] = card->key;
         feed_keys_add(&config->feed_keys, card->id, &card->feed);
     }
     for (; config->n_founders < genesis->n_validators; config->n_founders++)
-        mark_put(config->founders, config->n_founders,
-                 mark_of(log_text(genesis->cards[config->n_founders].id)));
+        u64_list_set(config->founders, config->n_founders,
+                     hash64_of(log_text(genesis->cards[config->n_founders].id)));
     for (; config->n_schemas < genesis->n_schemas; config->n_schemas++)
         config->schemas[config->n_schemas] = genesis->schemas[config->n_schemas].digest;
     for (uint32_t i = 0; config->rules >= RULES_JOINT && i < link->roster->ledgers->n; i++)

@@ -11,14 +11,14 @@ constexpr unsigned ITEMS_COMPARED_MAX = 12000;
 
 bool awaited_read(struct merged_state *state, const struct awaited *awaited)
 {
-    const uint64_t space = mark_of(awaited->space);
+    const uint64_t space = hash64_of(awaited->space);
     const bool is_patient = merged_now_ms(state) < awaited->came_ms + PASSING_MS;
     bool is_complete = true;
 
     align_feeds(state);
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         struct merged_feed *feed = state->feeds[i];
-        const bool is_own = feed->author == merged_own_mark(state);
+        const bool is_own = feed->author == merged_own_hash64(state);
         if (feed->space != space ||
             (feed->read >= feed->shown && (*awaited->serial != 0 || (!is_own && !is_patient))))
             continue;
@@ -56,7 +56,7 @@ static struct merge_queue *find_queue(struct merged_state *state, const struct m
                                       const struct awaited *awaited)
 {
     const uint64_t now_ms = merged_now_ms(state);
-    const bool is_own = feed->author == merged_own_mark(state);
+    const bool is_own = feed->author == merged_own_hash64(state);
 
     for (struct merge_queue *queue = backlog_queue_of(feed->jobs.queues.first); queue != nullptr;
          queue = backlog_queue_of(queue->in_feed.next)) {
@@ -75,7 +75,7 @@ static struct merge_queue *find_queue(struct merged_state *state, const struct m
 /* The earliest record goes first, so that the copies of a removal share their writes. */
 static struct merge_queue *find_earliest(struct merged_state *state, const struct awaited *awaited)
 {
-    const uint64_t space = mark_of(awaited->space);
+    const uint64_t space = hash64_of(awaited->space);
     struct merge_queue *earliest = nullptr;
 
     for (uint32_t i = 0; i < state->n_feeds; i++) {
@@ -107,19 +107,19 @@ bool awaited_merge(struct merged_state *state, const struct awaited *awaited)
 struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct span space,
                                         uint64_t tenant)
 {
-    const uint64_t mark = mark_of(space);
+    const uint64_t hash64 = hash64_of(space);
     struct tenant_backlog sum = {0, 0, nullptr, nullptr};
 
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         const struct merged_feed *feed = state->feeds[i];
         for (struct merge_queue *queue =
-                 feed->space == mark ? backlog_queue_of(feed->jobs.queues.first) : nullptr;
+                 feed->space == hash64 ? backlog_queue_of(feed->jobs.queues.first) : nullptr;
              queue != nullptr; queue = backlog_queue_of(queue->in_feed.next)) {
             if (queue->tenant != tenant)
                 continue;
             sum.n_items += queue->n_items;
             sum.n_bytes += queue->n_bytes;
-            if (feed->author == merged_own_mark(state))
+            if (feed->author == merged_own_hash64(state))
                 sum.accepted_here = queue;
             if (sum.earliest == nullptr ||
                 backlog_first(queue)->hlc < backlog_first(sum.earliest)->hlc)

@@ -235,7 +235,7 @@ void base_hash(struct merged_state *state, enum layer layer, const bool *chosen,
                 size += rows.at[at].number;
             }
             roots[buckets[i]] = merkle_frontier_root(&tree);
-            mark_put(sizes, buckets[i], size);
+            u64_list_set(sizes, buckets[i], size);
         }
         n_max = 1 + n * LEAVES_AT_ONCE / (rows.n + 1);
         n_max = n_max < BUCKETS_AT_ONCE ? n_max : BUCKETS_AT_ONCE;
@@ -255,8 +255,8 @@ static void compare_roots(struct merged_state *state)
     base_hash(state, LAYER_BASE, all, roots, sizes);
     for (uint32_t i = 0; i < ENTRY_BUCKETS && tables_are_good(state->tables); i++)
         state->damaged[i] |= !hash_eq(&roots[i], &anchored[i]) ||
-                             mark_at(span_of(sizes, state->base.is.sizes.size), i) !=
-                                 mark_at(state->base.is.sizes, i);
+                             u64_list_get(span_of(sizes, state->base.is.sizes.size), i) !=
+                                 u64_list_get(state->base.is.sizes, i);
     free(roots);
 }
 

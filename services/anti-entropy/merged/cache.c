@@ -383,7 +383,7 @@ static bool walk_page(struct cache *cache, const struct table_rows *rows, const 
         (void)keep_row(cache, &rows->at[i]);
     for (uint32_t i = 0; i < rows->n; i++)
         if (decode(find(cache, rows->at[i].key), &entry))
-            walk->plan(walk->context, rows->at[i].key, &entry);
+            walk->prefetch(walk->context, rows->at[i].key, &entry);
     read_expected(cache);
     for (uint32_t i = 0; i < rows->n; i++) {
         if (!decode(keep_row(cache, &rows->at[i]), &entry))

@@ -40,7 +40,7 @@ void conflicts_displaced(void *context, const struct wire_state_entry *winner,
     state->lost.size = n * sizeof(lost);
     if (won != lost.branch)
         append(&state->continued, &won, sizeof(won));
-    mark_put(lost.age.b, 0, loser->stamp);
+    u64_list_set(lost.age.b, 0, loser->stamp);
     entry_key_object(&lost.object, RANGE_VALUE, loser);
     buf_init(&lost.entry, FRAME_BYTES_MAX);
     buf_wire(&lost.entry, WIRE_state_entry, loser);

@@ -33,7 +33,7 @@ uint64_t draft_lacks(const struct merged_state *state, const struct wire_feed_cu
             (feed != nullptr && feed->is_matched && feed->size >= listed.head.size))
             continue;
         *ret_may_come = feed == nullptr || (feed->fork_at == 0 && !feed->is_retired);
-        return mark_of(listed.head.author);
+        return hash64_of(listed.head.author);
     }
     return 0;
 }
@@ -102,7 +102,7 @@ static uint64_t list_feeds(struct drafting *self)
         const int order = has_old && has_new ? feed_id_cmp(&old.id, &listed.id) : has_new - has_old;
         if (order < 0 ? !list_feed(self, &old)
                       : !advance(self, order == 0 ? &old : nullptr, &listed, edge++))
-            return mark_of(order < 0 ? old.head.author : listed.head.author);
+            return hash64_of(order < 0 ? old.head.author : listed.head.author);
         if (order <= 0)
             has_old = anchored_next(base, &in_base, &old);
         if (order >= 0)
@@ -170,7 +170,7 @@ static bool begin(struct drafting *self)
     merge->now_ms = anchor->is.time_ms;
     merge->validators[1] = anchor->cut.validators;
     self->state->draft.uses_rules_5 = anchor->is_sealed;
-    merge_found_joint(merge, &anchor->joint.founded);
+    merge_add_founded_joint(merge, &anchor->joint.founded);
     if (merge->uses_rules_5)
         return anchor->is_sealed;
     if (anchor->is_sealed)

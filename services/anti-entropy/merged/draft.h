@@ -7,7 +7,7 @@
 
 #include "services/anti-entropy/merged/merged.h"
 
-/* Returns 0 if all records of the cut are here, and otherwise the mark of an author. */
+/* Returns 0 if all records of the cut are here, and otherwise the hash64 of an author. */
 uint64_t draft_lacks(const struct merged_state *state, const struct wire_feed_cut *cut,
                      bool *ret_may_come);
 /* Computes DRAFT and `drafted`, once nothing lacks. False: the records of this author, or with 0

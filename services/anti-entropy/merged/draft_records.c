@@ -90,7 +90,7 @@ static uint64_t merge_feeds(struct merged_state *state, struct slicer *slicer,
         const enum feed_verdict verdict = feed_edge_reaches(readers[i].edge, &listed->head);
         table_rows_release(&readers[i].page);
         if (verdict != FEED_OK)
-            author = mark_of(listed->head.author);
+            author = hash64_of(listed->head.author);
         if (verdict == FEED_WRONG_ROOT)
             merged_emit(state, (struct to_loop){.kind = TO_LOOP_ALIGN,
                                                 .align = {{.move = ALIGN_FORKED,
@@ -148,6 +148,6 @@ void draft_records_release(struct merged_state *state, struct slicer *slicer)
 
     for (bool is_done = false; !is_done; end_slice(state)) {
         slicer->merge.budget = SLICE_WORK;
-        is_done = merge_release(&slicer->merge, &at);
+        is_done = merge_release_waiting(&slicer->merge, &at);
     }
 }

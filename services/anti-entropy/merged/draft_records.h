@@ -10,8 +10,8 @@
 
 #include "services/anti-entropy/merged/merged.h"
 
-/* Sets each feed's edge after the cut, by its place in the cut. Returns 0, or the mark of an author
- * whose records here do not reach the head that the cut names. */
+/* Sets each feed's edge after the cut, by its place in the cut. Returns 0, or the hash64 of an
+ * author whose records here do not reach the head that the cut names. */
 uint64_t draft_records_merge(struct merged_state *state, struct slicer *slicer,
                              const struct wire_feed_cut *cut,
                              struct feed_edge ret_edges[CUT_FEEDS_MAX]);

@@ -35,7 +35,7 @@ struct report_batch {
 
 static uint64_t retry_gap_ms(uint64_t since_ms, uint64_t now_ms)
 {
-    if (now_ms <= since_ms + PENDING_PATIENCE_MS)
+    if (now_ms <= since_ms + PENDING_OVERDUE_MS)
         return YOUNG_GAP_MS;
     return now_ms <= since_ms + WITNESS_MEMORY_MS ? OVERDUE_GAP_MS : OLD_GAP_MS;
 }
@@ -64,9 +64,9 @@ static bool is_to_be_asked(const struct report_batch *batch, const struct wire_s
         return false;
     const struct witness_status status =
         witness_status(&batch->state->slicer.merge, copy->stamp, &copy->source);
-    if (lane->carrier != merged_own_mark(batch->state))
+    if (lane->carrier != merged_own_hash64(batch->state))
         return status.is_wanted;
-    return status.is_shown && lane->pass_ms > feed_hlc_ms(copy->stamp) + PENDING_PATIENCE_MS;
+    return status.is_shown && lane->pass_ms > feed_hlc_ms(copy->stamp) + PENDING_OVERDUE_MS;
 }
 
 static bool add_report(void *context, const struct table_row *row,
@@ -95,11 +95,11 @@ static bool add_report(void *context, const struct table_row *row,
 /* Otherwise this node's records lead to another anchor anyway. */
 static bool are_own_records_anchored(const struct merged_state *state)
 {
-    const uint64_t own_mark = merged_own_mark(state);
+    const uint64_t own_hash64 = merged_own_hash64(state);
 
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         const struct merged_feed *feed = state->feeds[i];
-        if (feed->author == own_mark && feed->is_telemetry && !feed->is_retired &&
+        if (feed->author == own_hash64 && feed->is_telemetry && !feed->is_retired &&
             feed->size > feed->anchored_size)
             return false;
     }
@@ -124,7 +124,7 @@ static void step_lane(struct endorser *endorser, struct endorser_lane *lane, uin
     buf_init(&batch.reports, FRAME_BYTES_MAX);
     cache_scan(&state->live, entry_key_span(&from), entry_key_span(&end), add_report, &batch);
     cache_trim(&state->live);
-    const bool are_own = lane->carrier == merged_own_mark(state);
+    const bool are_own = lane->carrier == merged_own_hash64(state);
     if (batch.n > 0 && are_own && are_own_records_anchored(state))
         endorser->needs_anchor = true;
     else if (batch.n > 0)
@@ -158,7 +158,7 @@ static bool turn_to_reports(struct endorser *endorser, uint64_t now_ms)
     struct merge *merge = &state->slicer.merge;
     bool is_due_soon = false;
 
-    if (merge->ever_joint.size == 0 || merged_own_mark(state) == 0)
+    if (merge->ever_joint.size == 0 || merged_own_hash64(state) == 0)
         return false;
     for (uint32_t i = 0; merge->has_pending && i < state->n_feeds; i++)
         wake_lane(endorser, state->feeds[i]->author, now_ms);
@@ -213,7 +213,7 @@ bool endorser_turn(struct endorser *endorser)
     struct merged_state *state = endorser->state;
     const uint64_t now_ms = merged_now_ms(state);
 
-    if (state->slicer.merge.has_unconfirmed && merged_own_mark(state) != 0) {
+    if (state->slicer.merge.has_unconfirmed && merged_own_hash64(state) != 0) {
         state->slicer.merge.has_unconfirmed = false;
         endorser->pause_ms = FIRST_PAUSE_MS;
         if (endorser->due_ms == 0 || endorser->due_ms > now_ms + 4 * FIRST_PAUSE_MS)
@@ -254,7 +254,7 @@ void endorser_take(struct endorser *endorser, const struct wire_claim_answer *an
     struct wire_author_claim claim;
     struct entry_key key;
 
-    entry_key_numbered(&key, RANGE_UNCONFIRMED, answer->space, claim_mark(answer->asked));
+    entry_key_numbered(&key, RANGE_UNCONFIRMED, answer->space, claim_hash64(answer->asked));
     if (!claim_decode(answer->claim, &claim) ||
         !cache_get(&state->live, entry_key_span(&key), &unconfirmed))
         return;

@@ -13,7 +13,7 @@
 
 /* The pending copies of one carrier. Carriers take turns, so a liar's copies delay no others. */
 struct endorser_lane {
-    uint64_t carrier;               /* its mark; 0: the lane is free */
+    uint64_t carrier;               /* its hash64; 0: the lane is free */
     uint64_t due_ms;                /* 0: it has no copies */
     uint64_t pass_ms, last_pass_ms; /* when they began, by the wall clock */
     uint64_t pause_ms;              /* after this pass; 0: it has found no copy */

@@ -22,7 +22,7 @@ constexpr unsigned FEED_JOBS_MAX = 65536;
 
 static size_t hint_place(const struct key *key)
 {
-    return mark_at(span_of(key->b, sizeof(key->b)), 0) % MERGED_TENANT_HINTS;
+    return u64_list_get(span_of(key->b, sizeof(key->b)), 0) % MERGED_TENANT_HINTS;
 }
 
 void live_note_tenant(struct merged_state *state, const struct key *key, uint64_t tenant)
@@ -34,11 +34,11 @@ void live_note_tenant(struct merged_state *state, const struct key *key, uint64_
 uint64_t live_tenant_of(const struct merged_state *state, const struct key *key, struct span claim)
 {
     const struct tenant_hint *hint = &state->tenant_hints[hint_place(key)];
-    uint64_t number = mark_at(span_of(key->b, sizeof(key->b)), 0);
+    uint64_t number = u64_list_get(span_of(key->b, sizeof(key->b)), 0);
     struct wire_author_claim decoded;
 
     if (claim_decode(claim, &decoded) && claim_n_accounts(&decoded) > 0)
-        number = mark_at(decoded.accounts, 0);
+        number = u64_list_get(decoded.accounts, 0);
     else if (key_eq(&hint->key, key))
         number = hint->tenant;
     return 2 * number + 1; /* never BACKLOG_OWN_RECORDS */
@@ -173,7 +173,7 @@ static struct merge *begin_slice(struct merged_state *state, bool is_told)
 
     merge->now_ms = merged_wall_ms(state);
     merge->validators[1] = merged_validators(state);
-    merge->self = merged_own_mark(state);
+    merge->self = merged_own_hash64(state);
     merge->displaced = is_told ? nullptr : conflicts_displaced;
     merge->n_late = 0;
     state->live.is_quiet = is_told && !state->has_shown_too_little;
@@ -240,7 +240,7 @@ static void finish_job(struct merged_state *state, struct merged_feed *feed,
     if (job->decoded->kind == DECODED_OWN)
         conflicts_continue(state, &job->decoded->record);
     for (uint32_t i = 0; job->decoded->kind == DECODED_FORGED && i < state->config.n; i++)
-        if (mark_at(merged_validators(state), i) == feed->author)
+        if (u64_list_get(merged_validators(state), i) == feed->author)
             merged_strike(state, i, "a forged report in its feed");
 }
 
@@ -290,7 +290,7 @@ void live_release(struct merged_state *state)
     if (state->released.size == 0)
         merge->due_ms = UINT64_MAX;
     merge->budget = SLICE_WORK;
-    (void)merge_release(merge, &state->released);
+    (void)merge_release_waiting(merge, &state->released);
     end_slice(state);
 }
 
@@ -370,7 +370,7 @@ static void take_new_rules(struct merged_state *state)
     open_layer(state);
     if (!state->slicer.merge.uses_rules_5)
         convert(state);
-    merge_found_joint(&state->slicer.merge, &state->joint.founded);
+    merge_add_founded_joint(&state->slicer.merge, &state->joint.founded);
     commit(state);
 }
 

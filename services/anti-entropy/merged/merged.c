@@ -24,10 +24,10 @@ struct span merged_validators(const struct merged_state *state)
     return span_of(state->config.validators, state->config.n * sizeof(uint64_t));
 }
 
-uint64_t merged_own_mark(const struct merged_state *state)
+uint64_t merged_own_hash64(const struct merged_state *state)
 {
     return state->config.self < state->config.n
-               ? mark_at(merged_validators(state), state->config.self)
+               ? u64_list_get(merged_validators(state), state->config.self)
                : 0;
 }
 
@@ -152,8 +152,8 @@ struct merged_feed *merged_feed(struct merged_state *state, const struct wire_fe
         return feed;
     feed = mem_new(1, sizeof(*feed));
     *feed = (struct merged_feed){.id = id,
-                                 .author = mark_of(name.author),
-                                 .space = mark_of(name.space),
+                                 .author = hash64_of(name.author),
+                                 .space = hash64_of(name.space),
                                  .incarnation = name.incarnation,
                                  .is_telemetry = feed_share_of(name.space) == SHARE_TELEMETRY};
     MUST(span_to_text(name.space, feed->space_name, sizeof(feed->space_name)));

@@ -33,7 +33,7 @@ struct merged_host {
 
 struct merged_feed {
     struct hash id;
-    uint64_t author, space; /* marks */
+    uint64_t author, space; /* as hash64 */
     char space_name[ID_BYTES_MAX + 1];
     uint64_t incarnation;
     bool is_telemetry;
@@ -81,7 +81,7 @@ struct merged_state {
     struct slicer slicer;
     struct backlog backlog;
     struct verified_reports verified;
-    struct entry_key released; /* for merge_release */
+    struct entry_key released; /* for merge_release_waiting */
     struct entry_key restored; /* for pending_show_own */
     bool is_restoring;         /* that has not ended since the live state was loaded */
     struct tenant_hint {
@@ -119,7 +119,7 @@ uint64_t merged_now_ms(const struct merged_state *state);
 uint64_t merged_wall_ms(const struct merged_state *state);
 struct span merged_validators(const struct merged_state *state);
 /* 0 if this node is no validator. */
-uint64_t merged_own_mark(const struct merged_state *state);
+uint64_t merged_own_hash64(const struct merged_state *state);
 /* An empty cache, whose scans let the host pause. */
 struct cache merged_cache(const struct merged_state *state, enum layer layer);
 /* Deletes the rows of DRAFT, or the hidden ones of LIVE, and lets the host pause in between. */

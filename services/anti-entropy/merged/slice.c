@@ -25,7 +25,7 @@ struct decoded_record *slice_decode(const struct table_row *row)
 
 static size_t place_of(const struct hash *id)
 {
-    return mark_at(hash_span(id), 0) % SLICE_RECENT;
+    return u64_list_get(hash_span(id), 0) % SLICE_RECENT;
 }
 
 /* The id does not cover the signature, and every node has to judge a record alike. */
@@ -84,7 +84,7 @@ static bool merge_carried(struct slicer *slicer, struct decoded_record *decoded,
     const bool is_done = merge_report(&slicer->merge, &decoded->record, carried, progress);
     /* An anchor's bytes must not depend on where its slices end. */
     if ((is_done || slicer->merge.anchor == 0) && !carried->summary.removes &&
-        !progress->has_waiting && progress->verdict.effect != COPY_IS_PASSED)
+        !progress->has_waiting && progress->verdict.effect != COPY_IS_SKIPPED)
         slicer->recent[place_of(&carried->id)] =
             (struct recent_report){carried->id, (uint32_t)progress->cursor, progress->index};
     return is_done;
@@ -110,10 +110,10 @@ static void plan(void *context)
     for (uint32_t i = slice->at; i < slice->n && merge.budget > 0; i++) {
         const struct decoded_record *decoded = slice->records[i];
         if (decoded->kind == DECODED_OWN)
-            merge_plan_record(&merge, &decoded->record, &decoded->leaf);
+            merge_prefetch_record(&merge, &decoded->record, &decoded->leaf);
         if (decoded->kind == DECODED_REPORT) {
             skip_merged_items(slice->slicer, &decoded->carried.id, &progress);
-            merge_plan_report(&merge, &decoded->record, &decoded->carried, &progress);
+            merge_prefetch_report(&merge, &decoded->record, &decoded->carried, &progress);
             merge.budget -= REPORT_WORK;
         }
         progress.cursor = progress.index = 0;

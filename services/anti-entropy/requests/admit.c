@@ -117,7 +117,7 @@ static enum apm_err check_once(struct admission *self)
             map.expect(map.context, entry_key_span(&key));
             if (pass == 1 && map.get(map.context, entry_key_span(&key), &old) &&
                 !span_eq(old.value, item.value) &&
-                !merge_has_carried_removal(map, &old, merged_own_mark(self->state)))
+                !merge_has_carried_removal(map, &old, merged_own_hash64(self->state)))
                 return explain(&self->detail, APM_ERR_ALREADY_SET,
                                "%.*s of %.*s has another value already, which stays",
                                (int)item.kind.size, (const char *)item.kind.data, (int)item.id.size,

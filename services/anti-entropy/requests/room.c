@@ -36,7 +36,7 @@ struct room room_at_most(const struct wire_signed_report *report)
         const struct wire_state_entry entry = merge_entry_of(report, &item);
         const bool has_two_rows =
             report_op_is_amount(item.op) || fold_rule_of(item.kind) == FOLD_ONCE;
-        const uint64_t bytes = (has_two_rows ? 2 : 1) * entry_room(&entry);
+        const uint64_t bytes = (has_two_rows ? 2 : 1) * entry_charged_bytes(&entry);
         room.of_quota += item.op != REPORT_REMOVE ? bytes : 0;
         room.of_share += bytes;
     }
@@ -49,7 +49,7 @@ static bool has_same_payer(struct merged_state *state, const struct wire_state_e
     UNCLEARED struct entry_key key;
     struct wire_author_claim claim;
 
-    entry_key_numbered(&key, RANGE_CLAIM, old->space, entry_claim_mark(old));
+    entry_key_numbered(&key, RANGE_CLAIM, old->space, entry_claim_hash64(old));
     if (claim_decode(row_at(state, &key).value, &claim) && claim_n_accounts(&claim) > 0)
         return span_eq(claim.accounts, payer->claim.accounts);
     return span_eq(old->actor, span_of(payer->claim.origin.b, sizeof(payer->claim.origin.b)));
@@ -62,17 +62,17 @@ static uint64_t room_of_write(struct merged_state *state, const struct wire_stat
     UNCLEARED struct entry_key key;
 
     if (state->slicer.merge.uses_rules_5 && report_op_is_amount(entry->op))
-        return entry_room(entry);
+        return entry_charged_bytes(entry);
     entry_key_value(&key, entry);
     const struct wire_state_entry old = row_at(state, &key);
     const enum fold_rule rule = fold_rule_of(entry->kind);
-    const uint64_t room = entry_room(entry);
+    const uint64_t room = entry_charged_bytes(entry);
     const bool replaces = !state->slicer.merge.uses_rules_5 || rule == FOLD_LWW ||
                           (rule == FOLD_COUNTER && entry->total >= old.total);
 
     if (old.stamp == 0 || !replaces || !has_same_payer(state, &old, payer))
         return room;
-    return room > entry_room(&old) ? room - entry_room(&old) : 0;
+    return room > entry_charged_bytes(&old) ? room - entry_charged_bytes(&old) : 0;
 }
 
 /* The key of a write or of its request id, or the prefix that a removal searches. */
@@ -96,7 +96,7 @@ static void add_write(struct merged_state *state, const struct wire_state_entry 
     const bool is_amount = report_op_is_amount(entry->op);
 
     room->of_quota += bytes;
-    room->of_share += is_amount ? entry_room(entry) : bytes;
+    room->of_share += is_amount ? entry_charged_bytes(entry) : bytes;
     room->has_amounts |= is_amount;
     room->only_repeats &= bytes == 0 || (is_amount ? key->bytes[0] == RANGE_KEPT && old.stamp != 0
                                                    : span_eq(old.value, entry->value));
@@ -126,7 +126,7 @@ struct room room_needed(struct merged_state *state, const struct wire_signed_rep
                 add_write(state, &entry, &key, payer, &room);
             else if (map.search(map.context, entry_key_span(&key), report->stamp, &found) !=
                      SEARCH_FOUND)
-                room.of_share += entry_room(&entry);
+                room.of_share += entry_charged_bytes(&entry);
         }
     }
     cache_trim(&state->live);
@@ -150,7 +150,7 @@ static struct room usage_of_account(struct merged_state *state, struct span spac
         of_keys += room_usage_of(state, space, &claim->origin).total;
     if (!key_eq(owner, &claim->origin))
         of_keys += room_usage_of(state, space, owner).total;
-    entry_key_numbered(&key, RANGE_ACCOUNT, space, mark_at(claim->accounts, index));
+    entry_key_numbered(&key, RANGE_ACCOUNT, space, u64_list_get(claim->accounts, index));
     const struct wire_state_entry account = row_at(state, &key);
     return (struct room){.of_quota = of_keys + account.total,
                          .of_share = of_keys + account.total + account.count};
@@ -163,7 +163,7 @@ static enum apm_err check_quotas(struct merged_state *state, struct span space,
     const size_t n = claim_n_accounts(&payer->claim);
 
     for (size_t i = n > 0 ? n : 1; i-- > 0;) {
-        const uint64_t own = n > 0 ? mark_at(payer->record.quotas, i) : payer->key_quota;
+        const uint64_t own = n > 0 ? u64_list_get(payer->record.quotas, i) : payer->key_quota;
         const uint64_t quota = own != 0 && own < state->config.quota ? own : state->config.quota;
         const uint64_t used = usage_of_account(state, space, payer, i).of_quota;
         if (used + room.of_quota <= quota + (room.only_repeats ? quota / REPEATS_PART : 0))

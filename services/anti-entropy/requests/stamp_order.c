@@ -96,12 +96,12 @@ static void check_writes(struct merged_state *state, const struct wire_signed_re
     for (size_t cursor = 0; report_next(report, &cursor, &item);) {
         const struct wire_state_entry write = merge_entry_of(report, &item);
         if (item.op != REPORT_REMOVE)
-            removal_plan(&merge, &write);
+            removal_prefetch(&merge, &write);
     }
     for (size_t cursor = 0; report_next(report, &cursor, &item); index++) {
         const struct wire_state_entry write = merge_entry_of(report, &item);
         const uint64_t removed = item.op != REPORT_REMOVE
-                                     ? removal_known_stamp(&merge, &write, merged_own_mark(state))
+                                     ? removal_known_stamp(&merge, &write, merged_own_hash64(state))
                                      : 0;
         if (removed >= report->stamp + index)
             order->least_stamp = max_u64(order->least_stamp, stamp_after(&merge, &write, removed));

@@ -38,7 +38,7 @@ static void add_claim(struct reading *reading, struct span key, const struct wir
     if (!claim_decode(row->value, &claim) || claim_n_accounts(&claim) == 0 ||
         get_sibling(reading, key, RANGE_UNCONFIRMED, &marker))
         return;
-    const uint64_t tenant = mark_at(claim.accounts, 0);
+    const uint64_t tenant = u64_list_get(claim.accounts, 0);
     entry_key_numbered(&account_key, RANGE_ACCOUNT, reading->space, tenant);
     (void)cache_get(&reading->state->live, entry_key_span(&account_key), &account);
     json_t *item = usage_json(claim.key.b, claim.origin.b, row->total);

@@ -32,7 +32,7 @@ static uint64_t era_of(const struct reading *reading)
     uint64_t era = reading->changes->era;
 
     for (size_t i = 0; i < json_array_size(reading->prefixes); i++)
-        era ^= mark_of(log_text(json_string_value(json_array_get(reading->prefixes, i))));
+        era ^= hash64_of(log_text(json_string_value(json_array_get(reading->prefixes, i))));
     return era;
 }
 

@@ -100,7 +100,7 @@ struct store_filter {
 struct store_winner {
     struct hash id;
     uint64_t place;
-    uint64_t content; /* the mark of its payload */
+    uint64_t content; /* the hash64 of its payload */
 };
 struct store_winner_reader {
     void *context;

@@ -109,7 +109,7 @@ static struct store_winner winner_of(const struct db_rows *rows, uint32_t row)
     if (wire_decode_as(WIRE_state_entry, db_get_bytes(rows, row, 3), &entry) != WIRE_OK ||
         (entry_place(&entry) <= recorded.place && fold_rule_of(entry.kind) != FOLD_ONCE))
         return recorded;
-    return (struct store_winner){entry.source, entry_place(&entry), mark_of(entry.value)};
+    return (struct store_winner){entry.source, entry_place(&entry), hash64_of(entry.value)};
 }
 
 static void on_winners(void *context, enum apm_err err, const struct db_rows *rows)
@@ -139,7 +139,7 @@ enum apm_err feed_store_find_winners(struct feed_store *store,
         entry_key_value(&key, &(struct wire_state_entry){.space = records[i].space,
                                                          .id = records[i].key,
                                                          .kind = records[i].kind});
-        db_array_add_u64(&array, fold_mark(&object));
+        db_array_add_u64(&array, fold_hash64(&object));
         db_array_add(&keys, entry_key_span(&key));
     }
     const struct db_query query = DB_QUERY(&feed_store_statements[STORE_GET_WINNERS],

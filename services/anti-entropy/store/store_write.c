@@ -69,10 +69,10 @@ struct store_marks feed_store_marks_of(const struct wire_feed_record *record, st
     const struct hash object = fold_object_of(record), id = merkle_leaf(bytes),
                       content = hash_bytes(record->payload);
     return (struct store_marks){
-        .object = fold_mark(&object),
+        .object = fold_hash64(&object),
         .place = rule == FOLD_LWW && record->place > record->hlc ? record->place : record->hlc,
-        .replaces = is_first ? fold_mark(&object) : fold_name_of(&object, &record->prev),
-        .content = fold_mark(&content),
+        .replaces = is_first ? fold_hash64(&object) : fold_name_of(&object, &record->prev),
+        .content = fold_hash64(&content),
         .name = fold_name_of(&object, &id),
     };
 }

@@ -56,7 +56,7 @@ static void tell_status(struct summary *summary, uint64_t n_unmerged)
     struct merged_state *state = summary->state;
     const struct wire_feed_manifest *base = &state->base.is;
     struct worker_status status = {.anchor = base->number,
-                                   .news_ms = summary->anchorer->need.news_ms};
+                                   .news_ms = summary->anchorer->need.new_records_ms};
 
     read_loads(state, &status);
     json_t *json = json_pack(
@@ -77,7 +77,7 @@ void summary_turn(struct summary *summary)
 {
     struct merged_state *state = summary->state;
     const uint64_t now_ms = clock_mono_ms();
-    uint64_t news = summary->follower->ledger.is.number + summary->anchorer->need.news_ms +
+    uint64_t news = summary->follower->ledger.is.number + summary->anchorer->need.new_records_ms +
                     summary->pruner->pruned_ms,
              n_unmerged = 0;
 

@@ -414,7 +414,7 @@ static void finish(struct observation_writer *writer, struct batch *batch,
         unreserve(writer, put);
         /* With a slow clock, a second value of once: would pass for the first. */
         if (!is_replacing(put) && rival.place != 0 && rival.place >= stamp(writer, batch) &&
-            rival.content != mark_of(put->what.payload)) {
+            rival.content != hash64_of(put->what.payload)) {
             list_remove(&put->link);
             refuse(writer, &put->asker, APM_ERR_ALREADY_SET,
                    "another value was set first, and stays; this node's clock is behind its stamp");

@@ -108,7 +108,7 @@ static void add_report(struct listing *listing, const struct observation_record 
 
     if (!carried_decode(&observed->record, &carried))
         return;
-    const uint64_t mark = mark_at(hash_span(&carried.id), 0);
+    const uint64_t mark = u64_list_get(hash_span(&carried.id), 0);
     if (listing->recent[mark % RECENT_REPORTS] == mark ||
         !report_verify(&listing->genesis->chain, &carried.id, &carried.report))
         return;

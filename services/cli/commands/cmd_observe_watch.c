@@ -23,7 +23,7 @@ static void note(struct watch *watch, json_t *value, json_t *news)
 {
     char *name = mem_printf("%s %s", json_text(value, "kind"), json_text(value, "id"));
     char *text = observer_text(json_object_get(value, "value"));
-    const uint64_t mark = (mark_of(log_text(text)) ^ (json_u64(value, "time_ms") << 2) ^
+    const uint64_t mark = (hash64_of(log_text(text)) ^ (json_u64(value, "time_ms") << 2) ^
                            (json_flag(value, "provisional") ? 2 : 0)) &
                           INT64_MAX;
     const bool is_news = json_flag(value, "removed")

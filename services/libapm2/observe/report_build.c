@@ -129,7 +129,7 @@ bool report_assemble(const struct apm2_report *report, const struct built_report
 {
     head.space = log_text(report->space);
     head.instance = log_text(report->instance);
-    head.writer = report->request_id != nullptr ? mark_of(log_text(report->request_id)) << 1
+    head.writer = report->request_id != nullptr ? hash64_of(log_text(report->request_id)) << 1
                                                 : head.writer | 1;
     head.items = (struct blobs){.n = built->n, .raw = buf_span(&built->items)};
     buf_init(ret_bytes, FRAME_BYTES_MAX);

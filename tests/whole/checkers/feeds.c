@@ -257,7 +257,7 @@ static uint64_t sites_of(struct span marks)
 
     for (size_t i = 0; i < marks.size / sizeof(uint64_t); i++)
         for (uint32_t site = 0; site < run.n_sites; site++)
-            if (mark_at(marks, i) == mark_of(span_of_text(run.sites[site].host->name)))
+            if (u64_list_get(marks, i) == hash64_of(span_of_text(run.sites[site].host->name)))
                 sites |= UINT64_C(1) << site;
     return sites;
 }
@@ -265,7 +265,7 @@ static uint64_t sites_of(struct span marks)
 static bool names_observed_space(struct span marks)
 {
     for (size_t i = 0; i < marks.size / sizeof(uint64_t); i++)
-        if (mark_at(marks, i) == mark_of(span_of_text(run.observing.space)))
+        if (u64_list_get(marks, i) == hash64_of(span_of_text(run.observing.space)))
             return true;
     return false;
 }

@@ -252,8 +252,8 @@ struct span observations_payer_encode(const struct authority *authority, const s
 
     for (uint32_t i = 0; i < payer->n; i++) {
         const struct capability *capability = &authority->capabilities[payer->slots[i]];
-        mark_put(accounts, i, capability->number);
-        mark_put(quotas, i, (uint64_t)capability->leases_max * OBSERVATION_BYTES_PER_LEASE);
+        u64_list_set(accounts, i, capability->number);
+        u64_list_set(quotas, i, (uint64_t)capability->leases_max * OBSERVATION_BYTES_PER_LEASE);
         owners[i] = *actor_origin(authority, capability->subject);
     }
     const struct wire_report_payer record = {
@@ -286,7 +286,7 @@ bool observations_correct_claim(const struct authority *authority, struct span s
                                        authority_space(authority, space));
     claim->origin = *actor_origin(authority, signer);
     for (size_t i = 0; i < claim_n_accounts(claim); i++)
-        if (!stands_above(authority->capabilities, mark_at(claim->accounts, i), first))
+        if (!stands_above(authority->capabilities, u64_list_get(claim->accounts, i), first))
             claim->accounts.size = 0;
     return true;
 }

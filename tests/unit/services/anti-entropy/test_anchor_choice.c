@@ -5,19 +5,19 @@
 
 constexpr unsigned LEFT_OUT = 99;
 
-static struct setbacks setbacks;
+static struct blame blame;
 static struct cut_choice choice;
 
 static void reset(void)
 {
     rig_reset();
-    memset(&setbacks, 0, sizeof(setbacks));
+    memset(&blame, 0, sizeof(blame));
 }
 
 static uint64_t flags_of(uint32_t feed)
 {
     memset(&choice, 0, sizeof(choice));
-    choice_of_cut(&view, &setbacks, &choice);
+    choice_of_cut(&view, &blame, &choice);
     return choice.feeds[feed].is_chosen ? choice.feeds[feed].flags : LEFT_OUT;
 }
 
@@ -31,7 +31,7 @@ START_TEST(a_cut_has_the_news_of_authors_without_setbacks)
     ck_assert_uint_eq(flags_of(2), LEFT_OUT);
     ck_assert_uint_eq(flags_of(3), LEFT_OUT);
     ck_assert_uint_eq(choice.n, 2);
-    setbacks_add(&setbacks, mark(1));
+    blame_add(&blame, mark(1));
     ck_assert_uint_eq(flags_of(0), LEFT_OUT);
     ck_assert_uint_eq(flags_of(1), 0);
 }
@@ -43,7 +43,7 @@ START_TEST(a_fork_is_closed_further_and_further_back)
     add_feed(1, 1, 20)->fork_at = 10;
     add_feed(1, 20, 20)->fork_at = 10;
     for (uint64_t n = 1, back = 1; n < 12; n++) {
-        setbacks_add(&setbacks, mark(1));
+        blame_add(&blame, mark(1));
         feeds[0].forked_ms = NOW_MS - 10000; /* the signers would not close it yet */
         ck_assert_uint_eq(flags_of(0), 0);
         feeds[0].forked_ms--;
@@ -55,9 +55,9 @@ START_TEST(a_fork_is_closed_further_and_further_back)
         ck_assert_uint_eq(choice.feeds[1].size_max, n > 4 ? 0 : 10 - back);
         back *= 4;
     }
-    setbacks_add(&setbacks, mark(1));
+    blame_add(&blame, mark(1));
     ck_assert_uint_eq(flags_of(0), LEFT_OUT);
-    setbacks_renew(&setbacks, &view);
+    blame_note_anchor(&blame, &view);
     ck_assert_uint_eq(flags_of(0), 0);
 }
 END_TEST
@@ -69,26 +69,26 @@ START_TEST(setbacks_outlast_an_anchor_only_with_a_fork)
     add_feed(3, 5, 9)->fork_at = 6;
     view.n_feeds = 2;
     for (uint32_t i = 0; i < 4; i++)
-        setbacks_add(&setbacks, mark(i));
-    setbacks_renew(&setbacks, &view);
+        blame_add(&blame, mark(i));
+    blame_note_anchor(&blame, &view);
     for (uint32_t i = 0; i < 4; i++)
-        ck_assert_uint_eq(setbacks_of(&setbacks, mark(i)), i == 1);
+        ck_assert_uint_eq(blame_count(&blame, mark(i)), i == 1);
 }
 END_TEST
 
 START_TEST(invented_authors_cannot_overflow_the_setbacks)
 {
     struct {
-        struct setbacks table;
-        struct setback behind;
+        struct blame table;
+        struct blamed_author behind;
     } guarded = {.behind = {7777, 7}};
 
     for (uint64_t author = 0; author < 2 * VALIDATORS_MAX; author++) {
-        setbacks_add(&guarded.table, author);
-        ck_assert_uint_eq(setbacks_of(&guarded.table, author),
+        blame_add(&guarded.table, author);
+        ck_assert_uint_eq(blame_count(&guarded.table, author),
                           author > 0 && author <= VALIDATORS_MAX);
     }
-    setbacks_renew(&guarded.table, &view);
+    blame_note_anchor(&guarded.table, &view);
     ck_assert_uint_eq(guarded.behind.n, 7);
 }
 END_TEST
@@ -138,8 +138,8 @@ static void expect_retiring(bool is_expected)
 
 START_TEST(the_newest_anchored_feed_retires_the_earlier_ones)
 {
-    bool *const conditions[] = {&feeds[0].is_matched, &feeds[0].has_news, &feeds[1].is_matched,
-                                &feeds[1].is_telemetry, &feeds[9].is_retired};
+    bool *const conditions[] = {&feeds[0].is_matched, &feeds[0].has_new_records,
+                                &feeds[1].is_matched, &feeds[1].is_telemetry, &feeds[9].is_retired};
 
     add_many();
     expect_retiring(true);
@@ -149,9 +149,9 @@ START_TEST(the_newest_anchored_feed_retires_the_earlier_ones)
         expect_retiring(false);
         *conditions[i] = !*conditions[i];
     }
-    feeds[1].has_news = true;
+    feeds[1].has_new_records = true;
     ck_assert_uint_eq(flags_of(1), ANCHORED_OLDEST);
-    feeds[1].has_news = false;
+    feeds[1].has_new_records = false;
     add_feed(0, 0, 0)->space = 1;
     expect_retiring(true);
     feeds[0].is_retired = true;

@@ -33,7 +33,7 @@ static void reset(void)
                                         .cut = &cut,
                                         .proposer = 1,
                                         .came_ms = NOW_MS,
-                                        .own_left_ms = UINT64_MAX};
+                                        .own_omitted_ms = UINT64_MAX};
     list(9, 0, 1);
 }
 
@@ -70,19 +70,19 @@ START_TEST(it_continues_this_nodes_anchor)
     expect_bad("without cause", feeds[1].author);
     proposal.is_sealed = true;
     expect_bad("rules", 0);
-    view.seals = true;
+    view.needs_sealed_cuts = true;
     expect_bad("rules", 0);
-    view.seals = proposal.is_sealed = true;
+    view.needs_sealed_cuts = proposal.is_sealed = true;
     expect_good();
 }
 END_TEST
 
 START_TEST(missing_records_get_time_to_arrive)
 {
-    proposal.lacking = mark(2);
+    proposal.lacking_author = mark(2);
     expect_bad("not here", mark(2));
-    proposal.lacking = mark(2);
-    proposal.may_come = true;
+    proposal.lacking_author = mark(2);
+    proposal.may_arrive = true;
     view.now_ms += 4999;
     ck_assert_uint_eq(judge_anchor(&view, &proposal).verdict, ANCHOR_EARLY);
     view.now_ms++;
@@ -116,7 +116,7 @@ START_TEST(its_horizon_voids_nothing_early)
     anchor.unanimous = 1;
     cut.horizon_ms = WALL_MS - 360000;
     expect_good();
-    proposal.own_left_ms = WALL_MS - 1;
+    proposal.own_omitted_ms = WALL_MS - 1;
     expect_bad("horizon", 0);
 }
 END_TEST
@@ -172,16 +172,16 @@ END_TEST
 
 START_TEST(own_records_outside_the_cut_are_found)
 {
-    ck_assert_uint_eq(judge_first_left_out(&view, &cut, &feeds[0]), 3);
+    ck_assert_uint_eq(judge_first_omitted(&view, &cut, &feeds[0]), 3);
     view.self = 1;
-    ck_assert_uint_eq(judge_first_left_out(&view, &cut, &feeds[0]), 0);
-    ck_assert_uint_eq(judge_first_left_out(&view, &cut, &feeds[1]), 0);
+    ck_assert_uint_eq(judge_first_omitted(&view, &cut, &feeds[0]), 0);
+    ck_assert_uint_eq(judge_first_omitted(&view, &cut, &feeds[1]), 0);
     list(8, 0, 1);
-    ck_assert_uint_eq(judge_first_left_out(&view, &cut, &feeds[1]), 9);
+    ck_assert_uint_eq(judge_first_omitted(&view, &cut, &feeds[1]), 9);
     list(9, ANCHORED_UNMOVED, 1);
-    ck_assert_uint_eq(judge_first_left_out(&view, &cut, &feeds[1]), 6);
-    feeds[1].has_news = false;
-    ck_assert_uint_eq(judge_first_left_out(&view, &cut, &feeds[1]), 0);
+    ck_assert_uint_eq(judge_first_omitted(&view, &cut, &feeds[1]), 6);
+    feeds[1].has_new_records = false;
+    ck_assert_uint_eq(judge_first_omitted(&view, &cut, &feeds[1]), 0);
 }
 END_TEST
 

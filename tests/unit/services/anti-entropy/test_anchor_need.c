@@ -8,7 +8,7 @@ static struct anchor_need need;
 static void reset(void)
 {
     rig_reset();
-    need = (struct anchor_need){.news_ms = 0};
+    need = (struct anchor_need){.new_records_ms = 0};
 }
 
 /* So long after the last anchor. */
@@ -30,18 +30,18 @@ START_TEST(news_waits_for_the_interval)
     add_feed(1, 5, 6);
     view.n_feeds = 1;
     ck_assert_uint_eq(after(HOUR_MS), ANCHOR_NOT_NEEDED);
-    ck_assert_uint_eq(need.news_ms, 0);
+    ck_assert_uint_eq(need.new_records_ms, 0);
     view.n_feeds = 2;
     ck_assert_uint_eq(after(2 * HOUR_MS), ANCHOR_NOT_NEEDED);
-    expect_from(2 * HOUR_MS + INTERVAL_MS, ANCHOR_FOR_NEWS);
-    need_renew(&need);
+    expect_from(2 * HOUR_MS + INTERVAL_MS, ANCHOR_FOR_NEW_RECORDS);
+    need_note_anchor(&need);
     ck_assert_uint_eq(after(3 * HOUR_MS), ANCHOR_NOT_NEEDED);
 }
 END_TEST
 
 START_TEST(a_hand_over_is_anchored_after_a_second)
 {
-    view.seals = view.is_ledger_sealed = view.is_current = true;
+    view.needs_sealed_cuts = view.is_ledger_sealed = view.is_current = true;
     view.joint_ms = NOW_MS;
     space_set_add(_i == 0 ? &view.joint.all : &view.base_joint, text("acme"));
     expect_from(1000, ANCHOR_FOR_SWITCH);
@@ -58,7 +58,7 @@ START_TEST(a_request_lasts_until_its_time_or_an_anchor)
     need.wanted_until_ms = NOW_MS + 10;
     ck_assert_uint_eq(after(9), ANCHOR_FOR_REQUEST);
     ck_assert_uint_eq(after(10), ANCHOR_NOT_NEEDED);
-    need_renew(&need);
+    need_note_anchor(&need);
     ck_assert_uint_eq(after(9), ANCHOR_NOT_NEEDED);
 }
 END_TEST
@@ -117,7 +117,7 @@ END_TEST
 
 START_TEST(an_open_anchor_is_replaced_under_rules_5)
 {
-    view.seals = true;
+    view.needs_sealed_cuts = true;
     ck_assert_uint_eq(after(0), ANCHOR_FOR_PROOFS);
     view.is_ledger_sealed = true;
     ck_assert_uint_eq(after(0), ANCHOR_NOT_NEEDED);
@@ -153,7 +153,7 @@ END_TEST
 
 START_TEST(unanchored_entries_expire_when_room_is_short)
 {
-    view.patience_ms = 30000;
+    view.horizon_delay_ms = 30000;
     view.is_short_of_room = true;
     ck_assert_uint_eq(after(9000), ANCHOR_NOT_NEEDED);
     add_feed(1, 1, 2);
@@ -172,14 +172,14 @@ START_TEST(futile_anchors_become_rarer)
     view.expiry_ms = base.horizon_ms + 1;
     for (uint32_t i = 0; i < 20; i++) {
         expect_from((uint64_t)INTERVAL_MS << (i < 16 ? i : 16), ANCHOR_FOR_EXPIRY);
-        need_renew(&need);
-        need_renew(&need); /* an anchor for another reason */
+        need_note_anchor(&need);
+        need_note_anchor(&need); /* an anchor for another reason */
     }
     view.is_short_of_room = true;
     expect_from(INTERVAL_MS, ANCHOR_FOR_EXPIRY);
     view.expiry_ms++;
     expect_from(5000, ANCHOR_FOR_EXPIRY);
-    need_renew(&need);
+    need_note_anchor(&need);
     expect_from(10000, ANCHOR_FOR_EXPIRY);
 }
 END_TEST
@@ -201,11 +201,11 @@ START_TEST(records_of_a_former_key_are_anchored_after_five_seconds)
     ck_assert_uint_eq(after(5000), ANCHOR_NOT_NEEDED);
     view.has_unlisted_key = true;
     expect_from(5000, ANCHOR_FOR_FORMER_KEY);
-    need_renew(&need); /* an anchor without these records */
+    need_note_anchor(&need); /* an anchor without these records */
     expect_from(10000, ANCHOR_FOR_FORMER_KEY);
-    feed->has_news = false;
+    feed->has_new_records = false;
     ck_assert_uint_eq(after(10000), ANCHOR_NOT_NEEDED);
-    feed->has_news = true;
+    feed->has_new_records = true;
     expect_from(5000, ANCHOR_FOR_FORMER_KEY);
     view.epoch = 0;
     ck_assert_uint_eq(after(5000), ANCHOR_NOT_NEEDED);

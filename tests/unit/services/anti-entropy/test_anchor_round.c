@@ -245,21 +245,21 @@ START_TEST(each_failure_follows_one_refusal)
     propose(true);
     refuse(3);
     ck_assert_uint_eq(until(ROUND_PROPOSE), 0);
-    ck_assert_uint_eq(setbacks_of(&agreed.setbacks, mark(3)), 0);
+    ck_assert_uint_eq(blame_count(&agreed.blame, mark(3)), 0);
     for (uint32_t i = 0; i < 2; i++) {
         propose(false);
         refuse(1);
         refuse(2);
         ck_assert_uint_eq(until(ROUND_PROPOSE), 2000);
     }
-    ck_assert_uint_eq(setbacks_of(&agreed.setbacks, mark(1)), 1);
-    ck_assert_uint_eq(setbacks_of(&agreed.setbacks, mark(2)), 1);
+    ck_assert_uint_eq(blame_count(&agreed.blame, mark(1)), 1);
+    ck_assert_uint_eq(blame_count(&agreed.blame, mark(2)), 1);
     propose(false);
     approve(0);
     approve(1);
     refuse(3);
     ck_assert_uint_eq(until(ROUND_PROPOSE), 1500 + 5000 + 2000);
-    ck_assert_uint_eq(setbacks_of(&agreed.setbacks, mark(3)), 1);
+    ck_assert_uint_eq(blame_count(&agreed.blame, mark(3)), 1);
 }
 END_TEST
 
@@ -268,9 +268,9 @@ START_TEST(a_proposal_that_cannot_be_made_or_ordered_is_replaced)
     ck_assert_uint_eq(until(ROUND_PROPOSE), 300);
     round_proposed(&agreed, &view, &(struct own_proposal){.author = mark(2)});
     ck_assert_uint_eq(until(ROUND_PROPOSE), 2000);
-    ck_assert_uint_eq(setbacks_of(&agreed.setbacks, mark(2)), 1);
+    ck_assert_uint_eq(blame_count(&agreed.blame, mark(2)), 1);
     propose(false);
-    view.seals = true;
+    view.needs_sealed_cuts = true;
     ck_assert_uint_eq(until(ROUND_PROPOSE), 2000);
 }
 END_TEST

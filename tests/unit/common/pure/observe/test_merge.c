@@ -282,7 +282,7 @@ START_TEST(a_node_knows_the_removals_that_it_has_carried)
     rig_merge(&removal, 1);
     for (uint32_t i = 0; i < 3; i++)
         ck_assert(merge_has_carried_removal(merge.map, first_of(RANGE_VALUE),
-                                            mark_of(text(draw_nodes[i]))) == (i == 1));
+                                            hash64_of(text(draw_nodes[i]))) == (i == 1));
 }
 END_TEST
 
@@ -308,12 +308,12 @@ static struct {
 
 static void note_planned(void *, struct span key)
 {
-    planned.marks[planned.n++ % 64] = mark_of(key);
+    planned.marks[planned.n++ % 64] = hash64_of(key);
 }
 
 static void demand_planned(struct span key)
 {
-    const uint64_t mark = mark_of(key);
+    const uint64_t mark = hash64_of(key);
 
     ck_assert(memmem(planned.marks, planned.n * sizeof(mark), &mark, sizeof(mark)) != nullptr);
 }
@@ -357,7 +357,7 @@ START_TEST(a_plan_names_the_rows_that_are_read)
         job_begin(&job, &drawn, 1);
         planned.n = 0;
         merge.budget = 1;
-        merge_plan_report(&merge, &job.encoded.record, &job.carried, &job.progress);
+        merge_prefetch_report(&merge, &job.encoded.record, &job.carried, &job.progress);
         ck_assert_uint_eq(planned.n, cases[_i].n_keys);
         ck_assert(!job_step(&job, 1) && job.progress.index == 1);
     }

@@ -123,7 +123,7 @@ static void merge_stage(uint32_t stage)
         if (job_step(left[at], rng_below(&slicing, 4)))
             left[at] = left[--n];
         merge.budget = rng_below(&slicing, 2);
-        const bool is_released = merge_release(&merge, &released);
+        const bool is_released = merge_release_waiting(&merge, &released);
         DEMAND(is_released == (released.size == 0));
     }
     rig_release();
@@ -214,7 +214,7 @@ static struct hash play(void)
         merge_expire(&merge, settings->horizon_ms);
         merge.horizon_ms = merge.node_horizon_ms = settings->horizon_ms;
         merge.anchor = settings->is_live ? 0 : stage;
-        merge.self = settings->is_live ? mark_of(text("n0")) : 0;
+        merge.self = settings->is_live ? hash64_of(text("n0")) : 0;
         merge.now_ms = settings->time_ms;
         rig_show_own();
         merge_stage(stage);

@@ -110,7 +110,7 @@ START_TEST(only_another_validators_open_report_is_wanted)
 {
     const struct drawn drawn = report_of(REPORT_PUT, "State", 1, AT(0));
 
-    merge.self = mark_of(text("n0"));
+    merge.self = hash64_of(text("n0"));
     carry(drawn, 4); /* which is no validator */
     const struct hash id = first_of(RANGE_PENDING)->source;
     struct witness_status status = witness_status(&merge, AT(0), &id);
@@ -120,7 +120,7 @@ START_TEST(only_another_validators_open_report_is_wanted)
     status = witness_status(&merge, AT(0), &id);
     ck_assert(!status.is_wanted && status.is_shown && count_rows(RANGE_PENDING) == 2);
     carry(drawn, 1);
-    merge.self = mark_of(text("n2"));
+    merge.self = hash64_of(text("n2"));
     ck_assert(!witness_status(&merge, AT(0), &id).is_wanted && count_rows(RANGE_PENDING) == 0);
 }
 END_TEST
@@ -130,7 +130,7 @@ START_TEST(an_old_copy_gets_on_although_judging_it_takes_a_whole_slice)
     const struct drawn drawn = report_of(REPORT_PUT, "State", 1, AT(0));
     static struct job job;
 
-    merge.self = mark_of(text("n0"));
+    merge.self = hash64_of(text("n0"));
     release_at(700000);
     job_begin(&job, &drawn, 1);
     for (uint32_t n = 0; !job_step(&job, 1); n++)
@@ -151,7 +151,7 @@ START_TEST(an_own_copy_is_shown_again_after_an_unfinished_removal)
     carry(removal, 1);
     job_begin(&job, &removal, 1);
     ck_assert(!job_step(&job, 3));
-    merge.self = mark_of(text("n2"));
+    merge.self = hash64_of(text("n2"));
     for (uint32_t n = 0; n < 10; n++) {
         merge.budget = 100;
         ck_assert(!pending_show_own(&merge, &at) && at.size == 0);
@@ -168,7 +168,7 @@ START_TEST(an_unconfirmed_removal_helps_no_other_after_a_hand_back)
     send(report_of(REPORT_PUT, "State", 1, AT(0)));
     carry(report_of(REPORT_REMOVE, nullptr, 0, AT(1)), 0);
     rig_set_joint(false);
-    merge.self = mark_of(text("n0"));
+    merge.self = hash64_of(text("n0"));
     rig_show_own();
     carry(report_of(REPORT_REMOVE, nullptr, 0, AT(2)), 3);
     ck_assert_uint_eq(count_rows(RANGE_VALUE), 1);
@@ -182,7 +182,7 @@ START_TEST(a_validator_that_has_left_is_no_witness)
 
     carry(drawn, 0);
     for (size_t i = 0; i < 4; i++)
-        mark_put(marks, i, mark_of(text(draw_nodes[i + 1])));
+        u64_list_set(marks, i, hash64_of(text(draw_nodes[i + 1])));
     merge.validators[0] = merge.validators[1] = span_of(marks, sizeof(marks));
     carry(drawn, 4);
     ck_assert_uint_eq(count_rows(RANGE_VALUE), 0);
@@ -272,7 +272,7 @@ START_TEST(the_state_remembers_which_namespaces_are_or_were_joint)
 
     rig_set_joint(false);
     space_set_add(&founded, text("new"));
-    merge_found_joint(&merge, &founded);
+    merge_add_founded_joint(&merge, &founded);
     struct merge loaded = {.map = merge.map};
     merge_load_joint(&loaded);
     ck_assert(space_set_has(&loaded.joint, text("new")) &&

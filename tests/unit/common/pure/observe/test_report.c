@@ -92,8 +92,8 @@ START_TEST(a_report_has_one_claim_about_its_own_key)
     struct wire_feed_record *record = &job.encoded.record;
 
     job_begin(&job, &sample, 0);
-    mark_put(accounts, 0, 5);
-    mark_put(accounts, 1, carryings[_i].second_account);
+    u64_list_set(accounts, 0, 5);
+    u64_list_set(accounts, 1, carryings[_i].second_account);
     const struct span claim =
         claim_encode(&(struct wire_author_claim){key_numbered(carryings[_i].key), key_numbered(1),
                                                  span_of(accounts, carryings[_i].accounts_size)},

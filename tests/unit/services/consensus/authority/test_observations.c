@@ -53,7 +53,7 @@ static const char *quotas_for(struct world *world, unsigned int actor, const cha
         ck_assert(i > 0 || claim_decode(payer.claim, &claim));
         for (size_t k = 0; k < payer.quotas.size / 8; k++)
             end += snprintf(end, 8, "%c%u", k == 0 ? ' ' : '+',
-                            (unsigned)(mark_at(payer.quotas, k) / MIB));
+                            (unsigned)(u64_list_get(payer.quotas, k) / MIB));
     }
     return out + 1;
 }
@@ -98,10 +98,10 @@ START_TEST(only_own_rotations_under_the_rules_5_keep_the_origin)
         rotate(world, key, key, key + 1);
     ck_assert_str_eq(quotas_for(world, 13, "a"), "2");
     ck_assert(has_origin(3));
-    const uint64_t account = mark_at(claim.accounts, 0);
+    const uint64_t account = u64_list_get(claim.accounts, 0);
     rotate(world, 0, 13, 14);
     ck_assert_str_eq(quotas_for(world, 14, "a"), "2");
-    ck_assert(has_origin(14) && mark_at(claim.accounts, 0) == account);
+    ck_assert(has_origin(14) && u64_list_get(claim.accounts, 0) == account);
 }
 END_TEST
 
