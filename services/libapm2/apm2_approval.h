@@ -66,4 +66,20 @@ APM2_API bool apm2_call_approval(struct apm2_session *session,
                                  const struct apm2_approval_task *task, struct apm2_call **ret_call,
                                  struct apm2_error_detail *ret_detail);
 
+/* Takes a task with the verb GET, and ends with the request once that is no longer pending. It
+ * follows the request's changes, and outlasts outages. TIMED_OUT leaves the request open, and so
+ * does closing the call. */
+APM2_API bool apm2_call_approval_wait(struct apm2_session *session,
+                                      const struct apm2_approval_task *task,
+                                      struct apm2_call **ret_call,
+                                      struct apm2_error_detail *ret_detail);
+
+struct apm2_approval_progress {
+    char *json;     /* the pending request as it was last read, or nullptr; the caller frees it */
+    bool is_silent; /* the validators do not answer */
+};
+
+/* How far such a wait has come. */
+struct apm2_approval_progress apm2_call_approval_progress(const struct apm2_call *call);
+
 #endif

@@ -1,8 +1,9 @@
 /*
- * approval_call - the state of an apm2_call_approval, which its three parts share.
+ * approval_call - the state of an apm2_call_approval, which its parts share.
  *
  * call_approval.c decides what to do next, approval_call_read.c gets the facts for that, and
- * approval_call_end.c ends the call. All functions need the engine's mutex.
+ * approval_call_end.c ends the call, unless approval_wait.c makes it wait for a decision. All
+ * functions need the engine's mutex.
  */
 #ifndef APM2_LIBAPM2_APPROVAL_CALL_H
 #define APM2_LIBAPM2_APPROVAL_CALL_H
@@ -11,12 +12,25 @@
 #include "services/libapm2/api/approval_history.h"
 #include "services/libapm2/api/approval_step.h"
 #include "services/libapm2/api/call.h"
+#include "services/libapm2/watch/subscription.h"
+
+struct approval_wait {
+    bool is_wanted;                    /* the call is an apm2_call_approval_wait */
+    bool is_resting;                   /* no read is under way */
+    bool has_failed;                   /* the last read has met an outage */
+    struct subscription *subscription; /* nullptr: a call that rests reads again at `retry_ms` */
+    bool has_begun;                    /* the subscription had begun before the last read */
+    uint64_t retry_ms;
+    json_t *pending; /* the request as it was last read */
+};
 
 struct approval_call {
     struct apm2_approval_task task; /* its texts are in `texts` */
     char *texts[8];
     size_t n_texts;
+    struct approval_wait wait;
 
+    /* approval_begin_again resets the rest. */
     struct policy_versions versions;
     bool has_versions;
     struct policy_version
@@ -57,6 +71,18 @@ static inline struct policy_version *approval_version_in_turn(const struct appro
     return &approval->versions
                 .all[goes_back ? approval->versions.n - 1 - approval->at : approval->at];
 }
+
+/* Forgets all that the call has read. */
+void approval_begin_again(struct apm2_call *call);
+
+/* ---- approval_wait.c. Each returns false for a call that does not wait. ---- */
+
+/* After a read, and after a failed one. True: the call rests instead of ending. */
+bool approval_wait_goes_on(struct apm2_call *call);
+bool approval_wait_outlasts(struct apm2_call *call, const struct apm2_error_detail *why);
+/* For each step. True: there is no reason to read yet. */
+bool approval_wait_rests(struct apm2_call *call, uint64_t now_ms);
+void approval_wait_release(struct approval_wait *wait);
 
 /* ---- approval_call_end.c ---- */
 

@@ -36,6 +36,8 @@ void approval_succeed(struct apm2_call *call)
 {
     struct approval_call *approval = approval_of(call);
 
+    if (approval_wait_goes_on(call))
+        return;
     if (approval->revision == 0) {
         end_with_result(call);
         return;
@@ -71,6 +73,8 @@ void approval_fail(struct apm2_call *call, const struct apm2_error_detail *why)
 {
     struct apm2_error_detail undecided;
 
+    if (approval_wait_outlasts(call, why))
+        return;
     if (!approval_of(call)->has_written) {
         call_end(call, why);
     } else if (approval_of(call)->result != nullptr) {

@@ -31,12 +31,8 @@ static bool is_list(const struct apm2_approval_task *task)
     return task->verb == APM2_APPROVAL_LIST || task->verb == APM2_APPROVAL_POLICIES;
 }
 
-static void stop(struct apm2_call *call)
+static void release_facts(struct approval_call *approval)
 {
-    struct approval_call *approval = approval_of(call);
-
-    for (size_t i = 0; i < approval->n_texts; i++)
-        free(approval->texts[i]);
     policy_versions_release(&approval->versions);
     listing_free(&approval->listing);
     approval_drop_requests(approval);
@@ -44,6 +40,26 @@ static void stop(struct apm2_call *call)
     json_decref(approval->names);
     json_decref(approval->creators);
     json_decref(approval->result);
+}
+
+void approval_begin_again(struct apm2_call *call)
+{
+    struct approval_call *approval = approval_of(call);
+
+    request_free(&call->request);
+    release_facts(approval);
+    memset(&approval->versions, 0, sizeof(*approval) - offsetof(struct approval_call, versions));
+    approval->creators = json_object();
+}
+
+static void stop(struct apm2_call *call)
+{
+    struct approval_call *approval = approval_of(call);
+
+    for (size_t i = 0; i < approval->n_texts; i++)
+        free(approval->texts[i]);
+    approval_wait_release(&approval->wait);
+    release_facts(approval);
 }
 
 /* ---- writing ---- */
@@ -255,13 +271,15 @@ static void advance(struct apm2_call *call, uint64_t now_ms)
 {
     struct apm2_error_detail why;
 
+    if (approval_wait_rests(call, now_ms))
+        return;
     if (approval_of(call)->number_by_ms != 0)
         approval_await_number(call, now_ms);
     else if (request_is_done(call->request) && call->request->verb != nullptr)
         approval_take_answer(call);
     else if (request_is_done(call->request))
         take_outcome(call);
-    if (!call->is_done && call->request == nullptr)
+    if (!call->is_done && call->request == nullptr && !approval_of(call)->wait.is_resting)
         go_on(call, now_ms);
     if (!call->is_done && call_is_late(call, now_ms) && approval_of(call)->has_written) {
         (void)apm2_fail(&why, APM_ERR_TIMED_OUT, nullptr);
@@ -271,6 +289,17 @@ static void advance(struct apm2_call *call, uint64_t now_ms)
 
 static const struct call_kind kind = {
     .state_size = sizeof(struct approval_call), .step = advance, .stop = stop};
+
+static void explain_undecided(struct apm2_call *, struct apm2_error_detail *ret_detail)
+{
+    (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT,
+                    "the request was not decided in time, and stays open");
+}
+
+static const struct call_kind waiting_kind = {.state_size = sizeof(struct approval_call),
+                                              .step = advance,
+                                              .explain = explain_undecided,
+                                              .stop = stop};
 
 /* ---- starting ---- */
 
@@ -321,19 +350,34 @@ static void approval_init(struct approval_call *approval, const struct apm2_appr
             json_pack("{s:[]}", task->verb == APM2_APPROVAL_LIST ? "approvals" : "policies");
 }
 
-bool apm2_call_approval(struct apm2_session *session, const struct apm2_approval_task *task,
-                        struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+static struct apm2_call *start(struct apm2_session *session, const struct apm2_approval_task *task,
+                               const struct call_kind *of_kind,
+                               struct apm2_error_detail *ret_detail)
 {
     struct apm2_call *call = nullptr;
 
     if (!session_enter(session, ret_detail))
-        return false;
+        return nullptr;
     const char *space = task->space != nullptr ? task->space : session->space;
     if (check(task, space, ret_detail)) {
-        call = call_new(session, CALL_PUBLIC, &kind,
+        call = call_new(session, CALL_PUBLIC, of_kind,
                         task->timeout_ms != 0 ? task->timeout_ms : TIMEOUT_MS);
         approval_init(call->state, task, space);
+        approval_of(call)->wait.is_wanted = of_kind == &waiting_kind;
     }
     engine_unlock(session->engine);
-    return call_hand_out(call, ret_call);
+    return call;
+}
+
+bool apm2_call_approval(struct apm2_session *session, const struct apm2_approval_task *task,
+                        struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    return call_hand_out(start(session, task, &kind, ret_detail), ret_call);
+}
+
+bool apm2_call_approval_wait(struct apm2_session *session, const struct apm2_approval_task *task,
+                             struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    MUST(task->verb == APM2_APPROVAL_GET);
+    return call_hand_out(start(session, task, &waiting_kind, ret_detail), ret_call);
 }

@@ -2,13 +2,11 @@
 
 import enum
 import json
-import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Protocol
 
 from . import _values
 from ._base import BaseSession
-from ._errors import Code, Error
 from ._handles import Call
 from ._library import ApprovalTask, library
 from ._objects import Request, _awaitable, _blocking, _hex
@@ -19,8 +17,6 @@ type Approval = dict[str, Any]
 _Verb = enum.IntEnum(
     "_Verb", "GET LIST REQUEST APPROVE DENY USE WITHDRAW RETRACT CANCEL POLICIES", start=0
 )
-_OUTAGES = (Code.UNREACHABLE, Code.TIMED_OUT, Code.NOT_CURRENT, Code.UNDECIDED, Code.BUSY)
-_LOOK_S = 1.0
 
 
 class _Act(Protocol):
@@ -104,6 +100,14 @@ class Requests:
         task.id = _values.text(id, "the request's id")
         return Request(library.apm2_call_approval, task, Call.answer)
 
+    def wait(
+        self, id: str, *, namespace: str | None = None, timeout: Duration | None = None
+    ) -> Request[Approval]:
+        """The request once it is no longer pending. Outlasts outages. TIMED_OUT leaves it open."""
+        task = self.task(_Verb.GET, namespace, timeout)
+        task.id = _values.text(id, "the request's id")
+        return Request(library.apm2_call_approval_wait, task, Call.answer)
+
     def list(
         self,
         policy: str | None = None,
@@ -145,25 +149,6 @@ class Requests:
     withdraw = _act(_Verb.WITHDRAW, "Takes back a request of this session's key.")
 
 
-class _Waiting:
-    """The deadline of `wait`. As a context, it swallows the errors of an outage."""
-
-    def __init__(self, timeout: Duration | None) -> None:
-        self._end = time.monotonic() + _values.seconds(timeout, "timeout")
-
-    def left(self, most: float) -> float:
-        seconds = self._end - time.monotonic()
-        if seconds <= 0:
-            raise Error("TIMED_OUT", "the request was not decided in time, and stays open")
-        return min(seconds, most)
-
-    def __enter__(self) -> None:
-        pass
-
-    def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> bool:
-        return isinstance(error, Error) and Code.of(error.name) in _OUTAGES
-
-
 class BaseApprovals:
     def __init__(self, session: BaseSession, wait: Callable[[Call], Any]) -> None:
         self._session = session
@@ -176,6 +161,7 @@ class Approvals(BaseApprovals):
 
     request = _blocking(Requests.request)
     get = _blocking(Requests.get)
+    wait = _blocking(Requests.wait)
     list = _blocking(Requests.list)
     policies = _blocking(Requests.policies)
     approve = _blocking(Requests.approve)
@@ -185,24 +171,13 @@ class Approvals(BaseApprovals):
     use = _blocking(Requests.use)
     withdraw = _blocking(Requests.withdraw)
 
-    def wait(
-        self, id: str, *, namespace: str | None = None, timeout: Duration | None = None
-    ) -> Approval:
-        """The request once it is no longer pending. Looks every second, and outlasts outages."""
-        waiting = _Waiting(timeout)
-        while True:
-            with waiting:
-                approval = self.get(id, namespace=namespace, timeout=waiting.left(30))
-                if approval["stage"] != "pending":
-                    return approval
-            time.sleep(waiting.left(_LOOK_S))
-
 
 class AsyncApprovals(BaseApprovals):
     """The same for asyncio."""
 
     request = _awaitable(Requests.request)
     get = _awaitable(Requests.get)
+    wait = _awaitable(Requests.wait)
     list = _awaitable(Requests.list)
     policies = _awaitable(Requests.policies)
     approve = _awaitable(Requests.approve)
@@ -211,17 +186,3 @@ class AsyncApprovals(BaseApprovals):
     cancel = _awaitable(Requests.cancel)
     use = _awaitable(Requests.use)
     withdraw = _awaitable(Requests.withdraw)
-
-    async def wait(
-        self, id: str, *, namespace: str | None = None, timeout: Duration | None = None
-    ) -> Approval:
-        """See Approvals.wait."""
-        import asyncio  # it takes long to import, and blocking programs do without
-
-        waiting = _Waiting(timeout)
-        while True:
-            with waiting:
-                approval = await self.get(id, namespace=namespace, timeout=waiting.left(30))
-                if approval["stage"] != "pending":
-                    return approval
-            await asyncio.sleep(waiting.left(_LOOK_S))

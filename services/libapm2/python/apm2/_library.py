@@ -263,6 +263,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_call_change": (c_bool, [c_void_p, POINTER(Transaction), *_RESULTS]),
     "apm2_call_step": (c_bool, [c_void_p, POINTER(Step), *_RESULTS]),
     "apm2_call_approval": (c_bool, [c_void_p, POINTER(ApprovalTask), *_RESULTS]),
+    "apm2_call_approval_wait": (c_bool, [c_void_p, POINTER(ApprovalTask), *_RESULTS]),
     "apm2_call_list": (c_bool, [c_void_p, POINTER(Selection), *_RESULTS]),
     "apm2_call_revision": (c_uint64, [c_void_p]),
     "apm2_call_is_done": (c_bool, [c_void_p]),
