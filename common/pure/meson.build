@@ -1,7 +1,7 @@
 # No I/O, clock, allocation or randomness: scripts/layers checks it.
 pure_sources = files(
   'base/err.c', 'base/hash.c', 'base/hlc.c', 'base/must.c', 'base/one_line.c', 'base/quantity.c', 'base/quote.c', 'base/slot_index.c',
-  'base/edit_distance.c', 'base/expiry.c', 'base/fair_line.c', 'base/hash_many.c', 'base/merge_line.c', 'base/ring.c', 'base/ssh_key.c', 'base/text.c', 'base/treap.c', 'base/utf8.c',
+  'base/advice.c', 'base/edit_distance.c', 'base/expiry.c', 'base/fair_line.c', 'base/hash_many.c', 'base/merge_line.c', 'base/ring.c', 'base/ssh_key.c', 'base/text.c', 'base/treap.c', 'base/utf8.c',
   'wire/reader.c', 'wire/wire.c', 'wire/wire_decode.c', 'wire/wire_encode.c',
   'wire/writer.c',
   'merkle/merkle.c',
@@ -10,7 +10,7 @@ pure_sources = files(
   'object/object_edit.c', 'object/object_fact.c', 'stream/stream_objects.c',
   'read/row.c', 'read/typed_read.c', 'read/vouched.c',
   'event/bundle.c', 'event/bundle_check.c', 'event/cost.c', 'event/event.c', 'event/event_payload.c', 'event/outcome.c', 'event/reader.c', 'event/rights.c',
-  'event/approval.c', 'event/lease_id.c', 'event/refusal.c',
+  'event/approval.c', 'event/lease_id.c', 'event/refusal.c', 'event/rejection.c',
   'event/error_code.c', 'read/query_table.c', 'event/rotation.c',
   'event/joint.c', 'event/login.c', 'event/party.c', 'event/capability_terms.c', 'governance/quota_promise.c',
   'cert/cert.c', 'cert/cert_codec.c', 'cert/epoch_proof.c', 'cert/epoch_proof_codec.c',

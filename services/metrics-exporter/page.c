@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "common/platform/os/date.h"
+#include "common/pure/base/advice.h"
 #include "services/metrics-exporter/page_parts.h"
 
 constexpr unsigned REFRESH_S = 5;
@@ -157,8 +158,8 @@ static void print_evidence(const struct evidence_view *view, struct buf *html)
         html_text(html, item->validator);
         buf_text(html, "</b> ");
         html_text(html, item->fault_type);
-        buf_text(html, "<code>apm2 consensus byzantine-evidence show ");
-        html_text(html, item->id);
+        buf_text(html, "<code>");
+        html_text(html, advice("apm2 consensus byzantine-evidence show %s", item->id).text);
         buf_text(html, "</code></p>\n");
     }
     buf_text(html, "</section>\n");

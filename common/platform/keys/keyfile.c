@@ -225,14 +225,16 @@ static enum apm_err decrypt(const char *path, struct span text, const struct pas
     case ENCRYPTED_KEY_DAMAGED:
         return explain(ret_detail, APM_ERR_KEY_FILE, "%s: damaged; restore it from a backup", path);
     case ENCRYPTED_KEY_CIPHER_UNKNOWN:
-        return explain(ret_detail, APM_ERR_KEY_FILE,
-                       "%s: its cipher is not known here; where it is, type: openssl pkcs8 -topk8 "
-                       "-v2 aes-256-cbc -in %s -out NEW",
-                       path, path);
+        return explain_advice(
+            ret_detail, APM_ERR_KEY_FILE,
+            "%-s: its cipher is not known here; where it is, type: openssl pkcs8 -topk8 "
+            "-v2 aes-256-cbc -in %s -out NEW",
+            path, path);
     case ENCRYPTED_KEY_WRONG_PASSPHRASE:
-        return explain(ret_detail, APM_ERR_KEY_FILE,
-                       "%s: the passphrase is wrong; to try one, type: openssl pkey -noout -in %s",
-                       path, path);
+        return explain_advice(
+            ret_detail, APM_ERR_KEY_FILE,
+            "%-s: the passphrase is wrong; to try one, type: openssl pkey -noout -in %s", path,
+            path);
     case ENCRYPTED_KEY_OTHER:
         return explain(ret_detail, APM_ERR_KEY_FILE, "%s: neither an ed25519 nor an X25519 key",
                        path);

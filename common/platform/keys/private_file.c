@@ -48,14 +48,14 @@ static enum apm_err check_access(int fd, const char *path, enum private_file_gua
         return APM_OK;
     /* Root could read it anyway, but any other owner could replace it with one of its own. */
     if (status.st_uid != geteuid() && status.st_uid != 0 && !is_nodes_own(path, status.st_uid))
-        return explain(
+        return explain_advice(
             ret_detail, APM_ERR_KEY_FILE,
-            "%s: belongs to user id %u, but this program runs as user id %u; type: chown %u %s",
+            "%-s: belongs to user id %u, but this program runs as user id %u; type: chown %u %s",
             path, status.st_uid, geteuid(), geteuid(), path);
     if ((status.st_mode & 077) != 0)
-        return explain(ret_detail, APM_ERR_KEY_FILE,
-                       "%s: mode %04o opens it to others; type: chmod 600 %s", path,
-                       (unsigned)status.st_mode & 07777, path);
+        return explain_advice(ret_detail, APM_ERR_KEY_FILE,
+                              "%-s: mode %04o opens it to others; type: chmod 600 %s", path,
+                              (unsigned)status.st_mode & 07777, path);
     return APM_OK;
 }
 

@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <stdarg.h>
 
+#include "common/pure/base/advice.h"
+
 enum apm_err explain(struct error_detail *ret_detail, enum apm_err err, const char *format, ...)
 {
     if (ret_detail == nullptr)
@@ -10,7 +12,21 @@ enum apm_err explain(struct error_detail *ret_detail, enum apm_err err, const ch
     va_list args;
     va_start(args, format);
     /* Cut text is still worth showing. */
-    (void)vsnprintf(ret_detail->text, sizeof(ret_detail->text), format, args);
+    if (vsnprintf(ret_detail->text, sizeof(ret_detail->text), format, args) >=
+        (int)sizeof(ret_detail->text))
+        advice_mend_cut(ret_detail->text);
+    va_end(args);
+    return err;
+}
+
+enum apm_err explain_advice(struct error_detail *ret_detail, enum apm_err err, const char *format,
+                            ...)
+{
+    if (ret_detail == nullptr)
+        return err;
+    va_list args;
+    va_start(args, format);
+    advice_vwrite(ret_detail->text, sizeof(ret_detail->text), format, args);
     va_end(args);
     return err;
 }

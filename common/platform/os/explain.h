@@ -19,6 +19,10 @@ struct error_detail {
 enum apm_err explain(struct error_detail *ret_detail, enum apm_err err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* The same for a sentence that suggests a command, with a format of common/pure/base/advice.h. */
+enum apm_err explain_advice(struct error_detail *ret_detail, enum apm_err err, const char *format,
+                            ...) __attribute__((format(printf, 3, 4)));
+
 /* The kind of a failed system call. */
 enum apm_err err_of_errno(int error);
 

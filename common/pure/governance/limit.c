@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "common/pure/base/advice.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/rules.h"
 
@@ -58,19 +59,19 @@ struct limit_advice limit_advise(enum limit limit, uint64_t value, uint64_t rule
     const struct limit_info *info = &infos[limit];
     const uint32_t highest = limit_highest(limit, rules);
     unsigned long long doubled = 2 * value < highest ? 2 * value : highest;
-    struct limit_advice advice;
+    struct limit_advice next;
 
     if (value >= highest)
-        (void)snprintf(advice.text, sizeof(advice.text),
-                       "apm2 capability list shows who takes up most; %s cannot be raised further",
-                       info->name);
+        advice_write(next.text, sizeof(next.text),
+                     "apm2 capability list shows who takes up most; %s cannot be raised further",
+                     info->name);
     else if (rules < RULES_LIMITS)
-        (void)snprintf(advice.text, sizeof(advice.text),
-                       "apm2 governance set-parameter rules_version=%u; then "
-                       "apm2 governance set-parameter %s=%llu",
-                       RULES_LIMITS, info->name, doubled);
+        advice_write(next.text, sizeof(next.text),
+                     "apm2 governance set-parameter rules_version=%u; then "
+                     "apm2 governance set-parameter %s=%llu",
+                     RULES_LIMITS, info->name, doubled);
     else
-        (void)snprintf(advice.text, sizeof(advice.text), "apm2 governance set-parameter %s=%llu",
-                       info->name, doubled);
-    return advice;
+        advice_write(next.text, sizeof(next.text), "apm2 governance set-parameter %s=%llu",
+                     info->name, doubled);
+    return next;
 }

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "common/pure/base/advice.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/one_line.h"
 
@@ -58,19 +59,21 @@ static const char *skip_to(const char *at, char end)
     return at;
 }
 
-/* Only a sentence has choices: in a command, their signs belong to the shell. Values are copied as
- * they are, so a peer's words cannot act as placeholders. */
+/* Only a sentence has choices: in a command, their signs belong to the shell. A value is not
+ * searched again, so a peer's words cannot act as placeholders. In a command, it is quoted. */
 static void fill_in(const char *pattern, bool has_choices, const struct values *values,
                     char text[FILLED_BYTES])
 {
     size_t size = 0;
     bool is_left_out = false;
+    struct advice word;
 
     for (const char *at = pattern; *at != 0; at++) {
         const char *part = at;
         size_t part_size = 1;
         if (*at == '{') {
-            part = value_at(at, values);
+            word = advice(has_choices ? "%-s" : "%s", value_at(at, values));
+            part = word.text;
             part_size = strlen(part);
             at = skip_to(at, '}');
         } else if (has_choices && (*at == '[' || *at == '<')) {
@@ -93,7 +96,6 @@ static struct command_text next_command(const struct reason_row *row, enum host_
     char text[FILLED_BYTES];
 
     fill_in(row->next.text, false, values, text);
-    one_line_mask(text, false);
     switch (row->next.kind) {
     case NEXT_ASK:
         return remedy_ask_here(host, text, values->node);
@@ -106,7 +108,7 @@ static struct command_text next_command(const struct reason_row *row, enum host_
     case NEXT_TYPE:
         break;
     }
-    (void)snprintf(command.text, sizeof(command.text), "%.*s", (int)COMMAND_BYTES - 1, text);
+    advice_write(command.text, sizeof(command.text), "%-s", text);
     return command;
 }
 

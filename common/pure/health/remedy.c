@@ -1,7 +1,8 @@
 #include "common/pure/health/remedy.h"
 
-#include <stdio.h>
 #include <string.h>
+
+#include "common/pure/base/advice.h"
 
 #define KINDS (HOST_CONTAINER + 1)
 
@@ -77,24 +78,21 @@ static struct command_text name_node(const char *text, const char *prefix, const
     while (text[at] != 0 && strncmp(text + at, node_token, NODE_TOKEN_SIZE) != 0)
         at++;
     if (text[at] == 0)
-        (void)snprintf(command.text, sizeof(command.text), "%s", text);
+        advice_write(command.text, sizeof(command.text), "%-s", text);
     else
-        (void)snprintf(command.text, sizeof(command.text), "%.*s%s%s%s", (int)at, text, prefix,
-                       node, text + at + NODE_TOKEN_SIZE);
+        advice_write(command.text, sizeof(command.text), "%-.*s%-s%s%-s", (int)at, text, prefix,
+                     node, text + at + NODE_TOKEN_SIZE);
     return command;
 }
 
-static const char *selector_of(enum host_kind host)
-{
-    return host == HOST_LABELLED_POD ? "-l apm2-node=" : "";
-}
+#define NODE_SELECTOR "-l apm2-node="
 
 struct command_text remedy_for(enum host_kind host, enum remedy remedy, const char *node)
 {
     if (host < KINDS)
         return name_node(commands[remedy][host], "", node);
     const char *text = host == HOST_COMPOSE ? compose_commands[remedy] : pod_commands[remedy];
-    return text != nullptr ? name_node(text, selector_of(host), node)
+    return text != nullptr ? name_node(text, host == HOST_LABELLED_POD ? NODE_SELECTOR : "", node)
                            : name_node(commands[remedy][HOST_CONTAINER], "", node);
 }
 
@@ -104,46 +102,46 @@ struct command_text remedy_log_of(enum host_kind host, const char *service, cons
 
     switch (host) {
     case HOST_SYSTEMD:
-        (void)snprintf(command.text, sizeof(command.text), "journalctl -t apm2-%s -n 100  # on %s",
-                       service, node);
+        advice_write(command.text, sizeof(command.text), "journalctl -t apm2-%s -n 100  # on %s",
+                     service, node);
         break;
     case HOST_DEVELOPMENT:
-        (void)snprintf(command.text, sizeof(command.text), "apm2 dev logs %s %s", node, service);
+        advice_write(command.text, sizeof(command.text), "apm2 dev logs %s %s", node, service);
         break;
     case HOST_CONTAINER:
-        (void)snprintf(command.text, sizeof(command.text), "# read the log of the service %s of %s",
-                       service, node);
+        advice_write(command.text, sizeof(command.text), "# read the log of the service %s of %s",
+                     service, node);
         break;
     case HOST_COMPOSE:
-        (void)snprintf(command.text, sizeof(command.text), "docker-compose logs --tail 100 %s-%s",
-                       node, service);
+        advice_write(command.text, sizeof(command.text), "docker-compose logs --tail 100 %s-%s",
+                     node, service);
         break;
     case HOST_NAMED_POD:
     case HOST_LABELLED_POD:
-        (void)snprintf(command.text, sizeof(command.text), "kubectl logs %s%s -c %s --tail 100",
-                       selector_of(host), node, service);
+        advice_write(command.text, sizeof(command.text), "kubectl logs %-s%s -c %s --tail 100",
+                     host == HOST_LABELLED_POD ? NODE_SELECTOR : "", node, service);
         break;
     }
     return command;
 }
 
-struct command_text remedy_ask_here(enum host_kind host, const char *arguments, const char *node)
+struct command_text remedy_ask_here(enum host_kind host, const char *own_words, const char *node)
 {
     struct command_text command;
 
     if (host == HOST_DEVELOPMENT)
-        (void)snprintf(command.text, sizeof(command.text), "apm2 --node %s %s", node, arguments);
+        advice_write(command.text, sizeof(command.text), "apm2 --node %s %-s", node, own_words);
     else
-        (void)snprintf(command.text, sizeof(command.text), "apm2 %s", arguments);
+        advice_write(command.text, sizeof(command.text), "apm2 %-s", own_words);
     return command;
 }
 
-struct command_text remedy_ask(enum host_kind host, const char *arguments, const char *node)
+struct command_text remedy_ask(enum host_kind host, const char *own_words, const char *node)
 {
-    struct command_text command = remedy_ask_here(host, arguments, node);
+    struct command_text command = remedy_ask_here(host, own_words, node);
     size_t size = strlen(command.text);
 
     if (host != HOST_DEVELOPMENT)
-        (void)snprintf(command.text + size, sizeof(command.text) - size, "  # on %s", node);
+        advice_write(command.text + size, sizeof(command.text) - size, "  # on %s", node);
     return command;
 }

@@ -46,9 +46,9 @@ struct command_text remedy_for(enum host_kind host, enum remedy remedy, const ch
 /* The log of one of its services, as in "consensus". */
 struct command_text remedy_log_of(enum host_kind host, const char *service, const char *node);
 
-/* `arguments` of apm2, asked of this node and no other. _here: by somebody who is on its host, if
- * it has one of its own. */
-struct command_text remedy_ask(enum host_kind host, const char *arguments, const char *node);
-struct command_text remedy_ask_here(enum host_kind host, const char *arguments, const char *node);
+/* A command of apm2, asked of this node and no other. _here: by somebody who is on its host, if it
+ * has one of its own. `own_words` are its arguments, which are inserted without quotes. */
+struct command_text remedy_ask(enum host_kind host, const char *own_words, const char *node);
+struct command_text remedy_ask_here(enum host_kind host, const char *own_words, const char *node);
 
 #endif

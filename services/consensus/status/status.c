@@ -1,5 +1,6 @@
 /* Operators' queries to a validator: status, validators, metrics and leadership. All are answered
  * from memory, without a quorum and without the database. */
+#include "common/pure/base/advice.h"
 #include "services/consensus/status/status.h"
 
 #include "common/platform/keys/passphrase.h"
@@ -388,9 +389,8 @@ static enum apm_err refuse_successor(const struct status *status, uint32_t to, s
         text, sizeof(text),
         "%s was handed the lead a moment ago; other nodes may ask for it again in %llu s", id,
         (unsigned long long)(until_ms - now_ms + 999) / 1000);
-    (void)snprintf(next, sizeof(next),
-                   "on the leader: apm2 --node %s consensus transfer-leadership --to %s", leader,
-                   id);
+    advice_write(next, sizeof(next),
+                 "on the leader: apm2 --node %s consensus transfer-leadership --to %s", leader, id);
     admin_error_body(ret_body, text, next);
     return APM_ERR_BUSY;
 }

@@ -6,15 +6,11 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/advice.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
 #include "services/gateway/native/confine.h"
 #include "services/gateway/native/failure.h"
-
-#define ENDED_TEXT                                                                                 \
-    "the capability of the caller %s has ended; if it has expired, the gateway's operator can "    \
-    "run "                                                                                         \
-    "`apm2 gateway renew %s --ttl TIME`"
 
 const struct shape shape_written = OBJECT_OF(
     "Written", MUST_HAVE("revision", shape_number,
@@ -42,19 +38,23 @@ void job_answer(struct job *job, json_t *body)
     exchange_answer(job->exchange, 200, body);
 }
 
+static struct advice advise_renewal(const struct job *job)
+{
+    return advice("the capability of the caller %s has ended; if it has expired, the gateway's "
+                  "operator can run `apm2 gateway renew %s --ttl TIME`",
+                  caller_name(job->caller), caller_name(job->caller));
+}
+
 /* The validators' words are meant for the holder of a key, which a caller is not. */
 static json_t *failure_of(const struct job *job, const char *error, const char *text)
 {
-    const char *name = caller_name(job->caller), *not_owner = job->operation->not_owner_text;
+    const char *not_owner = job->operation->not_owner_text;
 
     if (not_owner != nullptr && error_code_of(error).outcome == OUTCOME_CAPABILITY_NOT_OWNER)
         return failure_json(error, not_owner);
     if (!failure_is_of_ended_key(error, text))
         return failure_json(error, text);
-    char *ended = mem_printf(ENDED_TEXT, name, name);
-    json_t *body = failure_json(error, ended);
-    free(ended);
-    return body;
+    return failure_json(error, advise_renewal(job).text);
 }
 
 /* Takes `more`, which may be nullptr. */
@@ -362,8 +362,7 @@ static void on_capability_of_voter(struct job *job, struct apm2_call *call)
         job_await(job, apm2_call_approval(job->session, &task, &job->call, &job->why),
                   on_policies_of_voter);
     else
-        job_refuse(job, APM_ERR_DENIED, ENDED_TEXT, caller_name(job->caller),
-                   caller_name(job->caller));
+        job_refuse(job, APM_ERR_DENIED, "%s", advise_renewal(job).text);
     json_decref(answer);
 }
 

@@ -11,6 +11,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/advice.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/login.h"
 #include "common/pure/governance/rules.h"
@@ -352,10 +353,11 @@ static void extend(struct job *job)
     if (!admit(job, true))
         return;
     if (caller_login_max_ms(job->caller) == 0)
-        job_refuse(job, APM_ERR_DENIED,
-                   "the caller %s extends no logins; allow it with `apm2 gateway renew %s "
-                   "--login-max TIME`",
-                   caller_name(job->caller), caller_name(job->caller));
+        job_refuse(job, APM_ERR_DENIED, "%s",
+                   advice("the caller %s extends no logins; allow it with `apm2 gateway renew %s "
+                          "--login-max TIME`",
+                          caller_name(job->caller), caller_name(job->caller))
+                       .text);
     else if (!hex_decode(job_text(job, "public_key"), sizeof(struct key), login->key.b))
         job_refuse_content(job, "public_key: is no key");
     else

@@ -72,8 +72,9 @@ static bool read_files(const char *dir, const char *name, struct caller_file *re
     bool is_usable = apm2_key_read(key_path, &key, &key_detail) &&
                      caller_file_read(path, name, ret_file, &detail) == APM_OK;
     if (is_usable && !caller_file_screen(ret_file, &risk)) {
-        (void)explain(&detail, APM_ERR_CONFIG, "its rule %.100s; %s, with `apm2 gateway rotate %s`",
-                      risk.what, risk.cure, name);
+        (void)explain_advice(&detail, APM_ERR_CONFIG,
+                             "its rule %-.100s; %-s, with `apm2 gateway rotate %s`", risk.what,
+                             risk.cure, name);
         is_usable = false;
     }
     if (!is_usable)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/pure/base/advice.h"
 #include "services/gateway/server/caller_session.h"
 #include "services/gateway/server/timers.h"
 #include "common/platform/os/clock.h"
@@ -14,7 +15,7 @@ constexpr unsigned PROBE_TIMEOUT_MS = 5000;
 constexpr unsigned PROBE_PAUSE_MS = 5000;
 constexpr unsigned PROBE_RETRY_MS = 1000;
 /* A longer path would not leave room for the rest of a hint in a health check. */
-constexpr unsigned HINT_PATH_MAX = 80;
+constexpr unsigned ADVICE_BYTES = 160;
 constexpr unsigned OUTAGE_MS = 12000;
 constexpr unsigned OUTAGE_MIN_MS = OUTAGE_MS - PROBE_PAUSE_MS;
 
@@ -136,11 +137,13 @@ void probe_tend(struct probe *probe)
 
 void probe_report(const struct probe *probe, struct health *health)
 {
+    char next[ADVICE_BYTES];
+
     health_add(health, "cluster", probe->is_ok, "%s", probe->detail);
-    if (probe->has_lost_validators)
-        health_add(
-            health, "validators", false,
-            "if they have moved or were replaced, run: apm2 --cluster %s consensus find HOST",
-            strlen(probe->server->genesis) <= HINT_PATH_MAX ? probe->server->genesis
-                                                            : "genesis.json");
+    if (!probe->has_lost_validators)
+        return;
+    advice_write(next, sizeof(next),
+                 "if they have moved or were replaced, run: apm2 --cluster %s consensus find HOST",
+                 probe->server->genesis);
+    health_add(health, "validators", false, "%s", next);
 }

@@ -104,9 +104,10 @@ static enum apm_err check_private(const char *path, struct error_detail *ret_det
         status.st_uid == geteuid() && status.st_uid != 0 && status.st_gid != getegid();
     if ((status.st_mode & (S_IROTH | S_IWOTH | (needs_no_group ? S_IRGRP | S_IWGRP : 0))) == 0)
         return APM_OK;
-    return explain(ret_detail, APM_ERR_CONFIG,
-                   "gateway_tls_key: mode %04o opens %s to others; type: chmod %s %s",
-                   (unsigned)status.st_mode & 07777, path, needs_no_group ? "600" : "o-rw", path);
+    return explain_advice(ret_detail, APM_ERR_CONFIG,
+                          "gateway_tls_key: mode %04o opens %-s to others; type: chmod %s %s",
+                          (unsigned)status.st_mode & 07777, path, needs_no_group ? "600" : "o-rw",
+                          path);
 }
 
 /* Callers also check the certificate that signed ours. Later ones in the chain may be expired

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/base/advice.h"
 #include "common/pure/base/must.h"
 #include "common/pure/cert/cert.h"
 #include "common/platform/os/descriptors.h"
@@ -486,10 +487,10 @@ void peer_table_explain_outage(const struct peer_table *peers, struct apm2_error
                        "with a proof: check that this host reaches them, as %.60s",
                        unproven->cards[0].address);
     else
-        (void)snprintf(hint, sizeof(hint),
-                       ". If they have moved or were replaced, run: apm2 --cluster %s consensus "
-                       "find HOST",
-                       peers->cluster->shown_path);
+        advice_write(hint, sizeof(hint),
+                     ". If they have moved or were replaced, run: apm2 --cluster %s consensus "
+                     "find HOST",
+                     peers->cluster->shown_path);
     peer_table_fail(peers, APM_ERR_UNREACHABLE, "too few validators answer", ret_detail);
     const size_t room = sizeof(ret_detail->text) - sizeof("...") - strlen(hint);
     const size_t size = min_u64(strlen(ret_detail->text), room);

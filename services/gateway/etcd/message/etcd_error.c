@@ -28,12 +28,7 @@ static const struct {
     {OUTCOME_KEY_ROTATED_AWAY, ETCD_DENIED},
     {OUTCOME_LEASE_NOT_HOLDER, ETCD_DENIED},
     {OUTCOME_LEASE_TTL_TOO_LONG, ETCD_TTL_TOO_LARGE},
-    {OUTCOME_STATE_FULL, ETCD_NO_SPACE},
-    {OUTCOME_LEASE_SHARE_FULL, ETCD_NO_SPACE},
-    {OUTCOME_LEASE_QUEUE_FULL, ETCD_NO_SPACE},
     {OUTCOME_LEASE_NO_SESSION, ETCD_DENIED},
-    {OUTCOME_OBJECT_SHARE_FULL, ETCD_NO_SPACE},
-    {OUTCOME_OBJECT_LEASE_FULL, ETCD_NO_SPACE},
     {OUTCOME_OBJECT_TYPED, ETCD_DENIED},
     {OUTCOME_OBJECT_TOO_LATE, ETCD_TOO_LATE},
     {OUTCOME_UNKNOWN_TYPE, ETCD_OLD_RULES},
@@ -86,7 +81,7 @@ enum etcd_error_kind etcd_error_of_name(const char *name)
     for (size_t i = 0; i < N_ELEMENTS(outcome_meanings); i++)
         if (outcome_meanings[i].outcome == code.outcome)
             return outcome_meanings[i].kind;
-    return ETCD_UNAVAILABLE;
+    return outcome_class(code.outcome) == OUTCOME_CLASS_FULL ? ETCD_NO_SPACE : ETCD_UNAVAILABLE;
 }
 
 bool etcd_error_is_passing(const char *name)
