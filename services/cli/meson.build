@@ -392,6 +392,7 @@ cli_sources = files(
   'submit/full_table.c',
   'submit/grantee.c',
   'submit/key_rights.c',
+  'submit/rejected_write.c',
   'submit/submit_input.c',
   'submit/submit_report.c',
   'submit/submit_session.c',

@@ -105,3 +105,14 @@ void json_show_line(const json_t *json, FILE *file, size_t flags)
     (void)fprintf(file, "%s\n", text != nullptr ? text : "");
     free(text);
 }
+
+json_t *json_of_bytes(const char *bytes)
+{
+    struct buf quoted;
+
+    buf_init(&quoted, SIZE_MAX / 2);
+    MUST(buf_json_string(&quoted, span_of_text(bytes)));
+    json_t *string = json_loads(buf_str(&quoted), JSON_DECODE_ANY, nullptr);
+    buf_release(&quoted);
+    return string;
+}

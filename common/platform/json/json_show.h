@@ -10,6 +10,9 @@
 #include <jansson.h>
 #include <stdio.h>
 
+/* A new string of any bytes, in which U+FFFD stands for each byte that is not UTF-8. */
+json_t *json_of_bytes(const char *bytes);
+
 /* As json_dumps with JSON_ENCODE_ANY, so nullptr gives nullptr. Free the text. */
 char *json_show(const json_t *json, size_t flags);
 /* The same into a file, with a newline. */

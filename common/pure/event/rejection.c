@@ -22,6 +22,8 @@ static const struct row rows[] = {
     ROW(HTTP, REPLAYED, "this Idempotency-Key was used for another request; give each its own"),
     ROW(HTTP, LEASE_LOST, "stop the work, and acquire the lease again with a new request"),
     ROW(HTTP, LEASE_TTL_TOO_LONG, "ask for a ttl within the capability's lease_ttl_max_ms"),
+    ROW(HTTP, ACTOR_SHARE_FULL,
+        "wait until other logins have ended, revoke a capability, or have the quota raised"),
     ROW(HTTP, KEY_NO_CONSENT, "send the key's consent in `enrol`"),
 
     NAMING(LEASE, LEASE_CONFLICT, "apm2 lease get ", ""),
@@ -78,8 +80,6 @@ static const struct row rows[] = {
     ROW(WITHDRAWAL, STEP_NOT_CREATOR, ONLY_REQUESTER),
     ROW(CANCELLATION, STEP_WRONG_STATE,
         "only an approved request is cancelled; vote with `apm2 approval deny`"),
-
-    ROW(PLAN, ROOT_CHANGED, "`apm2 namespace plan FILE` shows what is left to do"),
 };
 
 /* A topic that is a special case of another one also has that one's rows. */

@@ -29,7 +29,6 @@ enum rejection_topic {
     ABOUT_REQUEST,      /* the id of a request for approval, as for the next two */
     ABOUT_WITHDRAWAL,
     ABOUT_CANCELLATION,
-    ABOUT_PLAN, /* of a consortium */
 };
 
 struct rejection {

@@ -10,48 +10,40 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/output_json.h"
+#include "services/cli/submit/rejected_write.h"
 
 constexpr unsigned READ_TIMEOUT_MS = 10000;
 constexpr unsigned HISTORY_TIMEOUT_MS = 120000;
 constexpr unsigned PROGRESS_MS = 3000;
 
+static struct rejection rejection_of(const struct apm2_approval_task *task, uint8_t code)
+{
+    if (task->id == nullptr)
+        return (struct rejection){code, ABOUT_POLICY, task->policy};
+    return (struct rejection){code,
+                              task->verb == APM2_APPROVAL_WITHDRAW ? ABOUT_WITHDRAWAL
+                              : task->verb == APM2_APPROVAL_CANCEL ? ABOUT_CANCELLATION
+                                                                   : ABOUT_REQUEST,
+                              task->id};
+}
+
 static enum apm_err explain_failure(const struct apm2_approval_task *task,
                                     const struct apm2_error_detail *why,
                                     struct command_error *error)
 {
-    const char *flag = task->space != nullptr ? " --namespace " : "";
-    const char *space = task->space != nullptr ? task->space : "";
     uint8_t code = OUTCOME_APPLIED;
 
     if (outcome_named(log_text(why->error), &code))
-        (void)command_fail(error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
-                           "%s: %s", why->error, why->text);
-    else
-        (void)command_fail_detail(error, why);
-    if (code == OUTCOME_NO_RIGHT && task->policy != nullptr)
-        command_hint(error, "have this key named with: apm2 approval policy %s --requester KEY%s%s",
-                     task->policy, flag, space);
-    else if (task->verb == APM2_APPROVAL_WITHDRAW &&
-             (code == OUTCOME_NO_RIGHT || code == OUTCOME_STEP_NOT_CREATOR))
-        command_hint(error, "only its requester withdraws a request; an approver has `apm2 "
-                            "approval retract` and `apm2 approval cancel`");
-    else if (task->verb == APM2_APPROVAL_CANCEL && code == OUTCOME_STEP_WRONG_STATE)
-        command_hint(error,
-                     "only an approved request is cancelled; vote with `apm2 approval deny`");
-    else if (code == OUTCOME_VOTE_REVOKED)
-        command_hint(
-            error, "the policy's owner can undo that with `apm2 approval policy POLICY --reinstate "
-                   "KEY`, or a consortium with `apm2 namespace plan FILE --reinstate KEY`");
-    else if (code == OUTCOME_VOTE_NOT_APPROVER)
-        command_hint(error, "add --key with a key that `apm2 approval show %s%s%s` lists", task->id,
-                     flag, space);
-    else if (error->err == APM_ERR_NOT_FOUND)
-        command_hint(error, "apm2 approval %s%s%s",
-                     task->id != nullptr ? "list --history" : "policy", flag, space);
-    else if (error->err == APM_ERR_DENIED && code == OUTCOME_APPLIED)
+        return rejected_write_report(&(struct rejected_write){.rejection = rejection_of(task, code),
+                                                              .text = why->text,
+                                                              .space = task->space},
+                                     error);
+    if (command_fail_detail(error, why) == APM_ERR_NOT_FOUND)
+        command_hint(error, "apm2 approval %-s", task->id != nullptr ? "list --history" : "policy");
+    else if (error->err == APM_ERR_DENIED)
         command_hint(error, READ_SESSION_DENIED_HINT);
     else if (task->id != nullptr)
-        command_hint(error, "apm2 approval show %s%s%s", task->id, flag, space);
+        command_hint(error, "apm2 approval show %s", task->id);
     return error->err;
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/advice.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "services/cli/lease/lease_text.h"
@@ -77,15 +78,12 @@ static void put_word(struct span word, struct buf *text)
         put_quoted(word, text);
 }
 
-char *approval_id_word(const json_t *approval)
+struct shown_id approval_shown_id(const json_t *approval)
 {
-    struct buf word;
+    struct shown_id id;
 
-    buf_init(&word, TEXT_BYTES_MAX);
-    put_word(log_text(json_text(approval, "id")), &word);
-    char *text = mem_strdup(buf_str(&word));
-    buf_release(&word);
-    return text;
+    (void)advice_quote(json_text(approval, "id"), id.text, sizeof(id.text));
+    return id;
 }
 
 /* ---- commands ---- */
@@ -300,13 +298,12 @@ static void print_exact_command(const json_t *request)
 void approval_print(const json_t *approval)
 {
     const json_t *approvers = json_object_get(approval, "approvers");
-    char when[LEASE_TIME_BYTES], *id = approval_id_word(approval);
+    char when[LEASE_TIME_BYTES];
     struct buf text;
 
-    (void)printf("id         %s\nnamespace  %s\npolicy     %s\nstate      %s\n", id,
-                 json_text(approval, "namespace"), json_text(approval, "policy"),
-                 approval_standing(approval).text);
-    free(id);
+    (void)printf("id         %s\nnamespace  %s\npolicy     %s\nstate      %s\n",
+                 approval_shown_id(approval).text, json_text(approval, "namespace"),
+                 json_text(approval, "policy"), approval_standing(approval).text);
     if (json_flag(approval, "requester_gone"))
         (void)printf("%-10s (its requester's login or rights have ended, so it cannot use this)\n",
                      "");

@@ -11,13 +11,17 @@
 #include <jansson.h>
 
 #include "common/platform/os/buf.h"
+#include "common/pure/event/event.h"
 #include "services/cli/ops/cluster/key_names.h"
 
 /* A new array of the arguments. One that is not UTF-8 becomes {"hex": ...}. */
 json_t *approval_command_json(char *const *argv);
 
-/* An approval's id as a shell has to read it: a plain step may give a request any name. Free it. */
-char *approval_id_word(const json_t *approval);
+/* People paste an id into commands, and a plain step may give a request any name. */
+struct shown_id {
+    char text[4 * OBJECT_NAME_MAX + 3];
+};
+struct shown_id approval_shown_id(const json_t *approval);
 
 /* Appends a line "name   value" for each value in the request's payload. */
 void approval_request_text(const json_t *request, struct buf *text);

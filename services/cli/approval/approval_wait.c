@@ -89,17 +89,14 @@ static void say_asked(struct waiter *waiter)
 {
     const struct invocation *invocation = waiter->invocation;
     const char *id = json_text(waiter->approval, "id");
-    char command[sizeof(struct next_command)];
 
     end_line(waiter);
     if (say_is_json(invocation)) {
         json_show_line(waiter->approval, stderr, JSON_COMPACT);
         return;
     }
-    (void)snprintf(command, sizeof(command), "apm2 approval approve %s%s --key PEM", id,
-                   namespace_flag(&invocation->target).text);
     (void)fprintf(stderr, "apm2: request %s\napm2: approvers type: %s\n", id,
-                  say_next(invocation, command).text);
+                  say_next(invocation, advice("apm2 approval approve %s --key PEM", id).text).text);
     if (lacks_approvers(waiter->approval))
         (void)fprintf(stderr, "apm2: warning: too few approvers can vote: revoked ones cannot, and "
                               "your own vote does not count\n");
@@ -276,8 +273,7 @@ static enum apm_err fail_ended(const struct waiter *waiter, struct command_error
         (void)command_fail(error, APM_ERR_APPROVAL_SPENT,
                            "the request is %s already: %s is not run",
                            json_text(waiter->approval, "state"), program);
-    command_hint(error, "apm2 approval show %s%s", id,
-                 namespace_flag(&waiter->invocation->target).text);
+    command_hint(error, "apm2 approval show %s", id);
     return error->err;
 }
 

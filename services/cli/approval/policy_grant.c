@@ -144,14 +144,8 @@ static enum apm_err grant(struct schema_change *change, const struct role *role,
     (void)command_fail(error, err,
                        "the policy is in force, but its %s %s got no capability: %.600s",
                        role->name, subject, cause.message);
-    command_hint(error, "unless its keys are actors already, repeat this with a --key that may "
-                        "grant capabilities");
-    if (writer->code == OUTCOME_KEY_NO_CONSENT)
-        command_hint(error, GRANTEE_CONSENT_HINT);
-    if (writer->code == OUTCOME_KEY_OF_OTHER_MEMBER)
-        command_hint(
-            error,
-            "a policy among members belongs into the consortium's file: apm2 help namespace plan");
+    error->outcome = cause.outcome;
+    command_advise(error, ABOUT_POLICY_GRANT, nullptr);
     return err;
 }
 

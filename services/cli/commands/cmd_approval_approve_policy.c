@@ -20,8 +20,8 @@ static enum apm_err consent(struct schema_change *change, const json_t *policy, 
         (void)command_fail(error, APM_ERR_NOT_FOUND,
                            "the change that was last proposed for %s does not have this digest",
                            change->prefix);
-        command_hint(error, "see `apm2 approval policy %s%s`, or have the change asked for again",
-                     change->prefix, namespace_flag(&invocation->target).text);
+        command_hint(error, "see `apm2 approval policy %s`, or have the change asked for again",
+                     change->prefix);
         return error->err;
     }
     if (!say_is_json(invocation))

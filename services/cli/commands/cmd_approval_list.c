@@ -32,28 +32,26 @@ static void print(const json_t *body)
     struct buf summary;
 
     for (size_t i = 0; i < json_array_size(approvals); i++) {
-        char *id = approval_id_word(json_array_get(approvals, i));
-        width = (int)strlen(id) > width ? (int)strlen(id) : width;
+        const struct shown_id id = approval_shown_id(json_array_get(approvals, i));
+        width = (int)strlen(id.text) > width ? (int)strlen(id.text) : width;
         const int size = (int)strlen(requester_of(json_array_get(approvals, i)).text);
         requester_width = size > requester_width ? size : requester_width;
-        free(id);
     }
     (void)printf("%-*s  %-9s  %-5s  %-*s  %s\n", width, "ID", "STATE", "VOTES", requester_width,
                  "REQUESTER", "REQUEST");
     buf_init(&summary, JSON_BYTES_MAX);
     for (size_t i = 0; i < json_array_size(approvals); i++) {
         const json_t *approval = json_array_get(approvals, i);
-        char *id = approval_id_word(approval);
+        const struct shown_id id = approval_shown_id(approval);
         buf_clear(&summary);
         approval_request_summary(json_object_get(approval, "request"), &summary);
-        (void)printf("%-*s  %-9s  %2llu/%-2llu  %-*s  %s%.*s%s\n", width, id,
+        (void)printf("%-*s  %-9s  %2llu/%-2llu  %-*s  %s%.*s%s\n", width, id.text,
                      json_text(approval, "state"), (unsigned long long)json_u64(approval, "yes"),
                      (unsigned long long)json_u64(approval, "need"), requester_width,
                      requester_of(approval).text,
                      json_flag(approval, "requester_gone") ? "[requester gone] " : "",
                      (int)shown_size(buf_span(&summary)), buf_str(&summary),
                      summary.size > shown_size(buf_span(&summary)) ? " [more]" : "");
-        free(id);
     }
     buf_release(&summary);
     if (json_flag(body, "history_pruned"))

@@ -101,26 +101,29 @@ static void ask_for_approval(const struct schema_change *change, struct command_
     char key[ACTOR_KEY_TEXT];
 
     command_hint(error,
-                 "%u of the present approvers%s run `apm2 approval approve-policy` with the same "
+                 "%u of the present approvers%-s run `apm2 approval approve-policy` with the same "
                  "options and their own --key; then repeat this",
                  need, schema_change_groups_note(change));
     if (say_is_json(invocation))
         return;
-    (void)printf("%s %s%s --need %u", say_next(invocation, "apm2 approval approve-policy").text,
-                 invocation->args[0], namespace_flag(&invocation->target).text, wanted.need);
+    (void)fputs(say_next(invocation, advice("apm2 approval approve-policy %s --need %u",
+                                            invocation->args[0], wanted.need)
+                                         .text)
+                    .text,
+                stdout);
     if (has_option(invocation, OPTION_expires))
         (void)printf(" --expires %llums", (unsigned long long)policy_expiry_ms(change->wanted));
     if (has_option(invocation, OPTION_veto))
-        (void)printf(" --veto %s", wanted.bars_veto ? "no" : "yes");
+        (void)fputs(wanted.bars_veto ? " --veto no" : " --veto yes", stdout);
     if (has_option(invocation, OPTION_own_member))
-        (void)printf(" --own-member %s", wanted.bars_own_member ? "no" : "yes");
+        (void)fputs(wanted.bars_own_member ? " --own-member no" : " --own-member yes", stdout);
     for (uint32_t i = 0; has_option(invocation, OPTION_approver) && i < wanted.n_keys; i++) {
         const struct span group = definition_approver_group(change->wanted, i);
         if (group.size > 0 &&
             (i == 0 || !span_eq(group, definition_approver_group(change->wanted, i - 1))))
-            (void)printf(" --group %.*s", SCHEMA_NAME(group));
+            (void)fputs(advice(" --group %.*s", SCHEMA_NAME(group)).text, stdout);
         actor_key_text(&wanted.keys[i], key);
-        (void)printf(" --approver %s", key);
+        (void)fputs(advice(" --approver %s", key).text, stdout);
     }
     (void)printf(" --key PEM\n");
 }

@@ -46,7 +46,7 @@ static json_t *payload_of(const struct invocation *invocation)
 static void announce(const struct invocation *invocation, const json_t *approval)
 {
     const char *id = json_text(approval, "id");
-    char command[sizeof(struct next_command)], seq[24] = "";
+    char seq[24] = "";
 
     if (json_object_get(approval, "seq") != nullptr)
         (void)snprintf(seq, sizeof(seq), "%llu", (unsigned long long)json_u64(approval, "seq"));
@@ -57,10 +57,9 @@ static void announce(const struct invocation *invocation, const json_t *approval
         json_show_line(approval, stderr, JSON_COMPACT);
         return;
     }
-    (void)snprintf(command, sizeof(command), "apm2 proof get --object %s%s", id,
-                   namespace_flag(&invocation->target).text);
     (void)fprintf(stderr, "apm2: approved, and used%s%s\napm2: for a proof: %s\n",
-                  seq[0] != 0 ? " in record " : "", seq, say_next(invocation, command).text);
+                  seq[0] != 0 ? " in record " : "", seq,
+                  say_next(invocation, advice("apm2 proof get --object %s", id).text).text);
 }
 
 /* The command takes this process's place, so signals, the terminal and the exit code are its own.

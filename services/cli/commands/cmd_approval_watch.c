@@ -67,7 +67,7 @@ static void tell(const struct watcher *watcher, json_t *listed)
         approval_call_in(watcher->reading->library, &task, &approval, &(struct command_error){0}) !=
             APM_OK)
         approval = json_incref(listed);
-    char *id = approval_id_word(approval);
+    const struct shown_id id = approval_shown_id(approval);
     buf_init(&summary, JSON_BYTES_MAX);
     approval_request_summary(json_object_get(approval, "request"), &summary);
     (void)json_object_set_new(
@@ -76,10 +76,9 @@ static void tell(const struct watcher *watcher, json_t *listed)
     if (say_is_json(watcher->invocation))
         json_show_line(approval, stdout, JSON_COMPACT);
     else
-        (void)printf("%s: %s\n", id, json_text(approval, "summary"));
+        (void)printf("%s: %s\n", id.text, json_text(approval, "summary"));
     (void)fflush(stdout);
     buf_release(&summary);
-    free(id);
     json_decref(approval);
 }
 

@@ -111,11 +111,12 @@ static void note_earlier_ends(const struct forecast *forecast, const struct held
             example = held;
     }
     if (example != nullptr)
-        (void)fprintf(
-            stderr,
-            "apm2: note: children that keep the old end: %zu. Extend each before then, "
-            "and its own children after it, as in: apm2 capability amend %s --reset ttl\n",
-            n, example->id);
+        (void)fputs(
+            advice("apm2: note: children that keep the old end: %zu. Extend each before then, "
+                   "and its own children after it, as in: apm2 capability amend %s --reset ttl\n",
+                   n, example->id)
+                .text,
+            stderr);
 }
 
 /* Prints the effects, and asks at a terminal if there are any. */
@@ -147,10 +148,7 @@ static enum apm_err show(const struct invocation *invocation, const struct forec
 
 static enum apm_err refuse(enum outcome outcome, const char *id, struct command_error *error)
 {
-    (void)command_fail(error, APM_ERR_REJECTED, "%s: %s: %s", outcome_name((uint8_t)outcome), id,
-                       outcome_text((uint8_t)outcome));
-    command_hint(error, "apm2 capability list");
-    return APM_ERR_REJECTED;
+    return command_reject(error, (uint8_t)outcome, "%s: %s", id, outcome_text((uint8_t)outcome));
 }
 
 /* Makes the checks of execution that need no signer, so that a dry run tells the truth. */
@@ -161,9 +159,8 @@ static enum apm_err predict(struct forecast *forecast,
     const struct held *parent = snapshot_find(forecast->snapshot, held->parent);
 
     if (parent == nullptr)
-        return command_fail(error, APM_ERR_REJECTED,
-                            "CAPABILITY_NOT_OWNER: %s is a root, which cannot be amended",
-                            held->id);
+        return command_reject(error, OUTCOME_CAPABILITY_NOT_OWNER,
+                              "%s is a root, which cannot be amended", held->id);
     const struct capability_terms *limit = &forecast_of(forecast, parent)->terms;
     struct capability_terms amended = forecast_of(forecast, held)->terms;
     if (!capability_terms_amend(&amended, asked, limit, clock_wall_ms()))
@@ -172,14 +169,13 @@ static enum apm_err predict(struct forecast *forecast,
         char end[LEASE_TIME_BYTES] = "";
         if (parent->expires_ms != 0)
             lease_time_text(parent->expires_ms, end);
-        (void)command_fail(
-            error, APM_ERR_REJECTED,
-            "CAPABILITY_NOT_SUBSET: the parent %s allows only %s below \"%s\"%s%s%s%s", parent->id,
-            parent->terms.rights, parent->terms.prefix, parent->expires_ms != 0 ? ", until " : "",
-            end, limit->lease_ttl_max_ms != 0 ? ", and leases of at most " : "",
+        (void)command_reject(
+            error, OUTCOME_CAPABILITY_NOT_SUBSET,
+            "the parent %s allows only %s below \"%s\"%s%s%s%s", parent->id, parent->terms.rights,
+            parent->terms.prefix, parent->expires_ms != 0 ? ", until " : "", end,
+            limit->lease_ttl_max_ms != 0 ? ", and leases of at most " : "",
             limit->lease_ttl_max_ms != 0 ? duration_exactly(limit->lease_ttl_max_ms).text : "");
-        command_hint(error,
-                     "have the parent amended first; `apm2 capability list` shows its terms");
+        command_advise(error, ABOUT_AMENDMENT, nullptr);
         return APM_ERR_REJECTED;
     }
     forecast_amend(forecast, held, &amended, asked->descendants_max);

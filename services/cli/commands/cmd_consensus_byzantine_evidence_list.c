@@ -128,8 +128,8 @@ static void print_next(const struct invocation *invocation, const json_t *body)
     {
         if (json_flag(row, "acknowledged") || !json_flag(row, "attributable"))
             continue;
-        (void)snprintf(removal, sizeof(removal), "apm2 consensus remove-validator --id %s",
-                       json_text(row, "validator_id"));
+        advice_write(removal, sizeof(removal), "apm2 consensus remove-validator --id %s",
+                     json_text(row, "validator_id"));
         (void)fflush(stdout);
         (void)fprintf(
             stderr, "next: %s\n",

@@ -83,8 +83,8 @@ static enum apm_err give_up(const struct transfer *transfer, const json_t *statu
         return error->err;
     }
     (void)command_fail(error, APM_ERR_TIMED_OUT, "leadership did not move in time");
-    command_hint(error, "on the leader: apm2 --node %s consensus transfer-leadership%s%s", leader,
-                 to != nullptr ? " --to " : "", to != nullptr ? to : "");
+    command_hint(error, "on the leader: apm2 --node %s consensus transfer-leadership%-s", leader,
+                 to != nullptr ? advice(" --to %s", to).text : "");
     return error->err;
 }
 

@@ -39,9 +39,12 @@ static void explain_candidates(const json_t *candidates)
     size_t n = json_array_size(candidates);
 
     if (n > 0)
-        (void)printf("%zu approved, and not there yet; to take one back, whose key is then spent: "
-                     "apm2 consensus remove-validator --id %s\n",
-                     n, json_text(json_array_get(candidates, 0), "id"));
+        (void)fputs(
+            advice("%zu approved, and not there yet; to take one back, whose key is then spent: "
+                   "apm2 consensus remove-validator --id %s\n",
+                   n, json_text(json_array_get(candidates, 0), "id"))
+                .text,
+            stdout);
 }
 
 static void print_text(const json_t *body)

@@ -16,11 +16,13 @@ int cmd_dev_add_node(const struct invocation *invocation)
         (void)printf("{\"node\": \"%s\", \"address\": \"%s\", \"key_file\": \"%s/keys/%s.pem\"}\n",
                      node->name, node->address, node->dir, node->name);
     else
-        (void)printf("%s at %s runs, and waits until T0 approves it\n"
-                     "next: apm2 consensus add-validator --id %s --address %s --key-file "
-                     "%s/keys/%s.pem --approve-with %s/t0/*.pem\n"
-                     "`apm2 --node %s consensus status` then shows how it catches up\n",
-                     node->name, node->address, node->name, node->address, node->dir, node->name,
-                     cluster.dir, node->name);
+        (void)fputs(advice("%s at %s runs, and waits until T0 approves it\n"
+                           "next: apm2 consensus add-validator --id %s --address %s --key-file "
+                           "%s/keys/%s.pem --approve-with %s/t0/*.pem\n"
+                           "`apm2 --node %s consensus status` then shows how it catches up\n",
+                           node->name, node->address, node->name, node->address, node->dir,
+                           node->name, cluster.dir, node->name)
+                        .text,
+                    stdout);
     return 0;
 }

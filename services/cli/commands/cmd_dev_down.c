@@ -17,7 +17,9 @@ int cmd_dev_down(const struct invocation *invocation)
     else if (is_all)
         (void)printf("down; the data stays in %s\n", dir);
     for (uint32_t i = 0; i < invocation->n_args && !say_is_json(invocation); i++)
-        (void)printf("%s is down until: apm2 dev restart %s\n", invocation->args[i],
-                     invocation->args[i]);
+        (void)fputs(advice("%s is down until: apm2 dev restart %s\n", invocation->args[i],
+                           invocation->args[i])
+                        .text,
+                    stdout);
     return 0;
 }

@@ -41,10 +41,8 @@ static void report(const struct invocation *invocation, const struct dev_up *up,
     if (n_gateways > 0 && cluster->actor_key[0] == 0)
         (void)printf("both need a token, which a member makes after the first plan: apm2 gateway "
                      "add NAME --prefix PREFIX --key PEM\n");
-    bool is_plain = strpbrk(cluster->dir, " $&;|<>()*?[]{}#!~`%") == nullptr;
-    const char *quote = is_plain ? "" : "'"; /* dev_claim lets no directory have one in its name */
     if (!up->is_current)
-        (void)printf("next: export APM2_CLUSTER=%s%s%s\n", quote, cluster->dir, quote);
+        (void)fputs(advice("next: export APM2_CLUSTER=%s\n", cluster->dir).text, stdout);
     (void)printf("next: apm2 consensus status | apm2 dev status | apm2 dev logs -f | "
                  "apm2 dev down\n");
 }

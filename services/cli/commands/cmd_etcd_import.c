@@ -39,7 +39,7 @@ static void hint_to_empty(const struct move *move, struct command_error *error)
         command_hint(error,
                      UNLESS_DONE
                      "import into a new caller, or empty this one: apm2 object delete --namespace "
-                     "%s --prefix '%s'",
+                     "%s --prefix %s",
                      move->caller.space, move->prefix);
 }
 
@@ -126,9 +126,12 @@ static enum apm_err raise_revisions(struct import *import, struct command_error 
 
 static void advise_raise(const struct import *import)
 {
-    (void)printf("T0 has to approve higher revisions: add --approve-with, or run `apm2 governance "
-                 "set-parameter %s`\n",
-                 raise_for(import, MOVE_REVISIONS_AHEAD).text);
+    (void)fputs(
+        advice("T0 has to approve higher revisions: add --approve-with, or run `apm2 governance "
+               "set-parameter %s`\n",
+               raise_for(import, MOVE_REVISIONS_AHEAD).text)
+            .text,
+        stdout);
 }
 
 /* ---- the report ---- */

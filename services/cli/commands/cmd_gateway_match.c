@@ -121,7 +121,7 @@ static void refuse(enum jwt_verdict verdict, struct command_error *error)
     else if (verdict == JWT_OTHER_CALLER)
         command_hint(error, "name a caller that matches, or leave out --caller and APM2_CALLER");
     else
-        command_hint(error, "%s",
+        command_hint(error, "%-s",
                      advice != nullptr ? advice + 2 : "get a new token from its issuer");
 }
 

@@ -144,7 +144,7 @@ static int refuse_expired(const struct invocation *invocation, const char *name)
 {
     struct command_error error = {0};
 
-    (void)command_fail(&error, APM_ERR_REJECTED, "CAPABILITY_EXPIRED: %s has expired", name);
+    (void)command_reject(&error, OUTCOME_CAPABILITY_EXPIRED, "%s has expired", name);
     command_hint(&error, "repeat this with a new end, as in --ttl 90d");
     return say_error(invocation, &error);
 }

@@ -29,7 +29,7 @@ static void print_fault(const struct invocation *invocation, const json_t *side)
 
     if (fault[0] == 0)
         return;
-    (void)snprintf(command, sizeof(command), "apm2 --node %s ledger verify-chain", node);
+    advice_write(command, sizeof(command), "apm2 --node %s ledger verify-chain", node);
     (void)printf("%s is wrong: %s\nnext, on its host: %s\n", node, fault,
                  say_next(invocation, command).text);
 }

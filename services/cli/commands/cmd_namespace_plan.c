@@ -142,10 +142,11 @@ static int report(const struct invocation *invocation, const struct plan *plan,
         print_field("proposal", "%s", hash_to_text(&proposal->content).text);
         proposal_report_next(proposal, file);
     } else if (!plan->snapshot->is_joint) {
-        (void)printf(
-            "this is a preview, because the namespace still has a root key; next:\n    " HAND_OVER
-            "\n",
-            plan->charter->space);
+        (void)fputs(advice("this is a preview, because the namespace still has a root key; next:\n "
+                           "   " HAND_OVER "\n",
+                           plan->charter->space)
+                        .text,
+                    stdout);
     } else if (proposal != nullptr) {
         (void)printf("nothing is proposed yet; next, repeat this with --output FILE\n");
     }
@@ -158,10 +159,9 @@ static int run(const struct invocation *invocation, struct plan *plan)
 
     if (!plan->snapshot->is_joint &&
         (has_option(invocation, OPTION_output) || has_option(invocation, OPTION_approve_with))) {
-        (void)command_fail(
-            &plan->error, APM_ERR_REJECTED,
-            "NOT_JOINT: namespace %s has a root key, so a plan for it can only be shown",
-            plan->charter->space);
+        (void)command_reject(&plan->error, OUTCOME_NOT_JOINT,
+                             "namespace %s has a root key, so a plan for it can only be shown",
+                             plan->charter->space);
         command_hint(&plan->error, HAND_OVER, plan->charter->space);
         return say_error(invocation, &plan->error);
     }

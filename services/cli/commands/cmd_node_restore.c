@@ -84,7 +84,7 @@ static enum apm_err check_stopped(struct restore *restore)
         return APM_OK;
     json_decref(status);
     (void)command_fail(restore->error, APM_ERR_BUSY, "%s is running", restore->node.name);
-    command_hint(restore->error, "stop the node first: %s",
+    command_hint(restore->error, "stop the node first: %-s",
                  restore->node.dir[0] != 0                         ? "apm2 dev down"
                  : cluster_host_of(&restore->node) == HOST_SYSTEMD ? "systemctl stop apm2d"
                                                                    : "apm2 service stop");

@@ -32,7 +32,7 @@ static void print(const struct invocation *invocation, const struct apm2_call *c
 
     if (objects->n == 0) {
         (void)command_fail(error, APM_ERR_NOT_FOUND, "no object is named %s", invocation->args[0]);
-        command_hint(error, "apm2 object list%s", namespace_flag(&invocation->target).text);
+        command_hint(error, "apm2 object list");
         return;
     }
     json_t *answer = json_loads(apm2_call_json(call), JSON_ALLOW_NUL, nullptr);

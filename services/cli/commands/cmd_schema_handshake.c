@@ -89,8 +89,8 @@ static void judge_difference(struct handshake *handshake, const json_t *diff, co
     conclude(handshake, word, is_certified ? EXIT_DIVERGENT : EXIT_UNCERTIFIED,
              "%s: the ledger of %s differs in %s, and with it perhaps the schemas in force", word,
              handshake->peer, space);
-    (void)snprintf(handshake->next, sizeof(handshake->next),
-                   "apm2 ledger diff --peer %s --namespace %s", handshake->peer, space);
+    advice_write(handshake->next, sizeof(handshake->next),
+                 "apm2 ledger diff --peer %s --namespace %s", handshake->peer, space);
 }
 
 static void judge_ledger(struct handshake *handshake, const json_t *diff, const char *space)

@@ -58,9 +58,10 @@ int cmd_schema_register(const struct invocation *invocation)
     }
     json_decref(notes);
     if (change.lacks_approval)
-        command_hint(&error,
-                     "%u of its approvers%s first run `apm2 schema approve` with the same file and "
-                     "options, and their own --key; then repeat this",
-                     definition_approvers(change.present).need, schema_change_groups_note(&change));
+        command_hint(
+            &error,
+            "%u of its approvers%-s first run `apm2 schema approve` with the same file and "
+            "options, and their own --key; then repeat this",
+            definition_approvers(change.present).need, schema_change_groups_note(&change));
     return schema_change_close(&change, &error);
 }

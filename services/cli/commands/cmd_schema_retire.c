@@ -57,7 +57,7 @@ int cmd_schema_retire(const struct invocation *invocation)
         schema_change_ask_approvers(change, &error);
         const struct command_error usual = error;
         command_hint(&error,
-                     "%s. In a joint namespace, T0 can do it instead: `apm2 namespace plan FILE "
+                     "%-s. In a joint namespace, T0 can do it instead: `apm2 namespace plan FILE "
                      "--retire %s`",
                      usual.hint, change->prefix);
     }

@@ -322,9 +322,9 @@ static bool check_room(const struct matching *matching)
                   (plan->fates[i].is_revoked || plan->forecast.outlooks[i].fit == TERMS_EMPTY);
     if (json_object_size(matching->new_ids) <= n_free)
         return true;
-    (void)command_fail(&plan->error, APM_ERR_REJECTED,
-                       "STATE_FULL: the plan makes %zu grants, but the cluster has room for %llu",
-                       json_object_size(matching->new_ids), (unsigned long long)n_free);
+    (void)command_reject(&plan->error, OUTCOME_STATE_FULL,
+                         "the plan makes %zu grants, but the cluster has room for %llu",
+                         json_object_size(matching->new_ids), (unsigned long long)n_free);
     command_hint(&plan->error, "first raise actors_max and capabilities_max, which `apm2 "
                                "governance parameters` shows, or revoke unused capabilities");
     return false;

@@ -142,11 +142,14 @@ static void name_observations(struct plan *plan)
         if ((branch->is_live || plan->options->releases_objects) &&
             plan_expels(plan, branch->member) && terms_allow(&branch->terms, "observe/put") &&
             prefix[0] != 0 && !is_given_away(plan->charter, prefix))
-            plan_say(plan->next_steps,
-                     "any observations below %s stay; to free them, let a later plan give one "
-                     "member observe/remove for that prefix, and have it run `apm2 observe remove "
-                     "--namespace %s --prefix PREFIX`",
-                     prefix, plan->charter->space);
+            plan_say(
+                plan->next_steps, "%s",
+                advice(
+                    "any observations below %s stay; to free them, let a later plan give one "
+                    "member observe/remove for that prefix, and have it run `apm2 observe remove "
+                    "--namespace %s --prefix PREFIX`",
+                    prefix, plan->charter->space)
+                    .text);
     }
 }
 

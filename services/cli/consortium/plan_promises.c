@@ -41,9 +41,9 @@ static struct remedy remedy_for(const struct plan *plan, enum limit limit, uint6
     struct remedy remedy = {"lower the quotas"};
 
     if (needed <= limit_highest(limit, plan->snapshot->rules))
-        (void)snprintf(remedy.text, sizeof(remedy.text),
-                       "lower the quotas, or run: apm2 governance set-parameter %s=%llu",
-                       limit_info(limit)->name, (unsigned long long)needed);
+        advice_write(remedy.text, sizeof(remedy.text),
+                     "lower the quotas, or run: apm2 governance set-parameter %s=%llu",
+                     limit_info(limit)->name, (unsigned long long)needed);
     return remedy;
 }
 

@@ -55,15 +55,15 @@ static bool refuse_version(struct plan *plan, const char *prefix, const struct l
     const char *what = are_endless(plan) ? "types" : "versions of types";
 
     if (load->n_versions > TYPE_VERSIONS_MAX)
-        (void)command_fail(&plan->error, APM_ERR_REJECTED,
-                           "SCHEMA_FULL: there is no room for the version at %s, because a "
-                           "namespace holds at most %u %s",
-                           prefix, TYPE_VERSIONS_MAX, what);
+        (void)command_reject(&plan->error, OUTCOME_SCHEMA_FULL,
+                             "there is no room for the version at %s, because a "
+                             "namespace holds at most %u %s",
+                             prefix, TYPE_VERSIONS_MAX, what);
     else
-        (void)command_fail(&plan->error, APM_ERR_REJECTED,
-                           "SCHEMA_FULL: there is no room for the version at %s, because a "
-                           "namespace holds at most %u KiB of %s",
-                           prefix, TYPE_BYTES_MAX / KIB, what);
+        (void)command_reject(&plan->error, OUTCOME_SCHEMA_FULL,
+                             "there is no room for the version at %s, because a "
+                             "namespace holds at most %u KiB of %s",
+                             prefix, TYPE_BYTES_MAX / KIB, what);
     if (are_endless(plan))
         command_hint(&plan->error, "remove a type from the file, or add --retire PREFIX; `apm2 "
                                    "schema list` shows them");
@@ -103,10 +103,10 @@ static bool check_names(struct plan *plan)
     }
     if (n <= KEY_NAMES_MAX)
         return true;
-    (void)command_fail(&plan->error, APM_ERR_REJECTED,
-                       "NAMES_FULL: the plan needs names for %zu keys%s, but a namespace holds at "
-                       "most %u",
-                       n, are_endless(plan) ? " in use" : "", KEY_NAMES_MAX);
+    (void)command_reject(&plan->error, OUTCOME_NAMES_FULL,
+                         "the plan needs names for %zu keys%s, but a namespace holds at "
+                         "most %u",
+                         n, are_endless(plan) ? " in use" : "", KEY_NAMES_MAX);
     if (are_endless(plan))
         command_hint(&plan->error, "have the members remove names of their workers' keys with "
                                    "`apm2 key name KEY \"\"`");

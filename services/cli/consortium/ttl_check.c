@@ -39,14 +39,14 @@ static enum apm_err check_signer(const struct snapshot *snapshot, const uint8_t 
                 max_u64(longest_ms, capability_terms_longest_ms(held->terms.lease_ttl_max_ms));
     }
     if (longest_ms != 0 && !may_revoke) {
-        (void)command_fail(error, APM_ERR_DENIED,
-                           "NO_RIGHT: --lease-ttl-max needs the right capability/revoke, as an "
-                           "amendment does");
+        (void)command_reject(error, OUTCOME_NO_RIGHT,
+                             "--lease-ttl-max needs the right capability/revoke, as an "
+                             "amendment does");
         command_hint(error, "leave the option out; the new capability inherits its parent's limit");
     } else if (longest_ms != 0 && limit_ms > longest_ms) {
-        (void)command_fail(error, APM_ERR_REJECTED,
-                           "CAPABILITY_NOT_SUBSET: the parent allows leases of at most %s",
-                           duration_exactly(longest_ms).text);
+        (void)command_reject(error, OUTCOME_CAPABILITY_NOT_SUBSET,
+                             "the parent allows leases of at most %s",
+                             duration_exactly(longest_ms).text);
         command_hint(error, "give a shorter --lease-ttl-max, or leave it out to inherit that one");
     }
     return error->err;
@@ -66,8 +66,8 @@ static enum apm_err check_cluster(const struct snapshot *snapshot, const char *i
         command_hint(error, "apm2 governance set-parameter rules_version=%u", RULES_TTL_LIMITS);
     } else if (present != nullptr && present->is_live &&
                present->terms.lease_ttl_max_ms != limit_ms) {
-        (void)command_fail(error, APM_ERR_REJECTED, "CAPABILITY_EXISTS: %s",
-                           outcome_text(OUTCOME_CAPABILITY_EXISTS));
+        (void)command_reject(error, OUTCOME_CAPABILITY_EXISTS, "%s",
+                             outcome_text(OUTCOME_CAPABILITY_EXISTS));
         command_hint(error, "choose another id, or: apm2 capability amend %s --lease-ttl-max %s",
                      id, duration_exactly(limit_ms).text);
     }

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "common/platform/json/json_show.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_text.h"
 
@@ -10,8 +11,7 @@ __attribute__((format(printf, 1, 0))) static json_t *format_text(const char *for
 {
     char text[1024];
     (void)vsnprintf(text, sizeof(text), format, args);
-    json_t *value = json_string(text);
-    return value != nullptr ? value : json_string("?"); /* not UTF-8 */
+    return json_of_bytes(text);
 }
 
 void doctor_report(struct doctor *doctor, enum finding_level level, const char *subject,
@@ -32,10 +32,12 @@ void doctor_report(struct doctor *doctor, enum finding_level level, const char *
 void doctor_next(struct doctor *doctor, const char *format, ...)
 {
     json_t *last = json_array_get(doctor->findings, json_array_size(doctor->findings) - 1);
+    struct advice next;
     va_list args;
     va_start(args, format);
-    (void)json_object_set_new(last, "next", format_text(format, args));
+    advice_vwrite(next.text, sizeof(next.text), format, args);
     va_end(args);
+    (void)json_object_set_new(last, "next", json_of_bytes(next.text));
 }
 
 void doctor_print(const struct invocation *invocation, const json_t *findings)

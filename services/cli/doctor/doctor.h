@@ -40,7 +40,7 @@ struct doctor {
 
 void doctor_report(struct doctor *doctor, enum finding_level level, const char *subject,
                    const char *format, ...) __attribute__((format(printf, 4, 5)));
-/* What to type about the finding reported last. */
+/* What to type about the finding reported last, with a format of advice.h. */
 void doctor_next(struct doctor *doctor, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

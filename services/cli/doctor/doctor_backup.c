@@ -87,7 +87,7 @@ static void judge_copy(struct doctor *doctor, const struct ledger_watch *watch)
         doctor_report(doctor, is_fault ? FINDING_WARN : FINDING_OK, "backup", "%s%s",
                       is_fault ? "the copy is overdue: " : "", last);
     if (is_fault)
-        doctor_next(doctor, "%s", cluster_remedy(doctor->node, REMEDY_COPY_BACKUP).text);
+        doctor_next(doctor, "%-s", cluster_remedy(doctor->node, REMEDY_COPY_BACKUP).text);
 }
 
 void doctor_backup(struct doctor *doctor)
@@ -100,7 +100,7 @@ void doctor_backup(struct doctor *doctor)
     (void)ledger_watch_look(&watch, path, &doctor->genesis->chain, clock_mono_ms());
     ledger_watch_read(&watch, clock_mono_ms() + DOCTOR_WAIT_MS);
     if (watch.error.err != APM_ERR_NOT_FOUND && !judge(doctor, path, &watch))
-        doctor_next(doctor, "apm2 ledger export '%s'", path);
+        doctor_next(doctor, "apm2 ledger export %s", path);
     judge_copy(doctor, &watch);
     ledger_watch_release(&watch);
 }

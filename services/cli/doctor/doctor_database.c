@@ -27,11 +27,11 @@ static void report_fault(struct doctor *doctor, const struct db_finding *finding
     report_database(&reports, finding);
     doctor_report_faults(doctor, "database", &reports);
     if (strstr(why, "role \"") != nullptr && strstr(why, "does not exist") != nullptr)
-        doctor_next(doctor, "%s createuser apm2", as_admin);
+        doctor_next(doctor, "%-s createuser apm2", as_admin);
     else if (strstr(why, "database \"") != nullptr && strstr(why, "does not exist") != nullptr)
-        doctor_next(doctor, "%s createdb --owner apm2 apm2", as_admin);
+        doctor_next(doctor, "%-s createdb --owner apm2 apm2", as_admin);
     else if (strstr(why, "not permitted to log in") != nullptr)
-        doctor_next(doctor, "%s psql -c 'ALTER ROLE apm2 LOGIN'", as_admin);
+        doctor_next(doctor, "%-s psql -c 'ALTER ROLE apm2 LOGIN'", as_admin);
 }
 
 /* The limits of a database and of a role do not apply to a superuser. */
@@ -58,7 +58,7 @@ static void check_connections(struct doctor *doctor, struct db_console *console)
                       "%s has a limit of %s connections, and a node needs %d: backups, pruning or "
                       "commands may be refused",
                       PQgetvalue(limits, i, 1), PQgetvalue(limits, i, 0), CONNECTIONS_NEEDED);
-        doctor_next(doctor, "%s", PQgetvalue(limits, i, 2));
+        doctor_next(doctor, "%-s", PQgetvalue(limits, i, 2));
     }
     PQclear(limits);
 }
@@ -193,7 +193,7 @@ void doctor_database(struct doctor *doctor)
 
     if (conninfo_check(setup.conninfo, &flaw) != APM_OK) {
         doctor_report(doctor, FINDING_BAD, "database", "%s", flaw.text);
-        doctor_next(doctor, "correct `database` in %s",
+        doctor_next(doctor, "correct `database` in %-s",
                     conf_origin(doctor->conf, SETTING_database));
         return;
     }

@@ -93,7 +93,7 @@ static void report_room(struct doctor *doctor, const struct place *first, const 
                   lacks_files ? " and no more files" : "", place->what, place->folder,
                   is_full ? ": the disk is full" : "");
     if (level != FINDING_OK)
-        doctor_next(doctor, lacks_files ? "df -i '%s'" : "df -h '%s'", place->folder);
+        doctor_next(doctor, lacks_files ? "df -i %s" : "df -h %s", place->folder);
 }
 
 static void try_places(struct doctor *doctor, struct place *places, size_t n)
@@ -120,7 +120,7 @@ void doctor_report_faults(struct doctor *doctor, const char *subject,
         const struct reason reason =
             verdict_reason_of(cluster_host_of(doctor->node), doctor->node->name, &reports->list[i]);
         doctor_report(doctor, FINDING_BAD, subject, "%s", reason.text);
-        doctor_next(doctor, "%s", reason.command);
+        doctor_next(doctor, "%-s", reason.command);
     }
 }
 
@@ -135,7 +135,7 @@ void doctor_disk(struct doctor *doctor)
 
     if (stat(data_dir, &info) != 0) {
         doctor_report(doctor, FINDING_BAD, "disk", "data_dir %s: %m", data_dir);
-        doctor_next(doctor, "install -d -o apm2 -g apm2 -m 0700 '%s'", data_dir);
+        doctor_next(doctor, "install -d -o apm2 -g apm2 -m 0700 %s", data_dir);
     }
     disk_folder_of(conf_str(conf, SETTING_key_file), keys, sizeof(keys));
     disk_folder_of(conf_str(conf, SETTING_backup), backups, sizeof(backups));

@@ -42,7 +42,7 @@ static void report_risks(struct doctor *doctor, const struct caller_file *file, 
         rule_has_slip(&file->oidc, &risk)) {
         doctor_report(doctor, FINDING_WARN, "gateway", "the caller %s %s%s", file->name, risk.what,
                       is_refused ? ", so the gateway refuses it" : "");
-        doctor_next(doctor, "%s, with `apm2 gateway rotate %s`", risk.cure, file->name);
+        doctor_next(doctor, "%-s, with `apm2 gateway rotate %s`", risk.cure, file->name);
     }
     if (!is_refused)
         report_implied(doctor, file);
@@ -61,7 +61,7 @@ static void examine_reads(struct doctor *doctor, const struct caller_folder *fol
         strstr(json_text(row, "resource_prefix"), CALLER_VOTER_PREFIX) == nullptr) {
         doctor_report(doctor, FINDING_WARN, "gateway",
                       "the key of the voter %s may read more than its policies", file->name);
-        doctor_next(doctor, "%s", wide_voter_narrowing(row, file->space).text);
+        doctor_next(doctor, "%-s", wide_voter_narrowing(row, file->space).text);
     }
     json_decref(row);
 }

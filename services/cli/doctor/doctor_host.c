@@ -33,7 +33,7 @@ void doctor_clock(struct doctor *doctor)
         doctor_report(
             doctor, FINDING_WARN, "clock",
             "no NTP service keeps this host's clock; blocks with a wrong time are refused");
-        doctor_next(doctor, "%s", cluster_remedy(doctor->node, REMEDY_CLOCK).text);
+        doctor_next(doctor, "%-s", cluster_remedy(doctor->node, REMEDY_CLOCK).text);
     } else if (clock.esterror > CLOCK_ERROR_WARN_US) {
         doctor_report(doctor, FINDING_WARN, "clock", "kept by NTP, but uncertain by %ld ms",
                       clock.esterror / 1000);
@@ -87,7 +87,7 @@ void doctor_limits(struct doctor *doctor)
                   "%" PRIu64 " open files are allowed, which is enough for %u connections of "
                   "clients; client_connections_max is %u, and needs %" PRIu64,
                   budget.open_files, possible, budget.clients, needed);
-    doctor_next(doctor, "%s", cluster_remedy(doctor->node, REMEDY_DESCRIPTORS).text);
+    doctor_next(doctor, "%-s", cluster_remedy(doctor->node, REMEDY_DESCRIPTORS).text);
 }
 
 static void say_down(struct doctor *doctor, enum node_service service, const char *why)
@@ -99,9 +99,9 @@ static void say_down(struct doctor *doctor, enum node_service service, const cha
                                               node_service_name(service), doctor->node->name, why);
     doctor_report(doctor, FINDING_BAD, "services", "%s", why);
     if (cluster_host_of(doctor->node) > HOST_CONTAINER)
-        (void)snprintf(start.text, sizeof(start.text), "apm2 service start %s",
-                       node_service_name(service));
-    doctor_next(doctor, "%s", was_stopped ? start.text : mend.text);
+        advice_write(start.text, sizeof(start.text), "apm2 service start %s",
+                     node_service_name(service));
+    doctor_next(doctor, "%-s", was_stopped ? start.text : mend.text);
 }
 
 /* An upgrade without a restart leaves the old program running. */
@@ -111,7 +111,7 @@ static void check_version(struct doctor *doctor, enum node_service service, cons
         return;
     doctor_report(doctor, FINDING_WARN, "versions", "apm2-%s runs version %s, installed is %s",
                   node_service_name(service), version, APM2_VERSION);
-    doctor_next(doctor, "%s", cluster_remedy(doctor->node, REMEDY_RESTART).text);
+    doctor_next(doctor, "%-s", cluster_remedy(doctor->node, REMEDY_RESTART).text);
 }
 
 static bool is_listening(const struct doctor *doctor, enum node_service service)

@@ -24,7 +24,7 @@ static void check_owner(struct doctor *doctor, const char *path, bool is_safety_
     struct stat file, home;
     if (stat(path, &file) != 0) {
         doctor_report(doctor, FINDING_BAD, "keys", "%s: %m", path);
-        doctor_next(doctor, "%s",
+        doctor_next(doctor, "%-s",
                     is_safety_file
                         ? "move it back if it was moved, but never take an older copy; if it is "
                           "lost: apm2 help consensus reinstate"

@@ -18,14 +18,14 @@ static void tell_way_back(struct doctor *doctor, const char *why)
         return;
     doctor_report(doctor, FINDING_BAD, "record", "the node signs nothing, because %s", why);
     doctor_next(doctor,
-                "copy the newest %s back, from the disk that the node ran on last; then: %s", path,
+                "copy the newest %s back, from the disk that the node ran on last; then: %-s", path,
                 restart.text);
     doctor_report(
         doctor, FINDING_WARN, "record",
         "if that file is lost, never take an older one: the other validators, or T0 keys, "
         "have to approve a new record");
     doctor_next(
-        doctor, "%s",
+        doctor, "%-s",
         remedy_ask(cluster_host_of(doctor->node), "consensus reinstate", doctor->node->name).text);
 }
 

@@ -22,7 +22,7 @@ static void check_states(struct doctor *doctor, const json_t *saved)
     if (error[0] != 0) {
         doctor_report(doctor, FINDING_WARN, "states",
                       "the last state was not saved (%s), so a restart takes longer", error);
-        doctor_next(doctor, "df -h '%s'; ls -l '%s'", conf_str(doctor->conf, SETTING_data_dir),
+        doctor_next(doctor, "df -h %s; ls -l %s", conf_str(doctor->conf, SETTING_data_dir),
                     state_folder(conf_str(doctor->conf, SETTING_data_dir)).text);
     }
     if (others[0] != 0) {

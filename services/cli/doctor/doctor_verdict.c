@@ -62,7 +62,7 @@ static void report_reason(struct doctor *doctor, const json_t *reason)
         if (strcmp(command, this_command.text) == 0 ||
             strcmp(command, this_command_there.text) == 0)
             command = "# follow the other findings, or the runbook";
-        doctor_next(doctor, "%s", command);
+        doctor_next(doctor, "%-s", command);
     }
     json_t *finding = find_text(doctor->findings, text);
     (void)json_object_set(finding, "id", json_object_get(reason, "id"));
@@ -91,7 +91,7 @@ void doctor_verdict(struct doctor *doctor)
     {
         doctor_report(doctor, FINDING_WARN, json_text(remark, "subject"), "%s",
                       json_text(remark, "text"));
-        doctor_next(doctor, "%s", json_text(remark, "command"));
+        doctor_next(doctor, "%-s", json_text(remark, "command"));
     }
     json_decref(status);
 }

@@ -241,8 +241,7 @@ static void judge_outcomes(struct line *line, const struct bundle *bundle,
         if (code == OUTCOME_REVISION_MISMATCH)
             line->needs_new_plan = true;
         else if (code != OUTCOME_APPLIED)
-            (void)command_fail(error, APM_ERR_REJECTED, "a key was rejected: %s (%s)",
-                               outcome_text(code), outcome_name(code));
+            (void)command_reject(error, code, "a key was rejected: %s", outcome_text(code));
     }
     apm2_call_receipt(bundle->call, &receipt);
     line->needs_new_plan |= receipt.revision < line->revision;

@@ -142,7 +142,7 @@ static void explain_refusal(struct etcd_link *link, const char *path, const char
         if (strstr(words, known_refusals[i].words) == nullptr)
             continue;
         link->refusal = known_refusals[i].refusal;
-        command_hint(error, "%s", known_refusals[i].hint);
+        command_hint(error, "%-s", known_refusals[i].hint);
         return;
     }
 }

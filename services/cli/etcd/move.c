@@ -70,7 +70,7 @@ static void check_flaw(struct move *move, enum move_flaw flaw)
             continue;
         (void)command_fail(&found, flaws[flaw].err, "the key %.200s has %s",
                            move_key_text(move, key->name), flaws[flaw].what);
-        command_hint(&found, "%s", flaws[flaw].hint);
+        command_hint(&found, "%-s", flaws[flaw].hint);
         move_add_obstacle(move, &found);
     }
     if (n > FLAWS_SHOWN_MAX)
@@ -257,7 +257,7 @@ static enum apm_err check_source(struct move *move, struct command_error *error)
                            move->way->is_import ? "import" : "export");
         command_hint(error,
                      "stop the program that writes it, and repeat the command, which then copies "
-                     "what is missing%s",
+                     "what is missing%-s",
                      move->scope.is_whole ? "; to leave that program where it is, empty the target "
                                             "and name the other keys with --prefix"
                                           : "");

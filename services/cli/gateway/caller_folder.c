@@ -293,7 +293,7 @@ static enum verdict submit(const struct caller_folder *folder, struct submission
 static void note(const struct caller_folder *folder, const char *text, const char *name)
 {
     if (!say_is_json(folder->invocation))
-        (void)fprintf(stderr, "apm2: note: %s `apm2 gateway revoke %s`\n", text, name);
+        (void)fputs(advice("apm2: note: %-s `apm2 gateway revoke %s`\n", text, name).text, stderr);
 }
 
 /* ---- adding ---- */
@@ -312,7 +312,7 @@ static void hint_at_change(const struct caller_folder *folder, const char *name,
                      "another name, which jobs then give with --caller",
                      name);
     else
-        command_hint(error, "for a new %s: apm2 gateway rotate %s",
+        command_hint(error, "for a new %-s: apm2 gateway rotate %s",
                      has_option(folder->invocation, OPTION_issuer) ? "issuer or other claims"
                                                                    : "token",
                      name);

@@ -67,10 +67,12 @@ static void note_pair(const struct caller_file *a, const struct caller_file *b)
                       "job names one, as with `apm2 login --caller`\n",
                       a->name, b->name);
     else
-        (void)fprintf(stderr,
-                      "apm2: note: a token that matches both %s and %s acts as %s, unless its job "
-                      "names the other, as with `apm2 login --caller %s`\n",
-                      older->name, younger->name, older->name, younger->name);
+        (void)fputs(
+            advice("apm2: note: a token that matches both %s and %s acts as %s, unless its job "
+                   "names the other, as with `apm2 login --caller %s`\n",
+                   older->name, younger->name, older->name, younger->name)
+                .text,
+            stderr);
 }
 
 void caller_rivals_note(const struct caller_folder *folder, const char *name)

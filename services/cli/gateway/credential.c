@@ -207,6 +207,6 @@ enum apm_err credential_check_rule(const struct caller_file *file, bool is_voter
         !rule_admits_any_branch(&file->oidc, &risk))
         return APM_OK;
     (void)command_fail(ret_error, APM_ERR_USAGE, "this rule %s", risk.what);
-    command_hint(ret_error, "%s", risk.cure);
+    command_hint(ret_error, "%-s", risk.cure);
     return ret_error->err;
 }

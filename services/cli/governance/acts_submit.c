@@ -33,9 +33,8 @@ enum apm_err acts_refuse(const struct proposal *proposal, uint8_t code,
 {
     const struct payload_RootActsApproved *asked = &proposal->payload.RootActsApproved;
 
-    (void)command_fail(
-        ret_error, APM_ERR_REJECTED,
-        "%s: change %llu of namespace %.*s: %s; nothing was changed now", outcome_name(code),
+    (void)command_reject(
+        ret_error, code, "change %llu of namespace %.*s: %s; nothing was changed now",
         (unsigned long long)asked->number, (int)asked->name.size, asked->name.data,
         code == OUTCOME_ROOT_CHANGED ? "this proposal was applied before, or another one came first"
                                      : outcome_text(code));
@@ -72,8 +71,8 @@ static int report_acts(const struct invocation *invocation, const struct proposa
                          is_moot ? "had ended before" : outcome_name(code),
                          (int)strcspn(text, "\n"), text);
         if (code != OUTCOME_APPLIED && !is_moot)
-            (void)command_fail(
-                &error, APM_ERR_REJECTED,
+            (void)command_reject(
+                &error, code,
                 "%u of %u acts were rejected, and the others are in force; act %u: %s", ++n_failed,
                 proposal->acts.n, i + 1, outcome_text(code));
     }
@@ -87,6 +86,7 @@ static int report_acts(const struct invocation *invocation, const struct proposa
                      outcomes->bundle.text);
     json_decref(json);
     (void)fflush(stdout);
+    error.err = n_failed > 0 ? APM_ERR_REJECTED : APM_OK; /* whatever the last act's outcome is */
     command_hint(&error, PLAN_AGAIN);
     return say_error(invocation, &error);
 }
@@ -99,8 +99,7 @@ static int report_void(const struct invocation *invocation, const struct proposa
     struct command_error error = {0};
 
     if (code != OUTCOME_APPLIED) {
-        (void)command_fail(&error, APM_ERR_REJECTED, "%s: the void of %.12s: %s",
-                           outcome_name(code), id.text, outcome_text(code));
+        (void)command_reject(&error, code, "the void of %.12s: %s", id.text, outcome_text(code));
         return say_error(invocation, &error);
     }
     json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:s}", "type", "ProposalVoided", "outcome",

@@ -96,10 +96,12 @@ static char *grant_for(const struct survey *survey, const json_t *reader)
     const struct hash digest = hash_bytes(log_text(prefix));
 
     if (!is_joint(survey, space))
-        return mem_printf("apm2 capability grant read-%.8s-%.6s --grantee %s --right " RIGHT_TO_READ
-                          "%s%s --namespace %s",
-                          key, hash_to_text(&digest).text, key, prefix[0] != 0 ? " --prefix " : "",
-                          prefix[0] != 0 ? say_quoted(prefix).text : "", space);
+        return mem_strdup(
+            advice("apm2 capability grant read-%.8s-%.6s --grantee %s --right " RIGHT_TO_READ
+                   "%-s --namespace %s",
+                   key, hash_to_text(&digest).text, key,
+                   prefix[0] != 0 ? advice(" --prefix %s", prefix).text : "", space)
+                .text);
     char *quoted = json_dumps(json_object_get(reader, "prefix"), JSON_ENCODE_ANY);
     char *text =
         mem_printf("in the consortium's file, under `readers`: {%s%s, keys: [%s]}, or with "

@@ -147,10 +147,7 @@ enum apm_err decide_draft(const struct invocation *invocation, const struct boar
 
 static enum apm_err refuse_void(uint8_t cause, struct command_error *error)
 {
-    (void)command_fail(error, APM_ERR_REJECTED, "%s: the proposal is void: %s", outcome_name(cause),
-                       outcome_text(cause));
-    command_hint(error, "if the change is still wanted, propose it again");
-    return APM_ERR_REJECTED;
+    return command_reject(error, cause, "the proposal is void: %s", outcome_text(cause));
 }
 
 enum apm_err decide_check_void(const struct proposal *proposal, struct command_error *ret_error)
@@ -302,10 +299,10 @@ static enum apm_err check_room_rises(const json_t *body, const char *assignment,
 
     if (mib == 0 || mib >= raise_limit_room(body))
         return APM_OK;
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "LIMIT_LOWERED: the room is %u MiB, and can only be raised; room that is "
-                       "not used takes no memory",
-                       raise_limit_room(body));
+    (void)command_reject(error, OUTCOME_LIMIT_LOWERED,
+                         "the room is %u MiB, and can only be raised; room that is "
+                         "not used takes no memory",
+                         raise_limit_room(body));
     command_hint(error, "to restrict an actor, grant it a capability with --leases-max");
     return APM_ERR_REJECTED;
 }
@@ -460,11 +457,13 @@ static void warn_of_candidates(const struct target *target)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const char *id = json_text(json_array_get(rows, i), "id");
         if (card_id_is_valid(id))
-            (void)fprintf(stderr,
-                          "warning: the old T0 keys approved %s, which can still join after they "
-                          "are replaced. If it shall not:\n"
-                          "    apm2 consensus remove-validator --id %s\n",
-                          id, id);
+            (void)fputs(
+                advice("warning: the old T0 keys approved %s, which can still join after they "
+                       "are replaced. If it shall not:\n"
+                       "    apm2 consensus remove-validator --id %s\n",
+                       id, id)
+                    .text,
+                stderr);
     }
     json_decref(rows);
 }

@@ -175,6 +175,6 @@ void past_change_print(const json_t *change)
     print_field("made", "%s, as record %llu of namespace %s", when,
                 (unsigned long long)json_u64(change, "seq"), json_text(change, "namespace"));
     print_field("by", "%s", buf_str(&party));
-    print_field("its events", "apm2 event get %s", json_text(change, "bundle"));
+    print_field("its events", "%s", advice("apm2 event get %s", json_text(change, "bundle")).text);
     buf_release(&party);
 }

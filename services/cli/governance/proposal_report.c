@@ -69,25 +69,35 @@ void proposal_report_next(const struct proposal *proposal, const char *file)
     }
     if (file != nullptr) {
         if (!support_suffices(&support))
-            (void)printf("next, where a T0 key is:\n    apm2 governance sign %s --key PEM\n", file);
-        (void)printf("%s where the cluster is reached:\n    apm2 governance submit %s\n",
-                     support_suffices(&support) ? "next," : "then", file);
+            (void)fputs(
+                advice("next, where a T0 key is:\n    apm2 governance sign %s --key PEM\n", file)
+                    .text,
+                stdout);
+        (void)fputs(advice("%s where the cluster is reached:\n    apm2 governance submit %s\n",
+                           support_suffices(&support) ? "next," : "then", file)
+                        .text,
+                    stdout);
         return;
     }
     if (support_suffices(&support))
         return;
     if (support.validators_needed > 0)
-        (void)printf(
-            "next, on the host of each validator that agrees (to propose is not to approve):\n"
-            "    apm2 governance approve %s\n",
-            id);
+        (void)fputs(
+            advice(
+                "next, on the host of each validator that agrees (to propose is not to approve):\n"
+                "    apm2 governance approve %s\n",
+                id)
+                .text,
+            stdout);
     if (support.t0_needed == 0 || proposal->is_t0_replaced)
         return;
-    (void)printf("%s with T0 keys, which may be offline:\n"
-                 "    apm2 governance show %s --output FILE\n"
-                 "    apm2 governance sign FILE --key PEM\n"
-                 "    apm2 governance submit FILE\n",
-                 support.validators_needed > 0 ? "or" : "next,", id);
+    (void)fputs(advice("%s with T0 keys, which may be offline:\n"
+                       "    apm2 governance show %s --output FILE\n"
+                       "    apm2 governance sign FILE --key PEM\n"
+                       "    apm2 governance submit FILE\n",
+                       support.validators_needed > 0 ? "or" : "next,", id)
+                    .text,
+                stdout);
 }
 
 void proposal_report_stuck(const struct proposal *proposal, uint8_t refusal)
@@ -100,8 +110,10 @@ void proposal_report_stuck(const struct proposal *proposal, uint8_t refusal)
         (void)printf("%.12s was approved, and takes no effect any more: %s\n", id.text,
                      outcome_text(refusal));
     else
-        (void)printf("approved, but NOT in force; next:\n    apm2 governance submit %.12s\n",
-                     id.text);
+        (void)fputs(
+            advice("approved, but NOT in force; next:\n    apm2 governance submit %.12s\n", id.text)
+                .text,
+            stdout);
 }
 
 void proposal_report_author(const struct notice *notice)

@@ -37,10 +37,10 @@ enum apm_err raise_limit_check(const json_t *body, const struct limit_choice *ch
     const char *name = limit_info(choice->limit)->name;
 
     if (choice->value < in_force(body, name)) {
-        (void)command_fail(ret_error, APM_ERR_REJECTED,
-                           "LIMIT_LOWERED: %s is %llu, and can only be raised; room that is not "
-                           "used takes no memory",
-                           name, in_force(body, name));
+        (void)command_reject(ret_error, OUTCOME_LIMIT_LOWERED,
+                             "%s is %llu, and can only be raised; room that is not "
+                             "used takes no memory",
+                             name, in_force(body, name));
         command_hint(ret_error, "to restrict an actor, grant it a capability with --leases-max or "
                                 "--actors-max");
         return APM_ERR_REJECTED;

@@ -149,9 +149,14 @@ void recovery_report(const struct invocation *invocation, const struct recovery_
     recovery_describe(plan);
     print_field("approvals", "%u of %u T0 keys", n, plan->t0.threshold);
     if (n < plan->t0.threshold)
-        (void)printf("next, where a T0 key is:\n    apm2 governance sign %s --key PEM\n", file);
-    (void)printf("%s on the host of one of these validators:\n    apm2 governance submit %s\n",
-                 n < plan->t0.threshold ? "then," : "next,", file);
+        (void)fputs(
+            advice("next, where a T0 key is:\n    apm2 governance sign %s --key PEM\n", file).text,
+            stdout);
+    (void)fputs(
+        advice("%s on the host of one of these validators:\n    apm2 governance submit %s\n",
+               n < plan->t0.threshold ? "then," : "next,", file)
+            .text,
+        stdout);
 }
 
 int recovery_show_file(const struct invocation *invocation, const char *path)

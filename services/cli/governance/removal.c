@@ -66,7 +66,7 @@ enum apm_err removal_check(const json_t *rows, const char *id, struct command_er
                        id, working, left, quorum_size(left));
     if (idle != nullptr)
         command_hint(ret_error,
-                     "first get %s to work, or remove it instead; --force skips this check", idle);
+                     "first get %-s to work, or remove it instead; --force skips this check", idle);
     return APM_ERR_USAGE;
 }
 
@@ -88,8 +88,9 @@ static enum apm_err check_replacement(const json_t *rows, const struct proposal 
                        "any more",
                        id, working, n, quorum_size(n));
     if (idle != nullptr)
-        command_hint(error, "first get %s to work, or have %s approve its new card on its own host",
-                     idle, id);
+        command_hint(error,
+                     "first get %-s to work, or have %s approve its new card on its own host", idle,
+                     id);
     else
         command_hint(error, "first have %s approve its new card on its own host", id);
     return APM_ERR_USAGE;

@@ -63,7 +63,7 @@ enum apm_err replacement_check_signer(const struct target *target, const struct 
                        "own. If you did not make that card, approve nothing and warn the others",
                        card.id);
     command_hint(ret_error,
-                 "if you did, type as root on the host of %s: apm2 consensus %s, and "
+                 "if you did, type as root on the host of %s: apm2 consensus %-s, and "
                  "approve again",
                  card.id,
                  proposal->event.type == EVENT_ValidatorKeyRotated ? "rotate-key --key-file PEM"

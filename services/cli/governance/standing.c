@@ -102,6 +102,6 @@ enum apm_err standing_next_card(const struct target *target, const struct standi
         return err;
     (void)command_fail(ret_error, err, "%s needs a new safety record: %s", standing->node->name,
                        why.err != APM_OK ? why.message : detail.text);
-    command_hint(ret_error, "%s", why.hint);
+    command_hint(ret_error, "%-s", why.hint);
     return err;
 }

@@ -146,9 +146,11 @@ static void report(const struct invocation *invocation, const struct recovery_pl
                  "new tokens are higher than all earlier ones\n",
                  (unsigned long long)recovery->height);
     if (plan->summary.left_out[0] != 0)
-        (void)printf("next, on each client that knows none of these validators:\n"
-                     "    apm2 --cluster GENESIS consensus find %s\n",
-                     plan->cards[0].address);
+        (void)fputs(advice("next, on each client that knows none of these validators:\n"
+                           "    apm2 --cluster GENESIS consensus find %s\n",
+                           plan->cards[0].address)
+                        .text,
+                    stdout);
     if (plan->proof.next.n < 4)
         (void)printf("next, for each new validator:\n"
                      "    apm2 consensus add-validator --id ID --address HOST --key-file PEM\n");

@@ -100,10 +100,12 @@ enum apm_err validator_rows_refuse_known(const json_t *rows, const struct card *
         if (row == except)
             continue;
         if (strcmp(id, card->id) == 0)
-            return command_fail(ret_error, APM_ERR_USAGE,
-                                "%s is a validator already: choose another --id, or remove it "
-                                "first with `apm2 consensus remove-validator --id %s`",
-                                id, id);
+            return command_fail(
+                ret_error, APM_ERR_USAGE, "%s",
+                advice("%s is a validator already: choose another --id, or remove it "
+                       "first with `apm2 consensus remove-validator --id %s`",
+                       id, id)
+                    .text);
         if (card_address_eq(json_text(row, "address"), card->address) &&
             card_ports_overlap(card_ports_of(card), validator_rows_ports(row)))
             return command_fail(ret_error, APM_ERR_USAGE,

@@ -34,16 +34,12 @@ bool wide_voter_is(const json_t *rows, const json_t *row)
     return votes && is_inherited;
 }
 
-struct next_command wide_voter_narrowing(const json_t *row, const char *space)
+struct advice wide_voter_narrowing(const json_t *row, const char *space)
 {
     char place[EVENT_RESOURCE_MAX + sizeof(CALLER_VOTER_PREFIX)];
-    struct next_command command;
 
     (void)snprintf(place, sizeof(place), "%.*s" CALLER_VOTER_PREFIX, (int)EVENT_RESOURCE_MAX,
                    json_text(row, "resource_prefix"));
-    (void)snprintf(command.text, sizeof(command.text),
-                   "apm2 capability amend %.160s --prefix %.400s --namespace %.130s",
-                   say_quoted(json_text(row, "id")).text, say_quoted(place).text,
-                   say_quoted(space).text);
-    return command;
+    return advice("apm2 capability amend %s --prefix %s --namespace %s", json_text(row, "id"),
+                  place, space);
 }

@@ -16,6 +16,6 @@
 bool wide_voter_is(const json_t *rows, const json_t *row);
 
 /* The command that leaves its key only what the policies grant. */
-struct next_command wide_voter_narrowing(const json_t *row, const char *space);
+struct advice wide_voter_narrowing(const json_t *row, const char *space);
 
 #endif

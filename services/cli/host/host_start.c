@@ -28,7 +28,8 @@ static enum apm_err call(const char *verb, bool waits, struct command_error *err
 
     if (process_run(&(struct process){.argv = argv}, output, sizeof(output)))
         return APM_OK;
-    (void)command_fail(error, APM_ERR_FAILED, "systemctl %s apm2d: %s", verb, output);
+    (void)command_fail(error, APM_ERR_FAILED, "%s: %s", advice("systemctl %s apm2d", verb).text,
+                       output);
     command_hint(error, "systemctl status apm2d");
     return error->err;
 }

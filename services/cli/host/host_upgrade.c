@@ -50,7 +50,7 @@ enum apm_err host_upgrade_is_due(const struct cluster_node *node, bool *ret_is_d
     enum apm_err err = watcher_request(node->run_dir, "status", nullptr, &state, ret_error);
 
     if (err == APM_ERR_UNREACHABLE)
-        command_hint(ret_error, "%s", cluster_remedy(node, REMEDY_START).text);
+        command_hint(ret_error, "%-s", cluster_remedy(node, REMEDY_START).text);
     if (err == APM_OK)
         *ret_is_due = is_any_replaced(state);
     json_decref(state);
@@ -126,7 +126,7 @@ static enum apm_err not_back(const struct cluster_node *node, const json_t *stat
     (void)command_fail(ret_error, APM_ERR_UNHEALTHY, "%s does not take part again yet: %s",
                        node->name,
                        status == nullptr ? silence->message : json_text(reason, "text"));
-    command_hint(ret_error, "%s", cluster_remedy(node, REMEDY_LOG).text);
+    command_hint(ret_error, "%-s", cluster_remedy(node, REMEDY_LOG).text);
     return ret_error->err;
 }
 

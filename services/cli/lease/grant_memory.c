@@ -199,15 +199,15 @@ enum grant_match grant_find(const struct grant_place *place, const char *holder,
     return match;
 }
 
-enum apm_err grant_fail_unclear(const struct target *target, const struct grant_place *place,
-                                const char *options, struct command_error *ret_error)
+enum apm_err grant_fail_unclear(const struct grant_place *place, const char *options,
+                                struct command_error *ret_error)
 {
-    (void)command_fail(ret_error, APM_ERR_REJECTED,
-                       "LEASE_LOST: commands of this user were granted \"%s\" more than once, and "
-                       "the earlier lease has ended; if the present one is meant, name it with %s",
-                       place->resource, options);
-    command_hint(ret_error, "apm2 lease get %s --json%s", place->resource,
-                 namespace_flag(target).text);
+    (void)command_reject(
+        ret_error, OUTCOME_LEASE_LOST,
+        "commands of this user were granted \"%s\" more than once, and "
+        "the earlier lease has ended; if the present one is meant, name it with %s",
+        place->resource, options);
+    command_advise(ret_error, ABOUT_LEASED_OBJECT, place->resource);
     return ret_error->err;
 }
 

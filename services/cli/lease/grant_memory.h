@@ -33,8 +33,8 @@ enum grant_match {
 enum grant_match grant_find(const struct grant_place *place, const char *holder,
                             char ret_id[GRANT_ID_BYTES]);
 /* Fills in the error for GRANT_UNCLEAR. `options` are those that name a grant. */
-enum apm_err grant_fail_unclear(const struct target *target, const struct grant_place *place,
-                                const char *options, struct command_error *ret_error);
+enum apm_err grant_fail_unclear(const struct grant_place *place, const char *options,
+                                struct command_error *ret_error);
 
 /* It was remembered, and is not known to have ended. */
 bool grant_is_known(const struct grant_place *place, const char id[GRANT_ID_BYTES]);

@@ -156,7 +156,7 @@ static int refuse_at_least(const struct kept_lease *lease, const struct apm2_err
                        "%s: %s is not run, because --at-least needs a lease of %s: %s", why->error,
                        task->invocation->program[0], duration_exactly(task->at_least_ms).text,
                        why->text);
-    command_hint(&error, "apm2 capability list%s", namespace_flag(&task->invocation->target).text);
+    command_hint(&error, "apm2 capability list");
     return say_error(task->invocation, &error);
 }
 

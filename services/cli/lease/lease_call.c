@@ -234,9 +234,9 @@ static int refuse_ending(const struct lease_call *call)
 
     if (free_ms != UINT64_MAX)
         lease_time_text(free_ms != 0 ? free_ms : clock_wall_ms(), when);
-    (void)command_fail(&error, APM_ERR_REJECTED,
-                       "LEASE_CONFLICT: the lease of %s on %s has ended, and is free for others %s",
-                       lease_call_holder(call, lease).text, call->resource, when);
+    (void)command_reject(&error, OUTCOME_LEASE_CONFLICT,
+                         "the lease of %s on %s has ended, and is free for others %s",
+                         lease_call_holder(call, lease).text, call->resource, when);
     command_hint(&error, "apm2 lease hold %s --wait -- COMMAND", call->resource);
     return say_error(call->invocation, &error);
 }
@@ -249,16 +249,16 @@ static int refuse_taken(const struct lease_call *call)
 
     hex_encode(lease->id, sizeof(lease->id), id);
     lease_time_text(lease->expires_ms, until);
-    (void)command_fail(&error, APM_ERR_REJECTED, "LEASE_CONFLICT: %s is leased to %s until %s%s",
-                       call->resource, lease_call_holder(call, lease).text, until,
-                       is_asker(call, lease) ? ": that is you, by an earlier command with this key"
-                                             : "");
+    (void)command_reject(
+        &error, OUTCOME_LEASE_CONFLICT, "%s is leased to %s until %s%s", call->resource,
+        lease_call_holder(call, lease).text, until,
+        is_asker(call, lease) ? ": that is you, by an earlier command with this key" : "");
     if (is_asker(call, lease))
         command_hint(&error,
                      "if that command has ended: apm2 lease renew %s --lease-id %s --ttl TIME",
                      call->resource, id);
     else
-        command_hint(&error, "apm2 lease get %s", call->resource);
+        command_advise(&error, ABOUT_LEASE, call->resource);
     return say_error(call->invocation, &error);
 }
 
@@ -269,21 +269,20 @@ static int refuse_lost(const struct lease_call *call)
     char until[LEASE_TIME_BYTES], id[GRANT_ID_BYTES];
 
     if (lease != nullptr && is_ours(call, lease) && lease->expires_ms > clock_wall_ms()) {
-        (void)command_fail(&error, APM_ERR_REJECTED,
-                           "LEASE_LOST: %s can no longer be renewed, as when somebody else has "
-                           "ended one of the leases that have it as their session",
-                           call->resource);
+        (void)command_reject(&error, OUTCOME_LEASE_LOST,
+                             "%s can no longer be renewed, as when somebody else has "
+                             "ended one of the leases that have it as their session",
+                             call->resource);
     } else if (lease == nullptr || is_ours(call, lease)) {
-        (void)command_fail(&error, APM_ERR_REJECTED,
-                           "LEASE_LOST: this lease on %s has ended; nobody else has it",
-                           call->resource);
+        (void)command_reject(&error, OUTCOME_LEASE_LOST,
+                             "this lease on %s has ended; nobody else has it", call->resource);
     } else {
         lease_time_text(lease->expires_ms, until);
-        (void)command_fail(&error, APM_ERR_REJECTED,
-                           "LEASE_LOST: this lease on %s has ended; it is leased to %s until %s",
-                           call->resource, lease_call_holder(call, lease).text, until);
+        (void)command_reject(&error, OUTCOME_LEASE_LOST,
+                             "this lease on %s has ended; it is leased to %s until %s",
+                             call->resource, lease_call_holder(call, lease).text, until);
     }
-    command_hint(&error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
+    command_advise(&error, ABOUT_LEASE, call->resource);
     if (lease != nullptr && call->type == EVENT_LeaseReleased) {
         hex_encode(lease->id, sizeof(lease->id), id);
         recall_hint(call, lease->holder, id, &error);
@@ -296,11 +295,10 @@ static int refuse_late_renewal(const struct lease_call *call)
 {
     struct command_error error = {0};
 
-    (void)command_fail(
-        &error, APM_ERR_REJECTED,
-        "LEASE_LOST: this lease on %s was renewed at height %llu, but has ended since",
-        call->resource, (unsigned long long)lease_call_batch(call)->height);
-    command_hint(&error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
+    (void)command_reject(&error, OUTCOME_LEASE_LOST,
+                         "this lease on %s was renewed at height %llu, but has ended since",
+                         call->resource, (unsigned long long)lease_call_batch(call)->height);
+    command_advise(&error, ABOUT_LEASE, call->resource);
     return say_error(call->invocation, &error);
 }
 

@@ -22,7 +22,7 @@ static enum apm_err ask_which(const struct lease_call *call, struct command_erro
                        "no command of this user was granted \"%s\" with this key: %s has it; to "
                        "act on that grant, name it with --holder, --token or --lease-id",
                        call->resource, holder_label_of(lease).text);
-    command_hint(error, "apm2 %s %s --lease-id %s%s%s", call->invocation->command->words,
+    command_hint(error, "apm2 %-s %s --lease-id %s%-s%-s", call->invocation->command->words,
                  call->resource, json_string_value(json_object_get(lease, "id")),
                  call->invocation->option[OPTION_ttl] != nullptr ? " --ttl TIME" : "",
                  has_option(call->invocation, OPTION_now) ? " --now" : "");
@@ -61,14 +61,13 @@ static enum apm_err check_own_run(const struct lease_call *call, const struct gr
         (match == GRANT_FOUND && strcmp(own, json_text(lease, "id")) == 0))
         return APM_OK;
     if (match == GRANT_UNCLEAR)
-        return grant_fail_unclear(&call->invocation->target, place, "--token or --lease-id", error);
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "LEASE_LOST: your lease on %s has ended, and it is leased to %s again; if "
-                       "that grant is meant, name it with --token %llu",
-                       call->resource, holder_label_of(lease).text,
-                       (unsigned long long)json_u64(lease, "token"));
-    command_hint(error, "apm2 lease get %s%s", call->resource,
-                 namespace_flag(&call->invocation->target).text);
+        return grant_fail_unclear(place, "--token or --lease-id", error);
+    (void)command_reject(error, OUTCOME_LEASE_LOST,
+                         "your lease on %s has ended, and it is leased to %s again; if "
+                         "that grant is meant, name it with --token %llu",
+                         call->resource, holder_label_of(lease).text,
+                         (unsigned long long)json_u64(lease, "token"));
+    command_hint(error, "apm2 lease get %s", call->resource);
     return error->err;
 }
 
@@ -87,16 +86,15 @@ static enum apm_err find_grant(struct lease_call *call, enum event_type type,
         return err;
 
     if (lease == nullptr)
-        err = command_fail(error, APM_ERR_REJECTED, "LEASE_LOST: %s is leased to nobody",
-                           call->resource);
+        err = command_reject(error, OUTCOME_LEASE_LOST, "%s is leased to nobody", call->resource);
     else if (!is_meant(call, lease, token))
-        err = command_fail(error, APM_ERR_REJECTED,
-                           "LEASE_LOST: %s is leased to %s with token %llu, which is not the grant "
-                           "that you named",
-                           call->resource, holder_label_of(lease).text,
-                           (unsigned long long)json_u64(lease, "token"));
+        err = command_reject(error, OUTCOME_LEASE_LOST,
+                             "%s is leased to %s with token %llu, which is not the grant "
+                             "that you named",
+                             call->resource, holder_label_of(lease).text,
+                             (unsigned long long)json_u64(lease, "token"));
     if (err != APM_OK)
-        command_hint(error, "apm2 lease issue %s --holder NAME --ttl TIME", call->resource);
+        command_advise(error, ABOUT_LEASE, call->resource);
     if (err != APM_OK && lease != nullptr && type == EVENT_LeaseReleased)
         recall_hint(call, json_text(lease, "holder"), json_text(lease, "id"), error);
     if (err == APM_OK)
@@ -127,7 +125,7 @@ static enum apm_err name_grant(struct lease_call *call, enum event_type type,
         return APM_OK;
     if (match == GRANT_UNKNOWN)
         return ask_which(call, error);
-    return grant_fail_unclear(&call->invocation->target, place, "--token or --lease-id", error);
+    return grant_fail_unclear(place, "--token or --lease-id", error);
 }
 
 /* Also when no outcome came in time: the lease may still be granted. */

@@ -35,27 +35,14 @@ bool recall_is_of(const char *holder, const char *recalled)
     return strcmp(holder, name) == 0;
 }
 
-struct release_command {
-    char text[EVENT_RESOURCE_MAX + ID_BYTES_MAX + GRANT_ID_BYTES + 64];
-};
-
-static struct release_command release_now_text(const struct lease_call *call, const char *id)
-{
-    const char *space = call->invocation->target.space;
-    struct release_command command;
-
-    (void)snprintf(command.text, sizeof(command.text),
-                   "apm2 lease release %s%s%s --lease-id %s --now", call->resource,
-                   space != nullptr ? " --namespace " : "", space != nullptr ? space : "", id);
-    return command;
-}
+#define RELEASE_NOW "apm2 lease release %s --lease-id %s --now"
 
 void recall_hint(const struct lease_call *call, const char *holder, const char *id,
                  struct command_error *error)
 {
     if (strncmp(holder, LEASE_RECALL_LABEL, RECALLED_SIZE) == 0)
-        command_hint(error, "if %s has stopped: %s", holder + RECALLED_SIZE,
-                     release_now_text(call, id).text);
+        command_hint(error, "if %s has stopped: " RELEASE_NOW, holder + RECALLED_SIZE,
+                     call->resource, id);
 }
 
 /* They would end with it, and others could have them at once. */
@@ -66,8 +53,7 @@ static enum apm_err refuse_session(const struct lease_call *call, json_int_t n_m
                        "%lld leases end with \"%s\", and others could have their resources while "
                        "the holder still works",
                        (long long)n_members, call->resource);
-    command_hint(error, "once it has stopped: apm2 lease release '%s' --lease-id %s --now",
-                 call->resource, call->grant);
+    command_hint(error, "once it has stopped: " RELEASE_NOW, call->resource, call->grant);
     return error->err;
 }
 
@@ -79,13 +65,12 @@ static bool is_too_long_to_replace(const struct lease_call *call, const json_t *
 
     if (longest_ms == 0 || json_u64(lease, "ttl_ms") <= longest_ms)
         return false;
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "LEASE_TTL_TOO_LONG: a recall has to keep others out for the lease's ttl of "
-                       "%s, but your capability allows leases of at most %s",
-                       duration_exactly(json_u64(lease, "ttl_ms")).text,
-                       duration_exactly(longest_ms).text);
-    command_hint(error, "once its holder has stopped: %s",
-                 release_now_text(call, call->grant).text);
+    (void)command_reject(error, OUTCOME_LEASE_TTL_TOO_LONG,
+                         "a recall has to keep others out for the lease's ttl of "
+                         "%s, but your capability allows leases of at most %s",
+                         duration_exactly(json_u64(lease, "ttl_ms")).text,
+                         duration_exactly(longest_ms).text);
+    command_hint(error, "once its holder has stopped: " RELEASE_NOW, call->resource, call->grant);
     return true;
 }
 
@@ -100,8 +85,8 @@ static enum apm_err replace(struct lease_call *call, const json_t *lease,
     if (apm2_cluster_limits(call->session.plan.chain).bundle_events_max < 2) {
         enum apm_err err = recall_queued_submit(call, issue, error);
         if (err == APM_ERR_REJECTED)
-            command_hint(error, "once its holder has stopped: %s",
-                         release_now_text(call, call->grant).text);
+            command_hint(error, "once its holder has stopped: " RELEASE_NOW, call->resource,
+                         call->grant);
         return err;
     }
     json_t *release = json_pack("{s:s}", "lease_id", call->grant);
@@ -184,10 +169,11 @@ int recall_report(const struct lease_call *call)
     if (free_ms == UINT64_MAX)
         free_ms = batch->lease != nullptr ? batch->lease->expires_ms : 0;
     lease_time_text(free_ms != 0 ? free_ms : clock_wall_ms(), when);
-    (void)printf("LeaseReleased applied at height %llu, bundle %s\n"
-                 "Others can have %s from %s: by then its holder has noticed and stopped.\n"
-                 "If you know that it has stopped already: %s\n",
-                 (unsigned long long)batch->height, bundle, call->resource, when,
-                 release_now_text(call, call->grant).text);
+    (void)printf(
+        "LeaseReleased applied at height %llu, bundle %s\n"
+        "Others can have %s from %s: by then its holder has noticed and stopped.\n"
+        "If you know that it has stopped already: %s\n",
+        (unsigned long long)batch->height, bundle, call->resource, when,
+        say_next(call->invocation, advice(RELEASE_NOW, call->resource, call->grant).text).text);
     return 0;
 }

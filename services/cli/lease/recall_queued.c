@@ -6,6 +6,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/submit/submit_input.h"
+#include "services/cli/submit/submit_report.h"
 
 /* Under the rules, an unclaimed grant keeps others out for at least this long, or for its ttl. */
 constexpr unsigned UNCLAIMED_MS = 8000;
@@ -27,10 +28,8 @@ static enum apm_err take_place(struct lease_call *place, json_t *replacement,
 
     if (err != APM_OK || lease_call_is_applied(place))
         return err;
-    if (batch->state == BATCH_FINAL)
-        return refuse(place, APM_ERR_REJECTED, outcome_text(batch->codes[0]), error);
-    if (batch->state == BATCH_REFUSED)
-        return refuse(place, APM_ERR_REJECTED, batch->detail.text, error);
+    if (batch->state == BATCH_FINAL || batch->state == BATCH_REFUSED)
+        return refuse(place, APM_ERR_REJECTED, batch_cause(batch), error);
     return refuse(place, APM_ERR_UNDECIDED, "the request for it was not decided in time", error);
 }
 

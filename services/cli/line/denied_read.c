@@ -1,7 +1,5 @@
 #include "services/cli/line/denied_read.h"
 
-#include <stdio.h>
-
 #include "services/cli/ops/cluster/session.h"
 
 static bool may_trust_own_node(const struct invocation *invocation)
@@ -17,22 +15,21 @@ void denied_read_hint(const struct invocation *invocation, struct command_error 
 {
     const enum refusal_kind kind = refusal_decode(apm_err_name(error->err), error->message).kind;
     const char *key = invocation->target.key;
-    char as_key[sizeof(struct next_command) + 8] = "";
+    const struct advice key_advice =
+        key != nullptr ? advice(" --key %s", key) : (struct advice){""};
 
-    if (key != nullptr)
-        (void)snprintf(as_key, sizeof(as_key), " --key %s", say_quoted(key).text);
     if (kind == REFUSAL_BY_PREFIX)
-        command_hint(error, "%s`apm2 capability list%.200s%s` shows the key's prefixes",
+        command_hint(error, "%-s`apm2 capability list%-s` shows the key's prefixes",
                      invocation->command->options(OPTION_prefix)
                          ? "give one of the key's prefixes with --prefix, or a name below it; "
                          : "",
-                     as_key, namespace_flag(&invocation->target).text);
+                     key_advice.text);
     else if (kind == REFUSAL_NAMESPACE && key != nullptr &&
              invocation->command->options(OPTION_namespace) && invocation->target.space == nullptr)
         command_hint(error,
                      "this was asked in the namespace kernel; name another with "
-                     "--namespace, from `apm2 namespace list%.200s`",
-                     as_key);
+                     "--namespace, from `apm2 namespace list%-s`",
+                     key_advice.text);
     else if (may_trust_own_node(invocation))
         command_hint(error, READ_SESSION_DENIED_HINT "; or give --trust-node and no --key, to read "
                                                      "as the operator of this host's node");

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_show.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/one_line.h"
@@ -16,6 +17,9 @@
 #include "services/cli/line/denied_read.h"
 #include "services/cli/line/progress_pace.h"
 #include "services/cli/line/terminal.h"
+
+/* Of an option that is added to a suggested command, with its value. */
+constexpr unsigned OPTION_BYTES_MAX = 240;
 
 bool say_is_json(const struct invocation *invocation)
 {
@@ -40,12 +44,11 @@ static bool shows_progress(void)
 
 static void say_json(const struct command_error *error)
 {
-    json_t *object =
-        json_pack("{s:s, s:s}", "code", apm_err_name(error->err), "message", error->message);
-    if (object == nullptr)
-        return;
+    json_t *object = json_pack("{s:s, s:o}", "code", apm_err_name(error->err), "message",
+                               json_of_bytes(error->message));
+
     if (error->hint[0] != 0)
-        (void)json_object_set_new(object, "hint", json_string(error->hint));
+        (void)json_object_set_new(object, "hint", json_of_bytes(error->hint));
     if (json_array_size(error->causes) > 0)
         (void)json_object_set(object, "causes", error->causes);
     (void)json_dumpf(object, stderr, JSON_COMPACT);
@@ -99,42 +102,79 @@ static bool is_about_cluster(const char *line, const char *at)
 {
     return strncmp(at, "apm2 ", 5) == 0 &&
            (at == line || (at[-1] == ' ' && !follows_option(line, at))) &&
-           strncmp(at, "apm2 help", 9) != 0 && strncmp(at, "apm2 --cluster", 14) != 0;
+           strncmp(at, "apm2 help", 9) != 0;
 }
 
-/* The node that was asked: the next command is about the same one. A cluster of `apm2 dev` has its
- * own way to name nodes. */
-static const char *node_named(const struct invocation *invocation, const char *command)
+/* Looks only at our own words, and not into quoted names. */
+static bool mentions(const char *line, const char *words)
 {
-    const char *node = invocation->option[OPTION_node];
-    bool is_needed = node != nullptr && strstr(command, "--node") == nullptr &&
-                     strstr(command, "apm2 dev ") == nullptr;
-    return is_needed ? node : nullptr;
+    for (size_t at = 0; line[at] != 0; at += max_u64(advice_step(line, at), 1))
+        if (strncmp(line + at, words, strlen(words)) == 0)
+            return true;
+    return false;
 }
 
-struct next_command say_next(const struct invocation *invocation, const char *command)
+/* The size of "apm2 WORDS" at this place, if that command takes a namespace; otherwise 0. */
+static size_t namespace_place(const char *, const char *at)
 {
-    struct next_command next, quoted;
-    const char *dir = invocation->option[OPTION_dir];
-    const char *cluster = dir != nullptr ? dir : invocation->option[OPTION_cluster];
+    size_t place = 0;
 
-    (void)snprintf(next.text, sizeof(next.text), "%s", command);
-    const char *node = node_named(invocation, command);
-    if ((cluster == nullptr && node == nullptr) || strstr(command, "--dir") != nullptr)
-        return next;
-    quoted = say_quoted(cluster != nullptr ? cluster : "");
-    size_t used = 0;
-    for (const char *at = command; *at != 0 && used + 1 < sizeof(next.text);) {
-        bool is_named = is_about_cluster(command, at);
-        int n = is_named ? snprintf(next.text + used, sizeof(next.text) - used, "apm2 %s%s%s%s%s%s",
-                                    cluster != nullptr ? "--cluster " : "", quoted.text,
-                                    cluster != nullptr ? " " : "", node != nullptr ? "--node " : "",
-                                    node != nullptr ? node : "", node != nullptr ? " " : "")
-                         : snprintf(next.text + used, sizeof(next.text) - used, "%c", *at);
-        used += (size_t)n;
-        at += is_named ? 5 : 1;
+    for (uint32_t i = 0; i < n_commands && strncmp(at, "apm2 ", 5) == 0; i++) {
+        const struct command *command = &command_table[i];
+        const size_t size = strlen(command->words);
+        if (strncmp(at + 5, command->words, size) == 0 && strchr(" `", at[5 + size]) != nullptr &&
+            command->options(OPTION_namespace))
+            place = max_u64(place, 5 + size);
     }
-    return next;
+    return place;
+}
+
+static size_t cluster_place(const char *line, const char *at)
+{
+    return is_about_cluster(line, at) ? strlen("apm2") : 0;
+}
+
+/* Gives the option to each command of the line that has a place for it, unless the line has that
+ * option already. */
+static struct advice with_option(const char *line, size_t (*place_of)(const char *, const char *),
+                                 const char *option, const char *value)
+{
+    struct advice longer = {""};
+    char words[OPTION_BYTES_MAX];
+    size_t copied = 0;
+
+    if (value == nullptr || mentions(line, option))
+        return advice("%-s", line);
+    advice_write(words, sizeof(words), " %-s %s", option, value);
+    for (size_t at = 0; line[at] != 0; at += max_u64(advice_step(line, at), 1)) {
+        const size_t place = place_of(line, line + at);
+        if (place == 0)
+            continue;
+        longer =
+            advice("%-s%-.*s%-s", longer.text, (int)(at + place - copied), line + copied, words);
+        copied = at + place;
+    }
+    return advice("%-s%-s", longer.text, line + copied);
+}
+
+/* Without it, a command would show or take the lease of the same name in the default namespace. */
+static struct advice with_namespace(const struct invocation *invocation, const char *line)
+{
+    return with_option(line, namespace_place, "--namespace", invocation->target.space);
+}
+
+/* A cluster of `apm2 dev` has its own way to name nodes. */
+struct advice say_next(const struct invocation *invocation, const char *command)
+{
+    const char *dir = invocation->option[OPTION_dir];
+    struct advice next = with_namespace(invocation, command);
+
+    if (mentions(command, "--dir") || mentions(command, "apm2 --cluster"))
+        return next;
+    if (!mentions(command, "apm2 dev "))
+        next = with_option(next.text, cluster_place, "--node", invocation->option[OPTION_node]);
+    return with_option(next.text, cluster_place, "--cluster",
+                       dir != nullptr ? dir : invocation->option[OPTION_cluster]);
 }
 
 /* Is the mistake in what was typed? A command with --parameter makes the genesis itself. */
@@ -147,26 +187,6 @@ static bool is_about_line(const struct invocation *invocation, enum apm_err err)
            (err == APM_ERR_GENESIS && makes_genesis);
 }
 
-/* Adds the --namespace that was typed to a suggested command that takes one. Without it, that
- * command would show or take the lease of the same name in the default namespace. */
-static void keep_namespace(const struct invocation *invocation, struct command_error *error)
-{
-    const struct command_error old = *error;
-    const char *program = strstr(old.hint, "apm2 ");
-
-    if (program == nullptr || strstr(old.hint, "--namespace") != nullptr)
-        return;
-    const char *words = program + 5;
-    for (uint32_t i = 0; i < n_commands; i++) {
-        const struct command *command = &command_table[i];
-        const size_t size = strlen(command->words);
-        if (command->options(OPTION_namespace) && strncmp(words, command->words, size) == 0 &&
-            (words[size] == 0 || words[size] == ' '))
-            command_hint(error, "%.*s%s%s", (int)(words + size - old.hint), old.hint,
-                         namespace_flag(&invocation->target).text, words + size);
-    }
-}
-
 int say_error(const struct invocation *invocation, const struct command_error *error)
 {
     if (error->err == APM_OK)
@@ -175,13 +195,14 @@ int say_error(const struct invocation *invocation, const struct command_error *e
     if (said.is_denied_read)
         denied_read_hint(invocation, &said);
     if (is_about_line(invocation, said.err) && said.hint[0] == 0)
-        command_hint(&said, "apm2 help%s%s", invocation->command != nullptr ? " " : "",
-                     invocation->command != nullptr ? invocation->command->words : "");
+        command_hint(
+            &said, "apm2 help%-s",
+            invocation->command != nullptr ? advice(" %-s", invocation->command->words).text : "");
     if (said.hint[0] == 0)
-        command_hint(&said, "%s", usual_hint(said.err));
-    keep_namespace(invocation, &said);
+        command_hint(&said, "%-s", usual_hint(said.err));
     (void)fflush(stdout);
     if (say_is_json(invocation)) {
+        command_hint(&said, "%-s", with_namespace(invocation, said.hint).text);
         say_json(&said);
         json_decref(said.causes);
         return apm_err_exit(said.err);

@@ -9,10 +9,9 @@
 
 #include "services/cli/line/command.h"
 
-/* A command that is suggested, about the same cluster: and node: with the --cluster or
- * --dir, and the --node, that was typed.
- */
-struct next_command say_next(const struct invocation *invocation, const char *command);
+/* Completes the commands in some advice with the --cluster or --dir, the --node and the --namespace
+ * that were typed. */
+struct advice say_next(const struct invocation *invocation, const char *command);
 /* Prints it and returns the exit code of its err; prints nothing for APM_OK. */
 int say_error(const struct invocation *invocation, const struct command_error *error);
 

@@ -114,7 +114,7 @@ static enum apm_err ask_github(const char *endpoint, const struct id_token_need 
         err = command_fail(error, *ret_is_passing ? APM_ERR_UNREACHABLE : APM_ERR_DENIED,
                            "GitHub Actions gives no token: status %u", status);
         command_hint(
-            error, "%s",
+            error, "%-s",
             *ret_is_passing
                 ? "its token service is failing; run the job again, or give a longer --timeout"
                 : "the job needs the permission `id-token: write`");

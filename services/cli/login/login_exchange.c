@@ -32,15 +32,6 @@ struct attempt {
     bool is_untrusted; /* the gateway's certificate */
 };
 
-static bool lacks_room(enum outcome outcome)
-{
-    return outcome == OUTCOME_STATE_FULL || outcome == OUTCOME_ACTOR_SHARE_FULL ||
-           outcome == OUTCOME_NAMES_FULL || outcome == OUTCOME_LEASE_SHARE_FULL ||
-           outcome == OUTCOME_LEASE_QUEUE_FULL || outcome == OUTCOME_OBJECT_SHARE_FULL ||
-           outcome == OUTCOME_OBJECT_LEASE_FULL || outcome == OUTCOME_SCHEMA_FULL ||
-           outcome == OUTCOME_CANDIDATES_FULL;
-}
-
 /* A job often does not know which audience was requested for it. */
 static void hint_at_token(const struct attempt *attempt)
 {
@@ -51,7 +42,7 @@ static void hint_at_token(const struct attempt *attempt)
     char *shown = json_show(audience != nullptr ? audience : json_null(), 0);
     command_hint(attempt->error,
                  "on the gateway's host, see its log or `apm2 gateway match`; the token is for the "
-                 "audience %.200s, which --audience sets in GitHub Actions",
+                 "audience %-.200s, which --audience sets in GitHub Actions",
                  shown);
     free(shown);
     jwt_release(&jwt);
@@ -84,9 +75,8 @@ static void explain_refusal(const struct attempt *attempt, unsigned status, cons
     else if (status == 403) /* the token is good, and the message has the next step */
         command_hint(attempt->error,
                      "on the gateway's host, `apm2 gateway list` shows the callers");
-    else if (lacks_room(error_code_of(json_text(body, "code")).outcome))
-        command_hint(attempt->error,
-                     "wait until other logins have ended, or have the quota raised");
+    else if (error_code_of(json_text(body, "code")).outcome != 0)
+        command_hint(attempt->error, "%-s", json_text(body, "hint"));
 }
 
 /* Consumes `input`, which is nullptr for a GET. nullptr: it has failed. */
@@ -118,7 +108,7 @@ static json_t *ask(struct attempt *attempt, const char *route, json_t *input)
     free(url);
     if (err != APM_OK) {
         (void)command_fail(attempt->error, err, "%s: %s", attempt->url, detail.text);
-        command_hint(attempt->error, "%s",
+        command_hint(attempt->error, "%-s",
                      attempt->is_untrusted
                          ? "name the gateway's authority with --cacert or SSL_CERT_FILE"
                          : "check the gateway's URL");

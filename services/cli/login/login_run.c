@@ -35,10 +35,10 @@ void login_print_exports(const struct login_folder *folder, const json_t *login)
     (void)printf("unset " OTHER_KEY_VARIABLE ";\n");
     for (void *at = json_object_iter(variables); at != nullptr;
          at = json_object_iter_next(variables, at)) {
-        (void)printf("export %s='", json_object_iter_key(at));
-        for (const char *c = json_string_value(json_object_iter_value(at)); *c != 0; c++)
-            (void)printf(*c == '\'' ? "'\\%c'" : "%c", *c);
-        (void)printf("';\n");
+        char word[4 * PATH_MAX + 3];
+        MUST(advice_quote(json_string_value(json_object_iter_value(at)), word, sizeof(word)) <
+             sizeof(word));
+        (void)printf("export %s=%s;\n", json_object_iter_key(at), word);
     }
     json_decref(variables);
 }

@@ -29,13 +29,7 @@ enum apm_err key_naming_give(struct object_writer *writer, const struct key *key
         writer, "KeyNamed",
         json_pack("{s:s, s:s*}", "subject", subject, "name", name.size > 0 ? hex : nullptr),
         ret_error);
-    if (writer->code == OUTCOME_UNKNOWN_TYPE)
-        command_hint(ret_error, "names need version 4 of the rules: apm2 governance parameters");
-    else if (writer->code == OUTCOME_NAME_NOT_ALLOWED)
-        command_hint(ret_error,
-                     "no key names itself; have its grantor or the namespace's owner run `apm2 key "
-                     "name %s NAME`",
-                     subject);
+    command_advise(ret_error, ABOUT_KEY_NAME, subject);
     return err;
 }
 

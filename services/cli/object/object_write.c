@@ -5,11 +5,10 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/text.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/lease/grant_memory.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/full_room.h"
+#include "services/cli/submit/rejected_write.h"
 #include "common/pure/event/refusal.h"
 
 enum apm_err write_terms_read(const struct invocation *invocation, struct write_terms *ret_terms,
@@ -66,52 +65,6 @@ void note_name_like_prefix(const struct invocation *invocation)
                     stderr);
 }
 
-/* The refusal does not name the version that the event needs, so this names the next one. */
-static void hint_at_rules(const struct object_writer *writer, struct command_error *error)
-{
-    const struct apm2_question question = {"parameters", nullptr, writer->submit.plan.timeout_ms};
-    char *text = nullptr;
-
-    if (!apm2_session_ask(writer->session, &question, &text, nullptr))
-        return;
-    json_t *answer = json_loads(text, 0, nullptr);
-    const unsigned long long rules =
-        json_u64(json_object_get(answer, "parameters"), "rules_version");
-    command_hint(error, "apm2 governance set-parameter rules_version=%llu",
-                 rules < RULES_OBJECTS ? RULES_OBJECTS : rules + 1);
-    json_decref(answer);
-    free(text);
-}
-
-static void hint_at_cause(const struct object_writer *writer, enum outcome code, const char *name,
-                          struct command_error *error)
-{
-    const char *lease = writer->invocation->option[OPTION_lease];
-    const struct namespace_flag flag = namespace_flag(&writer->invocation->target);
-
-    if (code == OUTCOME_NO_RIGHT || code == OUTCOME_UNKNOWN_ACTOR)
-        command_hint(error, "apm2 capability list%s", flag.text);
-    else if (code == OUTCOME_KEY_ROTATED_AWAY)
-        command_hint(error, "give the key that has replaced this one with --key");
-    else if (code == OUTCOME_UNKNOWN_NAMESPACE)
-        command_hint(error, "apm2 namespace list");
-    else if (code == OUTCOME_OBJECT_TYPED)
-        command_hint(error, "apm2 help object step");
-    else if (code == OUTCOME_UNKNOWN_TYPE && refusal_decode("", error->message).needs_newer_rules)
-        hint_at_rules(writer, error);
-    else if (code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_BAD_PAYLOAD)
-        command_hint(error, "apm2 schema list");
-    else if (code == OUTCOME_LEASE_LOST && lease != nullptr)
-        command_hint(error, "apm2 lease get %s%s", lease, flag.text);
-    else if (code == OUTCOME_STEP_WRONG_TARGET)
-        command_hint(error, "name a state that the step leads to with --state");
-    else if (code == OUTCOME_STEP_WRONG_LAPSE)
-        command_hint(error, "give --lease exactly if the new state lapses with a lease, and --ttl "
-                            "only if it lapses by time");
-    else if (name != nullptr)
-        command_hint(error, "apm2 object get %s --verbose%s", name, flag.text);
-}
-
 static enum apm_err explain_failure(struct object_writer *writer,
                                     const struct apm2_error_detail *why, const char *name,
                                     struct command_error *error)
@@ -128,15 +81,14 @@ static enum apm_err explain_failure(struct object_writer *writer,
     }
     writer->code = code;
     writer->has_conflict = code == OUTCOME_REVISION_MISMATCH;
-    (void)command_fail(error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
-                       "%s: %s", why->error, why->text);
-    hint_at_cause(writer, code, name, error);
-    if (full_room_is_cause(code))
-        full_room_explain(&invocation->target,
-                          &(struct room_refusal){code, EVENT_ObjectsChanged,
-                                                 apm2_key_public(writer->submit.plan.key),
-                                                 invocation->target.space, name},
-                          error);
+    const struct rejected_write write = {.rejection = {code, ABOUT_OBJECT, name},
+                                         .text = why->text,
+                                         .type = EVENT_ObjectsChanged,
+                                         .space = invocation->target.space,
+                                         .target = &invocation->target,
+                                         .actor = apm2_key_public(writer->submit.plan.key)};
+    (void)rejected_write_report(&write, error);
+    command_advise(error, ABOUT_LEASED_OBJECT, invocation->option[OPTION_lease]);
     return error->err;
 }
 
@@ -178,13 +130,11 @@ enum apm_err object_writer_change(struct object_writer *writer, struct apm2_tran
     transaction.request_id = writer->submit.plan.request_id;
     (void)apm2_call_change(writer->session, &transaction, &call, &why);
     enum apm_err err = await(writer, call, &why, first_name(&transaction), ret_error);
-    if (writer->code == OUTCOME_NO_RIGHT) {
-        (void)command_fail(ret_error, err,
-                           "NO_RIGHT: the key needs the right object/write in %s, on a prefix "
-                           "that covers every name in the write",
-                           transaction.space != nullptr ? transaction.space : NAMESPACE_KERNEL);
-        hint_at_cause(writer, OUTCOME_NO_RIGHT, nullptr, ret_error);
-    }
+    if (writer->code == OUTCOME_NO_RIGHT)
+        (void)command_reject(ret_error, OUTCOME_NO_RIGHT,
+                             "the key needs the right object/write in %s, on a prefix "
+                             "that covers every name in the write",
+                             transaction.space != nullptr ? transaction.space : NAMESPACE_KERNEL);
     return err;
 }
 
@@ -240,15 +190,14 @@ static enum apm_err find_own_grant(const struct object_writer *writer, struct wr
         &writer->submit.plan, space != nullptr ? space : NAMESPACE_KERNEL, terms->lease);
     const enum grant_match match = grant_find(&place, nullptr, id);
     if (match == GRANT_UNCLEAR)
-        return grant_fail_unclear(&writer->invocation->target, &place, "--lease-id", error);
+        return grant_fail_unclear(&place, "--lease-id", error);
     if (match == GRANT_FOUND && text_hex_read(id, sizeof(terms->lease_id), terms->lease_id))
         return APM_OK;
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "LEASE_LOST: neither `lease hold` nor this user's `lease issue` has given "
-                       "this command a lease on \"%s\"; name the grant with --lease-id",
-                       terms->lease);
-    command_hint(error, "apm2 lease get %s --json%s", terms->lease,
-                 namespace_flag(&writer->invocation->target).text);
+    (void)command_reject(error, OUTCOME_LEASE_LOST,
+                         "neither `lease hold` nor this user's `lease issue` has given "
+                         "this command a lease on \"%s\"; name the grant with --lease-id",
+                         terms->lease);
+    command_advise(error, ABOUT_LEASED_OBJECT, terms->lease);
     return error->err;
 }
 

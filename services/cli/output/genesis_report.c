@@ -147,10 +147,12 @@ static void print_text(const struct report *report)
         return;
     }
     print_field("signatures", "%u of %u are missing", report->missing, needed);
-    (void)printf("next: take the file to the holder of another T0 key, and type there\n"
-                 "    apm2 consensus genesis sign %s --t0-key PEM%s\n",
-                 report->path,
-                 genesis_is_joint(genesis) ? " --card FILE  # one for each founder" : "");
+    (void)fputs(advice("next: take the file to the holder of another T0 key, and type there\n"
+                       "    apm2 consensus genesis sign %s --t0-key PEM%-s\n",
+                       report->path,
+                       genesis_is_joint(genesis) ? " --card FILE  # one for each founder" : "")
+                    .text,
+                stdout);
 }
 
 enum apm_err genesis_report(const struct invocation *invocation, const char *path,

@@ -78,8 +78,9 @@ static void put_evidence(const json_t *evidence, const struct top_style *style, 
         toned(text, style, TONE_BAD, json_text(item, "fault_type"));
         buf_text(text, " by ");
         plain(text, json_text(item, "validator_id"));
-        buf_text(text, "  -> apm2 consensus byzantine-evidence show ");
-        plain(text, json_text(item, "id"));
+        buf_text(
+            text,
+            advice("  -> apm2 consensus byzantine-evidence show %s", json_text(item, "id")).text);
         buf_char(text, '\n');
     }
 }

@@ -87,11 +87,9 @@ enum apm_err schema_change_open(const struct invocation *invocation, const char 
         err = read_present(change, ret_error);
     if (err != APM_OK || change->present == nullptr || strcmp(change->row.prefix, prefix) == 0)
         return err;
-    (void)command_fail(ret_error, APM_ERR_REJECTED,
-                       "SCHEMA_OVERLAPS: %s lies within %s, the prefix of the type %s", prefix,
-                       change->row.prefix, change->row.type);
-    command_hint(ret_error, "choose another prefix; `apm2 schema list` shows those in use, and "
-                            "`apm2 schema retire` frees one");
+    (void)command_reject(ret_error, OUTCOME_SCHEMA_OVERLAPS,
+                         "%s lies within %s, the prefix of the type %s", prefix, change->row.prefix,
+                         change->row.type);
     return ret_error->err;
 }
 
@@ -146,14 +144,10 @@ static enum apm_err check_compatible(struct schema_change *change, struct comman
         json_decref(breaks);
         return err;
     }
-    (void)command_fail(
-        error, APM_ERR_REJECTED,
-        "SCHEMA_INCOMPATIBLE: this does not accept all that version %llu of %s does: %s",
-        (unsigned long long)change->row.version, change->row.type,
-        json_string_value(json_array_get(breaks, 0)));
-    command_hint(
-        error, "keep what version %llu accepts, register this for a new prefix, or add --breaking",
-        (unsigned long long)change->row.version);
+    (void)command_reject(error, OUTCOME_SCHEMA_INCOMPATIBLE,
+                         "this does not accept all that version %llu of %s does: %s",
+                         (unsigned long long)change->row.version, change->row.type,
+                         json_string_value(json_array_get(breaks, 0)));
     (void)json_array_remove(breaks, 0);
     error->causes = breaks;
     return error->err;
@@ -219,55 +213,13 @@ static void fail_for_objects(const struct schema_change *change, struct command_
     struct schema_fault fault = {.why = ""};
 
     (void)definition_keeps_states(change->present, change->wanted, &fault);
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "SCHEMA_PREFIX_IN_USE: while %s has objects, the type keeps its name, "
-                       "states and lapses: %s",
-                       change->prefix, schema_fault_text(&fault).text);
+    (void)command_reject(error, OUTCOME_SCHEMA_PREFIX_IN_USE,
+                         "while %s has objects, the type keeps its name, "
+                         "states and lapses: %s",
+                         change->prefix, schema_fault_text(&fault).text);
     command_hint(error,
-                 "keep them, or end the type with `apm2 schema retire %s%s` and delete its objects",
-                 change->prefix, namespace_flag(&change->writer.invocation->target).text);
-}
-
-static void advise(struct schema_change *change, struct command_error *error)
-{
-    const uint8_t code = change->writer.code;
-    const struct namespace_flag flag = namespace_flag(&change->writer.invocation->target);
-
-    change->lacks_approval = code == OUTCOME_SCHEMA_NOT_APPROVED;
-    if (code == OUTCOME_SCHEMA_CHANGED)
-        command_hint(error, "see the other change with `apm2 schema diff %s%s`, and register again",
-                     change->prefix, flag.text);
-    else if (code == OUTCOME_SCHEMA_PREFIX_IN_USE && change->is_breaking)
-        fail_for_objects(change, error);
-    else if (code == OUTCOME_SCHEMA_PREFIX_IN_USE)
-        command_hint(error, "choose another prefix, or delete what `apm2 object list %s%s` shows",
-                     change->prefix, flag.text);
-    else if (code == OUTCOME_SCHEMA_OVERLAPS)
-        command_hint(error, "choose another prefix; `apm2 schema list` shows those in use, and "
-                            "`apm2 schema retire` frees one");
-    else if (code == OUTCOME_SCHEMA_INCOMPATIBLE)
-        command_hint(error, "this change of a `oneOf` needs --breaking, or version 5 of the rules: "
-                            "apm2 governance parameters");
-    else if (code == OUTCOME_SCHEMA_FULL && definition_is_retired(change->wanted))
-        command_hint(error, "from version 5 of the rules on, `apm2 schema retire` needs no room: "
-                            "apm2 governance parameters");
-    else if (code == OUTCOME_SCHEMA_FULL)
-        command_hint(error, "`apm2 schema retire` frees a type's room; before version 6 of the "
-                            "rules, all past versions count: apm2 governance parameters");
-    else if (code == OUTCOME_NO_RIGHT)
-        command_hint(error, "apm2 capability list%s", flag.text);
-    else if (code == OUTCOME_SCHEMA_INVALID && definition_rules(change->wanted) >= 6)
-        command_hint(error, "`veto` and `own_member` need version 6 of the rules: "
-                            "apm2 governance parameters");
-    else if (code == OUTCOME_SCHEMA_INVALID && definition_approvers(change->wanted).n_groups > 0)
-        command_hint(error, "groups need version 5 of the rules: apm2 governance parameters");
-    else if (code == OUTCOME_UNKNOWN_TYPE && needs_rules_4(change))
-        command_hint(error, "the extended language, --breaking and retiring need version 4 of the "
-                            "rules: apm2 governance parameters");
-    else if (code == OUTCOME_UNKNOWN_TYPE)
-        command_hint(error, "types need version 3 of the rules: apm2 governance parameters");
-    else if (code == OUTCOME_VOTE_NOT_APPROVER)
-        command_hint(error, "add --key with the key of an approver");
+                 "keep them, or end the type with `apm2 schema retire %s` and delete its objects",
+                 change->prefix);
 }
 
 enum apm_err schema_change_register(struct schema_change *change, struct command_error *ret_error)
@@ -284,10 +236,13 @@ enum apm_err schema_change_register(struct schema_change *change, struct command
     err = submit_wanted(change, false, ret_error);
     if (err != APM_OK) {
         if (change->writer.code == OUTCOME_NO_RIGHT)
-            (void)command_fail(ret_error, err,
-                               "NO_RIGHT: the key needs the right schema/register for %s in %s",
-                               change->prefix, space_of(&change->writer.invocation->target));
-        advise(change, ret_error);
+            (void)command_reject(ret_error, OUTCOME_NO_RIGHT,
+                                 "the key needs the right schema/register for %s in %s",
+                                 change->prefix, space_of(&change->writer.invocation->target));
+        command_advise(ret_error, ABOUT_TYPE, change->prefix);
+        if (change->writer.code == OUTCOME_SCHEMA_PREFIX_IN_USE && change->is_breaking)
+            fail_for_objects(change, ret_error);
+        change->lacks_approval = change->writer.code == OUTCOME_SCHEMA_NOT_APPROVED;
         change->is_proposed =
             change->lacks_approval && submit_wanted(change, true, &ignored) == APM_OK;
         return err;
@@ -359,7 +314,7 @@ enum apm_err schema_change_consent(struct schema_change *change, const char *dig
         submit(change, "SchemaApproved", json_pack("{s:s}", "digest", digest), ret_error);
 
     if (err != APM_OK)
-        advise(change, ret_error);
+        command_advise(ret_error, ABOUT_TYPE, change->prefix);
     return err;
 }
 
@@ -368,9 +323,8 @@ void schema_change_ask_approvers(const struct schema_change *change, struct comm
     const struct hash digest = wanted_digest(change);
 
     command_hint(error,
-                 "%u of its approvers%s first run `apm2 approval approve-policy %s%s --digest %s "
+                 "%u of its approvers%-s first run `apm2 approval approve-policy %s --digest %s "
                  "--key PEM`; then repeat this",
                  definition_approvers(change->present).need, schema_change_groups_note(change),
-                 change->prefix, namespace_flag(&change->writer.invocation->target).text,
-                 hash_to_text(&digest).text);
+                 change->prefix, hash_to_text(&digest).text);
 }

@@ -88,7 +88,7 @@ enum apm_err capability_payload(const struct invocation *invocation, json_t **re
     json_t *payload = nullptr;
     if (!has_option(invocation, OPTION_grantee) || !has_option(invocation, OPTION_right)) {
         (void)command_fail(ret_error, APM_ERR_USAGE, "--grantee and --right are needed");
-        command_hint(ret_error, "apm2 help %s", invocation->command->words);
+        command_hint(ret_error, "apm2 help %-s", invocation->command->words);
         return APM_ERR_USAGE;
     }
     enum apm_err err =

@@ -1,7 +1,5 @@
 #include "services/cli/submit/full_room.h"
 
-#include <ctype.h>
-
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/limit.h"
 #include "common/pure/governance/rules.h"
@@ -59,11 +57,11 @@ static enum limit limit_of_objects(const json_t *room)
 
 static void name_table(const json_t *room, enum limit limit, struct command_error *error)
 {
-    (void)command_fail(error, error->err, "STATE_FULL: the cluster allows %llu %s (%s)%s",
-                       number(room, limit, "value"), limit_info(limit)->what,
-                       limit_info(limit)->name,
-                       limit == LIMIT_actors_max ? ", and each live capability counts as one" : "");
-    command_hint(error, "%s", advise(room, limit).text);
+    (void)command_reject(
+        error, OUTCOME_STATE_FULL, "the cluster allows %llu %s (%s)%s",
+        number(room, limit, "value"), limit_info(limit)->what, limit_info(limit)->name,
+        limit == LIMIT_actors_max ? ", and each live capability counts as one" : "");
+    command_hint(error, "%-s", advise(room, limit).text);
 }
 
 static void name_full_table(const json_t *room, const struct room_refusal *refusal,
@@ -83,9 +81,9 @@ static void name_full_table(const json_t *room, const struct room_refusal *refus
                number(room, of_grants, "free") == 0) {
         name_table(room, of_grants, error);
     } else if (is_grant) {
-        (void)command_fail(error, error->err,
-                           "STATE_FULL: the grantee has as many capabilities as one giver may give "
-                           "it; revoke one first");
+        (void)command_reject(error, OUTCOME_STATE_FULL,
+                             "the grantee has as many capabilities as one giver may give "
+                             "it; revoke one first");
         command_hint(error, "apm2 capability list");
     }
 }
@@ -95,15 +93,6 @@ static void name_full_table(const json_t *room, const struct room_refusal *refus
 static bool is_of_grants(const struct room_refusal *refusal)
 {
     return !is_of_leases(refusal) && !is_of_objects(refusal);
-}
-
-/* An id that a shell would interpret is not put into a command. */
-static const char *as_argument(const char *id)
-{
-    for (const char *at = id; *at != 0; at++)
-        if (!isalnum((unsigned char)*at) && (strchr("@/._:=-", *at) == nullptr || id[0] == '-'))
-            return "ID";
-    return id;
 }
 
 /* `quota` is the full share's actors_max for a grant, and otherwise its leases_max. */
@@ -122,10 +111,8 @@ static void hint_higher_quota(const json_t *room, const struct room_refusal *ref
     else if (json_u64(room, "rules_version") >= RULES_AMENDMENTS)
         command_hint(error,
                      "for more, its grantor raises the quota: "
-                     "apm2 capability amend %s --%s-max %llu%s%s",
-                     as_argument(json_text(share, "id")), table, higher,
-                     refusal->space != nullptr ? " --namespace " : "",
-                     refusal->space != nullptr ? refusal->space : "");
+                     "apm2 capability amend %s --%s-max %llu",
+                     json_text(share, "id"), table, higher);
     else
         command_hint(error,
                      "for more, its grantor grants a capability with a higher quota: "
@@ -140,19 +127,19 @@ static void name_quota(const json_t *room, const json_t *share, const struct roo
     const unsigned long long n = json_u64(share, "used"), max = json_u64(share, "quota");
 
     if (is_of_leases(refusal))
-        (void)command_fail(error, error->err,
-                           "LEASE_SHARE_FULL: capability %s allows %llu leases, %llu are held; "
-                           "release one, or revoke a capability below it with --release-leases",
-                           id, max, n);
+        (void)command_reject(error, OUTCOME_LEASE_SHARE_FULL,
+                             "capability %s allows %llu leases, %llu are held; "
+                             "release one, or revoke a capability below it with --release-leases",
+                             id, max, n);
     else if (n < max)
-        (void)command_fail(error, error->err,
-                           "ACTOR_SHARE_FULL: capability %s allows %llu capabilities below it, and "
-                           "ended ones count while they hold leases; release these leases",
-                           id, max);
+        (void)command_reject(error, OUTCOME_ACTOR_SHARE_FULL,
+                             "capability %s allows %llu capabilities below it, and "
+                             "ended ones count while they hold leases; release these leases",
+                             id, max);
     else
-        (void)command_fail(
-            error, error->err,
-            "ACTOR_SHARE_FULL: capability %s allows %llu capabilities below it, "
+        (void)command_reject(
+            error, OUTCOME_ACTOR_SHARE_FULL,
+            "capability %s allows %llu capabilities below it, "
             "there are %llu; revoke one first, with --release-leases if it holds any",
             id, max, n);
     hint_higher_quota(room, refusal, max, error);
@@ -163,12 +150,11 @@ static void name_object_quota(const json_t *room, const json_t *share,
 {
     const unsigned long long max = json_u64(share, "quota"), leases = max / OBJECT_CELLS_PER_LEASE;
 
-    (void)command_fail(
-        error, error->err,
-        "OBJECT_SHARE_FULL: capability %s allows %llu cells of %u bytes, %u for each "
-        "of its %llu leases, and its objects take up %llu; delete some",
-        json_text(share, "id"), max, OBJECT_CELL_BYTES, OBJECT_CELLS_PER_LEASE, leases,
-        (unsigned long long)json_u64(share, "used"));
+    (void)command_reject(error, OUTCOME_OBJECT_SHARE_FULL,
+                         "capability %s allows %llu cells of %u bytes, %u for each "
+                         "of its %llu leases, and its objects take up %llu; delete some",
+                         json_text(share, "id"), max, OBJECT_CELL_BYTES, OBJECT_CELLS_PER_LEASE,
+                         leases, (unsigned long long)json_u64(share, "used"));
     hint_higher_quota(room, refusal, leases, error);
 }
 
@@ -192,31 +178,30 @@ static void name_share(const json_t *room, const json_t *share, const struct roo
     const bool is_of_t0 = json_flag(share, "is_of_t0");
 
     if (json_u64(share, "depth") == 0)
-        (void)command_fail(error, error->err,
-                           "%s: root %s has %llu %s below it, and the rest of %s=%llu is in use or "
-                           "kept for other roots and for members' quotas",
-                           outcome_name((uint8_t)refusal->code), json_text(share, "id"),
-                           (unsigned long long)json_u64(share, "used"), what,
-                           limit_info(limit)->name, number(room, limit, "value"));
+        (void)command_reject(error, refusal->code,
+                             "root %s has %llu %s below it, and the rest of %s=%llu is in use or "
+                             "kept for other roots and for members' quotas",
+                             json_text(share, "id"), (unsigned long long)json_u64(share, "used"),
+                             what, limit_info(limit)->name, number(room, limit, "value"));
     else
-        (void)command_fail(
-            error, error->err,
-            "%s: capability %s has %llu %s, and without a quota it gets no more than "
-            "it leaves free of %s=%llu; %s%s%s, or raise the limit",
-            outcome_name((uint8_t)refusal->code), json_text(share, "id"),
-            (unsigned long long)json_u64(share, "used"), what, limit_info(limit)->name,
-            number(room, limit, "value"), is_of_t0 ? "have T0 give it " : "have it granted with --",
-            is_grant ? "actors" : "leases", is_of_t0 ? "_max in the consortium's file" : "-max");
-    command_hint(error, "%s", advise(room, limit).text);
+        (void)command_reject(error, refusal->code,
+                             "capability %s has %llu %s, and without a quota it gets no more than "
+                             "it leaves free of %s=%llu; %s%s%s, or raise the limit",
+                             json_text(share, "id"), (unsigned long long)json_u64(share, "used"),
+                             what, limit_info(limit)->name, number(room, limit, "value"),
+                             is_of_t0 ? "have T0 give it " : "have it granted with --",
+                             is_grant ? "actors" : "leases",
+                             is_of_t0 ? "_max in the consortium's file" : "-max");
+    command_hint(error, "%-s", advise(room, limit).text);
 }
 
 static void name_places(const json_t *room, struct command_error *error)
 {
-    (void)command_fail(error, error->err,
-                       "LEASE_QUEUE_FULL: the capability has its share of the places for waiters, "
-                       "which grow with leases_max=%llu",
-                       number(room, LIMIT_leases_max, "value"));
-    command_hint(error, "%s", advise(room, LIMIT_leases_max).text);
+    (void)command_reject(error, OUTCOME_LEASE_QUEUE_FULL,
+                         "the capability has its share of the places for waiters, "
+                         "which grow with leases_max=%llu",
+                         number(room, LIMIT_leases_max, "value"));
+    command_hint(error, "%-s", advise(room, LIMIT_leases_max).text);
 }
 
 /* The key may have no limit, if the lease is a session that keeps one for its leases. */
@@ -226,9 +211,9 @@ static void name_longest_ttl(const json_t *room, struct command_error *error)
 
     if (longest_ms == 0)
         return;
-    (void)command_fail(error, error->err,
-                       "LEASE_TTL_TOO_LONG: your capability allows leases of at most %s",
-                       duration_exactly(longest_ms).text);
+    (void)command_reject(error, OUTCOME_LEASE_TTL_TOO_LONG,
+                         "your capability allows leases of at most %s",
+                         duration_exactly(longest_ms).text);
     command_hint(error, "ask for --ttl %s or less, and renew the lease for as long as you need it",
                  duration_exactly(longest_ms).text);
 }

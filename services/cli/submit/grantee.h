@@ -11,10 +11,6 @@
 #include "services/cli/submit/actor_key.h"
 #include "services/cli/submit/submit_session.h"
 
-#define GRANTEE_CONSENT_HINT                                                                       \
-    "the key's owner runs `apm2 key public KEY.pem --member NAME > KEY.pub` with this cluster, "   \
-    "this --namespace and your member's name; then name that file"
-
 /* All is borrowed. */
 struct grantor {
     const struct invocation *invocation;

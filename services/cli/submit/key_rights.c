@@ -123,13 +123,6 @@ bool key_rights_were_ended(const struct batch *batch)
            batch_has_outcome(batch, OUTCOME_CAPABILITY_EXPIRED);
 }
 
-static const char *cause_of(const struct batch *batch)
-{
-    if (batch->state == BATCH_FINAL)
-        return apm2_outcome_text(batch->codes[0]);
-    return batch->state == BATCH_REFUSED ? batch->detail.text : "no outcome came in time";
-}
-
 /* True: this has ended it. If it may still be in force, `causes` gets a line. */
 static bool revoke_one(struct revoker revoker, const json_t *held, json_t *causes,
                        struct command_error *error)
@@ -149,7 +142,7 @@ static bool revoke_one(struct revoker revoker, const json_t *held, json_t *cause
     const bool is_done = err == APM_OK && batch->state == BATCH_FINAL && batch->codes[0] == 0;
     if (err == APM_OK && !is_done && !key_rights_were_ended(batch))
         (void)json_array_append_new(causes,
-                                    json_sprintf("%s in %s: %s", id, space, cause_of(batch)));
+                                    json_sprintf("%s in %s: %s", id, space, batch_cause(batch)));
     batches_release(&batches);
     return is_done;
 }

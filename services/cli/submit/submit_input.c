@@ -122,7 +122,7 @@ static enum apm_err read_events(struct intake *intake, const char *name, struct 
     }
     if (intake->n_bad > 0) {
         (void)command_fail(error, APM_ERR_BAD_INPUT, "%s%s", name, intake->bad);
-        command_hint(error, "correct the file: nothing was sent; %llu of %s%llu %s %s bad",
+        command_hint(error, "correct the file: nothing was sent; %llu of %-s%llu %s %s bad",
                      (unsigned long long)intake->n_bad,
                      intake->n_bad == BAD_EVENTS_MAX ? "the first " : "",
                      (unsigned long long)intake->n_events, is_line_by_line ? "lines" : "events",

@@ -66,6 +66,13 @@ bool batch_has_outcome(const struct batch *batch, uint8_t code)
     return batch->codes != nullptr && memchr(batch->codes, code, batch->n_events) != nullptr;
 }
 
+const char *batch_cause(const struct batch *batch)
+{
+    if (batch->state == BATCH_FINAL)
+        return apm2_outcome_text(batch->codes[0]);
+    return batch->state == BATCH_REFUSED ? batch->detail.text : "no outcome came in time";
+}
+
 /* ---- text ---- */
 
 static bool is_first_rejected(const struct batch *batch, uint32_t i)
@@ -163,22 +170,27 @@ static void print_text(const struct batch *batches, uint32_t n, const struct sub
     submit_print_failures(batches, n, FAILURE_LINES_MAX);
 }
 
-static bool has_outcome(const struct batch *batches, uint32_t n, uint8_t code)
-{
-    for (uint32_t i = 0; i < n; i++)
-        if (batch_has_outcome(&batches[i], code))
-            return true;
-    return false;
-}
-
+/* One line for each outcome that has occurred, unless it has the same advice as the last one. */
 static void say_next_steps(const struct invocation *invocation, const struct batch *batches,
                            uint32_t n)
 {
+    bool has_occurred[UINT8_MAX + 1] = {};
+    struct advice last = {""};
+
+    for (const struct batch *batch = batches; batch < batches + n; batch++) {
+        if (batch->state == BATCH_REFUSED)
+            has_occurred[refusal_decode(batch->detail.error, batch->detail.text).outcome] = true;
+        for (uint32_t i = 0; batch->codes != nullptr && i < batch->n_events; i++)
+            has_occurred[batch->codes[i]] = true;
+    }
     (void)fflush(stdout);
-    if (has_outcome(batches, n, OUTCOME_UNKNOWN_NAMESPACE))
-        (void)fprintf(stderr, "next: %s\n", say_next(invocation, "apm2 namespace list").text);
-    if (has_outcome(batches, n, OUTCOME_NO_RIGHT))
-        (void)fprintf(stderr, "next: %s\n", say_next(invocation, "apm2 capability list").text);
+    for (unsigned code = 1; code <= UINT8_MAX; code++) {
+        const struct advice next = rejection_advice((struct rejection){.code = (uint8_t)code});
+        if (!has_occurred[code] || strcmp(next.text, last.text) == 0)
+            continue;
+        (void)fprintf(stderr, "next: %s\n", say_next(invocation, next.text).text);
+        last = next;
+    }
 }
 
 /* ---- JSON ---- */

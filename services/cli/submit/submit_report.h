@@ -24,5 +24,7 @@ void submit_progress(void *context, const struct batch *batches, uint32_t n_done
 
 /* Has an event this outcome, or did a node refuse the bundle because one would have it? */
 bool batch_has_outcome(const struct batch *batch, uint8_t code);
+/* Why its first event was not applied, as a part of a sentence. */
+const char *batch_cause(const struct batch *batch);
 
 #endif

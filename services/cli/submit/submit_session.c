@@ -11,10 +11,9 @@
 #include "common/pure/event/refusal.h"
 #include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/submit/full_room.h"
+#include "services/cli/submit/rejected_write.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
-#include "services/cli/submit/grantee.h"
 
 constexpr unsigned SUBMIT_TIMEOUT_MS = 30000;
 constexpr unsigned WINDOW_BUNDLES = 256;
@@ -68,96 +67,42 @@ enum apm_err submit_session_open(const struct target *target, struct submit_sess
     return submit_session_open_on(target, (struct session_terms){}, ret_session, ret_error);
 }
 
-/* The command that shows what an event is about. */
-static void name_list(const char *type, char out[64])
+static enum rejection_topic topic_of(const struct invocation *invocation, enum event_type type)
 {
-    const char *family = event_info(event_type_of(span_of(type, strlen(type))))->family;
-
-    (void)snprintf(out, 64, "%s list", family);
-    if (command_find(out) == nullptr)
-        (void)snprintf(out, 64, "consensus validators");
+    if (type == EVENT_CapabilityRevoked)
+        return has_option(invocation, OPTION_release_leases) ? ABOUT_LEASES_RELEASE
+                                                             : ABOUT_REVOCATION;
+    if (type == EVENT_CapabilityAmended)
+        return ABOUT_AMENDMENT;
+    if (strcmp(invocation->command->words, "gateway add") == 0)
+        return ABOUT_NEW_CALLER;
+    return strncmp(invocation->command->words, "lease ", 6) == 0 ? ABOUT_LEASE : ABOUT_ANYTHING;
 }
 
-static void name_unknown_namespace(const struct target *target, const struct batch *batch,
-                                   struct command_error *error)
-{
-    const struct apm2_event *event = batch->events[0].event; /* nullptr: the engine has made it */
-
-    if (!batch_has_outcome(batch, OUTCOME_UNKNOWN_NAMESPACE))
-        return;
-    (void)command_fail(error, error->err, "UNKNOWN_NAMESPACE: no namespace \"%s\"",
-                       event != nullptr ? apm2_event_namespace(event) : target->space);
-    command_hint(error, "apm2 namespace list");
-}
-
-/* The commands that take a lease have its resource as their first argument. */
-static void explain_room(const struct invocation *invocation, const char *type,
-                         const struct submit_session *session, uint8_t code,
-                         struct command_error *error)
-{
-    const struct room_refusal refusal = {
-        .code = code,
-        .type = event_type_of(span_of(type, strlen(type))),
-        .actor = apm2_key_public(session->plan.key),
-        .space = invocation->target.space,
-        .resource = code == OUTCOME_LEASE_SHARE_FULL || code == OUTCOME_LEASE_TTL_TOO_LONG
-                        ? invocation->args[0]
-                        : nullptr,
-    };
-
-    full_room_explain(&invocation->target, &refusal, error);
-}
-
+/* A node may refuse at once what execution would reject. That keeps the refusal's exit code. */
 static int report_rejected(const struct invocation *invocation, const char *type,
                            const struct submit_session *session, const struct batch *batch)
 {
-    const uint8_t code = batch->codes[0];
+    const struct refusal refusal = refusal_decode(batch->detail.error, batch->detail.text);
+    const bool is_refused = batch->state == BATCH_REFUSED;
+    const struct apm2_event *event = batch->events[0].event; /* nullptr: the engine has made it */
+    struct rejected_write write = {
+        .rejection.code = is_refused ? (uint8_t)refusal.outcome : batch->codes[0],
+        .text = is_refused ? refusal.reason : batch->note,
+        .type = event_type_of(span_of_text(type)),
+        .space = event != nullptr ? apm2_event_namespace(event) : invocation->target.space,
+        .target = &invocation->target,
+        .actor = apm2_key_public(session->plan.key)};
     struct command_error error = {0};
-    char list[64];
 
-    (void)command_fail(&error, code == OUTCOME_NO_RIGHT ? APM_ERR_DENIED : APM_ERR_REJECTED,
-                       "%s: %s", apm2_outcome_name(code),
-                       batch->note != nullptr ? batch->note : apm2_outcome_text(code));
-    name_list(type, list);
-    command_hint(&error, "apm2 %s", list);
-    if (code == OUTCOME_NO_RIGHT)
-        command_hint(&error, "apm2 capability list%s", namespace_flag(&invocation->target).text);
-    if (code == OUTCOME_NO_RIGHT && strcmp(type, "CapabilityRevoked") == 0)
-        command_hint(&error, "see with `apm2 capability list` who may revoke; nobody may revoke a "
-                             "root, which has no parent");
-    name_unknown_namespace(&invocation->target, batch, &error);
-    if ((code == OUTCOME_CAPABILITY_REVOKED || code == OUTCOME_CAPABILITY_EXPIRED) &&
-        has_option(invocation, OPTION_release_leases))
-        command_hint(&error,
-                     "nothing: the capability has ended, and has no leases left to release");
-    if (code == OUTCOME_CAPABILITY_EXISTS)
-        command_hint(&error, "choose another id; an ended capability keeps its id until its leases "
-                             "are gone, which takes some blocks after --release-leases. In a joint "
-                             "namespace, no other member can take an id of the form @MEMBER/NAME");
-    if (code == OUTCOME_CAPABILITY_NOT_OWNER && strcmp(type, "CapabilityAmended") == 0)
-        command_hint(&error,
-                     "only the holder of an ancestor can amend a capability; a member's own "
-                     "grant changes with the consortium's file");
-    if (code == OUTCOME_CAPABILITY_NOT_SUBSET)
-        command_hint(&error,
-                     "one of your capabilities must cover --prefix, each --right and --ttl%s: apm2 "
-                     "capability list%s",
-                     strcmp(invocation->command->words, "gateway add") == 0
-                         ? " (by default NAME/, with lease/* and object/*)"
-                         : "",
-                     namespace_flag(&invocation->target).text);
-    if (code == OUTCOME_KEY_NO_CONSENT)
-        command_hint(&error, GRANTEE_CONSENT_HINT);
-    if (code == OUTCOME_KEY_OF_OTHER_MEMBER)
-        command_hint(&error, "a key works for one member; its owner can make a second one for you");
-    if (code == OUTCOME_NOT_A_MEMBER)
-        command_hint(&error, "list your key as a member's in the consortium's file, and have the "
-                             "result of `apm2 namespace plan` approved");
-    if (code == OUTCOME_CANDIDATES_FULL)
-        command_hint(&error, "see who waits with `apm2 consensus validators`, and take one back "
-                             "with `apm2 consensus remove-validator --id ID`");
-    if (full_room_is_cause(code))
-        explain_room(invocation, type, session, code, &error);
+    write.rejection.topic = topic_of(invocation, write.type);
+    write.rejection.name = write.rejection.topic == ABOUT_LEASE ? invocation->args[0] : nullptr;
+    if (write.rejection.code == OUTCOME_APPLIED)
+        (void)command_fail_detail(&error, &batch->detail);
+    else
+        (void)rejected_write_report(&write, &error);
+    if (is_refused)
+        error.err = refusal.err;
     return say_error(invocation, &error);
 }
 
@@ -198,19 +143,10 @@ static int report_open(const struct invocation *invocation, const char *type,
 int submit_report_event(const struct invocation *invocation, const char *type,
                         const struct submit_session *session, const struct batch *batch)
 {
-    struct command_error error = {0};
     char id[2 * APM2_HASH_BYTES + 1] = "";
     if (batch->bundle != nullptr)
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, id);
-    if (batch->state == BATCH_REFUSED) {
-        (void)command_fail_detail(&error, &batch->detail);
-        name_unknown_namespace(&invocation->target, batch, &error);
-        if (batch_has_outcome(batch, OUTCOME_NO_RIGHT))
-            command_hint(&error, "apm2 capability list%s",
-                         namespace_flag(&invocation->target).text);
-        return say_error(invocation, &error);
-    }
-    if (batch->state == BATCH_FINAL && batch->codes[0] != 0)
+    if (batch->state == BATCH_REFUSED || (batch->state == BATCH_FINAL && batch->codes[0] != 0))
         return report_rejected(invocation, type, session, batch);
     if (batch->state != BATCH_FINAL)
         return report_open(invocation, type, session, batch);

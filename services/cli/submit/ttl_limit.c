@@ -24,9 +24,9 @@ int ttl_limit_report_failure(const struct invocation *invocation, uint8_t outcom
 {
     struct command_error error = {0};
 
-    (void)command_fail(&error, APM_ERR_REJECTED,
-                       "%s: %s was granted, but with its parent's limit instead of --lease-ttl-max",
-                       outcome_name(outcome), invocation->args[0]);
+    (void)command_reject(&error, outcome,
+                         "%s was granted, but with its parent's limit instead of --lease-ttl-max",
+                         invocation->args[0]);
     command_hint(&error, "`apm2 capability list` shows it; amend or revoke it");
     return say_error(invocation, &error);
 }

@@ -221,7 +221,7 @@ static enum apm_err explain_failure(struct run *run, const struct apm2_error_det
     enum apm_err err = command_fail_detail(&run->error, why);
 
     if (err == APM_ERR_PRUNED || err == APM_ERR_HISTORY_CUT)
-        command_hint(&run->error, "%s", subjects[run->command->subject].anew_hint);
+        command_hint(&run->error, "%-s", subjects[run->command->subject].anew_hint);
     else if (run->progress.has_begun && run->held == nullptr && err == APM_ERR_DENIED)
         command_hint(&run->error,
                      "the key was revoked, has expired or may no longer read this; with a key that "
@@ -230,7 +230,7 @@ static enum apm_err explain_failure(struct run *run, const struct apm2_error_det
     else if (run->progress.has_begun && run->held == nullptr)
         command_hint(&run->error, "to go on, repeat the command with --from %s", run->cursor);
     else if (err == APM_ERR_UNREACHABLE || err == APM_ERR_NOT_CURRENT)
-        command_hint(&run->error, "%s", outage_hint(run, err));
+        command_hint(&run->error, "%-s", outage_hint(run, err));
     else if (err == APM_ERR_DENIED)
         command_note_denied_read(&run->error);
     return err;

@@ -1,7 +1,6 @@
 #include "services/gateway/native/failure.h"
 
-#include "common/platform/os/buf.h"
-#include "common/platform/os/log.h"
+#include "common/platform/json/json_show.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/rejection.h"
@@ -52,25 +51,13 @@ bool failure_is_of_ended_key(const char *code, const char *message)
     return error.outcome == OUTCOME_UNKNOWN_ACTOR;
 }
 
-/* A message that was cut may end within a character. */
-static json_t *string_of_bytes(const char *bytes)
-{
-    struct buf quoted;
-
-    buf_init(&quoted, 64u * KIB);
-    (void)buf_json_string(&quoted, log_text(bytes));
-    json_t *string = json_loads(buf_str(&quoted), JSON_DECODE_ANY, nullptr);
-    buf_release(&quoted);
-    return string != nullptr ? string : json_string("");
-}
-
 json_t *failure_json(const char *code, const char *message)
 {
     const struct error_code known = error_code_of(code);
     const struct advice next =
         rejection_advice((struct rejection){known.outcome, ABOUT_HTTP, nullptr});
 
-    return json_pack("{s:o, s:o, s:s*}", "code", string_of_bytes(code), "message",
-                     string_of_bytes(message), "hint",
+    return json_pack("{s:o, s:o, s:s*}", "code", json_of_bytes(code), "message",
+                     json_of_bytes(message), "hint",
                      next.text[0] != 0 ? next.text : error_rules[known.err].hint);
 }

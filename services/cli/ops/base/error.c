@@ -1,17 +1,19 @@
-#include "services/cli/ops/base/target.h"
+#include "services/cli/ops/base/error.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 enum apm_err command_fail(struct command_error *error, enum apm_err err, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(error->message, sizeof(error->message), format, args);
+    if (vsnprintf(error->message, sizeof(error->message), format, args) >=
+        (int)sizeof(error->message))
+        advice_mend_cut(error->message);
     va_end(args);
     error->err = err;
     error->refusal = REFUSAL_OTHER;
+    error->outcome = OUTCOME_APPLIED;
     error->is_denied_read = false;
     error->hint[0] = 0;
     return err;
@@ -21,38 +23,31 @@ void command_hint(struct command_error *error, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(error->hint, sizeof(error->hint), format, args);
+    advice_vwrite(error->hint, sizeof(error->hint), format, args);
     va_end(args);
     error->is_denied_read = false;
 }
 
-struct next_command say_quoted(const char *word)
+enum apm_err command_reject(struct command_error *error, uint8_t outcome, const char *format, ...)
 {
-    struct next_command quoted;
-    char *out = quoted.text;
-    const char *end = out + sizeof(quoted.text) - sizeof("'\\''") - 1;
+    char text[sizeof(error->message)];
+    va_list args;
 
-    if (strpbrk(word, " '\"\\$&;|<>()*?[]{}#!~`%") == nullptr) {
-        (void)snprintf(out, sizeof(quoted.text), "%s", word);
-        return quoted;
-    }
-    *out++ = '\'';
-    for (; *word != 0 && out < end; word++)
-        if (*word == '\'')
-            out = stpcpy(out, "'\\''");
-        else
-            *out++ = *word;
-    *out++ = '\'';
-    *out = 0;
-    return quoted;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    (void)command_fail(error, outcome_err(outcome), "%s: %s", outcome_name(outcome), text);
+    error->outcome = outcome;
+    command_advise(error, ABOUT_ANYTHING, nullptr);
+    return error->err;
 }
 
-struct namespace_flag namespace_flag(const struct target *target)
+void command_advise(struct command_error *error, enum rejection_topic topic, const char *name)
 {
-    const char *space = target->space;
-    struct namespace_flag flag = {""};
+    const struct advice usual = rejection_advice((struct rejection){.code = error->outcome});
+    const struct advice best = rejection_advice((struct rejection){error->outcome, topic, name});
 
-    if (space != nullptr)
-        (void)snprintf(flag.text, sizeof(flag.text), " --namespace %.64s", space);
-    return flag;
+    if (error->outcome != OUTCOME_APPLIED &&
+        (error->hint[0] == 0 || strcmp(best.text, usual.text) != 0))
+        command_hint(error, "%-s", best.text);
 }

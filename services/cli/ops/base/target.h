@@ -55,10 +55,4 @@ static inline void target_set_timeout(struct target *target, uint64_t timeout_ms
     target->timeout_ms = timeout_ms;
 }
 
-/* " --namespace NS" for a command that is suggested, or "". */
-struct namespace_flag {
-    char text[ID_BYTES_MAX + 16];
-};
-struct namespace_flag namespace_flag(const struct target *target);
-
 #endif

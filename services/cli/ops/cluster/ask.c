@@ -102,7 +102,7 @@ static enum apm_err explain_silence(const struct cluster_node *node, const char 
                        (unsigned long long)(timeout_ms % 1000 / 100),
                        is_busy ? status : "it hangs, or has too much to do");
     json_decref(entry);
-    command_hint(error, "%s", remedy_log_of(cluster_host_of(node), service, node->name).text);
+    command_hint(error, "%-s", remedy_log_of(cluster_host_of(node), service, node->name).text);
     return error->err;
 }
 
@@ -120,7 +120,7 @@ static void add_end(const struct cluster_node *node, const char *service,
         const struct reason reason =
             verdict_reason_of(cluster_host_of(node), node->name, &run->end);
         (void)command_fail(error, absence.err, "%s; %s", absence.message, reason.text);
-        command_hint(error, "%s", reason.command);
+        command_hint(error, "%-s", reason.command);
     }
 }
 
@@ -133,7 +133,7 @@ static enum apm_err explain_absence(const struct cluster_node *node, const char 
     (void)command_fail(error, APM_ERR_UNREACHABLE,
                        "%s: apm2-%s does not answer: nothing listens in %s%s", node->name, service,
                        node->run_dir, why);
-    command_hint(error, "%s", remedy_ask_here(cluster_host_of(node), "doctor", node->name).text);
+    command_hint(error, "%-s", remedy_ask_here(cluster_host_of(node), "doctor", node->name).text);
     add_end(node, service, error);
     return APM_ERR_UNREACHABLE;
 }
@@ -153,7 +153,7 @@ enum apm_err ask_take(const char *node, enum apm_err err, json_t *body, json_t *
         (void)command_fail(ret_error, err, "%s: %s", node,
                            message != nullptr ? message : apm_err_text(err));
     if (hint != nullptr)
-        command_hint(ret_error, "%s", hint);
+        command_hint(ret_error, "%-s", hint);
     json_decref(body);
     return ret_error->err;
 }
@@ -234,7 +234,7 @@ static void add_cause(const struct command_error *of_running, struct command_err
 
     (void)command_fail(error, last.err, "%s; %s", of_running->message, last.message);
     if (last.hint[0] != 0)
-        command_hint(error, "%s", last.hint);
+        command_hint(error, "%-s", last.hint);
 }
 
 /* With --timeout, all attempts at other hosts together end then. */

@@ -351,7 +351,7 @@ static enum apm_err find_cluster(const struct target *target, struct cluster *re
     (void)command_fail(ret_error, APM_ERR_NOT_FOUND,
                        "no cluster found: looked in %s, %s and " CLUSTER_HOST_CONFIG,
                        contexts_path(), dir);
-    command_hint(ret_error, "%s",
+    command_hint(ret_error, "%-s",
                  programs_are_installed()
                      ? "apm2 dev up, or --cluster DIR for one in another place"
                      : "name the cluster's genesis file with --cluster or APM2_CLUSTER; to run a "

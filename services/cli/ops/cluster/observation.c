@@ -32,11 +32,11 @@ static enum apm_err exchange(const struct cluster_node *node, struct admin_excha
             error, err,
             "%s: apm2-anti-entropy is not running (nothing listens on its socket in %s)",
             node->name, node->run_dir);
-        command_hint(error, "%s", cluster_remedy(node, REMEDY_LOOK).text);
+        command_hint(error, "%-s", cluster_remedy(node, REMEDY_LOOK).text);
     } else if (err == APM_ERR_CLOSED) {
         (void)command_fail(error, err, "%s: apm2-anti-entropy ended before it answered",
                            node->name);
-        command_hint(error, "%s", cluster_remedy(node, REMEDY_LOOK).text);
+        command_hint(error, "%-s", cluster_remedy(node, REMEDY_LOOK).text);
     } else if (err != APM_OK) {
         (void)command_fail(error, err, "%s: %s", node->name, apm_err_text(err));
     }

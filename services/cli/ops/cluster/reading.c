@@ -108,9 +108,9 @@ static enum apm2_read_end confirm(struct reading *reading, uint64_t timeout_ms,
     enum apm_err err = admin_err_named(log_text(why.error));
     (void)command_fail(error, err, "%s", why.text);
     if (json_text(refusal, "hint")[0] != 0)
-        command_hint(error, "%s", json_text(refusal, "hint"));
+        command_hint(error, "%-s", json_text(refusal, "hint"));
     else if (state.end != APM2_READ_CONFIRMED && err != APM_ERR_BUSY)
-        command_hint(error, "to see what one node says, add %s",
+        command_hint(error, "to see what one node says, add %-s",
                      err == APM_ERR_NOT_CURRENT ? "--stale" : "--trust-node");
     json_decref(refusal);
     apm2_call_close(&reading->call);

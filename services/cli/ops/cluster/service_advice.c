@@ -61,7 +61,7 @@ static void advise_on_service(struct service_advice *advice, const struct cluste
 {
     char start[256];
     const char *name = json_text(service, "service"), *last = json_text(service, "last_exit");
-    (void)snprintf(start, sizeof(start), "apm2 service start %s --node %s", name, node->name);
+    advice_write(start, sizeof(start), "apm2 service start %s --node %s", name, node->name);
     if (is_state(service, "stopped"))
         advise(advice, start);
     else

@@ -57,7 +57,7 @@ static enum apm_err request(const struct cluster *cluster, const char *verb, con
         command_hint(error,
                      "# each service has a container of its own: ask docker-compose or kubectl");
     else if (err == APM_ERR_UNREACHABLE)
-        command_hint(error, "%s", cluster_remedy(&cluster->nodes[0], REMEDY_START).text);
+        command_hint(error, "%-s", cluster_remedy(&cluster->nodes[0], REMEDY_START).text);
     return err;
 }
 
@@ -108,8 +108,8 @@ static enum apm_err choose_node(const char *name, struct word_list services,
     if (name == nullptr && cluster->n > 1) {
         (void)command_fail(error, APM_ERR_USAGE, "cluster %s has %u nodes: name one with --node",
                            cluster->name, cluster->n);
-        command_hint(error, "apm2 service %s%s%s --node %s", verb_text(task->verb),
-                     services.n > 0 ? " " : "", services.n > 0 ? services.list[0] : "",
+        command_hint(error, "apm2 service %s%-s --node %s", verb_text(task->verb),
+                     services.n > 0 ? advice(" %s", services.list[0]).text : "",
                      cluster->nodes[0].name);
         return APM_ERR_USAGE;
     }
@@ -150,7 +150,7 @@ static enum apm_err given_up(const struct service_task *task, const json_t *entr
     (void)command_fail(error, APM_ERR_UNHEALTHY, "%s: %s is %s (%s)", task->node, name,
                        json_text(entry, "state"), last);
     enum host_kind host = cluster_host_of(&task->cluster.nodes[0]);
-    command_hint(error, "%s", service_remedy(host, name, task->node, last).text);
+    command_hint(error, "%-s", service_remedy(host, name, task->node, last).text);
     return APM_ERR_UNHEALTHY;
 }
 

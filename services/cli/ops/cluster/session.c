@@ -6,6 +6,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/admin.h"
+#include "common/pure/event/error_code.h"
 #include "common/pure/event/refusal.h"
 #include "services/cli/ops/cluster/session_key.h"
 
@@ -17,6 +18,9 @@ enum apm_err command_fail_detail(struct command_error *error, const struct apm2_
 
     (void)command_fail(error, refusal.err, "%s", why->text);
     error->refusal = refusal.kind;
+    error->outcome = (uint8_t)(refusal.kind == REFUSAL_OUTCOME ? refusal.outcome
+                                                               : error_code_of(why->error).outcome);
+    command_advise(error, ABOUT_ANYTHING, nullptr);
     return refusal.err;
 }
 
@@ -202,7 +206,7 @@ static enum apm_err fail_without_key(const struct cluster_node *node, bool trust
     } else {
         (void)command_fail(error, APM_ERR_UNREACHABLE, "%s: apm2-consensus does not answer in %s",
                            node->name, node->run_dir);
-        command_hint(error, "%s", cluster_remedy(node, REMEDY_LOOK).text);
+        command_hint(error, "%-s", cluster_remedy(node, REMEDY_LOOK).text);
     }
     return error->err;
 }

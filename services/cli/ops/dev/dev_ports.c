@@ -135,7 +135,7 @@ enum apm_err dev_net_claim(const char *net, uint64_t timeout_ms, struct lock *re
     uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
     int fd = bind_name(net);
     if (fd < 0 && errno == EADDRINUSE)
-        tell_progress("another apm2 dev up is starting a cluster on %s: waiting for it", net);
+        tell_progress("another `apm2 dev up` is starting a cluster on %s: waiting for it", net);
     while (fd < 0 && errno == EADDRINUSE && clock_mono_ms() < deadline_ms) {
         clock_sleep_ms(PAUSE_MS);
         fd = bind_name(net);
@@ -145,7 +145,7 @@ enum apm_err dev_net_claim(const char *net, uint64_t timeout_ms, struct lock *re
         return APM_OK;
     }
     (void)command_fail(ret_error, APM_ERR_TIMED_OUT,
-                       "another apm2 dev up is still starting a cluster on %s: %m", net);
+                       "another `apm2 dev up` is still starting a cluster on %s: %m", net);
     command_hint(ret_error, "choose another loopback block, as in --net 127.0.11");
     return APM_ERR_TIMED_OUT;
 }

@@ -80,7 +80,7 @@ static enum apm_err check_founding(const struct job *up, struct command_error *e
     (void)command_fail(error, APM_ERR_USAGE, "%s holds a cluster that was founded without --%s %s",
                        up->dir, other_domain ? "domain" : "parameter",
                        other_domain ? up->plan.domain : parameter);
-    command_hint(error, "%sreplace the cluster with --fresh, or name another --dir",
+    command_hint(error, "%-sreplace the cluster with --fresh, or name another --dir",
                  other_domain ? "" : "change it with `apm2 governance set-parameter`, ");
     return APM_ERR_USAGE;
 }

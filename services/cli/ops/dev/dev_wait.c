@@ -293,9 +293,10 @@ static void pause_or_leave(const struct cluster *cluster, const sigset_t *interr
         SIGINT)
         return;
     tell_progress_end();
-    tell_warning("the nodes go on without this command\n"
-                 "next: apm2 --cluster '%s' dev status | apm2 --cluster '%s' dev down",
-                 cluster->dir, cluster->dir);
+    tell_warning("%s", advice("the nodes go on without this command\n"
+                              "next: apm2 --cluster %s dev status | apm2 --cluster %s dev down",
+                              cluster->dir, cluster->dir)
+                           .text);
     (void)sigprocmask(SIG_UNBLOCK, interrupt, nullptr);
     (void)raise(SIGINT);
 }

@@ -50,7 +50,7 @@ static enum apm_err check_and_run(struct copying *copying, struct command_error 
     ledger_watch_read(&copying->backup, CLOCK_NEVER);
     if (flaw->err != APM_OK) {
         (void)command_fail(error, flaw->err, "%s is of no use: %s", path, flaw->message);
-        command_hint(error, "apm2 ledger export '%s'", path);
+        command_hint(error, "apm2 ledger export %s", path);
         return flaw->err;
     }
     name_copy(copying);
@@ -58,7 +58,7 @@ static enum apm_err check_and_run(struct copying *copying, struct command_error 
     if (err == APM_OK)
         return APM_OK;
     (void)command_fail(error, err, "%s", detail.text);
-    command_hint(error, "see what it has printed, and the command at %s",
+    command_hint(error, "see what it has printed, and the command at %-s",
                  conf_origin(copying->conf, SETTING_backup_command));
     return err;
 }
@@ -95,7 +95,7 @@ static enum apm_err copy(struct copying *copying, struct command_error *error)
     genesis_destroy(&genesis);
     if (copying->backup.error.err == APM_ERR_NOT_FOUND) {
         (void)command_fail(error, APM_ERR_NOT_FOUND, "there is no backup at %s", path);
-        command_hint(error, "apm2 ledger export '%s', or correct the setting backup", path);
+        command_hint(error, "apm2 ledger export %s, or correct the setting backup", path);
         return APM_ERR_NOT_FOUND;
     }
     if (copying->is_only_new && is_copied(copying))

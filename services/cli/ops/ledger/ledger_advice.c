@@ -36,6 +36,6 @@ enum apm_err ledger_advise(enum apm_err err, const struct ledger_error *why,
     if (err == APM_OK || why->err == APM_OK)
         return err;
     (void)command_fail(ret_error, why->err, "%s", why->message);
-    command_hint(ret_error, "%s", hint_of(why->cause));
+    command_hint(ret_error, "%-s", hint_of(why->cause));
     return err;
 }

@@ -430,6 +430,7 @@ static const struct next {
     {"/c", "add --yes, or run -- apm2 doctor", "add --yes, or run -- apm2 --cluster /c doctor"},
     {"/c", "install -o apm2 -g apm2 d; apm2 doctor",
      "install -o apm2 -g apm2 d; apm2 --cluster /c doctor"},
+    {"/c d", "apm2 lease get 'a apm2 --dir'", "apm2 --cluster '/c d' lease get 'a apm2 --dir'"},
     {"/my c", "apm2 doctor", "apm2 --cluster '/my c' doctor"},
     {"/x's", "apm2 doctor", "apm2 --cluster '/x'\\''s' doctor"},
 };

@@ -29,7 +29,7 @@ START_TEST(only_a_wide_voter_gets_a_narrowing)
     json_t *row = row_of(cases[_i].id, "ann", cases[_i].rights, cases[_i].prefix);
     json_t *rows = json_pack("[o, o, o]", row_of("top", "operator", "*/*", cases[_i].parent_prefix),
                              row, row_of("vote", cases[_i].voter, "adjudication/vote", "deploy/"));
-    const struct next_command narrowing = wide_voter_narrowing(row, "shop");
+    const struct advice narrowing = wide_voter_narrowing(row, "shop");
 
     ck_assert_pstr_eq(wide_voter_is(rows, row) ? narrowing.text : nullptr, cases[_i].narrowing);
     json_decref(rows);

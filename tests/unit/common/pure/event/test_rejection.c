@@ -8,7 +8,7 @@ static const uint8_t codes[] = {OUTCOMES(CODE)};
 START_TEST(every_rejection_has_advice_whatever_was_asked)
 {
     for (size_t i = 1; i < N_ELEMENTS(codes); i++) {
-        for (enum rejection_topic topic = ABOUT_ANYTHING; topic <= ABOUT_PLAN; topic++) {
+        for (enum rejection_topic topic = ABOUT_ANYTHING; topic <= ABOUT_CANCELLATION; topic++) {
             const struct advice named =
                 rejection_advice((struct rejection){codes[i], topic, "$(x)"});
             ck_assert_str_ne(named.text, "");
