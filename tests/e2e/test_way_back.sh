@@ -89,7 +89,7 @@ apm2 --node n2 lease issue needs/n4 --holder h --ttl 5s --timeout 30s >"$WORK/le
 apm2 --node n2 governance withdraw --unlist "$(proposal_in "$WORK/remove")" \
     >"$WORK/withdraw" 2>&1 || fail "$(<"$WORK/withdraw")"
 wait_until 20 "n2 knows the foreign key" knows_proposal n2 "$foreign"
-refused 'gives the seat of n2' apm2 --node n2 governance approve "$foreign"
+refused 'gives the place of n2' apm2 --node n2 governance approve "$foreign"
 grep -q 'n4 proposed this, not n2' "$WORK/refused" || fail "no warning: $(<"$WORK/refused")"
 wait_until 20 "n3 knows the foreign key" knows_proposal n3 "$foreign"
 refused 'nothing shows that n2 holds' apm2 --node n3 governance approve "$foreign" \

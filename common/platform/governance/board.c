@@ -65,7 +65,7 @@ bool board_is_joining(const struct board *board, const struct proposal *proposal
 {
     struct card card;
 
-    return change_kind_of(proposal)->seat == CHANGE_SEAT_ADDED &&
+    return change_kind_of(proposal)->validator == CHANGE_VALIDATOR_ADDED &&
            proposal_card(proposal, &card) == APM_OK && board_has_candidate(board, &card.instance);
 }
 
@@ -152,7 +152,7 @@ static json_t *change_json(const struct proposal *proposal)
 
 static bool removes(const struct proposal *proposal, const char *id)
 {
-    return change_kind_of(proposal)->seat == CHANGE_SEAT_REMOVED &&
+    return change_kind_of(proposal)->validator == CHANGE_VALIDATOR_REMOVED &&
            span_eq(proposal->payload.ValidatorRemoved.id, log_text(id));
 }
 

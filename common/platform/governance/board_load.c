@@ -134,7 +134,7 @@ static void judge_card(const struct board_source *source, const struct board *bo
 {
     struct card card;
 
-    if (change_kind_of(notice->proposal)->seat != CHANGE_SEAT_ADDED ||
+    if (change_kind_of(notice->proposal)->validator != CHANGE_VALIDATOR_ADDED ||
         board_state(board, notice) != PROPOSAL_APPROVED ||
         proposal_card(notice->proposal, &card) != APM_OK)
         return;

@@ -176,22 +176,22 @@ static bool is_void_over(const struct board *board, const struct proposal *propo
 static const struct change_kind kinds[] = {
     [EVENT_ValidatorAdded] = {.describe = describe_card,
                               .is_over = is_addition_over,
-                              .seat = CHANGE_SEAT_ADDED,
+                              .validator = CHANGE_VALIDATOR_ADDED,
                               .card_at = AT(ValidatorAdded.card),
                               .verb = "add validator"},
     [EVENT_ValidatorRemoved] = {.describe = describe_removal,
                                 .is_over = is_removal_over,
-                                .seat = CHANGE_SEAT_REMOVED,
+                                .validator = CHANGE_VALIDATOR_REMOVED,
                                 .replaces_at = AT(ValidatorRemoved.replaces)},
     [EVENT_ValidatorKeyRotated] = {.describe = describe_card,
                                    .is_over = is_replacement_over,
-                                   .seat = CHANGE_SEAT_REPLACED,
+                                   .validator = CHANGE_VALIDATOR_REPLACED,
                                    .card_at = AT(ValidatorKeyRotated.card),
                                    .replaces_at = AT(ValidatorKeyRotated.replaces),
                                    .verb = "replace the key of"},
     [EVENT_ValidatorReinstated] = {.describe = describe_card,
                                    .is_over = is_replacement_over,
-                                   .seat = CHANGE_SEAT_REPLACED,
+                                   .validator = CHANGE_VALIDATOR_REPLACED,
                                    .card_at = AT(ValidatorReinstated.card),
                                    .replaces_at = AT(ValidatorReinstated.replaces),
                                    .verb = "reinstate"},
@@ -215,7 +215,7 @@ const struct span *change_card(const struct proposal *proposal)
 {
     const struct change_kind *kind = change_kind_of(proposal);
 
-    return kind->seat == CHANGE_SEAT_ADDED || kind->seat == CHANGE_SEAT_REPLACED
+    return kind->validator == CHANGE_VALIDATOR_ADDED || kind->validator == CHANGE_VALIDATOR_REPLACED
                ? field_at(proposal, kind->card_at)
                : nullptr;
 }

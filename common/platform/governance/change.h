@@ -12,21 +12,21 @@
 
 struct board;
 
-/* What happens to a validator's seat. */
-enum change_seat {
-    CHANGE_SEAT_UNTOUCHED,
-    CHANGE_SEAT_ADDED, /* a candidate gets it after catching up */
-    CHANGE_SEAT_REMOVED,
-    CHANGE_SEAT_REPLACED, /* the validator stays, with a new card */
+/* What the change does to a validator. */
+enum validator_change {
+    CHANGE_VALIDATOR_UNTOUCHED,
+    CHANGE_VALIDATOR_ADDED, /* the candidate joins after catching up */
+    CHANGE_VALIDATOR_REMOVED,
+    CHANGE_VALIDATOR_REPLACED, /* the validator stays, with a new card */
 };
 
 struct change_kind {
     void (*describe)(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES]);
     bool (*is_over)(const struct board *board, const struct proposal *proposal);
-    enum change_seat seat;
+    enum validator_change validator;
     /* Offsets in union event_payload. */
-    size_t card_at;     /* the new card, if the seat is added or replaced */
-    size_t replaces_at; /* the old card's instance, if the seat is removed or replaced */
+    size_t card_at;     /* the new card, if the validator is added or replaced */
+    size_t replaces_at; /* the old card's instance, if the validator is removed or replaced */
     const char *verb;   /* precedes the new card in the description */
 };
 

@@ -2,7 +2,7 @@
  * notices - what the nodes have published of proposals, put together on the board.
  *
  * Any node may publish nonsense. Nothing that it says costs the others more than its own share of
- * the board, and with its seat among the validators it loses that, too.
+ * the board, and once it is no validator it loses that, too.
  */
 #ifndef APM2_NOTICES_H
 #define APM2_NOTICES_H

@@ -50,13 +50,13 @@ static void print_cluster(const struct target *target, const json_t *status)
 }
 
 /* Of a node that votes there is nothing to say. */
-static const char *seat_text(const char *seat)
+static const char *role_text(const char *role)
 {
-    if (strcmp(seat, "candidate") == 0)
+    if (strcmp(role, "candidate") == 0)
         return ", a candidate: it becomes a validator when it has caught up";
-    if (strcmp(seat, "removed") == 0)
+    if (strcmp(role, "removed") == 0)
         return ", no validator any more";
-    return strcmp(seat, "none") == 0 ? ", no validator yet" : "";
+    return strcmp(role, "none") == 0 ? ", no validator yet" : "";
 }
 
 /* What has no quorum is critical: here it only was not judged. */
@@ -167,7 +167,7 @@ static void print_loading(const json_t *status)
 static void print_position(const json_t *status)
 {
     print_field("node_id", "%s%s", json_text(status, "node_id"),
-                seat_text(json_text(status, "seat")));
+                role_text(json_text(status, "seat")));
     if (!is_judged(status))
         print_field("validators", "%llu; this node cannot tell whether they work",
                     (unsigned long long)json_u64(status, "validator_count"));

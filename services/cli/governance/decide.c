@@ -197,7 +197,8 @@ static bool should_wait(const struct invocation *invocation, const struct propos
     struct support support = proposal_support(proposal);
 
     return has_option(invocation, OPTION_wait) ||
-           (support_suffices(&support) && change_kind_of(proposal)->seat != CHANGE_SEAT_ADDED);
+           (support_suffices(&support) &&
+            change_kind_of(proposal)->validator != CHANGE_VALIDATOR_ADDED);
 }
 
 int decide_finish(const struct invocation *invocation, struct proposal *proposal, bool *ret_is_made)

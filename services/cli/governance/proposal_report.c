@@ -125,7 +125,7 @@ void proposal_report_author(const struct notice *notice)
         return;
     (void)fflush(stdout);
     (void)fprintf(stderr,
-                  "warning: %s proposed this, not %s. Whoever made the card gets the seat of %s: "
+                  "warning: %s proposed this, not %s. Whoever made the card takes the place of %s: "
                   "ask its operator whether the card is theirs\n",
                   notice->author, card.id, card.id);
 }

@@ -70,7 +70,7 @@ enum apm_err removal_check(const json_t *rows, const char *id, struct command_er
     return APM_ERR_USAGE;
 }
 
-/* It keeps its seat, so the quorum stays as large. One that does not work cannot be missed. */
+/* It stays a validator, so the quorum stays as large. One that does not work cannot be missed. */
 static enum apm_err check_replacement(const json_t *rows, const struct proposal *proposal,
                                       struct command_error *error)
 {

@@ -6,7 +6,7 @@
 
 bool replacement_card(const struct proposal *proposal, struct card *ret_card)
 {
-    return change_kind_of(proposal)->seat == CHANGE_SEAT_REPLACED &&
+    return change_kind_of(proposal)->validator == CHANGE_VALIDATOR_REPLACED &&
            proposal_card(proposal, ret_card) == APM_OK;
 }
 
@@ -59,7 +59,7 @@ enum apm_err replacement_check_signer(const struct target *target, const struct 
     if (key == nullptr || !key_eq(key, signer) || replacement_is_staged(target, proposal))
         return APM_OK;
     (void)command_fail(ret_error, APM_ERR_REJECTED,
-                       "this gives the seat of %s to a card whose files are not found beside its "
+                       "this gives the place of %s to a card whose files are not found beside its "
                        "own. If you did not make that card, approve nothing and warn the others",
                        card.id);
     command_hint(ret_error,

@@ -2,7 +2,7 @@
  * replacement - a validator gets another key or safety record: does it hold them?
  *
  * Any node can make a card with another's id and address, and propose it. If that comes into force,
- * the validator is out, and its seat is with whoever made the card. Two things show that a card is
+ * the validator is out, and whoever made the card has its place. Two things show that a card is
  * the validator's: its files wait on that host, or the validator has approved it, which it does
  * only then. Who published the proposal shows nothing: a node publishes files that it is given.
  */
@@ -21,7 +21,7 @@ bool replacement_is_accepted(const struct proposal *proposal);
 /* Its files wait beside those of a node of this host. False also if they cannot be read. */
 bool replacement_is_staged(const struct target *target, const struct proposal *proposal);
 
-/* REJECTED if a validator would sign away its own seat with this key. */
+/* REJECTED if a validator would sign away its own place with this key. */
 [[nodiscard]] enum apm_err replacement_check_signer(const struct target *target,
                                                     const struct proposal *proposal,
                                                     const struct key *signer,

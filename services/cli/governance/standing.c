@@ -50,10 +50,10 @@ static bool standing_there(const struct card *card, struct standing *ret_standin
     struct token host = {.client_port = card->client_port,
                          .curve = card->services[CARD_CONSENSUS].curve};
     struct error_detail ignored;
-    struct endpoint door;
+    struct endpoint listener;
 
-    if (!endpoint_find(card->address, card->client_port, &door) ||
-        endpoint_connect(&door, LISTENS_MS) != 0)
+    if (!endpoint_find(card->address, card->client_port, &listener) ||
+        endpoint_connect(&listener, LISTENS_MS) != 0)
         return false;
     memcpy(host.address, card->address, sizeof(host.address));
     json_t *args = json_object(), *body = nullptr;

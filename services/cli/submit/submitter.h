@@ -18,7 +18,7 @@ enum batch_state {
     BATCH_UNDECIDED, /* not sent, or the time was over: it may still be ordered */
     BATCH_FINAL,     /* codes */
     BATCH_EXPIRED,   /* never ordered */
-    BATCH_REFUSED,   /* at the door: why */
+    BATCH_REFUSED,   /* at admission: why */
 };
 
 /* Events signed together. */

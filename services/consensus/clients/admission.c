@@ -176,7 +176,8 @@ bool clients_turn_away(struct clients *clients, const struct submission *submiss
 
 bool clients_is_admitted(const struct clients *clients, const struct client_ref *client)
 {
-    return client->kind != CLIENT_DOOR || client_listener_knows(clients->listener, &client->route);
+    return client->kind != CLIENT_REMOTE ||
+           client_listener_knows(clients->listener, &client->route);
 }
 
 uint32_t clients_count_admitted(const struct clients *clients)

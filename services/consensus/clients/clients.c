@@ -179,7 +179,7 @@ static void refuse_bad(struct clients *clients, struct waiter *waiter, const str
                        enum bundle_verdict verdict)
 {
     metric_add(clients->env->metrics, METRIC_client_refused_total, verdict_label(verdict), 1);
-    if (verdict != BUNDLE_WRONG_CHAIN && waiter->client.kind == CLIENT_DOOR)
+    if (verdict != BUNDLE_WRONG_CHAIN && waiter->client.kind == CLIENT_REMOTE)
         client_listener_blame(clients->listener, &waiter->client.route);
     finish(clients, waiter, id, APM_ERR_BAD_INPUT, bundle_verdict_text(verdict));
 }
@@ -189,7 +189,7 @@ static bool is_guarded(struct clients *clients, struct waiter *waiter,
                        const struct bundle_view *bundle, uint64_t working)
 {
     struct error_detail detail;
-    enum apm_err err = waiter->client.kind == CLIENT_DOOR
+    enum apm_err err = waiter->client.kind == CLIENT_REMOTE
                            ? quorum_guard_check(clients, bundle, working, &detail)
                            : APM_OK;
 
@@ -202,7 +202,7 @@ void clients_take_change(struct clients *clients, const struct verify_job *job)
 {
     struct waiter *waiter = waiters_at(clients->waiters, (uint32_t)job->tag);
 
-    if (waiter->client.kind != CLIENT_DOOR || !quorum_guard_objects(clients, &job->bundle, 0))
+    if (waiter->client.kind != CLIENT_REMOTE || !quorum_guard_objects(clients, &job->bundle, 0))
         clients_take(clients, job, 0);
     else if (!roll_calls_add(&clients->roll_calls, job))
         finish(clients, waiter, &job->id, APM_ERR_BUSY, "too many changes of the validators wait");

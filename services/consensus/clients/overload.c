@@ -14,7 +14,7 @@ const char *overload_reason(const struct clients *clients, const struct client_r
         return "not ready";
     if (size <= SMALL_BUNDLE_BYTES)
         return nullptr;
-    if (client->kind == CLIENT_DOOR && client_listener_has_backlog(clients->listener))
+    if (client->kind == CLIENT_REMOTE && client_listener_has_backlog(clients->listener))
         return "too many large bundles are arriving";
     if (commit_log_unwritten_bytes(clients->log) > UNWRITTEN_BYTES_MAX)
         return "the node is still writing large blocks";

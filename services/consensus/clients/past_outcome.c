@@ -367,7 +367,7 @@ void past_outcome_answer(struct clients *clients, const struct client_ref *clien
 {
     struct past_outcome *past = mem_new(1, sizeof(*past));
     uint64_t connection =
-        client->kind == CLIENT_DOOR ? client->route.connection : OPERATORS_CONNECTION;
+        client->kind == CLIENT_REMOTE ? client->route.connection : OPERATORS_CONNECTION;
 
     past->question = (struct past_question){connection, bundle->bytes.size};
     if (!past_line_put(&clients->past_line, &past->question)) {

@@ -17,8 +17,8 @@ static void count_drops(struct clients *clients, uint32_t n)
     metric_add(clients->env->metrics, METRIC_apm2_notification_drops_total, LABEL_none, n);
 }
 
-static void send_by_door(void *context, const struct client_listener_route *route,
-                         struct span frame, uint32_t n_messages)
+static void send_to_remote(void *context, const struct client_listener_route *route,
+                           struct span frame, uint32_t n_messages)
 {
     struct clients *clients = context;
 
@@ -30,7 +30,7 @@ static void add_to_batch(struct clients *clients, const struct client_listener_r
                          struct span frame)
 {
     if (clients->batches == nullptr)
-        clients->batches = reply_batches_new((struct reply_sender){send_by_door, clients});
+        clients->batches = reply_batches_new((struct reply_sender){send_to_remote, clients});
     reply_batches_add(clients->batches, route, frame);
 }
 
@@ -50,11 +50,11 @@ void clients_send(struct clients *clients, const struct client_ref *client, stru
     switch (client->kind) {
     case CLIENT_NONE:
         break;
-    case CLIENT_DOOR:
+    case CLIENT_REMOTE:
         if (client->reads_batches)
             add_to_batch(clients, &client->route, frame);
         else
-            send_by_door(clients, &client->route, frame, 1);
+            send_to_remote(clients, &client->route, frame, 1);
         break;
     case CLIENT_ADMIN:
         if (!admin_send(clients->env->admin, span_of(client->route.bytes, client->route.size),

@@ -12,7 +12,7 @@
 #include "common/platform/net/client_listener.h"
 #include "common/pure/base/slot_index.h"
 
-enum client_kind { CLIENT_NONE, CLIENT_DOOR, CLIENT_ADMIN };
+enum client_kind { CLIENT_NONE, CLIENT_REMOTE, CLIENT_ADMIN };
 
 /* Has the node executed all that was committed when the request arrived? See recheck.h. */
 enum currency {

@@ -40,7 +40,7 @@ void followers_note(struct epochs *epochs, const struct client_ref *asker, struc
 {
     struct followers *followers = &epochs->followers;
 
-    if (asker->kind != CLIENT_DOOR || !query_flag(args, "follow") ||
+    if (asker->kind != CLIENT_REMOTE || !query_flag(args, "follow") ||
         !clients_is_admitted(epochs->clients, asker))
         return;
     struct follower *follower =

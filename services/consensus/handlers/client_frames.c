@@ -55,7 +55,7 @@ static enum apm_err answer_open(struct node *node, const struct client_ref *clie
 
     if (!takes_proofs && query_audience(id) != AUDIENCE_ANYBODY)
         return refuse_closed(id, ret_body);
-    bool may_forge = takes_proofs && client->kind == CLIENT_DOOR;
+    bool may_forge = takes_proofs && client->kind == CLIENT_REMOTE;
     if (may_forge && client_listener_blamed(node->clients.listener, &client->route))
         return APM_ERR_DENIED;
     enum apm_err err = admit(node, takes_proofs, query->args.text, ret_body);
@@ -135,7 +135,7 @@ static void on_open_query(struct node *node, const struct client_ref *client,
     const bool is_executing = view->executed_height < view->committed.height;
 
     if (may_lag(node, client) && asks_for_unknown_key(node, query) &&
-        (client->kind != CLIENT_DOOR || is_executing ||
+        (client->kind != CLIENT_REMOTE || is_executing ||
          rank_cmp(view->high_qc, view->committed.rank) > 0)) {
         enum apm_err err = hold(node, client, origin, query);
         if (err == APM_OK)
@@ -170,7 +170,7 @@ static void on_read(struct node *node, const struct client_ref *client, const st
         relay_query(&node->relay, client, origin, read);
     else if (!query_needs_actor(id))
         on_open_query(node, client, origin, read);
-    else if (client->kind == CLIENT_DOOR && may_lag(node, client) &&
+    else if (client->kind == CLIENT_REMOTE && may_lag(node, client) &&
              (reads_may_lack_right(&node->reads, read) ||
               (id == QUERY_stream && streams_may_lack_right(&node->streams, read))))
         recheck_read(node, client, origin, read);
@@ -194,7 +194,7 @@ static void on_request(struct node *node, struct client_ref client, const struct
 static void refuse_frame(struct node *node, const struct client_ref *client)
 {
     metric_add(node->env->metrics, METRIC_client_refused_total, LABEL_malformed, 1);
-    if (client->kind == CLIENT_DOOR)
+    if (client->kind == CLIENT_REMOTE)
         client_listener_blame(node->clients.listener, &client->route);
 }
 
@@ -278,7 +278,7 @@ bool client_frames_on_listener(void *arg, short)
             metric_add(node->env->metrics, METRIC_client_refused_total, LABEL_malformed, 1);
             break;
         case CLIENT_LISTENER_MESSAGE: {
-            struct client_ref client = {.kind = CLIENT_DOOR, .route = message.route};
+            struct client_ref client = {.kind = CLIENT_REMOTE, .route = message.route};
             struct key origin;
             memcpy(origin.b, message.origin.b, sizeof(origin.b));
             on_frame(node, &client, &origin, message.body);

@@ -24,7 +24,7 @@ struct return_head {
     uint64_t connection;
     struct key actor;
     struct hash rights; /* of a read without a prefix: own_prefixes_digest when it was passed on */
-    uint8_t is_at_door;
+    uint8_t is_remote;
     uint8_t subject;                   /* of a query, like the next two */
     char space[ID_BYTES_MAX + 1];      /* empty: it is a report */
     char name[EVENT_RESOURCE_MAX + 1]; /* no capability has a longer prefix */
@@ -80,7 +80,7 @@ static void on_answer(void *arg, struct span frame)
         answer.route.size < sizeof(head) || answer.route.size > ROUTE_SIZE_MAX)
         return;
     memcpy(&head, answer.route.data, sizeof(head));
-    struct asker asker = {.client = {.kind = head.is_at_door != 0 ? CLIENT_DOOR : CLIENT_ADMIN,
+    struct asker asker = {.client = {.kind = head.is_remote != 0 ? CLIENT_REMOTE : CLIENT_ADMIN,
                                      .route.connection = head.connection,
                                      .route.size = (uint8_t)(answer.route.size - sizeof(head)),
                                      .request = answer.request},
@@ -132,7 +132,7 @@ static struct span write_route(const struct asker *asker, const struct relayed_r
     memset(&head, 0, sizeof(head)); /* also the padding: anti-entropy finds repetitions by bytes */
     head.connection = client->route.connection;
     head.actor = asker->actor;
-    head.is_at_door = client->kind == CLIENT_DOOR;
+    head.is_remote = client->kind == CLIENT_REMOTE;
     if (read != nullptr) {
         head.subject = (uint8_t)read->item.subject;
         head.rights = read->rights;

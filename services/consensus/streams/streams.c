@@ -65,7 +65,7 @@ static bool replaces(const struct follower *new, const struct follower *old)
     const struct client_ref *a = &new->asker.client, *b = &old->asker.client;
 
     return new->question.id != 0 && new->question.id == old->question.id &&
-           a->kind == CLIENT_DOOR && b->kind == CLIENT_DOOR &&
+           a->kind == CLIENT_REMOTE && b->kind == CLIENT_REMOTE &&
            a->route.connection == b->route.connection;
 }
 

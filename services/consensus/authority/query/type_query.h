@@ -46,7 +46,7 @@ bool authority_find_version(const struct authority *authority, const struct vers
 bool authority_explain(const struct authority *authority, struct span space, struct span event,
                        enum outcome code, char ret_text[STEP_NOTE_BYTES_MAX]);
 
-/* Of one bundle, the door checks and an outcome explains about so many bytes of steps, or one
+/* Of one bundle, admission checks and an outcome explains about so many bytes of steps, or one
  * definition. Only execution is paid for. */
 #define TYPE_UNPAID_BYTES (16u * KIB)
 

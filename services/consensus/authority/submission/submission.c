@@ -28,7 +28,7 @@ enum outcome authority_judge(const struct authority *authority, const struct wir
     return admit_bundle(authority, body, height, &actor);
 }
 
-/* A bundle at the door. */
+/* A bundle that is being admitted. */
 struct visit {
     uint32_t actor, space;
     size_t n_checked; /* bytes of steps and definitions */
@@ -60,8 +60,8 @@ static bool has_time_for(struct visit *visit, struct span bytes, struct span pay
 
 /* A step whose definition is not here yet is passed on: this node may be behind, or the
  * registration may still be on its way. */
-static struct admit_fault admit_at_door(const struct authority *authority, struct visit *visit,
-                                        struct span bytes)
+static struct admit_fault admit_on_arrival(const struct authority *authority, struct visit *visit,
+                                           struct span bytes)
 {
     UNCLEARED struct admit_event event;
     struct admit_fault found = admit_event(authority, bytes, &event);
@@ -111,7 +111,7 @@ struct authority_refusal authority_admit(const struct authority *authority,
     size_t cursor = 0;
     struct span bytes;
     for (uint32_t i = 0; blobs_next(&bundle->events, &cursor, &bytes); i++) {
-        const struct admit_fault found = admit_at_door(authority, &visit, bytes);
+        const struct admit_fault found = admit_on_arrival(authority, &visit, bytes);
         if (found.code != OUTCOME_APPLIED)
             return (struct authority_refusal){found.code, i, found.field, found.reason};
     }

@@ -1,4 +1,4 @@
-/* removal, board: nobody ends the quorum by mistake, and nobody keeps its seat by a trick. */
+/* removal, board: nobody ends the quorum by mistake, and nobody stays a validator by a trick. */
 #include "services/cli/governance/removal.h"
 
 #include <sodium.h>

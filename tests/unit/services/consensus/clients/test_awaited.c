@@ -17,7 +17,7 @@ static void end(void)
 static void add(uint32_t bundle, uint64_t request)
 {
     awaited_add(awaited, &(struct hash){{(uint8_t)bundle, (uint8_t)(bundle >> 8)}},
-                &(struct client_ref){.kind = CLIENT_DOOR, .request = request});
+                &(struct client_ref){.kind = CLIENT_REMOTE, .request = request});
 }
 
 /* Returns the client's request, or 0. */
