@@ -2,7 +2,7 @@
 platform_sources = files(
   'os/beat.c', 'os/memory_limit.c', 'os/socket_loan.c',
   'os/blocking_call.c', 'os/buf.c', 'os/clock.c', 'os/date.c', 'os/descriptors.c', 'os/disk_room.c', 'os/draft_file.c', 'os/explain.c', 'os/file.c', 'os/file_note.c', 'os/line_writer.c', 'os/lock.c', 'os/log.c', 'os/loop.c',
-  'os/heap_trim.c', 'os/import_table.c', 'os/listener.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
+  'os/heap_trim.c', 'os/import_table.c', 'os/listener.c', 'os/mem.c', 'os/name_slip.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
   'os/hash_table.c', 'os/timer_heap.c',
   'json/canonical_json.c', 'json/edits_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
   'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c', 'json/row_json.c',

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/file.h"
+#include "common/platform/os/name_slip.h"
 
 /* Root uses the keys of a node that runs as another user: in a folder of that user. */
 static bool is_nodes_own(const char *path, uid_t owner)
@@ -115,7 +116,9 @@ enum apm_err private_file_read(const char *path, enum private_file_guard guard,
     if (fd < 0)
         return explain(ret_detail, err_of_errno(errno), "%s: cannot open it: %s%s",
                        file_name_shown(path), strerror(errno),
-                       errno == EACCES ? "; it has to belong to who runs this (chown)" : "");
+                       errno == EACCES ? "; it has to belong to who runs this (chown)"
+                       : errno == ENOENT && file_name_shown(path) == path ? name_slip(path)
+                                                                          : "");
     enum apm_err err = check_access(fd, path, guard, ret_detail);
     if (err == APM_OK)
         err = read_all(fd, path, ret_file, ret_detail);

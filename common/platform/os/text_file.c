@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/file.h"
+#include "common/platform/os/name_slip.h"
 #include "common/pure/base/text.h"
 
 constexpr size_t HEAD_BYTES = 4096;
@@ -58,5 +59,6 @@ enum apm_err text_file_read(const char *path, size_t max, unsigned options, stru
                        bad_line);
     if (err == APM_ERR_TOO_LARGE)
         return explain(ret_detail, err, "%s: too large: it may have %zu bytes", name, max);
-    return explain(ret_detail, err, "%s: %s", name, apm_err_text(err));
+    return explain(ret_detail, err, "%s: %s%s", name, apm_err_text(err),
+                   err == APM_ERR_NOT_FOUND && name == path ? name_slip(path) : "");
 }

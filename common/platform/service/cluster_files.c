@@ -66,13 +66,14 @@ enum apm_err cluster_files_read(const char *dir, struct cluster *ret_cluster,
     return APM_OK;
 }
 
-enum apm_err cluster_files_read_host(struct cluster *ret_cluster, struct buf *ret_message)
+enum apm_err cluster_files_read_host(const char *config, struct cluster *ret_cluster,
+                                     struct buf *ret_message)
 {
-    struct conf_sources sources = {.file = CLUSTER_HOST_CONFIG, .environment = environ};
+    struct conf_sources sources = {.file = config, .environment = environ};
     struct conf *conf = nullptr;
     enum apm_err err = conf_read(&sources, &conf, ret_message);
 
-    if (err == APM_ERR_DENIED && node_note_read(&conf))
+    if (err == APM_ERR_DENIED && strcmp(config, CLUSTER_HOST_CONFIG) == 0 && node_note_read(&conf))
         err = APM_OK;
     if (err != APM_OK)
         return err;
@@ -84,7 +85,7 @@ enum apm_err cluster_files_read_host(struct cluster *ret_cluster, struct buf *re
     (void)copy_text(node->name, sizeof(node->name), conf_str(conf, SETTING_node));
     (void)copy_text(node->address, sizeof(node->address), conf_str(conf, SETTING_address));
     (void)copy_text(node->run_dir, sizeof(node->run_dir), conf_str(conf, SETTING_run_dir));
-    (void)copy_text(node->config, sizeof(node->config), CLUSTER_HOST_CONFIG);
+    (void)copy_text(node->config, sizeof(node->config), config);
     conf_destroy(&conf);
     return APM_OK;
 }

@@ -43,8 +43,9 @@ struct cluster {
 /* Reads cluster.json in the directory. CONFIG: it is missing or malformed. */
 [[nodiscard]] enum apm_err cluster_files_read(const char *dir, struct cluster *ret_cluster,
                                               struct error_detail *ret_detail);
-/* Reads the installed node's configuration. A failure is explained in ret_message. */
-[[nodiscard]] enum apm_err cluster_files_read_host(struct cluster *ret_cluster,
+/* Reads the settings of a node on this host, usually CLUSTER_HOST_CONFIG. A failure is explained in
+ * ret_message. */
+[[nodiscard]] enum apm_err cluster_files_read_host(const char *config, struct cluster *ret_cluster,
                                                    struct buf *ret_message);
 
 /* Where this user keeps one kind of files: `name` in the folder that the XDG variable names, or

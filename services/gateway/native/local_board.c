@@ -144,7 +144,7 @@ static enum apm_err find_cluster(const char *name, struct cluster *ret_cluster,
         return cluster_files_read(is_context ? dir : name, ret_cluster, detail);
     }
     buf_init(&message, 4u * KIB);
-    enum apm_err err = cluster_files_read_host(ret_cluster, &message);
+    enum apm_err err = cluster_files_read_host(CLUSTER_HOST_CONFIG, ret_cluster, &message);
     if (err != APM_OK)
         (void)explain(detail, err, "%s", buf_str(&message));
     buf_release(&message);

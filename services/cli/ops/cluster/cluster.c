@@ -1,5 +1,6 @@
 #include "services/cli/ops/cluster/cluster.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 
 #include "common/platform/conf/conf.h"
 #include "common/platform/os/file.h"
+#include "common/platform/os/name_slip.h"
 #include "common/platform/os/supervisor.h"
 #include "common/pure/base/must.h"
 #include "services/cli/ops/cluster/contexts.h"
@@ -89,14 +91,15 @@ enum apm_err cluster_no_node(const struct cluster *cluster, const char *name,
                         name, cluster->name, names);
 }
 
-/* A node installed on this host: its configuration has everything. */
-static enum apm_err open_host(struct cluster *cluster, struct command_error *error)
+/* A node on this host: its settings have everything. */
+static enum apm_err open_host(const char *config, struct cluster *cluster,
+                              struct command_error *error)
 {
-    if (programs_check_path(CLUSTER_HOST_CONFIG, error) != APM_OK)
+    if (programs_check_path(config, error) != APM_OK)
         return error->err;
     struct buf message;
     buf_init(&message, 4096);
-    enum apm_err err = cluster_files_read_host(cluster, &message);
+    enum apm_err err = cluster_files_read_host(config, cluster, &message);
     if (err != APM_OK) {
         (void)command_fail(error, err, "%s", buf_str(&message));
         if (err != APM_ERR_DENIED)
@@ -205,12 +208,15 @@ static bool is_file(const char *path)
     return stat(path, &status) == 0 && S_ISREG(status.st_mode);
 }
 
+static bool has_file(const char *dir, const char *name, char ret_path[CLUSTER_PATH_MAX])
+{
+    return snprintf(ret_path, CLUSTER_PATH_MAX, "%s/%s", dir, name) < (int)CLUSTER_PATH_MAX &&
+           is_file(ret_path);
+}
+
 static bool is_development(const char *dir)
 {
-    char path[CLUSTER_PATH_MAX + 16];
-
-    return snprintf(path, sizeof(path), "%s/cluster.json", dir) < (int)sizeof(path) &&
-           is_file(path);
+    return has_file(dir, "cluster.json", (char[CLUSTER_PATH_MAX]){});
 }
 
 static const char *asked_for(const struct target *target)
@@ -228,7 +234,12 @@ static enum apm_err find_dir(const char *asked, char ret_dir[CLUSTER_PATH_MAX],
 
     if (!is_path && cluster_files_find(asked, ret_dir))
         return APM_OK;
-    if (is_path || is_file(asked) || is_development(asked)) {
+    if (name_slip(asked)[0] != 0 && access(asked, F_OK) != 0) {
+        (void)command_fail(error, APM_ERR_NOT_FOUND, "no cluster in %s%s", asked, name_slip(asked));
+        command_hint(error, "correct --cluster or APM2_CLUSTER");
+        return APM_ERR_NOT_FOUND;
+    }
+    if (is_path || access(asked, F_OK) == 0) {
         char *absolute = realpath(asked, nullptr);
         bool fits = copy_text(ret_dir, CLUSTER_PATH_MAX, absolute != nullptr ? absolute : asked);
         free(absolute);
@@ -318,16 +329,45 @@ enum apm_err cluster_dev_current(const struct target *target, char ret_dir[CLUST
     return cluster_dev_dir(target, ret_dir, ret_error);
 }
 
+/* Where a file's name does not tell, it has a node's settings if it can be read as such. */
+static enum apm_err open_file(const char *path, struct cluster *ret_cluster,
+                              struct command_error *error)
+{
+    const char *dot = strrchr(path, '.');
+    const char *ending = dot != nullptr ? dot : "";
+
+    if (strcmp(ending, ".yaml") == 0 || strcmp(ending, ".yml") == 0)
+        return open_host(path, ret_cluster, error);
+    if (strcmp(ending, ".json") != 0 &&
+        open_host(path, ret_cluster, &(struct command_error){0}) == APM_OK &&
+        ret_cluster->genesis[0] != 0)
+        return APM_OK;
+    return open_genesis(path, ret_cluster, error);
+}
+
 static enum apm_err open_asked(const char *asked, struct cluster *ret_cluster,
                                struct command_error *error)
 {
-    char path[CLUSTER_PATH_MAX];
-    enum apm_err err = find_dir(asked, path, error);
+    char path[CLUSTER_PATH_MAX], inner[CLUSTER_PATH_MAX];
 
-    if (err != APM_OK)
-        return err;
-    return is_file(path) ? open_genesis(path, ret_cluster, error)
-                         : cluster_read(path, ret_cluster, error);
+    if (find_dir(asked, path, error) != APM_OK)
+        return error->err;
+    if (is_file(path))
+        return open_file(path, ret_cluster, error);
+    if (is_development(path) || has_file(path, CLUSTER_MARK, inner))
+        return cluster_read(path, ret_cluster, error);
+    if (has_file(path, "apm2.yaml", inner))
+        return open_host(inner, ret_cluster, error);
+
+    if (access(path, X_OK) == 0)
+        (void)command_fail(error, APM_ERR_NOT_FOUND, "no cluster in %s", path);
+    else
+        (void)command_fail(error, errno == EACCES ? APM_ERR_DENIED : APM_ERR_NOT_FOUND,
+                           "no cluster in %s: %m", path);
+    command_hint(error,
+                 "with --cluster or APM2_CLUSTER, name a genesis file, a node's settings or a "
+                 "development cluster's directory");
+    return error->err;
 }
 
 static enum apm_err find_cluster(const struct target *target, struct cluster *ret_cluster,
@@ -337,7 +377,7 @@ static enum apm_err find_cluster(const struct target *target, struct cluster *re
     struct command_error ignored = {0};
     const char *asked = asked_for(target);
     if (asked != nullptr && strcmp(asked, CLUSTER_HOST) == 0)
-        return open_host(ret_cluster, ret_error);
+        return open_host(CLUSTER_HOST_CONFIG, ret_cluster, ret_error);
     if (asked != nullptr)
         return open_asked(asked, ret_cluster, ret_error);
     if (open_current(dir, ret_cluster))
@@ -345,7 +385,7 @@ static enum apm_err find_cluster(const struct target *target, struct cluster *re
     if (default_dir(dir, &ignored) == APM_OK && is_development(dir))
         return cluster_read(dir, ret_cluster, ret_error);
     if (access(CLUSTER_HOST_CONFIG, F_OK) == 0)
-        return open_host(ret_cluster, ret_error);
+        return open_host(CLUSTER_HOST_CONFIG, ret_cluster, ret_error);
     if (contexts_check(ret_error) != APM_OK)
         return ret_error->err;
     (void)command_fail(ret_error, APM_ERR_NOT_FOUND,

@@ -11,12 +11,14 @@
  * The path may also be that of a genesis file. Then all nodes are elsewhere, and are asked over
  * their client ports with the actor's key that --key or APM2_KEY names. For the dev
  * commands, a development cluster's own genesis file means its directory.
+ *
+ * Finally, it may be that of a node's settings, or of the folder that has them as apm2.yaml. That
+ * node is then treated like the installed one.
  */
 #ifndef APM2_CLI_CLUSTER_H
 #define APM2_CLI_CLUSTER_H
 
 #include "common/platform/service/cluster_files.h"
-#include "common/pure/base/limits.h"
 #include "common/pure/health/remedy.h"
 #include "services/cli/ops/base/target.h"
 

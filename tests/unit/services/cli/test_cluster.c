@@ -7,10 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/platform/keys/genesis.h"
+#include "services/cli/line/confirm.h"
 #include "services/cli/ops/cluster/contexts.h"
 #include "services/cli/ops/dev/dev_create.h"
 #include "services/cli/ops/dev/dev_ports.h"
-#include "services/cli/line/confirm.h"
+#include "services/cli/ops/keys/key_file.h"
 
 static char dir[64];
 static struct command_error error;
@@ -250,12 +252,85 @@ START_TEST(nets_are_loopback)
 }
 END_TEST
 
+static void write_text(const char *path, const char *text)
+{
+    FILE *file = fopen(path, "we");
+    ck_assert_ptr_nonnull(file);
+    ck_assert_int_ge(fputs(text, file), 0);
+    ck_assert_int_eq(fclose(file), 0);
+}
+
+static const struct {
+    const char *file, *named;
+} settings[] = {{"etc/apm2.yaml", "etc/apm2.yaml"},
+                {"etc/apm2.yaml", "./etc"},
+                {"etc/apm2.yaml", "etc"},
+                {"etc/n7.yml", "etc/n7.yml"},
+                {"n7.conf", "n7.conf"}};
+
+START_TEST(a_node_is_named_by_its_settings)
+{
+    struct cluster got;
+    ck_assert_int_eq(chdir(dir), 0);
+    ck_assert_int_eq(mkdir("etc", 0700), 0);
+    write_text(settings[_i].file, "node: n7\nrun_dir: /srv/n7/run\ngenesis: /srv/genesis.json\n");
+    ck_assert_msg(cluster_open(&(struct target){.cluster = settings[_i].named}, &got, &error) ==
+                      APM_OK,
+                  "%s", error.message);
+    ck_assert_uint_eq(got.n, 1);
+    ck_assert_str_eq(got.genesis, "/srv/genesis.json");
+    ck_assert_str_eq(got.nodes[0].name, "n7");
+    ck_assert_str_eq(got.nodes[0].run_dir, "/srv/n7/run");
+    ck_assert_int_eq(got.nodes[0].config[0], '/');
+    ck_assert_ptr_nonnull(strstr(got.nodes[0].config, settings[_i].file));
+}
+END_TEST
+
+static const struct {
+    const char *name, *cause;
+} missing[] = {
+    {"/nonexistent/genesis.json", "No such file"},
+    {"/nonexistent/genesis.json\r", "carriage return"},
+    {"dev\r", "carriage return"},
+    {"\"/nonexistent/genesis.json\"", "quotation marks"},
+    {"'genesis.json'", "quotation marks"},
+    {"/nonexistent/genesis.json ", "space"},
+    {"~/genesis.json", "expanded"},
+    {"$HOME/genesis.json", "expanded"},
+};
+
+START_TEST(a_missing_path_is_not_taken_for_a_development_cluster)
+{
+    struct cluster got;
+    ck_assert_int_eq(setenv("APM2_CLUSTER", missing[_i].name, 1), 0);
+    ck_assert_int_eq(cluster_open(&(struct target){}, &got, &error), APM_ERR_NOT_FOUND);
+    ck_assert_msg(strstr(error.message, missing[_i].cause) != nullptr, "%s", error.message);
+    ck_assert_ptr_null(strstr(error.hint, "dev up"));
+}
+END_TEST
+
+START_TEST(a_slip_in_the_name_of_a_key_or_a_genesis_file_is_explained)
+{
+    struct error_detail detail;
+    struct genesis *genesis = nullptr;
+    struct sign_pair pair;
+    ck_assert_int_ne(key_file_read_actor("/nonexistent/app.pem\r", &pair, &detail), APM_OK);
+    ck_assert_ptr_nonnull(strstr(detail.text, "carriage return"));
+    ck_assert_int_ne(genesis_read_as_client("\"genesis.json\"", &genesis, &detail), APM_OK);
+    ck_assert_ptr_nonnull(strstr(detail.text, "quotation marks"));
+}
+END_TEST
+
 UNIT_MAIN("cluster", setup, teardown, {
     tcase_add_test(tc, what_is_written_is_read);
     tcase_add_test(tc, a_broken_file_is_named);
     tcase_add_test(tc, the_current_context_stays);
     tcase_add_test(tc, a_cluster_is_found_by_name_directory_and_default);
     tcase_add_test(tc, an_edited_contexts_file_is_read_or_named_and_never_lost);
+    tcase_add_loop_test(tc, a_node_is_named_by_its_settings, 0, N_ELEMENTS(settings));
+    tcase_add_loop_test(tc, a_missing_path_is_not_taken_for_a_development_cluster, 0,
+                        N_ELEMENTS(missing));
+    tcase_add_test(tc, a_slip_in_the_name_of_a_key_or_a_genesis_file_is_explained);
     tcase_add_test(tc, only_our_own_is_removed);
     tcase_add_test(tc, links_are_not_followed);
     tcase_add_test(tc, a_half_made_cluster_holds_no_data);
