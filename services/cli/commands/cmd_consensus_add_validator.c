@@ -1,9 +1,11 @@
 #include <arpa/inet.h>
+#include <stdlib.h>
 
 #include "services/cli/governance/decide.h"
-#include "services/cli/governance/new_card.h"
-#include "services/cli/governance/survivors.h"
-#include "services/cli/governance/validator_rows.h"
+#include "services/cli/ops/governance/new_card.h"
+#include "services/cli/governance/recovery_report.h"
+#include "services/cli/ops/governance/survivors.h"
+#include "services/cli/ops/governance/validator_rows.h"
 #include "services/cli/line/say.h"
 
 /* A node may listen there, but whoever calls it reaches its own host. */
@@ -26,6 +28,7 @@ int cmd_consensus_add_validator(const struct invocation *invocation)
     struct command_error error = {0};
     const struct card_wish wish = {.id = invocation->option[OPTION_id],
                                    .address = invocation->option[OPTION_address]};
+    struct recovery_plan *prepared = nullptr;
     struct card card;
     json_t *rows = nullptr;
     bool is_made;
@@ -42,7 +45,10 @@ int cmd_consensus_add_validator(const struct invocation *invocation)
     if (err == APM_OK)
         err = new_card_save(invocation->option[OPTION_key_file], &card, &error);
     if (err == APM_OK)
-        err = survivors_need_quorum(invocation, &error);
+        err = survivors_need_quorum(&invocation->target, &prepared, &error);
+    if (prepared != nullptr)
+        recovery_report(invocation, prepared, PREPARED_FILE);
+    free(prepared);
     json_decref(rows);
     if (err != APM_OK)
         return say_error(invocation, &error);

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "services/cli/governance/finder.h"
+#include "services/cli/ops/governance/finder.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 

@@ -5,7 +5,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/node_conf.h"
-#include "services/cli/governance/card_signer.h"
+#include "services/cli/ops/governance/card_signer.h"
 #include "services/cli/line/key_options.h"
 
 /* "dir/n1.pem" -> "n1" */

@@ -1,6 +1,6 @@
-#include "services/cli/governance/pausing.h"
+#include "services/cli/governance/pause_command.h"
 
 int cmd_consensus_pause(const struct invocation *invocation)
 {
-    return pausing_run(invocation, true);
+    return pause_command(invocation, true);
 }

@@ -1,34 +1,33 @@
 #include <stdlib.h>
 
-#include "services/cli/governance/pausing.h"
-#include "services/cli/governance/survivors.h"
+#include "services/cli/governance/recovery_report.h"
+#include "services/cli/ops/governance/survivors.h"
+#include "services/cli/governance/t0_options.h"
 #include "services/cli/line/confirm.h"
-#include "services/cli/line/say.h"
+#include "services/cli/line/option_values.h"
+#include "services/cli/line/parse_value.h"
 
 /* The file goes to the holders of the other T0 keys. */
 static enum apm_err write_file(const struct invocation *invocation, struct recovery_plan *plan,
-                               struct command_error *error)
+                               struct word_list key_files, struct command_error *error)
 {
     const char *output = invocation->option[OPTION_output];
-    struct error_detail detail = {""};
-    enum apm_err err = recovery_approve_with(invocation, plan, error);
+    enum apm_err err = recovery_sign_with(plan, key_files, error);
 
-    if (err != APM_OK)
-        return err;
-    err = recovery_write(plan, output, &detail);
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
-    recovery_report(invocation, plan, output);
-    return APM_OK;
+    if (err == APM_OK)
+        err = recovery_plan_write(plan, output, error);
+    if (err == APM_OK)
+        recovery_report(invocation, plan, output);
+    return err;
 }
 
 static enum apm_err recover_at_once(const struct invocation *invocation, struct recovery_plan *plan,
-                                    struct command_error *error)
+                                    struct word_list key_files, struct command_error *error)
 {
-    if (recovery_keys_given(invocation) < plan->t0.threshold)
+    if (key_files.n < plan->t0.threshold)
         return command_fail(error, APM_ERR_USAGE,
                             "%u of %u T0 keys have signed: give --output FILE for the others",
-                            recovery_keys_given(invocation), plan->t0.threshold);
+                            key_files.n, plan->t0.threshold);
     if (!say_is_json(invocation))
         recovery_describe(plan);
     (void)fflush(stdout);
@@ -37,29 +36,30 @@ static enum apm_err recover_at_once(const struct invocation *invocation, struct 
                                "and blocks that no survivor has committed are lost, even if "
                                "their events were acknowledged",
                                error);
-    if (err != APM_OK)
-        return err;
-    err = survivors_hold(&invocation->target, plan, error);
     if (err == APM_OK)
-        err = recovery_approve_with(invocation, plan, error);
+        err = survivors_recover_at_once(&invocation->target, plan, key_files, error);
     if (err == APM_OK)
-        err = survivors_recover(invocation, plan, error);
-    if (err != APM_OK)
-        pausing_hold(&invocation->target, 0);
+        recovery_report_done(invocation, plan);
     return err;
 }
 
 int cmd_consensus_recover(const struct invocation *invocation)
 {
+    const struct option_values cards = option_values(invocation, OPTION_card);
+    struct recovery_request request = {invocation->option[OPTION_reason], RECOVERY_TTL_MS,
+                                       option_words(&cards), has_option(invocation, OPTION_output)};
     struct command_error error = {0};
     struct recovery_plan *plan = nullptr;
+    struct t0_options t0;
 
-    enum apm_err err = recovery_check_args(invocation, &error);
+    enum apm_err err = t0_options_read(invocation, &t0, &error);
     if (err == APM_OK)
-        err = survivors_plan(invocation, &plan, &error);
+        err = parse_ms(invocation, OPTION_ttl, &request.ttl_ms, &error);
     if (err == APM_OK)
-        err = has_option(invocation, OPTION_output) ? write_file(invocation, plan, &error)
-                                                    : recover_at_once(invocation, plan, &error);
+        err = survivors_plan(&invocation->target, &request, &plan, &error);
+    if (err == APM_OK)
+        err = (request.is_signed_later ? write_file : recover_at_once)(invocation, plan,
+                                                                       t0.key_files, &error);
     free(plan);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }

@@ -1,11 +1,11 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/node_conf.h"
-#include "services/cli/governance/card_signer.h"
+#include "services/cli/ops/governance/card_signer.h"
 #include "services/cli/governance/decide.h"
-#include "services/cli/governance/new_card.h"
-#include "services/cli/governance/take_up.h"
-#include "services/cli/governance/validator_rows.h"
+#include "services/cli/ops/governance/new_card.h"
+#include "services/cli/ops/governance/take_up.h"
+#include "services/cli/ops/governance/validator_rows.h"
 #include "services/cli/output/output_text.h"
 
 /* The new record waits beside the old one, where the node takes it up once the change is in force.
@@ -42,7 +42,7 @@ int cmd_consensus_reinstate(const struct invocation *invocation)
     if (err == APM_OK)
         is_made = strcmp(json_text(row, "instance"), hash_to_text(&card.instance).text) == 0;
     if (err == APM_OK && is_made)
-        err = take_up_now(invocation, card.id, nullptr, &error);
+        err = take_up_now(&invocation->target, &(struct take_up){.id = card.id}, &error);
     else if (err == APM_OK)
         code = decide_propose(invocation, "ValidatorReinstated",
                               json_pack("{s:o, s:s}", "card", new_card_json(&card), "replaces",

@@ -1,6 +1,6 @@
-#include "services/cli/governance/pausing.h"
+#include "services/cli/governance/pause_command.h"
 
 int cmd_consensus_resume(const struct invocation *invocation)
 {
-    return pausing_run(invocation, false);
+    return pause_command(invocation, false);
 }

@@ -2,9 +2,9 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/governance/decide.h"
-#include "services/cli/governance/new_card.h"
-#include "services/cli/governance/take_up.h"
-#include "services/cli/governance/validator_rows.h"
+#include "services/cli/ops/governance/new_card.h"
+#include "services/cli/ops/governance/take_up.h"
+#include "services/cli/ops/governance/validator_rows.h"
 #include "services/cli/output/output_text.h"
 
 struct rotation_plan {
@@ -74,8 +74,11 @@ int cmd_consensus_rotate_key(const struct invocation *invocation)
         err = plan_rotation(invocation, rows, &plan, &error);
     json_decref(rows);
     if (err == APM_OK)
-        err = plan.is_in_force ? take_up_now(invocation, plan.id, key_file, &error)
-                               : take_up_later(invocation, plan.id, key_file, &error);
+        err = (plan.is_in_force ? take_up_now : take_up_later)(
+            &invocation->target,
+            &(struct take_up){plan.id, key_file, has_option(invocation, OPTION_plain),
+                              has_option(invocation, OPTION_force)},
+            &error);
     if (err != APM_OK) {
         json_decref(plan.payload);
         return say_error(invocation, &error);

@@ -5,7 +5,7 @@
 #include "services/cli/governance/closing.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
-#include "services/cli/governance/replacement.h"
+#include "services/cli/ops/governance/replacement.h"
 
 /* The node's signer holds the key; it signs this one statement and nothing else. */
 static enum apm_err sign_here(const struct target *target, struct proposal *proposal,

@@ -1,7 +1,7 @@
 #include "common/pure/governance/room.h"
 #include "common/pure/governance/rules.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/governance/raise_limit.h"
+#include "services/cli/ops/governance/raise_limit.h"
 #include "services/cli/output/answer.h"
 #include "services/cli/output/output_text.h"
 

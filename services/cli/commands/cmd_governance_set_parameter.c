@@ -6,7 +6,7 @@
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
 #include "services/cli/governance/decide.h"
-#include "services/cli/governance/raise_limit.h"
+#include "services/cli/ops/governance/raise_limit.h"
 #include "services/cli/governance/rewind.h"
 #include "services/cli/ops/base/room_text.h"
 

@@ -1,8 +1,9 @@
+#include <stdlib.h>
 #include <unistd.h>
 
-#include "services/cli/governance/board_client.h"
+#include "services/cli/ops/governance/board_client.h"
 #include "services/cli/governance/proposal_report.h"
-#include "services/cli/governance/recovery.h"
+#include "services/cli/governance/recovery_report.h"
 #include "services/cli/governance/past_changes.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
@@ -22,6 +23,18 @@ static void ask_if_void(const struct target *given, struct proposal *proposal)
     board_destroy(&board);
 }
 
+static int show_recovery(const struct invocation *invocation, const char *path)
+{
+    struct command_error error = {0};
+    struct recovery_plan *plan = nullptr;
+
+    if (recovery_plan_read(path, &plan, &error) != APM_OK)
+        return say_error(invocation, &error);
+    recovery_report(invocation, plan, path);
+    free(plan);
+    return 0;
+}
+
 /* A file is shown without a network too. */
 static int show_file(const struct invocation *invocation)
 {
@@ -30,7 +43,7 @@ static int show_file(const struct invocation *invocation)
     struct proposal *proposal = nullptr;
 
     if (recovery_is_file(invocation->args[0]))
-        return recovery_show_file(invocation, invocation->args[0]);
+        return show_recovery(invocation, invocation->args[0]);
     enum apm_err err = proposal_read(invocation->args[0], &proposal, &detail);
     if (err != APM_OK) {
         (void)command_fail(&error, err, "%s", detail.text);

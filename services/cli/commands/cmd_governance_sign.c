@@ -1,8 +1,10 @@
+#include <stdlib.h>
+
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/quantity.h"
 #include "services/cli/governance/proposal_report.h"
-#include "services/cli/governance/recovery.h"
+#include "services/cli/governance/recovery_report.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/keys/key_file.h"
@@ -65,6 +67,18 @@ static enum apm_err replace(const char *path, const struct proposal *proposal,
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
 }
 
+static int sign_recovery(const struct invocation *invocation, const char *path)
+{
+    struct command_error error = {0};
+    struct recovery_plan *plan = nullptr;
+
+    if (recovery_sign_file(path, invocation->target.key, &plan, &error) != APM_OK)
+        return say_error(invocation, &error);
+    recovery_report(invocation, plan, path);
+    free(plan);
+    return 0;
+}
+
 int cmd_governance_sign(const struct invocation *invocation)
 {
     const char *path = invocation->args[0];
@@ -73,7 +87,7 @@ int cmd_governance_sign(const struct invocation *invocation)
     struct proposal *proposal = nullptr;
 
     if (recovery_is_file(path))
-        return recovery_sign_file(invocation, path);
+        return sign_recovery(invocation, path);
     enum apm_err err = proposal_read(path, &proposal, &detail);
     if (err != APM_OK)
         (void)command_fail(&error, err, "%s", detail.text);

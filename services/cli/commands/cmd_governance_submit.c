@@ -1,3 +1,4 @@
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "common/platform/governance/change.h"
@@ -6,7 +7,8 @@
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
-#include "services/cli/governance/survivors.h"
+#include "services/cli/governance/recovery_report.h"
+#include "services/cli/ops/governance/survivors.h"
 #include "services/cli/submit/submit_session.h"
 
 /* Or the beginning of one; anything else is a file's name, if a mistyped one. */
@@ -148,6 +150,20 @@ static int submit_known(const struct invocation *invocation, const char *id)
     return code;
 }
 
+static int submit_recovery(const struct invocation *invocation, const char *path)
+{
+    struct command_error error = {0};
+    struct recovery_plan *plan = nullptr;
+
+    if (recovery_plan_read(path, &plan, &error) != APM_OK)
+        return say_error(invocation, &error);
+    const enum apm_err err = survivors_recover(&invocation->target, plan, &error);
+    if (err == APM_OK)
+        recovery_report_done(invocation, plan);
+    free(plan);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
+}
+
 int cmd_governance_submit(const struct invocation *invocation)
 {
     const char *what = invocation->args[0];
@@ -157,6 +173,6 @@ int cmd_governance_submit(const struct invocation *invocation)
         return say_usage(invocation, "%s: unexpected; only the files of a proposal can be merged",
                          invocation->args[1]);
     if (recovery_is_file(what))
-        return survivors_submit_file(invocation, what);
+        return submit_recovery(invocation, what);
     return is_known ? submit_known(invocation, what) : submit_file(invocation, what);
 }

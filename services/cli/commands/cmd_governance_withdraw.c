@@ -1,8 +1,8 @@
 #include <unistd.h>
 
 #include "common/pure/base/hash.h"
-#include "services/cli/governance/board_client.h"
-#include "services/cli/governance/removal.h"
+#include "services/cli/ops/governance/board_client.h"
+#include "services/cli/ops/governance/removal.h"
 #include "services/cli/governance/voiding.h"
 #include "services/cli/line/say.h"
 

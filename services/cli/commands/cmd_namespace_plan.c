@@ -6,7 +6,7 @@
 #include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/consortium/plan_report.h"
 #include "services/cli/consortium/snapshot_objects.h"
-#include "services/cli/governance/board_client.h"
+#include "services/cli/ops/governance/board_client.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/output/output_json.h"

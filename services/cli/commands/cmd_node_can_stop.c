@@ -3,7 +3,7 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/ask.h"
-#include "services/cli/governance/validator_rows.h"
+#include "services/cli/ops/governance/validator_rows.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "common/pure/cert/cert.h"

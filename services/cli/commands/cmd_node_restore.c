@@ -13,7 +13,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/cluster/node_conf.h"
-#include "services/cli/governance/card_signer.h"
+#include "services/cli/ops/governance/card_signer.h"
 #include "services/cli/host/host_database.h"
 #include "services/cli/host/host_setup.h"
 #include "services/cli/host/node_card.h"

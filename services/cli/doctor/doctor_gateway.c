@@ -5,7 +5,7 @@
 #include "common/platform/json/json_field.h"
 #include "services/cli/gateway/caller_standing.h"
 #include "services/cli/gateway/caller_votes.h"
-#include "services/cli/governance/wide_voter.h"
+#include "services/cli/ops/governance/wide_voter.h"
 
 static void examine_votes(struct doctor *doctor, const struct caller_folder *folder)
 {

@@ -12,7 +12,7 @@
 #include "common/pure/governance/rules.h"
 #include "common/pure/object/object_fact.h"
 #include "services/cli/ops/cluster/ask.h"
-#include "services/cli/governance/wide_voter.h"
+#include "services/cli/ops/governance/wide_voter.h"
 #include "services/cli/line/confirm.h"
 
 constexpr unsigned NODE_WAIT_MS = 3000;

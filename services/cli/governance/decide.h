@@ -7,7 +7,7 @@
 #ifndef APM2_CLI_DECIDE_H
 #define APM2_CLI_DECIDE_H
 
-#include "services/cli/governance/board_client.h"
+#include "services/cli/ops/governance/board_client.h"
 #include "services/cli/line/say.h"
 
 /* Proposes the change, signs it with the keys of --approve-with and goes on as below. `payload`

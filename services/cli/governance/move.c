@@ -8,10 +8,10 @@
 #include "common/platform/service/port_plan.h"
 #include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/ops/cluster/peer_name.h"
-#include "services/cli/governance/ask_inviter.h"
-#include "services/cli/governance/new_card.h"
-#include "services/cli/governance/take_up.h"
-#include "services/cli/governance/validator_rows.h"
+#include "services/cli/ops/governance/ask_inviter.h"
+#include "services/cli/ops/governance/new_card.h"
+#include "services/cli/ops/governance/take_up.h"
+#include "services/cli/ops/governance/validator_rows.h"
 #include "services/cli/output/output_text.h"
 
 /* A start, the visits of the others, and the node's first signatures. */

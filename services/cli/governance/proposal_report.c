@@ -7,7 +7,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/cli/governance/acts_text.h"
 #include "services/cli/governance/closing.h"
-#include "services/cli/governance/replacement.h"
+#include "services/cli/ops/governance/replacement.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"

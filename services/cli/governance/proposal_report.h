@@ -6,7 +6,7 @@
 #define APM2_CLI_PROPOSAL_REPORT_H
 
 #include "common/platform/governance/change.h"
-#include "services/cli/governance/board_client.h"
+#include "services/cli/ops/governance/board_client.h"
 #include "services/cli/line/say.h"
 
 #define PROPOSAL_OF_OTHER_CLUSTER "the proposal is for another cluster: choose it with --cluster"

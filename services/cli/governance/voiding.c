@@ -13,7 +13,7 @@
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
-#include "services/cli/governance/recovery.h"
+#include "services/cli/ops/governance/recovery.h"
 #include "services/cli/output/output_json.h"
 
 /* What is to be void. */
@@ -27,11 +27,11 @@ struct voided {
 /* No node looks for this id. But a node refuses a recovery that begins below its last block, and
  * the void makes a block. */
 static enum apm_err read_recovery(const char *path, struct voided *voided,
-                                  struct error_detail *detail)
+                                  struct command_error *error)
 {
     struct recovery_plan *plan = nullptr;
     uint8_t statement[STATEMENT_BYTES_MAX];
-    const enum apm_err err = recovery_read(path, &plan, detail);
+    const enum apm_err err = recovery_plan_read(path, &plan, error);
 
     if (err != APM_OK)
         return err;
@@ -49,9 +49,10 @@ static enum apm_err read_recovery(const char *path, struct voided *voided,
 static enum apm_err read_file(const char *path, struct voided *voided, struct command_error *error)
 {
     struct error_detail detail = {""};
-    const enum apm_err err = recovery_is_file(path) ? read_recovery(path, voided, &detail)
-                                                    : proposal_read(path, &voided->file, &detail);
 
+    if (recovery_is_file(path))
+        return read_recovery(path, voided, error);
+    const enum apm_err err = proposal_read(path, &voided->file, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
     if (voided->file != nullptr) {

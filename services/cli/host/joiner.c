@@ -7,7 +7,7 @@
 #include "common/platform/keys/kernel_schema.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/node_conf.h"
-#include "services/cli/governance/ask_inviter.h"
+#include "services/cli/ops/governance/ask_inviter.h"
 #include "services/cli/host/node_card.h"
 #include "services/cli/host/host_start.h"
 

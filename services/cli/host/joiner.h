@@ -11,7 +11,7 @@
 #include "common/platform/conf/conf.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/cluster.h"
-#include "services/cli/governance/token.h"
+#include "services/cli/ops/governance/token.h"
 
 struct joiner {
     struct token token;

@@ -4,8 +4,8 @@
 
 #include "common/platform/keys/keygen.h"
 #include "common/platform/service/port_plan.h"
-#include "services/cli/governance/card_signer.h"
-#include "services/cli/governance/new_card.h"
+#include "services/cli/ops/governance/card_signer.h"
+#include "services/cli/ops/governance/new_card.h"
 #include "services/cli/line/key_options.h"
 
 static enum apm_err make_keys(const struct invocation *invocation, const struct conf *conf,

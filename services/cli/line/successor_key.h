@@ -18,10 +18,4 @@
                                                   struct sign_pair *ret_pair,
                                                   struct command_error *ret_error);
 
-/* As keygen_stage, for the node whose key file is `own`. If the node's keys are encrypted, the
- * files of `from` are encrypted first. */
-[[nodiscard]] enum apm_err successor_key_stage(const struct invocation *invocation,
-                                               const char *from, const char *own, bool has_signer,
-                                               struct command_error *ret_error);
-
 #endif

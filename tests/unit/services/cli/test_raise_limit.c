@@ -1,5 +1,5 @@
 /* raise_limit: a value that cannot work is refused, and the limit that binds next is named. */
-#include "services/cli/governance/raise_limit.h"
+#include "services/cli/ops/governance/raise_limit.h"
 
 #include "tests/support/unit.h"
 

@@ -1,12 +1,12 @@
 /* removal, board: nobody ends the quorum by mistake, and nobody stays a validator by a trick. */
-#include "services/cli/governance/removal.h"
+#include "services/cli/ops/governance/removal.h"
 
 #include <sodium.h>
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/governance/board_client.h"
-#include "services/cli/governance/new_card.h"
+#include "services/cli/ops/governance/board_client.h"
+#include "services/cli/ops/governance/new_card.h"
 #include "tests/support/unit.h"
 
 constexpr unsigned HOUR_MS = 3600000;

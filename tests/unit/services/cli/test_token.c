@@ -1,5 +1,5 @@
 /* token: one word that survives copying, or is refused. */
-#include "services/cli/governance/token.h"
+#include "services/cli/ops/governance/token.h"
 
 #include "tests/support/unit.h"
 

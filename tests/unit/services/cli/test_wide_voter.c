@@ -1,5 +1,5 @@
 /* A voter that reads all of its parent's names is found, and no reader who was meant to. */
-#include "services/cli/governance/wide_voter.h"
+#include "services/cli/ops/governance/wide_voter.h"
 #include "tests/support/unit.h"
 
 static const struct {
