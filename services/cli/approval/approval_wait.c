@@ -18,10 +18,9 @@
 #include "common/platform/json/json_show.h"
 
 constexpr unsigned TICK_MS = 500;
-/* The request is read again this often, even if its watch tells nothing. */
-constexpr unsigned LOOK_MS = 10000;
 /* A call that takes longer is reported as an outage. */
 constexpr unsigned SILENCE_MS = 5000;
+#define SILENCE_TEXT "the cluster does not answer; still trying"
 /* After an interruption: for the call under way, and again for the withdrawal. */
 constexpr unsigned PARTING_MS = 4000;
 
@@ -36,7 +35,6 @@ struct waiter {
 
     json_t *approval; /* as it was read last */
     bool has_used;
-    struct apm2_watch *watch;
     char said[256]; /* the last line of progress */
     struct outage_note outage;
 };
@@ -157,6 +155,24 @@ static bool is_over(const struct waiter *waiter)
     return waiter->is_parting && clock_boot_ms() >= waiter->until_ms;
 }
 
+/* Closes the call. UNDECIDED if it is not done. */
+static enum apm_err finish(struct waiter *waiter, const struct apm2_approval_task *task,
+                           struct apm2_call **call, struct command_error *error)
+{
+    json_t *approval = nullptr;
+    const enum apm_err err =
+        apm2_call_is_done(*call)
+            ? approval_result(task, *call, &approval, error)
+            : command_fail(error, APM_ERR_UNDECIDED, "the cluster does not answer");
+
+    apm2_call_close(call);
+    if (err == APM_OK) {
+        json_decref(waiter->approval);
+        waiter->approval = approval;
+    }
+    return err;
+}
+
 /* UNDECIDED if the parting is over first. A read is not waited for once the parting has begun. */
 static enum apm_err call_once(struct waiter *waiter, const struct apm2_approval_task *task,
                               struct command_error *error)
@@ -164,7 +180,6 @@ static enum apm_err call_once(struct waiter *waiter, const struct apm2_approval_
     const uint64_t began_ms = clock_boot_ms();
     struct apm2_error_detail why;
     struct apm2_call *call = nullptr;
-    json_t *approval = nullptr;
 
     *error = (struct command_error){0};
     if (!apm2_call_approval(waiter->writer.session, task, &call, &why))
@@ -173,17 +188,9 @@ static enum apm_err call_once(struct waiter *waiter, const struct apm2_approval_
            !(waiter->is_parting && task->verb == APM2_APPROVAL_GET)) {
         pause_briefly(waiter);
         if (clock_boot_ms() > began_ms + SILENCE_MS + apm2_session_delay_ms(waiter->writer.session))
-            say(waiter, "the cluster does not answer; still trying");
+            say(waiter, SILENCE_TEXT);
     }
-    enum apm_err err = apm2_call_is_done(call)
-                           ? approval_result(task, call, &approval, error)
-                           : command_fail(error, APM_ERR_UNDECIDED, "the cluster does not answer");
-    apm2_call_close(&call);
-    if (err == APM_OK) {
-        json_decref(waiter->approval);
-        waiter->approval = approval;
-    }
-    return err;
+    return finish(waiter, task, &call, error);
 }
 
 /* After these errors nothing has taken effect, so the call is made again. */
@@ -209,7 +216,7 @@ static enum apm_err call(struct waiter *waiter, struct apm2_approval_task task,
         task.digest = digest.text;
     }
     while (may_pass(err = call_once(waiter, &task, error)) && !waiter->is_parting) {
-        say(waiter, "the cluster does not answer; still trying");
+        say(waiter, SILENCE_TEXT);
         pause_briefly(waiter);
     }
     return err;
@@ -220,42 +227,6 @@ static enum apm_err call(struct waiter *waiter, struct apm2_approval_task task,
 static bool is_at(const struct waiter *waiter, const char *stage)
 {
     return strcmp(json_text(waiter->approval, "stage"), stage) == 0;
-}
-
-/* The watch only says when to read again. One that has failed is begun anew by the next look. */
-static bool has_news(struct waiter *waiter)
-{
-    const struct apm2_item *item = nullptr;
-    bool has_item = false;
-
-    while (waiter->watch != nullptr) {
-        if (!apm2_watch_next(waiter->watch, 0, &item, nullptr))
-            apm2_watch_close(&waiter->watch);
-        else if (item == nullptr)
-            break;
-        else
-            has_item = true;
-    }
-    return has_item;
-}
-
-static void await_news(struct waiter *waiter)
-{
-    const struct apm2_watch_options options = {.size = sizeof(options),
-                                               .space = waiter->invocation->target.space,
-                                               .resource = json_text(waiter->approval, "id")};
-    const uint64_t look_ms = clock_boot_ms() + LOOK_MS;
-
-    if (waiter->watch == nullptr)
-        (void)apm2_watch_objects(waiter->writer.session, &options, &waiter->watch, nullptr);
-    while (!has_news(waiter) && !waiter->is_parting && clock_boot_ms() < look_ms) {
-        struct apm2_call *ready = nullptr;
-        say_standing(waiter);
-        if (waiter->watch != nullptr)
-            (void)apm2_call_watch(waiter->watch, &ready, nullptr);
-        pause_briefly(waiter);
-        apm2_call_close(&ready);
-    }
 }
 
 static enum apm_err fail_ended(const struct waiter *waiter, struct command_error *error)
@@ -277,11 +248,42 @@ static enum apm_err fail_ended(const struct waiter *waiter, struct command_error
     return error->err;
 }
 
-/* A type may delete a request that is denied or has expired. */
-static enum apm_err look(struct waiter *waiter, struct command_error *error)
+static void show_progress(struct waiter *waiter, const struct apm2_call *call)
 {
-    enum apm_err err = call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_GET}, error);
+    const struct apm2_approval_progress progress = apm2_call_approval_progress(call);
+    json_t *pending = json_loads(progress.json, JSON_ALLOW_NUL, nullptr);
 
+    if (pending != nullptr) {
+        json_decref(waiter->approval);
+        waiter->approval = pending;
+    }
+    free(progress.json);
+    if (progress.is_silent)
+        say(waiter, SILENCE_TEXT);
+    else
+        say_standing(waiter);
+}
+
+/* Ends when the request is no longer pending, or when the parting begins. A type may delete a
+ * request that is denied or has expired. */
+static enum apm_err await_decision(struct waiter *waiter, struct command_error *error)
+{
+    char id[EVENT_RESOURCE_MAX + 1];
+    const struct apm2_approval_task task = {.verb = APM2_APPROVAL_GET,
+                                            .space = waiter->invocation->target.space,
+                                            .id = id,
+                                            .timeout_ms = APM2_FOREVER};
+    struct apm2_error_detail why;
+    struct apm2_call *call = nullptr;
+
+    (void)snprintf(id, sizeof(id), "%s", json_text(waiter->approval, "id"));
+    if (!apm2_call_approval_wait(waiter->writer.session, &task, &call, &why))
+        return command_fail_detail(error, &why);
+    while (!apm2_call_is_done(call) && !waiter->is_parting) {
+        show_progress(waiter, call);
+        pause_briefly(waiter);
+    }
+    const enum apm_err err = finish(waiter, &task, &call, error);
     if (err == APM_ERR_NOT_FOUND || err == APM_ERR_REJECTED)
         return command_fail(error, APM_ERR_APPROVAL_SPENT, "the request is gone: %s is not run",
                             waiter->invocation->program[0]);
@@ -296,7 +298,8 @@ static enum apm_err use(struct waiter *waiter, struct command_error *error)
     enum apm_err err = call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_USE}, error);
 
     waiter->has_used = err == APM_OK;
-    if ((err != APM_ERR_REJECTED && err != APM_ERR_NOT_FOUND) || look(waiter, &later) != APM_OK)
+    if ((err != APM_ERR_REJECTED && err != APM_ERR_NOT_FOUND) ||
+        call(waiter, (struct apm2_approval_task){.verb = APM2_APPROVAL_GET}, &later) != APM_OK)
         return err;
     return is_at(waiter, "approved") && json_u64(waiter->approval, "revision") == revision ? err
                                                                                            : APM_OK;
@@ -307,12 +310,10 @@ static enum apm_err decide(struct waiter *waiter, struct command_error *error)
     enum apm_err err = APM_OK;
 
     while (err == APM_OK && !waiter->is_parting && !waiter->has_used) {
-        if (is_at(waiter, "pending")) {
-            await_news(waiter);
-            err = look(waiter, error);
-        } else {
+        if (is_at(waiter, "pending"))
+            err = await_decision(waiter, error);
+        else
             err = is_at(waiter, "approved") ? use(waiter, error) : fail_ended(waiter, error);
-        }
     }
     return err;
 }
@@ -408,7 +409,6 @@ enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
     enum apm_err err = ask_and_decide(&waiter, text, ret_error);
     free(text);
     end_line(&waiter);
-    apm2_watch_close(&waiter.watch);
     (void)object_writer_close(&waiter.writer, &(struct command_error){0});
     sessions_disconnect(); /* the job may run for long */
     if (waiter.heard != 0) {
