@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Every command of `apm2 help`, under three misfortunes: nobody reads what it prints, the disk it
 # prints to is full, and the cluster belongs to another user. Each time it ends by itself, says what
-# is wrong, and does not claim success.
+# is wrong, and does not claim success. With --json, each of its failures is one JSON object.
 . "$(dirname "$0")/lib.sh"
 
 cd "$WORK" || fail "cannot enter $WORK"
@@ -173,6 +173,56 @@ for words in "${commands[@]}"; do
     sound "$code" "$words"
     ((code != 0)) || fail "$words: exit 0, and its output is lost"
 done
+apm2 service start schema-registry --node n4 >/dev/null || fail "service start: exit $?"
+
+# ---- failures with --json ----
+
+# one_object ARGUMENT...: if that fails, it prints nothing but an error's object, or else a verdict.
+one_object() {
+    local code=0
+    rm_new
+    timeout -k 5 60 ./apm2 "$@" </dev/null >out 2>said || code=$?
+    ((code != 0)) || return 0
+    n_failures=$((n_failures + 1))
+    [[ -s said ]] || { jq -es 'map(type) == ["object"]' out >/dev/null && return; }
+    # jq would put up with bytes that are not UTF-8.
+    if ! iconv -f UTF-8 -t UTF-8 said >/dev/null 2>&1 ||
+        ! jq -es 'length == 1 and (.[0] | .code and .message)' said >/dev/null 2>&1; then
+        no_object+="${*:1:8}: exit $code: $(head -c 300 said)"$'\n'
+    fi
+}
+n_failures=0 no_object=
+latin1=$'./caf\xe9'
+long=$(printf '設定/%.0s' {1..200})
+printf '{"caf\xe9": \xe9}' >latin1.json
+for words in "${commands[@]}"; do
+    read -ra line <<<"$words ${arguments[$words]-}"
+    read -ra name <<<"$words"
+    one_object "${name[@]}" "--no-such-$latin1" --json
+    [[ $words == "dev "* ]] && continue # these would make the cluster that is missing
+    one_object --json --cluster "$latin1/genesis.json" "${line[@]}"
+    [[ $words == *watch || $words == top ]] || one_object --json --cluster "$DIR" "${line[@]}"
+done
+for words in "schema check" "event submit" "object change" "namespace plan" "governance submit" \
+    "proof verify" "consensus byzantine-evidence verify" "consensus genesis verify" "key public"; do
+    read -ra name <<<"$words"
+    # One of the three long names is cut in the middle of a character.
+    for file in "$latin1" latin1.json ./{,a,ab}"$long"; do
+        one_object --json --cluster "$DIR" "${name[@]}" "$file"
+    done
+done
+one_object --json
+one_object --json lease
+for words in "lease hold commands/d" "fence run . --token 2" "approval run --policy none"; do
+    read -ra line <<<"$words"
+    one_object --json --cluster "$DIR" "${line[@]}" -- "$latin1"
+done
+# shellcheck disable=SC2016 # expanded by that shell
+one_object --json --cluster "$DIR" lease hold commands/e -- \
+    sh -c './apm2 --cluster "$0" lease release commands/e --now >/dev/null; exec sleep 50' "$DIR"
+[[ -z $no_object ]] || fail "these have printed no object, or more: $no_object"
+((n_failures > 2 * ${#commands[@]})) || fail "only $n_failures calls have failed"
+note "failures_with_json=$n_failures"
 apm2 service start schema-registry --node n4 >/dev/null || fail "service start: exit $?"
 
 # ---- somebody else's cluster ----

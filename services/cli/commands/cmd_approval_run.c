@@ -11,12 +11,6 @@
 #include "common/platform/os/child_program.h"
 #include "common/platform/json/json_show.h"
 
-static int say_not_run(int code, const struct error_detail *why)
-{
-    (void)fprintf(stderr, "apm2: %s\n", why->text);
-    return code;
-}
-
 static void set_text(json_t *action, const char *name, char *text)
 {
     char *const one[] = {text, nullptr};
@@ -74,11 +68,11 @@ int cmd_approval_run(const struct invocation *invocation)
     const int code = child_program_check(program[0], &why);
 
     if (code != 0)
-        return say_not_run(code, &why);
+        return say_not_run(code, why.text);
     if (approval_wait(invocation, payload_of(invocation), &approval, &error) != APM_OK)
         return say_error(invocation, &error);
     announce(invocation, approval);
     json_decref(approval);
     (void)fflush(nullptr);
-    return say_not_run(child_program_exec(program, &why), &why);
+    return say_not_run(child_program_exec(program, &why), why.text);
 }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_input.h"
+#include "common/platform/json/json_show.h"
 #include "common/platform/os/mem.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/evidence_file.h"
@@ -41,10 +42,10 @@ static void print(const struct invocation *invocation, enum evidence_verdict ver
     const char *kind = is_record ? evidence_kind_text(file->evidence.kind) : nullptr;
 
     if (say_is_json(invocation)) {
-        json_t *json =
-            json_pack("{s:b, s:s, s:b, s:s*, s:s*, s:s*}", "valid", is_valid, "verdict", detail,
-                      "attributable", is_valid, "fault_type", kind, "validator_id",
-                      is_record ? file->validator_id : nullptr, "cause", flaw);
+        json_t *json = json_pack("{s:b, s:s, s:b, s:s*, s:s*, s:o*}", "valid", is_valid, "verdict",
+                                 detail, "attributable", is_valid, "fault_type", kind,
+                                 "validator_id", is_record ? file->validator_id : nullptr, "cause",
+                                 flaw != nullptr ? json_of_bytes(flaw) : nullptr);
         output_json(json);
         json_decref(json);
     } else if (is_valid) {

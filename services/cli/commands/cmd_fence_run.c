@@ -53,8 +53,7 @@ static void watch_signals(sigset_t *ret_watched)
 
     (void)sigprocmask(SIG_SETMASK, before, nullptr);
     const int code = child_program_exec(program, &why);
-    (void)dprintf(STDERR_FILENO, "apm2: %s\n", why.text);
-    _exit(code);
+    _exit(say_not_run(code, why.text));
 }
 
 int cmd_fence_run(const struct invocation *invocation)

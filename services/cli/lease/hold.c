@@ -103,21 +103,23 @@ static bool is_first(bool *has_said)
     return is_new;
 }
 
+static const char *const causes[] = {
+    [CAUSE_UNRENEWED] = "cannot be renewed",
+    [CAUSE_RECALLED] = "was released by another command",
+    [CAUSE_STOPPED] = "is lost, because lease hold was stopped for longer than --ttl",
+};
+
 static void report(struct wrapper *wrapper)
 {
-    static const char *const causes[] = {
-        [CAUSE_UNRENEWED] = "cannot be renewed",
-        [CAUSE_RECALLED] = "was released by another command",
-        [CAUSE_STOPPED] = "is lost, because lease hold was stopped for longer than --ttl",
-    };
     const struct hold_board *board = wrapper->watch.board;
     const struct invocation *invocation = wrapper->watch.task->invocation;
     const char *resource = invocation->args[0], *command = invocation->program[0];
 
-    if (board->cause != CAUSE_NONE && is_first(&wrapper->has_said_cause))
+    if (board->cause != CAUSE_NONE && !say_is_json(invocation) &&
+        is_first(&wrapper->has_said_cause))
         (void)fprintf(stderr, "apm2: the lease on %s %s: ending %s\n", resource,
                       causes[board->cause], command);
-    if (board->is_lost && is_first(&wrapper->has_said_loss)) {
+    if (board->is_lost && !say_is_json(invocation) && is_first(&wrapper->has_said_loss)) {
         int status = board->status;
         bool has_exited = status != STATUS_NONE && WIFEXITED(status);
         (void)fprintf(stderr, "apm2: the lease on %s is lost: %s %s\n", resource, command,
@@ -129,6 +131,16 @@ static void report(struct wrapper *wrapper)
                       (long)board->survivor, command,
                       board->is_lost ? "it runs without the lease"
                                      : "the lease is not released until it has ended");
+}
+
+/* A person has been told as it happened. */
+static int say_lost(const struct invocation *invocation, const struct hold_board *board)
+{
+    struct command_error error = {0};
+
+    (void)command_fail(&error, APM_ERR_LEASE_LOST, "the lease on %s %s", invocation->args[0],
+                       board->cause != CAUSE_NONE ? causes[board->cause] : "is lost");
+    return say_is_json(invocation) ? say_error(invocation, &error) : apm_err_exit(error.err);
 }
 
 static int say_not_started(const struct hold_task *task, int why)
@@ -203,7 +215,7 @@ static int conclude(const struct wrapper *wrapper)
     if (wrapper->fatal_signal != 0)
         return die_of(wrapper->fatal_signal);
     if (board->is_lost || board->cause != CAUSE_NONE)
-        return apm_err_exit(APM_ERR_LEASE_LOST);
+        return say_lost(wrapper->watch.task->invocation, board);
     if (board->refusal != STATUS_NONE)
         return board->refusal;
     if (board->leader == 0)

@@ -101,12 +101,14 @@ static void offer(struct keeper *keeper, const struct lease_news *news)
     give_back(keeper);
     if (++keeper->n_late < LATE_GRANTS_MAX)
         return;
-    (void)fprintf(
-        stderr,
-        "apm2: the lease on %s was granted, but was nearly over when the answer came. Give a --ttl "
-        "of at least 5s plus four round trips, and check this machine's clock\n",
-        keeper->watch->task->invocation->args[0]);
-    refuse(keeper, apm_err_exit(APM_ERR_LEASE_LOST));
+    const struct invocation *invocation = keeper->watch->task->invocation;
+    struct command_error error = {0};
+    (void)command_fail(
+        &error, APM_ERR_LEASE_LOST,
+        "the lease on %s was granted, but was nearly over when the answer came. Give a --ttl "
+        "of at least 5s plus four round trips, and check this machine's clock",
+        invocation->args[0]);
+    refuse(keeper, say_error(invocation, &error));
 }
 
 /* False: the wrapper has accepted the lease. */

@@ -399,6 +399,10 @@ enum parse_verdict command_parse(int n, char *const *argv, struct invocation *re
     enum parse_verdict verdict = split(&parse, n, argv);
     if (verdict != PARSE_OK) {
         (void)find_command(&parse); /* whose help to name */
+        /* The error is reported as JSON even if --json stands behind the mistake. */
+        for (int i = 0; i < n && strcmp(argv[i], "--") != 0; i++)
+            if (strcmp(argv[i], "--json") == 0)
+                ret_invocation->option[OPTION_json] = "";
         return verdict;
     }
     if (parse.n_words == 0)

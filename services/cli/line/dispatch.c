@@ -81,6 +81,8 @@ static int run(int argc, char **argv, struct invocation *invocation)
     if (verdict == PARSE_BAD)
         return say_usage(invocation, "%s", message);
     bool is_help = has_option(invocation, OPTION_help);
+    if (verdict == PARSE_EMPTY && !is_help && say_is_json(invocation))
+        return say_usage(invocation, "a command is missing");
     if (verdict == PARSE_EMPTY) {
         (void)help_print_overview(is_help ? stdout : stderr, has_option(invocation, OPTION_all));
         return is_help ? 0 : apm_err_exit(APM_ERR_USAGE);

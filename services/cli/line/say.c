@@ -248,10 +248,13 @@ static void hear(enum telling kind, const char *text)
     (void)fprintf(stderr, "apm2: %s\n", text);
 }
 
+/* With --json, a program that reads standard error gets no progress before an error's object. */
 static void show_progress(const char *line)
 {
     const bool is_terminal = shows_progress();
 
+    if (!is_terminal && say_is_json(listened))
+        return;
     if (line == nullptr) {
         (void)fputs(is_terminal ? "\n" : "", stderr);
         return;
@@ -288,4 +291,17 @@ void say_listen(const struct invocation *invocation)
                                     .consent = ask_consent,
                                     .can_answer = confirm_has_person(invocation),
                                     .passphrase = has_terminal ? ask_passphrase : nullptr});
+}
+
+/* It leaves stdout alone, whose buffer a child shares with its parent. */
+int say_not_run(int exit_code, const char *why)
+{
+    struct command_error error = {0};
+
+    (void)command_fail(&error, exit_code == 127 ? APM_ERR_NOT_FOUND : APM_ERR_FAILED, "%s", why);
+    if (say_is_json(listened))
+        say_json(&error);
+    else
+        (void)fprintf(stderr, "apm2: %s\n", why);
+    return exit_code;
 }

@@ -19,6 +19,10 @@ int say_error(const struct invocation *invocation, const struct command_error *e
 int say_usage(const struct invocation *invocation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* For a program that the command was to run, also in a forked child. `exit_code` is that of
+ * child_program.h, and is returned. */
+int say_not_run(int exit_code, const char *why);
+
 bool say_is_json(const struct invocation *invocation);
 bool say_has_colour(const struct invocation *invocation);
 

@@ -55,12 +55,6 @@ static void set_environment(const struct login_folder *folder, const json_t *log
     json_decref(variables);
 }
 
-static int say_not_run(int code, const char *why)
-{
-    (void)fprintf(stderr, "apm2: %s\n", why);
-    return code;
-}
-
 struct run {
     sigset_t signals; /* that are blocked, and passed on */
     pid_t child;

@@ -1,6 +1,8 @@
 """The approval calls, with the keys of approvals.sh. Prints the id of a request that was used."""
 
 import asyncio
+import concurrent.futures
+import contextlib
 from collections.abc import Callable
 
 import apm2
@@ -17,6 +19,13 @@ def error_of(call: Callable[[], object]) -> str:
     return "none"
 
 
+async def give_up(request: str) -> None:
+    async with apm2.aio.connect(key="robot.pem") as session:
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(session.approvals.wait(request), 0.3)
+        assert (await session.approvals.get(request))["stage"] == "pending"
+
+
 async def cancel(request: str) -> None:
     async with apm2.aio.connect(key="alice.pem") as session:
         assert (await session.approvals.wait(request))["state"] == "approved"
@@ -31,10 +40,14 @@ with (
 ):
     first, second = (robot.approvals.request("deploy", REFUND)["id"] for _ in range(2))
     assert error_of(lambda: robot.approvals.wait(first, timeout=0.2)) == "TIMED_OUT"
+    assert error_of(lambda: robot.approvals.wait("deploy/none")) == "NOT_FOUND"
+    asyncio.run(give_up(first))
+    decided = concurrent.futures.ThreadPoolExecutor().submit(robot.approvals.wait, first, timeout=90)
     for waiting in carol.approvals.list("deploy", state="pending"):
         assert waiting["waits_for_me"] and waiting["request"] == REFUND, waiting
         alice.approvals.approve(waiting["id"])
         carol.approvals.approve(waiting["id"])
+    assert (decided.result()["stage"], decided.result()["yes"]) == ("approved", 2)
     asyncio.run(cancel(second))
     assert error_of(lambda: robot.approvals.use(second)) == "STEP_WRONG_STATE"
     assert robot.approvals.use(first)["end"] == "used"
