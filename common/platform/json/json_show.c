@@ -110,7 +110,7 @@ json_t *json_of_bytes(const char *bytes)
 {
     struct buf quoted;
 
-    buf_init(&quoted, SIZE_MAX / 2);
+    buf_init(&quoted, 6 * strlen(bytes) + 3);
     MUST(buf_json_string(&quoted, span_of_text(bytes)));
     json_t *string = json_loads(buf_str(&quoted), JSON_DECODE_ANY, nullptr);
     buf_release(&quoted);
