@@ -8,7 +8,7 @@
 #include "common/pure/base/advice.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
 #include "common/pure/base/utf8.h"

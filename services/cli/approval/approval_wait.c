@@ -9,10 +9,10 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/event/event.h"
-#include "services/cli/approval/approval_call.h"
+#include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/ops/cluster/outage_note.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
@@ -26,7 +26,7 @@ constexpr unsigned PARTING_MS = 4000;
 
 struct waiter {
     const struct invocation *invocation;
-    struct object_writer writer;
+    struct submitter submitter;
     sigset_t mask_before;
     int signals;
     int heard;         /* a signal; 0: none */
@@ -132,19 +132,20 @@ static void look_for_end(struct waiter *waiter)
         waiter->until_ms = 0;
     } else if (!waiter->is_parting && (has_signal || clock_boot_ms() >= waiter->until_ms)) {
         waiter->is_parting = true;
-        waiter->until_ms =
-            clock_boot_ms() + PARTING_MS + apm2_session_delay_ms(waiter->writer.session);
+        waiter->until_ms = clock_boot_ms() + PARTING_MS +
+                           apm2_session_delay_ms(waiter->submitter.session->library);
     }
 }
 
 static void pause_briefly(struct waiter *waiter)
 {
-    struct pollfd fds[] = {{.fd = apm2_session_fd(waiter->writer.session), .events = POLLIN},
-                           {.fd = waiter->signals, .events = POLLIN}};
+    struct pollfd fds[] = {
+        {.fd = apm2_session_fd(waiter->submitter.session->library), .events = POLLIN},
+        {.fd = waiter->signals, .events = POLLIN}};
 
     (void)poll(fds, N_ELEMENTS(fds), TICK_MS);
     look_for_end(waiter);
-    if (outage_note_is_due(&waiter->outage, waiter->writer.session)) {
+    if (outage_note_is_due(&waiter->outage, waiter->submitter.session->library)) {
         end_line(waiter);
         outage_note_print(&waiter->outage);
     }
@@ -182,12 +183,12 @@ static enum apm_err call_once(struct waiter *waiter, const struct apm2_approval_
     struct apm2_call *call = nullptr;
 
     *error = (struct command_error){0};
-    if (!apm2_call_approval(waiter->writer.session, task, &call, &why))
+    if (!apm2_call_approval(waiter->submitter.session->library, task, &call, &why))
         return command_fail_detail(error, &why);
     while (!apm2_call_is_done(call) && !is_over(waiter) &&
            !(waiter->is_parting && task->verb == APM2_APPROVAL_GET)) {
         pause_briefly(waiter);
-        if (clock_boot_ms() > began_ms + SILENCE_MS + apm2_session_delay_ms(waiter->writer.session))
+        if (clock_boot_ms() > began_ms + SILENCE_MS + apm2_session_delay_ms(waiter->submitter.session->library))
             say(waiter, SILENCE_TEXT);
     }
     return finish(waiter, task, &call, error);
@@ -277,7 +278,7 @@ static enum apm_err await_decision(struct waiter *waiter, struct command_error *
     struct apm2_call *call = nullptr;
 
     (void)snprintf(id, sizeof(id), "%s", json_text(waiter->approval, "id"));
-    if (!apm2_call_approval_wait(waiter->writer.session, &task, &call, &why))
+    if (!apm2_call_approval_wait(waiter->submitter.session->library, &task, &call, &why))
         return command_fail_detail(error, &why);
     while (!apm2_call_is_done(call) && !waiter->is_parting) {
         show_progress(waiter, call);
@@ -334,8 +335,8 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
     struct command_error ignored = {0};
 
     if (waiter->until_ms != 0)
-        waiter->until_ms =
-            clock_boot_ms() + PARTING_MS + apm2_session_delay_ms(waiter->writer.session);
+        waiter->until_ms = clock_boot_ms() + PARTING_MS +
+                           apm2_session_delay_ms(waiter->submitter.session->library);
     if (waiter->approval != nullptr && is_at(waiter, "ended"))
         fate = "the request has ended";
     else if (may_be_repeated(waiter))
@@ -358,12 +359,13 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
 /* A requester outlasts nodes that are down or loading. */
 static enum apm_err open_session(struct waiter *waiter, struct command_error *error)
 {
-    struct object_writer *writer = &waiter->writer;
-    enum apm_err err = submit_session_open(&waiter->invocation->target, &writer->submit, error);
+    struct submitter *submitter = &waiter->submitter;
+    enum apm_err err =
+        submitter_prepare(&waiter->invocation->target, (struct session_terms){}, submitter, error);
     if (err != APM_OK)
         return err;
-    writer->submit.plan.outlasts_outage = true;
-    err = submitter_open(&writer->submit.plan, &writer->session, error);
+    submitter->outlasts_outage = true;
+    err = submitter_connect(submitter, error);
     if (err == APM_OK)
         hold_signals(waiter);
     return err;
@@ -403,13 +405,11 @@ static enum apm_err ask_and_decide(struct waiter *waiter, const char *payload,
 enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
                            json_t **ret_approval, struct command_error *ret_error)
 {
-    struct waiter waiter = {
-        .invocation = invocation, .writer = {.invocation = invocation}, .signals = -1};
+    struct waiter waiter = {.invocation = invocation, .signals = -1};
     char *text = json_into_text(payload, JSON_COMPACT);
     enum apm_err err = ask_and_decide(&waiter, text, ret_error);
     free(text);
     end_line(&waiter);
-    (void)object_writer_close(&waiter.writer, &(struct command_error){0});
     sessions_disconnect(); /* the job may run for long */
     if (waiter.heard != 0) {
         (void)say_error(invocation, ret_error);

@@ -1,18 +1,18 @@
-#include "services/cli/approval/policy_command.h"
+#include "services/cli/ops/approval/policy_change.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/approval/policy_text.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/schema/schema_text.h"
 #include <stdio.h>
 #include <string.h>
 
 /* Only a change whose content can be shown. */
-static enum apm_err consent(struct schema_change *change, const json_t *policy, const char *digest,
-                            struct command_error *error)
+static enum apm_err consent(const struct invocation *invocation, struct schema_change *change,
+                            const json_t *policy, const char *digest, struct command_error *error)
 {
-    const struct invocation *invocation = change->writer.invocation;
     const json_t *proposed = json_array_get(json_object_get(policy, "pending"), 0);
 
     if (strcmp(json_text(proposed, "digest"), digest) != 0 ||
@@ -53,21 +53,29 @@ static int approve_by_digest(const struct invocation *invocation)
         return say_usage(invocation, "name the change either by --digest or by its options");
     if (parse_hash(invocation->option[OPTION_digest], "--digest", &digest, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (policy_change_open_existing(invocation, &policy, &error) == APM_OK &&
+    if (policy_change_open_existing(&invocation->target, invocation->args[0],
+                                    has_option(invocation, OPTION_breaking), &policy,
+                                    &error) == APM_OK &&
         policy_standing(&policy.change, &standing, &error) == APM_OK)
-        error.err = consent(&policy.change, standing, digest.text, &error);
+        error.err = consent(invocation, &policy.change, standing, digest.text, &error);
     json_decref(standing);
-    return schema_change_close(&policy.change, &error);
+    schema_change_release(&policy.change);
+    return say_error(invocation, &error);
 }
 
 int cmd_approval_approve_policy(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct policy_change policy;
+    struct definition_flags flags;
+    struct policy_change policy = {};
 
     if (has_option(invocation, OPTION_digest))
         return approve_by_digest(invocation);
-    if (policy_change_open(invocation, &policy, &error) == APM_OK)
-        error.err = schema_change_approve(&policy.change, &error);
-    return schema_change_close(&policy.change, &error);
+    if (definition_flags_read(invocation, &flags, &error) == APM_OK &&
+        policy_change_open(&invocation->target, invocation->args[0], flags.options,
+                           has_option(invocation, OPTION_breaking), &policy, &error) == APM_OK &&
+        schema_change_approve(&policy.change, &error) == APM_OK)
+        schema_print_approved(invocation, &policy.change);
+    schema_change_release(&policy.change);
+    return say_error(invocation, &error);
 }

@@ -1,4 +1,4 @@
-#include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/approval_command.h"
 
 int cmd_approval_cancel(const struct invocation *invocation)
 {

@@ -13,8 +13,8 @@
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/schema/schema_choice.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/schema/schema_choice.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 struct survey {
     struct schema_source source;

@@ -1,7 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/approval_command.h"
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"

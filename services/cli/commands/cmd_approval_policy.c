@@ -1,19 +1,19 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
-#include "services/cli/approval/approval_call.h"
-#include "services/cli/approval/policy_command.h"
+#include "services/cli/ops/approval/approval_call.h"
+#include "services/cli/ops/approval/policy_change.h"
 #include "services/cli/line/definition_flags.h"
-#include "services/cli/approval/policy_grant.h"
+#include "services/cli/ops/approval/policy_grant.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/gateway/caller_votes.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/schema/schema_source.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/schema/schema_source.h"
+#include "services/cli/ops/submit/actor_key.h"
 #include "common/platform/schema/policy_json.h"
 #include "services/cli/approval/policy_text.h"
-#include "services/cli/object/key_naming.h"
+#include "services/cli/ops/object/key_naming.h"
 
 /* ---- showing ---- */
 
@@ -93,9 +93,9 @@ static int show(const struct invocation *invocation)
 /* ---- creating and changing ---- */
 
 /* The keys are spelled out, because the approvers do not have this user's files. */
-static void ask_for_approval(const struct schema_change *change, struct command_error *error)
+static void ask_for_approval(const struct invocation *invocation,
+                             const struct schema_change *change, struct command_error *error)
 {
-    const struct invocation *invocation = change->writer.invocation;
     const struct definition_approvers wanted = definition_approvers(change->wanted);
     const uint32_t need = definition_approvers(change->present).need;
     char key[ACTOR_KEY_TEXT];
@@ -128,7 +128,8 @@ static void ask_for_approval(const struct schema_change *change, struct command_
     (void)printf(" --key PEM\n");
 }
 
-static void report(const struct schema_change *change, json_t *granted)
+static void report(const struct invocation *invocation, const struct schema_change *change,
+                   json_t *granted)
 {
     json_t *json = policy_json(change->prefix, &change->row, change->wanted);
     struct command_error ignored = {0};
@@ -138,44 +139,52 @@ static void report(const struct schema_change *change, json_t *granted)
         (void)json_object_update_missing_new(json, standing);
 
     (void)json_object_set_new(json, "changed", json_boolean(!change->is_unchanged));
-    struct key_namer namer = {.target = &change->writer.invocation->target};
+    struct key_namer namer = {.target = &change->submitter.target};
     for (size_t i = 0; i < json_array_size(granted); i++)
         (void)key_namer_add(&namer, json_array_get(granted, i), "subject");
     key_namer_release(&namer);
     (void)json_object_set(json, "granted", granted);
-    if (say_is_json(change->writer.invocation))
+    if (say_is_json(invocation))
         output_json(json);
     else
         policy_print(json);
-    for (size_t i = 0; !say_is_json(change->writer.invocation) && i < json_array_size(granted);
-         i++) {
+    for (size_t i = 0; !say_is_json(invocation) && i < json_array_size(granted); i++) {
         const json_t *grant = json_array_get(granted, i);
         (void)printf("granted the capability %s to %s%s\n", json_text(grant, "capability"),
                      json_text(grant, "subject"), key_label_suffix(grant, "subject", nullptr).text);
     }
-    caller_votes_warn_of_policy(change->writer.invocation, json);
+    caller_votes_warn_of_policy(invocation, json);
     json_decref(json);
 }
 
 static int put_in_force(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct policy_requesters requesters;
-    struct policy_change policy;
+    const struct option_values approvers = option_values(invocation, OPTION_approver),
+                               requesters = option_values(invocation, OPTION_requester),
+                               reinstated = option_values(invocation, OPTION_reinstate);
+    struct policy_people people = {option_words(&approvers), option_words(&requesters),
+                                   .reinstated = option_words(&reinstated)};
+    struct definition_flags flags;
+    struct policy_change policy = {};
 
-    if (policy_requesters_read(invocation, &requesters, &error) != APM_OK)
+    if (policy_requesters_read(people.requesters, &people.requester_keys, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (policy_change_open(invocation, &policy, &error) == APM_OK &&
+    if (definition_flags_read(invocation, &flags, &error) == APM_OK &&
+        policy_change_open(&invocation->target, invocation->args[0], flags.options,
+                           has_option(invocation, OPTION_breaking), &policy, &error) == APM_OK &&
         schema_change_register(&policy.change, &error) == APM_OK) {
         json_t *granted = json_array();
-        error.err = policy_grant(&policy.change, &requesters, granted, &error);
-        key_naming_of_options(&policy.change.writer);
-        report(&policy.change, granted);
+        error.err = policy_grant(&policy.change, &people, granted, &error);
+        const struct option_values keys = definition_flags_named_keys(invocation);
+        key_naming_give_all(&policy.change.submitter, option_words(&keys));
+        report(invocation, &policy.change, granted);
         json_decref(granted);
     }
     if (policy.change.lacks_approval)
-        ask_for_approval(&policy.change, &error);
-    return schema_change_close(&policy.change, &error);
+        ask_for_approval(invocation, &policy.change, &error);
+    schema_change_release(&policy.change);
+    return say_error(invocation, &error);
 }
 
 int cmd_approval_policy(const struct invocation *invocation)

@@ -1,4 +1,4 @@
-#include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/approval_command.h"
 
 int cmd_approval_retract(const struct invocation *invocation)
 {

@@ -1,4 +1,4 @@
-#include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/approval_command.h"
 #include "services/cli/approval/approval_text.h"
 
 int cmd_approval_show(const struct invocation *invocation)

@@ -5,7 +5,7 @@
 
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/approval/approval_call.h"
+#include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/ops/cluster/outage_note.h"
 #include "services/cli/ops/cluster/session.h"

@@ -7,14 +7,14 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
-#include "services/cli/approval/policy_warning.h"
+#include "services/cli/ops/approval/policy_warning.h"
 #include "services/cli/consortium/effects.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/capability_payload.h"
-#include "services/cli/submit/submit_session.h"
+#include "services/cli/submit/event_command.h"
 #include "common/pure/base/quantity.h"
 
 /* The descendants that an amendment pays for at least, so that new logins do not make it fail. */
@@ -139,7 +139,7 @@ static enum apm_err show(const struct invocation *invocation, const struct forec
     (void)fflush(stdout);
     if (!say_is_json(invocation))
         note_earlier_ends(forecast, snapshot_find(forecast->snapshot, invocation->args[0]));
-    policy_warn_of_amendment(invocation, voting);
+    policy_warn_of_amendment(&invocation->target, invocation->args[0], voting);
     const bool asks = !is_dry && n + json_object_size(voting) > 0 && confirm_has_person(invocation);
     json_decref(report);
     json_decref(voting);

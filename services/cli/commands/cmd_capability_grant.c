@@ -1,7 +1,7 @@
 #include "services/cli/consortium/ttl_check.h"
-#include "services/cli/object/key_naming.h"
+#include "services/cli/submit/grant_command.h"
 
 int cmd_capability_grant(const struct invocation *invocation)
 {
-    return key_naming_grant(invocation, ttl_check_grant);
+    return grant_command(invocation, ttl_check_grant);
 }

@@ -3,9 +3,10 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/actor_key.h"
-#include "services/cli/submit/key_rights.h"
-#include "services/cli/approval/policy_warning.h"
+#include "services/cli/ops/submit/actor_key.h"
+#include "services/cli/submit/event_command.h"
+#include "services/cli/ops/submit/key_rights.h"
+#include "services/cli/ops/approval/policy_warning.h"
 
 /* Whoever revokes to get room back would otherwise look for it in vain. */
 static void say_leases_left(const struct invocation *invocation)
@@ -25,7 +26,7 @@ static int revoke_by_id(const struct invocation *invocation, const char *id)
     const bool is_releasing = has_option(invocation, OPTION_release_leases);
     struct command_error error = {0}, still_votes = {0};
 
-    if (policy_warn_of_revocation(invocation, id, &still_votes, &error) != APM_OK)
+    if (policy_warn_of_revocation(&invocation->target, id, &still_votes, &error) != APM_OK)
         return say_error(invocation, &error);
     json_t *payload = json_pack("{s:s}", "capability_id", id);
     if (is_releasing)
@@ -36,13 +37,13 @@ static int revoke_by_id(const struct invocation *invocation, const char *id)
     return code != 0 ? code : say_error(invocation, &still_votes);
 }
 
-static enum apm_err warn_of_votes(const struct invocation *invocation, const json_t *held,
+static enum apm_err warn_of_votes(const struct target *target, const json_t *held,
                                   struct command_error *error)
 {
-    struct invocation there = *invocation;
+    struct target there = *target;
 
     for (size_t i = 0; i < json_array_size(held) && error->err == APM_OK; i++) {
-        there.target.space = json_text(json_array_get(held, i), "namespace");
+        there.space = json_text(json_array_get(held, i), "namespace");
         (void)policy_warn_of_revocation(&there, json_text(json_array_get(held, i), "id"),
                                         &(struct command_error){0}, error);
     }
@@ -68,16 +69,16 @@ static void report_ended(const struct invocation *invocation, const struct key_h
 }
 
 static enum apm_err end_rights(const struct invocation *invocation,
-                               const struct submit_session *session, struct key_holdings *holdings,
+                               const struct submitter *submitter, struct key_holdings *holdings,
                                struct command_error *error)
 {
-    if (key_rights_find(invocation, session, NAMESPACE_KERNEL, holdings, error) != APM_OK)
+    if (key_rights_find(submitter, NAMESPACE_KERNEL, holdings, error) != APM_OK)
         return error->err;
-    if (memcmp(holdings->key.b, apm2_key_public(session->plan.key), sizeof(struct key)) == 0)
+    if (memcmp(holdings->key.b, apm2_key_public(submitter->key), sizeof(struct key)) == 0)
         return command_fail(error, APM_ERR_USAGE,
                             "--actor names the key that signs; sign with that of its grantor");
-    if (warn_of_votes(invocation, holdings->revocable, error) != APM_OK ||
-        key_rights_end(invocation, session, holdings, error) != APM_OK)
+    if (warn_of_votes(&invocation->target, holdings->revocable, error) != APM_OK ||
+        key_rights_end(submitter, holdings, error) != APM_OK)
         return error->err;
     if (json_array_size(holdings->revocable) > 0) {
         report_ended(invocation, holdings);
@@ -92,8 +93,9 @@ static enum apm_err end_rights(const struct invocation *invocation,
 static int revoke_actor(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct key_holdings holdings = {.revocable = nullptr};
-    struct submit_session session;
+    struct key_holdings holdings = {.releases_leases =
+                                        has_option(invocation, OPTION_release_leases)};
+    struct submitter submitter;
 
     if (invocation->target.space != nullptr || invocation->target.request_id != nullptr)
         return say_usage(invocation,
@@ -101,9 +103,10 @@ static int revoke_actor(const struct invocation *invocation)
                          "takes neither --namespace nor --request-id");
     if (actor_key_read(invocation->option[OPTION_actor], "--actor", &holdings.key, &error) !=
             APM_OK ||
-        submit_session_open(&invocation->target, &session, &error) != APM_OK)
+        submitter_prepare(&invocation->target, (struct session_terms){}, &submitter, &error) !=
+            APM_OK)
         return say_error(invocation, &error);
-    (void)end_rights(invocation, &session, &holdings, &error);
+    (void)end_rights(invocation, &submitter, &holdings, &error);
     json_decref(holdings.revocable);
     return say_error(invocation, &error);
 }

@@ -14,7 +14,7 @@
 #include "services/cli/governance/decide.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned MARGIN_MS = 60000;
 

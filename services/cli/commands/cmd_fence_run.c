@@ -8,7 +8,7 @@
 
 #include "common/platform/os/child_program.h"
 #include "common/pure/base/quantity.h"
-#include "services/cli/lease/file_fence.h"
+#include "services/cli/ops/lease/file_fence.h"
 #include "services/cli/line/say.h"
 
 static bool read_token(const struct invocation *invocation, uint64_t *ret_token)

@@ -4,7 +4,7 @@
 #include "services/cli/governance/decide.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/keys/key_file.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 static enum apm_err read_keys(const struct invocation *invocation, struct t0_set *t0,
                               struct command_error *error)

@@ -8,6 +8,7 @@
 #include "services/cli/governance/decide.h"
 #include "services/cli/ops/governance/raise_limit.h"
 #include "services/cli/governance/rewind.h"
+#include "services/cli/line/say.h"
 #include "services/cli/ops/base/room_text.h"
 
 static enum apm_err check(const char *assignment, struct command_error *error)

@@ -9,7 +9,8 @@
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery_report.h"
 #include "services/cli/ops/governance/survivors.h"
-#include "services/cli/submit/submit_session.h"
+#include "services/cli/ops/submit/submit_event.h"
+#include "services/cli/submit/event_command.h"
 
 /* Or the beginning of one; anything else is a file's name, if a mistyped one. */
 static bool is_id(const char *text)

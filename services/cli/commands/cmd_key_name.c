@@ -4,9 +4,9 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/cluster/list_objects.h"
-#include "services/cli/object/key_naming.h"
+#include "services/cli/ops/object/key_naming.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 static int list(const struct invocation *invocation)
 {
@@ -34,7 +34,7 @@ static void print(const struct invocation *invocation, const struct key *key, co
 int cmd_key_name(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    struct object_writer writer;
+    struct submitter submitter;
     struct key key;
 
     if (invocation->n_args == 0)
@@ -44,8 +44,8 @@ int cmd_key_name(const struct invocation *invocation)
                          "give the key and its name, as in `apm2 key name ann.pub \"Ann Lee\"`");
     if (actor_key_read(invocation->args[0], nullptr, &key, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (object_writer_open(invocation, &writer, &error) == APM_OK &&
-        key_naming_give(&writer, &key, log_text(invocation->args[1]), &error) == APM_OK)
+    if (submitter_open(&invocation->target, &submitter, &error) == APM_OK &&
+        key_naming_give(&submitter, &key, log_text(invocation->args[1]), &error) == APM_OK)
         print(invocation, &key, invocation->args[1]);
-    return object_writer_close(&writer, &error);
+    return say_error(invocation, &error);
 }

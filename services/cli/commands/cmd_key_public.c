@@ -6,9 +6,9 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/keys/key_file.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 #include "common/platform/os/log.h"
-#include "services/cli/submit/submit_session.h"
+#include "services/cli/ops/submit/submit_event.h"
 #include "common/pure/event/event.h"
 
 static enum apm_err sign_consent(const struct invocation *invocation, struct grantee *grantee,

@@ -5,11 +5,11 @@
 
 #include "common/platform/keys/ssh_agent.h"
 #include "common/pure/event/rotation.h"
-#include "services/cli/approval/policy_warning.h"
+#include "services/cli/ops/approval/policy_warning.h"
 #include "services/cli/line/say.h"
 #include "services/cli/line/successor_key.h"
-#include "services/cli/submit/actor_key.h"
-#include "services/cli/submit/submit_session.h"
+#include "services/cli/ops/submit/actor_key.h"
+#include "services/cli/submit/event_command.h"
 
 /* What is rotated to what. */
 struct change {
@@ -48,13 +48,13 @@ static enum apm_err read_old(const struct invocation *invocation, struct change 
                           actor != nullptr ? "--actor" : "--key", &change->rotation.old_key, error);
 }
 
-static enum apm_err warn_of_votes(const struct object_writer *writer, const struct change *change,
+static enum apm_err warn_of_votes(const struct submitter *submitter, const struct change *change,
                                   struct command_error *error)
 {
     char old[ACTOR_KEY_TEXT];
 
     actor_key_text(&change->rotation.old_key, old);
-    return policy_warn_of_rotation(writer, old, change->is_own, error);
+    return policy_warn_of_rotation(submitter, old, change->is_own, error);
 }
 
 /* A file that is there already is the new key of an earlier try. */
@@ -113,7 +113,7 @@ int cmd_key_rotate(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct change change = {0};
-    struct object_writer writer = {.invocation = invocation};
+    struct submitter submitter;
     const char *output = invocation->option[OPTION_output];
     if (output == nullptr)
         return say_usage(invocation, "--output FILE.pem is needed: where the new key is, or will "
@@ -126,17 +126,16 @@ int cmd_key_rotate(const struct invocation *invocation)
     if (err == APM_OK)
         err = read_old(invocation, &change, &error);
     if (err == APM_OK)
-        err = object_writer_open(invocation, &writer, &error);
+        err = submitter_open(&invocation->target, &submitter, &error);
     if (err == APM_OK)
-        err = warn_of_votes(&writer, &change, &error);
+        err = warn_of_votes(&submitter, &change, &error);
     if (err == APM_OK)
         err = read_new(invocation, output, &change, &error);
     if (err != APM_OK)
-        return object_writer_close(&writer, &error);
+        return say_error(invocation, &error);
 
     json_t *payload = payload_of(&change);
-    int code = submit_one_event_in(invocation, &writer.submit, "KeyRotated", payload);
-    (void)object_writer_close(&writer, &error);
+    int code = submit_one_event(invocation, "KeyRotated", payload);
     if (code == 0 && adopt(&change, output))
         (void)fprintf(stderr, "the cluster's operator signs with %s from now on\n", output);
     else if (code == 0)

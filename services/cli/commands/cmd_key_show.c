@@ -1,6 +1,6 @@
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/line/say.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 static const char *const columns[] = {"key",          "state",      "tier",
                                       "capabilities", "rotated_ms", "successor"};

@@ -1,6 +1,7 @@
-#include "services/cli/lease/hold.h"
+#include "services/cli/ops/lease/hold.h"
 
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/pure/event/event.h"
@@ -19,9 +20,9 @@ static void default_holder(char out[ID_BYTES_MAX + 1])
     (void)snprintf(out, ID_BYTES_MAX + 1, "%s:%ld", host[0] != 0 ? host : "host", (long)getpid());
 }
 
-static enum apm_err read_cron_options(struct hold_task *task, struct command_error *error)
+static enum apm_err read_cron_options(const struct invocation *invocation, struct hold_task *task,
+                                      struct command_error *error)
 {
-    const struct invocation *invocation = task->invocation;
     uint64_t code = 0;
     enum apm_err err =
         parse_u64(invocation, OPTION_conflict_exit_code, (struct bounds){0, 255}, &code, error);
@@ -35,20 +36,44 @@ static enum apm_err read_cron_options(struct hold_task *task, struct command_err
     return err;
 }
 
+/* A terminal, a log file or the journal. Cron collects what it mails in a pipe or a deleted file.
+ */
+static bool is_wait_shown(const struct invocation *invocation, const struct hold_task *task)
+{
+    struct stat info;
+
+    if (say_is_json(invocation))
+        return false;
+    if (has_option(invocation, OPTION_verbose) || isatty(STDERR_FILENO) == 1)
+        return true;
+    return !task->has_conflict_exit_code && fstat(STDERR_FILENO, &info) == 0 &&
+           (S_ISSOCK(info.st_mode) || (S_ISREG(info.st_mode) && info.st_nlink > 0));
+}
+
+static int report(const void *invocation, const struct command_error *error)
+{
+    return say_error(invocation, error);
+}
+
 int cmd_lease_hold(const struct invocation *invocation)
 {
     struct command_error error = {0};
     char holder[ID_BYTES_MAX + 1];
     struct hold_task task = {
-        .invocation = invocation,
+        .target = &invocation->target,
+        .resource = invocation->args[0],
+        .program = invocation->program,
         .holder = invocation->option[OPTION_holder],
         .ttl_ms = TTL_DEFAULT_MS,
         .waits = has_option(invocation, OPTION_wait),
-        .wait_max_ms = WAIT_DEFAULT_MS,
+        .has_own_ttl = has_option(invocation, OPTION_ttl),
+        .wait_max_ms = target_timeout(&invocation->target, WAIT_DEFAULT_MS),
+        .reports_loss = say_is_json(invocation),
+        .report = report,
+        .context = invocation,
     };
 
-    if (parse_ms(invocation, OPTION_timeout, &task.wait_max_ms, &error) != APM_OK ||
-        read_cron_options(&task, &error) != APM_OK)
+    if (read_cron_options(invocation, &task, &error) != APM_OK)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_ttl) &&
         parse_ms(invocation, OPTION_ttl, &task.ttl_ms, &error) != APM_OK)
@@ -60,5 +85,6 @@ int cmd_lease_hold(const struct invocation *invocation)
     default_holder(holder);
     if (task.holder == nullptr)
         task.holder = holder;
+    task.tells_waiting = is_wait_shown(invocation, &task);
     return hold(&task);
 }

@@ -1,4 +1,5 @@
-#include "services/cli/lease/lease_submit.h"
+#include "common/platform/json/json_field.h"
+#include "services/cli/lease/lease_command.h"
 #include "services/cli/line/parse_value.h"
 
 int cmd_lease_issue(const struct invocation *invocation)
@@ -15,5 +16,5 @@ int cmd_lease_issue(const struct invocation *invocation)
     json_t *payload = json_pack("{s:s, s:I}", "holder", holder, "ttl_ms", (json_int_t)ttl_ms);
     if (session != nullptr)
         (void)json_object_set_new(payload, "session", json_string(session_id.text));
-    return lease_submit(invocation, EVENT_LeaseIssued, payload);
+    return lease_command(invocation, EVENT_LeaseIssued, payload);
 }

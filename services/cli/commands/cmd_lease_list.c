@@ -3,7 +3,7 @@
 
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/lease/lease_columns.h"
-#include "services/cli/lease/lease_selection.h"
+#include "services/cli/ops/lease/lease_selection.h"
 #include "services/cli/line/parse_value.h"
 
 static const char *const columns[] = {"resource",   "holder",     "state", "issued_ms",

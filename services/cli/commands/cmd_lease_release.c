@@ -1,6 +1,8 @@
-#include "services/cli/lease/lease_submit.h"
+#include <jansson.h>
+
+#include "services/cli/lease/lease_command.h"
 
 int cmd_lease_release(const struct invocation *invocation)
 {
-    return lease_submit(invocation, EVENT_LeaseReleased, json_object());
+    return lease_command(invocation, EVENT_LeaseReleased, json_object());
 }

@@ -1,4 +1,5 @@
-#include "services/cli/lease/lease_submit.h"
+#include "common/platform/json/json_field.h"
+#include "services/cli/lease/lease_command.h"
 #include "services/cli/line/parse_value.h"
 
 int cmd_lease_renew(const struct invocation *invocation)
@@ -8,6 +9,6 @@ int cmd_lease_renew(const struct invocation *invocation)
     if (parse_ms(invocation, OPTION_ttl, &ttl_ms, &error) != APM_OK ||
         parse_check_lease_ttl(ttl_ms, &error) != APM_OK)
         return say_error(invocation, &error);
-    return lease_submit(invocation, EVENT_LeaseRenewed,
-                        json_pack("{s:I}", "ttl_ms", (json_int_t)ttl_ms));
+    return lease_command(invocation, EVENT_LeaseRenewed,
+                         json_pack("{s:I}", "ttl_ms", (json_int_t)ttl_ms));
 }

@@ -3,7 +3,7 @@
 
 #include "common/platform/ledger/backup/ledger_export.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/ledger/backup_export.h"
 

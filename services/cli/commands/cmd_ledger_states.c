@@ -1,7 +1,7 @@
 #include <stdio.h>
 
 #include "services/cli/ops/cluster/ask.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/answer.h"
 #include "services/cli/output/output_text.h"
 

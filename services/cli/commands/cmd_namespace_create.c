@@ -4,7 +4,7 @@
 #include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_root.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 /* --grantee, or who signs the event. */
 static enum apm_err read_owner(const struct invocation *invocation, struct key *ret_owner,

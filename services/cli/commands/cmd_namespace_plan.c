@@ -11,7 +11,7 @@
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 #define HAND_OVER "apm2 namespace replace-root %s --grantee t0 --keep-delegations"
 

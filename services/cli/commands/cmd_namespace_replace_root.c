@@ -4,7 +4,7 @@
 #include "services/cli/governance/new_root.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/say.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 static enum apm_err read_number(const struct target *target, const char *name, uint64_t *ret_number,
                                 struct command_error *error)

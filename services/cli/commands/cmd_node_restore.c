@@ -19,7 +19,7 @@
 #include "services/cli/host/node_card.h"
 #include "services/cli/ops/ledger/ledger_advice.h"
 #include "services/cli/ops/ledger/ledger_arrival.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
 
 constexpr unsigned ANSWER_MS = 2000;

@@ -11,7 +11,7 @@
 #include "common/platform/os/new_file.h"
 #include "common/platform/proof/proof.h"
 #include "services/cli/output/value_text.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 
 static enum apm_err parse(const struct invocation *invocation, struct wire_observe_get *ret_get,
                           struct command_error *error)

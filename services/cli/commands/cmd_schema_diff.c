@@ -5,7 +5,7 @@
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/schema/schema_choice.h"
+#include "services/cli/ops/schema/schema_choice.h"
 
 struct side {
     struct definition *definition;

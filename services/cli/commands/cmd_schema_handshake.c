@@ -7,7 +7,7 @@
 #include "services/cli/ops/cluster/ask_diff.h"
 #include "services/cli/ops/cluster/peer_name.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/schema/schema_copy.h"
+#include "services/cli/ops/schema/schema_copy.h"
 
 /* A registry whose table was dropped ends, and comes back once the table is there again. */
 constexpr unsigned RENEW_MS = 25000;

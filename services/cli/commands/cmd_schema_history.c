@@ -3,7 +3,7 @@
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/schema/schema_choice.h"
+#include "services/cli/ops/schema/schema_choice.h"
 
 static const char *const columns[] = {"registered_ms", "namespace", "prefix",        "type",
                                       "version",       "seq",       "registered_by", "digest"};

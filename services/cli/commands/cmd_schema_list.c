@@ -5,7 +5,7 @@
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/schema/schema_choice.h"
+#include "services/cli/ops/schema/schema_choice.h"
 
 static const char *const columns[] = {"type",  "namespace", "version", "state",
                                       "bytes", "digest",    "prefix"};

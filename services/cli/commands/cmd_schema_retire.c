@@ -1,7 +1,7 @@
 #include <stdio.h>
 
 #include "common/platform/schema/definition_retire.h"
-#include "services/cli/approval/policy_command.h"
+#include "services/cli/ops/approval/policy_change.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
@@ -15,14 +15,13 @@ static enum apm_err make_retired(struct schema_change *change, struct command_er
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
     change->wanted = retirement.definition;
-    if (retirement.is_looser && !has_option(change->writer.invocation, OPTION_breaking))
+    if (retirement.is_looser && !change->accepts_breaks)
         return command_fail(error, APM_ERR_REJECTED, RETIREMENT_LOOSENS);
     return APM_OK;
 }
 
-static void print(const struct schema_change *change)
+static void print(const struct invocation *invocation, const struct schema_change *change)
 {
-    const struct invocation *invocation = change->writer.invocation;
     const bool is_free = change->present == nullptr;
     json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:b, s:b}", "prefix", change->prefix,
                              "namespace", change->row.space, "type", change->row.type, "version",
@@ -47,12 +46,14 @@ int cmd_schema_retire(const struct invocation *invocation)
     struct policy_change policy;
     struct schema_change *change = &policy.change;
 
-    if (policy_change_open_existing(invocation, &policy, &error) == APM_OK &&
+    if (policy_change_open_existing(&invocation->target, invocation->args[0],
+                                    has_option(invocation, OPTION_breaking), &policy,
+                                    &error) == APM_OK &&
         make_retired(change, &error) == APM_OK &&
         confirm(invocation, "The type will get no new objects, and its objects can then be deleted",
                 &error) == APM_OK &&
         schema_change_register(change, &error) == APM_OK)
-        print(change);
+        print(invocation, change);
     if (change->is_proposed) {
         schema_change_ask_approvers(change, &error);
         const struct command_error usual = error;
@@ -61,5 +62,6 @@ int cmd_schema_retire(const struct invocation *invocation)
                      "--retire %s`",
                      usual.hint, change->prefix);
     }
-    return schema_change_close(change, &error);
+    schema_change_release(change);
+    return say_error(invocation, &error);
 }

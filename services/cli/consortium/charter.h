@@ -7,7 +7,7 @@
 #ifndef APM2_CLI_CHARTER_H
 #define APM2_CLI_CHARTER_H
 
-#include "services/cli/approval/policy_form.h"
+#include "services/cli/ops/approval/policy_form.h"
 #include "services/cli/consortium/terms.h"
 #include "services/cli/line/say.h"
 

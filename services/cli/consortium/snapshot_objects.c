@@ -5,7 +5,7 @@
 #include "common/pure/governance/rules.h"
 #include "common/pure/schema/namespace_room.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 #include "services/cli/consortium/plan_steps.h"
 
 /* The names in one question, which may double as JSON. */

@@ -15,7 +15,7 @@
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/governance/acts_submit.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned IDS_PER_QUERY = 64;
 

@@ -11,7 +11,7 @@
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/etcd/caller_read.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned LEASES_AT_ONCE = 256;
 /* Leases are renewed when this part of their margin has passed. */

@@ -7,7 +7,7 @@
 #include "common/pure/etcd/etcd_name.h"
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/line/say.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 
 /* A plan is written, and the next ones repair what arrived out of order. */
 constexpr unsigned ROUNDS_MAX = 3;

@@ -19,11 +19,11 @@
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/ops/cluster/programs.h"
 #include "services/cli/ops/dev/dev_gateway.h"
-#include "services/cli/submit/grantee.h"
-#include "services/cli/submit/key_rights.h"
-#include "services/cli/submit/submit_input.h"
-#include "services/cli/submit/submit_session.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/grantee.h"
+#include "services/cli/ops/submit/key_rights.h"
+#include "services/cli/ops/submit/submit_input.h"
+#include "services/cli/submit/event_command.h"
+#include "services/cli/ops/submit/submitter.h"
 
 /* ---- the folder ---- */
 
@@ -235,7 +235,7 @@ struct submission {
 };
 
 static enum apm_err send_event(const struct caller_folder *folder,
-                               const struct submit_session *session,
+                               const struct submitter *submitter,
                                const struct submission *submission, struct batches *batches,
                                struct command_error *error)
 {
@@ -243,7 +243,7 @@ static enum apm_err send_event(const struct caller_folder *folder,
 
     if (submission->caller == nullptr) {
         *batches = (struct batches){mem_new(1, sizeof(struct batch)), 1};
-        return submit_events(session,
+        return submit_events(submitter,
                              json_pack("[{s:s, s:s, s:O}]", "type", submission->type, "namespace",
                                        submission->space, "payload", submission->payload),
                              batches->list, error);
@@ -251,9 +251,8 @@ static enum apm_err send_event(const struct caller_folder *folder,
     char *path = caller_path(folder->dir, submission->caller, CALLER_KEY);
     enum apm_err err = actor_key_read_all(path, nullptr, &grantee, error);
     if (err == APM_OK)
-        err = grantee_submit(
-            &grantee, &(struct grantor){folder->invocation, session, .space = submission->space},
-            submission->payload, batches, error);
+        err = grantee_submit(&grantee, &(struct grantor){submitter, .space = submission->space},
+                             submission->payload, batches, error);
     sign_pair_wipe(&grantee.pair);
     free(path);
     return err;
@@ -263,15 +262,16 @@ static enum verdict submit(const struct caller_folder *folder, struct submission
 {
     const struct invocation *invocation = folder->invocation;
     struct command_error error = {0};
-    struct submit_session session;
+    struct submitter submitter;
 
-    if (submit_session_open(&invocation->target, &session, &error) != APM_OK) {
+    if (submitter_prepare(&invocation->target, (struct session_terms){}, &submitter, &error) !=
+        APM_OK) {
         json_decref(submission->payload);
         submission->exit_code = say_error(invocation, &error);
         return VERDICT_NOT_DONE;
     }
     struct batches batches = {0};
-    const enum apm_err err = send_event(folder, &session, submission, &batches, &error);
+    const enum apm_err err = send_event(folder, &submitter, submission, &batches, &error);
     const struct batch *batch = batches.list;
     enum verdict verdict = VERDICT_NOT_DONE;
     json_decref(submission->payload);
@@ -282,7 +282,8 @@ static enum verdict submit(const struct caller_folder *folder, struct submission
                 key_rights_were_ended(batch))) {
         verdict = VERDICT_DONE;
     } else {
-        submission->exit_code = submit_report_event(invocation, submission->type, &session, batch);
+        submission->exit_code =
+            submit_report_event(invocation, submission->type, &submitter, batch);
         if (batch->state == BATCH_UNDECIDED && batch->sent_us != 0)
             verdict = VERDICT_UNKNOWN;
     }
@@ -333,12 +334,13 @@ static enum apm_err fail_taken(const struct caller_folder *folder, const char *n
 
 static struct joint_name find_member(const struct invocation *invocation, const char *space)
 {
-    struct submit_session session;
+    struct submitter submitter;
 
-    if (submit_session_open(&invocation->target, &session, &(struct command_error){0}) != APM_OK)
+    if (submitter_prepare(&invocation->target, (struct session_terms){}, &submitter,
+                          &(struct command_error){0}) != APM_OK)
         return (struct joint_name){""};
     const struct joint_name member =
-        grantor_find_member(&(struct grantor){invocation, &session, .space = space}, nullptr);
+        grantor_find_member(&(struct grantor){&submitter, .space = space}, nullptr);
     return member;
 }
 
@@ -538,7 +540,7 @@ static int end_other_rights(const struct caller_folder *folder, const struct cal
 {
     struct command_error error = {0};
     struct key_holdings holdings = {.revocable = nullptr};
-    struct submit_session session;
+    struct submitter submitter;
     struct apm2_key *key = nullptr;
 
     if (!caller_folder_has(folder, file->name, CALLER_KEY))
@@ -547,10 +549,11 @@ static int end_other_rights(const struct caller_folder *folder, const struct cal
         return say_error(folder->invocation, &error);
     memcpy(holdings.key.b, apm2_key_public(key), sizeof(holdings.key.b));
     apm2_key_close(&key);
-    if (submit_session_open(&folder->invocation->target, &session, &error) != APM_OK)
+    if (submitter_prepare(&folder->invocation->target, (struct session_terms){}, &submitter,
+                          &error) != APM_OK)
         return say_error(folder->invocation, &error);
-    if (key_rights_find(folder->invocation, &session, file->space, &holdings, &error) == APM_OK)
-        (void)key_rights_end(folder->invocation, &session, &holdings, &error);
+    if (key_rights_find(&submitter, file->space, &holdings, &error) == APM_OK)
+        (void)key_rights_end(&submitter, &holdings, &error);
     json_decref(holdings.revocable);
     return say_error(folder->invocation, &error);
 }

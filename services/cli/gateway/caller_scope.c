@@ -6,7 +6,7 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/submit/submit_session.h"
+#include "services/cli/ops/submit/submit_event.h"
 
 static bool can_be_parent(const struct invocation *invocation, const struct caller_file *file,
                           const json_t *row)
@@ -67,13 +67,14 @@ void caller_scope_fit(const struct invocation *invocation, const struct caller_f
 {
     const bool needs_place = file->is_voter && !has_option(invocation, OPTION_prefix) &&
                              caller_grant_is_voters_place(&plan->grants.list[0]);
-    struct submit_session session;
+    struct submitter submitter;
     const bool may_narrow = plan->grants.n > 1 || strchr(plan->optional[0], '*') != nullptr;
 
     if ((!may_narrow && !needs_place) ||
-        submit_session_open(&invocation->target, &session, &(struct command_error){0}) != APM_OK)
+        submitter_prepare(&invocation->target, (struct session_terms){}, &submitter,
+                          &(struct command_error){0}) != APM_OK)
         return;
-    json_t *held = find_parents(invocation, file, session.plan.key);
+    json_t *held = find_parents(invocation, file, submitter.key);
     if (needs_place)
         place_voter(&plan->grants.list[0], held);
     else

@@ -5,10 +5,10 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/approval/approval_call.h"
+#include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/approval/policy_text.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 constexpr unsigned PATIENCE_MS = 2000;
 

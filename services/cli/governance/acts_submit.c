@@ -13,8 +13,8 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/submit/submit_input.h"
-#include "services/cli/submit/submit_session.h"
+#include "services/cli/ops/submit/submit_input.h"
+#include "services/cli/submit/event_command.h"
 
 constexpr unsigned OUTCOME_TIMEOUT_MS = 30000;
 constexpr unsigned PAUSE_MS = 50;
@@ -144,12 +144,13 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
                            const struct acts *events)
 {
     struct command_error error = {0};
-    struct submit_session session;
+    struct submitter submitter;
     char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
     int code;
 
-    if (submit_session_open(&invocation->target, &session, &error) != APM_OK) {
-        if (session.plan.session != nullptr && session.plan.key == nullptr)
+    if (submitter_prepare(&invocation->target, (struct session_terms){}, &submitter, &error) !=
+        APM_OK) {
+        if (submitter.session != nullptr && submitter.key == nullptr)
             command_hint(&error, ACTS_NO_ACTOR_HINT);
         return say_error(invocation, &error);
     }
@@ -162,12 +163,12 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
     for (uint32_t i = 0; i < events->n; i++)
         batch->events[i].event =
             apm2_event_of_record(space, events->events[i].data, events->events[i].size);
-    if (submitter_run(&session.plan, &batches, &(struct submit_totals){0}, &error) != APM_OK) {
+    if (submitter_run(&submitter, &batches, &(struct submit_totals){0}, &error) != APM_OK) {
         if (error.err == APM_ERR_DENIED)
             command_hint(&error, ACTS_NO_ACTOR_HINT);
         code = say_error(invocation, &error);
     } else if (batch->state != BATCH_FINAL) {
-        code = submit_report_event(invocation, event_info(proposal->event.type)->name, &session,
+        code = submit_report_event(invocation, event_info(proposal->event.type)->name, &submitter,
                                    batch);
     } else {
         struct outcomes outcomes = {.height = batch->height};

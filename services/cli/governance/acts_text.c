@@ -10,7 +10,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/joint.h"
 #include "common/pure/object/object_edit.h"
-#include "services/cli/approval/policy_form.h"
+#include "services/cli/ops/approval/policy_form.h"
 #include "services/cli/ops/cluster/key_names.h"
 
 #define TEXT_BYTES_MAX (16u * MIB)

@@ -21,7 +21,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/keys/key_file.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/submit/submit_session.h"
+#include "services/cli/submit/event_command.h"
 
 constexpr unsigned PROPOSAL_TTL_MS = 604800000; /* a week */
 constexpr unsigned PROPOSAL_TTL_MIN_MS = 1000;

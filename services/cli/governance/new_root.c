@@ -10,7 +10,7 @@
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/line/key_options.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 constexpr unsigned IDS_BYTES_MAX = 200;
 

@@ -10,10 +10,10 @@
 #include "common/pure/event/refusal.h"
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned TIMEOUT_MS = 30000;
 /* A search reads whole ledgers, so a few mistyped digits do not start one. */

@@ -2,7 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/recovery_expiry.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 

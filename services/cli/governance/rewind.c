@@ -9,7 +9,7 @@
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/ops/governance/validator_rows.h"
-#include "services/cli/lease/lease_text.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 

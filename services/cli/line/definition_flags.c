@@ -15,35 +15,6 @@
 #include "common/pure/event/event.h"
 #include "services/cli/line/definition_doubts.h"
 
-const char *named_key_text(const char *value)
-{
-    const char *sign = strchr(value, '=');
-
-    if (sign == nullptr || strchr("=\r\n", sign[1]) != nullptr || access(value, F_OK) == 0)
-        return value;
-    /* An OpenSSH key may have the sign in its comment, or in an option such as from="host". */
-    const bool is_in_key = ssh_key_is_in(span_of(value, (size_t)(sign - value))) ||
-                           (sign[1] == '"' && ssh_key_is_in(log_text(value)));
-    return is_in_key ? value : sign + 1;
-}
-
-enum apm_err named_key_check(struct span name, struct command_error *ret_error)
-{
-    bool is_good = name.size <= EVENT_KEY_NAME_MAX && utf8_is_valid(name);
-
-    while (is_good && name.size > 0) {
-        const uint32_t character = utf8_take(&name);
-        const bool is_joiner =
-            character == 0x200c || character == 0x200d; /* some scripts need them */
-        is_good = (is_joiner || !utf8_is_hidden(character)) && character != '(' && character != ')';
-    }
-    return is_good ? APM_OK
-                   : command_fail(ret_error, APM_ERR_USAGE,
-                                  "a key's name has at most %u bytes of UTF-8, without parentheses "
-                                  "or invisible characters",
-                                  EVENT_KEY_NAME_MAX);
-}
-
 static enum apm_err add_approver(const char *text, struct definition_flags *flags,
                                  struct command_error *error)
 {
@@ -240,4 +211,15 @@ enum apm_err definition_flags_load(const struct invocation *invocation, const ch
 
     json_decref(notes);
     return err;
+}
+
+struct option_values definition_flags_named_keys(const struct invocation *invocation)
+{
+    struct option_values keys = option_values(invocation, OPTION_approver);
+    const struct option_values requesters = option_values(invocation, OPTION_requester);
+
+    memcpy((void *)&keys.list[keys.n], (const void *)requesters.list,
+           requesters.n * sizeof(*keys.list));
+    keys.n += requesters.n;
+    return keys;
 }

@@ -6,7 +6,9 @@
 #define APM2_CLI_DEFINITION_FLAGS_H
 
 #include "common/platform/schema/definition_json.h"
+#include "services/cli/line/option_values.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 struct definition_flags {
     struct key keys[DEFINITION_APPROVERS_MAX];
@@ -26,11 +28,6 @@ bool definition_flags_are_given(const struct invocation *invocation);
                                                  struct definition **ret_definition,
                                                  struct command_error *ret_error);
 
-/* KEY of an option's value, which is KEY or NAME=KEY. */
-const char *named_key_text(const char *value);
-/* USAGE unless people can read the name beside a key. */
-[[nodiscard]] enum apm_err named_key_check(struct span name, struct command_error *ret_error);
-
 /* definition_load with these options, which also gives the notes as a new array. With --json it
  * prints none. */
 [[nodiscard]] enum apm_err definition_flags_import(const struct invocation *invocation,
@@ -38,5 +35,8 @@ const char *named_key_text(const char *value);
                                                    struct definition **ret_definition,
                                                    json_t **ret_notes,
                                                    struct command_error *ret_error);
+
+/* The values of --approver and --requester. */
+struct option_values definition_flags_named_keys(const struct invocation *invocation);
 
 #endif

@@ -157,7 +157,7 @@ static void end_granted_parts(const struct attempt *attempt, const json_t *terms
         login_folder_keep_key(attempt->folder, pair, clock_wall_ms(), &ignored) != APM_OK)
         return;
     const struct login_parts parts = {json_text(terms, "namespace"), pair->public_key, n_parts - 1};
-    (void)login_out(attempt->wish->invocation, attempt->folder, &parts, &ignored);
+    (void)login_out(attempt->folder, &parts, &ignored);
     (void)unlink(attempt->folder->key);
 }
 

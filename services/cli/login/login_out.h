@@ -14,7 +14,7 @@ struct login_parts {
 };
 
 /* Revokes each part with the key in the folder. The error is that of the first part that fails. */
-enum apm_err login_out(const struct invocation *invocation, const struct login_folder *folder,
-                       const struct login_parts *parts, struct command_error *ret_error);
+enum apm_err login_out(const struct login_folder *folder, const struct login_parts *parts,
+                       struct command_error *ret_error);
 
 #endif

@@ -162,7 +162,7 @@ static void log_out(const struct login_wish *wish, const struct login_folder *fo
     struct command_error error = {0};
 
     MUST(json_field_hex(login, "public_key", sizeof(parts.key.b), parts.key.b));
-    if (login_out(invocation, folder, &parts, &error) == APM_OK || say_is_json(invocation))
+    if (login_out(folder, &parts, &error) == APM_OK || say_is_json(invocation))
         return;
     const uint64_t end_ms = login_folder_end_ms(folder);
     if (clock_wall_ms() >= end_ms)

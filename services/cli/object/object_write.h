@@ -1,61 +1,20 @@
 /*
- * object_write - what the commands that change objects share: their options, their session, and
+ * object_write - what the commands that change objects share: their options, and
  * what they say of the result.
  */
 #ifndef APM2_CLI_OBJECT_WRITE_H
 #define APM2_CLI_OBJECT_WRITE_H
 
-#include "common/pure/event/outcome.h"
 #include "services/cli/line/say.h"
-#include "services/cli/submit/submit_session.h"
-
-/* --if-revision, --lease and --lease-id. */
-struct write_terms {
-    bool has_condition;
-    uint64_t if_revision;
-    const char *lease;
-    bool has_lease_id;
-    uint8_t lease_id[APM2_HASH_BYTES];
-};
+#include "services/cli/ops/object/object_change.h"
 
 [[nodiscard]] enum apm_err write_terms_read(const struct invocation *invocation,
                                             struct write_terms *ret_terms,
                                             struct command_error *ret_error);
 
-/* Without --lease-id, the functions for whole commands fill in these bytes. */
-static inline const uint8_t *write_terms_lease_id(const struct write_terms *terms)
-{
-    return terms->lease != nullptr ? terms->lease_id : nullptr;
-}
-
-struct object_writer {
-    const struct invocation *invocation;
-    struct submit_session submit;
-    struct apm2_session *session;
-    uint64_t conflict_exit_code;
-
-    /* Of the last write. */
-    struct apm2_receipt receipt;
-    uint64_t revision;
-    uint8_t code; /* the outcome that rejected it; 0: none did */
-    bool has_conflict;
-};
-
-/* In place, because the writer points into itself. */
-[[nodiscard]] enum apm_err object_writer_open(const struct invocation *invocation,
-                                              struct object_writer *writer,
-                                              struct command_error *ret_error);
-/* Says the error, if there is one. Returns the exit code. */
-int object_writer_close(struct object_writer *writer, const struct command_error *error);
-
-/* The writer fills in the size, the namespace, the timeout and the request id. */
-[[nodiscard]] enum apm_err object_writer_change(struct object_writer *writer,
-                                                struct apm2_transaction transaction,
-                                                struct command_error *ret_error);
-
-/* Any built-in event, in --namespace. Consumes the payload. */
-[[nodiscard]] enum apm_err object_writer_event(struct object_writer *writer, const char *type,
-                                               json_t *payload, struct command_error *ret_error);
+/* Says the error, unless it is a conflict for which --conflict-exit-code was given. Returns the
+ * exit code. */
+int object_write_end(const struct invocation *invocation, struct command_error *error);
 
 /* Whole commands, which print the revision and return the exit code. */
 int object_write_transaction(const struct invocation *invocation,

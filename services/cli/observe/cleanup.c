@@ -10,7 +10,7 @@
 #include "common/platform/os/mem.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/observe/reporting.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned PROGRESS_ON_TERMINAL_MS = 1000;
 constexpr unsigned PROGRESS_IN_LOG_MS = 5000;

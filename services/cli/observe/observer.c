@@ -11,7 +11,7 @@
 #include "services/cli/ops/cluster/observation.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 
 constexpr int KEY_DIGITS = 12;
 

@@ -13,7 +13,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/observation.h"
 #include "services/cli/observe/node_write.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 #include "services/libapm2/apm2_command.h"
 #include "common/platform/os/explain.h"
 

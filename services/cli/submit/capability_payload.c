@@ -3,7 +3,7 @@
 #include "common/pure/event/rights.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/line/suggest.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 #include "services/cli/submit/ttl_limit.h"
 
 static struct suggestion suggest_right(const char *name)

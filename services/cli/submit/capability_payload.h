@@ -8,7 +8,7 @@
 #include <jansson.h>
 
 #include "services/cli/line/say.h"
-#include "services/cli/submit/actor_key.h"
+#include "services/cli/ops/submit/actor_key.h"
 
 /* capability_id, subject, rights, and what else was asked for. ret_payload: a new
  * reference. */

@@ -59,20 +59,6 @@ static const char *state_text(enum batch_state state)
     return "";
 }
 
-bool batch_has_outcome(const struct batch *batch, uint8_t code)
-{
-    if (batch->state == BATCH_REFUSED)
-        return refusal_decode(batch->detail.error, batch->detail.text).outcome == code;
-    return batch->codes != nullptr && memchr(batch->codes, code, batch->n_events) != nullptr;
-}
-
-const char *batch_cause(const struct batch *batch)
-{
-    if (batch->state == BATCH_FINAL)
-        return apm2_outcome_text(batch->codes[0]);
-    return batch->state == BATCH_REFUSED ? batch->detail.text : "no outcome came in time";
-}
-
 /* ---- text ---- */
 
 static bool is_first_rejected(const struct batch *batch, uint32_t i)

@@ -11,7 +11,7 @@
 #include "services/cli/ops/cluster/outage_note.h"
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/submit/submitter.h"
+#include "services/cli/ops/submit/submitter.h"
 #include "services/cli/watch/watch_text.h"
 #include "services/cli/watch/watch_signers.h"
 

@@ -7,8 +7,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "services/cli/lease/fence_host.h"
-#include "services/cli/lease/file_fence.h"
+#include "services/cli/ops/lease/fence_host.h"
+#include "services/cli/ops/lease/file_fence.h"
 
 #define FILE_NAME ".apm2-fence"
 #define SEVEN "00000000000000000007 00000000000000000007\n"

@@ -1,5 +1,5 @@
 /* full_room: a refusal names the limit that applies, and the command that raises it. */
-#include "services/cli/submit/full_room.h"
+#include "services/cli/ops/submit/full_room.h"
 
 #include "tests/support/unit.h"
 

@@ -1,5 +1,5 @@
 /* full_table: a share above the whole table is noticed. */
-#include "services/cli/submit/full_table.h"
+#include "services/cli/ops/submit/full_table.h"
 
 #include "tests/support/unit.h"
 

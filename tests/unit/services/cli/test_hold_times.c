@@ -1,5 +1,5 @@
 #include "common/pure/base/ids.h"
-#include "services/cli/lease/hold_times.h"
+#include "services/cli/ops/lease/hold_times.h"
 #include "services/libapm2/lease/lease_term.h"
 #include "tests/support/unit.h"
 

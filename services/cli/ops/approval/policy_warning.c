@@ -1,0 +1,255 @@
+#include "services/cli/ops/approval/policy_warning.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/pure/event/rights.h"
+#include "common/pure/governance/rules.h"
+#include "common/pure/schema/policy_capability.h"
+#include "services/cli/ops/approval/approval_call.h"
+#include "services/cli/approval/policy_text.h"
+#include "services/cli/ops/cluster/capability_row.h"
+#include "services/cli/ops/cluster/key_names.h"
+#include "services/cli/ops/cluster/reading.h"
+
+constexpr unsigned ANCESTORS_MAX = 17;
+
+struct revocation {
+    const struct target *target;
+    const char *id;
+    json_t *rows;          /* of the capabilities that were read, by id */
+    const json_t *amended; /* as policy_warn_of_amendment gets it; nullptr for a revocation */
+    struct command_error *still_votes; /* of a revocation */
+};
+
+static const json_t *row_of(const struct revocation *revocation, const char *id)
+{
+    if (json_object_get(revocation->rows, id) == nullptr)
+        (void)json_object_set_new(revocation->rows, id,
+                                  capability_row(revocation->target, revocation->target->space, id,
+                                                 &(struct command_error){0}));
+    return json_object_get(revocation->rows, id);
+}
+
+static bool ends(const struct revocation *revocation, const json_t *policy, const char *id)
+{
+    if (revocation->amended != nullptr) {
+        const json_t *prefix = json_object_get(revocation->amended, id);
+        char name[EVENT_RESOURCE_MAX + 2];
+        (void)snprintf(name, sizeof(name), "%s/", json_text(policy, "policy"));
+        return prefix != nullptr &&
+               (json_is_null(prefix) ||
+                !span_begins_with(span_of_text(name), span_of_text(json_string_value(prefix))));
+    }
+    const bool has_descendants = json_u64(row_of(revocation, revocation->id), "actors") > 0;
+    for (uint32_t i = 0;
+         has_descendants && i < ANCESTORS_MAX && id[0] != 0 && strcmp(id, revocation->id) != 0; i++)
+        id = json_text(row_of(revocation, id), "parent");
+    return strcmp(id, revocation->id) == 0;
+}
+
+/* Such a revocation is rejected, and so ends no vote. */
+static bool is_of_root(const struct revocation *revocation)
+{
+    const json_t *row = row_of(revocation, revocation->id);
+
+    return row != nullptr && json_u64(row, "depth") == 0;
+}
+
+static bool has_other_capability(const struct revocation *revocation, const json_t *row)
+{
+    json_t *args = json_pack("{s:s*}", "namespace", revocation->target->space), *page = nullptr;
+    struct reading reading = {.target = revocation->target,
+                              .request = {nullptr, "capabilities", args}};
+    bool has_other = false;
+
+    for (bool has_more = true;
+         has_more && reading_next(&reading, &page, &(struct command_error){0}) == APM_OK;) {
+        const json_t *rows = json_object_get(page, "capabilities");
+        for (size_t i = 0; i < json_array_size(rows); i++) {
+            const json_t *other = json_array_get(rows, i);
+            has_other |= strcmp(json_text(other, "subject"), json_text(row, "subject")) == 0 &&
+                         strcmp(json_text(other, "id"), json_text(row, "id")) != 0 &&
+                         strcmp(json_text(other, "state"), "live") == 0;
+        }
+        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
+        json_decref(page);
+    }
+    reading_end(&reading, nullptr);
+    json_decref(args);
+    return has_other;
+}
+
+/* A vote that rests on no single capability lasts while its key has any. Whoever revokes one that
+ * allows votes there means to end it. */
+static void check_unbound(const struct revocation *revocation, const json_t *policy,
+                          const json_t *voter)
+{
+    if (revocation->amended != nullptr || json_object_get(voter, "capability") != nullptr)
+        return;
+    const json_t *row = row_of(revocation, revocation->id);
+    if (strcmp(json_text(row, "subject"), policy_current_key(voter)) != 0 ||
+        !rights_text_covers(span_of_text(json_text(row, "rights")),
+                            span_of_text(POLICY_APPROVER_RIGHT)) ||
+        !span_begins_with(span_of_text(json_text(policy, "prefix")),
+                          span_of_text(json_text(row, "resource_prefix"))) ||
+        !has_other_capability(revocation, row))
+        return;
+    (void)command_fail(revocation->still_votes, APM_ERR_REJECTED,
+                       "%s is revoked, but %s still votes in the policy %s by another capability",
+                       revocation->id, key_label_of(voter).text, json_text(policy, "policy"));
+    command_hint(revocation->still_votes,
+                 "remove it from the approvers, or end all its rights: apm2 capability revoke "
+                 "--actor %s",
+                 policy_current_key(voter));
+}
+
+static bool leaves_too_few(const struct revocation *revocation, const json_t *policy)
+{
+    const json_t *voters = json_object_get(policy, "voters");
+    unsigned long long n_ending = 0, need = json_u64(policy, "need");
+    json_t *left = json_array();
+
+    for (size_t i = 0; i < json_array_size(voters); i++) {
+        json_t *voter = json_array_get(voters, i);
+        if (json_flag(voter, "revoked"))
+            continue;
+        const bool is_ending = ends(revocation, policy, json_text(voter, "capability"));
+        n_ending += is_ending;
+        if (!is_ending)
+            (void)json_array_append(left, voter);
+        check_unbound(revocation, policy, voter);
+        if (is_ending)
+            tell_note("note: this ends the vote of %s in the policy %s", key_label_of(voter).text,
+                      json_text(policy, "policy"));
+    }
+    const unsigned long long n_left = policy_count_groups(left);
+    json_decref(left);
+    if (n_ending == 0 || n_left >= need || json_flag(policy, "retired"))
+        return false;
+    tell_warning("warning: the policy %s needs %llu of its %s, and only %llu will remain; it "
+                 "can then approve neither requests nor changes until one is reinstated",
+                 json_text(policy, "policy"), need,
+                 json_object_get(policy, "groups") != nullptr ? "groups" : "approvers", n_left);
+    return true;
+}
+
+/* True: a policy is left with too few approvers. */
+static bool warn_of_ending_votes(struct revocation revocation)
+{
+    const struct target *target = revocation.target;
+    struct command_error unread = {0};
+    json_t *body = nullptr;
+    bool is_doubtful = false;
+
+    if (approval_read(target, (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES}, &body,
+                      &unread) == APM_ERR_TIMED_OUT)
+        tell_note("note: the policies could not be checked for this capability: %s",
+                  unread.message);
+    const json_t *policies = json_object_get(body, "policies");
+    for (size_t i = 0; i < json_array_size(policies) && !is_of_root(&revocation); i++)
+        is_doubtful |= leaves_too_few(&revocation, json_array_get(policies, i));
+    json_decref(body);
+    json_decref(revocation.rows);
+    return is_doubtful;
+}
+
+void policy_warn_of_amendment(const struct target *target, const char *id, const json_t *voting)
+{
+    if (json_object_size(voting) > 0)
+        (void)warn_of_ending_votes((struct revocation){target, id, json_object(), voting, nullptr});
+}
+
+enum apm_err policy_warn_of_revocation(const struct target *target, const char *id,
+                                       struct command_error *ret_still_votes,
+                                       struct command_error *ret_error)
+{
+    return warn_of_ending_votes(
+               (struct revocation){target, id, json_object(), nullptr, ret_still_votes}) &&
+                   listener_get()->can_answer
+               ? tell_and_confirm("It is safer to change the policy's approvers first", ret_error)
+               : APM_OK;
+}
+
+/* ---- rotations ---- */
+
+struct rotation_check {
+    const char *key;
+    bool is_own;
+    bool ends_vote, is_incomplete;
+};
+
+static void check_policy(struct rotation_check *check, const json_t *policy)
+{
+    const json_t *voters = json_object_get(policy, "voters");
+
+    for (size_t i = 0; i < json_array_size(voters); i++) {
+        const json_t *voter = json_array_get(voters, i);
+        if (json_flag(voter, "revoked") || strcmp(policy_current_key(voter), check->key) != 0)
+            continue;
+        check->ends_vote = true;
+        tell_warning("warning: %s is an approver of the policy %s in %s. The new key will "
+                     "have no vote there, "
+                     "and cannot take back a yes, %s. Other approvers then have to change the "
+                     "policy, which needs %llu of them",
+                     key_label_of(voter).text, json_text(policy, "policy"),
+                     json_text(policy, "namespace"),
+                     check->is_own ? "until version 5 of the rules is in force"
+                                   : "because another key imposes it",
+                     (unsigned long long)json_u64(policy, "need"));
+    }
+}
+
+static void check_namespace(struct rotation_check *check, const struct submitter *submitter,
+                            const char *space)
+{
+    const struct apm2_approval_task task = {APM2_APPROVAL_POLICIES, space,
+                                            .timeout_ms = submitter->timeout_ms};
+    json_t *body = nullptr;
+
+    check->is_incomplete |= approval_call_in(submitter->session->library, &task, &body,
+                                             &(struct command_error){0}) != APM_OK;
+    for (size_t i = 0; i < json_array_size(json_object_get(body, "policies")); i++)
+        check_policy(check, json_array_get(json_object_get(body, "policies"), i));
+    json_decref(body);
+}
+
+/* nullptr: it cannot be read. */
+static json_t *read_about(const struct submitter *submitter, const char *verb)
+{
+    const struct target *target = &submitter->target;
+    json_t *args = json_pack("{s:s*}", "namespace", target->space), *body = nullptr;
+    const struct reading reading = {
+        .target = target, .request = {nullptr, verb, args}, .key = submitter->key};
+    const enum apm_err err = read_quietly(reading, &body, &(struct command_error){0});
+
+    json_decref(args);
+    return err == APM_OK ? body : nullptr;
+}
+
+enum apm_err policy_warn_of_rotation(const struct submitter *submitter, const char *key,
+                                     bool is_own, struct command_error *ret_error)
+{
+    const struct target *target = &submitter->target;
+    json_t *body = read_about(submitter, "parameters");
+    const uint64_t rules = json_u64(json_object_get(body, "parameters"), "rules_version");
+
+    json_decref(body);
+    if (rules < RULES_TYPES || (is_own && rules >= RULES_LASTING_SEATS))
+        return APM_OK;
+    body = read_about(submitter, "namespaces");
+    const json_t *spaces = json_object_get(body, "namespaces");
+    struct rotation_check check = {key, is_own, .is_incomplete = spaces == nullptr};
+    if (spaces == nullptr)
+        check_namespace(&check, submitter, target->space);
+    for (size_t i = 0; i < json_array_size(spaces); i++)
+        check_namespace(&check, submitter, json_text(json_array_get(spaces, i), "name"));
+    json_decref(body);
+    if (check.is_incomplete)
+        tell_warning("note: not all namespaces could be read; if the key is an approver of a "
+                     "policy there, the new key has no vote");
+    return check.ends_vote && listener_get()->can_answer
+               ? tell_and_confirm("A policy without enough approvers cannot be changed", ret_error)
+               : APM_OK;
+}
