@@ -15,20 +15,6 @@ enum apm_err json_read_file(const char *path, size_t size_max, json_t **ret_valu
 
 typedef enum apm_err file_writer(const char *path, struct span bytes, int mode);
 
-/* Programs up to 0.3.0 read files with JSON_COST_BASE, which the genesis of a large cluster
- * exceeds. White space raises their bound, and they ignore it otherwise. */
-static void indent_if_dense(const json_t *value, char **text, size_t *size)
-{
-    struct error_detail ignored;
-
-    if (json_check_cost(span_of(*text, *size), JSON_COST_BASE, &ignored) == APM_OK)
-        return;
-    free(*text);
-    *text = json_dumps(value, JSON_INDENT(4) | JSON_SORT_KEYS);
-    MUST(*text != nullptr);
-    *size = strlen(*text);
-}
-
 static enum apm_err write_with(file_writer *write_file, const char *path, const json_t *value,
                                int mode, struct error_detail *ret_detail)
 {
@@ -39,7 +25,6 @@ static enum apm_err write_with(file_writer *write_file, const char *path, const 
         return explain(ret_detail, err, "%s: contains a value that canonical JSON cannot express",
                        path);
 
-    indent_if_dense(value, &text, &size);
     /* The final zero gives its place to the newline. */
     text[size] = '\n';
     err = write_file(path, span_of(text, size + 1), mode);

@@ -93,25 +93,12 @@ static json_t *plan_json(const struct genesis *plan)
     return json;
 }
 
-/* Returns nullptr if there is no room for the start entries. */
-static json_t *compatible_json(const struct genesis *plan)
-{
-    struct genesis *stated = genesis_new();
-
-    *stated = *plan;
-    json_t *json = genesis_start_make_compatible(stated) ? plan_json(stated) : nullptr;
-    genesis_destroy(&stated);
-    return json;
-}
-
 enum apm_err genesis_create(const struct genesis *plan, json_t **ret_json,
                             struct error_detail *ret_detail)
 {
     MUST(plan->n_t0 <= GENESIS_T0_MAX && plan->n_validators <= VALIDATORS_MAX &&
          plan->n_actors <= GENESIS_ACTORS_MAX && plan->n_schemas <= GENESIS_SCHEMAS_MAX);
-    json_t *json = plan->is_compatible_form ? compatible_json(plan) : plan_json(plan);
-    if (json == nullptr)
-        return explain(ret_detail, APM_ERR_GENESIS, "genesis: too many actors");
+    json_t *json = plan_json(plan);
     /* A document that a node would refuse is not written. */
     struct genesis *check = genesis_new();
     enum apm_err err = genesis_parse(json, check, ret_detail);

@@ -1,4 +1,4 @@
-/* Writes and reads the starting rules and parameters, in both forms of the genesis document. */
+/* Writes the starting rules and parameters, and reads them from both forms of genesis. */
 #include "common/platform/keys/genesis_start.h"
 
 #include <inttypes.h>
@@ -11,7 +11,7 @@
 #define PADDING_NAME "padding"
 #define RULES_NAME "rules_version"
 
-/* The lowest capabilities_max that released programs read, and so the fewest start entries. */
+/* The compatible form states this capabilities_max, and is padded to have more actors. */
 constexpr unsigned STATED_CAPABILITIES_MAX = 16;
 
 /* The highest value that the compatible form states. These are the bounds of 0.1.0, and never
@@ -73,43 +73,6 @@ static uint64_t stated_value(const struct parameter *row, uint64_t value)
 }
 
 /* ---- writing ---- */
-
-static void add_entry(struct genesis *plan, const char *name, uint64_t value)
-{
-    struct genesis_actor *entry = &plan->actors[plan->n_actors++];
-
-    *entry =
-        (struct genesis_actor){.space = "kernel", .rights = {{"genesis", "start"}}, .n_rights = 1};
-    const int size = snprintf(entry->capability, sizeof(entry->capability),
-                              ENTRY_PREFIX "%s=%" PRIu64, name, value);
-    MUST((size_t)size < sizeof(entry->capability));
-}
-
-bool genesis_start_make_compatible(struct genesis *plan)
-{
-    if (plan->n_actors + 1 + N_ELEMENTS(table) > GENESIS_ACTORS_MAX)
-        return false;
-    add_entry(plan, RULES_NAME, plan->rules_version);
-    plan->rules_version = 1;
-    for (const struct parameter *row = table; row < table + N_ELEMENTS(table); row++) {
-        const uint64_t value = value_of(&plan->parameters, row);
-        if (value != stated_value(row, value))
-            add_entry(plan, row->name, value);
-        set_value(&plan->parameters, row, stated_value(row, value));
-    }
-    for (uint32_t i = 1; plan->n_actors <= STATED_CAPABILITIES_MAX; i++)
-        add_entry(plan, PADDING_NAME, i);
-
-    /* Later rules bring the schemas of their own types, as they do in an upgraded cluster. */
-    uint32_t n_kept = 0;
-    for (uint32_t i = 0; i < plan->n_schemas; i++) {
-        const char *type = plan->schemas[i].type;
-        if (event_rules(event_type_of(span_of(type, strlen(type)))) == 1)
-            plan->schemas[n_kept++] = plan->schemas[i];
-    }
-    plan->n_schemas = n_kept;
-    return true;
-}
 
 json_t *genesis_start_parameters_json(const struct genesis_parameters *parameters)
 {

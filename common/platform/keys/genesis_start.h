@@ -2,25 +2,16 @@
  * genesis_start - how a genesis document states the rules and parameters that a cluster starts
  * with. docs/reference/genesis.md describes both forms for users.
  *
- * The plain form has them in `rules_version` and `parameters`. Clients up to 0.3.0 refuse it if
- * the rules are newer than theirs.
+ * The plain form has them in `rules_version` and `parameters`.
  *
- * The compatible form keeps those two members within what 0.1.0 accepts. Each value that differs
- * is in a start entry: an element of `actors` with a key of zeros and the id "start:NAME=N".
- * Released clients never use `actors`. They refuse unknown members, and several of their commands
- * refuse unknown `schemas`, so the values have no other place.
- *
- * A released node would take the entries for grants, and follow the wrong rules. So the document
- * has more `actors` than its stated capabilities_max, and such a node refuses to start.
+ * Versions 0.4.0 and 0.5.0 wrote the compatible form, which is still read. It keeps those two
+ * members within what 0.1.0 accepts. Each value that differs is in a start entry: an element of
+ * `actors` with a key of zeros and the id "start:NAME=N".
  */
 #ifndef APM2_GENESIS_START_H
 #define APM2_GENESIS_START_H
 
 #include "common/platform/keys/genesis.h"
-
-/* Turns a plan into the values that its compatible form states, start entries included. Returns
- * false if the actors leave no room for the entries. */
-bool genesis_start_make_compatible(struct genesis *plan);
 
 /* The member `parameters`, as a new reference. */
 json_t *genesis_start_parameters_json(const struct genesis_parameters *parameters);

@@ -442,6 +442,40 @@ static json_int_t stated(const json_t *json, const char *name)
 }
 
 /* With the default, the lowest and the highest parameters. The bounds are those of 0.1.0. */
+static void add_entry(json_t *json, const char *name, json_int_t value)
+{
+    json_array_append_new(json_object_get(json, "actors"),
+                          json_pack("{s:o, s:o, s:s, s:[s]}", "capability",
+                                    json_sprintf("start:%s=%lld", name, value), "key",
+                                    json_of_hex(&(struct key){}, sizeof(struct key)), "namespace",
+                                    "kernel", "rights", "genesis/start"));
+}
+
+/* The plan as versions 0.4.0 and 0.5.0 wrote it. */
+static json_t *created_compatible(void)
+{
+    static const struct {
+        const char *name;
+        json_int_t most; /* 0: it is not stated */
+    } capped[] = {{"block_cost_max", 60000}, {"actors_max", 4096}, {"capabilities_max", 16},
+                  {"leases_max", 65536},     {"objects_max", 0},   {"object_cells_max", 0}};
+    json_t *json = created(), *parameters = json_object_get(json, "parameters");
+
+    add_entry(json, "rules_version", (json_int_t)plan->rules_version);
+    json_object_set_new(json, "rules_version", json_integer(1));
+    for (size_t i = 0; i < N_ELEMENTS(capped); i++) {
+        if (stated(json, capped[i].name) <= capped[i].most)
+            continue;
+        add_entry(json, capped[i].name, stated(json, capped[i].name));
+        json_object_del(parameters, capped[i].name);
+        if (capped[i].most > 0)
+            json_object_set_new(parameters, capped[i].name, json_integer(capped[i].most));
+    }
+    for (json_int_t i = 1; json_array_size(json_object_get(json, "actors")) <= 16; i++)
+        add_entry(json, "padding", i);
+    return json;
+}
+
 START_TEST(the_compatible_form_starts_as_planned)
 {
 #define LOWEST(name, max, fallback, min) .name = (min),
@@ -451,19 +485,7 @@ START_TEST(the_compatible_form_starts_as_planned)
     struct genesis *read = nullptr;
 
     plan->parameters = choices[_i];
-    plan->is_compatible_form = true;
-    plan->schemas[plan->n_schemas++] = (struct genesis_schema){.type = "ObservationsAnchored"};
-    json_t *json = created();
-    ck_assert_uint_eq(json_object_size(json), 9);
-    ck_assert_int_eq(json_integer_value(json_object_get(json, "rules_version")), 1);
-    ck_assert_uint_eq(json_object_size(json_object_get(json, "parameters")), 13);
-    ck_assert_uint_eq(json_array_size(json_object_get(json, "schemas")), 1);
-    ck_assert_int_le(stated(json, "block_cost_max"), 60000);
-    ck_assert_int_le(stated(json, "leases_max"), 65536);
-    ck_assert_int_le(stated(json, "actors_max"), 4096);
-    ck_assert_int_lt(stated(json, "capabilities_max"),
-                     (json_int_t)json_array_size(json_object_get(json, "actors")));
-
+    json_t *json = created_compatible();
     sign(json, 3);
     ck_assert_msg(genesis_from_json(json, &read, &detail) == APM_OK, "%s", detail.text);
     ck_assert(read->is_compatible_form);
@@ -528,8 +550,7 @@ START_TEST(nodes_refuse_start_entries_that_they_cannot_follow)
 {
     const struct entry_edit *row = &entry_edits[_i];
 
-    plan->is_compatible_form = true;
-    json_t *json = created(), *actors = json_object_get(json, "actors");
+    json_t *json = created_compatible(), *actors = json_object_get(json, "actors");
     if (row->id == nullptr)
         json_array_remove(actors, row->actor);
     else
@@ -540,12 +561,11 @@ END_TEST
 
 START_TEST(an_edit_is_not_overridden_by_a_start_entry)
 {
-    plan->is_compatible_form = true;
-    json_t *json = created();
+    json_t *json = created_compatible();
     json_object_set_new(json, "rules_version", json_integer(3));
     ck_assert(!is_read_by_clients_only(json, "rules_version does not match"));
 
-    json = created();
+    json = created_compatible();
     json_object_set_new(json_object_get(json, "parameters"), "capabilities_max", json_integer(99));
     ck_assert(!is_read_by_clients_only(json, "capabilities_max does not match"));
 }
