@@ -28,7 +28,6 @@ struct journal {
     uint32_t next_pending;    /* in that image */
     int event;
     struct journal_label label;
-    enum journal_checksum checksum;
     struct hash previous; /* checksum of the newest entry */
     off_t previous_at;    /* where that entry begins; -1: there is none */
     uint64_t newest;
@@ -230,11 +229,6 @@ const char *journal_loss(const struct journal *journal)
     return journal->loss.text;
 }
 
-void journal_use_checksum(struct journal *journal, enum journal_checksum checksum)
-{
-    journal->checksum = checksum;
-}
-
 enum journal_state journal_look(struct journal *journal)
 {
     uint64_t rung;
@@ -280,7 +274,7 @@ bool journal_write(struct journal *journal, uint64_t number, const struct span p
 
     struct half *half = &journal->halves[journal->current];
     const struct journal_head head = {
-        .kind = journal->checksum,
+        .kind = JOURNAL_POLY1305,
         .number = number,
         .settled = journal->settled,
         .previous = journal->previous,
@@ -324,7 +318,6 @@ enum apm_err journal_open(const char *path, const struct journal_owner *owner,
     }
     (void)snprintf(journal->path, sizeof(journal->path), "%s", path);
     continue_from(journal, journal->file.image);
-    journal->checksum = JOURNAL_BLAKE2B;
     journal->image = mem_new(1, JOURNAL_HALF_BYTES);
     MUST(pthread_mutex_init(&journal->lock, nullptr) == 0 &&
          pthread_cond_init(&journal->changed, nullptr) == 0);

@@ -48,9 +48,6 @@ uint64_t journal_newest(const struct journal *journal);
 bool journal_write(struct journal *journal, uint64_t number, const struct span parts[],
                    uint32_t n_parts);
 
-/* For all later entries. A journal begins with the checksum that 0.1 reads. */
-void journal_use_checksum(struct journal *journal, enum journal_checksum checksum);
-
 /* Readable when the write is done. */
 int journal_fd(const struct journal *journal);
 

@@ -8,8 +8,7 @@
  * look like an entry at any such boundary. The seal tells them apart: it is a keyed hash of the
  * head and its position. The checksum covers the whole entry, and finds damage.
  *
- * Versions 0.1.0 and 0.1.1 know neither label nor seal. They cut the label off and take the seal
- * for padding of the payload, so they read every entry whose checksum is theirs. No I/O.
+ * The journals of 0.1.0 and 0.1.1 have neither label nor seal. No I/O.
  */
 #ifndef APM2_JOURNAL_FORMAT_H
 #define APM2_JOURNAL_FORMAT_H
@@ -36,7 +35,7 @@ struct journal_label {
 };
 
 enum journal_checksum {
-    JOURNAL_BLAKE2B,  /* the only one that 0.1.0 and 0.1.1 read */
+    JOURNAL_BLAKE2B,  /* only read: releases wrote it under rules 1 and 2 */
     JOURNAL_POLY1305, /* several times cheaper */
 };
 

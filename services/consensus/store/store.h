@@ -73,8 +73,6 @@ void store_attach(struct store *store, struct loop *loop);
 bool store_has_journal(const struct store *store);
 /* The same, but not merely because a write takes long: only a start opens it again. */
 bool store_has_lost_journal(const struct store *store);
-/* No version that needs the journal's old checksum can run on this chain any more. */
-void store_leave_old_journal(struct store *store);
 /* Call it in every turn of the loop. The database takes over while a journal write hangs. */
 void store_watch_journal(struct store *store, uint64_t now_ms);
 

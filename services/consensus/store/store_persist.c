@@ -287,12 +287,6 @@ bool store_has_lost_journal(const struct store *store)
     return store->persist.journal == nullptr || store->persist.is_journal_lost;
 }
 
-void store_leave_old_journal(struct store *store)
-{
-    if (store->persist.journal != nullptr)
-        journal_use_checksum(store->persist.journal, JOURNAL_POLY1305);
-}
-
 void store_watch_journal(struct store *store, uint64_t now_ms)
 {
     struct persist *persist = &store->persist;

@@ -196,28 +196,6 @@ static void make_released(uint64_t n_entries)
     }
 }
 
-/* The number of the last entry of the first half that a release would replay. */
-static uint64_t released_newest(void)
-{
-    struct hash link = {{0}};
-    uint64_t newest = 0, numbers[3];
-    int fd = open(path, O_RDONLY);
-    ck_assert_int_eq(read(fd, bytes, sizeof(bytes)), sizeof(bytes));
-    close(fd);
-    for (const uint8_t *entry = bytes; memcmp(entry, "apm2jrnl", 8) == 0;) {
-        memcpy(numbers, entry + 8, sizeof(numbers));
-        size_t size = be64toh(numbers[2]);
-        if (newest != 0 && memcmp(entry + 32, &link, 32) != 0)
-            break;
-        link = released_checksum(entry, size);
-        if (memcmp(entry + 64, &link, 32) != 0)
-            break;
-        newest = be64toh(numbers[0]);
-        entry += (RELEASED_HEAD + size + 4095) / 4096 * 4096;
-    }
-    return newest;
-}
-
 /* ---- tests ---- */
 
 START_TEST(what_the_database_lacks_comes_back)
@@ -261,14 +239,13 @@ END_TEST
 /* In magic, number, settled, size, previous, checksum, payload and seal. */
 static const off_t places[] = {3, 15, 23, 31, 40, 90, 150, RELEASED_HEAD + 105};
 
-/* Each place, with each checksum. The first entry is damaged too. */
+/* The first entry is damaged too. */
 START_TEST(a_damaged_entry_hides_no_other)
 {
-    journal_use_checksum(journal, _i % 2 == 0 ? JOURNAL_BLAKE2B : JOURNAL_POLY1305);
     for (uint64_t number = 1; number <= 5; number++)
         ck_assert(put(number, 100));
-    damage_byte(path, places[_i / 2]);
-    damage_byte(path, 2 * PAGE + places[_i / 2]);
+    damage_byte(path, places[_i]);
+    damage_byte(path, 2 * PAGE + places[_i]);
     const struct hash damaged = digest_of(path);
     reopen();
     ck_assert_int_eq(finding(), JOURNAL_DAMAGED);
@@ -373,23 +350,6 @@ START_TEST(a_damaged_released_journal_gives_what_is_proven)
     expect_aside(&damaged);
     expect_next(1, 100);
     expect(3, 3);
-}
-END_TEST
-
-START_TEST(a_release_reads_it_until_the_checksum_changes)
-{
-    /* The seal of the second entry is all that reaches into a further page. */
-    ck_assert(put(1, 100) && put(2, PAGE - RELEASED_HEAD) && put(3, 100) && put(4, 100));
-    ck_assert_uint_eq(released_newest(), 4);
-    damage_byte(path, 150);
-    reopen();
-    ck_assert(put(5, 100));
-    ck_assert_uint_eq(released_newest(), 5);
-    journal_use_checksum(journal, JOURNAL_POLY1305);
-    ck_assert(put(6, 100));
-    ck_assert_uint_eq(released_newest(), 5);
-    reopen();
-    expect(2, 6);
 }
 END_TEST
 
@@ -565,14 +525,13 @@ END_TEST
 UNIT_MAIN("journal", fixture, cleanup, {
     tcase_add_test(tc, what_the_database_lacks_comes_back);
     tcase_add_test(tc, a_half_is_kept_until_the_database_has_it);
-    tcase_add_loop_test(tc, a_damaged_entry_hides_no_other, 0, 2 * N_ELEMENTS(places));
+    tcase_add_loop_test(tc, a_damaged_entry_hides_no_other, 0, N_ELEMENTS(places));
     tcase_add_test(tc, damage_at_the_end_of_the_older_half_is_found);
     tcase_add_test(tc, a_write_that_was_cut_off_is_no_damage);
     tcase_add_loop_test(tc, one_label_is_enough, 0, JOURNAL_LABELS);
     tcase_add_loop_test(tc, bytes_of_a_client_are_no_entry, 0, 2);
     tcase_add_test(tc, a_released_journal_is_read_and_sealed);
     tcase_add_test(tc, a_damaged_released_journal_gives_what_is_proven);
-    tcase_add_test(tc, a_release_reads_it_until_the_checksum_changes);
     tcase_add_test(tc, what_cannot_be_read_is_not_written_over);
     tcase_add_loop_test(tc, a_copy_that_is_put_back_under_a_running_node_stays_whole, 0, 2);
     tcase_add_loop_test(tc, a_foreign_journal_is_set_aside, 0, 2);
