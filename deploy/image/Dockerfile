@@ -32,7 +32,7 @@ ENV HOME=/var/lib/apm2
 
 FROM scratch AS scripts
 COPY deploy/image/await-* deploy/image/follow-node deploy/image/hold-node deploy/image/http-ok \
-    deploy/image/keep-backup deploy/image/prepare-* deploy/image/start-consensus \
+    deploy/image/keep-backup deploy/image/prepare-* \
     deploy/image/start-service deploy/image/sync-callers /scripts/
 
 # tini is process 1 of a validator's containers in Kubernetes. A script or server in that place loses
