@@ -41,7 +41,7 @@ pure_sources = files(
   'step/step.c',
   'ledger/record_party.c', 'stream/stream_party.c',
   'stream/eras.c', 'stream/stream_cursor.c', 'stream/stream_entry.c', 'stream/stream_filter.c',
-  'stream/body_wait.c', 'stream/name_run.c', 'stream/stream_tally.c', 'stream/token_view.c',
+  'stream/body_wait.c', 'stream/name_run.c', 'stream/stream_tally.c',
 )
 common_pure = static_library('common_pure', pure_sources,
   c_pch: precompiled,

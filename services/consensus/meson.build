@@ -129,7 +129,7 @@ consensus_parts = files(
   'streams/shelf.c', 'streams/shelf_load.c', 'streams/stream_answer.c', 'streams/stream_question.c',
   'streams/name_index.c', 'streams/stream_reader.c', 'streams/streams.c',
   'clients/past_revisions.c',
-  'epochs/announce.c', 'epochs/followers.c',
+  'epochs/followers.c',
   'epochs/approve.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
   'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/epoch_roster.c',
   'epochs/kept_cards.c', 'epochs/outcasts.c', 'epochs/pause.c', 'epochs/standing.c',

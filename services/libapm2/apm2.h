@@ -38,8 +38,6 @@ struct apm2_error_detail {
     char error[32]; /* "UNREACHABLE" */
     char text[320];
 };
-/* Its name before 0.1.0: `struct apm2_why` is the same type. */
-#define apm2_why apm2_error_detail
 
 /* A duration as the command and the settings take it: "500ms", "1.5s", "1h30m". BAD_INPUT for
  * another form, such as a number without a unit. */

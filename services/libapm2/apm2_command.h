@@ -159,7 +159,6 @@ enum apm2_read_end {
     APM2_READ_OPEN,      /* or the time was over, and too few agreed */
     APM2_READ_CONFIRMED, /* the answer, or the refusal */
     APM2_READ_TOO_FEW,   /* some answer alike, and the others are out of reach */
-    APM2_READ_TOO_OLD,   /* too few know the question */
     /* Nobody has answered: */
     APM2_READ_UNREACHABLE, /* fewer than f + 1 are within reach */
     APM2_READ_NOT_CURRENT, /* more may be */

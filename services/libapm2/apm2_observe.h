@@ -95,9 +95,9 @@ struct apm2_cleanup {
 
 /* Lists one page of values, and removes those that match. Call it again while the result has
  * "next". The result also has "values", the {"id", "kind"} that were removed; "listed", the number
- * that were looked at; and "undated", the number that stay because nodes of 0.3.0 do not tell their
- * last write. A write that is stamped after the listing survives, and "newer" counts the values
- * for which a node had such a write already. A failed call is safe to repeat. */
+ * that were looked at; and "undated", which is always 0. A write that is stamped after the listing
+ * survives, and "newer" counts the values for which a node had such a write already. A failed call
+ * is safe to repeat. */
 APM2_API bool apm2_call_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
                                 struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
 APM2_API bool apm2_observe_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,

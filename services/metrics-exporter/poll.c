@@ -157,8 +157,7 @@ static char *report_args(struct poll *poll)
 
 static void take_receipt(struct poll *poll, const json_t *body)
 {
-    if (json_object_get(body, "health") != nullptr) /* release 0.4.0 answers with nothing */
-        verdict_from_json(body, &poll->exporter->snapshot.consensus.verdict);
+    verdict_from_json(body, &poll->exporter->snapshot.consensus.verdict);
     poll->exporter->reported_ms = poll->exporter->round_ms;
 }
 

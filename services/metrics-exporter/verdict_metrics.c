@@ -36,8 +36,6 @@ void verdict_metrics_set(const struct verdict *verdict, struct metrics *metrics)
     buf_init(&lines, METRIC_TEXT_BYTES_MAX);
     for (uint32_t i = 0; i < verdict->n; i++) {
         const struct reason *it = &verdict->reasons[i];
-        if (it->id[0] == 0)
-            continue; /* during an upgrade, from a consensus of release 0.4.0 */
         put_series(&lines, it, log_text(it->validator));
         for (const char *id = it->others; *id != 0; id += strcspn(id, " ") + 1)
             put_series(&lines, it, span_of(id, strcspn(id, " ")));

@@ -48,11 +48,9 @@ void real_reply(struct clients *clients, const struct client_ref *client, enum a
 void false_reply(struct clients *clients, const struct client_ref *client, enum apm_err err,
                  struct span body) __asm__("__wrap_clients_answer");
 void real_send_page(struct clients *clients, const struct client_ref *client,
-                    const struct typed_reply *reply,
-                    bool is_typed) __asm__("__real_read_reply_send");
+                    const struct typed_reply *reply) __asm__("__real_read_reply_send");
 void false_send_page(struct clients *clients, const struct client_ref *client,
-                     const struct typed_reply *reply,
-                     bool is_typed) __asm__("__wrap_read_reply_send");
+                     const struct typed_reply *reply) __asm__("__wrap_read_reply_send");
 void real_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
                  const struct wire_submit *submit) __asm__("__real_clients_submit");
 void false_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
@@ -202,7 +200,9 @@ static struct wire_position_reply falsify_position(const struct question *questi
     struct buf text;
 
     buf_init(&text, KIB);
-    read_json_print_position(position, &text);
+    (void)buf_printf(&text, "{\"at_height\":%llu,\"time_ms\":%llu}",
+                     (unsigned long long)position->at_height,
+                     (unsigned long long)position->time_ms);
     remember(question, buf_span(&text));
     json_t *answer = admin_args(buf_span(&text));
     (void)false_answer(question->lie, question->args, answer);
@@ -232,9 +232,8 @@ static struct wire_page falsify_page(const struct question *question, const stru
     return result;
 }
 
-/* A position in JSON is changed by false_reply. */
 void false_send_page(struct clients *clients, const struct client_ref *client,
-                     const struct typed_reply *reply, bool is_typed)
+                     const struct typed_reply *reply)
 {
     const struct question *question = find_question(client);
     struct typed_reply result = *reply;
@@ -247,10 +246,10 @@ void false_send_page(struct clients *clients, const struct client_ref *client,
             return;
     } else if (question != nullptr && reply->kind == REPLY_PAGE) {
         result.page = falsify_page(question, &reply->page);
-    } else if (question != nullptr && reply->kind == REPLY_POSITION && is_typed) {
+    } else if (question != nullptr && reply->kind == REPLY_POSITION) {
         result.position = falsify_position(question, &reply->position);
     }
-    real_send_page(clients, client, &result, is_typed);
+    real_send_page(clients, client, &result);
 }
 
 void false_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,

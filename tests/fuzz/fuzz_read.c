@@ -63,8 +63,6 @@ static void run(struct span input)
     if (wire_decode(input, &message) != WIRE_OK) {
         (void)is_accepted_as_json("page", input);
         (void)is_accepted_as_json("stream", input);
-        free(read_json_parse_reply(&(struct typed_read){.is_stream = false}, input));
-        free(read_json_parse_reply(&(struct typed_read){.is_stream = true}, input));
     } else if (typed_reply_of_message(&message, &reply)) {
         keep(&reply);
     } else if (message.id == WIRE_page_request && is_accepted(&message)) {

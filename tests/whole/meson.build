@@ -12,7 +12,7 @@ whole_sources = files(
   'system/heap.c', 'system/threads.c', 'system/trace.c', 'system/work.c',
   'net/bus.c', 'net/client_connection.c', 'net/client_listener.c', 'net/flow.c', 'net/greeting.c',
   'net/http.c', 'net/net.c', 'net/port_round.c',
-  'net/read_forms.c', 'net/sibling.c', 'net/zmq.c',
+  'net/sibling.c', 'net/zmq.c',
   'database/libpq.c', 'database/server.c',
   'run/founding.c', 'run/run.c', 'run/site.c',
   'faults/false_reports.c', 'faults/faults.c', 'faults/governance.c', 'faults/liars.c',

@@ -203,19 +203,6 @@ static enum apm_err check_version(struct migrator *m)
     return err;
 }
 
-/* The development version is known by its text of migration 4, which no release has. */
-static enum apm_err refuse_development(struct migrator *m)
-{
-    if (!db_console_is_true(m->console,
-                            "SELECT EXISTS (SELECT 1 FROM schema_migration WHERE version = 4 AND"
-                            " encode(digest, 'hex') ="
-                            " '91cafe295c740ac6bb85d1399af723d8f96f835446fd9c0d65616028c56da131')"))
-        return APM_OK;
-    return fail(m, APM_ERR_SCHEMA_VERSION,
-                "this database was made by a development version before 0.1.0 and is left as it is",
-                "open it with apm2 built from commit 7d53c53");
-}
-
 /* Roles belong to the whole server, not to one database. Only a user with the right to do so
  * creates them, and roles that a site manages under these names are kept. */
 static enum apm_err grant(struct migrator *m)
@@ -355,8 +342,6 @@ enum apm_err db_migrate_by(const struct db_console_setup *setup, migrate_progres
         err = fail(&m, APM_ERR_DB_FAILED, DB_MIGRATIONS_LOST, DB_NEW_DATABASE);
     if (err == APM_OK)
         err = ensure_table(&m);
-    if (err == APM_OK)
-        err = refuse_development(&m);
     bool may_not = err == APM_ERR_DENIED && is_up_to_date(&m);
     if (may_not)
         err = APM_OK;

@@ -3,8 +3,8 @@
  *
  * The files schemas/sql/<number>_<name>.sql are compiled in. Each runs once, in a transaction
  * of its own under an advisory lock, and is recorded in schema_migration with the BLAKE2b-256
- * of its text. A text that changed after it was applied is refused, and so is a database of the
- * development version before 0.1.0. Deleted rows that a migration had inserted are put back.
+ * of its text. A text that changed after it was applied is refused. Deleted rows that a
+ * migration had inserted are put back.
  * Blocks: for the command line, not for services.
  */
 #ifndef APM2_MIGRATE_H

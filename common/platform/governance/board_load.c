@@ -39,7 +39,6 @@ static enum apm_err read_candidates(const json_t *rows, struct board *board,
     return APM_OK;
 }
 
-/* A node of version 0.1 does not say. */
 static uint64_t read_block_time(const json_t *body)
 {
     uint64_t block_ms = json_u64(body, "next_block_ms"), now_ms = clock_wall_ms();

@@ -1,15 +1,7 @@
 #include "common/platform/json/read_json.h"
 
-#include <stdlib.h>
-
 #include "common/platform/json/json_field.h"
-#include "common/platform/json/json_read.h"
 #include "common/platform/os/log.h"
-#include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
-
-#define PAGE_OPENING "{\"page\":\""
 
 /* READ_BY_NAME and READ_AT_HEIGHT show in the presence of their members. */
 static const struct {
@@ -158,7 +150,7 @@ const char *read_json_parse_page(const json_t *args, struct wire_page_request *r
         request.flags |= READ_BY_NAME;
     if (json_object_get(args, "at_height") != nullptr)
         request.flags |= READ_AT_HEIGHT;
-    /* Released nodes take any other value of these for 0. */
+    /* Any other value of these counts as 0. */
     (void)parse_number(args, "at_height", &request.at_height);
     (void)parse_number(args, "time_ms", &request.time_ms);
     (void)parse_number(args, "cursor", &request.cursor);
@@ -194,70 +186,4 @@ const char *read_json_parse_stream(const json_t *args,
         return "filter: must be at most 400 keys of 8 hex digits each";
     *ret_request = request;
     return nullptr;
-}
-
-/* ---- replies ---- */
-
-void read_json_print_position(const struct wire_position_reply *position, struct buf *ret_body)
-{
-    (void)buf_printf(ret_body, "{\"at_height\":%llu,\"time_ms\":%llu}",
-                     (unsigned long long)position->at_height,
-                     (unsigned long long)position->time_ms);
-}
-
-void read_json_print_stream_page(const struct wire_stream_page *page, struct buf *ret_body)
-{
-    const size_t capacity = wire_encoded_max(WIRE_stream_page, page);
-    uint8_t *bytes = mem_resize(nullptr, capacity);
-    const size_t size = wire_encode(WIRE_stream_page, page, bytes, capacity);
-
-    (void)buf_text(ret_body, PAGE_OPENING);
-    (void)buf_hex(ret_body, span_of(bytes, size));
-    (void)buf_text(ret_body, "\"}");
-    MUST(size > 0 && !ret_body->overflow);
-    free(bytes);
-}
-
-static struct typed_reply *parse_position(struct span answer)
-{
-    struct typed_reply reply = {.kind = REPLY_POSITION};
-    struct error_detail detail;
-    json_t *json = nullptr;
-    const bool is_good = answer.size <= KIB && json_read(answer, &json, &detail) == APM_OK &&
-                         json_field_u64(json, "at_height", INT64_MAX, &reply.position.at_height) &&
-                         json_field_u64(json, "time_ms", INT64_MAX, &reply.position.time_ms);
-
-    json_decref(json);
-    return is_good ? typed_reply_copy(&reply, mem_new(1, sizeof(reply))) : nullptr;
-}
-
-/* Pages are large and many, and a JSON parser would cost more than all else that is done to them.
- */
-static struct typed_reply *parse_stream_page(struct span answer)
-{
-    const size_t start = strlen(PAGE_OPENING);
-
-    if (answer.size < start || memcmp(answer.data, PAGE_OPENING, start) != 0)
-        return nullptr;
-    char *hex = mem_new(1, answer.size - start + 1);
-    memcpy(hex, answer.data + start, answer.size - start);
-    const size_t n_digits = strcspn(hex, "\"");
-    struct typed_reply *reply = mem_resize(nullptr, sizeof(*reply) + n_digits / 2);
-
-    hex[n_digits] = 0;
-    *reply = (struct typed_reply){.kind = REPLY_STREAM};
-    if (!hex_decode(hex, n_digits / 2, reply + 1) ||
-        wire_decode_as(WIRE_stream_page, span_of(reply + 1, n_digits / 2), &reply->stream) !=
-            WIRE_OK) {
-        free(reply);
-        reply = nullptr;
-    }
-    free(hex);
-    return reply;
-}
-
-/* The page of a list is a typed message in all versions. */
-struct typed_reply *read_json_parse_reply(const struct typed_read *read, struct span answer)
-{
-    return read->is_stream ? parse_stream_page(answer) : parse_position(answer);
 }

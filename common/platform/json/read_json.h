@@ -1,6 +1,6 @@
 /*
- * read_json - the requests and replies of common/pure/read/typed_read.h as JSON, which is their
- * form for nodes and clients up to 0.3.0.
+ * read_json - the requests of common/pure/read/typed_read.h as JSON. Clients of 0.5.0 begin each
+ * connection in this form, and only it can carry a stream's `within`. The replies are always typed.
  *
  * The arguments of the queries "page" and "stream" are named like the fields of the typed requests,
  * except for "namespace", and for "resource" as the name of a row. Each flag is a boolean member.
@@ -19,8 +19,6 @@
 
 const char *read_json_verb(const struct typed_read *read);
 void read_json_print_args(const struct typed_read *read, struct buf *ret_args);
-/* A node's answer to that query. Free the result with free(). nullptr: it is malformed. */
-struct typed_reply *read_json_parse_reply(const struct typed_read *read, struct span answer);
 
 /* ---- for nodes ---- */
 
@@ -30,9 +28,5 @@ const char *read_json_parse_page(const json_t *args, struct wire_page_request *r
 const char *read_json_parse_stream(const json_t *args,
                                    uint8_t filter[STREAM_KEYS_MAX * STREAM_KEY_BYTES],
                                    struct wire_stream_request *ret_request);
-
-void read_json_print_position(const struct wire_position_reply *position, struct buf *ret_body);
-/* {"page":"<hex>"}. The body has room for LARGE_JSON_BYTES_MAX. */
-void read_json_print_stream_page(const struct wire_stream_page *page, struct buf *ret_body);
 
 #endif

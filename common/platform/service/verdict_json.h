@@ -1,8 +1,7 @@
 /*
  * verdict_json - a verdict as consensus, the exporter and the command exchange it:
  * {"health": "degraded", "reasons": [{"level", "text", "command", "id", "validator", "service",
- * "runbook", "other_validators"}]}. Releases up to 0.4.0 send only the first three members of a
- * reason.
+ * "runbook", "other_validators"}]}.
  */
 #ifndef APM2_VERDICT_JSON_H
 #define APM2_VERDICT_JSON_H

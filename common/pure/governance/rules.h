@@ -16,9 +16,6 @@
 /* From these rules on a recovery expires, may seat new keys, and raises all tokens (EPOCH 7). */
 #define RULES_RECOVERY 3u
 
-/* A program that knows these rules also certifies saved states, under any rules in force. */
-#define RULES_STATES_KNOWN 3u
-
 /* From these rules on T0 can raise the limits of the state (limit.h). */
 #define RULES_LIMITS 3u
 
@@ -35,12 +32,6 @@
  * (authority/type/type.h). */
 #define RULES_TYPES 3u
 
-/* Every node reads the message `batch`. */
-#define RULES_BATCHES 3u
-
-/* Every node reads the messages `submit_quietly` and `await_outcome`. */
-#define RULES_AWAITED_OUTCOMES 4u
-
 /* From these rules on an expected range needs the right for all its names
  * (authority/apply/object_write.c), and searches of capabilities have a surcharge (cost.c). */
 #define RULES_TENANTS 4u
@@ -48,11 +39,7 @@
 /* From these rules on types can be extended and retired, keys have names, and a yes can be lost or
  * taken back (authority/apply/type_register.h, key_name.h, seat.h, step_vote.h). */
 #define RULES_TEAMS 4u
-/* A program that knows these rules also serves history_request, under any rules in force. */
-#define RULES_HISTORY_KNOWN 4u
 
-/* Every node knows filters of folders (stream_filter.h). */
-#define RULES_FOLDERS 4u
 /* From these rules on objects may be large, validators evaluate transactions, and the objects of a
  * lease end at one revision (authority/apply/object_write.h). */
 #define RULES_TRANSACTIONS 4u
@@ -61,8 +48,6 @@
 /* From these rules on T0 can raise all revisions
  * (authority/state/token.h). */
 #define RULES_RAISED_REVISIONS 4u
-/* Every node answers a stream's question with "wakes" as soon as it has any new record. */
-#define RULES_WAKING 4u
 
 /* From these rules on feeds carry reports of clients, and the ledger anchors them. */
 #define RULES_REPORTS 4u
@@ -148,5 +133,12 @@
 #define RULES_LINES_KNOWN 7u
 
 extern const uint64_t rules_known;
+
+/* Validators execute all rules, but the command, the gateway and the library are written for these
+ * and later ones. What they cannot do under earlier rules fails with the text below. */
+#define RULES_OLDEST_SERVED 6u
+#define RULES_MOVE_TEXT                                                                            \
+    "the cluster's rules are too old for this; upgrade all nodes, and then run `apm2 governance "  \
+    "set-parameter rules_version=7`"
 
 #endif

@@ -30,11 +30,9 @@ static bool may_end(const struct db_lock_wait *wait, const struct db_holder *hol
     return !holder->is_idle && holder->silent_ms >= DB_IDLE_SESSION_MS;
 }
 
-/* A session that outlasts the time-out is one of version 0.4 or older, which may idle for ever. */
 static bool is_other(const struct db_lock_wait *wait, const struct db_holder *holder)
 {
-    return !holder->is_namesake || wait->n_signs >= SIGNS_OF_LIFE ||
-           (holder->is_idle && holder->silent_ms >= DB_IDLE_SESSION_MS + PATIENCE_MS);
+    return !holder->is_namesake || wait->n_signs >= SIGNS_OF_LIFE;
 }
 
 enum db_holder_move db_holder_judge(struct db_lock_wait *wait, const struct db_holder *holder,

@@ -35,14 +35,6 @@ struct object_fact {
 #define OBJECT_FACT_HEAD_MAX (OBJECT_NAME_MAX + 588u)
 #define OBJECT_FACT_BYTES_MAX (OBJECT_FACT_HEAD_MAX + OBJECT_VALUE_MAX)
 
-/* Clients of release 0.2.0 cannot read such a fact. Newer ones ask with "large": true. */
-static inline bool object_fact_is_large(const struct object_fact *fact)
-{
-    return fact->name.size > SMALL_NAME_MAX || fact->value.size > SMALL_VALUE_MAX;
-}
-
-#define OBJECT_TOO_LARGE_TEXT "an object or a transaction is too large for this client; upgrade it"
-
 void object_fact_write(const struct object_fact *fact, struct writer *writer);
 /* False: the reader is at no fact, and ret_fact is unusable. */
 bool object_fact_read(struct reader *reader, struct object_fact *ret_fact);

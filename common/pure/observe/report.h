@@ -21,8 +21,6 @@
 
 #define REPORT_TAG "apm2/report/1"
 #define REPORT_STATEMENT_BYTES (sizeof(REPORT_TAG) + 2 * sizeof(struct hash))
-#define REPORT_RULES_TEXT                                                                          \
-    "this needs version 4 of the rules: see `apm2 consensus status` and docs/upgrade.md"
 
 /* A removal without a kind covers all kinds of its id. One with a value covers that member of a
  * set. */

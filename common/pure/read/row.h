@@ -17,7 +17,7 @@ enum row_table { ROWS_LEASES, ROWS_CAPABILITIES, ROWS_ACTORS };
 enum row_kind {
     ROW_TEXT,
     ROW_HEX,   /* 32 bytes; none if they are all zero */
-    ROW_NOTE,  /* a last text, which takes no bytes if it is empty; see READ_PARTIES */
+    ROW_NOTE,  /* a last text, which takes no bytes if it is empty */
     ROW_EXTRA, /* a number behind that, in an array; it takes no bytes if it is 0 */
     ROW_NUMBER,
     ROW_FLAG,

@@ -5,9 +5,7 @@
 
 bool typed_reply_of_message(const struct wire_message *message, struct typed_reply *ret_reply)
 {
-    if (message->id == WIRE_page)
-        *ret_reply = (struct typed_reply){REPLY_PAGE, message->page.request, .page = message->page};
-    else if (message->id == WIRE_page_reply)
+    if (message->id == WIRE_page_reply)
         *ret_reply = (struct typed_reply){REPLY_PAGE, message->page_reply.request,
                                           .page = {FIELDS_page(SAME_FIELD, message->page_reply)}};
     else if (message->id == WIRE_position_reply)

@@ -2,11 +2,7 @@
  * typed_read - requests for objects and for pages of lists and streams, and their replies.
  *
  * Nodes and the library work on these structs. On the wire they are the typed messages of
- * schemas/messages.def, or the JSON of versions up to 0.3.0 (common/platform/json/read_json.h).
- *
- * A node of those versions drops a message that it does not know. A client therefore begins with
- * JSON, and sets READ_TYPED_REPLY, which such a node ignores. Each typed reply then shows it that
- * the node takes typed requests.
+ * schemas/messages.def. A request can also be JSON (common/platform/json/read_json.h).
  */
 #ifndef APM2_TYPED_READ_H
 #define APM2_TYPED_READ_H
@@ -15,9 +11,9 @@
 
 /* The numbers are on the wire. */
 enum read_flag {
-    READ_TYPED_REPLY = 1 << 0, /* the reader knows the typed replies */
-    READ_LARGE = 1 << 1,       /* the reader knows the sizes of rules 4 */
-    READ_WITNESS = 1 << 2,     /* a digest replaces a page's facts, or a stream's large item */
+    READ_TYPED_REPLY = 1 << 0,
+    READ_LARGE = 1 << 1,
+    READ_WITNESS = 1 << 2, /* a digest replaces a page's facts, or a stream's large item */
 
     READ_STALE = 1 << 3,     /* the node need not make sure that it is current */
     READ_BY_NAME = 1 << 4,   /* `name` is given */
@@ -28,14 +24,15 @@ enum read_flag {
     READ_FOLDERS = 1 << 8, /* all prefixes of the filter are folders (stream_filter.h) */
     READ_WAKES = 1 << 9,   /* any new record ends the wait, also one that is not selected */
 
-    READ_PARTIES = 1 << 10, /* the reader knows members in rows, and parties in streams */
-    READ_SIGNERS = 1 << 11, /* and whole parties in streams; older nodes refuse it */
+    READ_PARTIES = 1 << 10,
+    READ_SIGNERS = 1 << 11, /* streams have whole parties (stream_party.h) */
 
-    /* The reader knows ROW_EXTRA. Nodes of 0.4.0 refuse a new bit, but ignore this one for rows. */
-    READ_EXTRAS = READ_KEYS_ONLY,
+    READ_EXTRAS = READ_KEYS_ONLY, /* for rows: a node of 0.5.0 sends ROW_EXTRA only with it */
 };
 
-#define READ_COMMON_FLAGS (READ_TYPED_REPLY | READ_LARGE | READ_WITNESS | READ_PARTIES)
+/* Every request has these. A node of 0.5.0 would otherwise leave out parts of its reply. */
+#define READ_STANDARD_FLAGS (READ_TYPED_REPLY | READ_LARGE | READ_PARTIES)
+#define READ_COMMON_FLAGS (READ_STANDARD_FLAGS | READ_WITNESS)
 #define READ_PAGE_FLAGS                                                                            \
     (READ_COMMON_FLAGS | READ_STALE | READ_BY_NAME | READ_AT_HEIGHT | READ_NOW | READ_KEYS_ONLY)
 #define READ_STREAM_FLAGS (READ_COMMON_FLAGS | READ_FOLDERS | READ_WAKES | READ_SIGNERS)

@@ -70,6 +70,13 @@ struct era eras_find_token(const struct eras *eras, uint64_t token)
     return (struct era){0, token};
 }
 
+bool eras_cursor_has_token(const struct eras *eras, uint64_t next)
+{
+    const uint64_t offset = newest_offset(eras);
+
+    return offset > 0 && offset < ERAS_FAR && next >= eras->list[eras->list[0].offset == 0].offset;
+}
+
 enum era_verdict eras_judge(const struct eras *eras, uint64_t offset, uint64_t n_records)
 {
     if (offset > newest_offset(eras))

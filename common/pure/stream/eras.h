@@ -45,6 +45,11 @@ uint64_t eras_offset_of(const struct eras *eras, uint64_t seq);
  */
 struct era eras_find_token(const struct eras *eras, uint64_t token);
 
+/* Whether a cursor without an offset has a token for its position. Libraries up to 0.3.0 wrote such
+ * cursors after a `revisions=N`, and programs may have stored them. Any other cursor without an
+ * offset counts the records of the first era, some of which may be lost. */
+bool eras_cursor_has_token(const struct eras *eras, uint64_t next);
+
 enum era_verdict {
     ERA_KEPT,
     ERA_CUT,

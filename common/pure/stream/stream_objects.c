@@ -179,14 +179,6 @@ void stream_object_changes(const struct stream_segment *segment, uint64_t positi
                                     .lease_id = payload.ObjectExpired.lease_id}};
 }
 
-static bool are_large(const struct object_changes *changes, size_t size)
-{
-    for (uint32_t i = 0; i < changes->n; i++)
-        if (object_fact_is_large(&changes->list[i].fact))
-            return true;
-    return changes->n > SMALL_WRITES_MAX || size > EVENT_BYTES_MAX + 2u * KIB;
-}
-
 static void drop_hidden(const struct stream_segment *segment, struct object_changes *changes)
 {
     uint32_t n = 0;
@@ -198,7 +190,7 @@ static void drop_hidden(const struct stream_segment *segment, struct object_chan
 }
 
 size_t stream_objects_encode(const struct stream_segment *segment, const struct eras *eras,
-                             uint64_t position, bool takes_large, uint8_t *out)
+                             uint64_t position, uint8_t *out)
 {
     const struct stream_entry *entry = stream_entry_at(segment, STREAM_RECORDS, position);
     const struct wire_stream_objects head = {position, segment->epoch, segment->height,
@@ -216,9 +208,7 @@ size_t stream_objects_encode(const struct stream_segment *segment, const struct 
     struct writer writer = writer_of(out + item.size, item.capacity - item.size);
     for (uint32_t i = 0; i < changes.n; i++)
         object_change_write(&changes.list[i], &writer);
-    if (!takes_large && are_large(&changes, writer.size))
-        return STREAM_TOO_LARGE;
-    if (takes_large && entry->n_before + entry->n_after > 0) {
+    if (entry->n_before + entry->n_after > 0) {
         writer_array(&writer, 2);
         writer_u64(&writer, entry->n_before);
         writer_u64(&writer, entry->n_after);

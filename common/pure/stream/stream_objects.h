@@ -6,9 +6,8 @@
  * So the items follow from the records alone, also for a node that has not executed them.
  *
  * A deleted range, or the end of a lease's objects, takes several records and so several items.
- * Released clients see each with the revision of its own record. For newer ones, the changes of
- * such an item are followed by a msgpack array: how many records before and after it share the
- * revision of the first.
+ * The changes of such an item are followed by a msgpack array: how many records before and after it
+ * share the revision of the first.
  */
 #ifndef APM2_STREAM_OBJECTS_H
 #define APM2_STREAM_OBJECTS_H
@@ -27,11 +26,9 @@ struct object_changes {
 void stream_object_changes(const struct stream_segment *segment, uint64_t position,
                            uint64_t revision, struct object_changes *ret_changes);
 
-/* Writes a stream_objects record, and returns its size. 0: the record has changed no object.
- * STREAM_TOO_LARGE: only a reader that `takes_large` could read it. */
-#define STREAM_TOO_LARGE SIZE_MAX
+/* Writes a stream_objects record, and returns its size. 0: the record has changed no object. */
 size_t stream_objects_encode(const struct stream_segment *segment, const struct eras *eras,
-                             uint64_t position, bool takes_large, uint8_t *out);
+                             uint64_t position, uint8_t *out);
 
 /* The revision of the record with this number. */
 static inline uint64_t stream_revision_of(const struct eras *eras, uint64_t seq)

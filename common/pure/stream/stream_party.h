@@ -4,10 +4,9 @@
  * Pure. A reader that sets READ_SIGNERS gets a stream_signer, for blocks under
  * RULES_PARTIES_OF_ACTS. It follows every grant, and whatever else the block names a party for.
  *
- * Otherwise a reader that sets READ_PARTIES gets a stream_party, for blocks under RULES_PARTIES. It
- * has only a key and a member, and follows only grants and the acts of T0.
- *
- * Nodes that ignore a flag have no such blocks, so honest nodes always agree.
+ * Otherwise the reader gets a stream_party, for blocks under RULES_PARTIES. It has only a key and a
+ * member, and follows only grants and the acts of T0. A client of 0.5.0 sets the flag only after it
+ * has learnt of the rules.
  */
 #ifndef APM2_STREAM_PARTY_H
 #define APM2_STREAM_PARTY_H

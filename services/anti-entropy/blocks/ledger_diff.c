@@ -413,7 +413,7 @@ void ledger_diff_turn(struct ledger_differ *differ, uint64_t now_ms)
     if (!diff->is_active || now_ms < diff->deadline_ms)
         return;
     if (diff->asked == diff->peer)
-        finish_unreachable(differ, "it does not answer; an older version cannot");
+        finish_unreachable(differ, "it does not answer");
     else
         fail(differ, APM_ERR_DB_UNREACHABLE, "this node's database does not answer");
 }

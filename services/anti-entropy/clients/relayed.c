@@ -108,7 +108,7 @@ void relayed_take(struct relayed *relayed, const struct asker *asker, struct spa
     }
     const uint32_t ticket = find_room(relayed, request, &is_repeat);
     if (request->message.report.size > 0 && !feed_roster_has_reports(relayed->roster)) {
-        refuse(relayed, request, APM_ERR_REJECTED, REPORT_RULES_TEXT);
+        refuse(relayed, request, APM_ERR_REJECTED, RULES_MOVE_TEXT);
     } else if (!is_repeat && ticket == RELAYED_MAX) {
         refuse(relayed, request, APM_ERR_BUSY, "too many reports and queries are under way");
     } else if (!is_repeat) {

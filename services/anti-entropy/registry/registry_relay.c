@@ -145,7 +145,7 @@ void registry_relay_stop(struct registry_relay *relay)
 void registry_relay_turn(struct registry_relay *relay, uint64_t now_ms)
 {
     if (relay->asked.is_active && now_ms >= relay->asked.deadline_ms)
-        finish_unanswered(relay, "it does not answer; an older version cannot");
+        finish_unanswered(relay, "it does not answer");
     probe_turn(&relay->probe, now_ms);
     serve_next(relay, now_ms);
 }

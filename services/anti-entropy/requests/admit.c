@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/platform/os/clock.h"
+#include "common/pure/governance/rules.h"
 #include "common/platform/os/log.h"
 #include "common/pure/event/refusal.h"
 #include "common/pure/observe/witness.h"
@@ -87,9 +88,7 @@ static enum apm_err check_report(struct admission *self)
         return explain(&self->detail, APM_ERR_DENIED,
                        "the report's signature is not its author's, or is for another cluster");
     if (checked->summary.subtracts && !self->state->slicer.merge.uses_rules_5)
-        return explain(&self->detail, APM_ERR_REJECTED,
-                       "a counter can go down only under version 5 of the rules: see `apm2 "
-                       "consensus status` and docs/upgrade.md");
+        return explain(&self->detail, APM_ERR_REJECTED, RULES_MOVE_TEXT);
     const char *node = self->state->config.name;
     if (key_is_zero(&self->report->actor) &&
         space_set_has(&self->state->joint.all, self->report->space) &&

@@ -1,6 +1,7 @@
 #include "services/anti-entropy/requests/proofs.h"
 
 #include "common/platform/json/json_field.h"
+#include "common/pure/governance/rules.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "services/anti-entropy/requests/entry_paths.h"
@@ -70,7 +71,7 @@ enum apm_err lookup_anchor(struct reading *reading)
         return explain(&reading->detail, APM_ERR_DENIED,
                        "only a node's operators may call for an anchor");
     if (!state->config.has_anchors)
-        return explain(&reading->detail, APM_ERR_REJECTED, REPORT_RULES_TEXT);
+        return explain(&reading->detail, APM_ERR_REJECTED, RULES_MOVE_TEXT);
     name_anchor(reading);
     if (reading->request->seen == 0)
         reading->request->seen = json_u64(reading->args, "awaited");
@@ -206,10 +207,8 @@ static enum apm_err refuse_absent(struct reading *reading)
                    json_text(reading->args, "id"));
 }
 
-/* A client of 0.3.0 would take a page for the whole, so it gets all entries or an error. */
 static enum apm_err prove_page(struct reading *reading, struct proof_progress *progress)
 {
-    const bool is_paged = json_flag(reading->args, "paged");
     const bool is_first = json_text(reading->args, "after")[0] == 0;
 
     if (!is_in_ledger(reading))
@@ -221,14 +220,12 @@ static enum apm_err prove_page(struct reading *reading, struct proof_progress *p
         json_array_clear(reading->request->proven);
     }
     prove_slice(reading, progress);
-    const bool is_full = is_paged
-                             ? progress->n_slices >= PAGE_SLICES || progress->n_bytes >= PAGE_BYTES
-                             : progress->n_bytes > JSON_BYTES_MAX;
+    const bool is_full = progress->n_slices >= PAGE_SLICES || progress->n_bytes >= PAGE_BYTES;
     if (progress->next.size > 0 && !is_full)
         return continue_later(reading);
     if (is_first && json_array_size(reading->request->proven) == 0)
         return refuse_absent(reading);
-    if (is_first && is_paged)
+    if (is_first)
         add_size(reading);
     if (progress->has_news && progress->anchor < reading->request->seen)
         json_object_set_new(reading->answer, "outdated", json_true());
@@ -260,7 +257,7 @@ enum apm_err lookup_proof(struct reading *reading)
     struct request *request = reading->request;
 
     if (!reading->state->config.has_anchors)
-        return explain(&reading->detail, APM_ERR_REJECTED, REPORT_RULES_TEXT);
+        return explain(&reading->detail, APM_ERR_REJECTED, RULES_MOVE_TEXT);
     if (json_text(reading->args, "id")[0] == 0)
         return explain(&reading->detail, APM_ERR_BAD_INPUT, "id: is missing");
     if (!select_member(reading))

@@ -7,8 +7,8 @@
 #include "services/anti-entropy/requests/reading.h"
 
 enum apm_err lookup_anchor(struct reading *reading);
-/* Answers {"anchor", "seq", "entries"} for an id. "slot" selects one member of a set. With "paged"
- * the answer may have "next", and the first page has the set's or counter's "size" if it is
+/* Answers {"anchor", "seq", "entries"} for an id. "slot" selects one member of a set. The
+ * answer may have "next", and the first page has the set's or counter's "size" if it is
  * anchored. With "anchor" the client has pages already, and no new anchor is called for. */
 enum apm_err lookup_proof(struct reading *reading);
 

@@ -186,9 +186,7 @@ enum request_step queries_answer(struct queries *queries, struct request *reques
     char *text =
         err == APM_OK && !reading.waits ? json_dumps(reading.answer, JSON_COMPACT) : nullptr;
     if (text != nullptr && strlen(text) > JSON_BYTES_MAX)
-        err = explain(
-            &reading.detail, APM_ERR_TOO_LARGE,
-            "the answer has more than 1 MiB: a proof of that size needs a client newer than 0.3.0");
+        err = explain(&reading.detail, APM_ERR_TOO_LARGE, "the answer has more than 1 MiB");
     if (!reading.waits && err == APM_OK)
         request_reply(&state->host, request, err, log_text(text));
     else if (!reading.waits)

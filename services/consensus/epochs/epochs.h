@@ -6,8 +6,8 @@
  * visiting.c contacts peers that are not heard, because they may know only old transport keys, and
  * newest.c keeps the proofs and cards that lead them back. joining.c makes a validator of a
  * candidate that has caught up. recovery.c carries out what T0 decides when the quorum or history
- * is lost, with kept_cards.c, outcasts.c, pause.c and standing.c. announce.c begins an epoch for
- * released clients, and followers.c tells clients of new cards.
+ * is lost, with kept_cards.c, outcasts.c, pause.c and standing.c. followers.c tells clients of new
+ * cards.
  */
 #ifndef APM2_EPOCHS_H
 #define APM2_EPOCHS_H
@@ -65,16 +65,6 @@ struct refused_recovery {
     bool omits_all;  /* so are all its peers */
 };
 
-#define ANNOUNCEMENT_ASKERS_MAX 1024u
-
-/* Released clients that wait for the proof of epoch 2 (EPOCH 9). */
-struct announcement {
-    bool is_wanted; /* one has asked since this node started */
-    struct client_ref askers[ANNOUNCEMENT_ASKERS_MAX];
-    uint32_t n_askers;
-    uint64_t until_ms;
-};
-
 /* Clients that get each new card at once. */
 struct followers {
     struct hash_table by_connection;
@@ -124,7 +114,6 @@ struct epochs {
     uint64_t joined_ms, joined_wall_ms;
     struct caught_up caught_up;
 
-    struct announcement announcement;
     struct followers followers;
 };
 
@@ -275,18 +264,6 @@ void pause_end(struct epochs *epochs);
 enum apm_err query_pause(struct epochs *epochs, struct query_args *args, struct buf *ret_body);
 enum apm_err query_standing(const struct epochs *epochs, struct query_args *args,
                             struct buf *ret_body);
-
-/* ---- announce.c ---- */
-
-/* Returns true if the query is a released client's, and announce_turn will answer it. */
-bool announce_hold(struct epochs *epochs, const struct client_ref *asker, enum query_id id,
-                   struct span args);
-/* Whether this node should ask the validators to begin epoch 2. */
-bool announce_is_due(const struct epochs *epochs);
-/* Whether to refuse this query of observations for now. 0.3.0 sends it before a report, and takes
- * any answer to mean that the rules which it knows of are current. */
-bool announce_defers(const struct epochs *epochs, struct query_args *args);
-void announce_turn(struct epochs *epochs, uint64_t now_ms);
 
 /* ---- followers.c ---- */
 

@@ -1,5 +1,4 @@
-/* A candidate that has caught up says so, and asks for its place (EPOCH 6). A validator
- * sends the same request to begin an epoch without a change (EPOCH 9). */
+/* A candidate that has caught up says so, and asks for its place (EPOCH 6). */
 #include "services/consensus/epochs/epochs.h"
 
 #include <sodium.h>
@@ -77,12 +76,6 @@ static void submit(struct epochs *epochs, struct span bytes)
     if (clients_add(epochs->clients, &job) == MEMPOOL_ADDED)
         outbox_put(epochs->outbox, &job.id);
     body_unref(&job.body);
-    if (epochs->driver->view.self != VALIDATOR_NONE) {
-        LOG_INFO("announcing_rules",
-                 F_STR("meaning",
-                       "a client of version 0.3.0 or older needs a new epoch to learn the rules"));
-        return;
-    }
     LOG_INFO("joining", F_U64("height", epochs->caught_up.height),
              F_STR("meaning", "it has caught up and asks for its place among the validators"));
 }
@@ -112,25 +105,12 @@ static void on_caught_up_signed(void *context, uint64_t, const struct sig *signa
     (void)statements_ask(epochs->statements, &next); /* if not now, then with the next attempt */
 }
 
-static bool has_request(const struct epochs *epochs)
-{
-    struct mempool_pending pending;
-
-    if (epochs->driver->view.self == VALIDATOR_NONE)
-        return joining_is_candidate(epochs);
-    if (!announce_is_due(epochs))
-        return false;
-    /* Any change that is waiting begins an epoch, too. */
-    mempool_look_pending(epochs->clients->mempool, &(struct mempool_chain){nullptr, 0}, &pending);
-    return !pending.has_config;
-}
-
 void joining_turn(struct epochs *epochs, uint64_t now_ms)
 {
     struct statement statement = {.done = on_caught_up_signed, .context = epochs};
 
     if (!epochs->driver->view.is_caught_up || now_ms < epochs->joined_ms + JOIN_PERIOD_MS ||
-        !has_request(epochs))
+        epochs->driver->view.self != VALIDATOR_NONE || !joining_is_candidate(epochs))
         return;
     epochs->joined_ms = now_ms;
     epochs->joined_wall_ms = clock_wall_ms();
@@ -140,9 +120,6 @@ void joining_turn(struct epochs *epochs, uint64_t now_ms)
         .who = {card_digest(span_of(epochs->roster->card.id, strlen(epochs->roster->card.id))),
                 epochs->roster->card.key, epochs->roster->card.instance},
     };
-    /* The event cannot name height 0. Only a validator asks so early, and its height is ignored. */
-    if (epochs->caught_up.height == 0)
-        epochs->caught_up.height = 1;
     statement.size =
         statement_caught_up(&epochs->roster->genesis->chain, &epochs->caught_up, statement.bytes);
     (void)statements_ask(epochs->statements, &statement);

@@ -72,8 +72,6 @@ static void on_query(struct node *node, const struct client_ref *client, struct 
 {
     struct buf body;
 
-    if (announce_hold(&node->epochs, client, query->id, query->args.text))
-        return;
     buf_init(&body, JSON_BYTES_MAX);
     enum apm_err err = answer_open(node, client, query, &body);
     if (err == APM_OK && query->id == QUERY_epochs)
@@ -98,13 +96,6 @@ static void refuse_full(struct node *node, const struct client_ref *client)
 {
     reads_refuse(&node->reads, &(struct asker){.client = *client}, APM_ERR_BUSY,
                  REFUSAL_CONNECTIONS_TEXT, nullptr);
-}
-
-static void refuse_unannounced(struct node *node, const struct client_ref *client)
-{
-    reads_refuse(&node->reads, &(struct asker){.client = *client}, APM_ERR_NOT_CURRENT,
-                 "the validators have yet to prove their rules to clients of version 0.3.0",
-                 "try again when a quorum works, or upgrade the client");
 }
 
 static enum apm_err hold(struct node *node, const struct client_ref *client,
@@ -164,8 +155,6 @@ static void on_read(struct node *node, const struct client_ref *client, const st
 
     if (!reads_admit_connection(&node->reads, client, origin, read))
         refuse_full(node, client);
-    else if (id == QUERY_observations && announce_defers(&node->epochs, &read->args))
-        refuse_unannounced(node, client);
     else if (id == QUERY_observations)
         relay_query(&node->relay, client, origin, read);
     else if (!query_needs_actor(id))

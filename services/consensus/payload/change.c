@@ -6,7 +6,7 @@
 /* A block's time may be so much later than the moment at which its payload was chosen. */
 constexpr unsigned BUILD_AHEAD_MS = 5000;
 
-/* EPOCH 9: a validator asks for the place that it already has. */
+/* EPOCH 9: a validator of 0.5.0 asks for the place that it already has. */
 static bool announces_rules(const struct payloads *payloads, const struct bundle_view *bundle,
                             enum outcome outcome)
 {

@@ -57,7 +57,7 @@ static uint64_t able_peers(const struct pruner *pruner)
     uint64_t able = 0;
 
     for (uint32_t i = 0; i < pruner->roster->members->n; i++)
-        if (i != pruner->roster->self && pruner->peers->watch.peers[i].rules >= RULES_HISTORY_KNOWN)
+        if (i != pruner->roster->self)
             able |= UINT64_C(1) << i;
     return able & peers_heard_set(pruner->peers);
 }
@@ -97,10 +97,9 @@ static struct ledger_error explain_failure(const struct pruner *pruner)
         (void)ledger_fail(&why, job->err, "%s is of no use: %s", name_of_refused(pruner),
                           job->refusal.message);
     else
-        (void)ledger_fail(&why, job->err, "no peer has them in its database%s",
-                          n_asked + 1 < pruner->roster->members->n
-                              ? ", except perhaps one that is away or runs version 0.2.0"
-                              : "");
+        (void)ledger_fail(
+            &why, job->err, "no peer has them in its database%s",
+            n_asked + 1 < pruner->roster->members->n ? ", except perhaps one that is away" : "");
     return why;
 }
 

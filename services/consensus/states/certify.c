@@ -154,10 +154,8 @@ static void report(struct states *states, uint64_t now_ms)
         .votes = {.n = list_votes(states, bytes, votes), .items = votes},
     };
 
-    /* An older program would count the message as malformed. */
     for (uint32_t i = 0; i < set_of(states)->n; i++)
-        if (i != states->driver->view.self && peers_is_heard(states->peers, i, now_ms) &&
-            states->peers->watch.peers[i].rules >= RULES_STATES_KNOWN)
+        if (i != states->driver->view.self && peers_is_heard(states->peers, i, now_ms))
             peers_send(states->peers, i, WIRE_state_report, &message);
     states->reported_ms = now_ms;
     states->has_news = false;

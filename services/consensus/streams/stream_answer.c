@@ -4,15 +4,13 @@
 #include "common/pure/stream/stream_digest.h"
 #include "common/pure/stream/stream_objects.h"
 #include "common/pure/stream/stream_party.h"
-#include "common/pure/stream/token_view.h"
 #include "common/pure/wire/wire_quick.h"
 #include "services/consensus/streams/stream_reader.h"
 
 constexpr unsigned BLOB_HEAD_BYTES = 5;
-#define ITEMS_BYTES_MAX                                                                            \
-    (STREAM_PAGE_BYTES + BLOB_HEAD_BYTES + STREAM_ITEM_BYTES_MAX + TOKEN_VIEW_EXTRA_BYTES)
+#define ITEMS_BYTES_MAX (STREAM_PAGE_BYTES + BLOB_HEAD_BYTES + STREAM_ITEM_BYTES_MAX)
 
-static_assert(2 * ITEMS_BYTES_MAX + 8 * KIB < LARGE_JSON_BYTES_MAX, "a full page fits an answer");
+static_assert(ITEMS_BYTES_MAX + 8 * KIB < LARGE_JSON_BYTES_MAX, "a full page fits an answer");
 
 void stream_answer_init(struct stream_answer *answer, uint64_t from)
 {
@@ -27,48 +25,35 @@ void stream_answer_release(struct stream_answer *answer)
 
 bool stream_answer_is_full(const struct stream_answer *answer)
 {
-    return answer->items.size + answer->omitted_bytes >= STREAM_PAGE_BYTES || answer->is_blocked;
+    return answer->items.size + answer->omitted_bytes >= STREAM_PAGE_BYTES;
 }
 
-static uint64_t shown(const struct stream_answer *answer, uint64_t seq)
-{
-    return answer->shows_tokens ? token_view_number(answer->eras, seq) : seq;
-}
-
-/* The item is written in place, as the content of a bin. False: the reader could not take it. */
-static bool add_item(struct stream_answer *answer, const struct stream_question *question,
+/* The item is written in place, as the content of a bin. */
+static void add_item(struct stream_answer *answer, const struct stream_question *question,
                      const struct stream_segment *segment, const struct stream_entry *entry)
 {
-    size_t room = BLOB_HEAD_BYTES + stream_item_room(entry) + TOKEN_VIEW_EXTRA_BYTES;
+    size_t room = BLOB_HEAD_BYTES + stream_item_room(entry);
     struct writer writer = writer_of(buf_reserve(&answer->items, room), room);
 
     MUST(writer.out != nullptr);
-    if (question->kind == STREAM_RECORDS && !question->takes_large &&
-        entry->record.event.size > EVENT_BYTES_MAX)
-        return false;
     writer_bin(&writer, span_of(nullptr, 0));
     uint8_t *out = writer.out + writer.size;
     size_t size = question->kind == STREAM_OBJECTS
-                      ? stream_objects_encode(segment, answer->eras, answer->page.end,
-                                              question->takes_large, out)
+                      ? stream_objects_encode(segment, answer->eras, answer->page.end, out)
                       : stream_item_encode(segment, question->kind, answer->page.end, out);
-    if (size == 0 || size == STREAM_TOO_LARGE)
-        return size == 0;
-    if (answer->shows_tokens)
-        size = token_view_renumber(answer->eras, question->kind, out, size);
-    if (question->takes_parties)
-        size += stream_party_encode(segment, question->kind, entry, question->takes_signers,
-                                    out + size);
+    if (size == 0)
+        return;
+    size +=
+        stream_party_encode(segment, question->kind, entry, question->takes_signers, out + size);
     if (question->is_witness && size >= STREAM_DIGEST_FROM_BYTES) {
         const struct wire_stream_digest digest =
-            stream_digest_of(shown(answer, answer->page.end), span_of(out, size));
+            stream_digest_of(answer->page.end, span_of(out, size));
         size = wire_encode(WIRE_stream_digest, &digest, out, size);
         answer->omitted_bytes += digest.size - size;
     }
     writer_fill_bin(&writer, size);
     buf_grow(&answer->items, writer.size);
     answer->n_items++;
-    return true;
 }
 
 static bool shows_name(const void *scope, struct span name)
@@ -77,7 +62,7 @@ static bool shows_name(const void *scope, struct span name)
 }
 
 /* Like add_item, with only what the reader's prefixes allow. */
-static bool add_readable(struct stream_answer *answer, const struct stream_question *question,
+static void add_readable(struct stream_answer *answer, const struct stream_question *question,
                          const struct stream_segment *segment, const struct stream_entry *entry)
 {
     struct stream_segment part = *segment;
@@ -86,24 +71,24 @@ static bool add_readable(struct stream_answer *answer, const struct stream_quest
 
     if (answer->scope->extent == EXTENT_EVERYTHING) { /* only the scope's witness learns of it */
         (void)stream_reader_event(answer->scope, entry, nullptr);
-        return add_item(answer, question, segment, entry);
-    }
-    if (question->kind == STREAM_CHANGES)
-        return !shows_name(answer->scope, entry->topic.resource) ||
-               add_item(answer, question, segment, entry);
-    if (question->kind == STREAM_OBJECTS) {
+        add_item(answer, question, segment, entry);
+    } else if (question->kind == STREAM_CHANGES) {
+        if (shows_name(answer->scope, entry->topic.resource))
+            add_item(answer, question, segment, entry);
+    } else if (question->kind == STREAM_OBJECTS) {
         part.shows_object = shows_name;
         part.reader = answer->scope;
-        return add_item(answer, question, &part, entry);
+        add_item(answer, question, &part, entry);
+    } else {
+        buf_init(&room, 4 * STREAM_ITEM_BYTES_MAX);
+        copy.record.event = stream_reader_event(answer->scope, entry, &room);
+        part.first_seq = answer->page.end;
+        part.n = 1;
+        part.entries = &copy;
+        if (copy.record.event.size > 0)
+            add_item(answer, question, &part, &copy);
+        buf_release(&room);
     }
-    buf_init(&room, 4 * STREAM_ITEM_BYTES_MAX);
-    copy.record.event = stream_reader_event(answer->scope, entry, &room);
-    part.first_seq = answer->page.end;
-    part.n = 1;
-    part.entries = &copy;
-    const bool is_taken = copy.record.event.size == 0 || add_item(answer, question, &part, &copy);
-    buf_release(&room);
-    return is_taken;
 }
 
 void stream_answer_add(struct stream_answer *answer, const struct stream_question *question,
@@ -115,10 +100,7 @@ void stream_answer_add(struct stream_answer *answer, const struct stream_questio
         const struct stream_entry *entry = stream_entry_at(segment, question->kind, *end);
         if (entry == nullptr || !stream_filter_selects(&question->filter, &entry->topic))
             continue;
-        answer->is_blocked =
-            !(answer->scope != nullptr ? add_readable : add_item)(answer, question, segment, entry);
-        if (answer->is_blocked)
-            return;
+        (answer->scope != nullptr ? add_readable : add_item)(answer, question, segment, entry);
     }
 }
 
@@ -126,9 +108,6 @@ struct wire_stream_page stream_answer_page(const struct stream_answer *answer)
 {
     struct wire_stream_page page = answer->page;
 
-    page.end = shown(answer, page.end);
-    page.n_records = shown(answer, page.n_records);
-    page.first_seq = page.first_seq != 0 ? shown(answer, page.first_seq) : 0;
     page.items = (struct blobs){.n = answer->n_items, .raw = buf_span(&answer->items)};
     return page;
 }

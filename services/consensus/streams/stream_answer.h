@@ -18,8 +18,6 @@ struct stream_answer {
     struct buf items;             /* encoded as blobs */
     uint32_t n_items;
     size_t omitted_bytes;    /* what digests have saved; it counts towards a full page */
-    bool is_blocked;         /* the next item is too large for the reader */
-    bool shows_tokens;       /* in place of record numbers (token_view.h) */
     const struct eras *eras; /* of the namespace; borrowed, and needed for objects */
     const struct read_scope
         *scope; /* borrowed; nullptr: the reader was granted all of the namespace */

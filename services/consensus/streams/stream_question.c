@@ -12,12 +12,9 @@ static const char *check(const struct wire_stream_request *request,
         .wait_ms = request->wait_ms,
         .id = request->id,
         .has_only_folders = (request->flags & READ_FOLDERS) != 0,
-        .takes_large = (request->flags & READ_LARGE) != 0,
-        .takes_parties = (request->flags & READ_PARTIES) != 0,
         .takes_signers = (request->flags & READ_SIGNERS) != 0,
         .wakes = (request->flags & READ_WAKES) != 0,
         .is_witness = (request->flags & READ_WITNESS) != 0,
-        .wants_typed_reply = (request->flags & READ_TYPED_REPLY) != 0,
     };
 
     if ((request->flags & ~(uint64_t)READ_STREAM_FLAGS) != 0)

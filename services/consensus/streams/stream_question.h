@@ -19,11 +19,9 @@ struct stream_question {
     /* All names that the reader wants begin with it. No capability has a longer prefix. */
     char within[EVENT_RESOURCE_MAX + 1];
     bool has_only_folders;
-    bool takes_large; /* the reader knows the sizes of rules 4 */
-    bool takes_parties, takes_signers;
+    bool takes_signers;
     bool wakes;      /* any new record ends the wait, whether or not the filter selects it */
     bool is_witness; /* digests replace large items */
-    bool wants_typed_reply;
 };
 
 /* Returns what is wrong with the request. nullptr: nothing, and `ret_question` is set. */

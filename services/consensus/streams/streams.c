@@ -7,7 +7,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/event/refusal.h"
 #include "common/pure/governance/rules.h"
-#include "common/pure/stream/token_view.h"
 #include "services/consensus/reads/waiting/read_pace.h"
 #include "services/consensus/reads/forms/read_reply.h"
 #include "services/consensus/streams/stream_answer.h"
@@ -28,8 +27,7 @@ struct follower {
     struct asker asker;
     uint32_t group; /* authority_branch_of */
     struct stream_question question;
-    uint64_t asked_from; /* as the reader counts; the question has the record's number */
-    uint64_t next;       /* it selects nothing from `question.from` up to here */
+    uint64_t next; /* it selects nothing from `question.from` up to here */
     uint64_t until_ms;
     uint64_t held_until_ms; /* 0: it is not held, or no longer */
     bool needs_load;
@@ -102,14 +100,12 @@ static void ask(struct streams *streams, const struct asker *asker, struct read_
     const char *flaw = stream_question_read(request, &follower->question);
 
     reads_count_page(streams->reads, request);
-    /* Older nodes ignore the hint, and all have to select the same. */
-    if (follower->question.has_only_folders &&
-        core_set(streams->reads->driver->core)->rules >= RULES_FOLDERS)
+    if (follower->question.has_only_folders)
         follower->question.filter.has_other_prefixes = false;
     follower->asker = *asker;
     follower->group =
         authority_branch_of(replica_authority_now(streams->reads->replica), &asker->actor);
-    follower->next = follower->asked_from = follower->question.from;
+    follower->next = follower->question.from;
     follower->until_ms = clock_mono_ms() + follower->question.wait_ms;
     follower->held_until_ms = min_u64(clock_mono_ms() + hold_ms(streams), follower->until_ms);
     if (flaw == nullptr && admit(streams, follower)) {
@@ -159,17 +155,14 @@ void streams_ask_as_actor(struct streams *streams, const struct client_ref *clie
 static void send_page(struct streams *streams, const struct follower *follower,
                       struct stream_answer *answer, const struct eras *eras)
 {
-    static const struct eras only_first = {.n = 1};
     struct reads *reads = streams->reads;
     uint8_t encoded[ERAS_BYTES_MAX];
 
-    answer->page.eras =
-        span_of(encoded, eras_encode(answer->shows_tokens ? &only_first : eras, encoded));
+    answer->page.eras = span_of(encoded, eras_encode(eras, encoded));
     answer->page.age_ms = reads->roster->members->n > 1 ? reads_age_ms(reads) : 0;
     answer->page.rules = authority_parameters(replica_authority(reads->replica))->rules_version;
     read_reply_send(reads->clients, &follower->asker.client,
-                    &(struct typed_reply){REPLY_STREAM, .stream = stream_answer_page(answer)},
-                    follower->question.wants_typed_reply);
+                    &(struct typed_reply){REPLY_STREAM, .stream = stream_answer_page(answer)});
 }
 
 /* Below it the records are pruned, or their tokens and revisions forgotten. */
@@ -206,19 +199,6 @@ static bool fill(struct streams *streams, const struct stream_question *question
     return true;
 }
 
-/* Finds the record that the reader has asked for, which a raise can change while it waits. Returns
- * whether the reader counts in tokens. */
-static bool place_follower(struct follower *follower, const struct eras *eras)
-{
-    const bool shows_tokens = !follower->question.takes_parties && token_view_applies(eras);
-    const uint64_t from =
-        shows_tokens ? eras_find_token(eras, follower->asked_from).first_seq : follower->asked_from;
-
-    if (from != follower->question.from)
-        follower->next = follower->question.from = from;
-    return shows_tokens;
-}
-
 /* A reader that is behind hears of every step forward, so that it can show its progress. */
 static bool tell_news(struct streams *streams, struct follower *follower,
                       const struct read_scope *scope, uint64_t n_records, uint64_t until_ms)
@@ -230,9 +210,7 @@ static bool tell_news(struct streams *streams, struct follower *follower,
     authority_list_eras(replica_authority(streams->reads->replica), log_text(question->space),
                         &eras);
     uint64_t first_seq = first_served(streams, question, &eras);
-    const bool shows_tokens = place_follower(follower, &eras);
     stream_answer_init(&answer, follower->next);
-    answer.shows_tokens = shows_tokens;
     answer.eras = &eras;
     answer.scope = read_scope_minds_names(scope) ? scope : nullptr;
     answer.page.n_records = n_records;
@@ -242,17 +220,14 @@ static bool tell_news(struct streams *streams, struct follower *follower,
     /* The reader could not resume from the position that it knows, so it has to learn a later one.
      */
     bool is_overtaken = question->from < first_seq;
-    bool is_told = is_overtaken || answer.n_items > 0 || is_late || answer.is_blocked ||
+    bool is_told = is_overtaken || answer.n_items > 0 || is_late ||
                    ((is_missing || question->wakes || follower->needs_load) &&
                     answer.page.end > question->from);
 
     follower->next = answer.page.end;
     follower->needs_load = is_missing;
     streams->has_work |= !is_told && !is_missing && follower->next < n_records;
-    if (answer.is_blocked && answer.n_items == 0)
-        reads_refuse(streams->reads, &follower->asker, APM_ERR_BAD_INPUT, OBJECT_TOO_LARGE_TEXT,
-                     nullptr);
-    else if (is_told)
+    if (is_told)
         send_page(streams, follower, &answer, &eras);
     stream_answer_release(&answer);
     return is_told;

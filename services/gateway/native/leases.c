@@ -124,7 +124,6 @@ static json_t *queue_question(const json_t *object)
     return json_pack("{s:O, s:b}", "resource", json_object_get(object, "resource"), "queue", 1);
 }
 
-/* Validators of 0.1 know no queues. */
 static void copy_queue(const json_t *answer, json_t *lease)
 {
     (void)json_object_update_new(lease, json_pack("{s:O*, s:O*}", "waiters",

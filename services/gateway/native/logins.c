@@ -40,11 +40,9 @@ static uint64_t ttl_max_ms(const struct job *job)
 }
 
 /* False: the job has been refused. */
-static bool admit(struct job *job, bool extends)
+static bool admit(struct job *job)
 {
     const char *subject = exchange_subject(job->exchange);
-    const bool is_wide = extends || caller_grants(job->caller)->n > 1;
-    const unsigned rules = is_wide ? RULES_WIDER_LOGINS : RULES_LOGINS;
     struct login *login = job->state;
 
     if (!caller_allows_login(job->caller)) {
@@ -54,10 +52,8 @@ static bool admit(struct job *job, bool extends)
                    caller_name(job->caller));
     } else if (subject == nullptr || subject[0] == 0) {
         job_refuse(job, APM_ERR_DENIED, "a login needs an OIDC token with a subject");
-    } else if (exchange_rules(job->exchange) < rules) {
-        job_refuse(job, APM_ERR_REJECTED,
-                   "logins%s need version %u of the rules; finish the cluster's upgrade",
-                   is_wide ? " with several prefixes or extensions" : "", rules);
+    } else if (exchange_rules(job->exchange) < RULES_OLDEST_SERVED) {
+        job_refuse(job, APM_ERR_REJECTED, RULES_MOVE_TEXT);
     } else {
         login->identity = login_identity_of(log_text(subject));
         apm2_session_actor(job->session, login->voucher.b);
@@ -71,7 +67,7 @@ static void begin(struct job *job, job_fn *then)
 {
     const struct login *login = job->state;
 
-    if (admit(job, false))
+    if (admit(job))
         job_ask(job, "key_member",
                 json_pack("{s:o}", "key", json_of_hex(login->voucher.b, sizeof(struct key))), then);
 }
@@ -131,8 +127,7 @@ static void answer_terms(struct job *job, struct apm2_call *call)
         job_refuse(job, APM_ERR_FAILED, "the gateway can no longer read its genesis file");
         return;
     }
-    const uint64_t life_ms =
-        exchange_rules(job->exchange) >= RULES_WIDER_LOGINS ? caller_login_max_ms(job->caller) : 0;
+    const uint64_t life_ms = caller_login_max_ms(job->caller);
     job_answer(
         job,
         json_pack("{s:s, s:o, s:o*, s:s, s:s, s:s*, s:o, s:o, s:I, s:o, s:o*}", "caller",
@@ -350,7 +345,7 @@ static void extend(struct job *job)
 {
     struct login *login = job->state;
 
-    if (!admit(job, true))
+    if (!admit(job))
         return;
     if (caller_login_max_ms(job->caller) == 0)
         job_refuse(job, APM_ERR_DENIED, "%s",

@@ -181,8 +181,7 @@ static const struct shape shape_removed_list = ARRAY_OF(shape_removed, 0, 0);
 static const struct shape cleanup_output = OBJECT_OF(
     "Cleaned", MUST_HAVE("values", shape_removed_list, "What this page has removed."),
     MUST_HAVE("listed", shape_number, "How many values it has looked at."),
-    MUST_HAVE("undated", shape_number,
-              "How many stay because nodes of 0.3.0 do not tell their age."),
+    MUST_HAVE("undated", shape_number, "Always 0."),
     MAY_HAVE("newer", shape_number, "How many of `values` keep a write with a later timestamp."),
     NEXT_MEMBER);
 
@@ -284,7 +283,7 @@ static const struct shape shape_side =
 static const struct shape shape_sides = ARRAY_OF(shape_side, 0, 0);
 static const struct shape shape_value = OBJECT_OF(
     "Observation", NAME_MEMBERS, SIDE_MEMBERS,
-    MAY_HAVE("updated_ms", shape_number, "Its last write. Nodes of 0.3.0 do not tell it."),
+    MAY_HAVE("updated_ms", shape_number, "Its last write."),
     MAY_HAVE("increases", shape_sum, "Of a counter that was lowered: all that was added."),
     MAY_HAVE("decreases", shape_sum, "Of a counter that was lowered: all that was subtracted."),
     MAY_HAVE("defects", shape_sides, "Of once: the other values that were reported."),

@@ -251,7 +251,6 @@ static bool has_login_names(struct apm2_call *call, const struct approval_view *
     return call->request == nullptr;
 }
 
-/* Validators of older versions answer without them. */
 static bool has_parties(struct apm2_call *call, const struct approval_view *of_type)
 {
     struct approval_call *approval = approval_of(call);

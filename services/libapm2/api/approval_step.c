@@ -119,8 +119,7 @@ json_t *approval_step_on(const struct apm2_approval_task *task, const struct app
         return refuse(APM_ERR_NOT_FOUND, "the type of this request has no step for that",
                       ret_detail);
     if (is_vote && takes_back && view->newest->standing == nullptr)
-        return refuse(APM_ERR_REJECTED, "a vote is final until version 4 of the rules is in force",
-                      ret_detail);
+        return refuse(APM_ERR_REJECTED, RULES_MOVE_TEXT, ret_detail);
     if (task->digest == nullptr && !takes_back &&
         !approval_name_is_bound(log_text(object->name), &digest))
         return refuse(APM_ERR_BAD_INPUT,

@@ -18,7 +18,7 @@
 constexpr unsigned TIMEOUT_MS = 30000;
 
 static_assert(sizeof(void *) != 8 || sizeof(struct apm2_approval_task) == 96,
-              "as in release 0.3.0");
+              "its size is released");
 
 static const char *keep(struct approval_call *approval, const char *text)
 {

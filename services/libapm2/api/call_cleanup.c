@@ -87,8 +87,8 @@ static void succeed(struct apm2_call *call)
 {
     const struct cleanup_plan *plan = &((const struct cleanup_call *)call->state)->plan;
     json_t *result = json_pack("{s:O, s:I, s:I, s:I, s:o*}", "values", plan->values, "listed",
-                               (json_int_t)plan->n_listed, "undated", (json_int_t)plan->n_undated,
-                               "newer", (json_int_t)plan->n_newer, "next",
+                               (json_int_t)plan->n_listed, "undated", (json_int_t)0, "newer",
+                               (json_int_t)plan->n_newer, "next",
                                plan->cursor.size > 0 ? cursor_json(&plan->cursor) : nullptr);
 
     call->json = json_dumps(result, JSON_COMPACT);

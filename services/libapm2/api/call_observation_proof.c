@@ -182,24 +182,10 @@ static void add_page(struct apm2_call *call)
     }
 }
 
-/* A node of 0.3.0 sends the whole set. False: the member is not among its entries. */
-static bool keep_only_member(struct proof_call *self)
-{
-    json_t *entries = json_object_get(self->page, "entries");
-    json_t *key = proof_base64_json(entry_key_span(&self->prefix));
-
-    for (size_t i = json_array_size(entries); i > 0; i--)
-        if (!json_equal(json_object_get(json_array_get(entries, i - 1), "key"), key))
-            json_array_remove(entries, i - 1);
-    json_decref(key);
-    return json_array_size(entries) > 0;
-}
-
 static void handle_missing_size(struct apm2_call *call)
 {
     static const char text[] =
-        "the proof of a set or a counter needs an anchor under version 5 of the rules: see "
-        "`apm2 consensus status` and docs/upgrade.md";
+        "the proof of a set or a counter needs a new anchor: " RULES_MOVE_TEXT;
     struct proof_call *self = call->state;
 
     self->uncounted |= peer_bit(self->source);
@@ -227,8 +213,6 @@ static void add_first_page(struct apm2_call *call)
     else if ((rule == FOLD_SET || rule == FOLD_COUNTER) && !self->is_of_member &&
              self->size == nullptr)
         handle_missing_size(call);
-    else if (self->is_of_member && !keep_only_member(self))
-        shun(call, APM_ERR_NOT_FOUND, "the anchored set has no such member");
     else
         add_page(call);
 }

@@ -110,7 +110,7 @@ static struct wire_page_request next_request(const struct listing *listing)
                                            ? object_pages_request(listing->objects)
                                            : request_for_rows(listing);
 
-    request.flags |= READ_TYPED_REPLY | READ_LARGE | READ_PARTIES;
+    request.flags |= READ_STANDARD_FLAGS;
     if (listing->form == PAGE_OF_PRESENT_OBJECT) {
         request.flags |= READ_NOW;
     } else if (listing->has_position) {

@@ -218,7 +218,7 @@ static bool is_refused(struct proof_fetch *fetch, bool is_last_resort)
         const enum apm_err err = apm_err_named(refusal->error);
         bool counts = err == APM_ERR_NOT_FOUND || err == APM_ERR_DENIED ||
                       err == APM_ERR_BAD_INPUT || err == APM_ERR_TOO_LARGE ||
-                      (is_last_resort && (err == APM_ERR_PRUNED || err == APM_ERR_PROGRAM_TOO_OLD));
+                      (is_last_resort && err == APM_ERR_PRUNED);
         if (counts && n_alike >= fetch->fanout.n_needed) {
             fetch->refusal = *refusal;
             return true;

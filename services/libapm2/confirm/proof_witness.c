@@ -172,16 +172,7 @@ static uint64_t hear_refusal(struct proof_witness *witness, const struct proof_q
     }
     witness->refusal = *detail;
     witness->asks_current &= is_absent;
-    if (refusal.kind == REFUSAL_UNKNOWN_QUERY)
-        (void)apm2_fail(&witness->refusal, APM_ERR_PROGRAM_TOO_OLD,
-                        "the validators run a version without proofs: upgrade them first");
     return fail(witness);
-}
-
-/* Release 0.4.0 names only the party of a lease. */
-static bool lacks_party(const struct claim *claim)
-{
-    return claim->kind != CLAIM_LEASE || (claim->state != CLAIM_FREE && !claim_names_party(claim));
 }
 
 uint64_t proof_witness_hear(struct proof_witness *witness, const struct proof_question *question,
@@ -192,15 +183,7 @@ uint64_t proof_witness_hear(struct proof_witness *witness, const struct proof_qu
     json_t *body = answer_read(reply->answer);
     const bool is_claim = witness->unchecked == nullptr;
     bool is_sound = is_claim ? read_answer(witness, question, body) : read_epochs(witness, body);
-    const bool knows_parties = json_flag(body, "knows_parties");
     json_decref(body);
-    if (is_sound && is_claim && question->with_party && !knows_parties &&
-        lacks_party(&witness->unchecked->claim)) {
-        (void)apm2_fail(
-            &witness->refusal, APM_ERR_PROGRAM_TOO_OLD,
-            "the validators run a version whose proofs name no party: upgrade them first");
-        return fail(witness);
-    }
     return is_sound ? check(witness, question, now_ms) : fail(witness);
 }
 

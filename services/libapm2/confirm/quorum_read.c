@@ -75,11 +75,6 @@ static uint64_t allowance_ms(const struct quorum_read *quorum)
                    round_trip_allowance_ms(&history_of(quorum)->trip));
 }
 
-static uint64_t failing_peers(const struct quorum_read *quorum)
-{
-    return quorum->witnesses.fanout.failing | quorum->witnesses.ignorant;
-}
-
 static void end_request(struct request *request, struct agreed_answer *agreed)
 {
     bool is_refused = agreed->refusal.error[0] != 0;
@@ -159,7 +154,7 @@ static void linger(struct quorum_read *quorum, uint64_t now_ms)
     const struct witnesses *witnesses = &quorum->witnesses;
     uint64_t told = witnesses_told(witnesses);
 
-    if ((told | witnesses->ignorant) != all_peers(quorum) && now_ms < quorum->next_ms)
+    if (told != all_peers(quorum) && now_ms < quorum->next_ms)
         return;
     if (told == quorum->agreeing)
         finish(quorum, APM2_READ_CONFIRMED);
@@ -187,7 +182,7 @@ static uint64_t find_absent(const struct quorum_read *quorum, uint64_t now_ms)
 {
     uint64_t silent_ms = SILENT_MS + allowance_ms(quorum);
     const struct witnesses *witnesses = &quorum->witnesses;
-    uint64_t age_ms = now_ms - quorum->began_ms, absent = witnesses->ignorant;
+    uint64_t age_ms = now_ms - quorum->began_ms, absent = 0;
 
     for (uint32_t i = 0; i < witnesses->n_peers; i++) {
         const struct link *link = peers_of(quorum)->by_peer[i];
@@ -209,9 +204,7 @@ static bool give_up(struct quorum_read *quorum, uint64_t absent)
 
     if (!quorum->plan.may_give_up || quorum->was_split || told != believed)
         return false;
-    if (are_too_few && witnesses->ignorant != 0) {
-        finish(quorum, APM2_READ_TOO_OLD);
-    } else if (are_too_few && told != 0) {
+    if (are_too_few && told != 0) {
         finish(quorum, APM2_READ_TOO_FEW);
     } else if (quorum->plan.may_end_unanswered && told == 0 &&
                (able & ~witnesses->not_current) == 0) {
@@ -253,7 +246,8 @@ static void ask_for_content(struct quorum_read *quorum, uint64_t now_ms)
     if (sending != 0 && sending == senders) {
         add_senders(quorum, 1, now_ms);
         quorum->n_rounds = UINT8_MAX; /* the longest slack, for its answer to begin */
-    } else if (peer_set_count(senders) > 1 || (senders & (told | failing_peers(quorum))) != 0) {
+    } else if (peer_set_count(senders) > 1 ||
+               (senders & (told | quorum->witnesses.fanout.failing)) != 0) {
         witnesses->senders = UINT64_MAX;
     } else if (told != 0) {
         add_senders(quorum, n_needed - 1, now_ms);
@@ -281,7 +275,7 @@ static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint
     uint64_t told = witnesses_told(witnesses),
              spare = all_peers(quorum) & ~witnesses->fanout.called;
     bool are_enough = peer_set_count(told) >= witnesses->fanout.n_needed;
-    bool needs_spare = spare != 0 && (are_enough || failing_peers(quorum) != 0);
+    bool needs_spare = spare != 0 && (are_enough || quorum->witnesses.fanout.failing != 0);
 
     if (!needs_spare && now_ms < quorum->next_ms)
         return;
@@ -344,7 +338,7 @@ static void gather(struct quorum_read *quorum, uint64_t now_ms)
         note_first_answer(quorum, peer_set_first(told), now_ms);
     if (are_enough && witnesses_say_alike(witnesses, told))
         settle(quorum, told, now_ms);
-    else if (!are_enough && failing_peers(quorum) == 0 && now_ms < quorum->next_ms)
+    else if (!are_enough && quorum->witnesses.fanout.failing == 0 && now_ms < quorum->next_ms)
         return;
     else if (!judge(quorum, 0, now_ms, &tally))
         ask_more(quorum, &tally, now_ms);
@@ -517,10 +511,6 @@ void quorum_read_explain(const struct quorum_read *quorum, struct apm2_error_det
         peer_table_fail(peers_of(quorum), APM_ERR_UNDECIDED,
                         "the validators that answer contradict each other, and too few agree",
                         ret_detail);
-    else if (witnesses->ignorant != 0 &&
-             peer_set_count(witnesses->ignorant) >= witnesses->fanout.n_needed)
-        (void)apm2_fail(ret_detail, APM_ERR_PROGRAM_TOO_OLD,
-                        "too few validators run a version that can confirm this: upgrade them");
     else if (quorum->was_answered)
         peer_table_fail(peers_of(quorum), APM_ERR_UNDECIDED, TOO_FEW_TEXT, ret_detail);
     else if (witnesses->fanout.reached != 0 || witnesses->fanout.called == 0)

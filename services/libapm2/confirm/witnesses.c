@@ -38,7 +38,7 @@ static void reset(struct fanout *fanout, uint64_t)
     witnesses->n_peers = fanout->n_peers;
     witnesses->said = mem_new(fanout->n_peers, sizeof(struct request *));
     witnesses->digests = mem_new(fanout->n_peers, sizeof(*witnesses->digests));
-    witnesses->ignorant = witnesses->not_current = 0;
+    witnesses->not_current = 0;
 }
 
 static struct fanout_query query(struct fanout *fanout, uint32_t peer)
@@ -70,10 +70,6 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t peer, struct req
                        engine_peers(fanout->owner->engine)->by_peer[peer]->node, detail->text);
         witnesses->not_current |= refusal.err == APM_ERR_NOT_CURRENT ? peer_bit(peer) : 0;
         return FANOUT_RETRY;
-    }
-    if (refusal.kind == REFUSAL_UNKNOWN_QUERY) {
-        witnesses->ignorant |= peer_bit(peer);
-        return FANOUT_HEARD;
     }
     request_free(&witnesses->said[peer]);
     witnesses->said[peer] = *reply;

@@ -22,7 +22,6 @@ struct witnesses {
     struct answer_digest *digests;
     uint64_t examined;                /* its digest is that of `said` */
     uint64_t not_current;             /* its last query was put off for this reason */
-    uint64_t ignorant;                /* it is too old for the query */
     struct apm2_error_detail put_off; /* the last reason; empty: there was none */
     uint32_t n_peers;
 };

@@ -2,7 +2,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "common/platform/json/read_json.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "services/libapm2/engine/merge.h"
@@ -116,19 +115,19 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
         request_settle(request, reply);
 }
 
-static struct typed_reply *keep_typed(const struct typed_read *read, const struct apm2_reply *reply)
+static struct typed_reply *keep_typed(const struct apm2_reply *reply)
 {
     const struct typed_reply *typed = reply->leases != nullptr ? reply->leases->typed : nullptr;
 
     if (typed == nullptr)
-        return read_json_parse_reply(read, log_text(reply->detail));
+        return nullptr;
     return typed_reply_copy(typed, mem_resize(nullptr, typed_reply_size(typed)));
 }
 
 static void on_answer(struct request *request, const struct apm2_reply *reply)
 {
     if (request->read != nullptr)
-        request->typed = keep_typed(request->read, reply);
+        request->typed = keep_typed(reply);
     else
         request->answer = mem_strdup(reply->detail);
     request_end(request, APM2_FATE_FINAL);

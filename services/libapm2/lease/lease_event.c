@@ -4,7 +4,6 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
-#include "common/pure/governance/rules.h"
 #include "services/libapm2/base/failure.h"
 #include "services/libapm2/confirm/quorum_read.h"
 
@@ -115,7 +114,6 @@ struct lease_terms lease_read_terms(const char *answer, const char *resource)
     const json_t *may_renew = json_object_get(body, "may_renew");
     struct lease_terms terms = {
         .scope_bytes = strlen(resource),
-        .has_queue = json_integer_value(json_object_get(body, "rules_version")) >= RULES_QUEUES,
         .ttl_max_ms = (uint64_t)json_integer_value(json_object_get(body, "lease_ttl_max_ms")),
     };
 

@@ -183,16 +183,15 @@ static bool on_terms(struct take *take, uint64_t now_ms)
         return enter(take, TAKE_TERMS);
     take->terms = lease_read_terms(take->request->answer, take->name.resource);
     take->skips_queue = false;
-    bool goes_on_polling = take->is_reviewing && !take->terms.has_queue;
     take->is_reviewing = false;
-    return goes_on_polling ? enter(take, TAKE_POLLING) : join_session(take, now_ms);
+    return join_session(take, now_ms);
 }
 
 /* ---- SESSION ---- */
 
 static bool ask(struct take *take, uint64_t now_ms)
 {
-    bool queues = take->terms.has_queue && !take->skips_queue && now_ms < take->wait_until_ms;
+    bool queues = !take->skips_queue && now_ms < take->wait_until_ms;
     bool is_short = !queues && take_begins_short(&take->terms, take->ttl_ms);
     char id[2 * APM2_HASH_BYTES + 1];
 
@@ -370,7 +369,7 @@ static bool on_polling(struct take *take, uint64_t now_ms)
         return end_wait(take);
     if (sight == SIGHT_NONE || now_ms < take->review_ms)
         return false;
-    /* The queue may have room again, or the cluster may have got one. */
+    /* The queue may have room again. */
     take->review_ms = now_ms + REVIEW_MS;
     take->is_reviewing = true;
     return enter(take, TAKE_TERMS);

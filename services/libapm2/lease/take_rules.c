@@ -19,13 +19,10 @@ bool take_begins_short(const struct lease_terms *terms, uint64_t ttl_ms)
 enum take_move take_next_move(const struct take_facts *facts)
 {
     enum outcome outcome = facts->outcome;
-    bool lacks_queue = facts->was_queueing &&
-                       (outcome == OUTCOME_LEASE_QUEUE_FULL || outcome == OUTCOME_UNKNOWN_TYPE ||
-                        outcome == OUTCOME_UNKNOWN_SCHEMA);
     bool is_passing = outcome == OUTCOME_LEASE_LOST || outcome == OUTCOME_LEASE_NO_SESSION ||
                       outcome == OUTCOME_EXPIRED;
 
-    if (lacks_queue)
+    if (facts->was_queueing && outcome == OUTCOME_LEASE_QUEUE_FULL)
         return TAKE_POLL;
     if (is_passing && facts->n_retries < RETRIES_MAX)
         return TAKE_RETRY;

@@ -8,11 +8,10 @@
 
 #include "common/pure/event/outcome.h"
 
-/* What f + 1 validators say of the key and the resource. Nodes of 0.1.1 know only the scope. */
+/* What f + 1 validators say of the key and the resource. */
 struct lease_terms {
     uint64_t scope_bytes; /* the prefix of the resource that the key's capabilities name */
     enum { RENEWAL_UNKNOWN, RENEWAL_ALLOWED, RENEWAL_DENIED } renewal;
-    bool has_queue;
     uint64_t ttl_max_ms; /* 0: no limit */
 };
 

@@ -19,7 +19,7 @@ struct row {
 struct votes {
     uint64_t old, old_and_whole; /* sets of pages */
     uint64_t newer, newer_ms;    /* the pages with a write after `listed_ms`, and its least time */
-    bool is_young, is_undated;
+    bool is_young;
 };
 
 bool cleanup_cursor_read(const char *text, struct entry_key *ret_cursor)
@@ -103,13 +103,11 @@ static struct row *collect_rows(const struct cleanup_plan *plan, const json_t *p
     return rows;
 }
 
-/* Nodes of 0.3.0 tell only `time_ms`, which is the last write only where the last writer wins. */
 static void add_vote(const struct cleanup_plan *plan, const struct row *row, struct votes *votes)
 {
-    const bool has_update = json_object_get(row->value, "updated_ms") != nullptr;
     const bool is_whole = !json_flag(row->value, "partial");
     const uint64_t bit = UINT64_C(1) << row->page;
-    const uint64_t written_ms = json_u64(row->value, has_update ? "updated_ms" : "time_ms");
+    const uint64_t written_ms = json_u64(row->value, "updated_ms");
 
     if (written_ms > plan->listed_ms) {
         votes->newer_ms = votes->newer == 0 ? written_ms : min_u64(votes->newer_ms, written_ms);
@@ -117,8 +115,6 @@ static void add_vote(const struct cleanup_plan *plan, const struct row *row, str
     }
     if (written_ms >= plan->before_ms) {
         votes->is_young = true;
-    } else if (!has_update && fold_rule_of(log_text(row->kind)) != FOLD_LWW) {
-        votes->is_undated = true;
     } else {
         votes->old |= is_whole || row->reaches_end ? bit : 0;
         votes->old_and_whole |= is_whole ? bit : 0;
@@ -131,7 +127,7 @@ static bool is_within(const struct entry_key *key, const struct entry_key *objec
            span_begins_with(entry_key_span(key), entry_key_span(object));
 }
 
-enum choice { CHOICE_KEEP, CHOICE_UNDATED, CHOICE_REMOVE, CHOICE_READ_ON };
+enum choice { CHOICE_KEEP, CHOICE_REMOVE, CHOICE_READ_ON };
 
 static enum choice choose(const struct cleanup_plan *plan, const struct entry_key *object,
                           const struct votes *votes, uint32_t n_needed)
@@ -144,13 +140,12 @@ static enum choice choose(const struct cleanup_plan *plan, const struct entry_ke
         return CHOICE_REMOVE;
     if ((uint32_t)__builtin_popcountll(votes->old) >= n_needed)
         return CHOICE_READ_ON;
-    return votes->is_undated ? CHOICE_UNDATED : CHOICE_KEEP;
+    return CHOICE_KEEP;
 }
 
 static void note_choice(struct cleanup_plan *plan, const struct row *row, enum choice choice)
 {
     plan->n_listed++;
-    plan->n_undated += choice == CHOICE_UNDATED;
     if (choice == CHOICE_REMOVE)
         json_array_append_new(plan->values,
                               json_pack("{s:s, s:s}", "id", row->id, "kind", row->kind));

@@ -22,7 +22,7 @@ struct cleanup_plan {
     json_t *values;          /* the chosen {"id", "kind"}, at most those of one report */
 
     bool is_in_set; /* the cursor is within a set whose parts were old so far */
-    uint64_t n_listed, n_undated;
+    uint64_t n_listed;
     uint64_t newest_ms; /* the last write after `listed_ms` that f + 1 nodes show; 0: none */
     uint64_t n_newer;   /* chosen values for which fewer show such a write */
 };

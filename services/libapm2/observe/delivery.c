@@ -5,7 +5,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/must.h"
 #include "common/pure/cert/cert.h"
-#include "common/pure/governance/rules.h"
 #include "services/libapm2/base/failure.h"
 #include "services/libapm2/observe/restamp.h"
 
@@ -175,25 +174,6 @@ json_t *delivery_result(const struct delivery *self)
                      (json_int_t)highest_of(gather, "newer"));
 }
 
-/* An older node takes a report for a malformed frame. A query makes the nodes tell their epochs. */
-static enum delivery_state await_rules(struct delivery *self, uint64_t now_ms,
-                                       struct apm2_error_detail *why)
-{
-    struct gather *gather = &self->gather;
-
-    if (gather->args == nullptr)
-        gather->args = json_pack("{s:s, s:s%, s:i}", "op", "late", "namespace",
-                                 self->report.space.data, self->report.space.size, "limit", 1);
-    if (!gather_gather(gather, gather->fanout.n_needed, now_ms) ||
-        (gather->answered | gather->refused) == 0)
-        return DELIVERY_OPEN;
-    (void)apm2_fail(why, APM_ERR_REJECTED,
-                    self->subtracts ? "a count can go down only under version 5 of the rules: see "
-                                      "`apm2 consensus status` and docs/upgrade.md"
-                                    : REPORT_RULES_TEXT);
-    return DELIVERY_REFUSED;
-}
-
 /* ---- later stamps ---- */
 
 static struct restamp_facts restamp_facts_of(const struct delivery *self)
@@ -303,16 +283,12 @@ enum delivery_state delivery_step(struct delivery *self, bool is_last, uint64_t 
 {
     struct engine *engine = self->turn.task->engine;
     struct gather *gather = &self->gather;
-    const uint64_t rules = self->subtracts ? RULES_LAWFUL_MERGE : RULES_REPORTS;
 
     if (!take_turn(reporter_of(engine), self))
         return DELIVERY_OPEN;
-    if (gather->report.size == 0 && engine->cluster->newest->members.set.rules >= rules &&
-        !sign(self, ret_refusal))
+    if (gather->report.size == 0 && !sign(self, ret_refusal))
         return DELIVERY_REFUSED;
     gather_collect(gather, now_ms);
-    if (gather->report.size == 0)
-        return await_rules(self, now_ms, ret_refusal);
     if (self->copies > gather->fanout.n_peers) {
         (void)apm2_fail(ret_refusal, APM_ERR_BAD_INPUT, "copies: the cluster has fewer validators");
         return DELIVERY_REFUSED;
@@ -339,7 +315,6 @@ bool delivery_prepare(struct engine *engine, const struct apm2_report *report,
     }
     *ret_delivery =
         (struct delivery){.removes = built->removes,
-                          .subtracts = built->subtracts,
                           .counts_repeats = built->has_amounts && report->request_id == nullptr,
                           .removes_all = !built->writes && report->before_ms == 0,
                           .bytes = bytes,

@@ -13,7 +13,7 @@
 struct delivery {
     struct gather gather;
     struct task_link turn;
-    bool is_under_way, removes, subtracts;
+    bool is_under_way, removes;
     bool counts_repeats;   /* it has additions, and no request id */
     bool removes_all;      /* it has only removals, which are to spare no earlier write */
     bool has_earlier_copy; /* with another stamp, which a node may have stored */

@@ -100,9 +100,6 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t peer, struct req
     if ((*reply)->answer != nullptr)
         (void)apm2_fail(&own->why, APM_ERR_FAILED, "a node sent an unreadable answer");
     const struct refusal refusal = refusal_in(&own->why);
-    if (refusal.kind == REFUSAL_UNKNOWN_QUERY)
-        (void)apm2_fail(&own->why, APM_ERR_REJECTED,
-                        "the node's version serves observations only on its own host: upgrade it");
     gather->busy |= refusal.err == APM_ERR_BUSY ? peer_bit(peer) : 0;
     if (refusal.is_transient || refusal.err == APM_ERR_UNREACHABLE ||
         refusal.err == APM_ERR_DB_UNREACHABLE) {

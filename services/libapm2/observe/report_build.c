@@ -113,7 +113,6 @@ bool report_build(const struct apm2_report *report, struct built_report *ret_bui
         ret_built->removes |= item->op == APM2_OBSERVE_REMOVE;
         ret_built->writes |= item->op != APM2_OBSERVE_REMOVE;
         ret_built->has_amounts |= report_op_is_amount(item->op);
-        ret_built->subtracts |= item->op == APM2_OBSERVE_SUBTRACT;
     }
     buf_release(&scratch[0]);
     buf_release(&scratch[1]);

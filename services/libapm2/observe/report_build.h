@@ -12,7 +12,7 @@
 struct built_report {
     struct buf items; /* as bins */
     uint32_t n;
-    bool removes, writes, subtracts, has_amounts;
+    bool removes, writes, has_amounts;
 };
 
 /* Appends the item's value in MessagePack, as nodes store and compare it. */

@@ -17,16 +17,12 @@
 #define DETAIL_BYTES_MAX (LARGE_JSON_BYTES_MAX + 1u)
 /* A larger request is not timed, because its time would measure bandwidth and not distance. */
 #define TIMED_BYTES_MAX (16u * KIB)
-/* Reads are sent as typed (binary) messages for this long after a typed reply, and otherwise as
- * JSON. After a longer pause, libzmq may have reconnected to an older version that drops them. */
-constexpr unsigned TYPED_FOR_MS = 1000;
 /* The request number of the library's own query for the validators. Callers may not use it. */
 #define FOLLOW_REQUEST UINT64_MAX
 
 struct apm2_client {
     struct apm2_leases leases; /* belongs to the last reply */
     struct typed_reply typed;  /* belongs to the last reply */
-    uint64_t typed_until_ms;
     struct apm2_cluster *cluster;
     struct io_socket *socket;
     struct client_traffic traffic;
@@ -125,7 +121,7 @@ static bool transmit(struct apm2_client *client, enum wire_id id, const void *me
     struct client_traffic *traffic = &client->traffic;
     traffic_note_sending(traffic, client->socket, size);
     if (!io_send(client->socket, span_of(client->out, size))) {
-        client->timed_ms = client->typed_until_ms = traffic->unanswered_ms = 0;
+        client->timed_ms = traffic->unanswered_ms = 0;
         traffic->upload.to -= traffic->upload.to > traffic->upload.at ? size : 0;
         return apm2_fail(ret_detail, APM_ERR_BUSY, nullptr);
     }
@@ -182,7 +178,7 @@ void client_follow(struct apm2_client *client)
 
     if (!validator_poll_is_due(&client->poll, now_ms) || client->cluster->is_lone_host)
         return;
-    /* Without "knows_rules", the validators would begin an epoch to prove them (EPOCH 9). */
+    /* Without "knows_rules", validators of 0.5.0 would begin an epoch to prove them (EPOCH 9). */
     int size = snprintf(args, sizeof(args), "{\"after\":%llu%s%s}",
                         (unsigned long long)client->cluster->newest->members.set.epoch,
                         client->cluster->genesis->is_compatible_form ? ",\"knows_rules\":true" : "",
@@ -267,8 +263,7 @@ static size_t submit_some(struct apm2_client *client, uint64_t first_request,
     UNCLEARED struct span messages[BATCH_MESSAGES_MAX];
     struct wire_batch batch = {{.items = messages}};
 
-    /* Under older rules the node may be a release that knows no batches. */
-    if (n > 1 && client->cluster->newest->members.set.rules >= RULES_BATCHES)
+    if (n > 1)
         batch.messages.n = stage(client, first_request, bundles, n, messages);
     if (batch.messages.n < 2)
         return apm2_client_submit(client, first_request, bundles[0], ret_detail) ? 1 : 0;
@@ -336,7 +331,7 @@ bool client_read(struct apm2_client *client, uint64_t request, const struct type
     struct buf args;
 
     client_follow(client);
-    if (client->is_signed_in && io_now_ms() < client->typed_until_ms && read->within.size == 0)
+    if (client->is_signed_in && read->within.size == 0)
         return send_typed(client, request, *read, ret_detail);
     buf_init(&args, JSON_BYTES_MAX);
     read_json_print_args(read, &args);
@@ -430,8 +425,6 @@ static bool take(struct apm2_client *client, struct span bytes, struct apm2_repl
     }
     if (typed_reply_of_message(&message, &client->typed) &&
         client->typed.request != FOLLOW_REQUEST) {
-        if (message.id != WIRE_page)
-            client->typed_until_ms = client->traffic.heard_ms + TYPED_FOR_MS;
         client->leases = (struct apm2_leases){.typed = &client->typed};
         *reply = (struct apm2_reply){.kind = APM2_ANSWER,
                                      .request = client->typed.request,

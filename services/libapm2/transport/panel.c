@@ -179,8 +179,7 @@ static uint64_t other_peers(const struct apm2_panel *panel, const struct pending
 static bool has_shortcut(const struct apm2_panel *panel, const struct panel_request *request)
 {
     return request->may_take_shortcut && request->bundle != nullptr && !request->is_urgent &&
-           panel->peers.n_needed > 1 &&
-           panel->peers.cluster->newest->members.set.rules >= RULES_AWAITED_OUTCOMES;
+           panel->peers.n_needed > 1;
 }
 
 /* True if the node was among the f + 1 that confirmed the last outcome. */
@@ -350,8 +349,6 @@ static void watch_copy(struct apm2_panel *panel, struct pending *pending, uint64
         return;
     pending->watch_ms = now_ms + LINK_TRANSFER_POLL_MS;
     pending->spread_ms = max_u64(pending->spread_ms, pending->watch_ms + LINK_TRANSFER_POLL_MS);
-    if (panel->peers.cluster->newest->members.set.rules < RULES_AWAITED_OUTCOMES)
-        return;
     for (uint32_t i = 0; i < pending->n_peers; i++)
         if (large_copy_asks(&pending->copy, panel->peers.by_peer[i]))
             (void)client_await_outcome(panel->peers.by_peer[i]->client, pending->request.key,

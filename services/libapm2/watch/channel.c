@@ -313,8 +313,7 @@ static void pass_refusal(struct channel *channel, uint64_t now_ms)
     } else if (err == APM_ERR_DENIED && first_of(channel) != nullptr &&
                after(first_of(channel)) != nullptr) {
         split(channel);
-    } else if (is_lasting || (stream_eras(channel->stream) == nullptr &&
-                              (err == APM_ERR_BUSY || err == APM_ERR_PROGRAM_TOO_OLD))) {
+    } else if (is_lasting || (stream_eras(channel->stream) == nullptr && err == APM_ERR_BUSY)) {
         stream_explain(channel->stream, channel->next, &why);
         fail_all(channel, &why);
     }

@@ -5,7 +5,7 @@
 #include "common/platform/os/mem.h"
 
 #define HELD_BYTES_MAX (128u * MIB)
-/* No item of rules 3 is larger, and readers of those may stay behind for as long as they ask. */
+/* Readers of items up to this size may stay behind for as long as they ask. */
 #define ALWAYS_HELD_BYTES (128u * KIB)
 
 /* By content, because a subscription that was full gets the item from a later page. */

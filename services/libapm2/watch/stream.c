@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "common/pure/governance/rules.h"
 #include "common/pure/stream/body_wait.h"
 #include "common/pure/stream/stream_tally.h"
 #include "services/libapm2/watch/stream_witness.h"
@@ -230,11 +229,8 @@ void stream_explain(const struct stream *stream, uint64_t next,
     uint32_t n_answering = count_answering(stream, io_now_ms());
     char text[sizeof(ret_detail->text)];
 
-    if (refuser != nullptr && refuser->refusal == APM_ERR_PROGRAM_TOO_OLD) {
-        (void)apm2_fail(ret_detail, APM_ERR_PROGRAM_TOO_OLD,
-                        "too few validators run a version that has watches; upgrade them");
-    } else if (refuser != nullptr && refuser->refusal == APM_ERR_PRUNED &&
-               next >= confirmed_floor(stream)) {
+    if (refuser != nullptr && refuser->refusal == APM_ERR_PRUNED &&
+        next >= confirmed_floor(stream)) {
         (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT,
                         "it has waited behind another watch, whose records are pruned");
     } else if (refuser != nullptr) {
@@ -278,8 +274,7 @@ static void count_page(struct stream *stream, uint32_t peer, uint64_t now_ms)
         stream_tally_hear(&stream->tally, peer, witness->page_from, &witness->page);
     bool has_helped = !witness->is_set_aside && witness->page.end > witness->page_from;
     witness->ask_ms = has_helped || stream->eras.n == 0 ? 0 : witness->asked_ms + IDLE_PAUSE_MS;
-    /* Under older rules, only a leader that is watched proposes a block to end a lease. */
-    if (witness->page.rules < RULES_QUEUES || witness->page.age_ms > STALE_MS)
+    if (witness->page.age_ms > STALE_MS)
         ask_all(stream, now_ms);
 }
 
@@ -344,18 +339,6 @@ static void leave_former_validator(const struct stream *stream)
         stream->tally.needed > agreement_needed(engine->cluster->newest->members.n);
 }
 
-/* The node has newer rules than the question assumed, so its items lack parties that other nodes
- * tell. The page counts as an empty one, and the next question has the flag. */
-static void count_page_without_items(struct stream *stream, uint32_t peer, uint64_t now_ms)
-{
-    struct stream_witness *witness = &stream->witnesses[peer];
-
-    witness->page.items = (struct blobs){.n = 0};
-    witness->page.end = min_u64(witness->page.end, witness->page_from);
-    count_page(stream, peer, now_ms);
-    witness->ask_ms = 0;
-}
-
 /* A denial counts only once the node has been told the prefix. */
 static bool is_asked_for_prefix(struct stream *stream, struct stream_witness *witness)
 {
@@ -372,12 +355,9 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t peer, struct req
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
     struct stream_witness *witness = &stream->witnesses[peer];
-    const bool took_signers = (witness->question.stream.flags & READ_SIGNERS) != 0;
     enum witness_news news = stream_witness_hear(witness, *reply, now_ms);
 
-    if (news == WITNESS_PAGE && !took_signers && witness->page.rules >= RULES_PARTIES_OF_ACTS)
-        count_page_without_items(stream, peer, now_ms);
-    else if (news == WITNESS_PAGE)
+    if (news == WITNESS_PAGE)
         count_page(stream, peer, now_ms);
     else if (news == WITNESS_NONSENSE)
         doubt(stream, peer, now_ms);
@@ -424,24 +404,15 @@ bool stream_next(struct stream *stream, struct span *ret_item)
 
 /* ---- questions ---- */
 
-/* Only nodes that know those rules know the flag. */
-static bool may_ask_for_signers(const struct stream *stream, const struct stream_witness *witness)
-{
-    const struct apm2_cluster *cluster = stream->fanout.owner->engine->cluster;
-
-    return witness->page.rules >= RULES_PARTIES_OF_ACTS ||
-           cluster->newest->members.set.rules >= RULES_PARTIES_OF_ACTS;
-}
-
 static struct fanout_query query(struct fanout *fanout, uint32_t peer)
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
     struct stream_witness *witness = &stream->witnesses[peer];
     bool may_wait = !stream->is_hurried && witness->reply != nullptr && stream->eras.n > 0;
     /* A node that is a block behind would answer a hurried question with nothing. */
-    bool wakes = stream->is_hurried && stream->eras.n > 0 && witness->page.rules >= RULES_WAKING;
+    bool wakes = stream->is_hurried && stream->eras.n > 0;
     struct wire_stream_request request = {
-        .flags = READ_TYPED_REPLY | READ_LARGE | READ_PARTIES,
+        .flags = READ_STANDARD_FLAGS | READ_SIGNERS,
         .space = span_of(stream->space, strlen(stream->space)),
         .kind = stream->kind,
         .from = stream_tally_from(&stream->tally, peer),
@@ -450,8 +421,6 @@ static struct fanout_query query(struct fanout *fanout, uint32_t peer)
         .filter = span_of(stream->filter_bytes, stream->filter_size),
     };
 
-    if (may_ask_for_signers(stream, witness))
-        request.flags |= READ_SIGNERS;
     if (wakes)
         request.flags |= READ_WAKES;
     if (stream->filter.has_prefixes && !stream->filter.has_other_prefixes)

@@ -49,8 +49,6 @@ enum witness_news stream_witness_hear(struct stream_witness *witness, struct req
     (void)snprintf(witness->refusal_text, sizeof(witness->refusal_text), "%.199s",
                    reply->receipt.detail.text);
     witness->refusal = refusal.err != APM_ERR_PRUNED ? refusal.err : APM_OK;
-    if (refusal.kind == REFUSAL_UNKNOWN_QUERY)
-        witness->refusal = APM_ERR_PROGRAM_TOO_OLD;
     return WITNESS_REFUSAL;
 }
 

@@ -6,7 +6,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
-#include "common/pure/stream/token_view.h"
 #include "services/libapm2/watch/channel.h"
 #include "services/libapm2/watch/watch_shared.h"
 
@@ -299,8 +298,8 @@ static bool starts_at_token(const struct subscription *subscription, const struc
     const struct subscription_plan *plan = &subscription->plan;
     const uint64_t number = plan->from.next;
 
-    if (plan->start == START_AT_CURSOR) /* an older library may have made it */
-        return plan->from.offset == 0 && token_view_has_made(eras, number);
+    if (plan->start == START_AT_CURSOR)
+        return plan->from.offset == 0 && eras_cursor_has_token(eras, number);
     if (plan->start != START_AT_NUMBER || subscription->has_begun)
         return plan->start == START_AT_TOKEN;
     const struct era rest = eras_find_token(eras, number);

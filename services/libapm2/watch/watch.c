@@ -142,8 +142,7 @@ static void start_listing(struct apm2_watch *watch)
 }
 
 /* The list would name a holder that has none of its lease left. The block that ends it is about to
- * come; under rules 1 and 2 it comes only once somebody watches. Among many leases, one may always
- * have just run out. */
+ * come. Among many leases, one may always have just run out. */
 static bool awaits_ends(struct apm2_watch *watch)
 {
     uint64_t over_ms = watch->holders.over_since_ms;

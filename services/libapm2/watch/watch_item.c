@@ -82,7 +82,7 @@ static void put_party(struct watch_item *item, const struct party *party)
     json_decref(json);
 }
 
-/* Older programs read these fields in place of the party. */
+/* The manual shows these fields beside the party. */
 static void put_issuer(struct watch_item *item, const struct party *party)
 {
     if (party_is_t0(party))

@@ -148,11 +148,10 @@ class People(ConsoleCase):
         self.browser.open(GUARDED)
         self.contains("#cause", "DENIED")
 
-    def test_5_older_links_and_the_back_button_work(self) -> None:
+    def test_5_links_and_the_back_button_work(self) -> None:
         self.acquire("a&b=c#d+e")
-        self.browser.open(f"{self.one.url}/#/lease?name={urllib.parse.quote('a&b=c#d+e')}")
+        self.browser.open(f"{self.one.url}/?lease={urllib.parse.quote('a&b=c#d+e')}")
         self.shows("h1", "a&b=c#d+e")
-        self.assertEqual(self.browser.run("location.hash"), "")
         self.shows("#sign-out:not([hidden])")
         self.browser.click("a.back")
         self.shows("h1", "Leases")

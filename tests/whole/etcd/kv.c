@@ -8,9 +8,6 @@
 #include "tests/whole/etcd/semantics.h"
 #include "tests/whole/etcd/writes.h"
 
-/* The limits of rules 3. */
-constexpr unsigned SMALL_CHANGES_MAX = 16;
-#define SMALL_BYTES_MAX (32 * KIB)
 /* So long after gateway_timeout, a write may still take effect. */
 constexpr unsigned LATE_WRITE_MS = 2000;
 
@@ -118,11 +115,6 @@ static void check_response(const struct etcd_call *call, const void *response)
 
 static bool may_be_unimplemented(const struct etcd_call *call, const struct evaluation *due)
 {
-    const bool is_large = due->n_events > SMALL_CHANGES_MAX ||
-                          protobuf_c_message_get_packed_size(call->request) > SMALL_BYTES_MAX;
-
-    if (is_large && run.genesis->rules_version < RULES_TRANSACTIONS)
-        return true;
     return due->oldest_read <= present_revision() && may_lack_memory(call);
 }
 

@@ -318,34 +318,6 @@ static void add_validator(void)
 
 /* ---- released clients ---- */
 
-static bool has_second_epoch(const struct site *site)
-{
-    json_t *answer = site_ask(site, "status", "{}");
-    const bool has_it = number_at(answer, "epoch") >= 2;
-
-    json_decref(answer);
-    return has_it;
-}
-
-/* Asks for the epochs as a client of 0.3.0 does, until the validators have proved their rules
- * (EPOCH 9). */
-static void connect_released_client(void)
-{
-    struct apm2_cluster *cluster = nullptr;
-
-    MUST(apm2_cluster_open(GENESIS_PATH, &cluster, nullptr));
-    cluster->genesis->is_compatible_form = false; /* the library then asks as it used to */
-    while (run.genesis->is_compatible_form && !has_second_epoch(site_draw())) {
-        struct apm2_client *client = nullptr;
-        MUST(apm2_client_new(cluster, draw(0, run.genesis->n_validators - 1), &client, nullptr));
-        for (uint32_t n = 0; n < 20 && !apm2_client_query(client, 1, "epochs", "{}", nullptr); n++)
-            job_sleep(200 * MS);
-        job_sleep(SECOND);
-        apm2_client_close(&client);
-    }
-    apm2_cluster_close(&cluster);
-}
-
 static const struct change {
     const char *name;
     uint32_t one_in; /* of the runs */
@@ -355,7 +327,6 @@ static const struct change {
     {"raise the rules", 1, true, raise_rules},
     {"change a parameter", 5, false, change_parameter},
     {"create a namespace", 5, false, create_namespace},
-    {"a released client", 3, false, connect_released_client},
     {"rotate a validator's key", 5, true, rotate_key},
     {"replace a disk", 8, true, replace_disk},
     {"add a validator", 6, true, add_validator},

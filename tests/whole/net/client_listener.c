@@ -4,7 +4,6 @@
 #include "common/platform/net/client_listener.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "tests/whole/net/read_forms.h"
 #include "tests/whole/run/run.h"
 
 struct client_listener {
@@ -23,7 +22,6 @@ enum apm_err client_listener_new(const struct client_listener_config *config,
     listener->socket->key = config->curve.public_key;
     listener->admitted_max = CLIENT_LISTENER_ADMITTED_DEFAULT;
     net_listen(listener->socket, phrase("%s:%u", config->address, config->port).text);
-    read_forms_start_node();
     *ret_listener = listener;
     return APM_OK;
 }
@@ -72,8 +70,6 @@ enum client_listener_got client_listener_receive(struct client_listener *listene
                                                         .size = sizeof(connection->id)};
     memcpy(ret_message->route.bytes, &connection->id, sizeof(connection->id));
     ret_message->origin = connection->ends[NET_DIALER]->key;
-    read_forms_receive(connection, zmq_msg_data(&ret_message->frame),
-                       zmq_msg_size(&ret_message->frame));
     ret_message->body =
         span_of(zmq_msg_data(&ret_message->frame), zmq_msg_size(&ret_message->frame));
     return CLIENT_LISTENER_MESSAGE;

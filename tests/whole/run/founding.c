@@ -204,7 +204,7 @@ static uint64_t draw_rules(void)
     if (run.has_rival_gateways || run.has_shared_lock)
         return rules_known;
     if (run.has_gateways)
-        return run_has("old rules", 3) ? draw(RULES_OBJECTS, RULES_TRANSACTIONS) : rules_known;
+        return run_has("old rules", 3) ? draw(RULES_JOINT, RULES_OLDEST_SERVED) : rules_known;
     if (!run_has("old rules", run.has_observations ? 4 : 6))
         return rules_known;
     return draw(run.has_observations && !one_in(8) ? RULES_REPORTS : 1, (uint32_t)rules_known - 1);
@@ -222,11 +222,9 @@ void found_cluster(void)
     if (run.has_observations)
         draw_observation_settings();
     run.rules = plan->rules_version = draw_rules();
-    plan->is_compatible_form = run.rules == rules_known && run_has("compatible genesis", 2);
     run.prunes = run_has("pruning", 2);
     run.has_small_limits = run_has("small limits", 3);
     run.has_liars = run_has("liars", 3);
-    run.has_released_readers = run_has("released readers", 3);
     run.lists_past_approvals = run_has("past approvals", 0);
     run.removes_during_join = run_has("removal during a join", 0);
     run.has_two_witnesses = run_has("two witnesses", 0);

@@ -86,7 +86,7 @@ extern struct run {
     uint32_t joint_space;    /* the number of the joint namespace; 0: there is none */
     uint32_t state_interval;
     uint64_t far_us; /* the further one-way delay of the first user */
-    bool prunes, has_small_limits, has_liars, has_lab, has_released_readers;
+    bool prunes, has_small_limits, has_liars, has_lab;
     bool lists_past_approvals, removes_during_join, has_two_witnesses;
     bool has_lasting_faults;  /* the faulty validators lie for ever, or else die for good */
     bool keeps_quorum;        /* those are the only faults of nodes and of the network */

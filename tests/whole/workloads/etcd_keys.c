@@ -100,7 +100,7 @@ void step_etcd_compact(struct worker *worker)
 
 static void put_many_keys(struct etcd_client *client)
 {
-    const uint32_t n_each = run.rules >= RULES_TRANSACTIONS ? draw(30, 128) : draw(4, 17);
+    const uint32_t n_each = draw(30, 128);
     const void *requests[2];
     uint32_t next = draw(0, QUIET_KEYS - 1);
 

@@ -13,14 +13,6 @@
 #include "services/consensus/authority/lookup/member.h"
 #include "services/consensus/authority/object/object_party.h"
 
-static bool has_had_groups(const struct type_version *version)
-{
-    for (; version != nullptr && !version->is_last; version = version->older)
-        if (definition_approvers(version->definition).n_groups > 0)
-            return true;
-    return false;
-}
-
 static struct version_view view_of(const struct type_version *version)
 {
     return (struct version_view){
@@ -31,7 +23,6 @@ static struct version_view view_of(const struct type_version *version)
         .number = version->number,
         .is_newest = type_is_in_force(version),
         .is_retired = definition_is_retired(version->definition),
-        .has_had_groups = version == version->type->newest && has_had_groups(version),
         .place = version->place,
         .registrant = version->origin.registrant,
         .time_ms = version->origin.time_ms,

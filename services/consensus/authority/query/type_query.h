@@ -18,7 +18,6 @@ struct version_view {
     uint64_t number; /* in its type, from 1 */
     bool is_newest;  /* and it governs its prefix */
     bool is_retired;
-    bool has_had_groups; /* it is the newest, and its objects may have votes of groups */
     uint32_t place;
     struct key registrant;
     uint64_t time_ms, height, seq;

@@ -77,16 +77,13 @@ static bool shows_version(const struct reads *reads, const struct version_view *
                             .is_of_t0 = key_eq(&version->registrant, &joint_root_key)});
 }
 
-/* To list policies or requests, a client of 0.3.0 reads each newest definition, and gives up at one
- * with groups. It skips the type if no version is marked as the newest. */
-static json_t *list_all(const struct reads *reads, struct span space, bool knows_groups)
+static json_t *list_all(const struct reads *reads, struct span space)
 {
     const struct authority *authority = replica_authority(reads->replica);
     json_t *list = json_array();
 
     for (uint32_t i = 0, n = authority_count_versions(authority, space); i < n; i++) {
         struct version_view version = authority_version_at(authority, space, i);
-        version.is_newest &= knows_groups || !version.has_had_groups;
         if (shows_version(reads, &version))
             json_array_append_new(list, version_json(&version));
     }
@@ -139,9 +136,8 @@ enum apm_err query_definitions(const struct reads *reads, struct query_args *arg
     bool has_name = query_resource(args, name);
     choice.space = log_text(space);
     choice.name = log_text(name);
-    json_t *list = has_name || has_digest
-                       ? list_one(reads, &choice, query_flag(args, "standing"))
-                       : list_all(reads, choice.space, query_flag(args, "groups"));
+    json_t *list = has_name || has_digest ? list_one(reads, &choice, query_flag(args, "standing"))
+                                          : list_all(reads, choice.space);
     if (list == nullptr)
         return reads_explain_scope(reads, ret_body);
     return answer(reads, args, json_pack("{s:o}", "definitions", list), ret_body);

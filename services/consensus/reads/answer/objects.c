@@ -253,7 +253,6 @@ enum apm_err query_lease_scope(const struct reads *reads, struct query_args *arg
     json_t *body = json_object();
     if (authority_find_scope(replica_authority(reads->replica), &question, &bytes))
         json_set_u64(body, "prefix_bytes", bytes);
-    /* Only on request: clients of 0.1.1 compare whole answers, also those of older nodes. */
     if (query_flag(args, "terms")) {
         const uint64_t longest_ms =
             authority_longest_ttl_ms(replica_authority(reads->replica), &question);

@@ -8,7 +8,6 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "common/pure/stream/token_view.h"
 #include "services/consensus/authority/query/row_walk.h"
 #include "services/consensus/reads/forms/page_question.h"
 #include "services/consensus/reads/forms/read_reply.h"
@@ -31,19 +30,6 @@ static uint64_t records_at(const struct replica *replica, const struct page_ques
     return authority_past_records(replica_authority(replica), space, question->height, &n)
                ? n
                : ledger_find(replica_ledger(replica), space)->n_records;
-}
-
-/* Where the reader's stream goes on. A raise after that height must not change it. */
-static uint64_t stream_position_at(const struct replica *replica,
-                                   const struct page_question *question)
-{
-    const uint64_t n = records_at(replica, question);
-    UNCLEARED struct eras eras;
-
-    if (question->takes_members || n == 0)
-        return n;
-    authority_list_eras(replica_authority(replica), log_text(question->space), &eras);
-    return token_view_applies(&eras) ? token_view_number(&eras, n - 1) + 1 : n;
 }
 
 static void begin_walk(const struct authority *authority, const struct page_question *question,
@@ -74,18 +60,12 @@ static struct wire_page fill(const struct replica *replica, const struct page_qu
         if (!objects_shows_row(scope, &row))
             continue;
         row_judge_time(&row, question->time_ms);
-        if (row.table == ROWS_LEASES && !question->takes_members)
-            row.values[ROW_LEASE_MEMBER].bytes.size = 0;
-        if (row.table == ROWS_CAPABILITIES && !question->takes_members)
-            row.values[ROW_CAPABILITY_MEMBER].bytes.size = 0;
-        if (row.table == ROWS_CAPABILITIES && !question->takes_extras)
-            row.values[ROW_CAPABILITY_LEASE_TTL_LIMIT].number = 0;
         row_write(&row, &facts, &details);
         is_full = ++page.n_rows == PAGE_ROWS || facts.size >= PAGE_FACTS_BYTES;
     }
     MUST(!facts.overflow && !details.overflow);
     if (row_layout(question->table)->is_in_namespace)
-        page.n_records = stream_position_at(replica, question);
+        page.n_records = records_at(replica, question);
     page.next = is_full ? room->walk.slot : question->is_for_one ? 0 : row_walk_cursor(&room->walk);
     page.facts = span_of(facts.out, facts.size);
     page.details = span_of(details.out, details.size);
@@ -131,24 +111,20 @@ static void send_page(struct reads *reads, const struct asker *asker,
         page.digest = row_facts_digest(page.facts);
         page.facts = span_of(nullptr, 0);
     }
-    if (question->is_of_objects && room->objects.has_large && !question->objects.takes_large)
-        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, OBJECT_TOO_LARGE_TEXT, nullptr);
-    else if (!question->is_of_objects && room->rows.walk.has_failed)
+    if (!question->is_of_objects && room->rows.walk.has_failed)
         refuse_forgotten(reads, asker);
     else
         read_reply_send(reads->clients, &asker->client,
-                        &(struct typed_reply){REPLY_PAGE, .page = page},
-                        question->wants_typed_reply);
+                        &(struct typed_reply){REPLY_PAGE, .page = page});
 }
 
-static void tell_position(struct reads *reads, const struct asker *asker,
-                          const struct page_question *question)
+static void tell_position(struct reads *reads, const struct asker *asker)
 {
     const struct typed_reply reply = {REPLY_POSITION,
                                       .position = {.at_height = replica_height(reads->replica),
                                                    .time_ms = reads_state_ms(reads)}};
 
-    read_reply_send(reads->clients, &asker->client, &reply, question->wants_typed_reply);
+    read_reply_send(reads->clients, &asker->client, &reply);
 }
 
 /* A list without a prefix or an end leaves out what the asker may not read. A list of names that it
@@ -207,7 +183,7 @@ void pages_answer(struct reads *reads, const struct asker *asker, struct page_qu
     if (question->is_now)
         question->height = replica_height(reads->replica);
     if (question->wants_position)
-        tell_position(reads, asker, question);
+        tell_position(reads, asker);
     else if (is_remembered(reads->replica, question))
         send_page(reads, asker, question);
     else

@@ -71,7 +71,6 @@ const char *object_question_read(const struct wire_page_request *request,
     copy(request->lease, ret_question->lease);
     ret_question->limit = request->limit;
     ret_question->omits_values = (request->flags & READ_KEYS_ONLY) != 0;
-    ret_question->takes_large = (request->flags & READ_LARGE) != 0;
     return nullptr;
 }
 
@@ -99,7 +98,6 @@ static void add_range(const struct authority *authority, const struct object_que
          page->n_rows++, n++) {
         MUST(!tells_names || read_right_allows_name(scope, fact.name));
         object_fact_write(&fact, facts);
-        room->has_large |= object_fact_is_large(&fact);
     }
     MUST(!facts->overflow && n <= room->walk.count);
     page->n_records = room->walk.revision;
@@ -121,7 +119,6 @@ struct wire_page object_page_fill(const struct authority *authority,
     search.range = (struct name_range){from, log_text(question->to)};
     search.lease = log_text(question->lease);
     search.omits_values = question->omits_values;
-    room->has_large = false;
     if (scope->extent != EXTENT_PREFIXES || question->to[0] != 0)
         add_range(authority, question, &search, scope, into);
     else

@@ -15,7 +15,7 @@ struct object_question {
     char from[OBJECT_BOUND_MAX + 1], to[OBJECT_BOUND_MAX + 1];
     char lease[EVENT_RESOURCE_MAX + 1];
     uint64_t limit;
-    bool omits_values, takes_large;
+    bool omits_values;
 };
 
 /* Returns what is wrong with the selection. nullptr: nothing, and `ret_question` is set. */
@@ -23,7 +23,6 @@ const char *object_question_read(const struct wire_page_request *request,
                                  struct object_question *ret_question);
 
 struct object_page_room {
-    bool has_large; /* see object_fact_is_large */
     struct object_walk walk;
     uint8_t facts[OBJECT_PAGE_BYTES + OBJECT_FACT_BYTES_MAX];
 };

@@ -20,8 +20,6 @@ static const char *check_rows(const struct wire_page_request *request,
     if (!copy_if_given(question->is_for_one ? request->name : request->prefix, question->name,
                        sizeof(question->name)))
         return "resource and prefix: must be texts of at most 256 bytes";
-    question->takes_members = (request->flags & READ_PARTIES) != 0;
-    question->takes_extras = (request->flags & READ_EXTRAS) != 0;
     question->time_ms = request->time_ms;
     question->cursor = (uint32_t)request->cursor;
     return nullptr;
@@ -42,7 +40,6 @@ static const char *check(const struct wire_page_request *request, struct page_qu
     question->is_for_one = (request->flags & READ_BY_NAME) != 0;
     question->is_stale = (request->flags & READ_STALE) != 0;
     question->is_witness = (request->flags & READ_WITNESS) != 0;
-    question->wants_typed_reply = (request->flags & READ_TYPED_REPLY) != 0;
     return question->is_of_objects ? object_question_read(request, &question->objects)
                                    : check_rows(request, question);
 }

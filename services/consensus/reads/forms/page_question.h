@@ -13,7 +13,7 @@ struct page_question {
     char space[ID_BYTES_MAX + 1];
     uint64_t height;
     bool wants_position, is_now; /* either replaces the height */
-    bool is_for_one, is_stale, is_witness, wants_typed_reply;
+    bool is_for_one, is_stale, is_witness;
 
     bool is_of_objects;
     struct object_question objects;
@@ -23,7 +23,6 @@ struct page_question {
     char name[EVENT_RESOURCE_MAX + 1]; /* of one lease, or a prefix */
     uint64_t time_ms;
     uint32_t cursor;
-    bool takes_members, takes_extras;
 };
 
 /* Fills in a zeroed question. Returns what is wrong with the request; nullptr: nothing. */

@@ -1,5 +1,5 @@
 /*
- * read_reply - sends a page or a position in the form that its reader knows.
+ * read_reply - sends a page or a position to its reader.
  */
 #ifndef APM2_READ_REPLY_H
 #define APM2_READ_REPLY_H
@@ -7,9 +7,8 @@
 #include "common/pure/read/typed_read.h"
 #include "services/consensus/clients/clients.h"
 
-/* The reply gets the number of the client's request. Without `is_typed`, it has the form of 0.3.0.
- */
+/* The reply gets the number of the client's request. */
 void read_reply_send(struct clients *clients, const struct client_ref *client,
-                     const struct typed_reply *reply, bool is_typed);
+                     const struct typed_reply *reply);
 
 #endif

@@ -4,7 +4,8 @@
  *
  * `lease_proof` takes "namespace", "resource" and "nonce", and `object_proof` has "name" instead of
  * "resource". `record_proof` takes the arguments of `event_get`, and "certificate": "small" or
- * "any". All answer {"signed": a proof with one signature}, without epochs, and "knows_parties".
+ * "any". All answer {"signed": a proof with one signature}, without epochs, and "knows_parties",
+ * which clients of 0.5.0 require.
  * For a record there may be "certified", a proof with a certificate, and for an object its "value"
  * in hex. With "content_from": OFFSET, `record_proof` answers {"size", "piece"} of the bundle or
  * derived event instead. It needs the right to read that bundle or event, except for an anchor

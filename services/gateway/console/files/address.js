@@ -9,12 +9,8 @@ export function address(view, { name, ...params } = {}) {
   return `?${[queryOf({ [view]: name }) || view, queryOf(params)].filter(Boolean).join("&")}`;
 }
 
-// [view, params]. Links from earlier versions have the form #/approval?name=deploy%2F3fa9.
-export function readAddress({ search, hash }) {
-  const [, olderView, olderQuery] = /^#\/([^?]*)\??(.*)$/.exec(hash) ?? [];
-  if (olderView !== undefined) {
-    return [olderView, Object.fromEntries(new URLSearchParams(olderQuery))];
-  }
+// [view, params].
+export function readAddress({ search }) {
   const [[view, name] = [], ...params] = new URLSearchParams(search);
   return [view, Object.fromEntries(name ? [["name", name], ...params] : params)];
 }

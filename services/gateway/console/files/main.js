@@ -186,7 +186,6 @@ function route() {
   const turnsPage = staysOnPage && params.after !== current.params.after;
 
   clearTimeout(typing);
-  if (location.hash !== "") history.replaceState(null, "", address(name, params));
   document.querySelector("dialog")?.close();
   current.controller.abort();
   current = { name, params, controller: new AbortController() };

@@ -204,8 +204,7 @@ static void on_entered(void *state, const struct etcd_result *result)
     } else if (txn->succeeded) {
         job->revision = result->revision;
         /* A second record follows a transaction that the validators have evaluated. */
-        job->entered_until =
-            result->revision + (run->plan.is_for_validators && !run->plan.is_small);
+        job->entered_until = result->revision + run->plan.is_for_validators;
         job->own.rev = job->own.rev != 0 ? job->own.rev : (int64_t)result->revision;
         list_contenders(job);
     } else {

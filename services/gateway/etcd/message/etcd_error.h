@@ -46,7 +46,7 @@
     X(UNDECIDED, 14, 503, "etcdserver: request timed out")                                         \
     X(GRANT_ENDED, 14, 503, "apm2: the lease ended before its grant was confirmed")                \
     X(TOO_LATE, 14, 503, "apm2: the write came too late; check the clock of the gateway")          \
-    X(OLD_RULES, 9, 412, "apm2: the cluster needs version 3 of the rules: ")                       \
+    X(OLD_RULES, 9, 412, "apm2: ")                                                                 \
     X(ANSWER_TOO_LARGE, 12, 501, "apm2: unimplemented: an answer this large; use \"limit\"")       \
     X(UNIMPLEMENTED, 12, 501, "apm2: unimplemented: ")
 

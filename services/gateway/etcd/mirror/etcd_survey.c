@@ -70,7 +70,7 @@ static void end_waits_if_idle(struct etcd_survey *survey)
 static void ask_for_room(struct etcd_survey *survey, bool is_confirming);
 static void count(struct etcd_survey *survey);
 
-/* False: the validators are older than 0.4.0, and do not tell. */
+/* False: the answer is malformed. */
 static bool read_left(const char *text, struct etcd_amount *ret_left)
 {
     json_t *body = json_loads(text, 0, nullptr);

@@ -75,16 +75,6 @@ static void exceed(struct walk *walk, const char *before, unsigned limit, const 
                                  after);
 }
 
-static unsigned changes_max(const struct etcd_plan *plan)
-{
-    return plan->is_small ? SMALL_WRITES_MAX : OBJECT_WRITES_MAX;
-}
-
-static unsigned expected_max(const struct etcd_plan *plan)
-{
-    return plan->is_small ? SMALL_RANGE_MAX : OBJECT_RANGE_MAX;
-}
-
 static bool covers(const struct etcd_plan *plan, uint32_t i, const char *name)
 {
     return plan->ranges[i] != nullptr ? etcd_range_has(plan->ranges[i], name)
@@ -101,7 +91,7 @@ bool etcd_plan_changes(const struct etcd_plan *plan, uint32_t n_changes, const c
 
 static void exceed_changes(struct walk *walk)
 {
-    exceed(walk, "this request can change at most", changes_max(walk->plan),
+    exceed(walk, "this request can change at most", OBJECT_WRITES_MAX,
            "keys; delete a larger range in parts");
 }
 
@@ -116,7 +106,7 @@ static void append_change(struct walk *walk, const struct apm2_change *change,
 {
     struct etcd_plan *plan = walk->plan;
 
-    if (plan->n_changes == changes_max(plan)) {
+    if (plan->n_changes == OBJECT_WRITES_MAX) {
         exceed_changes(walk);
         return;
     }
@@ -227,10 +217,10 @@ static void plan_range_delete(struct walk *walk, const struct etcd_op *op, uint6
 static void plan_delete(struct walk *walk, struct etcd_op *op)
 {
     const struct etcd_plan *plan = walk->plan;
-    const bool may_be_whole = op->range.kind == ETCD_RANGE_MANY &&
-                              (plan->is_for_validators || (!plan->has_mirror && !plan->is_small));
+    const bool may_be_whole =
+        op->range.kind == ETCD_RANGE_MANY && (plan->is_for_validators || !plan->has_mirror);
     const struct etcd_read wish = {.range = &op->range,
-                                   .limit = may_be_whole ? OBJECT_RANGE_MAX : changes_max(plan),
+                                   .limit = may_be_whole ? OBJECT_RANGE_MAX : OBJECT_WRITES_MAX,
                                    .is_decisive = true,
                                    .omits_values = !op->wants_previous};
     const struct etcd_read *read = op->taken.read = need(walk, wish);
@@ -242,8 +232,8 @@ static void plan_delete(struct walk *walk, struct etcd_op *op)
     /* Single deletes keep the order of the changes, if they leave room for all other operations. */
     const bool is_whole =
         may_be_whole && (plan->is_for_validators ||
-                         plan->n_changes + read->count + plan->reads_max > changes_max(plan));
-    if (!is_whole && read->count > changes_max(walk->plan))
+                         plan->n_changes + read->count + plan->reads_max > OBJECT_WRITES_MAX);
+    if (!is_whole && read->count > OBJECT_WRITES_MAX)
         exceed_changes(walk);
     for (uint32_t i = 0; i < op->taken.n_before; i++)
         if (etcd_range_has(&op->range, plan->changes[i].name))
@@ -323,7 +313,7 @@ bool etcd_plan_can_expect(const struct etcd_plan *plan)
     for (const struct etcd_read *read = plan->reads; read < plan->reads + plan->n_reads; read++) {
         if (!read->is_decisive)
             continue;
-        if (++n > changes_max(plan) || read->count > expected_max(plan))
+        if (++n > OBJECT_WRITES_MAX || read->count > OBJECT_RANGE_MAX)
             return false;
     }
     return true;
@@ -376,7 +366,7 @@ enum etcd_verdict etcd_plan_make(struct etcd_plan *plan, struct etcd_op *request
         return find_common_revision(plan) ? ETCD_PLAN_REFUSE : ETCD_PLAN_TORN;
     }
     /* No way of evaluating the request avoids this limit, so it is the one to name. */
-    if (walk.range_weight > OBJECT_RANGE_MAX && !plan->is_small)
+    if (walk.range_weight > OBJECT_RANGE_MAX)
         (void)etcd_error_explain(&walk.beyond, ETCD_UNIMPLEMENTED,
                                  "a transaction can delete at most %u keys; delete a larger range "
                                  "with a request of its own",
@@ -386,7 +376,7 @@ enum etcd_verdict etcd_plan_make(struct etcd_plan *plan, struct etcd_op *request
         (void)etcd_error_explain(&walk.beyond, ETCD_UNIMPLEMENTED,
                                  "a request that writes can compare or read at most %u keys and "
                                  "ranges, each of at most %u keys",
-                                 changes_max(plan), expected_max(plan));
+                                 OBJECT_WRITES_MAX, OBJECT_RANGE_MAX);
     if (walk.beyond.kind != ETCD_OK) {
         plan->error = walk.beyond;
         plan->n_changes = 0;

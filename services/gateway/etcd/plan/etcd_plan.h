@@ -45,7 +45,6 @@ struct etcd_plan {
     const char *prefix; /* of the caller's leases */
     struct etcd_read *reads;
     size_t n_reads, reads_max;
-    bool is_small;   /* the limits of rules 3 hold */
     bool has_mirror; /* the reads come from a mirror, which can repeat them after the write */
     uint64_t oldest_revision; /* that the mirror can read */
     bool is_for_validators; /* they will evaluate it: nothing is expected, and a range is one change

@@ -65,7 +65,6 @@ static bool begin(struct etcd_grant *grant, int64_t id)
     grant->lease = (struct etcd_lease){.id = id};
     grant->expires_ms = 0;
     grant->asked_ms = clock_wall_ms();
-    grant->wants_grace = exchange_rules(grant->request->exchange) >= RULES_GRACE;
     grant->is_new = grant->is_from_cache = false;
     (void)snprintf(grant->resource, sizeof(grant->resource), "%s", etcd_parse_lease(&parser, id));
     if (!etcd_arena_is_good(&arena))
@@ -196,7 +195,7 @@ static void renew(struct etcd_grant *grant)
                                          .lease_id = grant->lease.grant,
                                          .ttl_ms = etcd_term_ttl_ms(&grant->term),
                                          .timeout_ms = etcd_request_left_ms(request),
-                                         .wants_grace = grant->wants_grace};
+                                         .wants_grace = true};
     struct apm2_error_detail why;
     struct apm2_call *call;
 
@@ -241,7 +240,7 @@ static void check_receipt(struct etcd_grant *grant, const struct apm2_call *call
     struct apm2_receipt receipt;
 
     apm2_call_receipt(call, &receipt);
-    bool lacks_grace = grant->is_new && grant->wants_grace; /* only a renewal can ask for grace */
+    bool lacks_grace = grant->is_new; /* only a renewal can ask for grace */
     grant->is_new = false;
     grant->lease.renewed_ms = (uint32_t)grant->asked_ms;
     if (!lacks_grace && receipt.has_lease &&
@@ -259,12 +258,10 @@ static void on_renewed(void *state, struct apm2_call *call)
     struct etcd_grant *grant = state;
     const enum outcome outcome = etcd_call_rejection(call);
     bool is_lost = outcome == OUTCOME_LEASE_LOST || outcome == OUTCOME_LEASE_NOT_HOLDER;
-    bool lacks_rules = grant->wants_grace && outcome == OUTCOME_UNKNOWN_TYPE;
 
-    if ((is_lost && grant->is_from_cache) || lacks_rules) {
+    if (is_lost && grant->is_from_cache) {
         cached(grant)->ttl_s = 0;
         grant->is_from_cache = false;
-        grant->wants_grace = !lacks_rules;
         find(grant, SINCE_RECOVERY, begin_renewal);
     } else if (is_lost) {
         end(grant, false);
@@ -285,7 +282,7 @@ void etcd_grant_renew(struct etcd_grant *grant, int64_t id)
 {
     if (!begin(grant, id))
         return;
-    grant->is_from_cache = grant->wants_grace && cached(grant)->ttl_s > 0;
+    grant->is_from_cache = cached(grant)->ttl_s > 0;
     if (!grant->is_from_cache) {
         find(grant, SINCE_RECOVERY, begin_renewal);
         return;

@@ -41,7 +41,7 @@ struct etcd_grant {
 
     struct etcd_term term;
     uint64_t asked_ms; /* Unix time */
-    bool wants_grace, is_new, is_from_cache;
+    bool is_new, is_from_cache;
     struct pending pending;
     void (*found)(struct etcd_grant *grant);
 };

@@ -179,8 +179,7 @@ static void remember(struct etcd_owner_check *check, struct etcd_entry entry)
 
 bool etcd_owner_check_allows(struct etcd_owner_check *check, struct etcd_entry entry)
 {
-    if (entry.found == nullptr || entry.found->created_revision == check->accepted ||
-        exchange_rules(check->request->exchange) < RULES_JOINT)
+    if (entry.found == nullptr || entry.found->created_revision == check->accepted)
         return true;
     remember(check, entry);
     if (++check->n_rounds > ROUNDS_MAX)

@@ -241,8 +241,6 @@ static bool adapt_to_rejection(struct etcd_run *run, enum outcome outcome)
         flag = &run->has_exceeded_range;
     else if (outcome == OUTCOME_OBJECT_WRITES_CLASH || outcome == OUTCOME_OBJECT_TYPED)
         flag = &run->has_clashed;
-    else if (outcome == OUTCOME_UNKNOWN_TYPE)
-        flag = &run->plan.is_small;
     else if (outcome == OUTCOME_NO_RIGHT && run->op->kind != ETCD_OP_PUT)
         flag = &run->is_write_denied;
     if (flag == nullptr || *flag)
@@ -329,15 +327,6 @@ static size_t large_bytes_of(const struct object_edits *edits)
     return size > EVENT_BYTES_MAX ? size : 0;
 }
 
-/* Returns why the edits exceed the limits of the current rules, or nullptr if they do not. */
-static const char *find_excess(const struct etcd_run *run, const struct object_edits *edits)
-{
-    if (!run->plan.is_small)
-        return nullptr;
-    return large_bytes_of(edits) > 0 ? "one event has at most 64 KiB"
-                                     : object_edits_flaw(edits, SMALL_EDITS_MAX);
-}
-
 static void stay_in_line(void *state)
 {
     struct etcd_run *run = state;
@@ -364,14 +353,7 @@ static bool may_write_now(struct etcd_run *run, const struct object_edits *edits
 
 static void start_write(struct etcd_run *run, const struct object_edits *edits)
 {
-    const char *excess = find_excess(run, edits);
-    struct etcd_error error;
-
-    if (excess != nullptr) {
-        (void)etcd_error_explain(&error, ETCD_UNIMPLEMENTED,
-                                 "%s, until the cluster has version 4 of the rules", excess);
-        fail(run, &error);
-    } else if (may_write_now(run, edits) && has_room_for_answer(run)) {
+    if (may_write_now(run, edits) && has_room_for_answer(run)) {
         run->n_write_bytes = bytes_of(edits);
         etcd_request_change(run->request, edits,
                             (struct etcd_callback){&run->write, on_write, run});
@@ -440,9 +422,8 @@ static void try_whole(struct etcd_run *run, struct etcd_facts *facts,
 
     run->plan.oldest_revision = compacted > store->floor ? compacted : store->floor;
     if (plan_now(run, true) == ETCD_PLAN_WRITE) {
-        const bool fits = !run->has_clashed &&
-                          etcd_edits_of_request(&run->parser, run->op, &guess, ret_edits) &&
-                          find_excess(run, ret_edits) == nullptr;
+        const bool fits =
+            !run->has_clashed && etcd_edits_of_request(&run->parser, run->op, &guess, ret_edits);
         facts->whole = fits ? ETCD_TRIAL_WRITES : ETCD_TRIAL_UNFIT;
         facts->reorders = etcd_edits_reorder(&run->plan);
         return;
@@ -566,7 +547,6 @@ void etcd_run_start(struct etcd_run *run, struct etcd_request *request, const vo
     }
     run->fallback = etcd_fallback_of(&run->reads, run->op, run->parser.names_revision);
     plan->prefix = run->parser.prefix;
-    plan->is_small = exchange_rules(request->exchange) < RULES_TRANSACTIONS;
     plan->reads_max = run->parser.n_items + 1;
     plan->reads = etcd_arena_new(&run->arena, plan->reads_max, sizeof(*plan->reads));
     run->n_charged = run->arena.n_bytes;

@@ -13,7 +13,7 @@ bool etcd_split_delete_can_help(const struct etcd_run *run, const struct etcd_er
 {
     return (error->kind == ETCD_UNIMPLEMENTED || error->kind == ETCD_ANSWER_TOO_LARGE) &&
            run->op != nullptr && run->op->kind == ETCD_OP_DELETE &&
-           run->op->range.kind == ETCD_RANGE_MANY && run->written == 0 && !run->plan.is_small;
+           run->op->range.kind == ETCD_RANGE_MANY && run->written == 0;
 }
 
 static void list_part(void *state)

@@ -64,7 +64,7 @@ class Observation:
     removed: bool = False
     """In a watch: it has no value any more."""
     updated_ms: int | None = None
-    """Its last write, while `time_ms` of a set or a counter is the first. None from 0.3.0 nodes."""
+    """Its last write, while `time_ms` of a set or a counter is the first."""
     increases: int | None = None
     decreases: int | None = None
     """Of a counter that was ever lowered: `value` is `increases` minus `decreases`."""
@@ -77,7 +77,7 @@ class Cleaned:
     removed: int = 0
     listed: int = 0
     undated: int = 0
-    """Values that stay because nodes of 0.3.0 do not tell their last write."""
+    """Always 0."""
     page: tuple[tuple[str, str], ...] = ()
     """The id and kind of each value that the last page has removed."""
     next: str | None = None
@@ -201,7 +201,6 @@ class Cleaning:
         self.done = Cleaned(
             removed=self.done.removed + len(page["values"]) - page.get("newer", 0),
             listed=self.done.listed + page["listed"],
-            undated=self.done.undated + page["undated"],
             page=tuple((value["id"], value["kind"]) for value in page["values"]),
             next=page.get("next"),
             newer=self.done.newer + page.get("newer", 0),

@@ -122,17 +122,6 @@ START_TEST(the_old_end_of_a_young_set_does_not_count)
     expect(0, "");
 }
 
-START_TEST(older_nodes_tell_only_the_age_of_a_last_value)
-{
-    for (int i = 0; i < 2; i++) {
-        page(nullptr);
-        json_object_del(row("j/a", "N", 0), "updated_ms");
-        json_object_del(row("j/b", "counter:n", 0), "updated_ms");
-    }
-    expect(1, "");
-    ck_assert_uint_eq(plan.n_undated, 1);
-}
-
 START_TEST(a_value_that_is_newer_than_the_listing_is_counted)
 {
     plan.before_ms = UINT64_MAX;
@@ -169,7 +158,6 @@ UNIT_MAIN("cleanup_plan", setup, teardown, {
     tcase_add_test(tc, one_node_can_neither_end_nor_hold_up_the_list);
     tcase_add_loop_test(tc, all_parts_of_a_set_must_be_old, 0, 2);
     tcase_add_test(tc, the_old_end_of_a_young_set_does_not_count);
-    tcase_add_test(tc, older_nodes_tell_only_the_age_of_a_last_value);
     tcase_add_test(tc, a_value_that_is_newer_than_the_listing_is_counted);
     tcase_add_test(tc, what_exceeds_a_report_is_left_for_the_next_page);
 })

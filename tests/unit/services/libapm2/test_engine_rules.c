@@ -128,7 +128,7 @@ static const struct move_row {
     {{.outcome = OUTCOME_LEASE_CONFLICT}, TAKE_FAIL},
     {{OUTCOME_LEASE_CONFLICT, .may_wait = true}, TAKE_POLL},
     {{OUTCOME_LEASE_QUEUE_FULL, .may_wait = true, .was_queueing = true}, TAKE_POLL},
-    {{OUTCOME_UNKNOWN_TYPE, .may_wait = true, .was_queueing = true}, TAKE_POLL},
+    {{OUTCOME_UNKNOWN_TYPE, .may_wait = true, .was_queueing = true}, TAKE_FAIL},
     {{OUTCOME_UNKNOWN_TYPE, .may_wait = true}, TAKE_FAIL},
     {{.outcome = OUTCOME_LEASE_NO_SESSION}, TAKE_RETRY},
     {{OUTCOME_LEASE_LOST, .n_retries = 2}, TAKE_FAIL},

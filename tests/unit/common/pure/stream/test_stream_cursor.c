@@ -2,7 +2,6 @@
 #include "common/pure/stream/stream_cursor.h"
 
 #include "common/pure/stream/eras.h"
-#include "common/pure/stream/token_view.h"
 #include "tests/support/unit.h"
 
 static const struct hash chain = {{1}}, other_chain = {{2}};
@@ -122,26 +121,9 @@ START_TEST(a_cursor_of_lost_records_is_no_token)
 {
     const struct eras leapt = {2, {{0, 0}, {ERAS_FAR / 4, 100}}};
 
-    ck_assert(!token_view_has_made(&leapt, 150));
+    ck_assert(!eras_cursor_has_token(&leapt, 150));
     ck_assert_int_eq(eras_judge(&leapt, 0, 150), ERA_CUT);
-    ck_assert(token_view_has_made(&leapt, ERAS_FAR / 4 + 100));
-}
-END_TEST
-
-START_TEST(old_readers_get_tokens_for_numbers)
-{
-    const struct eras raised = {2, {{0, 0}, {ERAS_FAR / 4, 100}}};
-    struct wire_stream_change change = {
-        .position = 100, .height = 300, .seq = 101, .resource = span_of("r", 1)};
-    uint8_t item[200], expected[200];
-    const size_t size = wire_encode(WIRE_stream_change, &change, item, sizeof(item));
-
-    change.position += ERAS_FAR / 4;
-    change.seq += ERAS_FAR / 4;
-    const size_t longer = wire_encode(WIRE_stream_change, &change, expected, sizeof(expected));
-    ck_assert_uint_eq(longer, size + TOKEN_VIEW_EXTRA_BYTES);
-    ck_assert_uint_eq(token_view_renumber(&raised, STREAM_CHANGES, item, size), longer);
-    ck_assert_mem_eq(item, expected, longer);
+    ck_assert(eras_cursor_has_token(&leapt, ERAS_FAR / 4 + 100));
 }
 END_TEST
 
@@ -170,6 +152,5 @@ UNIT_MAIN("stream_cursor", nullptr, nullptr, {
     tcase_add_test(tc, a_small_raise_cuts_no_token);
     tcase_add_test(tc, a_short_leap_hides_no_record);
     tcase_add_test(tc, a_cursor_of_lost_records_is_no_token);
-    tcase_add_test(tc, old_readers_get_tokens_for_numbers);
     tcase_add_test(tc, eras_travel_whole_and_in_order);
 })

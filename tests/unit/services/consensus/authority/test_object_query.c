@@ -104,10 +104,9 @@ static void follow_record(const struct stream_segment *segment, uint64_t positio
     static uint8_t bytes[STREAM_ITEM_BYTES_MAX];
     const struct stream_entry *entry = stream_entry_at(segment, STREAM_RECORDS, position);
     struct wire_stream_objects item = {.position = position};
-    size_t size =
-        stream_entry_at(segment, STREAM_OBJECTS, position) == nullptr
-            ? 0
-            : stream_objects_encode(segment, &(struct eras){.n = 1}, position, false, bytes);
+    size_t size = stream_entry_at(segment, STREAM_OBJECTS, position) == nullptr
+                      ? 0
+                      : stream_objects_encode(segment, &(struct eras){.n = 1}, position, bytes);
 
     ck_assert(size == 0 ||
               wire_decode_as(WIRE_stream_objects, span_of(bytes, size), &item) == WIRE_OK);

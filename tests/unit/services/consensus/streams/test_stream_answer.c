@@ -1,7 +1,6 @@
 /* stream_question, shelf, stream_answer: from a question and executed blocks to a page. */
 #include "services/consensus/streams/stream_answer.h"
 
-#include "common/platform/json/read_json.h"
 #include "services/consensus/streams/shelf.h"
 #include "tests/support/lease_rig.h"
 
@@ -142,7 +141,6 @@ START_TEST(a_full_page_ends_after_its_last_item)
     const struct stream_question question = question_with(stream_key_of_prefix(text("r")));
     struct world *world = world_new();
     struct stream_answer answer;
-    struct buf body;
 
     add_block(world, "kernel", 3000);
     stream_answer_init(&answer, 7);
@@ -150,11 +148,7 @@ START_TEST(a_full_page_ends_after_its_last_item)
     ck_assert(stream_answer_is_full(&answer));
     ck_assert_uint_lt(answer.page.end, 3000);
     ck_assert_uint_eq(answer.page.end, 7 + answer.n_items);
-    buf_init(&body, JSON_BYTES_MAX);
-    const struct wire_stream_page page = stream_answer_page(&answer);
-    read_json_print_stream_page(&page, &body);
-    ck_assert_uint_gt(body.size, 2 * STREAM_PAGE_BYTES);
-    buf_release(&body);
+    ck_assert_uint_ge(stream_answer_page(&answer).items.raw.size, STREAM_PAGE_BYTES);
     stream_answer_release(&answer);
 }
 END_TEST
@@ -169,8 +163,7 @@ START_TEST(a_witness_sends_digests_of_the_same_page)
     struct stream_answer answers[2];
 
     for (int i = 0; i < 2; i++) {
-        const struct stream_question question = {
-            .kind = STREAM_RECORDS, .takes_large = true, .is_witness = i == 1};
+        const struct stream_question question = {.kind = STREAM_RECORDS, .is_witness = i == 1};
         stream_answer_init(&answers[i], 0);
         stream_answer_add(&answers[i], &question, &segment);
         ck_assert_uint_eq(answers[i].n_items, 4);

@@ -89,7 +89,7 @@ END_TEST
 /* The filter selects everything, as that of a reader may who lies about its prefix. */
 START_TEST(a_page_has_only_readable_names)
 {
-    const struct stream_question question = {.kind = (enum stream_kind)_i, .takes_large = true};
+    const struct stream_question question = {.kind = (enum stream_kind)_i};
     const struct read_scope scope = scope_of(world_after_bolts_work(), ACME);
     const struct eras eras = {.n = 1};
 
