@@ -16,7 +16,7 @@ platform_sources = files(
   'keys/keyfile.c', 'keys/keygen.c', 'keys/membership.c', 'keys/passphrase.c', 'keys/pkcs8.c',
   'keys/key_text.c', 'keys/ssh_agent.c', 'keys/ssh_agent_wire.c',
   'keys/consent.c', 'keys/lineage.c', 'keys/pem.c', 'keys/private_file.c', 'keys/succession.c',
-  'observe/record_merge.c', 'observe/values_digest.c',
+  'observe/values_digest.c',
   'proof/entry_json.c', 'proof/observation_proof.c',
   'proof/proof_content.c', 'proof/proof_read.c', 'proof/proof_report.c', 'proof/proof_verify.c',
   'proof/proof_write.c', 'proof/record_proof.c', 'schema/record_json.c',

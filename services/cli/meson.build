@@ -296,7 +296,6 @@ cli_sources = files(
   'ops/cluster/node_conf.c',
   'ops/cluster/node_verdict.c',
   'ops/cluster/observation.c',
-  'ops/cluster/observed_state.c',
   'ops/cluster/outage_note.c',
   'ops/cluster/peer_name.c',
   'ops/cluster/process.c',

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/observe/record_merge.h"
+#include "tests/exchange/record_merge.h"
 #include "common/platform/observe/values_digest.h"
 #include "common/pure/base/must.h"
 
@@ -50,7 +50,7 @@ static void add_record(struct record_merge *merge, struct span bytes)
 /* Of all that is durable at the node, without feeds of which their author signed two. */
 static struct hash digest_of(const struct node *node)
 {
-    struct record_merge *merge = record_merge_new(false);
+    struct record_merge *merge = record_merge_new();
 
     for (uint32_t i = 0; i < node->shelf.n; i++) {
         const struct shelf_feed *feed = &node->shelf.feeds[i];

@@ -72,7 +72,7 @@ struct row {
     const char *lost, *stolen;
     const char *acts; /* as spell writes them; nullptr: it is refused */
     const char *said; /* in the refusal or the report */
-    bool has_rules_5, is_full, releases_leases;
+    bool is_full, releases_leases;
     const char *lease; /* of the last capability */
 };
 
@@ -81,8 +81,8 @@ static inline struct snapshot snapshot_of(const struct row *row)
     struct snapshot snapshot = {
         .space = "kernel",
         .is_joint = true,
-        .rules = row->has_rules_5 ? 5 : 7,
-        .reads_by_prefix = !row->has_rules_5,
+        .rules = 7,
+        .reads_by_prefix = true,
         .block_cost_max = 240000,
         .n_free_places = row->is_full ? 0 : 100,
         .electors = {.t0 = {.n = 4,

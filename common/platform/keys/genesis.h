@@ -145,10 +145,6 @@ uint32_t genesis_founders_missing(const json_t *json, const struct genesis *gene
  * that are newer than this program. */
 [[nodiscard]] enum apm_err genesis_read_as_client(const char *path, struct genesis **ret_genesis,
                                                   struct error_detail *ret_detail);
-/* GENESIS if the development version before 0.1.0 wrote the file. Any other file passes, even a
- * missing one. genesis_read includes this check. */
-[[nodiscard]] enum apm_err genesis_refuse_development(const char *path,
-                                                      struct error_detail *ret_detail);
 /* A document that may still lack T0 signatures: everything else is checked. ret_json: a new
  * reference. */
 [[nodiscard]] enum apm_err genesis_read_unsigned(const char *path, json_t **ret_json,

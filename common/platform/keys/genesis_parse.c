@@ -183,21 +183,9 @@ static void derive(struct genesis *genesis)
     kernel_schema_derive(genesis);
 }
 
-/* No release has the parameter nonce_window. */
-enum apm_err genesis_check_version(const json_t *json, struct error_detail *ret_detail)
-{
-    if (json_object_get(json_object_get(json, "parameters"), "nonce_window") == nullptr)
-        return APM_OK;
-    return explain(ret_detail, APM_ERR_GENESIS,
-                   "this cluster was made by a development version before 0.1.0 and is left as it "
-                   "is; open it with apm2 built from commit 7d53c53");
-}
-
 enum apm_err genesis_parse_as_client(const json_t *json, struct genesis *ret_genesis,
                                      struct error_detail *ret_detail)
 {
-    if (genesis_check_version(json, ret_detail) != APM_OK)
-        return APM_ERR_GENESIS;
     const char *wrong = parse_head(json, ret_genesis);
     if (wrong != nullptr)
         return refuse(ret_detail, wrong);

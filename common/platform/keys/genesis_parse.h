@@ -14,10 +14,6 @@
 [[nodiscard]] enum apm_err genesis_parse_as_client(const json_t *json, struct genesis *ret_genesis,
                                                    struct error_detail *ret_detail);
 
-/* GENESIS, and which version opens it, for a document of the development version. */
-[[nodiscard]] enum apm_err genesis_check_version(const json_t *json,
-                                                 struct error_detail *ret_detail);
-
 /* No two validators, T0 keys, capabilities or schemas that must differ are alike. */
 [[nodiscard]] enum apm_err genesis_check_unique(const struct genesis *genesis,
                                                 struct error_detail *ret_detail);

@@ -103,17 +103,6 @@ enum apm_err genesis_read_as_client(const char *path, struct genesis **ret_genes
     return read_signed(path, true, ret_genesis, ret_detail);
 }
 
-enum apm_err genesis_refuse_development(const char *path, struct error_detail *ret_detail)
-{
-    json_t *json = nullptr;
-    struct error_detail detail = {""};
-    if (read_json(path, &json, &detail) != APM_OK)
-        return APM_OK;
-    enum apm_err err = genesis_check_version(json, &detail);
-    json_decref(json);
-    return err == APM_OK ? APM_OK : explain(ret_detail, err, "%s: %s", path, detail.text);
-}
-
 enum apm_err genesis_read_unsigned(const char *path, json_t **ret_json,
                                    struct genesis **ret_genesis, struct error_detail *ret_detail)
 {

@@ -152,7 +152,7 @@ static void refuse_verb(const struct admin *admin, struct span verb, struct buf 
     list_verbs(admin->config.frame_queries, &known);
     struct buf message;
     buf_init(&message, 512);
-    buf_text(&message, REFUSAL_UNKNOWN_VERB_TEXT);
+    buf_text(&message, "unknown query \"");
     buf_append_span(&message, verb);
     buf_char(&message, '"');
     admin_error_body(body, buf_str(&message), buf_str(&known));

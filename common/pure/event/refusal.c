@@ -115,12 +115,6 @@ struct refusal refusal_decode(const char *error, const char *text)
     read_event(text, &refusal);
     if (skip(&text, REFUSAL_EXPIRY_TEXT))
         refusal.outcome = OUTCOME_EXPIRED;
-    else if (refusal.err == APM_ERR_DENIED && skip(&text, REFUSAL_UNKNOWN_QUERY_TEXT))
-        refusal.kind = REFUSAL_UNKNOWN_QUERY;
-    else if (refusal.err == APM_ERR_USAGE && skip(&text, REFUSAL_UNKNOWN_VERB_TEXT))
-        refusal.kind = REFUSAL_UNKNOWN_VERB;
-    else if (refusal.err == APM_ERR_BAD_INPUT && skip(&text, REFUSAL_UNKNOWN_OP_TEXT))
-        refusal.kind = REFUSAL_UNKNOWN_OP;
     else if (refusal.err == APM_ERR_BUSY && skip(&text, REFUSAL_CONNECTIONS_TEXT))
         refusal.kind = REFUSAL_CONNECTIONS;
     else if (refusal.err == APM_ERR_DENIED && skip(&text, REFUSAL_BY_PREFIX_TEXT))

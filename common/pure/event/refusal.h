@@ -11,8 +11,6 @@
 #include "common/pure/event/outcome.h"
 
 #define REFUSAL_UNKNOWN_QUERY_TEXT "this question is answered only on the node's host"
-#define REFUSAL_UNKNOWN_VERB_TEXT "unknown query \""
-#define REFUSAL_UNKNOWN_OP_TEXT "op: "
 #define REFUSAL_EXPIRY_TEXT "expiry height "
 #define REFUSAL_NEWER_RULES_TEXT "type needs newer rules"
 #define REFUSAL_BY_PREFIX_TEXT "this namespace limits reads by prefix"
@@ -40,10 +38,7 @@ struct refusal_text refusal_of_early_stamp(uint64_t stamp);
 
 enum refusal_kind {
     REFUSAL_OTHER,
-    REFUSAL_OUTCOME,       /* the text begins with an outcome's name */
-    REFUSAL_UNKNOWN_QUERY, /* the node is too old for the query, or it is for operators */
-    REFUSAL_UNKNOWN_VERB,  /* a service, asked on its own host, is too old for the query */
-    REFUSAL_UNKNOWN_OP,    /* anti-entropy is too old for the `op` of a query or of a report */
+    REFUSAL_OUTCOME, /* the text begins with an outcome's name */
     REFUSAL_PRUNED,
     REFUSAL_EARLY_STAMP,
     REFUSAL_CONNECTIONS,

@@ -2,8 +2,8 @@
  * notice - how nodes tell one another of proposals: as observations with the proposal's id as key.
  *
  * A notice is written to FEEDS_GOVERNANCE, which has a share of its own (feed/feed_share.h).
- * Version 0.1 reads and writes only the kernel namespace, so a copy goes there while the telemetry
- * share has room, and readers take both.
+ * Releases up to 0.5.0 also wrote to the kernel namespace, and 0.1 only there, so readers take
+ * both.
  *
  * Their payload is a proposal's JSON (common/platform/governance/proposal.h). Whoever reads it
  * judges it by the electors in force, so that a node that only passes on a request may name none.

@@ -30,9 +30,11 @@ static bool may_end(const struct db_lock_wait *wait, const struct db_holder *hol
     return !holder->is_idle && holder->silent_ms >= DB_IDLE_SESSION_MS;
 }
 
+/* An idle session that outlasts our time-out has not set it, and so is another program's. */
 static bool is_other(const struct db_lock_wait *wait, const struct db_holder *holder)
 {
-    return !holder->is_namesake || wait->n_signs >= SIGNS_OF_LIFE;
+    return !holder->is_namesake || wait->n_signs >= SIGNS_OF_LIFE ||
+           (holder->is_idle && holder->silent_ms >= DB_IDLE_SESSION_MS + PATIENCE_MS);
 }
 
 enum db_holder_move db_holder_judge(struct db_lock_wait *wait, const struct db_holder *holder,

@@ -107,7 +107,7 @@ static enum apm_err read_state(struct reading *reading)
     while (strcmp(operation->name, json_text(reading->args, "op")) != 0)
         if (++operation == operations + N_ELEMENTS(operations))
             return explain(&reading->detail, APM_ERR_BAD_INPUT,
-                           REFUSAL_UNKNOWN_OP_TEXT "this node knows no such query");
+                           "op: this node knows no such query");
     if (operation->list != nullptr)
         json_object_set(reading->answer, operation->list, reading->list);
     enum apm_err err = select_keys(reading);

@@ -89,8 +89,7 @@ static bool sees_approvers(struct survey *survey, const struct schema_row *row)
     struct command_error error = {0};
     const enum apm_err err = read_quietly(reading, &body, &error);
 
-    /* Nodes that are too old for this query refuse it, and hide nothing. */
-    if (err != APM_OK && err != APM_ERR_DENIED && err != APM_ERR_USAGE)
+    if (err != APM_OK && err != APM_ERR_DENIED)
         survey->error = error;
     const bool sees_grants = strcmp(json_text(body, "sight"), "grants") == 0;
     const bool is_partial = sees_grants || strcmp(json_text(body, "sight"), "own") == 0;

@@ -6,7 +6,6 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/ops/approval/policy_warning.h"
 #include "services/cli/consortium/effects.h"
 #include "services/cli/ops/lease/lease_text.h"
@@ -221,17 +220,6 @@ static enum apm_err prepare(const struct invocation *invocation, const struct sn
 {
     const struct held *held = snapshot_find(snapshot, invocation->args[0]);
 
-    if (snapshot->rules < RULES_AMENDMENTS) {
-        (void)command_fail(
-            error, APM_ERR_REJECTED,
-            "an amendment needs version %u of the rules, but version %llu is in force",
-            RULES_AMENDMENTS, (unsigned long long)snapshot->rules);
-        command_hint(error,
-                     "grant the key a second capability, or upgrade the validators and run: "
-                     "apm2 governance set-parameter rules_version=%u",
-                     RULES_AMENDMENTS);
-        return APM_ERR_REJECTED;
-    }
     if (held == nullptr || !held->is_live)
         return held == nullptr
                    ? refuse(OUTCOME_CAPABILITY_NOT_FOUND, invocation->args[0], error)

@@ -141,7 +141,6 @@ static void print_growth(const json_t *disk)
         print_field("", "+%s a day over the last %s%s", size_text(rate).text, span.text, end);
 }
 
-/* Older nodes tell nothing of it. */
 static void print_disk(const json_t *disk)
 {
     bool is_seen = json_is_integer(json_object_get(disk, "free_bytes"));

@@ -27,7 +27,7 @@ static bool has_moved(const struct transfer *transfer, const json_t *status)
     return to == nullptr || strcmp(leader, to) == 0;
 }
 
-/* The old leader can hand off to a node that has just frozen. An older node does not say. */
+/* The old leader can hand off to a node that has just frozen. */
 static bool is_leader_silent(const json_t *status)
 {
     return json_is_false(json_object_get(status, "is_leader_heard"));

@@ -6,7 +6,6 @@
 #include "common/pure/etcd/etcd_limit.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/etcd/caller_read.h"
 #include "services/cli/etcd/caller_write.h"
 #include "services/cli/etcd/etcd_read.h"
@@ -20,7 +19,6 @@ constexpr unsigned MARGIN_MS = 60000;
 
 struct import {
     struct move move;
-    uint64_t rules;
     struct import_room room;
     bool needs_raise;
 };
@@ -65,7 +63,7 @@ static struct assignment raise_for(const struct import *import, uint64_t n_ahead
         needed > PARAMETER_REVISIONS_SAFE ? needed : PARAMETER_REVISIONS_SAFE;
     struct assignment raise = {PARAMETER_RAISE_REVISIONS};
 
-    if (import->rules >= RULES_CHOSEN_REVISIONS && revision <= PARAMETER_REVISIONS_MAX)
+    if (revision <= PARAMETER_REVISIONS_MAX)
         (void)snprintf(raise.text, sizeof(raise.text), PARAMETER_REVISIONS_PREFIX "%llu", revision);
     return raise;
 }
@@ -215,7 +213,7 @@ static void carry_out(struct import *import, struct command_error *error)
 {
     struct move *move = &import->move;
 
-    if (import_check(move, &import->rules, &import->room, error) != APM_OK)
+    if (import_check(move, &import->room, error) != APM_OK)
         return;
     import->needs_raise = move->target.revision < move->source.revision;
     if (move->obstacles.err != APM_OK)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/ops/cluster/reading.h"
@@ -164,8 +163,7 @@ static int renew(const struct caller_folder *folder, struct caller_file *file, u
 
     if (err != APM_OK)
         code = say_error(invocation, &error);
-    else if (json_u64(parameters, "rules_version") >= RULES_AMENDMENTS &&
-             text_eq(json_text(row, "state"), "live") &&
+    else if (text_eq(json_text(row, "state"), "live") &&
              (parent == nullptr || text_eq(parent, json_text(row, "parent"))))
         code = amend(folder, file, row, parameters);
     else if (text_eq(json_text(row, "state"), "expired") && !has_option(invocation, OPTION_ttl))

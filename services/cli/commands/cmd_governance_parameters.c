@@ -1,5 +1,4 @@
 #include "common/pure/governance/room.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/governance/raise_limit.h"
 #include "services/cli/output/answer.h"
@@ -29,11 +28,9 @@ static void print_text(const json_t *body)
         scalar_text(value, text);
         table_add(&table, (const char *[]){name, text, may_change(body, name) ? "yes" : "no"});
     }
-    if (json_u64(json_object_get(body, "parameters"), "rules_version") >= RULES_ROOM) {
-        char text[SCALAR_BYTES];
-        (void)snprintf(text, sizeof(text), "%u" ROOM_UNIT, raise_limit_room(body));
-        table_add(&table, (const char *[]){"room", text, "yes"});
-    }
+    char text[SCALAR_BYTES];
+    (void)snprintf(text, sizeof(text), "%u" ROOM_UNIT, raise_limit_room(body));
+    table_add(&table, (const char *[]){"room", text, "yes"});
     table_print(&table);
 }
 

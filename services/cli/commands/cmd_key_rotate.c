@@ -54,7 +54,7 @@ static enum apm_err warn_of_votes(const struct submitter *submitter, const struc
     char old[ACTOR_KEY_TEXT];
 
     actor_key_text(&change->rotation.old_key, old);
-    return policy_warn_of_rotation(submitter, old, change->is_own, error);
+    return change->is_own ? APM_OK : policy_warn_of_rotation(submitter, old, error);
 }
 
 /* A file that is there already is the new key of an earlier try. */

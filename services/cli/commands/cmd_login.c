@@ -104,15 +104,14 @@ static void print_time(const char *before, uint64_t ms)
                   seconds < 120 ? "s" : "min");
 }
 
-/* A gateway of 0.4.0 lists no grants, and has its one prefix in the login itself. */
 static void print_prefixes(const json_t *login)
 {
     const json_t *grants = json_object_get(login, "grants");
     const size_t n = json_array_size(grants);
 
     (void)fprintf(stderr, ", with the prefix%s", n > 1 ? "es" : "");
-    for (size_t i = 0; i < max_u64(n, 1); i++) {
-        const json_t *prefix = json_object_get(n > 0 ? json_array_get(grants, i) : login, "prefix");
+    for (size_t i = 0; i < n; i++) {
+        const json_t *prefix = json_object_get(json_array_get(grants, i), "prefix");
         char *shown = json_show(prefix != nullptr ? prefix : json_null(), 0);
         (void)fprintf(stderr, "%s %s", i > 0 ? "," : "", shown);
         free(shown);

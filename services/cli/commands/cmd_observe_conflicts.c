@@ -1,10 +1,8 @@
-#include <stdio.h>
+#include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
-#include "common/platform/os/log.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/observed_state.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/observe/observer.h"
 
@@ -37,35 +35,6 @@ static void print_table(struct observer *observer, struct table *table, const js
     table_print(table);
 }
 
-static void print(struct observer *observer, const json_t *all)
-{
-    if (say_is_json(observer->invocation)) {
-        json_t *body = json_pack("{s:O}", "conflicts", all);
-        output_json(body);
-        json_decref(body);
-    } else if (json_array_size(all) == 0) {
-        (void)printf("no conflicts\n");
-    } else {
-        print_table(observer, &(struct table){.n_columns = 0}, all);
-    }
-}
-
-static void replay(struct observer *observer)
-{
-    struct wire_observe_list list = {.limit = UINT64_MAX,
-                                     .space = log_text(observer->query.space),
-                                     .kind = log_text(observer->query.kind)};
-    struct observed_state state = {.merge = record_merge_new(true)};
-
-    if (observed_state_read(&observer->invocation->target, &list, &state, &observer->error) ==
-        APM_OK) {
-        json_t *all = record_merge_conflicts(state.merge, observer->query.since_ms);
-        print(observer, all);
-        json_decref(all);
-    }
-    record_merge_destroy(&state.merge);
-}
-
 int cmd_observe_conflicts(const struct invocation *invocation)
 {
     struct observer observer;
@@ -73,7 +42,5 @@ int cmd_observe_conflicts(const struct invocation *invocation)
     if (observer_open(invocation, APM2_OBSERVE_CONFLICTS, observer_is_client(invocation),
                       &observer) == APM_OK)
         observer_print_all(&observer, "conflicts", print_table);
-    if (observer_meets_release(&observer))
-        replay(&observer);
     return observer_close(&observer);
 }

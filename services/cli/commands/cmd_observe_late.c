@@ -4,7 +4,6 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/observe/observer.h"
 
-/* Nodes of 0.3.0 give no reason, and know only the horizon. */
 static const char *reason_of(const json_t *late)
 {
     const char *reason = json_text(late, "reason");

@@ -6,7 +6,6 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/known_namespace.h"
-#include "services/cli/ops/cluster/observed_state.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/observe/observer.h"
 #include "common/platform/json/json_field.h"
@@ -82,24 +81,6 @@ static void read_stored(struct observer *observer, struct state *state)
         state->digest = values_digest(state->values);
 }
 
-static void replay(struct observer *observer, struct state *state)
-{
-    const struct apm2_observe_query *query = &observer->query;
-    struct wire_observe_list list = {.limit = UINT64_MAX,
-                                     .space = log_text(query->space),
-                                     .kind = log_text(query->kind),
-                                     .key = log_text(query->id)};
-    struct observed_state read = {.merge = record_merge_new(false)};
-
-    if (observed_state_read(&observer->invocation->target, &list, &read, &observer->error) ==
-        APM_OK) {
-        json_decref(state->values);
-        json_t *values = record_merge_values(read.merge);
-        *state = (struct state){values, values_digest(values), read.n_records, read.n_held, 1};
-    }
-    record_merge_destroy(&read.merge);
-}
-
 int cmd_observe_state(const struct invocation *invocation)
 {
     struct state state = {.values = json_array(), .n_nodes = VALIDATORS_MAX};
@@ -108,8 +89,6 @@ int cmd_observe_state(const struct invocation *invocation)
 
     if (observer_open(invocation, APM2_OBSERVE_LIST, is_client, &observer) == APM_OK)
         read_stored(&observer, &state);
-    if (observer_meets_release(&observer))
-        replay(&observer, &state);
     const bool is_empty = observer.error.err == APM_OK && json_array_size(state.values) == 0;
     if (is_empty &&
         (is_client || known_namespace_check(&invocation->target, &observer.error) == APM_OK) &&

@@ -47,9 +47,6 @@ static enum apm_err read_pages(struct observer *observer, struct usage *usage)
             add_row(usage, json_array_get(rows, i));
         json_decref(page);
     } while (observer->error.err == APM_OK && observer->after != nullptr);
-    if (observer->error.refusal == REFUSAL_UNKNOWN_OP)
-        return command_fail(&observer->error, APM_ERR_PROGRAM_TOO_OLD,
-                            "the node's version cannot list usage: upgrade it");
     return observer->error.err;
 }
 

@@ -284,8 +284,7 @@ static enum apm_err compare(struct handshake *handshake, struct command_error *e
     }
     conclude_agreement(handshake, "identical");
     enum apm_err err = compare_ledgers(handshake, error);
-    if (err != APM_OK || handshake->code != 0 ||
-        schema_peer_is_too_old(&handshake->invocation.target, handshake->peer))
+    if (err != APM_OK || handshake->code != 0)
         return err;
     return compare_registries(handshake, error);
 }

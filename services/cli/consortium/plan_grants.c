@@ -6,7 +6,6 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/consortium/plan_steps.h"
 
 /* So much of a prefix goes into a new capability's id. */
@@ -100,17 +99,16 @@ static void keep_if_covered(const struct matching *matching, const struct held *
 static void match_all(const struct matching *matching)
 {
     const struct plan *plan = matching->plan;
-    const enum likeness least = plan->snapshot->rules >= RULES_AMENDMENTS ? SHARES_NAMES : SAME;
 
     for (uint32_t i = 0; i < plan->charter->n_grants; i++)
         if (plan->charter->grants[i].member[0] != 0)
             (void)json_object_set_new(matching->listed, key_hex(&plan->holders[i]).text,
                                       json_string(plan->charter->grants[i].member));
-    for (enum likeness likeness = SAME; likeness >= least; likeness--)
+    for (enum likeness likeness = SAME; likeness >= SHARES_NAMES; likeness--)
         for (uint32_t i = 0; i < plan->charter->n_grants; i++)
             if (matching->served_by[i] == nullptr)
                 match(matching, i, likeness);
-    for (size_t k = 0; least != SAME && k < plan->snapshot->n_branches; k++)
+    for (size_t k = 0; k < plan->snapshot->n_branches; k++)
         keep_if_covered(matching, &plan->snapshot->branches[k]);
 }
 
@@ -251,8 +249,7 @@ static void make_grant(const struct matching *matching, const struct charter_gra
     char id[ID_BYTES_MAX + 1];
     /* The grant follows later rotations of the key that it names, while the cluster remembers that
      * key. So it names the first key if the file does. */
-    const bool names_first = matching->plan->snapshot->rules >= RULES_LASTING_PLANS &&
-                             snapshot_is_first_key(matching->plan->snapshot, &grant->key);
+    const bool names_first = snapshot_is_first_key(matching->plan->snapshot, &grant->key);
 
     choose_id(matching, grant, id);
     const union event_payload payload = {
@@ -347,22 +344,11 @@ static bool check_named_capabilities(struct plan *plan)
     return true;
 }
 
-static bool check_ttl_limits(struct plan *plan)
-{
-    for (uint32_t i = 0; plan->snapshot->rules < RULES_TTL_LIMITS && i < plan->charter->n_grants;
-         i++)
-        if (plan->charter->grants[i].terms.lease_ttl_max_ms != 0)
-            return PLAN_REFUSE(plan, plan->charter->grants[i].place,
-                               "lease_ttl_max needs version %u of the rules: " PLAN_RULES_HINT,
-                               RULES_TTL_LIMITS);
-    return true;
-}
-
 bool plan_grants(struct plan *plan)
 {
     const struct charter *charter = plan->charter;
 
-    if (!check_named_capabilities(plan) || !check_ttl_limits(plan))
+    if (!check_named_capabilities(plan))
         return false;
     const struct matching matching = {
         plan,          (const struct held **)mem_new(charter->n_grants + 1, sizeof(struct held *)),

@@ -5,7 +5,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "common/pure/governance/rules.h"
 #include "common/pure/object/object_edit.h"
 #include "services/cli/consortium/plan_steps.h"
 
@@ -115,8 +114,7 @@ static void find_stranded(struct plan *plan)
     if (n > OBJECTS_RELEASED_MAX)
         plan_say(plan->next_steps, "plan again, because one plan releases only %u objects",
                  OBJECTS_RELEASED_MAX);
-    if (json_object_size(plan->expelled) > 0 && !plan->options->releases_objects &&
-        plan->snapshot->rules >= RULES_MEMBER_OBJECTS)
+    if (json_object_size(plan->expelled) > 0 && !plan->options->releases_objects)
         plan_say(plan->next_steps,
                  "its objects and types stay; a plan with --release-objects frees their room");
     json_decref(remaining);
@@ -157,14 +155,6 @@ bool plan_objects(struct plan *plan)
 {
     const struct plan_list *named = &plan->options->objects;
 
-    if (plan->snapshot->rules < RULES_MEMBER_OBJECTS &&
-        (named->n > 0 || plan->options->releases_objects)) {
-        (void)command_fail(&plan->error, APM_ERR_REJECTED,
-                           "T0 can delete objects only from version %u of the rules on",
-                           RULES_MEMBER_OBJECTS);
-        command_hint(&plan->error, PLAN_RULES_HINT);
-        return false;
-    }
     find_stranded(plan);
     name_observations(plan);
     for (uint32_t i = 0; i < named->n; i++)

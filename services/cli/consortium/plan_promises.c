@@ -1,6 +1,5 @@
 /* Warns if the cluster cannot reserve the room that the file's quotas promise. */
 #include "common/pure/governance/quota_promise.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/consortium/plan_steps.h"
 
 static uint64_t promise_of(const struct terms *terms, enum limit limit)
@@ -81,8 +80,6 @@ static void warn_of_limit(struct plan *plan, enum limit limit)
 
 void plan_promises(struct plan *plan)
 {
-    if (plan->snapshot->rules < RULES_PROMISED_QUOTAS)
-        return;
     for (enum limit limit = 0; limit < LIMITS; limit++)
         warn_of_limit(plan, limit);
 }

@@ -1,8 +1,6 @@
-/* Closes a namespace that older rules leave open, and says who could read more or less than the
+/* Closes a namespace that rules 6 leave open, and says who could read more or less than the
  * file suggests. */
 #include "services/cli/consortium/plan_steps.h"
-
-#include "common/pure/governance/rules.h"
 
 static void warn_of_reader(struct plan *plan, const struct charter_grant *reader)
 {
@@ -31,7 +29,7 @@ void plan_reads(struct plan *plan)
 {
     const struct charter *charter = plan->charter;
 
-    if (!plan->snapshot->reads_by_prefix && plan->snapshot->rules >= RULES_PREFIX_READS)
+    if (!plan->snapshot->reads_by_prefix)
         acts_add(&plan->acts, EVENT_ReadsChosen, &(union event_payload){.ReadsChosen = {true}});
     for (uint32_t i = 0; i < charter->n_grants; i++)
         if (charter->grants[i].kind == GRANT_READER)

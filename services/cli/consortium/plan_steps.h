@@ -20,8 +20,6 @@ void plan_reads(struct plan *plan);
 void plan_warnings(struct plan *plan);
 void plan_promises(struct plan *plan);
 
-#define PLAN_RULES_HINT "apm2 governance set-parameter rules_version=6"
-
 #define PLAN_SIGHT_HINT "plan without --key on a validator's host, or with an auditor's key"
 
 #define PLAN_REFUSE(plan, ...) charter_refuse((plan)->charter, &(plan)->error, __VA_ARGS__)

@@ -4,7 +4,6 @@
  * What the snapshot does not tell is assumed to be favourable, so no plan that fits is refused. */
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/must.h"
-#include "common/pure/governance/rules.h"
 #include "common/pure/schema/namespace_room.h"
 #include "services/cli/consortium/plan_steps.h"
 
@@ -12,33 +11,26 @@ struct load {
     uint64_t n_versions, n_bytes;
 };
 
-static bool are_endless(const struct plan *plan)
-{
-    return plan->snapshot->rules >= RULES_ENDLESS_VERSIONS;
-}
-
 static struct load present_load(const struct plan *plan)
 {
     const struct snapshot *snapshot = plan->snapshot;
     struct load load = {snapshot->n_types, 0};
 
-    if (!are_endless(plan))
-        return (struct load){snapshot->n_past_versions, snapshot->n_past_bytes};
     for (size_t i = 0; i < snapshot->n_types; i++)
         load.n_bytes += definition_weight(snapshot->types[i].definition);
     return load;
 }
 
 /* Adds the version to the load. False: there is no room. `present` may be nullptr. */
-static bool add_version(const struct plan *plan, const struct definition *present,
-                        const struct definition *next, struct load *load)
+static bool add_version(const struct definition *present, const struct definition *next,
+                        struct load *load)
 {
     const bool retires = definition_is_retired(next);
     const bool is_no_heavier = present != nullptr && !definition_is_retired(present) &&
                                definition_weight(next) <= definition_weight(present) +
                                                               (retires ? TYPE_RETIREMENT_BYTES : 0);
 
-    if (are_endless(plan) && present != nullptr) {
+    if (present != nullptr) {
         load->n_versions--;
         load->n_bytes -= definition_weight(present);
     }
@@ -46,32 +38,24 @@ static bool add_version(const struct plan *plan, const struct definition *presen
         return true;
     load->n_versions++;
     load->n_bytes += definition_weight(next);
-    return (are_endless(plan) && is_no_heavier) ||
+    return is_no_heavier ||
            (load->n_versions <= TYPE_VERSIONS_MAX && load->n_bytes <= TYPE_BYTES_MAX);
 }
 
 static bool refuse_version(struct plan *plan, const char *prefix, const struct load *load)
 {
-    const char *what = are_endless(plan) ? "types" : "versions of types";
-
     if (load->n_versions > TYPE_VERSIONS_MAX)
         (void)command_reject(&plan->error, OUTCOME_SCHEMA_FULL,
                              "there is no room for the version at %s, because a "
-                             "namespace holds at most %u %s",
-                             prefix, TYPE_VERSIONS_MAX, what);
+                             "namespace holds at most %u types",
+                             prefix, TYPE_VERSIONS_MAX);
     else
         (void)command_reject(&plan->error, OUTCOME_SCHEMA_FULL,
                              "there is no room for the version at %s, because a "
-                             "namespace holds at most %u KiB of %s",
-                             prefix, TYPE_BYTES_MAX / KIB, what);
-    if (are_endless(plan))
-        command_hint(&plan->error, "remove a type from the file, or add --retire PREFIX; `apm2 "
-                                   "schema list` shows them");
-    else
-        command_hint(&plan->error,
-                     "from version %u of the rules on, replaced versions take no "
-                     "room: " PLAN_RULES_HINT,
-                     RULES_ENDLESS_VERSIONS);
+                             "namespace holds at most %u KiB of types",
+                             prefix, TYPE_BYTES_MAX / KIB);
+    command_hint(&plan->error, "remove a type from the file, or add --retire PREFIX; `apm2 "
+                               "schema list` shows them");
     return false;
 }
 
@@ -86,7 +70,7 @@ static bool check_version(struct plan *plan, const struct payload_SchemaRegister
          definition_of_bytes(asked->definition, &next, nullptr) == APM_OK);
     const struct held_type *present = snapshot_type(plan->snapshot, prefix);
     const bool has_room =
-        add_version(plan, present != nullptr ? present->definition : nullptr, next, load);
+        add_version(present != nullptr ? present->definition : nullptr, next, load);
     definition_free(next);
     return has_room || refuse_version(plan, prefix, load);
 }
@@ -94,7 +78,7 @@ static bool check_version(struct plan *plan, const struct payload_SchemaRegister
 static bool check_names(struct plan *plan)
 {
     const struct snapshot *snapshot = plan->snapshot;
-    size_t n = are_endless(plan) ? snapshot->n_names_in_use : json_object_size(snapshot->names);
+    size_t n = snapshot->n_names_in_use;
 
     for (uint32_t i = 0; i < plan->acts.n; i++) {
         const struct root_act act = acts_at(&plan->acts, i);
@@ -104,17 +88,11 @@ static bool check_names(struct plan *plan)
     if (n <= KEY_NAMES_MAX)
         return true;
     (void)command_reject(&plan->error, OUTCOME_NAMES_FULL,
-                         "the plan needs names for %zu keys%s, but a namespace holds at "
+                         "the plan needs names for %zu keys in use, but a namespace holds at "
                          "most %u",
-                         n, are_endless(plan) ? " in use" : "", KEY_NAMES_MAX);
-    if (are_endless(plan))
-        command_hint(&plan->error, "have the members remove names of their workers' keys with "
-                                   "`apm2 key name KEY \"\"`");
-    else
-        command_hint(&plan->error,
-                     "from version %u of the rules on, the names of former keys take no "
-                     "room: " PLAN_RULES_HINT,
-                     RULES_ENDLESS_VERSIONS);
+                         n, KEY_NAMES_MAX);
+    command_hint(&plan->error, "have the members remove names of their workers' keys with "
+                               "`apm2 key name KEY \"\"`");
     return false;
 }
 

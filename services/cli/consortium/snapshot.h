@@ -76,10 +76,7 @@ struct snapshot {
     struct held_lease *leases;
     struct held_type *types;
     struct held_rotation *rotations; /* those that the cluster remembers */
-    /* All versions that were registered, as rules 5 count them. Only the weights of those in force
-     * are known, so the others count with their sizes, which may be less. */
-    uint64_t n_past_versions, n_past_bytes;
-    size_t n_names_in_use; /* of keys that hold a capability here */
+    size_t n_names_in_use;           /* of keys that hold a capability here */
     size_t n_objects;
     struct held_object *objects; /* only those that snapshot_read_objects was asked for */
     json_t *names;               /* by key in hex */

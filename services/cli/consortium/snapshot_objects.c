@@ -2,7 +2,6 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/governance/rules.h"
 #include "common/pure/schema/namespace_room.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/submit/submitter.h"
@@ -139,16 +138,15 @@ static bool is_of_expelled(const struct charter *charter, const struct held *bra
     return branch->member[0] != 0 && charter_member(charter, branch->member) == nullptr;
 }
 
-/* From RULES_MEMBER_OBJECTS on, a member's new key takes over its objects. */
-static bool may_strand(const struct charter *charter, const struct plan_options *options,
-                       const struct snapshot *snapshot)
+/* Only an expulsion can, because a member's new key takes over its objects. */
+static bool may_strand(const struct charter *charter, const struct snapshot *snapshot)
 {
     for (size_t i = 0; i < snapshot->n_branches; i++) {
         const struct held *branch = &snapshot->branches[i];
         if (branch->is_live && is_of_expelled(charter, branch))
             return true;
     }
-    return snapshot->rules < RULES_MEMBER_OBJECTS && options->lost.n + options->stolen.n > 0;
+    return false;
 }
 
 /* Whatever a member has stored lies below the prefixes of its grants. Only --release-objects reads
@@ -180,7 +178,7 @@ enum apm_err snapshot_read_objects(const struct target *target, const struct cha
                                    const struct plan_options *options, struct snapshot *snapshot,
                                    struct command_error *ret_error)
 {
-    const bool wants_all = options->releases_objects || may_strand(charter, options, snapshot);
+    const bool wants_all = options->releases_objects || may_strand(charter, snapshot);
     struct session *reading = nullptr;
     struct target asking = *target;
 
@@ -193,8 +191,7 @@ enum apm_err snapshot_read_objects(const struct target *target, const struct cha
                    list_all(&(struct collection){reading->library, snapshot, names, ret_error},
                             charter, options, wants_all);
     json_decref(names);
-    for (size_t next = 0;
-         is_good && snapshot->rules >= RULES_MEMBER_OBJECTS && next < snapshot->n_objects;)
+    for (size_t next = 0; is_good && next < snapshot->n_objects;)
         is_good = read_members(&asking, snapshot, &next, ret_error);
     if (!is_good)
         snapshot->n_objects = 0;

@@ -232,26 +232,7 @@ static bool take_definition(const struct source *source, json_t *page)
     type->prefix = keep(snapshot, version, "prefix");
     type->is_of_t0 = key_eq(&row.registered_by, &joint_root_key);
     snapshot->n_types += is_read;
-    if (is_read && !definition_is_retired(type->definition))
-        snapshot->n_past_bytes += definition_weight(type->definition) - row.size;
     return is_read;
-}
-
-static void count_past_versions(struct snapshot *snapshot, const json_t *rows)
-{
-    json_t *last = json_object(); /* by prefix */
-
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        json_t *row = json_array_get(rows, i);
-        const json_t *before = json_object_get(last, json_text(row, "prefix"));
-        const bool is_free =
-            json_flag(row, "retired") && !json_flag(before, "retired") &&
-            json_u64(row, "size") <= json_u64(before, "size") + TYPE_RETIREMENT_BYTES;
-        snapshot->n_past_versions += !is_free;
-        snapshot->n_past_bytes += is_free ? 0 : json_u64(row, "size");
-        (void)json_object_set(last, json_text(row, "prefix"), row);
-    }
-    json_decref(last);
 }
 
 static bool take_versions(const struct source *source, json_t *page)
@@ -261,7 +242,6 @@ static bool take_versions(const struct source *source, json_t *page)
 
     snapshot->types = mem_resize(snapshot->types, (snapshot->n_types + json_array_size(rows) + 1) *
                                                       sizeof(struct held_type));
-    count_past_versions(snapshot, rows);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         if (json_flag(row, "newest") &&
@@ -346,6 +326,10 @@ enum apm_err snapshot_read(const struct target *target, const char *space,
         return command_fail_detail(ret_error, &why);
     const bool is_read = read_all(&source);
     apm2_key_close(&source.key);
+    /* An export only shows what is stored. All other readers go on to change something. */
+    if (is_read && extent != SNAPSHOT_WITHOUT_LEASES &&
+        require_served_rules(snapshot->rules, ret_error) != APM_OK)
+        return ret_error->err;
     if (is_read && !snapshot->is_confirmed)
         tell_note("note: not confirmed, this is the word of one node; with a member's --key, other "
                   "validators confirm it");

@@ -4,7 +4,6 @@
 #include "common/pure/base/quantity.h"
 #include "common/pure/event/capability_terms.h"
 #include "common/pure/event/outcome.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/consortium/snapshot.h"
 
 /* Does it allow all that the grant asks for? A root in the list of an operator has no parent. */
@@ -58,14 +57,7 @@ static enum apm_err check_cluster(const struct snapshot *snapshot, const char *i
 {
     const struct held *present = snapshot_find(snapshot, id);
 
-    if (snapshot->rules < RULES_TTL_LIMITS) {
-        (void)command_fail(
-            error, APM_ERR_REJECTED,
-            "--lease-ttl-max needs version %u of the rules, but version %llu is in force",
-            RULES_TTL_LIMITS, (unsigned long long)snapshot->rules);
-        command_hint(error, "apm2 governance set-parameter rules_version=%u", RULES_TTL_LIMITS);
-    } else if (present != nullptr && present->is_live &&
-               present->terms.lease_ttl_max_ms != limit_ms) {
+    if (present != nullptr && present->is_live && present->terms.lease_ttl_max_ms != limit_ms) {
         (void)command_reject(error, OUTCOME_CAPABILITY_EXISTS, "%s",
                              outcome_text(OUTCOME_CAPABILITY_EXISTS));
         command_hint(error, "choose another id, or: apm2 capability amend %s --lease-ttl-max %s",

@@ -66,10 +66,7 @@ void doctor_states(struct doctor *doctor)
 
     if (!doctor->is_running || ask_one(doctor->node, &question, &status, &ignored) != APM_OK)
         return; /* doctor_versions names services that do not answer */
-    /* A consensus of version 0.1 has neither. */
-    if (json_object_get(status, "saved_states") != nullptr) {
-        check_states(doctor, json_object_get(status, "saved_states"));
-        check_verified(doctor, json_object_get(status, "verified"));
-    }
+    check_states(doctor, json_object_get(status, "saved_states"));
+    check_verified(doctor, json_object_get(status, "verified"));
     json_decref(status);
 }

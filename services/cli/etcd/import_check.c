@@ -4,7 +4,6 @@
 #include "common/platform/os/log.h"
 #include "common/pure/etcd/etcd_term.h"
 #include "common/pure/governance/limit.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/etcd/caller_read.h"
 #include "services/cli/etcd/caller_write.h"
 
@@ -151,10 +150,9 @@ static json_t *ask_what_is_left(const struct move *move, struct command_error *e
                            error);
 }
 
-static void check_room(struct move *move, const json_t *parameters, uint64_t rules,
-                       struct command_error *error)
+static void check_room(struct move *move, const json_t *parameters, struct command_error *error)
 {
-    json_t *left = rules >= RULES_ROOM ? ask_what_is_left(move, error) : nullptr;
+    json_t *left = ask_what_is_left(move, error);
     const struct move_snapshot needed = still_needed(move);
     struct command_error found = {0};
 
@@ -163,19 +161,7 @@ static void check_room(struct move *move, const json_t *parameters, uint64_t rul
     json_decref(left);
 }
 
-static void check_rules(struct move *move, uint64_t rules)
-{
-    struct command_error found = {0};
-
-    if (rules >= RULES_TRANSACTIONS)
-        return;
-    (void)command_fail(&found, APM_ERR_REJECTED, "an import needs version %u of the rules",
-                       RULES_TRANSACTIONS);
-    command_hint(&found, "apm2 governance set-parameter rules_version=%u", RULES_TRANSACTIONS);
-    move_add_obstacle(move, &found);
-}
-
-enum apm_err import_check(struct move *move, uint64_t *ret_rules, struct import_room *ret_room,
+enum apm_err import_check(struct move *move, struct import_room *ret_room,
                           struct command_error *ret_error)
 {
     check_caller(move, ret_error);
@@ -184,11 +170,12 @@ enum apm_err import_check(struct move *move, uint64_t *ret_rules, struct import_
                              : nullptr;
     if (parameters == nullptr)
         return ret_error->err;
-    *ret_rules = json_u64(json_object_get(parameters, "parameters"), "rules_version");
-    *ret_room = import_room_of(&move->source, parameters);
-    check_rules(move, *ret_rules);
-    check_event_sizes(move);
-    check_room(move, parameters, *ret_rules, ret_error);
+    const uint64_t rules = json_u64(json_object_get(parameters, "parameters"), "rules_version");
+    if (require_served_rules(rules, ret_error) == APM_OK) {
+        *ret_room = import_room_of(&move->source, parameters);
+        check_event_sizes(move);
+        check_room(move, parameters, ret_error);
+    }
     json_decref(parameters);
     return ret_error->err;
 }

@@ -10,8 +10,7 @@
 
 /* Adds what it finds to the move's obstacles, and fits the renewals to the caller's limit of the
  * TTL. It fails only if the cluster does not answer. */
-[[nodiscard]] enum apm_err import_check(struct move *move, uint64_t *ret_rules,
-                                        struct import_room *ret_room,
+[[nodiscard]] enum apm_err import_check(struct move *move, struct import_room *ret_room,
                                         struct command_error *ret_error);
 
 #endif

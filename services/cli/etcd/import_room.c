@@ -4,7 +4,6 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/governance/room.h"
-#include "common/pure/governance/rules.h"
 
 /* docs/storage.md and docs/etcd.md explain the memory. */
 constexpr unsigned VALIDATOR_BASE_MIB = 256;
@@ -92,7 +91,7 @@ static void hint_to_raise(const struct move_snapshot *snapshot, const json_t *pa
     if (now >= highest || needed(snapshot, limit) > highest)
         command_hint(error, "the limit cannot go high enough; delete keys in etcd, or import into "
                             "a caller whose --leases-max allows more than half of the room");
-    else if (rules >= RULES_ROOM && room_limit(room_mib, limit) > now)
+    else if (room_limit(room_mib, limit) > now)
         command_hint(error, "apm2 governance set-parameter " ROOM_PREFIX "%u" ROOM_UNIT, room_mib);
     else
         command_hint(error, "apm2 governance set-parameter %s=%llu", limit_info(limit)->name,

@@ -8,7 +8,6 @@
 #include "common/pure/governance/binding.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/closing.h"
@@ -269,30 +268,6 @@ static enum apm_err check_limit(const struct invocation *invocation, const json_
     return err;
 }
 
-/* Validators of older rules would only call such an assignment malformed. */
-static enum apm_err check_rules_for(const json_t *body, const char *assignment,
-                                    struct command_error *error)
-{
-    const unsigned long long rules = json_u64(json_object_get(body, "parameters"), "rules_version");
-    const struct span text = span_of(assignment, strlen(assignment));
-    unsigned int needed = parameter_revisions(text) != 0 ? RULES_CHOSEN_REVISIONS : 0;
-    struct limit_choice choice;
-
-    if (parameter_reads(text, &(struct reads_choice){.is_by_prefix = false}))
-        needed = RULES_PREFIX_READS;
-    if (room_parse(text) != 0 ||
-        (limit_parse(text, &choice) && choice.value > limit_highest(choice.limit, rules)))
-        needed = RULES_ROOM;
-    if (rules >= needed)
-        return APM_OK;
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "%s needs version %u of the rules, and this cluster follows version %llu; "
-                       "upgrade all nodes and change the rules first",
-                       assignment, needed, rules);
-    command_hint(error, "apm2 governance set-parameter rules_version=%u", needed);
-    return APM_ERR_REJECTED;
-}
-
 static enum apm_err check_room_rises(const json_t *body, const char *assignment,
                                      struct command_error *error)
 {
@@ -308,19 +283,6 @@ static enum apm_err check_room_rises(const json_t *body, const char *assignment,
     return APM_ERR_REJECTED;
 }
 
-/* After a small raise, one number can be both a token and the number of a later record. */
-static void warn_of_short_tokens(const char *assignment)
-{
-    const uint64_t revisions = parameter_revisions(span_of(assignment, strlen(assignment)));
-
-    if (revisions != 0 && revisions < PARAMETER_REVISIONS_SAFE)
-        (void)fprintf(stderr,
-                      "apm2: warning: after %s, a token can equal the number of a later record, "
-                      "and APM2's clients up to 0.3.0 then look up or prove the wrong one. If you "
-                      "have such clients, set " PARAMETER_REVISIONS_PREFIX "%llu instead\n",
-                      assignment, (unsigned long long)PARAMETER_REVISIONS_SAFE);
-}
-
 int decide_parameter(const struct invocation *invocation, const char *assignment)
 {
     struct command_error error = {0};
@@ -333,7 +295,10 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
         return say_error(invocation, &error);
     assignment = raise_limit_keep_default(body, assignment, kept);
     json_int_t number = (json_int_t)json_u64(body, "changes") + 1;
-    enum apm_err err = check_rules_for(body, assignment, &error);
+    enum apm_err err = APM_OK;
+    if (parameter_rules(span_of(assignment, strlen(assignment))) == 0)
+        err = require_served_rules(json_u64(json_object_get(body, "parameters"), "rules_version"),
+                                   &error);
     if (err == APM_OK)
         err = check_room_rises(body, assignment, &error);
     if (err == APM_OK)
@@ -343,7 +308,6 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
     json_decref(body);
     if (err != APM_OK)
         return say_error(invocation, &error);
-    warn_of_short_tokens(assignment);
     return decide_propose(invocation, "ParameterChanged",
                           json_pack("{s:s, s:I}", "assignment", assignment, "number", number),
                           &is_made);
@@ -400,7 +364,7 @@ static enum apm_err check_in_turn(const struct invocation *invocation,
 }
 
 /* The node cannot see that a replacement's files wait on this host, so the command vouches for
- * them. A node of version 0.1 has no guard, and does not know the query. */
+ * them. */
 static enum apm_err pass_guard(const struct invocation *invocation, const struct proposal *proposal,
                                struct command_error *error)
 {
@@ -476,7 +440,7 @@ static bool is_place(const struct observation_place *a, const struct observation
 
 /* What the nodes know by now, together with the proposal's approvals. */
 static enum proposal_state look_again(const struct target *target, struct proposal *proposal,
-                                      const struct board_places *mine, bool *ret_is_last)
+                                      const struct observation_place *mine, bool *ret_is_last)
 {
     struct command_error ignored = {0};
     struct board *board = nullptr;
@@ -492,8 +456,7 @@ static enum proposal_state look_again(const struct target *target, struct propos
         state = board_state(board, notice);
         if (state == PROPOSAL_WITHDRAWN || state == PROPOSAL_EXPIRED)
             state = PROPOSAL_OPEN;
-        *ret_is_last =
-            is_place(&notice->last, &mine->reserved) || is_place(&notice->last, &mine->copy);
+        *ret_is_last = is_place(&notice->last, mine);
     }
     board_destroy(&board);
     return state;
@@ -502,7 +465,7 @@ static enum proposal_state look_again(const struct target *target, struct propos
 /* Others may approve at the same moment, and each of them sees too few. Whoever was the last to
  * publish brings the change to the cluster, and the rest see it happen. */
 static enum proposal_state meet(const struct target *target, struct proposal *proposal,
-                                const struct board_places *mine)
+                                const struct observation_place *mine)
 {
     uint64_t began_ms = clock_mono_ms();
 
@@ -545,7 +508,7 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
 {
     struct command_error error = {0};
     struct support support = proposal_support(proposal);
-    struct board_places places;
+    struct observation_place place;
     enum proposal_state state = support_suffices(&support) ? PROPOSAL_APPROVED : PROPOSAL_OPEN;
 
     if (decide_check_void(proposal, &error) != APM_OK)
@@ -556,7 +519,7 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
     if (state == PROPOSAL_OPEN && check_room(&invocation->target, proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     if (check_before_posting(invocation, proposal, &error) != APM_OK ||
-        board_post(&invocation->target, proposal, &places, &error) != APM_OK)
+        board_post(&invocation->target, proposal, &place, &error) != APM_OK)
         return say_error(invocation, &error);
     if (proposal->event.type == EVENT_RootSetChanged) {
         warn_of_candidates(&invocation->target);
@@ -565,7 +528,7 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
     if (state == PROPOSAL_OPEN)
         removal_ignore(&invocation->target, proposal);
     if (state == PROPOSAL_OPEN && proposal->approvals.n > 0)
-        state = meet(&invocation->target, proposal, &places);
+        state = meet(&invocation->target, proposal, &place);
     if (decide_check_void(proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     if (state != PROPOSAL_APPROVED)

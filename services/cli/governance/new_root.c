@@ -14,30 +14,14 @@
 
 constexpr unsigned IDS_BYTES_MAX = 200;
 
-static enum apm_err check_rules(const struct target *target, const char *what,
-                                unsigned long long needed, struct command_error *ret_error)
-{
-    json_t *body = nullptr;
-    enum apm_err err = ask_when_loaded(target, "parameters", &body, ret_error);
-    const unsigned long long rules = json_u64(json_object_get(body, "parameters"), "rules_version");
-
-    json_decref(body);
-    if (err != APM_OK || rules >= needed)
-        return err;
-    (void)command_fail(ret_error, APM_ERR_REJECTED,
-                       "%s needs version %llu of the rules, but version %llu is in "
-                       "force. Upgrade the validators, and have them approve the new rules with "
-                       "any actor's key as --key. If no actor's key is left, T0 brings the new "
-                       "rules with `apm2 consensus recover`",
-                       what, needed, rules);
-    command_hint(ret_error, "apm2 governance set-parameter rules_version=%llu", needed);
-    return APM_ERR_REJECTED;
-}
-
 enum apm_err new_root_check_rules(const struct target *target, struct command_error *ret_error)
 {
-    return check_rules(target, "replacing a root", event_rules(EVENT_NamespaceRootReplaced),
-                       ret_error);
+    json_t *body = nullptr;
+    const enum apm_err err = ask_when_loaded(target, "parameters", &body, ret_error);
+    const uint64_t rules = json_u64(json_object_get(body, "parameters"), "rules_version");
+
+    json_decref(body);
+    return err == APM_OK ? require_served_rules(rules, ret_error) : err;
 }
 
 enum apm_err new_root_read_grantee(const struct invocation *invocation, struct key *ret_key,
@@ -54,8 +38,7 @@ enum apm_err new_root_read_grantee(const struct invocation *invocation, struct k
     if (!is_t0)
         return actor_key_read(text, "--grantee", ret_key, ret_error);
     *ret_key = joint_root_key;
-    return check_rules(&invocation->target, "a joint namespace",
-                       event_rules(EVENT_RootActsApproved), ret_error);
+    return new_root_check_rules(&invocation->target, ret_error);
 }
 
 static enum apm_err refuse_choice(const json_t *rows, const char *space, const char *id,

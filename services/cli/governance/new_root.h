@@ -15,11 +15,11 @@ struct root_summary {
     uint64_t n_delegations, n_leases; /* everything below it included */
 };
 
-/* REJECTED, with the way to newer rules, if those in force do not have the event. */
+/* Asks a node for the rules in force, and passes them to require_served_rules. */
 [[nodiscard]] enum apm_err new_root_check_rules(const struct target *target,
                                                 struct command_error *ret_error);
 
-/* --grantee, which may be "t0" if the rules in force have joint namespaces. */
+/* --grantee, which may be "t0". */
 [[nodiscard]] enum apm_err new_root_read_grantee(const struct invocation *invocation,
                                                  struct key *ret_key,
                                                  struct command_error *ret_error);

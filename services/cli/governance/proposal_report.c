@@ -4,7 +4,6 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/governance/acts_text.h"
 #include "services/cli/governance/closing.h"
 #include "services/cli/ops/governance/replacement.h"
@@ -178,17 +177,12 @@ void proposal_warn_of_open_ones(const struct target *target)
     struct board *board = nullptr;
     const bool is_read = board_read(target, &board, &ignored) == APM_OK;
 
-    (void)fprintf(stderr, "%s",
-                  is_read && board->voids == nullptr
-                      ? "warning: under the rules in force, all open proposals stay valid until "
-                        "they expire.\n"
-                      : "warning: proposals that are not bound to the T0 keys, such as those of "
-                        "APM2 up to 0.4.0, stay valid until they expire.\n");
-    (void)fprintf(stderr,
-                  "The signatures of keys that remain then count towards the new threshold, also "
-                  "in files that no node knows.\nTo void such a proposal first (rules %u):\n"
-                  "    apm2 governance withdraw ID|FILE --approve-with PEM...\n",
-                  RULES_VOIDING);
+    (void)fputs("warning: proposals that are not bound to the T0 keys, such as those made before "
+                "rules 6, stay valid until they expire.\n"
+                "The signatures of keys that remain then count towards the new threshold, also "
+                "in files that no node knows.\nTo void such a proposal first:\n"
+                "    apm2 governance withdraw ID|FILE --approve-with PEM...\n",
+                stderr);
     for (uint32_t i = 0, n_named = 0; is_read && i < board->n; i++) {
         const struct notice *notice = &board->list[i];
         const enum proposal_state state = board_state(board, notice);

@@ -3,7 +3,6 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/quantity.h"
 #include "common/pure/governance/parameter.h"
-#include "common/pure/governance/rules.h"
 #include "common/pure/health/verdict.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/governance/decide.h"
@@ -172,20 +171,6 @@ static void print_plan(const json_t *plan)
     (void)fflush(stdout);
 }
 
-static enum apm_err check_rules(const json_t *plan, struct command_error *error)
-{
-    uint64_t rules = json_u64(plan, "rules_version");
-
-    if (rules >= RULES_TIME)
-        return APM_OK;
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "block time can go back from version %u of the rules on, and the cluster "
-                       "follows version %llu: change that first, then repeat this command",
-                       RULES_TIME, (unsigned long long)rules);
-    command_hint(error, "apm2 governance set-parameter rules_version=%u", RULES_TIME);
-    return APM_ERR_REJECTED;
-}
-
 int rewind_propose(const struct invocation *invocation)
 {
     struct command_error error = {0};
@@ -193,8 +178,6 @@ int rewind_propose(const struct invocation *invocation)
     enum apm_err err = ask_when_loaded(&invocation->target, "block_time", &plan, &error);
     bool proposes = is_ahead(plan) && !has_option(invocation, OPTION_dry_run);
 
-    if (err == APM_OK && proposes)
-        err = check_rules(plan, &error);
     if (err == APM_OK)
         err = add_lists(&invocation->target, plan, &error);
     if (err == APM_OK && !say_is_json(invocation))

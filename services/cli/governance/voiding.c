@@ -159,14 +159,8 @@ static enum apm_err check_cluster(const struct board *board, const struct voided
 {
     if (!hash_is_zero(&voided->chain) && !hash_eq(&voided->chain, &board->chain))
         return command_fail(error, APM_ERR_BAD_INPUT, PROPOSAL_OF_OTHER_CLUSTER);
-    if (board->voids != nullptr)
-        return APM_OK;
-    (void)command_fail(error, APM_ERR_REJECTED,
-                       "voiding a proposal needs version %u of the rules; upgrade all nodes and "
-                       "change the rules first",
-                       RULES_VOIDING);
-    command_hint(error, "apm2 governance set-parameter rules_version=%u", RULES_VOIDING);
-    return APM_ERR_REJECTED;
+    /* Nodes tell their voids from RULES_VOIDING on. */
+    return require_served_rules(board->voids != nullptr ? RULES_VOIDING : 0, error);
 }
 
 static int report_void_already(const struct invocation *invocation, const struct voided *voided)

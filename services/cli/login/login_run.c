@@ -156,9 +156,8 @@ static void log_out(const struct login_wish *wish, const struct login_folder *fo
                     const json_t *login)
 {
     const struct invocation *invocation = wish->invocation;
-    /* A gateway of 0.4.0 lists no grants. */
     struct login_parts parts = {.space = json_text(login, "namespace"),
-                                .n = max_u64(1, json_array_size(json_object_get(login, "grants")))};
+                                .n = json_array_size(json_object_get(login, "grants"))};
     struct command_error error = {0};
 
     MUST(json_field_hex(login, "public_key", sizeof(parts.key.b), parts.key.b));

@@ -19,7 +19,7 @@ struct cleanup {
     struct observer observer;
     struct session *session;
     struct apm2_cleanup options;
-    uint64_t n_removed, n_listed, n_undated, n_newer;
+    uint64_t n_removed, n_listed, n_newer;
     uint64_t progress_ms; /* when it was last shown */
     struct table table;
 };
@@ -76,7 +76,6 @@ static enum apm_err clean_page(struct cleanup *self)
         print_values(self, json_object_get(page, "values"));
     self->n_removed += json_array_size(json_object_get(page, "values"));
     self->n_listed += json_u64(page, "listed");
-    self->n_undated += json_u64(page, "undated");
     self->n_newer += json_u64(page, "newer");
     free(observer->after);
     observer->after =
@@ -87,11 +86,6 @@ static enum apm_err clean_page(struct cleanup *self)
 
 static void print_result(const struct cleanup *self)
 {
-    if (self->n_undated > 0)
-        (void)fprintf(stderr,
-                      "apm2: %" PRIu64 " values stay, because nodes of 0.3.0 do not tell their "
-                      "last write: upgrade the nodes\n",
-                      self->n_undated);
     if (!say_is_json(self->observer.invocation)) {
         print_counts(self, stdout);
         (void)putchar('\n');
@@ -100,9 +94,9 @@ static void print_result(const struct cleanup *self)
     if (self->options.dry_run)
         observer_stream("values", nullptr, self->n_removed);
     (void)printf("%c\n  \"removed\": %" PRIu64 ",\n  \"listed\": %" PRIu64
-                 ",\n  \"undated\": %" PRIu64 ",\n  \"newer\": %" PRIu64 "\n}\n",
+                 ",\n  \"undated\": 0,\n  \"newer\": %" PRIu64 "\n}\n",
                  self->options.dry_run ? ',' : '{', self->n_removed - self->n_newer, self->n_listed,
-                 self->n_undated, self->n_newer);
+                 self->n_newer);
 }
 
 static enum apm_err read_options(struct cleanup *self)

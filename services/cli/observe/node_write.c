@@ -83,7 +83,7 @@ enum apm_err node_write_await_copies(struct observer *observer, json_t *result)
         json_decref(answer);
         if (n_required != 0 && n_nodes >= n_required)
             break;
-        if (clock_mono_ms() >= end_ms || cause.refusal == REFUSAL_UNKNOWN_VERB)
+        if (clock_mono_ms() >= end_ms)
             return fail_for_copies(observer, n_nodes, &cause);
         clock_sleep_ms(PAUSE_MS);
     }

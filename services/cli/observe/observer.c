@@ -128,14 +128,6 @@ json_t *observer_read(struct observer *observer)
     return page;
 }
 
-bool observer_meets_release(struct observer *observer)
-{
-    if (observer->error.err != APM_ERR_PROGRAM_TOO_OLD)
-        return false;
-    observer->error = (struct command_error){0};
-    return true;
-}
-
 /* ---- output ---- */
 
 char *observer_text(const json_t *value)

@@ -37,8 +37,6 @@ int observer_close(struct observer *observer);
 json_t *observer_read(struct observer *observer);
 /* The same for APM2_OBSERVE_GET. An id without a value is an error. */
 json_t *observer_read_id(struct observer *observer);
-/* The node's service is of a release that has no stored state. Clears the error. */
-bool observer_meets_release(struct observer *observer);
 /* Prints all pages as they come: as one JSON object with the list `member`, or with `print`. */
 typedef void page_printer(struct observer *observer, struct table *table, const json_t *items);
 void observer_print_all(struct observer *observer, const char *member, page_printer *print);

@@ -82,10 +82,6 @@ static json_t *send_as_node(struct observer *observer, const struct apm2_report 
     } else {
         (void)command_fail_detail(&observer->error, &why);
     }
-    if (report->items->op == APM2_OBSERVE_SUBTRACT && observer->error.refusal == REFUSAL_UNKNOWN_OP)
-        (void)command_fail(&observer->error, APM_ERR_PROGRAM_TOO_OLD,
-                           "this node's version cannot lower a count: upgrade it, and put version "
-                           "5 of the rules in force");
     if (observer->error.err == APM_ERR_TIMED_OUT || observer->error.err == APM_ERR_CLOSED)
         (void)command_fail(&observer->error, APM_ERR_UNDECIDED,
                            "apm2-anti-entropy has not confirmed the report, which may still count");

@@ -7,7 +7,6 @@ from pathlib import Path
 from harness import RELEASED
 
 FIXTURES = RELEASED / "fixtures"
-DEVELOPMENT = "7d53c53"
 
 
 class Fixture:
@@ -20,10 +19,10 @@ class Fixture:
         self.net = about["net"]
         self.nodes = about["nodes"]
         self.made_s = about["made_s"]
-        self.is_of_0_2 = name != DEVELOPMENT and is_of_0_2(name)
-        self.is_of_0_3 = name != DEVELOPMENT and is_of_0_3(name)
-        self.is_of_0_4 = name != DEVELOPMENT and is_of_0_4(name)
-        self.is_of_0_5 = name != DEVELOPMENT and is_of_0_5(name)
+        self.is_of_0_2 = is_of_0_2(name)
+        self.is_of_0_3 = is_of_0_3(name)
+        self.is_of_0_4 = is_of_0_4(name)
+        self.is_of_0_5 = is_of_0_5(name)
 
     def unpack(self, into, folders=("cluster", "databases")):
         """The files belong to the caller, and only the caller can read them."""

@@ -7,7 +7,6 @@ import time
 import interface
 from bound_gateway import check_bound_gateway
 from clusters import DevCluster
-from development import check_development
 from fixtures import releases
 from harness import PROGRAMS, TODAY, Failure, Report, Workspace, execute
 from long_life import check_long_life
@@ -128,7 +127,7 @@ DATA_PARTS = {
     "rules": check_long_life,
     "recovery": check_recovery,
 }
-PARTS = [*INTERFACE_PARTS, *DATA_PARTS, "development"]
+PARTS = [*INTERFACE_PARTS, *DATA_PARTS]
 
 
 def parse_options():
@@ -163,7 +162,6 @@ def check_parts(report, options):
         jobs += [(check, TODAY, promise) for check in checks]
     for part, check in DATA_PARTS.items():
         jobs += [(check, TODAY, fixture) for fixture in fixtures if part in parts]
-    jobs += [(check_development, TODAY)] if "development" in parts else []
     report.parts_side_by_side(jobs)
 
 

@@ -5,7 +5,6 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/event/rights.h"
-#include "common/pure/governance/rules.h"
 #include "common/pure/schema/policy_capability.h"
 #include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/approval/policy_text.h"
@@ -176,7 +175,6 @@ enum apm_err policy_warn_of_revocation(const struct target *target, const char *
 
 struct rotation_check {
     const char *key;
-    bool is_own;
     bool ends_vote, is_incomplete;
 };
 
@@ -190,14 +188,10 @@ static void check_policy(struct rotation_check *check, const json_t *policy)
             continue;
         check->ends_vote = true;
         tell_warning("warning: %s is an approver of the policy %s in %s. The new key will "
-                     "have no vote there, "
-                     "and cannot take back a yes, %s. Other approvers then have to change the "
-                     "policy, which needs %llu of them",
+                     "have no vote there, and cannot take back a yes, because another key imposes "
+                     "it. Other approvers then have to change the policy, which needs %llu of them",
                      key_label_of(voter).text, json_text(policy, "policy"),
-                     json_text(policy, "namespace"),
-                     check->is_own ? "until version 5 of the rules is in force"
-                                   : "because another key imposes it",
-                     (unsigned long long)json_u64(policy, "need"));
+                     json_text(policy, "namespace"), (unsigned long long)json_u64(policy, "need"));
     }
 }
 
@@ -229,18 +223,12 @@ static json_t *read_about(const struct submitter *submitter, const char *verb)
 }
 
 enum apm_err policy_warn_of_rotation(const struct submitter *submitter, const char *key,
-                                     bool is_own, struct command_error *ret_error)
+                                     struct command_error *ret_error)
 {
     const struct target *target = &submitter->target;
-    json_t *body = read_about(submitter, "parameters");
-    const uint64_t rules = json_u64(json_object_get(body, "parameters"), "rules_version");
-
-    json_decref(body);
-    if (rules < RULES_TYPES || (is_own && rules >= RULES_LASTING_SEATS))
-        return APM_OK;
-    body = read_about(submitter, "namespaces");
+    json_t *body = read_about(submitter, "namespaces");
     const json_t *spaces = json_object_get(body, "namespaces");
-    struct rotation_check check = {key, is_own, .is_incomplete = spaces == nullptr};
+    struct rotation_check check = {key, .is_incomplete = spaces == nullptr};
     if (spaces == nullptr)
         check_namespace(&check, submitter, target->space);
     for (size_t i = 0; i < json_array_size(spaces); i++)

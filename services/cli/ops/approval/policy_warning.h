@@ -21,10 +21,10 @@
  */
 void policy_warn_of_amendment(const struct target *target, const char *id, const json_t *voting);
 
-/* The same for a rotation of `key`, in hex, and for all namespaces that the signer may read. A vote
- * ends with any rotation before rules 5, and under all rules with one that another key imposes. */
+/* The same for a rotation that another key imposes on `key`, which is given in hex. It looks at all
+ * namespaces that the signer may read. */
 [[nodiscard]] enum apm_err policy_warn_of_rotation(const struct submitter *submitter,
-                                                   const char *key, bool is_own,
+                                                   const char *key,
                                                    struct command_error *ret_error);
 
 #endif

@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "common/pure/governance/rules.h"
+
 enum apm_err command_fail(struct command_error *error, enum apm_err err, const char *format, ...)
 {
     va_list args;
@@ -50,4 +52,11 @@ void command_advise(struct command_error *error, enum rejection_topic topic, con
     if (error->outcome != OUTCOME_APPLIED &&
         (error->hint[0] == 0 || strcmp(best.text, usual.text) != 0))
         command_hint(error, "%-s", best.text);
+}
+
+enum apm_err require_served_rules(uint64_t rules, struct command_error *ret_error)
+{
+    return rules >= RULES_OLDEST_SERVED
+               ? APM_OK
+               : command_fail(ret_error, APM_ERR_REJECTED, RULES_MOVE_TEXT);
 }

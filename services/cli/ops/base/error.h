@@ -40,6 +40,10 @@ enum apm_err command_reject(struct command_error *error, uint8_t outcome, const 
 /* If the error is a rejection, and there is better advice for this topic, that becomes the hint. */
 void command_advise(struct command_error *error, enum rejection_topic topic, const char *name);
 
+/* For a change that validators of older rules would misjudge, or refuse without saying why. Below
+ * RULES_OLDEST_SERVED it fails with REJECTED, and names the move to newer rules. */
+[[nodiscard]] enum apm_err require_served_rules(uint64_t rules, struct command_error *ret_error);
+
 static inline void command_note_denied_read(struct command_error *error)
 {
     error->is_denied_read = true;

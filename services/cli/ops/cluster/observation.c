@@ -171,7 +171,6 @@ enum apm_err observation_error(struct span error, struct span detail,
     if (detail.size == 0)
         return command_fail(ret_error, err, "%s", apm_err_text(err));
     (void)command_fail(ret_error, err, "%.*s", (int)detail.size, (const char *)detail.data);
-    ret_error->refusal = refusal_decode(apm_err_name(err), ret_error->message).kind;
     return err;
 }
 
@@ -214,9 +213,6 @@ json_t *observation_query(const struct target *target, json_t *args, char *ret_n
         body = observation_ask_json(
             target, &(struct observation_question){WIRE_query, &query, WIRE_answer, ret_node},
             ret_error);
-    if (body == nullptr && ret_error->refusal == REFUSAL_UNKNOWN_VERB)
-        (void)command_fail(ret_error, APM_ERR_PROGRAM_TOO_OLD,
-                           "apm2-anti-entropy still runs an older version: restart it");
     free(text);
     json_decref(args);
     return body;

@@ -57,7 +57,7 @@ struct observation_visitor {
 json_t *observation_ask_json(const struct target *target,
                              const struct observation_question *question,
                              struct command_error *ret_error);
-/* The same for the query `observations`. Takes `args`. PROGRAM_TOO_OLD: the service lacks it. */
+/* The same for the query `observations`. Takes `args`. */
 json_t *observation_query(const struct target *target, json_t *args, char *ret_node,
                           struct command_error *ret_error);
 

@@ -105,16 +105,3 @@ enum apm_err dev_claim(const char *dir, uint64_t timeout_ms, struct lock *ret_lo
         err = check_owner(dir, ret_error);
     return err == APM_OK ? wait_for_lock(dir, timeout_ms, ret_lock, ret_error) : err;
 }
-
-enum apm_err dev_check_version(const char *dir, struct command_error *ret_error)
-{
-    char path[CLUSTER_PATH_MAX + 16];
-    struct error_detail detail = {""};
-    (void)snprintf(path, sizeof(path), "%s/genesis.json", dir);
-    enum apm_err err = genesis_refuse_development(path, &detail);
-    if (err != APM_OK) {
-        (void)command_fail(ret_error, err, "%s", detail.text);
-        command_hint(ret_error, "for a new cluster beside it: apm2 dev up --dir DIR");
-    }
-    return err;
-}

@@ -18,8 +18,4 @@
 [[nodiscard]] enum apm_err dev_claim(const char *dir, uint64_t timeout_ms, struct lock *ret_lock,
                                      struct command_error *ret_error);
 
-/* GENESIS: the directory holds a cluster of the development version before 0.1.0, which this
- * program must neither start nor extend. Call it before dev_claim, which writes there. */
-[[nodiscard]] enum apm_err dev_check_version(const char *dir, struct command_error *ret_error);
-
 #endif

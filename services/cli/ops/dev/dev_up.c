@@ -184,8 +184,6 @@ enum apm_err dev_up(const struct target *target, const struct dev_up_request *re
                      .net.fd = -1};
 
     enum apm_err err = make_plan(target, &up, ret_error);
-    if (err == APM_OK && !request->is_fresh)
-        err = dev_check_version(up.dir, ret_error);
     if (err == APM_OK)
         err = start_or_join(&up, ret_error);
     if (err == APM_OK) {

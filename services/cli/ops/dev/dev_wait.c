@@ -98,7 +98,7 @@ static bool has_text(const json_t *list, const char *text)
 }
 
 /* The verdict learns of the other services from the exporter, a second or two late. Until then it
- * may be "healthy" only to turn "degraded". Consensus of 0.1 does not say what it has learned. */
+ * may be "healthy" only to turn "degraded". */
 static bool are_services_judged(const json_t *entry, const json_t *status)
 {
     const json_t *ready = json_object_get(status, "ready_services"), *service = nullptr;
@@ -116,7 +116,7 @@ static bool are_services_judged(const json_t *entry, const json_t *status)
         else if (which != NODE_SERVICE_CONSENSUS && which != NODE_SERVICE_END)
             are_ready = are_ready && has_text(ready, name);
     }
-    return are_ready || !has_exporter || ready == nullptr;
+    return are_ready || !has_exporter;
 }
 
 /* What it says itself. */

@@ -73,7 +73,6 @@ static enum apm_err set_parameter(struct genesis_choices *parameters, const char
     if (parameter_opens_reads(log_text(text)))
         return command_fail(error, APM_ERR_USAGE, "--parameter %s: " PARAMETER_CLOSED_TEXT, text);
     *value = number;
-    parameters->names_rules |= value == &parameters->rules_version;
     return APM_OK;
 }
 
@@ -91,8 +90,7 @@ enum apm_err genesis_parameters_read(struct word_list assignments,
                                      struct command_error *ret_error)
 {
 #define DEFAULT(name, highest, fallback, lowest) .name = (fallback),
-    struct genesis_choices parameters = {
-        {GENESIS_PARAMETERS(DEFAULT)}, GENESIS_RULES_VERSION, false};
+    struct genesis_choices parameters = {{GENESIS_PARAMETERS(DEFAULT)}, GENESIS_RULES_VERSION};
 #undef DEFAULT
     enum apm_err err = APM_OK;
     uint32_t room_mib = 0;
@@ -122,7 +120,7 @@ enum apm_err genesis_parameters_read(struct word_list assignments,
 const char *genesis_parameters_differ(struct word_list assignments, struct genesis_choices wanted,
                                       const struct genesis *genesis)
 {
-    struct genesis_choices founded = {genesis->parameters, genesis->rules_version, false};
+    struct genesis_choices founded = {genesis->parameters, genesis->rules_version};
     struct range ignored;
 
     for (uint32_t i = 0; i < assignments.n; i++) {
@@ -171,7 +169,6 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
         plan->parameters = files->parameters->parameters;
         plan->rules_version = files->parameters->rules_version;
     }
-    plan->is_compatible_form = files->parameters == nullptr || !files->parameters->names_rules;
     plan->t0_threshold = files->threshold;
     for (uint32_t i = 0; i < files->n_cards; i++) {
         enum apm_err err = card_read(files->cards[i], &plan->cards[i], detail);

@@ -11,7 +11,6 @@
 struct genesis_choices {
     struct genesis_parameters parameters;
     uint64_t rules_version;
-    bool names_rules; /* rules_version was given, so the document gets the plain form */
 };
 
 struct genesis_files {

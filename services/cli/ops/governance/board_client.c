@@ -117,31 +117,8 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
     return APM_OK;
 }
 
-/* One of the two records is enough: a service of version 0.1 refuses the reserved namespace, and a
- * full telemetry share the copy. */
-static enum apm_err put_twice(const struct target *target, struct wire_observe_put observation,
-                              struct board_places *ret_places, struct command_error *error)
-{
-    struct command_error of_reserved = {0}, of_copy = {0};
-    struct board_places places = {0};
-
-    observation.space = log_text(FEEDS_GOVERNANCE);
-    enum apm_err err =
-        observation_put(target, &observation, &places.reserved, nullptr, &of_reserved);
-    observation.space = log_text(NAMESPACE_KERNEL);
-    bool has_answered = err == APM_OK || err == APM_ERR_NOT_FOUND || err == APM_ERR_REJECTED;
-    if (has_answered &&
-        observation_put(target, &observation, &places.copy, nullptr, &of_copy) == APM_OK)
-        err = APM_OK;
-    if (err == APM_OK)
-        *ret_places = places;
-    else
-        *error = err == APM_ERR_NOT_FOUND ? of_copy : of_reserved;
-    return err == APM_OK ? err : error->err;
-}
-
 static enum apm_err put(const struct target *target, const struct proposal *proposal,
-                        bool is_withdrawal, struct board_places *ret_places,
+                        bool is_withdrawal, struct observation_place *ret_place,
                         struct command_error *error)
 {
     const struct hash_text id = hash_to_text(&proposal->content);
@@ -152,6 +129,7 @@ static enum apm_err put(const struct target *target, const struct proposal *prop
     enum apm_err err = msgpack_of_json(payload, &bytes);
     json_decref(payload);
     const struct wire_observe_put observation = {
+        .space = log_text(FEEDS_GOVERNANCE),
         .kind = log_text(is_withdrawal ? NOTICE_WITHDRAWN : NOTICE_PROPOSED),
         .key = log_text(id.text),
         .payload = buf_span(&bytes),
@@ -161,21 +139,21 @@ static enum apm_err put(const struct target *target, const struct proposal *prop
             ? command_fail(error, err,
                            "the proposal is too large for the nodes to collect its approvals: "
                            "submit the signed files together, as in `apm2 governance submit A B C`")
-            : put_twice(target, observation, ret_places, error);
+            : observation_put(target, &observation, ret_place, nullptr, error);
     buf_release(&bytes);
     return err;
 }
 
 enum apm_err board_post(const struct target *target, const struct proposal *proposal,
-                        struct board_places *ret_places, struct command_error *ret_error)
+                        struct observation_place *ret_place, struct command_error *ret_error)
 {
-    return put(target, proposal, false, ret_places, ret_error);
+    return put(target, proposal, false, ret_place, ret_error);
 }
 
 enum apm_err board_withdraw(const struct target *target, const struct proposal *proposal,
                             struct command_error *ret_error)
 {
-    struct board_places ignored;
+    struct observation_place ignored;
 
     return put(target, proposal, true, &ignored, ret_error);
 }

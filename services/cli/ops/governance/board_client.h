@@ -22,14 +22,9 @@ bool board_is_here(const struct target *target);
                                       const struct notice **ret_notice,
                                       struct command_error *ret_error);
 
-/* Where the two records of a notice were written. seq 0: that record was refused. */
-struct board_places {
-    struct observation_place reserved, copy;
-};
-
 /* Makes the proposal with all its approvals known to all nodes. */
 [[nodiscard]] enum apm_err board_post(const struct target *target, const struct proposal *proposal,
-                                      struct board_places *ret_places,
+                                      struct observation_place *ret_place,
                                       struct command_error *ret_error);
 /* Counts only for the node that proposed it, and until another has approved it. */
 [[nodiscard]] enum apm_err board_withdraw(const struct target *target,

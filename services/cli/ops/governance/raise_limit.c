@@ -5,7 +5,6 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
 #include "common/pure/governance/room.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/ops/base/phrases.h"
 
 static unsigned long long in_force(const json_t *body, const char *name)
@@ -43,14 +42,6 @@ enum apm_err raise_limit_check(const json_t *body, const struct limit_choice *ch
                              name, in_force(body, name));
         command_hint(ret_error, "to restrict an actor, grant it a capability with --leases-max or "
                                 "--actors-max");
-        return APM_ERR_REJECTED;
-    }
-    if (in_force(body, "rules_version") < RULES_LIMITS) {
-        (void)command_fail(ret_error, APM_ERR_REJECTED,
-                           "%s can be raised from version %u of the rules on, and this cluster "
-                           "follows version %llu; upgrade all nodes and change the rules first",
-                           name, RULES_LIMITS, in_force(body, "rules_version"));
-        command_hint(ret_error, "apm2 governance set-parameter rules_version=%u", RULES_LIMITS);
         return APM_ERR_REJECTED;
     }
     return APM_OK;

@@ -16,7 +16,7 @@
                                              struct limit_choice *ret_choice,
                                              struct command_error *ret_error);
 
-/* REJECTED: the cluster's rules are too old, or the limit is higher already. */
+/* REJECTED: the limit is higher already. */
 [[nodiscard]] enum apm_err raise_limit_check(const json_t *body, const struct limit_choice *choice,
                                              struct command_error *ret_error);
 

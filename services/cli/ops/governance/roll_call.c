@@ -61,12 +61,6 @@ enum apm_err roll_begin(const struct target *target, struct roll **ret_roll,
     struct roll *roll = mem_new(1, sizeof(*roll));
     enum apm_err err = await_survey(target, &roll->survey, ret_error);
 
-    if (err == APM_OK && json_object_get(roll->survey->status, "last_committed_ms") == nullptr) {
-        err = command_fail(ret_error, APM_ERR_PROGRAM_TOO_OLD,
-                           "the node still runs an older version, which cannot follow a recovery "
-                           "that this one makes");
-        command_hint(ret_error, "restart it, so that it runs the installed programs");
-    }
     if (err == APM_OK)
         err = read_rows(roll, ret_error);
     if (err == APM_OK)

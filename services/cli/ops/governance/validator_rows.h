@@ -32,7 +32,7 @@ const json_t *validator_rows_with_instance(const json_t *rows, const struct hash
                                                        const json_t *except,
                                                        struct command_error *ret_error);
 
-/* A port that the row lacks is 0: nodes up to version 0.4 do not tell that of anti-entropy. */
+/* A port that the row lacks is 0. */
 struct card_ports validator_rows_ports(const json_t *row);
 
 #endif

@@ -12,7 +12,6 @@
 [[nodiscard]] enum apm_err sync_status(const struct target *target, json_t **ret_body,
                                        struct command_error *ret_error);
 
-/* Of a peer's "port". It is PORT_WORKS also if the node is too old to say. */
 enum port_cause sync_port_cause(const char *word);
 
 #endif

@@ -118,9 +118,8 @@ static size_t delete_at_once(struct submitter *submitter, const struct apm2_obje
         return 0;
     if (submit_change(submitter, transaction, error) == APM_OK)
         return objects->n;
-    if (submitter->code == OUTCOME_UNKNOWN_TYPE || submitter->code == OUTCOME_NO_RIGHT ||
-        submitter->code == OUTCOME_OBJECT_TYPED || submitter->code == OUTCOME_REVISION_MISMATCH ||
-        error->err == APM_ERR_BAD_INPUT)
+    if (submitter->code == OUTCOME_NO_RIGHT || submitter->code == OUTCOME_OBJECT_TYPED ||
+        submitter->code == OUTCOME_REVISION_MISMATCH || error->err == APM_ERR_BAD_INPUT)
         *error = (struct command_error){0};
     return 0;
 }

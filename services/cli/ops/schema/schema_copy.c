@@ -9,22 +9,6 @@
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/cluster/known_members.h"
 
-bool schema_peer_is_too_old(const struct target *target, const char *peer)
-{
-    struct command_error ignored = {0};
-    json_t *status = nullptr;
-    bool is_so = false;
-
-    if (ask(target, "status", nullptr, &status, &ignored) != APM_OK)
-        return false;
-    const json_t *names = json_object_get(status, "rules_next_unknown_to");
-    for (size_t i = 0; i < json_array_size(names); i++)
-        is_so |= span_eq(log_text(json_string_value(json_array_get(names, i))), log_text(peer));
-    is_so &= json_u64(status, "rules_version") < event_rules(EVENT_SchemaRegistered);
-    json_decref(status);
-    return is_so;
-}
-
 /* ---- witnesses ---- */
 
 struct copy {
@@ -48,8 +32,7 @@ static void hear(struct copy *copy, const char *witness)
     struct command_error ignored = {0};
     struct schema_source theirs;
 
-    if (strcmp(witness, copy->peer->peer) == 0 || strcmp(witness, target->node) == 0 ||
-        schema_peer_is_too_old(target, witness))
+    if (strcmp(witness, copy->peer->peer) == 0 || strcmp(witness, target->node) == 0)
         return;
     bool is_heard = schema_source_read_registry(target, witness, &theirs, &ignored) == APM_OK &&
                     hash_eq(&theirs.chain, &copy->own->chain);

@@ -15,8 +15,4 @@
                                        const struct schema_source *own, struct schema_source *peer,
                                        uint64_t *ret_n_copied, struct command_error *ret_error);
 
-/* Whether the node of --node knows that this validator runs a version which cannot be asked for its
- * schemas. */
-bool schema_peer_is_too_old(const struct target *target, const char *peer);
-
 #endif

@@ -83,10 +83,8 @@ static bool take_page(struct schema_source *source, const json_t *page)
             return false;
     }
     source->is_stored = json_flag(page, "stored");
-    /* A registry of version 0.1 tells none of the following. */
     source->has_loss = json_flag(page, "has_loss");
-    source->n_stored =
-        json_object_get(page, "n_stored") != nullptr ? json_u64(page, "n_stored") : source->n;
+    source->n_stored = json_u64(page, "n_stored");
     (void)json_field_hex(page, "chain", sizeof(source->chain.b), source->chain.b);
     return json_is_array(rows) &&
            (json_array_size(rows) > 0 || json_object_get(page, "next") == nullptr);

@@ -2,7 +2,6 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/limit.h"
-#include "common/pure/governance/rules.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "common/pure/base/quantity.h"
@@ -108,16 +107,11 @@ static void hint_higher_quota(const json_t *room, const struct room_refusal *ref
                      "for more, raise this grant's quota in the consortium's file, as in `%s_max: "
                      "%llu`, and have T0 approve that: apm2 namespace plan FILE",
                      table, higher);
-    else if (json_u64(room, "rules_version") >= RULES_AMENDMENTS)
+    else
         command_hint(error,
                      "for more, its grantor raises the quota: "
                      "apm2 capability amend %s --%s-max %llu",
                      json_text(share, "id"), table, higher);
-    else
-        command_hint(error,
-                     "for more, its grantor grants a capability with a higher quota: "
-                     "apm2 capability grant ID --grantee KEY --right RIGHT --%s-max %llu",
-                     table, higher);
 }
 
 static void name_quota(const json_t *room, const json_t *share, const struct room_refusal *refusal,

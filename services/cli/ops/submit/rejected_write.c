@@ -1,18 +1,25 @@
 #include "services/cli/ops/submit/rejected_write.h"
 
 #include "common/platform/json/json_field.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/submit/full_room.h"
 
-/* The refusal does not name the version that the event needs, so this names the next one. */
+/* Under rules before RULES_OLDEST_SERVED, a valid write can end with these outcomes. */
+static bool may_need_newer_rules(uint8_t code)
+{
+    return code == OUTCOME_UNKNOWN_TYPE || code == OUTCOME_BAD_PAYLOAD ||
+           code == OUTCOME_SCHEMA_INVALID || code == OUTCOME_SCHEMA_INCOMPATIBLE ||
+           code == OUTCOME_SCHEMA_FULL || code == OUTCOME_NAMES_FULL;
+}
+
 static void advise_newer_rules(const struct target *target, struct command_error *error)
 {
     json_t *answer = nullptr;
 
-    if (ask(target, "parameters", nullptr, &answer, &(struct command_error){0}) != APM_OK)
-        return;
-    command_hint(error, "apm2 governance set-parameter rules_version=%llu",
-                 json_u64(json_object_get(answer, "parameters"), "rules_version") + 1ull);
+    if (ask(target, "parameters", nullptr, &answer, &(struct command_error){0}) == APM_OK &&
+        json_u64(json_object_get(answer, "parameters"), "rules_version") < RULES_OLDEST_SERVED)
+        command_hint(error, RULES_MOVE_TEXT);
     json_decref(answer);
 }
 
@@ -29,7 +36,7 @@ enum apm_err rejected_write_report(const struct rejected_write *write,
     command_advise(ret_error, write->rejection.topic, write->rejection.name);
     if (write->target == nullptr)
         return ret_error->err;
-    if (code == OUTCOME_UNKNOWN_TYPE && refusal_decode("", ret_error->message).needs_newer_rules)
+    if (may_need_newer_rules(code))
         advise_newer_rules(write->target, ret_error);
     if (full_room_is_cause(code))
         full_room_explain(write->target,

@@ -27,8 +27,7 @@ struct etcd_split_delete {
     struct timer timer;
 };
 
-/* True if the run has refused a delete that could succeed in parts. That is never so under rules 3,
- * where even a few keys would be spread over several revisions. */
+/* True if the run has refused a delete that could succeed in parts. */
 bool etcd_split_delete_can_help(const struct etcd_run *run, const struct etcd_error *error);
 /* Takes over the run. The run's `done` must then pass all results to etcd_split_delete_take. */
 void etcd_split_delete_start(struct etcd_split_delete *split, struct etcd_run *run,

@@ -32,7 +32,6 @@ static const struct quota_row {
     {.row = {ONE "shared: {prefix: l/, rights: lease/*}",
              {{A, HELD(30000)}},
              .acts = "~A{'reset':['lease_ttl_max_ms']} "}},
-    {.row = {LIMITED("30s"), .has_rules_5 = true, .said = "lease_ttl_max needs version 6"}},
     /* Half of each limit can be promised. */
     {.row = {QUOTAS("lease/*", "leases_max: 16384"), BOTH}},
     {.row = {QUOTAS("lease/*", "leases_max: 16385"), BOTH,

@@ -25,14 +25,10 @@ static void assert_plan(struct snapshot *snapshot, const struct plan_options *op
 
 static const struct room_row {
     struct row row;
-    uint64_t n_past_versions, n_past_bytes;
     uint32_t n_types, n_digits; /* of other members, at t0/, t1/ and so on */
     uint32_t n_names, n_names_in_use;
 } room_rows[] = {
-    {{ONE_TYPE, {{A}}, .has_rules_5 = true, .acts = "SchemaRegistered "}, .n_past_versions = 255},
-    {{ONE_TYPE, {{A}}, .has_rules_5 = true, .said = "256 versions"}, .n_past_versions = 256},
-    {{ONE_TYPE, {{A}}, .has_rules_5 = true, .said = "1024 KiB"}, .n_past_bytes = MIB - 5},
-    {{ONE_TYPE, {{A}}, .acts = "SchemaRegistered "}, 512, MIB, .n_types = 255},
+    {{ONE_TYPE, {{A}}, .acts = "SchemaRegistered "}, .n_types = 255},
     {{ONE_TYPE, {{A}}, .said = "at most 256 types"}, .n_types = 256},
     {{ONE LOCKS "types: {t0/: " LOG("") "}", {{A}}, .acts = "SchemaRegistered "}, .n_types = 256},
     /* Each of these types takes 32 KiB. */
@@ -42,8 +38,6 @@ static const struct room_row {
       .acts = "SchemaRegistered SchemaRegistered "},
      .n_types = 32,
      .n_digits = 32723},
-    {{TWO LOCKS, {{A}}, .has_rules_5 = true, .acts = "+@b:l=2 "}, .n_names = 1023},
-    {{TWO LOCKS, {{A}}, .has_rules_5 = true, .said = "NAMES_FULL"}, .n_names = 1024},
     {{TWO LOCKS, {{A}}, .acts = "+@b:l=2 "}, .n_names = 1024, .n_names_in_use = 1023},
     {{TWO LOCKS, {{A}}, .said = "NAMES_FULL"}, .n_names = 1024, .n_names_in_use = 1024},
 };
@@ -54,8 +48,6 @@ START_TEST(a_plan_without_room_is_refused)
     const struct room_row *room = &room_rows[_i];
     struct snapshot snapshot = snapshot_of(&room->row);
 
-    snapshot.n_past_versions = room->n_past_versions;
-    snapshot.n_past_bytes = room->n_past_bytes;
     snapshot.n_names_in_use = room->n_names_in_use;
     snapshot.names = json_object();
     for (uint32_t i = 0; i < room->n_names; i++) {
@@ -104,24 +96,18 @@ static const struct object_row {
        became 6. */
     {{ONE LOCKS, {{A}}, .acts = "ObjectsTransacted "}, "", 3, .releases = true},
     {{ONE LOCKS, {{A}, {BELOW("A", "w", 6)}}, .acts = ""}, "", 5, .releases = true},
-    {{ONE LOCKS,
-      {{A}, {B}, {BELOW("B", "w", 3)}},
-      .has_rules_5 = true,
-      .acts = "-B! ",
-      .said = STRANDED("s/1")},
+    {{ONE LOCKS, {{A}, {B}, {BELOW("B", "w", 3)}}, .acts = "-B! ", .said = STRANDED("s/1")},
      "",
      .creator = 3},
     {{ONE LOCKS,
       {{BRANCH("A", "a", 2, 2)}},
       .lost = "a",
-      .has_rules_5 = true,
       .acts = "A>a=1 ",
       .said = STRANDED("s/1")},
      "",
      .creator = 2},
     {{ONE LOCKS, {{A}}, .acts = "ObjectsTransacted "}, "a", 1, .named = "s/1"},
     {{ONE LOCKS, {{A}}, .said = "no object"}, "a", 1, .named = "s/2"},
-    {{ONE LOCKS, {{A}}, .has_rules_5 = true, .said = "version 6"}, "", 1, .releases = true},
     {{ONE LOCKS, {{A}, {B}}, .acts = "-B! ", .said = "--release-objects frees"}, "", .payer = "b"},
     {{ONE LOCKS,
       {{A}, {B}},

@@ -52,9 +52,6 @@ START_TEST(refusals_are_decoded_into_values)
     ck_assert(refusal.outcome == OUTCOME_UNKNOWN_TYPE && refusal.event == 1);
     ck_assert(refusal.needs_newer_rules && !refusal.is_transient);
     ck_assert_ptr_eq(refusal.reason, newer.text + strlen("UNKNOWN_TYPE: "));
-    ck_assert_int_eq(
-        refusal_decode("DENIED", "this question is answered only on the node's host").kind,
-        REFUSAL_UNKNOWN_QUERY);
     ck_assert_int_eq(refusal_decode("BUSY", REFUSAL_CONNECTIONS_TEXT).kind, REFUSAL_CONNECTIONS);
     ck_assert_int_eq(refusal_decode("REJECTED", "REVISION_MISMATCH: a lie").kind, REFUSAL_OTHER);
     ck_assert_int_eq(refusal_decode("", "").err, APM_ERR_FAILED);

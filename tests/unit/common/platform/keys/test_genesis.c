@@ -181,27 +181,6 @@ START_TEST(the_largest_cluster_is_read_without_white_space)
 }
 END_TEST
 
-/* Programs up to 0.3.0 allow a file's values 48 KiB and seven times its size. */
-START_TEST(the_largest_cluster_is_written_for_released_programs)
-{
-    char path[] = "/tmp/apm2-genesis-XXXXXX";
-    json_t *json = created_with_all_validators(), *read = nullptr;
-    struct buf text;
-
-    close(mkstemp(path));
-    unlink(path);
-    ck_assert_int_eq(genesis_write(path, json, &detail), APM_OK);
-    ck_assert_int_eq(text_file_read(path, GENESIS_BYTES_MAX, 0, &text, &detail), APM_OK);
-    ck_assert_uint_le(json_cost(buf_span(&text)), 49152 + 7 * text.size);
-    ck_assert_int_eq(json_input_parse(buf_span(&text), 0, &read, &detail), APM_OK);
-    ck_assert(json_equal(read, json));
-    unlink(path);
-    buf_release(&text);
-    json_decref(read);
-    json_decref(json);
-}
-END_TEST
-
 START_TEST(the_chain_id_covers_all_but_the_signatures)
 {
     struct hash before;
@@ -603,7 +582,6 @@ UNIT_MAIN("genesis", fixture, cleanup, {
     tcase_add_test(tc, signatures_are_collected_one_after_the_other);
     tcase_add_test(tc, what_was_planned_is_read);
     tcase_add_test(tc, the_largest_cluster_is_read_without_white_space);
-    tcase_add_test(tc, the_largest_cluster_is_written_for_released_programs);
     tcase_add_test(tc, the_chain_id_covers_all_but_the_signatures);
     tcase_add_test(tc, signatures_are_counted_once_per_key);
     tcase_add_loop_test(tc, spoiled_plans_are_refused, 0, (int)N_ELEMENTS(rows));

@@ -26,39 +26,5 @@ START_TEST(a_name_gives_its_codes)
 }
 END_TEST
 
-/* As released programs send them. The last rows are other refusals that look alike. */
-static const struct {
-    const char *error, *text;
-    enum refusal_kind kind;
-} sentences[] = {
-    {"USAGE", "unknown query \"observations\"", REFUSAL_UNKNOWN_VERB},      /* 0.1.0 to 0.2.0 */
-    {"BAD_INPUT", "op: this node knows no such query", REFUSAL_UNKNOWN_OP}, /* 0.3.0: usage */
-    {"BAD_INPUT", "op: must be put, add or remove", REFUSAL_UNKNOWN_OP},    /* 0.3.0: a decrease */
-    {"DENIED", "this question is answered only on the node's host, whatever key is given",
-     REFUSAL_UNKNOWN_QUERY},
-    {"BAD_INPUT", "after: is not the `next` of an earlier page", REFUSAL_OTHER},
-    {"NOT_FOUND", "op: is the id of no observation", REFUSAL_OTHER},
-    {"NOT_FOUND", "unknown query \"observations\"", REFUSAL_OTHER},
-};
-
-START_TEST(a_released_sentence_gives_its_kind)
-{
-    ck_assert_int_eq(refusal_decode(sentences[_i].error, sentences[_i].text).kind,
-                     sentences[_i].kind);
-}
-END_TEST
-
-/* Later clients will depend on it, as this one depends on the sentence of 0.3.0. */
-START_TEST(a_report_of_a_later_version_is_refused_likewise)
-{
-    const char *flaw = report_item_flaw(&(struct wire_reported){.op = REPORT_OPS});
-
-    ck_assert_int_eq(refusal_decode("BAD_INPUT", flaw).kind, REFUSAL_UNKNOWN_OP);
-}
-END_TEST
-
-UNIT_MAIN("error_code", nullptr, nullptr, {
-    tcase_add_loop_test(tc, a_name_gives_its_codes, 0, N_ELEMENTS(names));
-    tcase_add_loop_test(tc, a_released_sentence_gives_its_kind, 0, N_ELEMENTS(sentences));
-    tcase_add_test(tc, a_report_of_a_later_version_is_refused_likewise);
-})
+UNIT_MAIN("error_code", nullptr, nullptr,
+          { tcase_add_loop_test(tc, a_name_gives_its_codes, 0, N_ELEMENTS(names)); })

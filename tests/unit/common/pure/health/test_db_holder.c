@@ -68,7 +68,7 @@ START_TEST(a_start_leaves_an_idle_session_to_the_server)
 {
     const struct decision decision = watch(starting, idle, 0, 3600);
 
-    /* One that the server does not end belongs to an older version. */
+    /* One that the server does not end belongs to another program. */
     ck_assert_int_eq(decision.move, DB_HOLDER_IS_OTHER);
     ck_assert_uint_gt(decision.after_s, 30);
 }

@@ -118,6 +118,11 @@ static void follow_record(const struct stream_segment *segment, uint64_t positio
         ck_assert_str_ne(modelled_of(entry->topic.objects)->lease, "");
         expect_change(&changes, OBJECT_HAS_EXPIRED, entry->topic.objects);
     }
+    if (size > 0 && entry->n_before + entry->n_after > 0) {
+        ck_assert_uint_eq(reader_array(&changes, 2), 2);
+        ck_assert_uint_eq(reader_u64(&changes), entry->n_before);
+        ck_assert_uint_eq(reader_u64(&changes), entry->n_after);
+    }
     ck_assert(reader_is_done(&changes));
 }
 

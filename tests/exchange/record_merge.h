@@ -1,8 +1,7 @@
 /*
  * record_merge - runs the merge of observations in memory, on nodes' own records.
  *
- * The command needs it for a service of version 0.2 or older, which stores records but no values.
- * It keeps only the entries that count, and for conflicts a few bytes of each record.
+ * The simulator compares the nodes' stored values with its result.
  */
 #ifndef APM2_RECORD_MERGE_H
 #define APM2_RECORD_MERGE_H
@@ -13,15 +12,14 @@
 
 struct record_merge;
 
-struct record_merge *record_merge_new(bool lists_conflicts);
+struct record_merge *record_merge_new(void);
 void record_merge_destroy(struct record_merge **merge);
-/* `bytes` is the encoded record. A held one has no value yet, but links the records around it.
+/* `bytes` is the encoded record. A held one has no value yet.
  * Returns false if the record takes no part in the values. */
 bool record_merge_add(struct record_merge *merge, const struct wire_feed_record *record,
                       struct span bytes, bool is_held);
 
-/* Both return a new array, as in a node's answers. The values have "versions" (values_digest.h). */
+/* Returns a new array, as in a node's answers. The values have "versions" (values_digest.h). */
 json_t *record_merge_values(const struct record_merge *merge);
-json_t *record_merge_conflicts(const struct record_merge *merge, uint64_t since_ms);
 
 #endif

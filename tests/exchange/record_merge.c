@@ -1,4 +1,4 @@
-#include "common/platform/observe/record_merge.h"
+#include "tests/exchange/record_merge.h"
 
 #include <search.h>
 #include <stdlib.h>
@@ -8,7 +8,6 @@
 #include "common/platform/proof/entry_json.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
-#include "common/pure/conflict/conflict.h"
 #include "common/pure/observe/merge.h"
 
 /* Later than any stamp, because the caller says which records are held. */
@@ -16,15 +15,14 @@
 
 struct row {
     struct span key, bytes;
-    struct value_conflict conflict; /* of a loser */
-    struct row *next;               /* of the replaced ones */
+    struct row *next; /* of the replaced ones */
     uint8_t data[];
 };
 
 struct record_merge {
     struct merge merge;
-    void *entries, *losers, *continued; /* trees of rows; the last two by branch */
-    struct row *replaced;               /* the merge may still read these */
+    void *entries;        /* a tree of rows */
+    struct row *replaced; /* the merge may still read these */
 };
 
 /* ---- rows ---- */
@@ -108,36 +106,14 @@ static void expect(void *context, struct span key)
     (void)context, (void)key;
 }
 
-static struct span key_of_branch(const uint64_t *branch)
-{
-    return span_of(branch, sizeof(*branch));
-}
-
-/* Equal values of once: share a branch, and the first of them stands for it. */
-static void on_displaced(void *context, const struct wire_state_entry *winner,
-                         const struct wire_state_entry *loser)
-{
-    struct record_merge *self = context;
-    struct value_conflict conflict;
-
-    if (!conflict_between(winner, loser, END_OF_TIME_MS, &conflict))
-        return;
-    const struct span key = key_of_branch(&conflict.branch);
-    const struct row *known = find_row(&self->losers, key);
-    remove_row(self, &self->losers, key_of_branch(&conflict.winning_branch));
-    if (known == nullptr || entry_in(known).stamp > loser->stamp)
-        put_row(self, &self->losers, key, loser)->conflict = conflict;
-}
-
 /* Nodes' records remove nothing, so the merge neither walks nor searches the map. */
-struct record_merge *record_merge_new(bool lists_conflicts)
+struct record_merge *record_merge_new(void)
 {
     struct record_merge *self = mem_new(1, sizeof(*self));
 
     self->merge = (struct merge){.map = {.context = self, .get = get, .put = put, .expect = expect},
                                  .uses_rules_5 = true,
                                  .now_ms = END_OF_TIME_MS,
-                                 .displaced = lists_conflicts ? on_displaced : nullptr,
                                  .context = self,
                                  .budget = INT64_MAX};
     return self;
@@ -148,8 +124,6 @@ void record_merge_destroy(struct record_merge **merge)
     if (*merge == nullptr)
         return;
     tdestroy((*merge)->entries, free);
-    tdestroy((*merge)->losers, free);
-    tdestroy((*merge)->continued, free);
     free(*merge);
     *merge = nullptr;
 }
@@ -158,11 +132,8 @@ bool record_merge_add(struct record_merge *merge, const struct wire_feed_record 
                       struct span bytes, bool is_held)
 {
     const bool counts = !is_held && fold_takes(record->kind, record->payload);
-    const uint64_t branch = merge->merge.displaced != nullptr ? conflict_continued_by(record) : 0;
     const struct hash id = merkle_leaf(bytes);
 
-    if (branch != 0)
-        (void)put_row(merge, &merge->continued, key_of_branch(&branch), nullptr);
     if (counts)
         MUST(merge_record(&merge->merge, record, &id, true));
     while (merge->replaced != nullptr) {
@@ -239,47 +210,5 @@ json_t *record_merge_values(const struct record_merge *merge)
     struct value_list list = {.all = json_array()};
 
     twalk_r(merge->entries, list_entry, &list);
-    return list.all;
-}
-
-/* ---- conflicts ---- */
-
-struct conflict_list {
-    const struct record_merge *merge;
-    uint64_t since_ms;
-    json_t *all, *sides; /* `sides` by the key of their winner */
-};
-
-static void list_loser(const void *node, VISIT visit, void *context)
-{
-    const struct row *row = visited(node, visit);
-    const struct conflict_list *list = context;
-    struct entry_key key;
-
-    if (row == nullptr || row->conflict.lost_ms < list->since_ms ||
-        find_row(&list->merge->continued, row->key) != nullptr)
-        return;
-    const struct wire_state_entry loser = entry_in(row);
-    entry_key_value(&key, &loser);
-    json_t *sides = json_object_getn(list->sides, (const char *)key.bytes, key.size);
-    if (sides == nullptr) {
-        const struct wire_state_entry winner =
-            entry_in(find_row(&list->merge->entries, entry_key_span(&key)));
-        json_t *conflict = entry_names_json(&winner);
-        sides = json_array();
-        sides_json_add(sides, entry_side_json(&winner), true);
-        json_object_set_new(conflict, "sides", sides);
-        json_object_setn_nocheck(list->sides, (const char *)key.bytes, key.size, sides);
-        json_array_append_new(list->all, conflict);
-    }
-    sides_json_add(sides, entry_side_json(&loser), false);
-}
-
-json_t *record_merge_conflicts(const struct record_merge *merge, uint64_t since_ms)
-{
-    struct conflict_list list = {merge, since_ms, json_array(), json_object()};
-
-    twalk_r(merge->losers, list_loser, &list);
-    json_decref(list.sides);
     return list.all;
 }

@@ -1,6 +1,6 @@
 /* Random observations of every rule, in random orders, against a model that looks at each object
  * alone and knows nothing of slots. */
-#include "common/platform/observe/record_merge.h"
+#include "tests/exchange/record_merge.h"
 #include "common/platform/observe/values_digest.h"
 
 #include <stdio.h>
@@ -151,7 +151,7 @@ static bool is_expected(const json_t *values, uint32_t kind, uint32_t key)
 /* Merges them in a random order, some of them twice. */
 static struct hash merge_and_compare(void)
 {
-    struct record_merge *merge = record_merge_new(false);
+    struct record_merge *merge = record_merge_new();
     const struct sample *left[2 * SAMPLES];
     uint32_t n = 0;
 
@@ -198,7 +198,7 @@ END_TEST
 START_TEST(a_counter_skips_text_and_stops_at_the_largest_sum)
 {
     static const char *const totals[] = {"\x05", "\xcf\x7f\xff\xff\xff\xff\xff\xff\xff", "\xa1x"};
-    struct record_merge *merge = record_merge_new(false);
+    struct record_merge *merge = record_merge_new();
 
     for (uint32_t i = 0; i < 3; i++) {
         const struct wire_feed_record record = {.space = text("kernel"),
