@@ -4,6 +4,7 @@
 #include "common/platform/net/client_listener.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "tests/whole/net/net.h"
 #include "tests/whole/run/run.h"
 
 struct client_listener {

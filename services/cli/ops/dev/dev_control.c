@@ -42,7 +42,6 @@ enum apm_err dev_grow(const struct target *target, struct cluster *ret_cluster,
     struct lock claim;
 
     if (cluster_dev_current(target, dir, ret_error) != APM_OK ||
-        dev_check_version(dir, ret_error) != APM_OK ||
         dev_claim(dir, timeout_ms, &claim, ret_error) != APM_OK)
         return ret_error->err;
     const enum apm_err err = add_claimed(dir, ret_cluster, ret_error);

@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/json/json_input.h"
 #include "common/platform/keys/genesis.h"
