@@ -71,6 +71,7 @@ int cmd_lease_hold(const struct invocation *invocation)
         .reports_loss = say_is_json(invocation),
         .report = report,
         .context = invocation,
+        .report_not_run = say_not_run,
     };
 
     if (read_cron_options(invocation, &task, &error) != APM_OK)

@@ -4,7 +4,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/approval/policy_text.h"
+#include "services/cli/ops/approval/policy_voters.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/submit/actor_key.h"
 #include "common/pure/schema/policy_capability.h"

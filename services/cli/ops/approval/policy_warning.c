@@ -7,7 +7,7 @@
 #include "common/pure/event/rights.h"
 #include "common/pure/schema/policy_capability.h"
 #include "services/cli/ops/approval/approval_call.h"
-#include "services/cli/approval/policy_text.h"
+#include "services/cli/ops/approval/policy_voters.h"
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/ops/cluster/reading.h"

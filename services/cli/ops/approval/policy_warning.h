@@ -5,7 +5,7 @@
 #ifndef APM2_POLICY_WARNING_H
 #define APM2_POLICY_WARNING_H
 
-#include "services/cli/object/object_write.h"
+#include "services/cli/ops/submit/submit_event.h"
 #include "services/cli/ops/base/target.h"
 
 /* Says whose votes end, and warns if fewer than k approvers remain. It fails only if somebody at a

@@ -11,7 +11,6 @@
 #include "common/platform/os/child_program.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/line/say.h"
 
 #define GUARD_NAME "lease-guard"
 /* Watchers that hear the same signal within this time have heard the same kill. */
@@ -72,7 +71,7 @@ static char **take_command(const struct hold_task *task)
     inherited_restore(&guard->watch->inherited);
     const int code = child_program_exec(guard->argv, &why);
     board->has_exec_failed = true;
-    _exit(say_not_run(code, why.text));
+    _exit(guard->watch->task->report_not_run(code, why.text));
 }
 
 /* The kernel forgets PR_SET_PDEATHSIG when the command changes its user. A pipe's signal stays:

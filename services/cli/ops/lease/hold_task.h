@@ -22,11 +22,12 @@ struct hold_task {
     bool has_conflict_exit_code;
     int conflict_exit_code;
     bool tells_waiting; /* each holder that it waits for is named */
-    bool reports_loss; /* at the end, for a program, which does not hear the notes about it */
+    bool reports_loss;  /* at the end, for a program, which does not hear the notes about it */
     /* Several processes hold the lease and watch the job. Whichever meets a failure reports it
      * here, and gets the exit code. */
     int (*report)(const void *context, const struct command_error *error);
     const void *context;
+    int (*report_not_run)(int exit_code, const char *why); /* in the job's own process */
 };
 
 #endif

@@ -23,8 +23,8 @@ void inherited_restore(const struct inherited *inherited);
 /* Neither blocked nor ignored by the caller. */
 bool inherited_heeds(const struct inherited *inherited, int number);
 
-/* Replaces the caller's descriptors, except stderr, by /dev/null. The other end of a pipe then
- * notices when the job closes it. */
+/* Replaces the caller's descriptors, except standard error, by /dev/null. The other end of a pipe
+ * then notices when the job closes it. */
 void inherited_drop_descriptors(void);
 void inherited_drop_stderr(void);
 
