@@ -46,8 +46,8 @@ deep=$(head -c 30000 /dev/zero | tr '\0' '[')
 
 # ---- events ----
 
-row_of_file 64 'not JSON: line 1,' '{"type":'
-row_of_file 64 'not JSON: line 2,' "$(issue kernel "$good")"$'\n{"type":'
+row_of_file 64 'not JSON: .*end of file, in the value from line 1' '{"type":'
+row_of_file 64 'not JSON: .*in the value from line 2' "$(issue kernel "$good")"$'\n{"type":'
 row_of_file 64 'nothing was sent; 1 of 2 lines' "$(issue kernel "$good")"$'\n{"type":1}'
 row_of_file 64 'line 1: ' '[1]'
 row_of_file 64 'line 1, .*maximum parsing depth' "$deep"

@@ -136,7 +136,7 @@ done
 iconv -t UTF-32 team.pem >wide.pem
 says 78 '^apm2: wide.pem: .*save the file as UTF-8' apm2 key public wide.pem
 apm2 key public team.pem --json | jq -r .public_key >team.hex
-says 78 '^apm2: team.hex: has no line -----BEGIN' apm2 key show team.hex
+says 78 '^apm2: team.hex: not a PKCS#8 PEM key: it has no line -----BEGIN' apm2 key show team.hex
 says 1 'this has 63' apm2 key show "$(printf '%063d' 1)"
 says 1 'in place of a file name' apm2 lease issue team/a --holder h --ttl 1m --key="$(<team.pem)"
 lacks -F "$(sed -n 2p team.pem)" out || fail "a private key was printed"

@@ -47,6 +47,26 @@ static bool find_value(struct json_split *split)
     return split->is_in_array || split->rest.size > 0;
 }
 
+/* `error` counts from the value's beginning, and `size` bytes were offered to the parser. */
+static void refuse(struct json_split *split, json_error_t *error, size_t size)
+{
+    const bool is_first_line = error->line == 1;
+    struct error_detail why;
+
+    error->column += is_first_line ? split->column : 0;
+    error->line += split->line;
+    (void)json_input_refuse(error, &why);
+    /* The limit may have cut a character of up to four bytes in two. */
+    if (size < split->rest.size && (size_t)error->position + 4 > size)
+        (void)explain(&split->flaw, APM_ERR_TOO_LARGE, "line %d: a value has more than 1 MiB",
+                      split->line + 1);
+    else if (is_first_line)
+        split->flaw = why;
+    else /* a line that lacks its end shows only in the next one */
+        (void)explain(&split->flaw, APM_ERR_BAD_INPUT, "%s, in the value from line %d", why.text,
+                      split->line + 1);
+}
+
 bool json_split_next(struct json_split *split, struct json_part *ret_part)
 {
     json_error_t error;
@@ -64,13 +84,6 @@ bool json_split_next(struct json_split *split, struct json_part *ret_part)
         advance(split, ret_part->text.size);
         return true;
     }
-    error.column += error.line == 1 ? split->column : 0;
-    error.line += split->line;
-    /* The limit may have cut a character of up to four bytes in two. */
-    if (size < split->rest.size && (size_t)error.position + 4 > size)
-        (void)explain(&split->flaw, APM_ERR_TOO_LARGE, "line %d: a value has more than 1 MiB",
-                      split->line + 1);
-    else
-        (void)json_input_refuse(&error, &split->flaw);
+    refuse(split, &error, size);
     return false;
 }

@@ -102,5 +102,6 @@ const char *key_text_flaw(struct span text)
                "apm2 command its .pub file";
     if (text_first_bad_line(text) != 0)
         return "is not UTF-8 text; save the file as UTF-8, with the key as PEM";
-    return "has no line -----BEGIN PRIVATE KEY----- or -----BEGIN PUBLIC KEY-----" MAKE_ONE;
+    return "not a PKCS#8 PEM key: it has no line -----BEGIN PRIVATE KEY----- or -----BEGIN PUBLIC "
+           "KEY-----" MAKE_ONE;
 }
