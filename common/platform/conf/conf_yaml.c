@@ -56,8 +56,10 @@ static enum apm_err on_scalar(struct place *place, const yaml_event_t *event)
     const char *value = (const char *)event->data.scalar.value;
     if (place->depth == 0) {
         /* An empty document is one empty scalar. */
-        return value[0] == 0 || is_null(event) ? APM_OK
-                                               : refuse(place, line, "expected `key: value` lines");
+        return value[0] == 0 || is_null(event)
+                   ? APM_OK
+                   : refuse(place, line,
+                            "expected `key: value` lines, with a plain space after the colon");
     }
     if (strlen(value) != event->data.scalar.length) {
         return refuse(place, line, "a value holds a 0 byte");

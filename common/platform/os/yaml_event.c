@@ -59,12 +59,13 @@ bool yaml_event_next(yaml_parser_t *parser, struct span text, yaml_event_t *ret_
         return false;
     }
     ret_event->start_mark = parser->problem_mark;
-    if (parser->context != nullptr)
+    if (parser->context != nullptr && parser->context_mark.line != parser->problem_mark.line)
         (void)explain(&context, APM_OK, ", %s from line %zu", parser->context,
                       parser->context_mark.line + 1);
-    (void)explain(ret_why, APM_ERR_BAD_INPUT,
-                  "column %zu: %s%s; YAML is indented with spaces, not tabs, and has a space after "
-                  "each key's colon",
-                  parser->problem_mark.column + 1, parser->problem, context.text);
+    (void)explain(
+        ret_why, APM_ERR_BAD_INPUT,
+        "column %zu: %s%s; YAML needs plain spaces, not tabs or no-break spaces, to indent "
+        "and after a key's colon",
+        parser->problem_mark.column + 1, parser->problem, context.text);
     return false;
 }
