@@ -252,8 +252,8 @@ for change in '.round += 1' '.validator_id = "n1"' '.note = "x"' 'del(.seq)' '.e
 done
 fold -w 998 one.json >wrapped.json
 says 1 'unexpected newline' verify wrapped.json
-jq -nc '[range(800000) | {}]' >dense.json
-says 1 '^not valid: .*too many values' verify dense.json
+jq -nc '[range(200000) | {}]' >dense.json
+says 1 '^not valid: .*too many JSON values' verify dense.json
 truncate -s 1T huge.json
 says 1 '^not valid: .*too large' verify huge.json
 pass

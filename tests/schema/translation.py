@@ -212,11 +212,12 @@ class Translation(unittest.TestCase):
         self.refusal(field({"$ref": "part.yaml"}), "the tag !include")
 
     def test_documents_with_too_many_values_are_refused(self) -> None:
-        self.refusal("[" + "{}," * 800_000 + "{}]", "more than 256 MiB", "s.json")
-        self.refusal("- {}\n" * 800_000, "more than 256 MiB", "s.yaml")
-        for name in "ab":
-            self.save('{"examples": [' + "{}," * 400_000 + "{}]}", f"{name}.json")
-        self.refusal({"allOf": [{"$ref": "a.json"}, {"$ref": "b.json"}]}, "more than 256 MiB")
+        self.refusal("[" + "{}," * 200_000 + "{}]", "too many JSON values", "s.json")
+        self.refusal("- {}\n" * 200_000, "too many values", "s.yaml")
+        for name in "abc":
+            self.save('{"examples": [' + "0," * 400_000 + "0]}", f"{name}.json")
+        parts = [{"$ref": f"{name}.json"} for name in "abc"]
+        self.refusal({"allOf": parts}, "together have too many values")
 
     def test_flaws_of_copied_yaml_are_named(self) -> None:
         for text, cause in {
@@ -228,7 +229,7 @@ class Translation(unittest.TestCase):
             "required: [\u201ca\u201d]": "typographic quotes",
             "properties:\n\tv: {}": "line 2.*tab",
             "maximum: -.inf": "Infinity",
-            "type: object\nmaximum:10\n\n": "from line 2.*a space after",
+            "type: object\nmaximum:10\n\n": "from line 2.*after a key's colon",
             "const: .NaN": "NaN",
             "maximum: Infinity": 'the text "Infinity"',
         }.items():

@@ -67,7 +67,8 @@ enum apm_err json_input_parse(struct span text, unsigned allowed, json_t **ret_j
         return explain(ret_detail, APM_ERR_BAD_INPUT,
                        "not JSON: line %" PRIu64 " is not UTF-8 text; save it as UTF-8", bad_line);
     const enum apm_err err = json_check_cost(
-        text, (allowed & JSON_INPUT_DENSE) != 0 ? JSON_COST_MAX : JSON_COST_INPUT, ret_detail);
+        text, (allowed & JSON_INPUT_DENSE) != 0 ? json_dense_base(text.size) : JSON_COST_INPUT,
+        ret_detail);
     if (err != APM_OK)
         return err;
     json_t *json = json_loadb((const char *)text.data, text.size, flags, &error);

@@ -13,7 +13,7 @@
 /* What a caller may allow in addition. */
 enum {
     JSON_INPUT_SCALAR = 1,   /* the whole text may be a string, a number or a constant */
-    JSON_INPUT_DENSE = 2,    /* only JSON_COST_MAX limits the number of values */
+    JSON_INPUT_DENSE = 2,    /* it may have more values for its size: see json_read.h */
     JSON_INPUT_REPEATED = 4, /* a member may be given twice, and the last one counts */
     JSON_INPUT_NUL = 8,      /* a string may contain \u0000, so it is no C string */
     JSON_INPUT_DASH = 16,    /* the path "-" means standard input */

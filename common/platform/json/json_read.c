@@ -54,13 +54,14 @@ uint64_t json_cost(struct span text)
     return scale.cost;
 }
 
+uint64_t json_cost_limit(size_t size, uint64_t base)
+{
+    return min_u64(base + (uint64_t)JSON_COST_PER_BYTE * size, JSON_COST_MAX);
+}
+
 enum apm_err json_check_cost(struct span text, uint64_t base, struct error_detail *ret_detail)
 {
-    const uint64_t cost = json_cost(text);
-
-    if (cost > JSON_COST_MAX)
-        return explain(ret_detail, APM_ERR_TOO_LARGE, JSON_COST_MAX_TEXT);
-    if (cost > base + (uint64_t)JSON_COST_PER_BYTE * text.size)
+    if (json_cost(text) > json_cost_limit(text.size, base))
         return explain(ret_detail, APM_ERR_TOO_LARGE,
                        "too many JSON values for a text of %zu bytes", text.size);
     return APM_OK;

@@ -23,10 +23,21 @@
 #define JSON_COST_PAYLOAD (JSON_COST_BASE + 4096u * 576u)
 /* No document may take more than this, however long its text is. */
 #define JSON_COST_MAX (256u * 1048576u)
-#define JSON_COST_MAX_TEXT "too many values: they would take more than 256 MiB of memory"
+/* In place of the base and the factor for documents with many small values, such as schemas. The
+ * base covers the densest value of an observation. */
+#define JSON_COST_DENSE_BASE (32u * 1048576u)
+#define JSON_COST_DENSE_PER_BYTE 16u
+
+/* The base for json_check_cost that gives a dense text of this size its allowance. */
+static inline uint64_t json_dense_base(size_t size)
+{
+    return JSON_COST_DENSE_BASE + (uint64_t)(JSON_COST_DENSE_PER_BYTE - JSON_COST_PER_BYTE) * size;
+}
 
 /* About how many bytes the parsed text takes. */
 uint64_t json_cost(struct span text);
+/* What a text of this size may take. */
+uint64_t json_cost_limit(size_t size, uint64_t base);
 /* TOO_LARGE: see above. */
 [[nodiscard]] enum apm_err json_check_cost(struct span text, uint64_t base,
                                            struct error_detail *ret_detail);

@@ -35,9 +35,9 @@ struct input {
 static json_t *refuse(struct input *input, enum apm_err err, const char *why)
 {
     if (input->err == APM_OK)
-        input->err = explain(input->detail, err, "line %zu of the YAML: %s%s%s",
-                             input->event.start_mark.line + 1, why,
-                             input->doubt.text[0] != 0 ? "; " : "", input->doubt.text);
+        input->err =
+            explain(input->detail, err, "%s%sline %zu of the YAML: %s", input->doubt.text,
+                    input->doubt.text[0] != 0 ? "; " : "", input->event.start_mark.line + 1, why);
     return nullptr;
 }
 
@@ -49,8 +49,8 @@ static bool advance(struct input *input)
     if (input->err == APM_OK && !yaml_event_next(&input->parser, input->text, &input->event, &why))
         (void)refuse(input, APM_ERR_BAD_INPUT, why.text);
     input->cost += EVENT_COST;
-    if (input->cost > JSON_COST_MAX)
-        (void)refuse(input, APM_ERR_TOO_LARGE, JSON_COST_MAX_TEXT);
+    if (input->cost > json_cost_limit(input->text.size, json_dense_base(input->text.size)))
+        (void)refuse(input, APM_ERR_TOO_LARGE, "too many values for a text of this size");
     return input->err == APM_OK;
 }
 
@@ -242,11 +242,9 @@ static json_t *read_value(struct input *input)
     return value;
 }
 
-enum apm_err yaml_input_parse(struct span text, uint64_t *cost, json_t **ret_json,
-                              struct error_detail *ret_detail)
+enum apm_err yaml_input_parse(struct span text, json_t **ret_json, struct error_detail *ret_detail)
 {
-    struct input input = {
-        .text = text, .anchors = json_object(), .cost = *cost, .detail = ret_detail};
+    struct input input = {.text = text, .anchors = json_object(), .detail = ret_detail};
     json_t *json = json_null();
 
     MUST(yaml_parser_initialize(&input.parser) != 0);
@@ -268,7 +266,6 @@ enum apm_err yaml_input_parse(struct span text, uint64_t *cost, json_t **ret_jso
         json_decref(json);
         return input.err;
     }
-    *cost = input.cost;
     *ret_json = json;
     return explain(ret_detail, APM_OK, "%s", input.doubt.text);
 }

@@ -14,8 +14,8 @@
 /* A new reference, in which aliases share their values. BAD_INPUT or TOO_LARGE names the line.
  * After success the detail is empty, or has a doubt: the first scalar that was read as text
  * although its author hardly meant that, such as .inf or a key that is indented with no-break
- * spaces. The memory that the values take is added to *cost, which may not pass JSON_COST_MAX. */
-[[nodiscard]] enum apm_err yaml_input_parse(struct span text, uint64_t *cost, json_t **ret_json,
+ * spaces. The values may take as much memory as those of dense JSON (json_read.h). */
+[[nodiscard]] enum apm_err yaml_input_parse(struct span text, json_t **ret_json,
                                             struct error_detail *ret_detail);
 
 #endif

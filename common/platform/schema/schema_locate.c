@@ -14,6 +14,7 @@
 
 constexpr unsigned ADDRESS_BYTES_MAX = 2048;
 #define LIBRARY_BYTES_MAX (64u * MIB)
+constexpr unsigned LIBRARY_VALUES_MAX = 1000000;
 constexpr unsigned SEARCHED_MAX = 4000000;
 
 static bool ends_with(const char *text, const char *end)
@@ -31,37 +32,24 @@ static bool has_large_integer(struct span text)
            strstr(error.text, "integer") != nullptr;
 }
 
-/* Adds the memory that the values take to *cost. */
-static enum apm_err parse(const char *path, struct span text, uint64_t *cost, json_t **ret_json,
-                          struct error_detail *ret_detail)
+enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
+                               struct error_detail *ret_detail)
 {
-    const uint64_t as_json = *cost + json_cost(text);
-    const enum apm_err err =
-        as_json > JSON_COST_MAX
-            ? explain(ret_detail, APM_ERR_TOO_LARGE, JSON_COST_MAX_TEXT)
-            : json_input_parse(text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE | JSON_INPUT_NUL,
-                               ret_json, ret_detail);
+    const enum apm_err err = json_input_parse(
+        text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE | JSON_INPUT_NUL, ret_json, ret_detail);
     size_t first = 0;
 
     while (first < text.size && text.data[first] <= ' ')
         first++;
-    if (err == APM_OK) {
-        *cost = as_json;
+    if (err == APM_OK)
         return explain(ret_detail, APM_OK, "%s", "");
-    }
     if (first == text.size)
         return err;
     const bool is_json = !ends_with(path, ".yaml") && !ends_with(path, ".yml") &&
                          (ends_with(path, ".json") || strchr("{[/", text.data[first]) != nullptr);
     if (is_json && (err == APM_ERR_TOO_LARGE || !has_large_integer(text)))
         return err;
-    return yaml_input_parse(text, cost, ret_json, ret_detail);
-}
-
-enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
-                               struct error_detail *ret_detail)
-{
-    return parse(path, text, &(uint64_t){0}, ret_json, ret_detail);
+    return yaml_input_parse(text, ret_json, ret_detail);
 }
 
 struct schema_library schema_library_new(void)
@@ -271,6 +259,18 @@ static bool follow(struct schema_library *library, struct schema_scope scope, co
 
 /* ---- other files ---- */
 
+/* NOLINTNEXTLINE(misc-no-recursion): the parsers limit the depth */
+static size_t count_values(json_t *json)
+{
+    size_t n = 1;
+
+    for (size_t i = 0; i < json_array_size(json); i++)
+        n += count_values(json_array_get(json, i));
+    for (void *at = json_object_iter(json); at != nullptr; at = json_object_iter_next(json, at))
+        n += count_values(json_object_iter_value(at));
+    return n;
+}
+
 /* Takes the path. NOT_FOUND: it names no regular file. */
 static enum apm_err open_file(struct schema_library *library, char *typed,
                               struct schema_scope *ret_scope, struct error_detail *detail)
@@ -292,7 +292,7 @@ static enum apm_err open_file(struct schema_library *library, char *typed,
             text_file_read(path, SCHEMA_FILE_BYTES_MAX, TEXT_FILE_UNCHECKED, &text, detail);
         if (err != APM_OK)
             return err;
-        err = parse(path, buf_span(&text), &library->cost, &file, detail);
+        err = schema_text_parse(path, buf_span(&text), &file, detail);
         if (err == APM_OK && detail->text[0] != 0)
             (void)explain(&library->doubt, APM_OK, "%s: %s", path + folder_size(path, strlen(path)),
                           detail->text);
@@ -300,6 +300,9 @@ static enum apm_err open_file(struct schema_library *library, char *typed,
         if (err != APM_OK)
             return err;
         (void)json_object_set_new_nocheck(library->files, path, file);
+        library->n_values += count_values(file);
+        if (library->n_values > LIBRARY_VALUES_MAX)
+            return explain(detail, APM_ERR_TOO_LARGE, "the files together have too many values");
     }
     *ret_scope = schema_scope_of(library, path, file, file);
     return APM_OK;

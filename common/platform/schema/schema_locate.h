@@ -22,8 +22,7 @@
 /* Owns all that scopes point to. */
 struct schema_library {
     json_t *files, *texts;
-    size_t n_bytes, n_searched, n_examined;
-    uint64_t cost;             /* of all files together, as in json_read.h */
+    size_t n_bytes, n_values, n_searched, n_examined;
     struct error_detail doubt; /* about one of the files, with its name; see yaml_input.h */
 };
 struct schema_library schema_library_new(void);

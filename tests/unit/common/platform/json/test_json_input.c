@@ -81,7 +81,7 @@ static struct buf repeated(const char *first, const char *item, unsigned n, cons
 
 START_TEST(dense_input_has_a_limit_too)
 {
-    struct buf few = repeated("[", "{},", 10000, "{}]"), many = repeated("[", "{},", 800000, "{}]");
+    struct buf few = repeated("[", "{},", 10000, "{}]"), many = repeated("[", "{},", 200000, "{}]");
     json_t *json = nullptr;
 
     ck_assert_int_eq(json_input_parse(buf_span(&many), JSON_INPUT_DENSE, &json, &detail),
