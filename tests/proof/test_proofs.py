@@ -123,6 +123,13 @@ class Vectors(ObservationVectors):
         for encoding in ("utf-16", "utf-16-be"):
             self.expect("MALFORMED", text.encode(encoding))
 
+    def test_files_that_would_fill_the_memory_are_refused(self):
+        dense = b"[" + b"{}," * 100_000 + b"{}]"
+        for report in (self.in_c(dense), self.report(dense)):
+            self.assertRegex(report["sentence"], "too many (JSON )?values")
+        with self.assertRaisesRegex(apm2_proof.GenesisError, "more than 4 MiB"):
+            apm2_proof.Genesis.read("/dev/zero")
+
     def test_the_module_runs_without_the_library_or_any_package(self):
         def run(*arguments, genesis=VECTORS / "genesis.json"):
             command = [sys.executable, "-SB", "-m", "apm2_proof", *arguments, "--genesis", genesis]

@@ -8,6 +8,8 @@ from . import _ed25519, _text
 from ._binary import digest, hashed, tagged
 from ._epochs import Epoch
 
+_FILE_BYTES_MAX = 4 * 2**20
+
 
 class GenesisError(ValueError):
     """The file is not a genesis, or its T0 signatures do not match."""
@@ -49,6 +51,8 @@ class Genesis:
     chain: str
 
     def __init__(self, text: bytes | str) -> None:
+        if len(text) > _FILE_BYTES_MAX:
+            raise GenesisError("it has more than 4 MiB")
         try:
             document = _text.parse(text)
         except ValueError as error:
@@ -65,4 +69,4 @@ class Genesis:
     @classmethod
     def read(cls, path: str | os.PathLike[str]) -> Genesis:
         with open(path, "rb") as file:
-            return cls(file.read())
+            return cls(file.read(_FILE_BYTES_MAX + 1))

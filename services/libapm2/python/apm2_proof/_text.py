@@ -20,10 +20,19 @@ def _object(members: list[tuple[str, Any]]) -> dict[str, Any]:
     return result
 
 
+def _check_cost(text: str) -> None:
+    """Refuses a text whose values would take many times its size, as json_read.c does."""
+    outside = re.sub(r'"(?:[^"\\]++|\\.)*+"?', "", text)
+    cost = 288 * outside.count("{") + 136 * outside.count("[") + 72 * outside.count(",")
+    if cost > 2**20 + 7 * len(text.encode(errors="replace")):
+        raise ValueError("it has too many values for its size")
+
+
 def parse(data: bytes | str) -> Any:
     """Raises ValueError with the cause."""
     try:
         text = data if isinstance(data, str) else data.decode()
+        _check_cost(text)
         return json.loads(text.lstrip("\ufeff"), parse_float=_real, object_pairs_hook=_object)
     except UnicodeDecodeError:
         raise ValueError("not JSON: it is not UTF-8 text; save it as UTF-8") from None
