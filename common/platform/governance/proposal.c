@@ -3,7 +3,7 @@
 #include <sodium.h>
 
 #include "common/platform/governance/change.h"
-#include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/ssh_agent.h"
 #include "common/platform/os/clock.h"
@@ -244,7 +244,7 @@ enum apm_err proposal_read(const char *path, struct proposal **ret_proposal,
 {
     struct error_detail detail = {""};
     json_t *json = nullptr;
-    enum apm_err err = json_read_file(path, PROPOSAL_FILE_BYTES_MAX, &json, ret_detail);
+    enum apm_err err = json_input_file(path, PROPOSAL_FILE_BYTES_MAX, 0, &json, ret_detail);
     if (err != APM_OK)
         return err;
     err = proposal_from_json(json, ret_proposal, &detail);

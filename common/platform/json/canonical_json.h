@@ -25,10 +25,6 @@
 [[nodiscard]] enum apm_err canonical_json_without(const json_t *object, const char *leave_out,
                                                   char **ret_text, size_t *ret_size);
 
-/* Reads one JSON text of at most size_max bytes from a file, as json_input.h says. */
-[[nodiscard]] enum apm_err json_read_file(const char *path, size_t size_max, json_t **ret_value,
-                                          struct error_detail *ret_detail);
-
 /* Writes the canonical form and a newline into a new file of this mode, synced;
  * BUSY if it exists. Nothing is left behind on failure. A text with very many values is indented.
  */

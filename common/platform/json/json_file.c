@@ -3,15 +3,9 @@
 
 #include <limits.h>
 
-#include "common/platform/json/json_input.h"
+#include "common/platform/json/json_read.h"
 #include "common/platform/os/new_file.h"
 #include "common/pure/base/must.h"
-
-enum apm_err json_read_file(const char *path, size_t size_max, json_t **ret_value,
-                            struct error_detail *ret_detail)
-{
-    return json_input_file(path, size_max, 0, ret_value, ret_detail);
-}
 
 typedef enum apm_err file_writer(const char *path, struct span bytes, int mode);
 

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/card_statement.h"
 #include "common/platform/os/clock.h"
@@ -283,7 +284,7 @@ enum apm_err card_write(const char *path, const struct card *card, struct error_
 enum apm_err card_read(const char *path, struct card *ret_card, struct error_detail *ret_detail)
 {
     json_t *json = nullptr;
-    enum apm_err err = json_read_file(path, CARD_FILE_BYTES_MAX, &json, ret_detail);
+    enum apm_err err = json_input_file(path, CARD_FILE_BYTES_MAX, 0, &json, ret_detail);
     if (err != APM_OK)
         return err;
     struct card card;

@@ -1,7 +1,7 @@
 /* Reads a genesis file and checks everything, signatures included. */
 #include "common/platform/keys/genesis.h"
 
-#include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/keys/genesis_parse.h"
 #include "common/pure/event/joint.h"
 
@@ -74,7 +74,7 @@ enum apm_err genesis_from_json(const json_t *json, struct genesis **ret_genesis,
 
 static enum apm_err read_json(const char *path, json_t **ret_json, struct error_detail *ret_detail)
 {
-    enum apm_err err = json_read_file(path, GENESIS_BYTES_MAX, ret_json, ret_detail);
+    enum apm_err err = json_input_file(path, GENESIS_BYTES_MAX, 0, ret_json, ret_detail);
     return err == APM_ERR_BAD_INPUT ? APM_ERR_GENESIS : err;
 }
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
@@ -23,7 +24,7 @@ struct copy_note copy_note_read(const struct conf *conf)
     char *path = copy_note_path(conf);
     json_t *json = nullptr;
 
-    if (json_read_file(path, NOTE_BYTES_MAX, &json, &ignored) == APM_OK) {
+    if (json_input_file(path, NOTE_BYTES_MAX, 0, &json, &ignored) == APM_OK) {
         note.copy = (struct backup_copy){.is_wanted = true,
                                          .has_failed = json_flag(json, "has_failed"),
                                          .copied_ms = json_u64(json, "copied_ms")};

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
@@ -50,7 +51,7 @@ void kept_cards_load(struct epochs *epochs)
     struct card card;
 
     enum apm_err err = name_file(epochs, path)
-                           ? json_read_file(path, FILE_BYTES_MAX, &cards, &detail)
+                           ? json_input_file(path, FILE_BYTES_MAX, 0, &cards, &detail)
                            : APM_ERR_NOT_FOUND;
     for (size_t i = 0; i < json_array_size(cards); i++) {
         if (card_from_json(json_array_get(cards, i), &card, &detail) == APM_OK &&

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
@@ -63,7 +64,7 @@ enum apm_err invitations_open(struct invitations *invitations, const char *data_
 
     invitations->n = 0;
     (void)snprintf(invitations->path, sizeof(invitations->path), "%s/" FILE_NAME, data_dir);
-    enum apm_err err = json_read_file(invitations->path, FILE_BYTES_MAX, &list, ret_detail);
+    enum apm_err err = json_input_file(invitations->path, FILE_BYTES_MAX, 0, &list, ret_detail);
     if (err != APM_OK)
         return err == APM_ERR_NOT_FOUND ? APM_OK : err;
     for (size_t i = 0; i < json_array_size(list) && invitations->n < INVITATIONS_MAX; i++)

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/clock.h"
@@ -150,8 +150,8 @@ enum apm_err query_invited(struct inviter *inviter, struct query_args *args, str
 
     if (find(inviter, args, ret_body) == nullptr)
         return APM_ERR_DENIED;
-    enum apm_err err = json_read_file(conf_str(inviter->env->conf, SETTING_genesis), JSON_BYTES_MAX,
-                                      &genesis, &detail);
+    enum apm_err err = json_input_file(conf_str(inviter->env->conf, SETTING_genesis),
+                                       JSON_BYTES_MAX, 0, &genesis, &detail);
     if (err != APM_OK)
         return admin_refuse(ret_body, err, "the genesis file cannot be sent",
                             "copy it from another node by hand");

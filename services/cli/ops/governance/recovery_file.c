@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/mem.h"
@@ -246,7 +247,7 @@ bool recovery_is_file(const char *path)
     struct error_detail ignored = {""};
     json_t *json = nullptr;
 
-    if (json_read_file(path, RECOVERY_FILE_BYTES_MAX, &json, &ignored) != APM_OK)
+    if (json_input_file(path, RECOVERY_FILE_BYTES_MAX, 0, &json, &ignored) != APM_OK)
         return false;
     bool is_one = json_object_get(json, "recovery") != nullptr;
     json_decref(json);
@@ -259,7 +260,7 @@ enum apm_err recovery_plan_read(const char *path, struct recovery_plan **ret_pla
     struct error_detail detail = {""};
     struct recovery_plan *plan = mem_new(1, sizeof(*plan));
     json_t *json = nullptr;
-    enum apm_err err = json_read_file(path, RECOVERY_FILE_BYTES_MAX, &json, &detail);
+    enum apm_err err = json_input_file(path, RECOVERY_FILE_BYTES_MAX, 0, &json, &detail);
 
     plan->proof.kind = EPOCH_PROOF_RECOVERY;
     if (err != APM_OK)

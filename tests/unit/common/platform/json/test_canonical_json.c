@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 
 static const struct row {
     const char *label;
@@ -103,16 +104,16 @@ START_TEST(files)
     close(fd);
     struct error_detail detail;
     json_t *value = nullptr;
-    ck_assert_int_eq(json_read_file(path, 100, &value, &detail), APM_ERR_BAD_INPUT);
+    ck_assert_int_eq(json_input_file(path, 100, 0, &value, &detail), APM_ERR_BAD_INPUT);
     ck_assert_ptr_nonnull(strstr(detail.text, "line 1"));
-    ck_assert_int_eq(json_read_file(path, 5, &value, &detail), APM_ERR_TOO_LARGE);
+    ck_assert_int_eq(json_input_file(path, 5, 0, &value, &detail), APM_ERR_TOO_LARGE);
 
     json_t *kept = json_pack("{s:i}", "b", 7);
     ck_assert_int_eq(json_write_file(path, kept, 0644, &detail), APM_ERR_BUSY);
     unlink(path);
-    ck_assert_int_eq(json_read_file(path, 100, &value, &detail), APM_ERR_NOT_FOUND);
+    ck_assert_int_eq(json_input_file(path, 100, 0, &value, &detail), APM_ERR_NOT_FOUND);
     ck_assert_int_eq(json_write_file(path, kept, 0644, &detail), APM_OK);
-    ck_assert_int_eq(json_read_file(path, 100, &value, &detail), APM_OK);
+    ck_assert_int_eq(json_input_file(path, 100, 0, &value, &detail), APM_OK);
     ck_assert(json_equal(value, kept));
     json_decref(value);
     json_decref(kept);

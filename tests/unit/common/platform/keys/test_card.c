@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/new_file.h"
 #include "common/platform/os/slot_file.h"
@@ -265,7 +265,7 @@ START_TEST(a_changed_card_is_refused)
     const struct change *row = &changes[_i];
     ck_assert_int_eq(keygen_write(output, &options, nullptr, &detail), APM_OK);
     json_t *json = nullptr;
-    ck_assert_int_eq(json_read_file(sibling("card.json"), 100000, &json, &detail), APM_OK);
+    ck_assert_int_eq(json_input_file(sibling("card.json"), 100000, 0, &json, &detail), APM_OK);
     if (row->value == nullptr)
         json_object_del(json, row->field);
     else
