@@ -125,8 +125,9 @@ class Vectors(ObservationVectors):
 
     def test_files_that_would_fill_the_memory_are_refused(self):
         dense = b"[" + b"{}," * 100_000 + b"{}]"
-        for report in (self.in_c(dense), self.report(dense)):
-            self.assertRegex(report["sentence"], "too many (JSON )?values")
+        self.assertRegex(self.report(dense)["sentence"], "too many JSON values")
+        with self.assertRaisesRegex(apm2_proof.NotValid, "too many values"):
+            apm2_proof.verify(dense, self.genesis)
         with self.assertRaisesRegex(apm2_proof.GenesisError, "more than 4 MiB"):
             apm2_proof.Genesis.read("/dev/zero")
 
