@@ -102,6 +102,25 @@ jq -n '{put: {"in/escaped": ("\u0001" * 1500000)}}' | must apm2 object change -
 jq -n '{put: {"in/over": ("x" * 2000000)}}' >change.json
 says 64 'bytes' apm2 object change change.json
 
+# Prints the peak memory of checking a file, in KiB.
+peak_of() {
+    python3 -c 'import resource, subprocess, sys
+subprocess.run(sys.argv[1:], stderr=open("out", "w"))
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' "$APM2_BIN" --cluster "$DIR" event submit "$@"
+}
+
+event many/%06g | { read -r line && seq -f "$line" 100000 && echo '{}'; } >many
+sed '1~2s/^{/{"namespace":"other",/' many >mixed
+# The sanitizers take memory of their own.
+if ! grep -qaE '__[at]san_init' "$APM2_BIN"; then
+    for words in many 'mixed --bundle 1000'; do
+        read -ra command <<<"$words"
+        peak=$(peak_of "${command[@]}")
+        grep -q '1 of 100001 lines' out || fail "event submit $words: $(<out)"
+        ((peak < 70000)) || fail "event submit $words takes $peak KiB for 10 MB"
+    done
+fi
+
 # ---- values ----
 
 must apm2 lease issue in/typed --holder h --ttl '2 min 7.5s'

@@ -87,13 +87,13 @@ static void print_batch_failure(const struct batch *batch)
         print_event_failure(batch, 0, OUTCOME_UNKNOWN_NAMESPACE);
     else if (batch->state == BATCH_REFUSED)
         (void)printf("  line %llu: %s: %s\n", (unsigned long long)batch->events[0].line,
-                     batch->detail.error, batch->detail.text);
+                     batch_detail(batch)->error, batch_detail(batch)->text);
     else
         (void)printf("  line %llu: %s\n", (unsigned long long)batch->events[0].line,
                      batch->state == BATCH_EXPIRED
                          ? "expired before it was ordered"
-                         : (batch->detail.text[0] != 0
-                                ? batch->detail.text
+                         : (batch_detail(batch)->text[0] != 0
+                                ? batch_detail(batch)->text
                                 : "no outcome in time; it may still be ordered"));
 }
 
@@ -165,7 +165,8 @@ static void say_next_steps(const struct invocation *invocation, const struct bat
 
     for (const struct batch *batch = batches; batch < batches + n; batch++) {
         if (batch->state == BATCH_REFUSED)
-            has_occurred[refusal_decode(batch->detail.error, batch->detail.text).outcome] = true;
+            has_occurred[refusal_decode(batch_detail(batch)->error, batch_detail(batch)->text)
+                             .outcome] = true;
         for (uint32_t i = 0; batch->codes != nullptr && i < batch->n_events; i++)
             has_occurred[batch->codes[i]] = true;
     }
@@ -196,9 +197,9 @@ static json_t *batch_json(const struct batch *batch)
                   "latency_ms", (double)batch->latency_us / 1e3);
     if (batch->note != nullptr && batch->state == BATCH_FINAL)
         (void)json_object_set_new(object, "detail", json_string(batch->note));
-    if (batch->detail.error[0] != 0 && batch->state != BATCH_FINAL) {
-        (void)json_object_set_new(object, "error", json_string(batch->detail.error));
-        (void)json_object_set_new(object, "detail", json_string(batch->detail.text));
+    if (batch_detail(batch)->error[0] != 0 && batch->state != BATCH_FINAL) {
+        (void)json_object_set_new(object, "error", json_string(batch_detail(batch)->error));
+        (void)json_object_set_new(object, "detail", json_string(batch_detail(batch)->text));
     }
     return object;
 }

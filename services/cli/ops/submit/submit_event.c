@@ -17,7 +17,8 @@ static enum apm_err explain_rejected(const struct submitter *submitter, const ch
                                      const struct batch *batch, struct rejection about,
                                      struct command_error *error)
 {
-    const struct refusal refusal = refusal_decode(batch->detail.error, batch->detail.text);
+    const struct refusal refusal =
+        refusal_decode(batch_detail(batch)->error, batch_detail(batch)->text);
     const bool is_refused = batch->state == BATCH_REFUSED;
     const struct apm2_event *event = batch->events[0].event; /* nullptr: the engine has made it */
     const struct rejected_write write = {
@@ -30,7 +31,7 @@ static enum apm_err explain_rejected(const struct submitter *submitter, const ch
         .actor = apm2_key_public(submitter->key)};
 
     if (write.rejection.code == OUTCOME_APPLIED)
-        (void)command_fail_detail(error, &batch->detail);
+        (void)command_fail_detail(error, batch_detail(batch));
     else
         (void)rejected_write_report(&write, error);
     if (is_refused)
@@ -52,8 +53,9 @@ static enum apm_err explain_open(const struct submitter *submitter, const char *
     } else if (batch->sent_us == 0) {
         (void)command_fail(error, APM_ERR_UNREACHABLE, "%s: no node took it: nothing was sent%s",
                            type, observed);
-    } else if (refusal_decode(batch->detail.error, batch->detail.text).kind == REFUSAL_PRUNED) {
-        (void)command_fail(error, APM_ERR_UNDECIDED, "%s: %s", type, batch->detail.text);
+    } else if (refusal_decode(batch_detail(batch)->error, batch_detail(batch)->text).kind ==
+               REFUSAL_PRUNED) {
+        (void)command_fail(error, APM_ERR_UNDECIDED, "%s: %s", type, batch_detail(batch)->text);
         command_hint(error, "on a node that keeps more of the ledger: apm2 event get %s", id);
     } else if (batch->n_told > 0) {
         (void)command_fail(error, APM_ERR_UNDECIDED,

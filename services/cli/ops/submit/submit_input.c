@@ -39,7 +39,6 @@ static struct batch *open_batch(struct intake *intake)
     MUST(intake->batches.list != nullptr);
     struct batch *batch = &intake->batches.list[intake->batches.n++];
     *batch = (struct batch){0};
-    batch->events = mem_new(intake->per_bundle, sizeof(*batch->events));
     intake->open_bytes = 0;
     return batch;
 }
@@ -99,6 +98,7 @@ static void take_event(struct intake *intake, const struct json_part *part)
     struct batch *batch = n > 0 ? &intake->batches.list[n - 1] : nullptr;
     if (batch == nullptr || !fits(intake, batch, event))
         batch = open_batch(intake);
+    batch->events = mem_resize(batch->events, (batch->n_events + 1) * sizeof(*batch->events));
     batch->events[batch->n_events++] = (struct batch_event){event, part->line};
     intake->open_bytes += apm2_event_size(event);
 }

@@ -176,6 +176,7 @@ void batches_release(struct batches *batches)
         free(batch->bundle);
         free(batch->codes);
         free(batch->lease);
+        free(batch->detail);
         free(batch->note);
     }
     free(batches->list);
@@ -185,7 +186,8 @@ void batches_release(struct batches *batches)
 bool batch_has_outcome(const struct batch *batch, uint8_t code)
 {
     if (batch->state == BATCH_REFUSED)
-        return refusal_decode(batch->detail.error, batch->detail.text).outcome == code;
+        return refusal_decode(batch_detail(batch)->error, batch_detail(batch)->text).outcome ==
+               code;
     return batch->codes != nullptr && memchr(batch->codes, code, batch->n_events) != nullptr;
 }
 
@@ -193,7 +195,7 @@ const char *batch_cause(const struct batch *batch)
 {
     if (batch->state == BATCH_FINAL)
         return apm2_outcome_text(batch->codes[0]);
-    return batch->state == BATCH_REFUSED ? batch->detail.text : "no outcome came in time";
+    return batch->state == BATCH_REFUSED ? batch_detail(batch)->text : "no outcome came in time";
 }
 
 void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
@@ -210,7 +212,11 @@ void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
     batch->n_told = receipt->n_told;
     batch->expiry_height = receipt->expiry_height;
     batch->height = receipt->height;
-    batch->detail = receipt->detail;
+    free(batch->detail);
+    batch->detail =
+        receipt->detail.error[0] != 0 || receipt->detail.text[0] != 0
+            ? memcpy(mem_new(1, sizeof(receipt->detail)), &receipt->detail, sizeof(receipt->detail))
+            : nullptr;
     if (receipt->is_signed) {
         batch->bundle = mem_new(1, sizeof(*batch->bundle));
         memcpy(batch->bundle->id, receipt->bundle, sizeof(batch->bundle->id));

@@ -21,7 +21,8 @@ enum batch_state {
     BATCH_REFUSED,   /* at admission: why */
 };
 
-/* Events signed together. */
+/* Events signed together. A file may make millions of these, so what few of them need is a pointer.
+ */
 struct batch {
     struct batch_event {
         struct apm2_event *event;
@@ -35,11 +36,19 @@ struct batch {
     uint32_t n_told;        /* UNDECIDED: validators that told an outcome, but too few the same */
     uint64_t expiry_height; /* it takes effect below this one or never */
     uint64_t height;
-    uint8_t *codes;                  /* FINAL: one per event */
-    struct apm2_lease *lease;        /* FINAL: of the first event's resource; nullptr: free */
-    char *note;                      /* as in struct apm2_receipt; nullptr: none */
-    struct apm2_error_detail detail; /* REFUSED */
+    uint8_t *codes;                   /* FINAL: one per event */
+    struct apm2_lease *lease;         /* FINAL: of the first event's resource; nullptr: free */
+    char *note;                       /* as in struct apm2_receipt; nullptr: none */
+    struct apm2_error_detail *detail; /* why it is not final; nullptr: no reason was given */
 };
+
+/* Empty if it has none. */
+static inline const struct apm2_error_detail *batch_detail(const struct batch *batch)
+{
+    static const struct apm2_error_detail none;
+
+    return batch->detail != nullptr ? batch->detail : &none;
+}
 
 struct batches {
     struct batch *list;
