@@ -9,7 +9,7 @@
 #include "services/cli/approval/policy_text.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/cluster/list_objects.h"
+#include "services/cli/output/list_objects.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"

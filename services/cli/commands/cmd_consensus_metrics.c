@@ -1,9 +1,9 @@
 #include <stdio.h>
 
-#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/ops/base/phrases.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 
 constexpr unsigned PERIOD_MAX_S = 86400;
 constexpr int NAME_COLUMNS = 36;
@@ -169,27 +169,27 @@ static enum apm_err gather(const struct target *target, uint64_t period_s, json_
     return err;
 }
 
-int cmd_consensus_metrics(const struct invocation *given)
+int cmd_consensus_metrics(const struct invocation *invocation)
 {
-    struct invocation invocation = *given;
+    struct target same = invocation->target;
     struct command_error error = {0};
     uint64_t period_s = 60;
     json_t *status = nullptr, *body = nullptr, *verbose = json_pack("{s:b}", "verbose", 1);
 
     enum apm_err err =
-        parse_u64(&invocation, OPTION_period, (struct bounds){1, PERIOD_MAX_S}, &period_s, &error);
+        parse_u64(invocation, OPTION_period, (struct bounds){1, PERIOD_MAX_S}, &period_s, &error);
     if (err == APM_OK)
-        err = ask(&invocation.target, "status", verbose, &status, &error);
+        err = ask(&same, "status", verbose, &status, &error);
     if (err == APM_OK) {
-        ask_same_node(&invocation.target, status);
-        err = gather(&invocation.target, period_s, &body, &error);
+        ask_same_node(&same, status);
+        err = gather(&same, period_s, &body, &error);
     }
-    if (err == APM_OK && say_is_json(&invocation))
+    if (err == APM_OK && say_is_json(invocation))
         output_json(body);
     else if (err == APM_OK)
         print_text(status, body, period_s);
     json_decref(verbose);
     json_decref(status);
     json_decref(body);
-    return err == APM_OK ? 0 : say_error(&invocation, &error);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
 }

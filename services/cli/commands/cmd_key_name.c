@@ -3,8 +3,8 @@
 #include "common/platform/os/log.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/cluster/list_objects.h"
 #include "services/cli/ops/object/key_naming.h"
+#include "services/cli/output/list_objects.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/ops/submit/actor_key.h"
 

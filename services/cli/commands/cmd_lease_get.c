@@ -1,6 +1,6 @@
 #include <stdio.h>
 
-#include "services/cli/cluster/list_objects.h"
+#include "services/cli/output/list_objects.h"
 #include "services/cli/lease/lease_columns.h"
 
 static const char *const columns[] = {

@@ -1,7 +1,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "services/cli/cluster/list_objects.h"
+#include "services/cli/output/list_objects.h"
 #include "services/cli/lease/lease_columns.h"
 #include "services/cli/ops/lease/lease_selection.h"
 #include "services/cli/line/parse_value.h"

@@ -1,12 +1,12 @@
 #include "services/cli/line/parse_value.h"
-#include "services/cli/watch/watch_command.h"
+#include "services/cli/output/watch_command.h"
 
 constexpr unsigned LINES_DEFAULT = 20;
 constexpr unsigned LINES_MAX = 100000;
 
 int cmd_ledger_tail(const struct invocation *invocation)
 {
-    struct watch_command command = {.subject = WATCH_RECORDS, .n_last = LINES_DEFAULT};
+    struct watch_request command = {.subject = WATCH_RECORDS, .n_last = LINES_DEFAULT};
     struct command_error error = {0};
 
     if (has_option(invocation, OPTION_lines) && has_option(invocation, OPTION_from))

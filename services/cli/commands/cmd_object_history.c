@@ -1,4 +1,4 @@
-#include "services/cli/watch/watch_command.h"
+#include "services/cli/output/watch_command.h"
 
 int cmd_object_history(const struct invocation *invocation)
 {
@@ -6,7 +6,7 @@ int cmd_object_history(const struct invocation *invocation)
 
     return watch_command_run(
         invocation,
-        &(struct watch_command){.subject = wants_records ? WATCH_RECORDS : WATCH_OBJECTS,
+        &(struct watch_request){.subject = wants_records ? WATCH_RECORDS : WATCH_OBJECTS,
                                 .resource = invocation->args[0],
                                 .from = "oldest",
                                 .names_signers = !wants_records,

@@ -1,6 +1,6 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/object/object_write.h"
-#include "services/cli/watch/watch_command.h"
+#include "services/cli/output/watch_command.h"
 
 int cmd_object_watch(const struct invocation *invocation)
 {
@@ -8,7 +8,7 @@ int cmd_object_watch(const struct invocation *invocation)
         return say_usage(invocation, "name either an object, or a prefix with --prefix");
     note_name_like_prefix(invocation);
     return watch_command_run(
-        invocation, &(struct watch_command){
+        invocation, &(struct watch_request){
                         .subject = WATCH_OBJECTS,
                         .resource = invocation->n_args == 1 ? invocation->args[0] : nullptr,
                         .names_signers = has_option(invocation, OPTION_party),

@@ -8,13 +8,14 @@
 
 #include <jansson.h>
 
-#include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/libapm2/apm2.h"
 
-/* The caller sets the first three members, and zeroes the rest. */
+/* The caller sets the members up to `timeout_ms`, and zeroes the rest. */
 struct watch_signers {
-    const struct invocation *invocation;
+    const struct target *target;
+    const char *prefix; /* of the watch; nullptr: it is of one object */
+    bool names_party;
     struct apm2_session *session;
     uint64_t timeout_ms;
 

@@ -1,4 +1,4 @@
-#include "services/cli/watch/watch_text.h"
+#include "services/cli/output/watch_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "services/cli/cluster/list_objects.h"
+#include "services/cli/output/list_objects.h"
 
 #include <ctype.h>
 #include <stdio.h>

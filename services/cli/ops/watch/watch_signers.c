@@ -1,12 +1,11 @@
-#include "services/cli/watch/watch_signers.h"
+#include "services/cli/ops/watch/watch_signers.h"
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/schema/step_json.h"
 #include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/output/output_text.h"
-#include "services/libapm2/apm2_command.h"
-#include "services/cli/line/parse_value.h"
+#include "services/libapm2/apm2_objects.h"
 
 /* A watch may run for months, and its filter may hide the events that change names. */
 constexpr unsigned NAMES_AGE_MAX_MS = 10000;
@@ -23,7 +22,7 @@ static struct key_namer *namer_for(struct watch_signers *signers, const json_t *
         key_namer_release(&signers->namer);
         signers->named_ms = now_ms;
     }
-    signers->namer.target = &signers->invocation->target;
+    signers->namer.target = signers->target;
     return &signers->namer;
 }
 
@@ -35,7 +34,7 @@ char *watch_signers_name(struct watch_signers *signers, const struct apm2_item *
 
     key_namer_add_to_record(namer, json);
     (void)key_namer_add(namer, json, "issuer");
-    if (has_option(signers->invocation, OPTION_party))
+    if (signers->names_party)
         key_namer_add_party(namer, json);
     char *text = json_object_size(json) > n_members ? json_show(json, JSON_COMPACT) : nullptr;
     json_decref(json);
@@ -44,18 +43,16 @@ char *watch_signers_name(struct watch_signers *signers, const struct apm2_item *
 
 static bool begin(struct watch_signers *signers, const struct apm2_item *change)
 {
-    const char *prefix = has_option(signers->invocation, OPTION_prefix)
-                             ? parse_prefix(signers->invocation)
-                             : nullptr;
+    const char *prefix = signers->prefix;
     char from[24];
     const struct apm2_watch_options options = {.size = sizeof(options),
-                                               .space = signers->invocation->target.space,
+                                               .space = signers->target->space,
                                                .resource = prefix == nullptr ? change->object->name
                                                                              : nullptr,
                                                .prefix = prefix,
                                                .from = from,
                                                .lag_max_ms = APM2_FOREVER,
-                                               .is_stale = signers->invocation->target.is_stale};
+                                               .is_stale = signers->target->is_stale};
 
     (void)snprintf(from, sizeof(from), "%llu", (unsigned long long)change->seq);
     return apm2_watch_records(signers->session, &options, &signers->records, nullptr);
@@ -77,8 +74,7 @@ static json_t *record_of(struct watch_signers *signers, const struct apm2_item *
             !apm2_watch_next(signers->records, signers->timeout_ms, &item, nullptr) ||
             item == nullptr;
         if (signers->has_failed)
-            (void)fputs("apm2: note: the signers of the following changes could not be read\n",
-                        stderr);
+            tell_warning("note: the signers of the following changes could not be read");
         else if (item->seq == change->seq)
             return signers->record = json_loads(item->json, JSON_ALLOW_NUL, nullptr);
     }

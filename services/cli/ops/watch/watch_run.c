@@ -1,10 +1,7 @@
-#include "services/cli/watch/watch_command.h"
+#include "services/cli/ops/watch/watch_run.h"
 
-#include <limits.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
@@ -12,8 +9,7 @@
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/submit/submitter.h"
-#include "services/cli/watch/watch_text.h"
-#include "services/cli/watch/watch_signers.h"
+#include "services/cli/ops/watch/watch_signers.h"
 
 constexpr unsigned TIMEOUT_DEFAULT_MS = 10000;
 constexpr unsigned LOOK_MS = 500;
@@ -47,19 +43,21 @@ struct last_lines {
 };
 
 struct run {
-    const struct invocation *invocation;
-    const struct watch_command *command;
+    const struct target *target;
+    const struct watch_request *request;
+    const struct watch_sink *sink;
     struct apm2_session *session;
     struct watch_signers signers;
     struct command_error error;
     struct outage_note outage;
-    struct last_lines *held; /* nullptr: lines are printed */
+    struct last_lines *held; /* nullptr: lines are handed over at once */
     struct apm2_watch_progress progress;
     char cursor[96];
-    uint64_t n_printed;
-    size_t unflushed_bytes;
+    uint64_t n_lines;
+
     uint64_t look_ms, progress_ms;
     bool shows_progress, is_silent, has_told_pruned, has_told_beyond;
+    bool is_unheard; /* the sink takes no more */
 };
 
 /* ---- lines ---- */
@@ -71,40 +69,31 @@ static void end_progress(struct run *run)
     run->shows_progress = false;
 }
 
-static void flush(struct run *run)
+static bool flush(const struct run *run)
 {
-    (void)fflush(stdout);
-    run->unflushed_bytes = 0;
+    return run->sink->flush(run->sink->context);
 }
 
-/* stdio would end a write in the middle of a line. */
-static void print_line(struct run *run, const char *line)
+static void hand_over(struct run *run, const char *line)
 {
-    size_t size = strlen(line) + 1;
-
     end_progress(run);
-    if (run->unflushed_bytes + size >= PIPE_BUF)
-        flush(run);
-    (void)puts(line);
-    run->unflushed_bytes += size;
-    run->n_printed++;
+    run->is_unheard |= !run->sink->take(run->sink->context, line);
+    run->n_lines++;
 }
 
 static char *line_of(struct run *run, struct apm2_item item)
 {
+    const struct watch_request *request = run->request;
     char *signed_json = nullptr;
 
-    /* Names take another read, which would delay a program that only follows the ledger. */
-    if (run->command->names_signers)
+    if (request->names_signers)
         signed_json = watch_signers_add(&run->signers, &item);
-    else if (has_option(run->invocation, OPTION_party) ||
-             (!say_is_json(run->invocation) && strstr(item.json, "\"subject\"") != nullptr))
+    else if (request->names_party ||
+             (request->names_subjects && strstr(item.json, "\"subject\"") != nullptr))
         signed_json = watch_signers_name(&run->signers, &item);
     if (signed_json != nullptr)
         item.json = signed_json;
-    char *line = say_is_json(run->invocation)
-                     ? mem_strdup(item.json)
-                     : watch_text(&item, has_option(run->invocation, OPTION_party));
+    char *line = run->sink->format(run->sink->context, &item);
     free(signed_json);
     return line;
 }
@@ -115,7 +104,7 @@ static void take_item(struct run *run, const struct apm2_item *item)
     struct last_lines *held = run->held;
 
     if (held == nullptr) {
-        print_line(run, line);
+        hand_over(run, line);
         free(line);
         return;
     }
@@ -128,16 +117,16 @@ static void take_item(struct run *run, const struct apm2_item *item)
 
 static void note(struct run *run, const char *text)
 {
-    flush(run);
+    (void)flush(run);
     end_progress(run);
-    (void)fprintf(stderr, "apm2: %s\n", text);
+    tell_warning("%s", text);
 }
 
 static void note_absence(struct run *run)
 {
     char text[160];
 
-    (void)snprintf(text, sizeof(text), "%s%s", run->command->absence,
+    (void)snprintf(text, sizeof(text), "%s%s", run->request->absence,
                    run->progress.has_skipped
                        ? " among those that are left; if one node keeps more, name it with --node"
                        : "");
@@ -158,8 +147,7 @@ static void note_findings(struct run *run, const struct apm2_watch_progress *now
         note(run, text);
         run->has_told_pruned = true;
     }
-    if (now->first > now->n_records && has_option(run->invocation, OPTION_from) &&
-        !run->has_told_beyond) {
+    if (now->first > now->n_records && run->request->from != nullptr && !run->has_told_beyond) {
         (void)snprintf(text, sizeof(text),
                        "--from names record %llu, and the namespace has only %llu so far",
                        (unsigned long long)now->first, (unsigned long long)now->n_records);
@@ -175,7 +163,7 @@ static void show_progress(struct run *run, uint64_t now_ms)
 
     if (now_ms < run->progress_ms || !is_catching_up)
         return;
-    flush(run);
+    (void)flush(run);
     tell_progress("at record %llu of %llu", (unsigned long long)progress->next,
                   (unsigned long long)progress->n_records);
     run->shows_progress = true;
@@ -190,7 +178,7 @@ static void look(struct run *run, struct apm2_watch *watch)
 
     note_findings(run, &progress);
     if (progress.has_begun && outage_note_is_due(&run->outage, run->session)) {
-        flush(run);
+        (void)flush(run);
         end_progress(run);
         outage_note_print(&run->outage);
     }
@@ -209,11 +197,11 @@ static void look(struct run *run, struct apm2_watch *watch)
 /* Suggests only what has not been tried, and what works without a quorum. */
 static const char *outage_hint(const struct run *run, enum apm_err err)
 {
-    if (err == APM_ERR_UNREACHABLE && run->invocation->target.node != nullptr)
+    if (err == APM_ERR_UNREACHABLE && run->target->node != nullptr)
         return "name another node, or leave --node out";
-    if (run->invocation->target.is_stale)
+    if (run->target->is_stale)
         return "apm2 consensus status";
-    return subjects[run->command->subject].outage_hint;
+    return subjects[run->request->subject].outage_hint;
 }
 
 static enum apm_err explain_failure(struct run *run, const struct apm2_error_detail *why)
@@ -221,7 +209,7 @@ static enum apm_err explain_failure(struct run *run, const struct apm2_error_det
     enum apm_err err = command_fail_detail(&run->error, why);
 
     if (err == APM_ERR_PRUNED || err == APM_ERR_HISTORY_CUT)
-        command_hint(&run->error, "%-s", subjects[run->command->subject].anew_hint);
+        command_hint(&run->error, "%-s", subjects[run->request->subject].anew_hint);
     else if (run->progress.has_begun && run->held == nullptr && err == APM_ERR_DENIED)
         command_hint(&run->error,
                      "the key was revoked, has expired or may no longer read this; with a key that "
@@ -236,29 +224,19 @@ static enum apm_err explain_failure(struct run *run, const struct apm2_error_det
     return err;
 }
 
-/* A watch of a quiet resource would not notice until its next line. */
-static bool has_lost_reader(void)
-{
-    struct pollfd out = {.fd = STDOUT_FILENO};
-
-    return poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP)) != 0;
-}
-
 /* False: the watch has failed. */
 static bool take_items(struct run *run, struct apm2_watch *watch, struct apm2_error_detail *ret_why)
 {
     const struct apm2_item *item = nullptr;
     uint64_t wait_ms = 0;
 
-    while (ferror(stdout) == 0) {
+    while (!run->is_unheard) {
         if (!apm2_watch_next(watch, wait_ms, &item, ret_why))
             return false;
-        if (item != nullptr ? item->kind == APM2_ITEM_END : wait_ms > 0 && has_lost_reader())
+        if (item != nullptr ? item->kind == APM2_ITEM_END : !flush(run))
             break;
         if (item != nullptr)
             take_item(run, item);
-        else
-            flush(run);
         wait_ms = item != nullptr ? 0 : LOOK_MS;
         if (clock_mono_ms() >= run->look_ms || (item != nullptr && !run->progress.has_begun))
             look(run, watch);
@@ -273,7 +251,7 @@ static enum apm_err run_watch(struct run *run, const struct apm2_watch_options *
 
     run->progress.has_begun = false;
     run->progress_ms = clock_mono_ms() + PROGRESS_MS;
-    if (!subjects[run->command->subject].open(run->session, options, &watch, &why))
+    if (!subjects[run->request->subject].open(run->session, options, &watch, &why))
         return command_fail_detail(&run->error, &why);
     bool is_good = take_items(run, watch, &why);
     run->progress_ms = CLOCK_NEVER;
@@ -296,9 +274,9 @@ static void drop_lines(struct last_lines *held)
 }
 
 /* Nothing says how far back the last records of a type lie, so ever more are searched. */
-static enum apm_err print_last(struct run *run, struct apm2_watch_options options)
+static enum apm_err run_last(struct run *run, struct apm2_watch_options options)
 {
-    struct last_lines held = {.max = run->command->n_last};
+    struct last_lines held = {.max = run->request->n_last};
     enum apm_err err;
 
     held.lines = mem_new(held.max, sizeof(char *));
@@ -313,7 +291,7 @@ static enum apm_err print_last(struct run *run, struct apm2_watch_options option
     }
     run->held = nullptr;
     for (uint64_t i = held.n > held.max ? held.n - held.max : 0; err == APM_OK && i < held.n; i++)
-        print_line(run, held.lines[i % held.max]);
+        hand_over(run, held.lines[i % held.max]);
     drop_lines(&held);
     free((void *)held.lines);
     return err;
@@ -323,11 +301,11 @@ static enum apm_err run_all(struct run *run, struct apm2_watch_options *options)
 {
     char cursor[sizeof(run->cursor)];
 
-    if (options->from != nullptr || run->command->n_last == 0)
+    if (options->from != nullptr || run->request->n_last == 0)
         return run_watch(run, options);
     struct apm2_watch_options last = *options;
     last.silence_max_ms = options->timeout_ms;
-    enum apm_err err = print_last(run, last);
+    enum apm_err err = run_last(run, last);
     if (err != APM_OK || options->ends_at_newest)
         return err;
     options->from = memcpy(cursor, run->cursor, sizeof(cursor));
@@ -336,51 +314,48 @@ static enum apm_err run_all(struct run *run, struct apm2_watch_options *options)
     return err;
 }
 
-/* All values of --type, separated by commas. nullptr: there is none. Free it with free(). */
-static char *join_types(const struct invocation *invocation)
+/* With commas between them. nullptr: there is none. Free it with free(). */
+static char *join(struct word_list words)
 {
-    char *types = nullptr;
+    char *all = words.n > 0 ? mem_strdup(words.list[0]) : nullptr;
 
-    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
-        if (invocation->repeats[i].option != OPTION_type)
-            continue;
-        char *before = types;
-        types = mem_printf("%s%s%s", before != nullptr ? before : "", before != nullptr ? "," : "",
-                           invocation->repeats[i].value);
+    for (uint32_t i = 1; i < words.n; i++) {
+        char *before = all;
+        all = mem_printf("%s,%s", before, words.list[i]);
         free(before);
     }
-    return types;
+    return all;
 }
 
-int watch_command_run(const struct invocation *invocation, const struct watch_command *command)
+enum apm_err watch_run(const struct target *target, const struct watch_request *request,
+                       const struct watch_sink *sink, struct command_error *ret_error)
 {
-    struct run run = {.invocation = invocation, .command = command};
-    const char *from = invocation->option[OPTION_from];
-    struct apm2_watch_options options = {
-        .size = sizeof(options),
-        .space = invocation->target.space,
-        .resource = command->resource,
-        .prefix = command->prefix,
-        .from = from != nullptr ? from : command->from,
-        .ends_at_newest =
-            invocation->command->options(OPTION_follow) && !has_option(invocation, OPTION_follow),
-        .is_stale = invocation->target.is_stale,
-    };
+    const uint64_t timeout_ms = target_timeout(target, TIMEOUT_DEFAULT_MS);
     struct session *reading = nullptr;
 
-    options.timeout_ms = target_timeout(&invocation->target, TIMEOUT_DEFAULT_MS);
-    if (session_open_as_asked(&invocation->target, &reading, &run.error) != APM_OK)
-        return say_error(invocation, &run.error);
-    if (options.ends_at_newest || invocation->target.has_timeout)
-        options.silence_max_ms = options.timeout_ms;
-    char *types = join_types(invocation);
-    options.types = types;
-    run.session = reading->library;
-    run.signers = (struct watch_signers){
-        .invocation = invocation, .session = run.session, .timeout_ms = options.timeout_ms};
-    if (run_all(&run, &options) == APM_OK && run.n_printed == 0 && command->absence != nullptr)
+    if (session_open_as_asked(target, &reading, ret_error) != APM_OK)
+        return ret_error->err;
+    char *types = join(request->types);
+    struct apm2_watch_options options = {
+        .size = sizeof(options),
+        .space = target->space,
+        .resource = request->resource,
+        .prefix = request->prefix,
+        .types = types,
+        .from = request->from,
+        .ends_at_newest = request->ends_at_newest,
+        .is_stale = target->is_stale,
+        .timeout_ms = timeout_ms,
+        .silence_max_ms = request->ends_at_newest || target->has_timeout ? timeout_ms : 0,
+    };
+    struct run run = {target, request, sink, reading->library,
+                      .signers = {target, request->prefix, request->names_party, reading->library,
+                                  .timeout_ms = timeout_ms}};
+
+    if (run_all(&run, &options) == APM_OK && run.n_lines == 0 && request->absence != nullptr)
         note_absence(&run);
     watch_signers_release(&run.signers);
     free(types);
-    return say_error(invocation, &run.error);
+    *ret_error = run.error;
+    return run.error.err;
 }
