@@ -1,11 +1,11 @@
 #include <stdlib.h>
 
+#include "services/cli/governance/decision_command.h"
 #include "services/cli/governance/recovery_report.h"
-#include "services/cli/ops/governance/survivors.h"
-#include "services/cli/governance/t0_options.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/option_values.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/ops/governance/survivors.h"
 
 /* The file goes to the holders of the other T0 keys. */
 static enum apm_err write_file(const struct invocation *invocation, struct recovery_plan *plan,
@@ -50,16 +50,16 @@ int cmd_consensus_recover(const struct invocation *invocation)
                                        option_words(&cards), has_option(invocation, OPTION_output)};
     struct command_error error = {0};
     struct recovery_plan *plan = nullptr;
-    struct t0_options t0;
+    struct decision_options options;
 
-    enum apm_err err = t0_options_read(invocation, &t0, &error);
+    enum apm_err err = decision_options_read_keys(invocation, &options, &error);
     if (err == APM_OK)
         err = parse_ms(invocation, OPTION_ttl, &request.ttl_ms, &error);
     if (err == APM_OK)
         err = survivors_plan(&invocation->target, &request, &plan, &error);
     if (err == APM_OK)
-        err = (request.is_signed_later ? write_file : recover_at_once)(invocation, plan,
-                                                                       t0.key_files, &error);
+        err = (request.is_signed_later ? write_file : recover_at_once)(
+            invocation, plan, options.terms.t0_keys, &error);
     free(plan);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }

@@ -10,10 +10,11 @@
 #include "services/cli/etcd/caller_write.h"
 #include "services/cli/etcd/etcd_read.h"
 #include "services/cli/etcd/import_check.h"
-#include "services/cli/governance/decide.h"
+#include "services/cli/governance/decision_command.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_json.h"
+#include "services/cli/ops/governance/parameter_change.h"
 #include "services/cli/ops/submit/submitter.h"
+#include "services/cli/output/output_json.h"
 
 constexpr unsigned MARGIN_MS = 60000;
 
@@ -74,20 +75,33 @@ static uint64_t ahead_of_proposal(const struct import *import)
     return import->move.scope.is_whole ? 0 : MOVE_REVISIONS_AHEAD;
 }
 
-/* Its report goes to stderr, so that stdout has only ours. */
-static int propose_raise(const struct import *import)
+static void tell_raise(const void *, const struct decision *decision)
 {
-    struct invocation plain = *import->move.invocation;
-    int out = dup(STDOUT_FILENO);
+    if (decision->state == DECISION_OPEN)
+        tell_warning(
+            "%s",
+            advice("the raise of the revisions waits for approvals: apm2 governance show %.12s",
+                   hash_to_text(&decision->proposal->content).text)
+                .text);
+    else
+        tell_note("the revisions are raised");
+}
+
+/* Whether it has worked shows in the revision. */
+static void propose_raise(const struct import *import)
+{
+    const struct invocation *invocation = import->move.invocation;
+    struct command_error error = {0};
+    struct decision_options options;
+    enum apm_err err = decision_options_read_keys(invocation, &options, &error);
 
     move_progress_clear();
-    plain.option[OPTION_prefix] = plain.option[OPTION_ttl] = plain.option[OPTION_json] = nullptr;
-    (void)dup2(STDERR_FILENO, STDOUT_FILENO);
-    int code = decide_parameter(&plain, raise_for(import, ahead_of_proposal(import)).text);
-    (void)fflush(stdout);
-    (void)dup2(out, STDOUT_FILENO);
-    (void)close(out);
-    return code;
+    options.terms.report = tell_raise;
+    if (err == APM_OK)
+        err = parameter_change_propose(&invocation->target, &options.terms,
+                                       raise_for(import, ahead_of_proposal(import)).text, &error);
+    if (err != APM_OK)
+        tell_warning("%s", error.message);
 }
 
 /* A raise shows only in the next block, which an empty transaction brings about. */
@@ -98,7 +112,7 @@ static enum apm_err raise_revisions(struct import *import, struct command_error 
     struct apm2_error_detail why;
 
     if (proposes)
-        (void)propose_raise(import);
+        propose_raise(import);
     if (!apm2_objects_change(import->move.reading->library, &nothing, &import->move.target.revision,
                              &why))
         return command_fail_detail(error, &why);

@@ -6,7 +6,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/governance/past_changes.h"
+#include "services/cli/ops/governance/past_changes.h"
 
 static void print_json(const struct board *board)
 {
@@ -78,7 +78,7 @@ static int list_past(const struct invocation *invocation)
     for (size_t i = 0; err == APM_OK && !say_is_json(invocation) && i < json_array_size(changes);
          i++) {
         (void)printf("%s", i > 0 ? "\n" : "");
-        past_change_print(json_array_get(changes, i));
+        proposal_report_past(json_array_get(changes, i));
     }
     json_decref(body);
     return err == APM_OK ? 0 : say_error(invocation, &error);

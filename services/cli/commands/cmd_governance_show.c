@@ -1,27 +1,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "services/cli/ops/governance/board_client.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery_report.h"
-#include "services/cli/governance/past_changes.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/governance/board_client.h"
+#include "services/cli/ops/governance/decide.h"
+#include "services/cli/ops/governance/past_changes.h"
 #include "services/cli/output/output_json.h"
-
-/* Only a node of this host is asked, and it need not answer. */
-static void ask_if_void(const struct target *given, struct proposal *proposal)
-{
-    struct target target = *given;
-    struct command_error ignored = {0};
-    struct board *board = nullptr;
-
-    if (!given->has_timeout)
-        target_set_timeout(&target, 2000);
-    if (board_is_here(given) && board_open(&target, &board, &ignored) == APM_OK &&
-        hash_eq(&board->chain, &proposal->chain))
-        board_judge(board, proposal);
-    board_destroy(&board);
-}
 
 static int show_recovery(const struct invocation *invocation, const char *path)
 {
@@ -49,7 +35,7 @@ static int show_file(const struct invocation *invocation)
         (void)command_fail(&error, err, "%s", detail.text);
         return say_error(invocation, &error);
     }
-    ask_if_void(&invocation->target, proposal);
+    board_judge_if_here(invocation->target, proposal);
     proposal_report(invocation, proposal, invocation->args[0]);
     proposal_destroy(&proposal);
     return 0;
@@ -65,7 +51,7 @@ static bool show_past(const struct invocation *invocation)
     if (say_is_json(invocation))
         output_json(change);
     else
-        past_change_print(change);
+        proposal_report_past(change);
     json_decref(change);
     return true;
 }
@@ -88,7 +74,7 @@ int cmd_governance_show(const struct invocation *invocation)
         return 0;
     }
     if (err == APM_OK && output != nullptr)
-        err = proposal_save(notice->proposal, output, &error);
+        err = decide_save(notice->proposal, output, &error);
     if (err == APM_OK)
         proposal_report_notice(invocation, board, notice, output);
     board_destroy(&board);

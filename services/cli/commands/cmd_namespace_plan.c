@@ -2,16 +2,17 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/cost.h"
-#include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/consortium/plan_report.h"
 #include "services/cli/consortium/snapshot_objects.h"
-#include "services/cli/ops/governance/board_client.h"
-#include "services/cli/governance/decide.h"
+#include "services/cli/governance/decision_command.h"
 #include "services/cli/governance/proposal_report.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/known_members.h"
+#include "services/cli/ops/governance/board_client.h"
+#include "services/cli/ops/governance/decide.h"
+#include "services/cli/ops/submit/actor_key.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/ops/submit/actor_key.h"
 
 #define HAND_OVER "apm2 namespace replace-root %s --grantee t0 --keep-delegations"
 
@@ -82,7 +83,10 @@ static enum apm_err make_proposal(const struct invocation *invocation, const str
                                   struct command_error *error)
 {
     const struct snapshot *snapshot = plan->snapshot;
+    struct decision_options options;
 
+    if (decision_options_read(invocation, &options, error) != APM_OK)
+        return error->err;
     if (check_size(&plan->acts, genesis_bundle_limits(genesis), error) != APM_OK)
         return APM_ERR_TOO_LARGE;
     const struct hash acts = bundle_events_hash(plan->acts.events, plan->acts.n);
@@ -94,12 +98,13 @@ static enum apm_err make_proposal(const struct invocation *invocation, const str
     board->electors = snapshot->electors;
     board->voids = json_incref(snapshot->voids);
     add_withdrawn(invocation, board);
-    const enum apm_err err = decide_draft(invocation, board, event, ret_proposal, error);
+    const enum apm_err err = decide_draft(&options.terms, board, event, ret_proposal, error);
     board_destroy(&board);
     json_decref(event);
-    if (err == APM_OK)
-        (*ret_proposal)->acts = acts_copy(&plan->acts);
-    return err;
+    if (err != APM_OK)
+        return err;
+    (*ret_proposal)->acts = acts_copy(&plan->acts);
+    return decide_sign(*ret_proposal, options.terms.t0_keys, error);
 }
 
 static enum apm_err propose(const struct invocation *invocation, const struct plan *plan,
@@ -114,11 +119,20 @@ static enum apm_err propose(const struct invocation *invocation, const struct pl
     if (err == APM_OK)
         err = make_proposal(invocation, plan, known->genesis, ret_proposal, error);
     known_members_destroy(&known);
-    if (err == APM_OK)
-        err = decide_approve_with(invocation, 1, *ret_proposal, error);
     if (err == APM_OK && has_option(invocation, OPTION_output))
-        err = proposal_save(*ret_proposal, invocation->option[OPTION_output], error);
+        err = decide_save(*ret_proposal, invocation->option[OPTION_output], error);
     return err;
+}
+
+static int go_on(const struct invocation *invocation, struct proposal *proposal)
+{
+    struct command_error error = {0};
+    struct decision_options options;
+    enum apm_err err = decision_options_read(invocation, &options, &error);
+
+    if (err == APM_OK)
+        err = decide_go_on(&invocation->target, &options.terms, proposal, &error);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
 }
 
 /* `proposal` is nullptr if there is nothing to change. Returns the exit code. */
@@ -130,7 +144,7 @@ static int report(const struct invocation *invocation, const struct plan *plan,
     if (!say_is_json(invocation))
         plan_print(plan);
     if (proposal != nullptr && file == nullptr && proposal->approvals.n > 0)
-        return decide_go_on(invocation, proposal);
+        return go_on(invocation, proposal);
     if (say_is_json(invocation)) {
         json_t *json = plan_json(plan);
         if (file != nullptr)

@@ -14,7 +14,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/cluster/session_key.h"
-#include "services/cli/governance/acts_submit.h"
+#include "services/cli/ops/governance/approved.h"
 #include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned IDS_PER_QUERY = 64;

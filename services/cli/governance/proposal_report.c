@@ -1,13 +1,16 @@
 #include "services/cli/governance/proposal_report.h"
 
-#include "common/platform/json/canonical_json.h"
+#include "common/platform/json/party_json.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/governance/acts_text.h"
-#include "services/cli/governance/closing.h"
-#include "services/cli/ops/governance/replacement.h"
+#include "services/cli/governance/closing_report.h"
 #include "services/cli/line/confirm.h"
+#include "services/cli/ops/governance/closing.h"
+#include "services/cli/ops/governance/replacement.h"
+#include "services/cli/ops/governance/t0_legacy.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -143,60 +146,21 @@ static void print_doubt(const struct proposal *proposal)
     print_wrapped("caution", text);
 }
 
-/* A change of the T0 keys names the set that it replaces, so it needs no other binding. */
-static bool outlives_t0(const struct proposal *proposal)
-{
-    return proposal->event.type != EVENT_RootSetChanged && !proposal->is_t0_replaced &&
-           !proposal_is_bound(proposal);
-}
-
 static const char *binding_text(const struct proposal *proposal)
 {
     if (proposal->is_t0_replaced)
         return "T0 keys that have been replaced";
-    return outlives_t0(proposal) ? "nothing: its signatures also count after a change of T0"
-                                 : "the T0 keys and threshold of when it was made";
+    return t0_legacy_has(proposal) ? "nothing: its signatures also count after a change of T0"
+                                   : "the T0 keys and threshold of when it was made";
 }
 
-static void warn_of_one(const struct board *board, const struct proposal *proposal)
+static void add_closing(const struct target *target, const struct proposal *proposal,
+                        json_t *report)
 {
-    const struct hash_text id = hash_to_text(&proposal->content);
-    char change[CHANGE_TEXT_BYTES];
+    json_t *survey = closing_survey(target, proposal_rules(proposal));
 
-    change_text(proposal, change);
-    (void)fprintf(stderr, "    %.12s %s: %s\n", id.text,
-                  board->voids == nullptr || outlives_t0(proposal)
-                      ? "STAYS VALID"
-                      : "is bound, and loses T0's signatures",
-                  change);
-}
-
-void proposal_warn_of_open_ones(const struct target *target)
-{
-    struct command_error ignored = {0};
-    struct board *board = nullptr;
-    const bool is_read = board_read(target, &board, &ignored) == APM_OK;
-
-    (void)fputs("warning: proposals that are not bound to the T0 keys, such as those made before "
-                "rules 6, stay valid until they expire.\n"
-                "The signatures of keys that remain then count towards the new threshold, also "
-                "in files that no node knows.\nTo void such a proposal first:\n"
-                "    apm2 governance withdraw ID|FILE --approve-with PEM...\n",
-                stderr);
-    for (uint32_t i = 0, n_named = 0; is_read && i < board->n; i++) {
-        const struct notice *notice = &board->list[i];
-        const enum proposal_state state = board_state(board, notice);
-        /* Whoever has a copy of a withdrawn one can still submit it. */
-        if ((state != PROPOSAL_OPEN && state != PROPOSAL_APPROVED && state != PROPOSAL_WITHDRAWN) ||
-            electors_now_ms(&board->electors) >= notice->proposal->expires_at_ms ||
-            notice->proposal->event.type == EVENT_RootSetChanged ||
-            proposal_rules(notice->proposal) > 0)
-            continue;
-        if (n_named++ == 0)
-            (void)fprintf(stderr, "The nodes know these proposals:\n");
-        warn_of_one(board, notice->proposal);
-    }
-    board_destroy(&board);
+    if (survey != nullptr)
+        (void)json_object_set_new(report, "before_the_move", survey);
 }
 
 static json_t *report_json(const struct proposal *proposal)
@@ -210,7 +174,7 @@ static json_t *report_json(const struct proposal *proposal)
     if (proposal->acts.n > 0)
         (void)json_object_set_new(json, "changes", acts_describe(&proposal->acts, ACTS_RECEIVED));
     (void)json_object_set_new(json, "is_approved", json_boolean(support_suffices(&count)));
-    (void)json_object_set_new(json, "is_bound", json_boolean(!outlives_t0(proposal)));
+    (void)json_object_set_new(json, "is_bound", json_boolean(!t0_legacy_has(proposal)));
     if (proposal->void_cause != OUTCOME_APPLIED)
         (void)json_object_set_new(json, "state", json_string("void"));
     return json;
@@ -242,7 +206,7 @@ void proposal_report(const struct invocation *invocation, const struct proposal 
     if (say_is_json(invocation)) {
         json_t *json = report_json(proposal);
         if (file == nullptr)
-            closing_add_json(invocation, proposal, json);
+            add_closing(&invocation->target, proposal, json);
         output_json(json);
         json_decref(json);
         return;
@@ -251,17 +215,6 @@ void proposal_report(const struct invocation *invocation, const struct proposal 
     if (file != nullptr)
         print_doubt(proposal);
     proposal_report_next(proposal, file);
-}
-
-enum apm_err proposal_save(const struct proposal *proposal, const char *path,
-                           struct command_error *ret_error)
-{
-    struct error_detail detail = {""};
-    json_t *json = proposal_to_json(proposal);
-    enum apm_err err = json_write_file(path, json, 0644, &detail);
-
-    json_decref(json);
-    return err == APM_OK ? err : command_fail(ret_error, err, "%s", detail.text);
 }
 
 enum apm_err proposal_review(const struct invocation *invocation, const struct proposal *proposal,
@@ -280,7 +233,7 @@ void proposal_report_notice(const struct invocation *invocation, const struct bo
 {
     if (say_is_json(invocation)) {
         json_t *json = report_json(notice->proposal);
-        closing_add_json(invocation, notice->proposal, json);
+        add_closing(&invocation->target, notice->proposal, json);
         (void)json_object_set_new(json, "state", json_string(proposal_state_text(board, notice)));
         (void)json_object_set_new(json, "proposed_by", json_string(notice->author));
         output_json(json);
@@ -304,9 +257,26 @@ void proposal_report_notice(const struct invocation *invocation, const struct bo
         return;
     }
     proposal_report_author(notice);
-    closing_print(invocation, notice->proposal);
+    (void)closing_print(invocation, proposal_rules(notice->proposal));
     proposal_report_next(notice->proposal, file);
     if (file == nullptr && board_is_stuck(board, notice) &&
         notice->proposal->void_cause == OUTCOME_APPLIED)
         proposal_report_stuck(notice->proposal, notice->refusal);
+}
+
+void proposal_report_past(const json_t *change)
+{
+    char when[LEASE_TIME_BYTES];
+    struct buf party;
+
+    lease_time_text(json_u64(change, "time_ms"), when);
+    buf_init(&party, PARTY_TEXT_BYTES_MAX);
+    party_say(json_object_get(change, "party"), &party);
+    print_field("proposal", "%s", json_text(change, "id"));
+    print_field("change", "%s", json_text(change, "change"));
+    print_field("made", "%s, as record %llu of namespace %s", when,
+                (unsigned long long)json_u64(change, "seq"), json_text(change, "namespace"));
+    print_field("by", "%s", buf_str(&party));
+    print_field("its events", "%s", advice("apm2 event get %s", json_text(change, "bundle")).text);
+    buf_release(&party);
 }

@@ -9,6 +9,8 @@
 #include "common/pure/governance/notice.h"
 #include "services/cli/ops/cluster/ask.h"
 
+constexpr unsigned JUDGE_MS = 2000;
+
 struct asker {
     const struct target *target;
     struct command_error *error;
@@ -69,6 +71,18 @@ enum apm_err board_read(const struct target *target, struct board **ret_board,
                         struct command_error *ret_error)
 {
     return load(target, BOARD_PROPOSALS, ret_board, ret_error);
+}
+
+void board_judge_if_here(struct target target, struct proposal *proposal)
+{
+    struct board *board = nullptr;
+
+    target_set_timeout(&target, target_timeout(&target, JUDGE_MS));
+    if (board_is_here(&target) &&
+        board_open(&target, &board, &(struct command_error){0}) == APM_OK &&
+        hash_eq(&board->chain, &proposal->chain))
+        board_judge(board, proposal);
+    board_destroy(&board);
 }
 
 static bool is_void(const struct board *board, const char *digits)

@@ -17,6 +17,9 @@ bool board_is_here(const struct target *target);
 [[nodiscard]] enum apm_err board_read(const struct target *target, struct board **ret_board,
                                       struct command_error *ret_error);
 
+/* As board_judge. Only a node of this host is asked, and it need not answer. */
+void board_judge_if_here(struct target target, struct proposal *proposal);
+
 /* By its id or the beginning of it. NOT_FOUND, or BAD_INPUT if several begin so. */
 [[nodiscard]] enum apm_err board_find(const struct board *board, const char *id,
                                       const struct notice **ret_notice,

@@ -8,19 +8,16 @@
 #define APM2_CLI_PAST_CHANGES_H
 
 #include <jansson.h>
-
-#include "services/cli/line/say.h"
+#include "services/cli/ops/base/target.h"
 
 /* Appends {"id", "namespace", "seq", "time_ms", "type", "change", "bundle", "party"} for each
- * change in --namespace, oldest first. Notes on stderr if older records are pruned. */
+ * change in the target's namespace, oldest first. It warns if older records are pruned. */
 [[nodiscard]] enum apm_err past_changes_read(const struct target *target, json_t *changes,
                                              struct command_error *ret_error);
 
-/* The change whose id begins with these digits, as a new reference. Without --namespace it searches
+/* The change whose id begins with these digits, as a new reference. Without a namespace it searches
  * all namespaces that can be listed. nullptr: there is not exactly one, or the search has failed.
  */
 json_t *past_changes_find(const struct target *target, const char *id);
-
-void past_change_print(const json_t *change);
 
 #endif

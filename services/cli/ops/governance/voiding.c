@@ -1,4 +1,4 @@
-#include "services/cli/governance/voiding.h"
+#include "services/cli/ops/governance/voiding.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -8,13 +8,12 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/rules.h"
+#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/governance/acts_submit.h"
-#include "services/cli/governance/decide.h"
-#include "services/cli/governance/proposal_report.h"
+#include "services/cli/ops/governance/approved.h"
 #include "services/cli/ops/governance/recovery.h"
-#include "services/cli/output/output_json.h"
+#include "services/cli/ops/governance/removal.h"
 
 /* What is to be void. */
 struct voided {
@@ -22,6 +21,7 @@ struct voided {
     struct hash chain;               /* zero: it does not come from a file */
     struct proposal *file;           /* owned; nullptr: none was read */
     const struct proposal *proposal; /* the file's or the board's; nullptr: only the id is known */
+    const char *output;              /* the file for the void; nullptr: it goes to the cluster */
 };
 
 /* No node looks for this id. But a node refuses a recovery that begins below its last block, and
@@ -38,10 +38,9 @@ static enum apm_err read_recovery(const char *path, struct voided *voided,
     const size_t size = statement_recovery(&plan->chain, &plan->proof.recovery, statement);
     voided->id = hash_bytes(span_of(statement, size));
     voided->chain = plan->chain;
-    (void)fprintf(stderr,
-                  "apm2: note: a validator refuses this recovery once it has committed a block "
-                  "above height %llu. The void makes such a block, which needs a quorum\n",
-                  (unsigned long long)plan->proof.recovery.height);
+    tell_warning("note: a validator refuses this recovery once it has committed a block "
+                 "above height %llu. The void makes such a block, which needs a quorum",
+                 (unsigned long long)plan->proof.recovery.height);
     free(plan);
     return APM_OK;
 }
@@ -163,108 +162,140 @@ static enum apm_err check_cluster(const struct board *board, const struct voided
     return require_served_rules(board->voids != nullptr ? RULES_VOIDING : 0, error);
 }
 
-static int report_void_already(const struct invocation *invocation, const struct voided *voided)
-{
-    const struct hash_text id = hash_to_text(&voided->id);
-    json_t *json = json_pack("{s:s, s:s, s:s}", "type", "ProposalVoided", "outcome",
-                             "VOID_REPEATED", "proposal", id.text);
-
-    if (say_is_json(invocation))
-        output_json(json);
-    else
-        (void)printf("the proposal %s is void already\n", id.text);
-    json_decref(json);
-    return 0;
-}
-
-static enum apm_err draft(const struct invocation *invocation, const struct board *board,
+static enum apm_err draft(const struct decide_terms *terms, const struct board *board,
                           const struct voided *voided, struct proposal **ret_void,
                           struct command_error *error)
 {
     json_t *event = json_pack("{s:s, s:{s:s}}", "type", "ProposalVoided", "payload", "proposal",
                               hash_to_text(&voided->id).text);
-    enum apm_err err = decide_draft(invocation, board, event, ret_void, error);
+    enum apm_err err = decide_draft(terms, board, event, ret_void, error);
 
     json_decref(event);
-    return err == APM_OK ? decide_approve_with(invocation, 1, *ret_void, error) : err;
+    return err == APM_OK ? decide_sign(*ret_void, terms->t0_keys, error) : err;
 }
 
-/* Returns the exit code. */
-static int send_on(const struct invocation *invocation, struct proposal *proposal,
-                   bool *ret_is_made)
+static enum apm_err send_on(const struct target *target, const struct decide_terms *terms,
+                            struct proposal *proposal, struct command_error *error)
 {
-    const char *output = invocation->option[OPTION_output];
     const struct support support = proposal_support(proposal);
-    struct command_error error = {0};
 
-    if (output != nullptr) {
-        if (proposal_save(proposal, output, &error) == APM_OK)
-            proposal_report(invocation, proposal, output);
-        return say_error(invocation, &error);
-    }
-    if (support_suffices(&support)) {
-        *ret_is_made = true;
-        return acts_submit(invocation, proposal);
-    }
-    if (board_is_here(&invocation->target))
-        return decide_finish(invocation, proposal, ret_is_made);
+    if (support_suffices(&support))
+        return approved_submit(target, terms, proposal, error);
+    if (board_is_here(target))
+        return decide_finish(target, terms, proposal, error);
     (void)command_fail(
-        &error, APM_ERR_REJECTED,
+        error, APM_ERR_REJECTED,
         "%u of %u T0 keys have signed, and only a node's host can collect the others", support.t0,
         support.t0_needed);
-    command_hint(&error, "repeat this with --output FILE, and have that file signed");
-    return say_error(invocation, &error);
+    command_hint(error, "repeat this with --output FILE, and have that file signed");
+    return APM_ERR_REJECTED;
 }
 
 /* Somebody may have submitted the proposal a moment before the void. */
-static int check_afterwards(const struct invocation *invocation, const struct voided *voided)
+static enum apm_err check_afterwards(const struct target *target, const struct voided *voided,
+                                     struct command_error *error)
 {
-    struct command_error error = {0}, ignored = {0};
     struct board *board = nullptr;
+    const enum apm_err err =
+        read_board(target, voided, &board, &(struct command_error){0}) == APM_OK
+            ? check_in_time(target, board, voided, error)
+            : APM_OK;
 
-    (void)fflush(stdout);
-    if (read_board(&invocation->target, voided, &board, &ignored) == APM_OK)
-        (void)check_in_time(&invocation->target, board, voided, &error);
     board_destroy(&board);
-    return say_error(invocation, &error);
+    return err;
 }
 
-static int run(const struct invocation *invocation, const struct board *board,
-               const struct voided *voided)
+static enum apm_err propose(const struct target *target, const struct decide_terms *terms,
+                            const struct board *board, const struct voided *voided,
+                            struct command_error *error)
 {
-    struct command_error error = {0};
     struct proposal *proposal = nullptr;
-    bool is_made = false;
-    enum apm_err err = check_cluster(board, voided, &error);
+    enum apm_err err = check_in_time(target, board, voided, error);
 
-    if (err == APM_OK && void_list_has(board->voids, &voided->id))
-        return report_void_already(invocation, voided);
     if (err == APM_OK)
-        err = check_in_time(&invocation->target, board, voided, &error);
+        err = draft(terms, board, voided, &proposal, error);
     if (err == APM_OK)
-        err = draft(invocation, board, voided, &proposal, &error);
-    const int code =
-        err == APM_OK ? send_on(invocation, proposal, &is_made) : say_error(invocation, &error);
+        err = voided->output != nullptr ? decide_save(proposal, voided->output, error)
+                                        : send_on(target, terms, proposal, error);
+    if (err == APM_OK && voided->output != nullptr)
+        decide_report(terms, &(struct decision){DECISION_OPEN, proposal, .file = voided->output});
+    else if (err == APM_OK && decide_waits(terms, proposal))
+        err = check_afterwards(target, voided, error);
     proposal_destroy(&proposal);
-    return code == 0 && is_made ? check_afterwards(invocation, voided) : code;
+    return err;
 }
 
-int voiding_propose(const struct invocation *invocation)
+enum apm_err voiding_propose(const struct target *target, const struct decide_terms *terms,
+                             const char *what, const char *output, struct command_error *ret_error)
 {
-    const char *what = invocation->args[0];
     const bool is_file = access(what, F_OK) == 0;
-    struct command_error error = {0};
-    struct voided voided = {.file = nullptr};
+    struct voided voided = {.output = output};
     struct board *board = nullptr;
-    enum apm_err err = is_file ? read_file(what, &voided, &error) : APM_OK;
+    enum apm_err err = is_file ? read_file(what, &voided, ret_error) : APM_OK;
 
     if (err == APM_OK)
-        err = read_board(&invocation->target, &voided, &board, &error);
+        err = read_board(target, &voided, &board, ret_error);
     if (err == APM_OK && !is_file)
-        err = find_by_id(board, what, &voided, &error);
-    const int code =
-        err == APM_OK ? run(invocation, board, &voided) : say_error(invocation, &error);
+        err = find_by_id(board, what, &voided, ret_error);
+    if (err == APM_OK)
+        err = check_cluster(board, &voided, ret_error);
+    if (err == APM_OK && void_list_has(board->voids, &voided.id))
+        decide_report(terms,
+                      &(struct decision){DECISION_VOID_ALREADY, .id = hash_to_text(&voided.id)});
+    else if (err == APM_OK)
+        err = propose(target, terms, board, &voided, ret_error);
     board_destroy(&board);
     proposal_destroy(&voided.file);
-    return code;
+    return err;
+}
+
+/* ---- without T0 ---- */
+
+#define VOID_HINT "T0 can void it: use --approve-with PEM... or --output FILE, in place of --unlist"
+
+static enum apm_err find(const struct board *board, const char *what,
+                         const struct notice **ret_notice, struct command_error *error)
+{
+    struct error_detail detail = {""};
+    struct proposal *file = nullptr;
+
+    if (access(what, F_OK) != 0)
+        return board_find(board, what, ret_notice, error);
+    enum apm_err err = proposal_read(what, &file, &detail);
+    if (err != APM_OK) {
+        (void)command_fail(error, err, "%s", detail.text);
+        return err;
+    }
+    err = board_find(board, hash_to_text(&file->content).text, ret_notice, error);
+    if (err != APM_OK)
+        command_hint(error, VOID_HINT);
+    proposal_destroy(&file);
+    return err;
+}
+
+enum apm_err voiding_unlist(const struct target *target, const char *what,
+                            struct command_error *ret_error)
+{
+    struct target author = *target;
+    struct board *board = nullptr;
+    const struct notice *notice = nullptr;
+
+    enum apm_err err = board_read(target, &board, ret_error);
+    if (err == APM_OK)
+        err = find(board, what, &notice, ret_error);
+    /* Whatever the others do, this node may change its mind. */
+    if (err == APM_OK && (notice->is_shared || strcmp(notice->author, board->asked) != 0))
+        removal_hear_again(target, notice->proposal);
+    if (err == APM_OK && notice->is_shared) {
+        err = command_fail(ret_error, APM_ERR_REJECTED,
+                           "others have approved it: it stays open until it expires");
+        command_hint(ret_error, VOID_HINT);
+    }
+    if (err == APM_OK) { /* only the node that proposed it can take it off the list */
+        author.node = notice->author;
+        removal_hear_again(&author, notice->proposal);
+        err = board_withdraw(&author, notice->proposal, ret_error);
+    }
+    board_destroy(&board);
+    return err;
 }

@@ -1,4 +1,4 @@
-#include "services/cli/governance/new_root.h"
+#include "services/cli/ops/governance/new_root.h"
 
 #include "common/platform/governance/change.h"
 #include "common/platform/json/json_field.h"
@@ -7,9 +7,9 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/approval.h"
 #include "common/pure/event/joint.h"
+#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/ask.h"
-#include "services/cli/line/key_options.h"
-#include "services/cli/output/output_json.h"
+#include "services/cli/ops/keys/key_file.h"
 #include "services/cli/ops/submit/actor_key.h"
 
 constexpr unsigned IDS_BYTES_MAX = 200;
@@ -24,21 +24,18 @@ enum apm_err new_root_check_rules(const struct target *target, struct command_er
     return err == APM_OK ? require_served_rules(rules, ret_error) : err;
 }
 
-enum apm_err new_root_read_grantee(const struct invocation *invocation, struct key *ret_key,
-                                   struct command_error *ret_error)
+enum apm_err new_root_read_grantee(const struct target *target, const char *text,
+                                   struct key *ret_key, struct command_error *ret_error)
 {
-    const char *text = invocation->option[OPTION_grantee];
     struct error_detail detail = {""};
     bool is_t0 = false;
 
-    if (key_options_check_root(invocation, OPTION_grantee, ret_error) != APM_OK)
-        return ret_error->err;
     if (key_file_means_t0(text, &is_t0, &detail) != APM_OK)
         return command_fail(ret_error, APM_ERR_USAGE, "--grantee: %s", detail.text);
     if (!is_t0)
         return actor_key_read(text, "--grantee", ret_key, ret_error);
     *ret_key = joint_root_key;
-    return new_root_check_rules(&invocation->target, ret_error);
+    return new_root_check_rules(target, ret_error);
 }
 
 static enum apm_err refuse_choice(const json_t *rows, const char *space, const char *id,
@@ -118,35 +115,20 @@ enum apm_err new_root_submit(const struct target *target, const struct proposal 
     return err;
 }
 
-int new_root_report(const struct invocation *invocation, const struct proposal *proposal)
+enum apm_err new_root_check_owner(const struct target *target, const struct proposal *proposal,
+                                  struct command_error *ret_error)
 {
     const struct payload_NamespaceRootReplaced *asked = &proposal->payload.NamespaceRootReplaced;
     char space[ID_BYTES_MAX + 1], id[ID_BYTES_MAX + 1], owner[ACTOR_KEY_TEXT];
-    struct command_error error = {0};
     struct root_summary root;
 
     (void)snprintf(space, sizeof(space), "%.*s", (int)asked->name.size, asked->name.data);
     (void)snprintf(id, sizeof(id), "%.*s", (int)asked->capability_id.size,
                    asked->capability_id.data);
-    if (new_root_find(&invocation->target, space, id, &root, &error) != APM_OK)
-        return say_error(invocation, &error);
+    const enum apm_err err = new_root_find(target, space, id, &root, ret_error);
+    if (err != APM_OK || key_eq(&root.owner, &asked->owner))
+        return err;
     change_owner_text(&root.owner, owner);
-    if (!key_eq(&root.owner, &asked->owner)) {
-        (void)command_fail(&error, APM_ERR_REJECTED,
-                           "another change came first: %s holds the root now", owner);
-        return say_error(invocation, &error);
-    }
-    if (!say_is_json(invocation)) {
-        (void)printf("the root \"%s\" of namespace %s now belongs to %s\n", id, space, owner);
-        if (key_eq(&root.owner, &joint_root_key))
-            (void)printf("next, so that its members can delegate:\n    apm2 namespace plan FILE\n");
-        return 0;
-    }
-    actor_key_text(&root.owner, owner);
-    json_t *json =
-        json_pack("{s:s, s:s, s:s, s:s, s:s}", "type", "NamespaceRootReplaced", "outcome",
-                  "APPLIED", "namespace", space, "capability_id", id, "owner", owner);
-    output_json(json);
-    json_decref(json);
-    return 0;
+    return command_fail(ret_error, APM_ERR_REJECTED,
+                        "another change came first: %s holds the root now", owner);
 }

@@ -1,19 +1,13 @@
-#include "services/cli/governance/past_changes.h"
-
-#include <stdio.h>
+#include "services/cli/ops/governance/past_changes.h"
 
 #include "common/platform/governance/change.h"
 #include "common/platform/json/json_field.h"
-#include "common/platform/json/party_json.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/text.h"
 #include "common/pure/event/refusal.h"
+#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/ops/lease/lease_text.h"
-#include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_text.h"
-#include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned TIMEOUT_MS = 30000;
 /* A search reads whole ledgers, so a few mistyped digits do not start one. */
@@ -74,8 +68,8 @@ static bool take_records(struct apm2_watch *watch, const struct hash *chain, jso
     }
     const struct apm2_watch_progress progress = apm2_watch_progress(watch);
     if (progress.has_skipped)
-        (void)fprintf(stderr, "apm2: note: the records below %llu are pruned, with their changes\n",
-                      (unsigned long long)progress.first);
+        tell_warning("note: the records below %llu are pruned, with their changes",
+                     (unsigned long long)progress.first);
     return true;
 }
 
@@ -160,21 +154,4 @@ json_t *past_changes_find(const struct target *target, const char *id)
     json_decref(changes);
     json_decref(spaces);
     return found;
-}
-
-void past_change_print(const json_t *change)
-{
-    char when[LEASE_TIME_BYTES];
-    struct buf party;
-
-    lease_time_text(json_u64(change, "time_ms"), when);
-    buf_init(&party, PARTY_TEXT_BYTES_MAX);
-    party_say(json_object_get(change, "party"), &party);
-    print_field("proposal", "%s", json_text(change, "id"));
-    print_field("change", "%s", json_text(change, "change"));
-    print_field("made", "%s, as record %llu of namespace %s", when,
-                (unsigned long long)json_u64(change, "seq"), json_text(change, "namespace"));
-    print_field("by", "%s", buf_str(&party));
-    print_field("its events", "%s", advice("apm2 event get %s", json_text(change, "bundle")).text);
-    buf_release(&party);
 }

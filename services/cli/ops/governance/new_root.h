@@ -7,7 +7,7 @@
 #define APM2_CLI_NEW_ROOT_H
 
 #include "common/platform/governance/proposal.h"
-#include "services/cli/line/say.h"
+#include "services/cli/ops/base/target.h"
 
 struct root_summary {
     char id[ID_BYTES_MAX + 1];
@@ -19,8 +19,8 @@ struct root_summary {
 [[nodiscard]] enum apm_err new_root_check_rules(const struct target *target,
                                                 struct command_error *ret_error);
 
-/* --grantee, which may be "t0". */
-[[nodiscard]] enum apm_err new_root_read_grantee(const struct invocation *invocation,
+/* As --grantee has it: a key, or "t0". */
+[[nodiscard]] enum apm_err new_root_read_grantee(const struct target *target, const char *text,
                                                  struct key *ret_key,
                                                  struct command_error *ret_error);
 
@@ -34,7 +34,9 @@ struct root_summary {
                                            const struct proposal *proposal,
                                            struct command_error *ret_error);
 
-/* Once the proposal is over: reports whether its key holds the root. Returns the exit code. */
-int new_root_report(const struct invocation *invocation, const struct proposal *proposal);
+/* Once the proposal is over. REJECTED unless its key holds the root. */
+[[nodiscard]] enum apm_err new_root_check_owner(const struct target *target,
+                                                const struct proposal *proposal,
+                                                struct command_error *ret_error);
 
 #endif

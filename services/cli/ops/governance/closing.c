@@ -1,4 +1,4 @@
-#include "services/cli/governance/closing.h"
+#include "services/cli/ops/governance/closing.h"
 
 #include <stdlib.h>
 
@@ -8,17 +8,15 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/rights.h"
-#include "common/pure/governance/parameter.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/object/object_fact.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/governance/wide_voter.h"
-#include "services/cli/line/confirm.h"
 
 constexpr unsigned NODE_WAIT_MS = 3000;
 
 struct survey {
-    const struct invocation *invocation;
+    const struct target *target;
     json_t *spaces;  /* as `namespace list` has them */
     json_t *readers; /* {"key", "namespace", "prefix"} */
     json_t *voters;  /* {"key", "namespace", "capability", "needs"} */
@@ -142,7 +140,7 @@ static json_t *read_capabilities(const struct target *target, const char *space)
 
 static void find_voters(const struct survey *survey, const char *space)
 {
-    json_t *rows = read_capabilities(&survey->invocation->target, space);
+    json_t *rows = read_capabilities(survey->target, space);
 
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
@@ -155,28 +153,24 @@ static void find_voters(const struct survey *survey, const char *space)
     json_decref(rows);
 }
 
-/* ---- showing it ---- */
-
-/* A new reference. nullptr: the proposal does not close reads. */
-static json_t *survey_for(const struct invocation *invocation, const struct proposal *proposal)
+json_t *closing_survey(const struct target *target, uint64_t next_rules)
 {
     struct command_error ignored = {0};
     struct cluster cluster, others;
     json_t *body = nullptr;
 
-    if (proposal_rules(proposal) < RULES_CLOSED_READS ||
-        cluster_open(&invocation->target, &cluster, &ignored) != APM_OK ||
-        ask_when_loaded(&invocation->target, "parameters", &body, &ignored) != APM_OK)
+    if (next_rules < RULES_CLOSED_READS || cluster_open(target, &cluster, &ignored) != APM_OK ||
+        ask_when_loaded(target, "parameters", &body, &ignored) != APM_OK)
         return nullptr;
     const uint64_t rules = json_u64(json_object_get(body, "parameters"), "rules_version");
     json_decref(body);
     body = nullptr;
     if (rules >= RULES_CLOSED_READS ||
-        ask_when_loaded(&invocation->target, "namespaces", &body, &ignored) != APM_OK)
+        ask_when_loaded(target, "namespaces", &body, &ignored) != APM_OK)
         return nullptr;
 
-    struct survey survey = {invocation, json_object_get(body, "namespaces"), json_array(),
-                            json_array(), json_array()};
+    struct survey survey = {target, json_object_get(body, "namespaces"), json_array(), json_array(),
+                            json_array()};
     hear_nodes(&survey, &cluster);
     if (cluster.n == 1 && cluster.nodes[0].run_dir[0] != 0 &&
         cluster_others(&cluster, &others, &ignored) == APM_OK)
@@ -187,88 +181,4 @@ static json_t *survey_for(const struct invocation *invocation, const struct prop
     json_decref(body);
     return json_pack("{s:o, s:o, s:o}", "readers", survey.readers, "voters", survey.voters,
                      "nodes_not_heard", survey.unheard);
-}
-
-static void print_readers(const json_t *readers)
-{
-    if (json_array_size(readers) > 0)
-        (void)fputs(
-            "These keys have read beyond their prefixes, which the new rules refuse. If a key "
-            "is to go on, give it its grant first:\n",
-            stderr);
-    for (size_t i = 0; i < json_array_size(readers); i++) {
-        const json_t *reader = json_array_get(readers, i);
-        const char *prefix = json_text(reader, "prefix");
-        (void)fprintf(stderr, "  %.12s has read %s in %s\n      %s\n", json_text(reader, "key"),
-                      prefix[0] != 0 ? prefix : "names of all kinds",
-                      json_text(reader, "namespace"), json_text(reader, "needs"));
-    }
-}
-
-static void print_voters(const json_t *voters)
-{
-    if (json_array_size(voters) > 0)
-        (void)fputs(
-            "These voters' keys can read more than their policies, also under the new rules. "
-            "Narrow each:\n",
-            stderr);
-    for (size_t i = 0; i < json_array_size(voters); i++)
-        (void)fprintf(stderr, "      %s\n", json_text(json_array_get(voters, i), "needs"));
-}
-
-/* Returns how many keys it has listed. */
-static size_t print(const struct invocation *invocation, const struct proposal *proposal)
-{
-    json_t *survey = say_is_json(invocation) ? nullptr : survey_for(invocation, proposal);
-
-    if (survey == nullptr)
-        return 0;
-    const json_t *unheard = json_object_get(survey, "nodes_not_heard");
-    const size_t n = json_array_size(json_object_get(survey, "readers"));
-    (void)fflush(stdout);
-    print_readers(json_object_get(survey, "readers"));
-    if (n == 0)
-        (void)fputs("No key is known to have read beyond its prefixes since the nodes' upgrade.\n",
-                    stderr);
-    for (size_t i = 0; i < json_array_size(unheard); i++)
-        (void)fprintf(stderr, "%s%s", i == 0 ? "This lacks reads at " : ", ",
-                      json_string_value(json_array_get(unheard, i)));
-    if (json_array_size(unheard) > 0)
-        (void)fputs(". Each operator sees those of its own node when it approves.\n", stderr);
-    print_voters(json_object_get(survey, "voters"));
-    const size_t n_voters = json_array_size(json_object_get(survey, "voters"));
-    json_decref(survey);
-    return n + n_voters;
-}
-
-void closing_print(const struct invocation *invocation, const struct proposal *proposal)
-{
-    (void)print(invocation, proposal);
-}
-
-enum apm_err closing_review(const struct invocation *invocation, const struct proposal *proposal,
-                            struct command_error *ret_error)
-{
-    return print(invocation, proposal) > 0 && confirm_has_person(invocation)
-               ? confirm(invocation, "you approve the move without these changes", ret_error)
-               : APM_OK;
-}
-
-void closing_add_json(const struct invocation *invocation, const struct proposal *proposal,
-                      json_t *report)
-{
-    json_t *survey = survey_for(invocation, proposal);
-
-    if (survey != nullptr)
-        (void)json_object_set_new(report, "before_the_move", survey);
-}
-
-enum apm_err closing_refuse_opening(const char *assignment, struct command_error *ret_error)
-{
-    if (!parameter_opens_reads(log_text(assignment)))
-        return APM_OK;
-    (void)command_fail(ret_error, APM_ERR_USAGE, "%s: " PARAMETER_CLOSED_TEXT, assignment);
-    command_hint(ret_error, "apm2 capability grant ID --grantee KEY --right " RIGHT_TO_READ
-                            " --prefix PREFIX");
-    return APM_ERR_USAGE;
 }

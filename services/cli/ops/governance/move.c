@@ -1,4 +1,4 @@
-#include "services/cli/governance/move.h"
+#include "services/cli/ops/governance/move.h"
 
 #include <stdlib.h>
 
@@ -6,13 +6,13 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/port_plan.h"
+#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/ops/cluster/peer_name.h"
 #include "services/cli/ops/governance/ask_inviter.h"
 #include "services/cli/ops/governance/new_card.h"
 #include "services/cli/ops/governance/take_up.h"
 #include "services/cli/ops/governance/validator_rows.h"
-#include "services/cli/output/output_text.h"
 
 /* A start, the visits of the others, and the node's first signatures. */
 constexpr unsigned AWAIT_MS = 15000;
@@ -149,11 +149,10 @@ static void await(const struct move *move)
 
     while (!take_up_is_done(&move->node)) {
         if (clock_mono_ms() >= end_ms) {
-            (void)fprintf(stderr,
-                          "%s does not take part yet, and `apm2 consensus status` says why. If "
-                          "other validators have moved, too, say where one of them is:\n"
-                          "    apm2 consensus change-address ID=HOST\n",
-                          move->card.id);
+            tell_warning("%s does not take part yet, and `apm2 consensus status` says why. If "
+                         "other validators have moved, too, say where one of them is:\n"
+                         "    apm2 consensus change-address ID=HOST",
+                         move->card.id);
             return;
         }
         clock_sleep_ms(PAUSE_MS);
@@ -178,72 +177,53 @@ static void tell_all(const struct target *target, const struct move *move)
                               .curve = card->services[CARD_CONSENSUS].curve};
         (void)snprintf(other.address, sizeof(other.address), "%s", json_text(row, "address"));
         if (tell(move, &other, &ignored) != APM_OK)
-            (void)fprintf(
-                stderr,
-                "%s was not told. If the old address stays alive, repeat this once %s runs\n",
+            tell_warning(
+                "%s was not told. If the old address stays alive, repeat this once %s runs",
                 card->id, card->id);
     }
     json_decref(rows);
 }
 
-static void report(const struct card *card)
+enum apm_err move_card_only(const struct target *target, struct card *ret_card,
+                            struct command_error *ret_error)
 {
-    const struct card_ports ports = card_ports_of(card);
-
-    (void)printf("%s is at %s from now on\n", card->id, card->address);
-    if (!card_ports_eq(ports, card_ports_default()))
-        (void)printf("its ports are %u for consensus, %u for anti-entropy and %u for clients\n",
-                     ports.consensus, ports.anti_entropy, ports.clients);
-}
-
-int move_card_only(const struct invocation *invocation)
-{
-    struct command_error error = {0};
     struct conf *conf = nullptr;
-    struct card card;
+    enum apm_err err = node_conf_read(target, &conf, ret_error);
 
-    enum apm_err err = invocation->n_args == 0
-                           ? node_conf_read(&invocation->target, &conf, &error)
-                           : command_fail(&error, APM_ERR_USAGE,
-                                          "--card-only tells no other validator: leave out %s",
-                                          invocation->args[0]);
-    if (err == APM_OK) {
-        const char *key_file = conf_str(conf, SETTING_key_file);
-        const struct card_wish wish = {.address = conf_str(conf, SETTING_address),
-                                       .ports = port_plan_advertised(conf),
-                                       .conf = conf};
-        err = new_card_read(key_file, &wish, &card, &error);
-        if (err == APM_OK)
-            err = new_card_save(key_file, &card, &error);
-    }
+    if (err != APM_OK)
+        return err;
+    const char *key_file = conf_str(conf, SETTING_key_file);
+    const struct card_wish wish = {.address = conf_str(conf, SETTING_address),
+                                   .ports = port_plan_advertised(conf),
+                                   .conf = conf};
+    err = new_card_read(key_file, &wish, ret_card, ret_error);
     if (err == APM_OK)
-        report(&card);
+        err = new_card_save(key_file, ret_card, ret_error);
     conf_destroy(&conf);
-    return err == APM_OK ? 0 : say_error(invocation, &error);
+    return err;
 }
 
-int move_run(const struct invocation *invocation)
+enum apm_err move_node(const struct target *target, struct word_list others, struct card *ret_card,
+                       struct command_error *ret_error)
 {
-    struct command_error error = {0};
     struct move *move = mem_new(1, sizeof(*move));
 
-    enum apm_err err = open_node(&invocation->target, move, &error);
-    for (uint32_t i = 0; err == APM_OK && i < invocation->n_args; i++)
-        err = read_other(move, invocation->args[i], &error);
+    enum apm_err err = open_node(target, move, ret_error);
+    for (uint32_t i = 0; err == APM_OK && i < others.n; i++)
+        err = read_other(move, others.list[i], ret_error);
     if (err == APM_OK)
-        err = sign(move, &error);
+        err = sign(move, ret_error);
     if (err == APM_OK)
-        err = take_up_restart(&move->cluster, move->node.name, &error);
+        err = take_up_restart(&move->cluster, move->node.name, ret_error);
     if (err == APM_OK)
-        report(&move->card);
-    (void)fflush(stdout);
+        *ret_card = move->card;
     for (uint32_t i = 0; err == APM_OK && i < move->n_others; i++)
-        err = tell(move, &move->others[i], &error);
+        err = tell(move, &move->others[i], ret_error);
     if (err == APM_OK) {
         await(move);
-        tell_all(&invocation->target, move);
+        tell_all(target, move);
     }
     conf_destroy(&move->conf);
     free(move);
-    return err == APM_OK ? 0 : say_error(invocation, &error);
+    return err;
 }
