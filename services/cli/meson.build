@@ -267,6 +267,7 @@ cli_sources = files(
   'observe/reporting.c',
   'ops/approval/approval_call.c',
   'ops/approval/approval_follow.c',
+  'ops/approval/approver_check.c',
   'ops/approval/policy_change.c',
   'ops/approval/policy_form.c',
   'ops/approval/policy_grant.c',

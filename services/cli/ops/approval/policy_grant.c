@@ -95,21 +95,14 @@ static enum apm_err send_grant(struct submitter *submitter, const struct grantor
 static void reserve_id(const struct grantor *grantor, struct policy_capability_id *id)
 {
     const struct joint_name own = grantor_find_member(grantor, nullptr);
-    json_t *answer = nullptr;
 
     if (!joint_name_is_set(&own))
         return;
-    json_t *args = json_pack("{s:s, s:s}", "namespace", grantor->space, "id", id->text);
-    const struct reading reading = {&grantor->submitter->target,
-                                    {nullptr, "capabilities", args},
-                                    .key = grantor->submitter->key};
-    const bool is_read = read_quietly(reading, &answer, &(struct command_error){0}) == APM_OK;
-    const json_t *taken = json_array_get(json_object_get(answer, "capabilities"), 0);
-    if (!is_read || strcmp(json_text(taken, "member"), own.text) != 0 ||
+    json_t *taken = capability_row(&grantor->submitter->target, grantor->space, id->text, nullptr);
+    if (strcmp(json_text(taken, "member"), own.text) != 0 ||
         strcmp(json_text(taken, "state"), "live") != 0)
         *id = policy_capability_reserved(id, &own);
-    json_decref(answer);
-    json_decref(args);
+    json_decref(taken);
 }
 
 static enum apm_err grant(struct schema_change *change, const struct role *role,

@@ -58,25 +58,17 @@ static bool is_of_root(const struct revocation *revocation)
 
 static bool has_other_capability(const struct revocation *revocation, const json_t *row)
 {
-    json_t *args = json_pack("{s:s*}", "namespace", revocation->target->space), *page = nullptr;
-    struct reading reading = {.target = revocation->target,
-                              .request = {nullptr, "capabilities", args}};
+    json_t *rows = read_rows(revocation->target, "capabilities",
+                             json_pack("{s:s*}", "namespace", revocation->target->space), nullptr);
     bool has_other = false;
 
-    for (bool has_more = true;
-         has_more && reading_next(&reading, &page, &(struct command_error){0}) == APM_OK;) {
-        const json_t *rows = json_object_get(page, "capabilities");
-        for (size_t i = 0; i < json_array_size(rows); i++) {
-            const json_t *other = json_array_get(rows, i);
-            has_other |= strcmp(json_text(other, "subject"), json_text(row, "subject")) == 0 &&
-                         strcmp(json_text(other, "id"), json_text(row, "id")) != 0 &&
-                         strcmp(json_text(other, "state"), "live") == 0;
-        }
-        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
-        json_decref(page);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *other = json_array_get(rows, i);
+        has_other |= strcmp(json_text(other, "subject"), json_text(row, "subject")) == 0 &&
+                     strcmp(json_text(other, "id"), json_text(row, "id")) != 0 &&
+                     strcmp(json_text(other, "state"), "live") == 0;
     }
-    reading_end(&reading, nullptr);
-    json_decref(args);
+    json_decref(rows);
     return has_other;
 }
 
@@ -209,24 +201,12 @@ static void check_namespace(struct rotation_check *check, const struct submitter
     json_decref(body);
 }
 
-/* nullptr: it cannot be read. */
-static json_t *read_about(const struct submitter *submitter, const char *verb)
-{
-    const struct target *target = &submitter->target;
-    json_t *args = json_pack("{s:s*}", "namespace", target->space), *body = nullptr;
-    const struct reading reading = {
-        .target = target, .request = {nullptr, verb, args}, .key = submitter->key};
-    const enum apm_err err = read_quietly(reading, &body, &(struct command_error){0});
-
-    json_decref(args);
-    return err == APM_OK ? body : nullptr;
-}
-
 enum apm_err policy_warn_of_rotation(const struct submitter *submitter, const char *key,
                                      struct command_error *ret_error)
 {
     const struct target *target = &submitter->target;
-    json_t *body = read_about(submitter, "namespaces");
+    json_t *body = read_answer(&submitter->target, "namespaces",
+                               json_pack("{s:s*}", "namespace", submitter->target.space), nullptr);
     const json_t *spaces = json_object_get(body, "namespaces");
     struct rotation_check check = {key, .is_incomplete = spaces == nullptr};
     if (spaces == nullptr)

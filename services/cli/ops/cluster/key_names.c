@@ -13,21 +13,12 @@
 #include "common/platform/os/mem.h"
 
 /* Consumes the arguments. nullptr: there is no answer. */
-static json_t *read_answer(const struct target *target, const char *verb, json_t *args)
+static json_t *read_about(const struct target *target, const char *verb, json_t *args)
 {
-    const struct reading reading = {.target = target, .request = {nullptr, verb, args}};
-    struct command_error ignored = {0};
-    json_t *body = nullptr;
-
     (void)json_object_update_new(args,
                                  json_pack("{s:s*, s:o*}", "namespace", target->space, "stale",
                                            target->is_stale ? json_true() : nullptr));
-    if (read_quietly(reading, &body, &ignored) != APM_OK) {
-        json_decref(body);
-        body = nullptr;
-    }
-    json_decref(args);
-    return body;
+    return read_answer(target, verb, args, nullptr);
 }
 
 /* Consumes the answer, which may be nullptr. */
@@ -41,7 +32,7 @@ static json_t *names_in(json_t *answer)
 
 json_t *key_names_read(const struct target *target)
 {
-    return names_in(read_answer(target, "key_names", json_object()));
+    return names_in(read_about(target, "key_names", json_object()));
 }
 
 static json_t *ask_in(struct key_namer *namer, const char *space, const char *verb, json_t *args)
@@ -54,7 +45,7 @@ static json_t *ask_in(struct key_namer *namer, const char *space, const char *ve
         asked.is_stale = true;
         target_set_timeout(&asked, 1000);
     }
-    json_t *answer = read_answer(&asked, verb, args);
+    json_t *answer = read_about(&asked, verb, args);
     namer->has_failed |= answer == nullptr;
     return answer;
 }

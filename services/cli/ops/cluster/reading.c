@@ -8,6 +8,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/service/admin.h"
 #include "services/cli/ops/base/phrases.h"
+#include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/ops/keys/key_file.h"
 #include "services/cli/ops/keys/key_source.h"
 
@@ -193,7 +194,7 @@ static bool has_key(const struct reading *reading, const struct cluster *cluster
     if (reading->key != nullptr || path[0] == 0)
         return reading->key != nullptr;
     return !is_node_here || is_strict(reading) || passphrase_is_given() ||
-           key_file_protection(path) != KEYFILE_ENCRYPTED;
+           session_key_is_kept(cluster) || key_file_protection(path) != KEYFILE_ENCRYPTED;
 }
 
 static enum apm_err begin(struct reading *reading, json_t **ret_page, struct command_error *error)
@@ -257,4 +258,46 @@ enum apm_err read_quietly(struct reading reading, json_t **ret_body,
 
     reading_end(&reading, nullptr);
     return err;
+}
+
+json_t *read_answer(const struct target *target, const char *verb, json_t *args,
+                    struct command_error *error)
+{
+    struct reading reading = {.target = target, .request = {nullptr, verb, args}};
+    json_t *answer = nullptr;
+
+    const enum apm_err err =
+        reading_next(&reading, &answer, error != nullptr ? error : &(struct command_error){0});
+    reading_end(&reading, nullptr);
+    json_decref(args);
+    return err == APM_OK ? answer : nullptr;
+}
+
+json_t *read_row(const struct target *target, const char *verb, json_t *args,
+                 struct command_error *error)
+{
+    json_t *answer = read_answer(target, verb, args, error);
+    json_t *row = json_incref(json_array_get(json_object_get(answer, verb), 0));
+
+    json_decref(answer);
+    return row;
+}
+
+json_t *read_rows(const struct target *target, const char *verb, json_t *args,
+                  struct command_error *error)
+{
+    struct reading reading = {.target = target, .request = {nullptr, verb, args}};
+    struct command_error ignored = {0};
+    json_t *rows = json_array(), *page = nullptr;
+
+    for (bool has_more = true;
+         has_more &&
+         reading_next(&reading, &page, error != nullptr ? error : &ignored) == APM_OK;) {
+        (void)json_array_extend(rows, json_object_get(page, verb));
+        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
+        json_decref(page);
+    }
+    reading_end(&reading, nullptr);
+    json_decref(args);
+    return rows;
 }

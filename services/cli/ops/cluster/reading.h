@@ -36,4 +36,17 @@ void reading_end(struct reading *reading, struct command_error *error);
 [[nodiscard]] enum apm_err read_quietly(struct reading reading, json_t **ret_body,
                                         struct command_error *ret_error);
 
+/* Reads that an operation needs on its way, without a note. Each consumes the arguments and returns
+ * a new reference. `error` may be nullptr. */
+
+/* nullptr: it has failed. */
+json_t *read_answer(const struct target *target, const char *verb, json_t *args,
+                    struct command_error *error);
+/* The first row of the answer's list, which is named like the verb. nullptr: it has none. */
+json_t *read_row(const struct target *target, const char *verb, json_t *args,
+                 struct command_error *error);
+/* The rows of all pages, or after a failure those that came before it. */
+json_t *read_rows(const struct target *target, const char *verb, json_t *args,
+                  struct command_error *error);
+
 #endif

@@ -7,8 +7,8 @@
 #include "services/cli/ops/keys/key_file.h"
 #include "services/libapm2/apm2_command.h"
 
-/* A command opens many sessions. It keeps a key for which a person may have to type a passphrase or
- * to answer an agent, so that it asks only once. */
+/* Each look-up reads the key to find its session. The command keeps a key for which a person may
+ * have to type a passphrase or to answer an agent, so that it asks only once. */
 struct kept_key {
     char name[CLUSTER_PATH_MAX], genesis[CLUSTER_PATH_MAX];
     struct apm2_key *key;
@@ -67,14 +67,19 @@ static bool open_agent_key(const char *genesis, const struct key *key, struct ap
     return is_open;
 }
 
+bool session_key_is_kept(const struct cluster *cluster)
+{
+    return kept.key != nullptr && strcmp(kept.name, cluster->actor_key) == 0 &&
+           strcmp(kept.genesis, cluster->genesis) == 0;
+}
+
 bool session_key_read(const struct cluster *cluster, struct apm2_key **ret_key,
                       struct apm2_error_detail *ret_detail)
 {
     struct error_detail detail = {""};
     struct sign_pair pair;
 
-    if (kept.key != nullptr && strcmp(kept.name, cluster->actor_key) == 0 &&
-        strcmp(kept.genesis, cluster->genesis) == 0) {
+    if (session_key_is_kept(cluster)) {
         *ret_key = apm2_key_copy(kept.key);
         return true;
     }

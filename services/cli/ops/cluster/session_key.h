@@ -11,4 +11,7 @@
 bool session_key_read(const struct cluster *cluster, struct apm2_key **ret_key,
                       struct apm2_error_detail *ret_detail);
 
+/* Can it be read again without asking anybody? */
+bool session_key_is_kept(const struct cluster *cluster);
+
 #endif

@@ -97,36 +97,22 @@ bool lease_call_is_over(const struct lease_call *call)
 enum apm_err lease_call_look(const struct lease_call *call, json_t **ret_lease,
                              struct command_error *ret_error)
 {
-    json_t *body = nullptr;
-    json_t *args = json_pack("{s:s, s:s}", "namespace", call->space, "resource", call->resource);
-    const struct reading reading = {.target = &call->submitter.target,
-                                    .request = {nullptr, "leases", args},
-                                    .key = call->submitter.key};
-    enum apm_err err = read_quietly(reading, &body, ret_error);
-
-    json_decref(args);
-    if (err == APM_OK)
-        *ret_lease = json_incref(json_array_get(json_object_get(body, "leases"), 0));
-    json_decref(body);
-    return err;
+    *ret_lease = read_row(
+        &call->submitter.target, "leases",
+        json_pack("{s:s, s:s}", "namespace", call->space, "resource", call->resource), ret_error);
+    return ret_error->err;
 }
 
 uint64_t lease_call_longest_ttl_ms(const struct lease_call *call)
 {
     char key[2 * APM2_HASH_BYTES + 1];
-    json_t *terms = nullptr;
 
     hex_encode(apm2_key_public(call->submitter.key), APM2_HASH_BYTES, key);
     json_t *args = json_pack("{s:s, s:s, s:s, s:b}", "namespace", call->space, "key", key,
                              "resource", call->resource, "terms", true);
-    const struct reading reading = {.target = &call->submitter.target,
-                                    .request = {nullptr, "lease_scope", args},
-                                    .key = call->submitter.key};
-    const uint64_t longest_ms = read_quietly(reading, &terms, &(struct command_error){0}) == APM_OK
-                                    ? json_u64(terms, "lease_ttl_max_ms")
-                                    : 0;
+    json_t *terms = read_answer(&call->submitter.target, "lease_scope", args, nullptr);
+    const uint64_t longest_ms = json_u64(terms, "lease_ttl_max_ms");
     json_decref(terms);
-    json_decref(args);
     return longest_ms;
 }
 

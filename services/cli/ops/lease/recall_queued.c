@@ -36,13 +36,10 @@ static enum apm_err take_place(struct lease_call *place, json_t *replacement,
 static enum apm_err check_first(const struct lease_call *place, const char *grant,
                                 struct command_error *error)
 {
-    json_t *body = nullptr;
     json_t *args = json_pack("{s:s, s:s, s:b}", "namespace", place->space, "resource",
                              place->resource, "queue", 1);
-    const struct reading reading = {.target = &place->submitter.target,
-                                    .request = {nullptr, "leases", args},
-                                    .key = place->submitter.key};
-    enum apm_err err = read_quietly(reading, &body, error);
+    json_t *body = read_answer(&place->submitter.target, "leases", args, error);
+    enum apm_err err = error->err;
     const json_t *lease = json_array_get(json_object_get(body, "leases"), 0);
     const json_t *first = json_array_get(json_object_get(body, "queue"), 0);
 
@@ -51,7 +48,6 @@ static enum apm_err check_first(const struct lease_call *place, const char *gran
         err = refuse(place, APM_ERR_REJECTED,
                      "another waiter has it, and would get the lease while its holder still works",
                      error);
-    json_decref(args);
     json_decref(body);
     return err;
 }

@@ -34,45 +34,32 @@ static enum apm_err take_version(const char *space, const json_t *version,
                                   "the definition in force cannot be read: %s", detail.text);
 }
 
-static enum apm_err read_in_force(struct reading reading, const char *prefix,
-                                  struct schema_row *ret_row, struct definition **ret_definition,
-                                  struct command_error *error)
-{
-    const char *space = space_of(reading.target);
-    json_t *body = nullptr;
-
-    *ret_row = (struct schema_row){.version = 0};
-    *ret_definition = nullptr;
-    if (prefix[0] == 0 || strlen(prefix) > EVENT_RESOURCE_MAX)
-        return command_fail(error, APM_ERR_USAGE, "a prefix has 1 to %u characters, as in orders/",
-                            EVENT_RESOURCE_MAX);
-    json_t *args = json_pack("{s:s, s:s}", "namespace", space, "resource", prefix);
-    reading.request = (struct request){nullptr, "definitions", args};
-    enum apm_err err = read_quietly(reading, &body, error);
-    const json_t *version = json_array_get(json_object_get(body, "definitions"), 0);
-
-    if (err == APM_OK && version != nullptr)
-        err = take_version(space, version, ret_row, ret_definition, error);
-    json_decref(body);
-    json_decref(args);
-    return err;
-}
-
 enum apm_err schema_in_force(const struct target *target, const char *prefix,
                              struct schema_row *ret_row, struct definition **ret_definition,
                              struct command_error *ret_error)
 {
-    return read_in_force((struct reading){.target = target}, prefix, ret_row, ret_definition,
-                         ret_error);
+    const char *space = space_of(target);
+
+    *ret_row = (struct schema_row){.version = 0};
+    *ret_definition = nullptr;
+    if (prefix[0] == 0 || strlen(prefix) > EVENT_RESOURCE_MAX)
+        return command_fail(ret_error, APM_ERR_USAGE,
+                            "a prefix has 1 to %u characters, as in orders/", EVENT_RESOURCE_MAX);
+    json_t *version =
+        read_row(target, "definitions",
+                 json_pack("{s:s, s:s}", "namespace", space, "resource", prefix), ret_error);
+    const enum apm_err err = version != nullptr
+                                 ? take_version(space, version, ret_row, ret_definition, ret_error)
+                                 : ret_error->err;
+    json_decref(version);
+    return err;
 }
 
 static enum apm_err read_present(struct schema_change *change, struct command_error *error)
 {
-    const struct reading reading = {.target = &change->submitter.target,
-                                    .key = change->submitter.key};
-
     definition_free(change->present);
-    return read_in_force(reading, change->prefix, &change->row, &change->present, error);
+    return schema_in_force(&change->submitter.target, change->prefix, &change->row,
+                           &change->present, error);
 }
 
 enum apm_err schema_change_open(const struct target *target, const char *prefix,

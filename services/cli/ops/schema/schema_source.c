@@ -116,11 +116,8 @@ enum apm_err schema_source_read_registry(const struct target *target, const char
 static enum apm_err read_from_nodes(const struct schema_source *source, const char *verb,
                                     json_t *args, json_t **ret_body, struct command_error *error)
 {
-    const struct reading reading = {.target = source->target, .request = {nullptr, verb, args}};
-    enum apm_err err = read_quietly(reading, ret_body, error);
-
-    json_decref(args);
-    return err;
+    *ret_body = read_answer(source->target, verb, args, error);
+    return error->err;
 }
 
 static enum apm_err add_built_in(struct schema_source *source, const char *genesis_path,

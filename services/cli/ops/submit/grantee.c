@@ -21,7 +21,6 @@ struct joint_name grantor_find_member(const struct grantor *grantor, const char 
 {
     struct target of_all_nodes = grantor->submitter->target;
     char own[ACTOR_KEY_TEXT];
-    json_t *answer = nullptr;
 
     of_all_nodes.node = nullptr;
     of_all_nodes.trusts_node = false;
@@ -29,15 +28,10 @@ struct joint_name grantor_find_member(const struct grantor *grantor, const char 
     hex_encode(apm2_key_public(grantor->submitter->key), sizeof(struct key), own);
     json_t *args =
         json_pack("{s:s, s:s}", "namespace", grantor->space, "key", key != nullptr ? key : own);
-    const struct reading reading = {.target = &of_all_nodes,
-                                    .request = {nullptr, "key_member", args},
-                                    .key = grantor->submitter->key};
-    const bool is_read = read_quietly(reading, &answer, &(struct command_error){0}) == APM_OK;
-    const struct joint_name member =
-        joint_name_of(log_text(is_read ? json_text(answer, "member") : ""));
+    json_t *answer = read_answer(&of_all_nodes, "key_member", args, nullptr);
+    const struct joint_name member = joint_name_of(log_text(json_text(answer, "member")));
 
     json_decref(answer);
-    json_decref(args);
     return member;
 }
 

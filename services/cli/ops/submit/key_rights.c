@@ -14,13 +14,6 @@ struct revoker {
     bool releases_leases;
 };
 
-static struct reading reading_of(struct revoker revoker, const char *verb, json_t *args)
-{
-    return (struct reading){.target = &revoker.submitter->target,
-                            .request = {nullptr, verb, args},
-                            .key = revoker.submitter->key};
-}
-
 /* ---- finding ---- */
 
 /* Follows the key's rotations, and returns how many live capabilities it has. */
@@ -31,14 +24,12 @@ static uint64_t count_capabilities(struct revoker revoker, struct key *key,
     bool is_rotated = true;
 
     for (uint32_t i = 0; i < ROTATIONS_MAX && is_rotated && error->err == APM_OK; i++) {
-        json_t *args = json_pack("{s:o}", "key", json_of_hex(key->b, sizeof(key->b))),
-               *body = nullptr;
-        (void)read_quietly(reading_of(revoker, "actors", args), &body, error);
-        const json_t *row = json_array_get(json_object_get(body, "actors"), 0);
+        json_t *row =
+            read_row(&revoker.submitter->target, "actors",
+                     json_pack("{s:o}", "key", json_of_hex(key->b, sizeof(key->b))), error);
         n = json_u64(row, "capabilities");
         is_rotated = json_field_hex(row, "successor", sizeof(key->b), key->b);
-        json_decref(body);
-        json_decref(args);
+        json_decref(row);
     }
     return n;
 }
@@ -53,14 +44,13 @@ static void pass_over_denial(struct command_error *error)
 /* A new object whose members are named as the namespaces. */
 static json_t *list_spaces(struct revoker revoker, const char *space, struct command_error *error)
 {
-    json_t *spaces = json_pack("{s:n}", space), *body = nullptr;
+    json_t *spaces = json_pack("{s:n}", space);
+    json_t *rows = read_rows(&revoker.submitter->target, "namespaces", json_object(), error);
 
-    (void)read_quietly(reading_of(revoker, "namespaces", nullptr), &body, error);
     pass_over_denial(error);
-    const json_t *rows = json_object_get(body, "namespaces");
     for (size_t i = 0; i < json_array_size(rows); i++)
         json_set(spaces, json_text(json_array_get(rows, i), "name"), json_null());
-    json_decref(body);
+    json_decref(rows);
     return spaces;
 }
 
@@ -76,22 +66,16 @@ static bool needs_revoking(struct revoker revoker, const json_t *row, const stru
 static void find_in(struct revoker revoker, const char *space, struct key_holdings *holdings,
                     struct command_error *error)
 {
-    json_t *args = json_pack("{s:s}", "namespace", space), *page = nullptr;
-    struct reading reading = reading_of(revoker, "capabilities", args);
+    json_t *rows = read_rows(&revoker.submitter->target, "capabilities",
+                             json_pack("{s:s}", "namespace", space), error);
 
-    for (bool has_more = true; has_more && reading_next(&reading, &page, error) == APM_OK;) {
-        const json_t *rows = json_object_get(page, "capabilities");
-        for (size_t i = 0; i < json_array_size(rows); i++)
-            if (needs_revoking(revoker, json_array_get(rows, i), &holdings->key))
-                (void)json_array_append_new(holdings->revocable,
-                                            json_pack("{s:s, s:s}", "namespace", space, "id",
-                                                      json_text(json_array_get(rows, i), "id")));
-        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
-        json_decref(page);
-    }
-    reading_end(&reading, nullptr);
     pass_over_denial(error);
-    json_decref(args);
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        if (needs_revoking(revoker, json_array_get(rows, i), &holdings->key))
+            (void)json_array_append_new(holdings->revocable,
+                                        json_pack("{s:s, s:s}", "namespace", space, "id",
+                                                  json_text(json_array_get(rows, i), "id")));
+    json_decref(rows);
 }
 
 enum apm_err key_rights_find(const struct submitter *submitter, const char *space,
