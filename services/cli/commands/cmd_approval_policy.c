@@ -1,19 +1,20 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/schema/policy_json.h"
+#include "common/pure/schema/compiled.h"
+#include "services/cli/approval/policy_text.h"
+#include "services/cli/line/definition_flags.h"
+#include "services/cli/line/say.h"
 #include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/ops/approval/policy_change.h"
-#include "services/cli/line/definition_flags.h"
 #include "services/cli/ops/approval/policy_grant.h"
-#include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/gateway/caller_votes.h"
-#include "services/cli/output/output_json.h"
+#include "services/cli/ops/gateway/caller_votes.h"
+#include "services/cli/ops/object/key_naming.h"
 #include "services/cli/ops/schema/schema_source.h"
 #include "services/cli/ops/submit/actor_key.h"
-#include "common/platform/schema/policy_json.h"
-#include "services/cli/approval/policy_text.h"
-#include "services/cli/ops/object/key_naming.h"
+#include "services/cli/output/output_json.h"
 
 /* ---- showing ---- */
 
@@ -84,7 +85,7 @@ static int show(const struct invocation *invocation)
         for (size_t i = 0; !say_is_json(invocation) && i < json_array_size(policies); i++)
             policy_print(json_array_get(policies, i));
         if (invocation->n_args > 0)
-            caller_votes_warn_of_policy(invocation, json_array_get(policies, 0));
+            caller_votes_warn_of_policy(&invocation->target, json_array_get(policies, 0));
     }
     json_decref(body);
     return say_error(invocation, &error);
@@ -153,7 +154,7 @@ static void report(const struct invocation *invocation, const struct schema_chan
         (void)printf("granted the capability %s to %s%s\n", json_text(grant, "capability"),
                      json_text(grant, "subject"), key_label_suffix(grant, "subject", nullptr).text);
     }
-    caller_votes_warn_of_policy(invocation, json);
+    caller_votes_warn_of_policy(&invocation->target, json);
     json_decref(json);
 }
 

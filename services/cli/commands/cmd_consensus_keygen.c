@@ -1,12 +1,13 @@
 #include <stdio.h>
 
+#include "common/platform/conf/conf_value.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/service/port_plan.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/line/key_options.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/ops/governance/card_signer.h"
-#include "services/cli/line/key_options.h"
 
 /* "dir/n1.pem" -> "n1" */
 static void name_of(const char *path, char out[ID_BYTES_MAX + 1])
@@ -47,8 +48,9 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
     name_of(output, name);
     struct keygen_options options = describe(invocation, conf, name);
     options.signer = has_option(invocation, OPTION_signer) ? &signer.for_keygen : nullptr;
-    enum apm_err err = key_options_choose(invocation, KEY_DEFAULT_GIVEN_PASSPHRASE, &room,
-                                          &options.passphrase, error);
+    enum apm_err err =
+        new_passphrase_choose(key_options_protection(invocation), KEY_DEFAULT_GIVEN_PASSPHRASE,
+                              &room, &options.passphrase, error);
     if (err != APM_OK)
         return err;
     err = keygen_write(output, &options, ret_card, &detail);

@@ -2,7 +2,6 @@
 
 #include "common/platform/keys/genesis.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/gateway/dev_caller.h"
 #include "services/cli/line/option_values.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/dev/dev_gateway.h"
@@ -68,10 +67,7 @@ int cmd_dev_up(const struct invocation *invocation)
     };
     if (dev_up(&invocation->target, &request, &up, &error) != APM_OK)
         return say_error(invocation, &error);
-    int code = has_option(invocation, OPTION_gateway) && up.cluster.actor_key[0] != 0
-                   ? dev_gateway_add_caller(invocation, &up.cluster)
-                   : 0;
-    if (code == 0)
-        report(invocation, &up, clock_mono_ms() - began_ms);
-    return code;
+
+    report(invocation, &up, clock_mono_ms() - began_ms);
+    return 0;
 }

@@ -31,8 +31,8 @@ int cmd_key_new(const struct invocation *invocation)
     const struct passphrase *passphrase;
     struct key public_key;
 
-    enum apm_err err =
-        key_options_choose(invocation, KEY_DEFAULT_PLAIN, &room, &passphrase, &error);
+    enum apm_err err = new_passphrase_choose(key_options_protection(invocation), KEY_DEFAULT_PLAIN,
+                                             &room, &passphrase, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
     err = key_new(output, passphrase, &public_key, &detail);

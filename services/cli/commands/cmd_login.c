@@ -1,4 +1,4 @@
-/* Trades a job's OIDC token for a short capability on a fresh key. */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -6,95 +6,13 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
 #include "common/platform/keys/caller_file.h"
-#include "common/platform/net/http_client.h"
 #include "common/platform/os/clock.h"
-#include "common/platform/os/file.h"
-#include "common/platform/os/mem.h"
-#include "common/pure/event/event.h"
+#include "common/pure/base/must.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/login/id_token.h"
-#include "services/cli/login/login_exchange.h"
-#include "services/cli/login/login_run.h"
+#include "services/cli/ops/login/login_exchange.h"
+#include "services/cli/ops/login/login_run.h"
+#include "services/cli/ops/login/login_start.h"
 #include "services/cli/output/output_json.h"
-
-constexpr unsigned TIMEOUT_MS = 30000;
-
-static void add_urls(const char *list, json_t *urls)
-{
-    for (list += strspn(list, ", "); *list != 0; list += strspn(list, ", ")) {
-        const size_t size = strcspn(list, ", ");
-        (void)json_array_append_new(urls,
-                                    json_stringn_nocheck(list, size - (list[size - 1] == '/')));
-        list += size;
-    }
-}
-
-static enum apm_err read_urls(const struct invocation *invocation, json_t *urls,
-                              struct command_error *error)
-{
-    const char *listed = getenv("APM2_GATEWAY");
-
-    for (uint32_t i = 0; i < invocation->n_args; i++)
-        add_urls(invocation->args[i], urls);
-    if (invocation->n_args == 0 && listed != nullptr)
-        add_urls(listed, urls);
-    if (json_array_size(urls) == 0)
-        return command_fail(error, APM_ERR_USAGE, "give a gateway's URL, or set APM2_GATEWAY");
-    for (size_t i = 0; i < json_array_size(urls); i++)
-        if (!http_url_is_safe(json_string_value(json_array_get(urls, i))))
-            return command_fail(error, APM_ERR_USAGE,
-                                "a gateway's URL begins with https://, or on loopback with "
-                                "http://, and a command follows after --");
-    return APM_OK;
-}
-
-static enum apm_err read_text(const char *path, char **ret_text, struct command_error *error)
-{
-    struct buf content;
-    const enum apm_err err = file_read(path, JSON_BYTES_MAX, &content);
-
-    if (err != APM_OK)
-        return command_fail(error, err, "cannot read %s: %s", file_name_shown(path),
-                            apm_err_text(err));
-    *ret_text = mem_strdup(buf_str(&content));
-    buf_release(&content);
-    return APM_OK;
-}
-
-/* The variable may be left over from an earlier login in the same shell. */
-static bool names_cluster(const struct target *target)
-{
-    const char *named = getenv("APM2_CLUSTER");
-
-    return target->cluster != nullptr ||
-           (named != nullptr && named[0] != 0 && !login_folder_is_gone(named));
-}
-
-static enum apm_err read_wish(const struct invocation *invocation, struct login_wish *wish,
-                              struct command_error *error)
-{
-    const char *authority = invocation->option[OPTION_cacert],
-               *audience = invocation->option[OPTION_audience];
-    struct cluster cluster;
-
-    wish->timeout_ms = target_timeout(&invocation->target, TIMEOUT_MS);
-    if (read_urls(invocation, wish->urls, error) != APM_OK ||
-        parse_ms(invocation, OPTION_ttl, &wish->ttl_ms, error) != APM_OK ||
-        (authority != nullptr && read_text(authority, &wish->authority, error) != APM_OK))
-        return error->err;
-    if (has_option(invocation, OPTION_ttl) &&
-        (wish->ttl_ms == 0 || wish->ttl_ms > EVENT_TTL_MAX_MS))
-        return command_fail(error, APM_ERR_USAGE,
-                            "--ttl: give the time that the job needs, as in 15m");
-    if (names_cluster(&invocation->target) &&
-        (cluster_open(&invocation->target, &cluster, error) != APM_OK ||
-         known_members_read(&cluster, &wish->known, error) != APM_OK ||
-         read_text(cluster.genesis, &wish->genesis, error) != APM_OK))
-        return error->err;
-    wish->audience =
-        audience != nullptr ? audience : json_string_value(json_array_get(wish->urls, 0));
-    return id_token_caller(invocation, &wish->caller, error);
-}
 
 static void print_time(const char *before, uint64_t ms)
 {
@@ -135,42 +53,62 @@ static void announce(const json_t *login)
     free(identity);
 }
 
-static int hand_over(struct login_wish *wish, const struct login_folder *folder, json_t *login)
+/* The lines for `eval`. */
+static void print_exports(const struct login_folder *folder, const json_t *login)
 {
-    const struct invocation *invocation = wish->invocation;
+    json_t *variables = login_environment(folder, login);
 
-    (void)json_object_set_new(login, "environment", login_environment(folder, login));
+    (void)printf("unset " OTHER_KEY_VARIABLE ";\n");
+    for (void *at = json_object_iter(variables); at != nullptr;
+         at = json_object_iter_next(variables, at)) {
+        char word[4 * PATH_MAX + 3];
+        MUST(advice_quote(json_string_value(json_object_iter_value(at)), word, sizeof(word)) <
+             sizeof(word));
+        (void)printf("export %s=%s;\n", json_object_iter_key(at), word);
+    }
+    json_decref(variables);
+}
+
+static int hand_over(const struct invocation *invocation, struct login_wish *wish,
+                     const struct login_folder *folder, json_t *login)
+{
+
     if (!say_is_json(invocation))
         announce(login);
     else if (invocation->program != nullptr)
         json_show_line(login, stderr, JSON_COMPACT);
     if (invocation->program != nullptr)
-        return login_run(wish, folder, login);
+        return login_run(wish, folder, login, say_not_run);
     if (say_is_json(invocation))
         output_json(login);
     else
-        login_print_exports(folder, login);
+        print_exports(folder, login);
     return 0;
 }
 
 int cmd_login(const struct invocation *invocation)
 {
-    struct login_wish wish = {invocation, .urls = json_array()};
+    struct login_request request = {.urls = positionals(invocation),
+                                    .authority = invocation->option[OPTION_cacert],
+                                    .audience = invocation->option[OPTION_audience],
+                                    .caller = invocation->option[OPTION_caller],
+                                    .token_file = invocation->option[OPTION_token_file],
+                                    .program = invocation->program};
+    struct login_wish wish = {};
     struct command_error error = {0};
     struct login_folder folder;
     json_t *login = nullptr;
 
-    if (read_wish(invocation, &wish, &error) == APM_OK &&
-        login_folder_make(&folder, &error) == APM_OK &&
-        login_exchange(&wish, &folder, &login, &error) != APM_OK)
-        login_folder_remove(&folder);
-    const int code =
-        login != nullptr ? hand_over(&wish, &folder, login) : say_error(invocation, &error);
-    json_decref(wish.urls);
-    free(wish.token);
-    free(wish.authority);
-    free(wish.genesis);
-    known_members_destroy(&wish.known);
+    if (parse_ms(invocation, OPTION_ttl, &request.ttl_ms, &error) == APM_OK &&
+        has_option(invocation, OPTION_ttl) &&
+        (request.ttl_ms == 0 || request.ttl_ms > EVENT_TTL_MAX_MS))
+        (void)command_fail(&error, APM_ERR_USAGE,
+                           "--ttl: give the time that the job needs, as in 15m");
+    if (error.err == APM_OK)
+        error.err = login_start(&invocation->target, &request, &wish, &folder, &login, &error);
+    const int code = login != nullptr ? hand_over(invocation, &wish, &folder, login)
+                                      : say_error(invocation, &error);
+    login_wish_release(&wish);
     json_decref(login);
     /* `eval "$(apm2 login)"` would otherwise succeed, and the job would go on with another key. */
     if (error.err != APM_OK && invocation->program == nullptr && !say_is_json(invocation) &&

@@ -1,87 +1,10 @@
 #include <stdio.h>
 
-#include "common/platform/os/clock.h"
+#include "common/platform/json/json_field.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/governance/validator_rows.h"
+#include "services/cli/ops/host/census.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
-#include "common/pure/cert/cert.h"
-#include "common/pure/health/work.h"
-
-struct census {
-    uint32_t quorum, n_others;
-    bool is_validator, is_quorum_met, can_stop;
-    json_t *missing;
-    json_t *rows; /* of the last look */
-};
-
-/* The node decides (common/pure/health/work.h). One of version 0.5.0 only says who is active. */
-static bool is_steady(const json_t *row)
-{
-    return json_flag(row, "active") && !json_is_false(json_object_get(row, "steady"));
-}
-
-/* Another validator counts if it worked at both looks, so not one that has only just returned. */
-static struct census count(const json_t *before, json_t *after)
-{
-    struct census census = {.quorum = quorum_size((uint32_t)json_array_size(after)),
-                            .missing = json_array(),
-                            .rows = json_incref(after)};
-    uint32_t n_active = 0;
-    bool is_needed = false;
-
-    for (size_t i = 0; i < json_array_size(after); i++) {
-        const json_t *row = json_array_get(after, i);
-        const json_t *earlier = validator_rows_with_id(before, json_text(row, "id"));
-        n_active += json_flag(row, "active");
-        if (json_flag(row, "self")) {
-            census.is_validator = true;
-            is_needed = json_is_false(json_object_get(row, "can_stop")) ||
-                        json_is_false(json_object_get(earlier, "can_stop"));
-        } else if (is_steady(row) && is_steady(earlier)) {
-            census.n_others++;
-        } else {
-            (void)json_array_append(census.missing, json_object_get(row, "id"));
-        }
-    }
-    census.is_quorum_met = n_active >= census.quorum;
-    census.can_stop = !census.is_validator || (census.n_others >= census.quorum && !is_needed);
-    return census;
-}
-
-static void census_free(struct census *census)
-{
-    json_decref(census->missing);
-    json_decref(census->rows);
-}
-
-/* A yes has to outlast the time that a fault takes to show. */
-static uint64_t time_between_looks_ms(json_t *before, uint64_t round_timeout_ms)
-{
-    struct census census = count(before, before);
-    const bool may_be_yes = census.is_validator && census.can_stop;
-
-    census_free(&census);
-    return may_be_yes ? work_idle_ms(round_timeout_ms) : work_silence_ms(round_timeout_ms);
-}
-
-static enum apm_err watch(const struct target *target, uint64_t round_timeout_ms,
-                          struct census *ret_census, struct command_error *error)
-{
-    json_t *before = nullptr, *after = nullptr;
-    enum apm_err err = validator_rows_read(target, &before, error);
-
-    if (err == APM_OK) {
-        clock_sleep_ms(time_between_looks_ms(before, round_timeout_ms));
-        err = validator_rows_read(target, &after, error);
-    }
-    if (err == APM_OK)
-        *ret_census = count(before, after);
-    json_decref(before);
-    json_decref(after);
-    return err;
-}
 
 static void print_census(const char *node, const struct census *census)
 {
@@ -123,21 +46,12 @@ static int report(const struct invocation *invocation, const char *node,
 
 int cmd_node_can_stop(const struct invocation *invocation)
 {
-    struct invocation same = *invocation;
     struct command_error error = {0};
-    struct census census = {0};
-    json_t *status = nullptr, *args = json_pack("{s:b}", "verbose", 1);
-    enum apm_err err = ask(&invocation->target, "status", args, &status, &error);
+    struct census census;
 
-    if (err == APM_OK) {
-        ask_same_node(&same.target, status);
-        err = watch(&same.target, json_u64(json_object_get(status, "timeouts"), "round_timeout_ms"),
-                    &census, &error);
-    }
-    int code = err == APM_OK ? report(&same, json_text(status, "node_id"), &census)
-                             : say_error(invocation, &error);
+    if (census_take(&invocation->target, &census, &error) != APM_OK)
+        return say_error(invocation, &error);
+    const int code = report(invocation, census.node, &census);
     census_free(&census);
-    json_decref(status);
-    json_decref(args);
     return code;
 }

@@ -3,33 +3,12 @@
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
+#include "services/cli/line/host_options.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/node_conf.h"
-#include "services/cli/doctor/doctor.h"
-#include "services/cli/host/host_setup.h"
-
-static bool has_genesis(const struct conf *conf)
-{
-    return access(conf_str(conf, SETTING_genesis), F_OK) == 0;
-}
-
-/* What can be said of a host whose node may have no genesis yet. */
-static enum finding_level examine(const struct invocation *invocation,
-                                  const struct cluster_node *node, const struct conf *conf)
-{
-    struct doctor doctor = {.node = node, .conf = conf, .findings = json_array()};
-
-    if (has_genesis(conf))
-        doctor_versions(&doctor); /* whether it runs */
-    doctor_clock(&doctor);
-    doctor_disk(&doctor);
-    doctor_ports(&doctor);
-    doctor_database(&doctor);
-    if (!say_is_json(invocation))
-        doctor_print(invocation, doctor.findings);
-    json_decref(doctor.findings);
-    return doctor.worst;
-}
+#include "services/cli/ops/doctor/checkup.h"
+#include "services/cli/ops/host/host_setup.h"
+#include "services/cli/output/host_report.h"
 
 static void report(const struct invocation *invocation, const struct card *card,
                    const struct conf *conf)
@@ -44,7 +23,7 @@ static void report(const struct invocation *invocation, const struct card *card,
         return;
     }
     (void)printf("%s is set up, and its card is %s\n", card->id, path);
-    if (has_genesis(conf))
+    if (access(conf_str(conf, SETTING_genesis), F_OK) == 0)
         return;
     (void)printf("next: make genesis with the cards of all nodes, copy it to %s on each, and start "
                  "them (see `apm2 help consensus genesis create`)\n",
@@ -53,22 +32,21 @@ static void report(const struct invocation *invocation, const struct card *card,
 
 int cmd_node_init(const struct invocation *invocation)
 {
-    const struct invocation host = host_invocation(invocation);
-    enum finding_level worst = FINDING_OK;
+    const struct target host = host_target(&invocation->target);
+    const struct host_request request = host_options_read(invocation);
     struct command_error error = {0};
     struct cluster_node node;
     struct conf *conf = nullptr;
     struct card card;
 
-    enum apm_err err = host_setup(&host, nullptr, &card, &error);
-    if (err == APM_OK)
-        err = node_conf_open(&host.target, &node, &conf, &error);
-    if (err == APM_OK) {
-        worst = examine(&host, &node, conf);
-        report(&host, &card, conf);
-    }
-    conf_destroy(&conf);
-    if (err != APM_OK)
+    if (host_setup(&host, &request, &card, &error) != APM_OK ||
+        node_conf_open(&host, &node, &conf, &error) != APM_OK)
         return say_error(invocation, &error);
-    return worst == FINDING_BAD ? apm_err_exit(APM_ERR_UNHEALTHY) : 0;
+    const struct checkup checkup = checkup_new_host(&node, conf);
+    if (!say_is_json(invocation))
+        doctor_print(invocation, checkup.findings);
+    report(invocation, &card, conf);
+    json_decref(checkup.findings);
+    conf_destroy(&conf);
+    return checkup.is_bad ? apm_err_exit(APM_ERR_UNHEALTHY) : 0;
 }

@@ -1,268 +1,48 @@
-/* From a host, a backup and genesis to a node that waits for T0's recovery. What is there already
- * is used, so that an interrupted restore is repeated. */
-#include <limits.h>
-#include <unistd.h>
+#include <stdio.h>
 
-#include "common/platform/keys/keygen.h"
-#include "common/platform/ledger/verify/verify_chain.h"
-#include "common/platform/ledger/verify/verify_epoch.h"
-#include "common/platform/os/file.h"
-#include "common/platform/os/new_file.h"
-#include "common/platform/service/pause_file.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/line/host_options.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/ask.h"
-#include "services/cli/ops/cluster/node_conf.h"
-#include "services/cli/ops/governance/card_signer.h"
-#include "services/cli/host/host_database.h"
-#include "services/cli/host/host_setup.h"
-#include "services/cli/host/node_card.h"
-#include "services/cli/ops/ledger/ledger_advice.h"
-#include "services/cli/ops/ledger/ledger_arrival.h"
+#include "services/cli/ops/host/host_restore.h"
 #include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
 
-constexpr unsigned ANSWER_MS = 2000;
-
-struct restore {
-    struct invocation host;
-    struct genesis *genesis;
-    struct cluster_node node;
-    struct conf *conf; /* nullptr: the host has no settings yet */
-    struct card card;
-    struct ledger_import plan;
-    struct ledger_import_report report;
-    struct command_error *error;
-};
-
-/* ---- before anything is changed ---- */
-
-static enum apm_err refuse_backup(struct restore *restore, const struct ledger_error *why)
+static void report(const struct invocation *invocation, const struct restored *restored,
+                   bool has_backup)
 {
-    return command_fail(restore->error, why->err, "%s is refused: %s", restore->plan.path,
-                        why->message);
-}
+    const char *card = restored->card_path;
+    char when[LEASE_TIME_BYTES], key[2 * sizeof(struct key) + 1];
 
-static enum apm_err check_files(struct restore *restore)
-{
-    struct error_detail detail = {""};
-    struct ledger_error why = {0};
-    enum apm_err err =
-        genesis_read(restore->host.option[OPTION_genesis], &restore->genesis, &detail);
-
-    if (err != APM_OK)
-        return command_fail(restore->error, err, "%s", detail.text);
-    restore->plan.genesis = restore->genesis;
-    if (restore->plan.path == nullptr)
-        return APM_OK;
-    return ledger_read_through(&restore->plan, &why) == APM_OK ? APM_OK
-                                                               : refuse_backup(restore, &why);
-}
-
-static enum apm_err check_chain(struct restore *restore)
-{
-    const char *path = conf_str(restore->conf, SETTING_genesis);
-    struct genesis *own = nullptr;
-
-    if (access(path, F_OK) != 0)
-        return APM_OK;
-    enum apm_err err = node_conf_genesis(restore->conf, &own, restore->error);
-    if (err == APM_OK && !hash_eq(&own->chain, &restore->genesis->chain))
-        err = command_fail(restore->error, APM_ERR_GENESIS,
-                           "this host is a node of another cluster, as %s says", path);
-    genesis_destroy(&own);
-    return err;
-}
-
-static enum apm_err check_stopped(struct restore *restore)
-{
-    const struct question question = {.verb = "status", .timeout_ms = ANSWER_MS};
-    struct command_error ignored = {0};
-    json_t *status = nullptr;
-
-    if (ask_one(&restore->node, &question, &status, &ignored) != APM_OK)
-        return APM_OK;
-    json_decref(status);
-    (void)command_fail(restore->error, APM_ERR_BUSY, "%s is running", restore->node.name);
-    command_hint(restore->error, "stop the node first: %-s",
-                 restore->node.dir[0] != 0                         ? "apm2 dev down"
-                 : cluster_host_of(&restore->node) == HOST_SYSTEMD ? "systemctl stop apm2d"
-                                                                   : "apm2 service stop");
-    return APM_ERR_BUSY;
-}
-
-static enum apm_err check_host(struct restore *restore)
-{
-    const char *config = restore->host.target.config;
-
-    if (config != nullptr && access(config, F_OK) != 0)
-        return APM_OK;
-    enum apm_err err =
-        node_conf_open(&restore->host.target, &restore->node, &restore->conf, restore->error);
-    if (err == APM_OK)
-        err = check_chain(restore);
-    return err == APM_OK ? check_stopped(restore) : err;
-}
-
-/* ---- the node ---- */
-
-static bool is_set_up(const struct restore *restore)
-{
-    const struct invocation *host = &restore->host;
-
-    return restore->conf != nullptr && node_card_exists(restore->conf) &&
-           !has_option(host, OPTION_id) && !has_option(host, OPTION_address) &&
-           !has_option(host, OPTION_db);
-}
-
-static enum apm_err set_up(struct restore *restore)
-{
-    enum apm_err err;
-
-    /* A node of a development cluster always has its settings. */
-    if (is_set_up(restore) || restore->host.target.config == nullptr) {
-        err = node_card_have(&restore->host, restore->conf, restore->node.name, &restore->card,
-                             restore->error);
-        return err == APM_OK ? host_database_make(restore->conf, restore->error) : err;
-    }
-    conf_destroy(&restore->conf);
-    err = host_setup(&restore->host, nullptr, &restore->card, restore->error);
-    return err == APM_OK ? node_conf_open(&restore->host.target, &restore->node, &restore->conf,
-                                          restore->error)
-                         : err;
-}
-
-/* Without a backup, the ledger in the node's database has to hold. */
-static enum apm_err check_own(struct restore *restore, const struct db_console_setup *database)
-{
-    struct verify_plan plan = {.genesis = restore->genesis};
-    struct verify_totals totals = {0};
-    struct verify_finding finding = {0};
-    struct ledger_error why = {0};
-    enum apm_err err = ledger_scan_open(database, &plan.scan, &why);
-
-    if (err == APM_OK)
-        err = verify_chain(&plan, &totals, &finding, &why);
-    ledger_scan_close(&plan.scan);
-    err = verify_blame(verify_explain(err, &finding, &why), plan.genesis, database, &why);
-    if (err == APM_OK && totals.height == 0)
-        err = ledger_fail(&why, APM_ERR_USAGE, "the node's database has no block: name a BACKUP");
-    restore->report.source.height = totals.height;
-    return ledger_advise(err, &why, restore->error);
-}
-
-static enum apm_err import(struct restore *restore)
-{
-    const struct ledger_import_report *report = &restore->report;
-    struct ledger_import plan = restore->plan;
-    const struct db_console_setup database =
-        node_conf_database(&restore->host.target, restore->conf, "apm2");
-    struct ledger_error why = {0};
-
-    if (plan.path == nullptr)
-        return check_own(restore, &database);
-    plan.database = &database;
-    if (ledger_arrival_import(conf_str(restore->conf, SETTING_data_dir), &plan, &restore->report,
-                              &why) != APM_OK)
-        return refuse_backup(restore, &why);
-    if (report->result != LEDGER_DAMAGED && report->height <= report->source.height)
-        return APM_OK;
-    (void)command_fail(restore->error, APM_ERR_REJECTED,
-                       "%s is older than the node's own ledger, which stays: the backup ends at "
-                       "block %llu, and the ledger is intact up to block %llu",
-                       plan.path, (unsigned long long)report->source.height,
-                       (unsigned long long)report->height);
-    command_hint(restore->error,
-                 "start the node, and restore the others from its `apm2 ledger "
-                 "export FILE`. If its keys are lost, repeat this without the backup");
-    return APM_ERR_REJECTED;
-}
-
-/* The recovery names the new record, so the node cannot sign in any earlier epoch with it. */
-static enum apm_err renew_record(struct restore *restore)
-{
-    const char *own = conf_str(restore->conf, SETTING_key_file);
-    const struct card_signer signer = card_signer_of_node(restore->conf, own, restore->error);
-    const bool has_signer = signer.command.program[0] != 0;
-    struct error_detail detail = {""};
-
-    if (has_signer ? !card_signer_can_replace_record(&signer, &restore->card)
-                   : keygen_has_record(own, &restore->card))
-        return APM_OK;
-    enum apm_err err = keygen_renew_in_place(own, has_signer ? &signer.for_keygen : nullptr,
-                                             &restore->card, &detail);
-    if (err != APM_OK)
-        return command_fail(restore->error, err, "%s", detail.text);
-    (void)fprintf(stderr, "%s had no usable safety record: it has a new one, and a new card\n",
-                  restore->card.id);
-    return APM_OK;
-}
-
-/* Genesis comes last: without it the node cannot start. */
-static enum apm_err finish(struct restore *restore)
-{
-    const char *path = conf_str(restore->conf, SETTING_data_dir);
-    enum apm_err err = pause_file_set_restored(path);
-    struct buf bytes;
-
-    if (err == APM_OK && access(conf_str(restore->conf, SETTING_genesis), F_OK) != 0) {
-        path = conf_str(restore->conf, SETTING_genesis);
-        err = file_read(restore->host.option[OPTION_genesis], GENESIS_BYTES_MAX, &bytes);
-        if (err == APM_OK) {
-            err = new_file_write(path, buf_span(&bytes), 0644);
-            buf_release(&bytes);
-        }
-    }
-    return err == APM_OK
-               ? err
-               : command_fail(restore->error, err, "%s: %s", path, file_write_err_text(err));
-}
-
-static void report(const struct restore *restore)
-{
-    const struct ledger_source *source = &restore->report.source;
-    const bool has_backup = restore->plan.path != nullptr;
-    char card[PATH_MAX] = "", when[LEASE_TIME_BYTES], key[2 * sizeof(struct key) + 1];
-
-    (void)keygen_sibling(conf_str(restore->conf, SETTING_key_file), "card.json", card,
-                         sizeof(card));
-    if (say_is_json(&restore->host)) {
+    if (say_is_json(invocation)) {
         json_t *json =
-            json_pack("{s:s, s:s, s:s, s:I}", "id", restore->card.id, "address",
-                      restore->card.address, "card", card, "height", (json_int_t)source->height);
+            json_pack("{s:s, s:s, s:s, s:I}", "id", restored->card.id, "address",
+                      restored->card.address, "card", card, "height", (json_int_t)restored->height);
         output_json(json);
         json_decref(json);
         return;
     }
-    hex_encode(restore->card.key.b, sizeof(struct key), key);
-    lease_time_text(source->time_ms, when);
+    hex_encode(restored->card.key.b, sizeof(struct key), key);
+    lease_time_text(restored->time_ms, when);
     (void)printf("%s is restored to block %llu, from %s%s\n"
                  "its key is %.16s, and its card is %s\n"
                  "next: start it. It stays paused until T0 recovers the cluster:\n"
                  "    apm2 consensus recover --output FILE --card CARD...\n",
-                 restore->card.id, (unsigned long long)source->height,
+                 restored->card.id, (unsigned long long)restored->height,
                  has_backup ? "a backup of " : "its own database", has_backup ? when : "", key,
                  card);
 }
 
 int cmd_node_restore(const struct invocation *invocation)
 {
-    static enum apm_err (*const steps[])(struct restore *) = {
-        check_files, check_host, set_up, import, renew_record, finish,
-    };
+    const struct restore_request request = {.genesis = invocation->option[OPTION_genesis],
+                                            .backup = invocation->n_args > 0 ? invocation->args[0]
+                                                                             : nullptr,
+                                            .host = host_options_read(invocation)};
     struct command_error error = {0};
-    struct restore restore = {
-        .host = invocation->target.node != nullptr ? *invocation : host_invocation(invocation),
-        .plan.path = invocation->n_args > 0 ? invocation->args[0] : nullptr,
-        .error = &error,
-    };
-    enum apm_err err = APM_OK;
+    struct restored restored;
 
-    for (size_t i = 0; i < N_ELEMENTS(steps) && err == APM_OK; i++)
-        err = steps[i](&restore);
-    if (err == APM_OK)
-        report(&restore);
-    conf_destroy(&restore.conf);
-    genesis_destroy(&restore.genesis);
-    return err == APM_OK ? 0 : say_error(invocation, &error);
+    if (host_restore(&invocation->target, &request, &restored, &error) != APM_OK)
+        return say_error(invocation, &error);
+    report(invocation, &restored, request.backup != nullptr);
+    return 0;
 }

@@ -5,9 +5,9 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/etcd/etcd_name.h"
-#include "services/cli/gateway/caller_folder.h"
+#include "services/cli/line/caller_options.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/submit/submitter.h"
+#include "services/cli/ops/gateway/caller_folder.h"
 
 /* A plan is written, and the next ones repair what arrived out of order. */
 constexpr unsigned ROUNDS_MAX = 3;
@@ -155,7 +155,7 @@ static enum apm_err open_caller(struct move *move, struct command_error *error)
     struct apm2_error_detail why;
     struct caller_folder folder;
 
-    if (caller_folder_find(invocation, &folder, error) != APM_OK ||
+    if (caller_options_folder(invocation, &folder, error) != APM_OK ||
         caller_folder_read(&folder, invocation->args[0], CALLER_IN_FORCE, &move->caller, error) !=
             APM_OK ||
         caller_folder_read_key(&folder, move->caller.name, &move->key, error) != APM_OK ||

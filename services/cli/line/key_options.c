@@ -52,27 +52,8 @@ enum apm_err key_options_check_root(const struct invocation *invocation, enum op
                         name);
 }
 
-enum apm_err key_options_choose(const struct invocation *invocation, enum key_default otherwise,
-                                struct passphrase *room, const struct passphrase **ret_passphrase,
-                                struct command_error *ret_error)
+struct key_protection key_options_protection(const struct invocation *invocation)
 {
-    const bool encrypts = has_option(invocation, OPTION_encrypt);
-    const bool is_plain = has_option(invocation, OPTION_plain);
-    struct error_detail detail = {""};
-    enum apm_err err = APM_OK;
-
-    if (encrypts && is_plain)
-        return command_fail(ret_error, APM_ERR_USAGE, "give --encrypt or --plain, not both");
-    if (!encrypts && (is_plain || otherwise == KEY_DEFAULT_PLAIN || !passphrase_is_given())) {
-        *ret_passphrase = nullptr;
-        return APM_OK;
-    }
-    if (passphrase_is_given() || listener_get()->passphrase == nullptr)
-        err = passphrase_read(room, &detail);
-    else if (!listener_get()->passphrase("New passphrase: ", true, room))
-        err = explain(&detail, APM_ERR_BAD_INPUT, "no passphrase, or two that differ: no key made");
-    if (err != APM_OK)
-        return command_fail(ret_error, err, "cannot encrypt the new key: %s", detail.text);
-    *ret_passphrase = room;
-    return APM_OK;
+    return (struct key_protection){has_option(invocation, OPTION_encrypt),
+                                   has_option(invocation, OPTION_plain)};
 }

@@ -4,8 +4,8 @@
 #ifndef APM2_CLI_KEY_OPTIONS_H
 #define APM2_CLI_KEY_OPTIONS_H
 
-#include "services/cli/ops/keys/key_file.h"
-#include "services/cli/line/say.h"
+#include "services/cli/line/command.h"
+#include "services/cli/ops/keys/new_passphrase.h"
 
 /* USAGE if standard input would have to supply both the key and the command's data. */
 [[nodiscard]] enum apm_err key_options_check_stdin(const struct invocation *invocation,
@@ -16,14 +16,7 @@
                                                   enum option option,
                                                   struct command_error *ret_error);
 
-/* What new keys get without --encrypt and --plain. */
-enum key_default { KEY_DEFAULT_PLAIN, KEY_DEFAULT_GIVEN_PASSPHRASE };
-
-/* The passphrase of keys that are to be made: one that is given, or with --encrypt one that is
- * typed twice. *ret_passphrase is nullptr if they stay plain. */
-[[nodiscard]] enum apm_err key_options_choose(const struct invocation *invocation,
-                                              enum key_default otherwise, struct passphrase *room,
-                                              const struct passphrase **ret_passphrase,
-                                              struct command_error *ret_error);
+/* --encrypt and --plain. */
+struct key_protection key_options_protection(const struct invocation *invocation);
 
 #endif

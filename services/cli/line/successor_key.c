@@ -1,10 +1,9 @@
 #include "services/cli/line/successor_key.h"
 
-#include "services/cli/line/key_options.h"
-
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
+#include "services/cli/line/key_options.h"
 #include "services/cli/ops/keys/key_heritage.h"
 
 /* `passphrase` protects the new key; nullptr: the file is created plain, or stays as it is. */
@@ -40,9 +39,9 @@ enum apm_err successor_key_of_actor(const struct invocation *invocation, const c
         return command_fail(ret_error, APM_ERR_USAGE, "give --encrypt or --plain, not both");
     const bool has_no_model = before == KEYFILE_UNKNOWN && found == KEYFILE_UNKNOWN;
     if (!is_protected)
-        err = key_options_choose(invocation,
-                                 has_no_model ? KEY_DEFAULT_GIVEN_PASSPHRASE : KEY_DEFAULT_PLAIN,
-                                 &room, &passphrase, ret_error);
+        err = new_passphrase_choose(key_options_protection(invocation),
+                                    has_no_model ? KEY_DEFAULT_GIVEN_PASSPHRASE : KEY_DEFAULT_PLAIN,
+                                    &room, &passphrase, ret_error);
     bool inherits = before == KEYFILE_ENCRYPTED && !is_protected && passphrase == nullptr &&
                     !has_option(invocation, OPTION_plain);
     if (err == APM_OK && inherits) {

@@ -1,6 +1,7 @@
 #include "services/cli/ops/dev/dev_gateway.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include "common/platform/service/program.h"
 #include "services/cli/ops/cluster/programs.h"
 #include "services/cli/ops/dev/dev_ports.h"
+#include "services/cli/ops/gateway/caller_rights.h"
 
 static bool has_gateway(const struct cluster_node *node)
 {
@@ -80,4 +82,29 @@ enum apm_err dev_gateway_configure(const struct cluster *cluster, struct command
         return command_fail(ret_error, err, "cannot write the gateways' settings in %s: %s",
                             cluster->dir, apm_err_text(err));
     return APM_OK;
+}
+
+enum apm_err dev_gateway_add_caller(const struct target *target, const struct cluster *cluster,
+                                    struct command_error *ret_error)
+{
+    struct target as_operator = *target;
+    struct caller_folder folder = {.target = &as_operator};
+    struct caller_file file = {
+        .name = DEV_GATEWAY_CALLER, .space = NAMESPACE_KERNEL, .grants = {{{.rights = "*/*"}}, 1}};
+
+    as_operator.cluster = cluster->dir;
+    as_operator.node = nullptr;
+    as_operator.key = cluster->actor_key;
+    (void)snprintf(folder.dir, sizeof(folder.dir), "%s/" DEV_CALLERS, cluster->dir);
+    if (caller_folder_has(&folder, file.name, CALLER_IN_FORCE))
+        return APM_OK;
+    if (caller_folder_has(&folder, file.name, CALLER_OFF) &&
+        caller_rights_revoke(&folder, file.name, false, ret_error) != APM_OK)
+        return ret_error->err;
+    /* It has no token until `apm2 gateway rotate dev` makes one. */
+    randombytes_buf(file.credential.b, sizeof(file.credential.b));
+    json_t *terms = json_object();
+    const enum apm_err err = caller_rights_add(&folder, &file, terms, ret_error);
+    json_decref(terms);
+    return err;
 }

@@ -9,6 +9,7 @@
 
 #include "common/platform/service/cluster_files.h"
 #include "services/cli/ops/base/error.h"
+#include "services/cli/ops/base/target.h"
 
 /* In the directory of a development cluster. */
 #define DEV_CALLERS "callers"
@@ -20,5 +21,10 @@ bool dev_gateway_is_on(const struct cluster *cluster);
 /* Writes the settings of all nodes. PORT_IN_USE if a new gateway could not listen. */
 [[nodiscard]] enum apm_err dev_gateway_configure(const struct cluster *cluster,
                                                  struct command_error *ret_error);
+
+/* Adds the caller dev to the running cluster, unless it exists. */
+[[nodiscard]] enum apm_err dev_gateway_add_caller(const struct target *target,
+                                                  const struct cluster *cluster,
+                                                  struct command_error *ret_error);
 
 #endif

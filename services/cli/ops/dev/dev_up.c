@@ -192,5 +192,7 @@ enum apm_err dev_up(const struct target *target, const struct dev_up_request *re
         err = dev_wait_healthy(up.cluster, up.timeout_ms, ret_error);
     }
     lock_release(&up.net);
+    if (err == APM_OK && request->has_gateways && up.cluster->actor_key[0] != 0)
+        err = dev_gateway_add_caller(target, up.cluster, ret_error);
     return err;
 }

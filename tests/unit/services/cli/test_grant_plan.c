@@ -1,7 +1,7 @@
 /* Which rights each prefix of `gateway add` gets, as docs/gateway.md describes it. */
 #include <stdio.h>
 
-#include "services/cli/gateway/grant_plan.h"
+#include "services/cli/line/grant_options.h"
 #include "tests/support/unit.h"
 
 static struct grant_plan plan;

@@ -1,5 +1,5 @@
 /* The times of a login, as docs/login.md and docs/reference/oidc.md state them. */
-#include "services/cli/login/login_plan.h"
+#include "services/cli/ops/login/login_plan.h"
 #include "tests/support/unit.h"
 
 START_TEST(only_a_passing_fault_is_repeated_and_only_in_time)

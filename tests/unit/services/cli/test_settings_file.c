@@ -1,5 +1,5 @@
 /* settings_file: single lines change, and what people wrote around them stays. */
-#include "services/cli/host/settings_file.h"
+#include "services/cli/ops/host/settings_file.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
