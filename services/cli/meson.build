@@ -1,7 +1,6 @@
 cli_sources = files(
   'approval/approval_command.c',
   'approval/approval_text.c',
-  'approval/approval_wait.c',
   'approval/policy_text.c',
   'commands/cmd_approval_approve.c',
   'commands/cmd_approval_approve_policy.c',
@@ -227,6 +226,7 @@ cli_sources = files(
   'observe/reporting.c',
   'ops/approval/approval_call.c',
   'ops/approval/approval_follow.c',
+  'ops/approval/approval_wait.c',
   'ops/approval/approver_check.c',
   'ops/approval/policy_change.c',
   'ops/approval/policy_form.c',

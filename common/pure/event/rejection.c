@@ -38,6 +38,8 @@ static const struct row rows[] = {
     ROW(OBJECT, STEP_WRONG_LAPSE,
         "give --lease exactly if the new state lapses with a lease, and --ttl only if it lapses by "
         "time"),
+    ROW(DELETION, REVISION_MISMATCH,
+        "an object has changed since it was listed; repeat the command"),
 
     ROW(REVOCATION, NO_RIGHT,
         "see with `apm2 capability list` who may revoke; nobody may revoke a root, which has no "

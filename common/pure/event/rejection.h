@@ -18,6 +18,7 @@ enum rejection_topic {
     ABOUT_LEASE,          /* the resource */
     ABOUT_OBJECT,         /* the object, or the first one of a transaction */
     ABOUT_LEASED_OBJECT,  /* the resource whose lease the write depends on */
+    ABOUT_DELETION,       /* of all objects below a prefix */
     ABOUT_REVOCATION,     /* of a capability */
     ABOUT_LEASES_RELEASE, /* a revocation that also releases the leases */
     ABOUT_AMENDMENT,

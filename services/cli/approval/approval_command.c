@@ -5,6 +5,7 @@
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 

@@ -8,6 +8,7 @@
 #include "common/pure/base/advice.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
@@ -244,20 +245,6 @@ void approval_request_summary(const json_t *request, struct buf *text)
 }
 
 /* ---- a whole approval ---- */
-
-struct approval_standing approval_standing(const json_t *approval)
-{
-    const unsigned long long yes = json_u64(approval, "yes"), no = json_u64(approval, "no");
-    struct approval_standing standing;
-    char against[32] = "";
-
-    if (no > 0)
-        (void)snprintf(against, sizeof(against), ", %llu against", no);
-    (void)snprintf(standing.text, sizeof(standing.text), "%.32s: %llu of %llu approvals%s",
-                   json_text(approval, "state"), yes,
-                   (unsigned long long)json_u64(approval, "need"), against);
-    return standing;
-}
 
 struct key_label approval_requester(const json_t *approval, int n_digits)
 {

@@ -30,11 +30,6 @@ void approval_request_summary(const json_t *request, struct buf *text);
 
 /* An approval as apm2_call_approval gives it. */
 void approval_print(const json_t *approval);
-/* "pending: 1 of 2 approvals" */
-struct approval_standing {
-    char text[128];
-};
-struct approval_standing approval_standing(const json_t *approval);
 
 /* `n_digits` is as in key_label. */
 struct key_label approval_requester(const json_t *approval, int n_digits);

@@ -1,11 +1,13 @@
 #include <limits.h>
 #include <pwd.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "services/cli/approval/approval_text.h"
-#include "services/cli/approval/approval_wait.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/ops/approval/approval_wait.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_text.h"
 #include "common/platform/os/child_program.h"
@@ -37,6 +39,38 @@ static json_t *payload_of(const struct invocation *invocation)
     return json_pack("{s:o, s:s*}", "action", action, "reason", invocation->option[OPTION_reason]);
 }
 
+static void say_asked(const void *context, const json_t *request)
+{
+    const struct invocation *invocation = context;
+    const char *id = json_text(request, "id");
+
+    if (say_is_json(invocation))
+        json_show_line(request, stderr, JSON_COMPACT);
+    else
+        (void)fprintf(
+            stderr, "apm2: request %s\napm2: approvers type: %s\n", id,
+            say_next(invocation, advice("apm2 approval approve %s --key PEM", id).text).text);
+}
+
+static enum apm_err obtain(const struct invocation *invocation, struct approval_end *ret_end,
+                           struct command_error *error)
+{
+    struct approval_wish wish = {.policy = invocation->option[OPTION_policy],
+                                 .action = invocation->program[0],
+                                 .on_asked = say_asked,
+                                 .context = invocation};
+
+    if (parse_ms(invocation, OPTION_ttl, &wish.ttl_ms, error) != APM_OK)
+        return error->err;
+    if (has_option(invocation, OPTION_ttl) && wish.ttl_ms == 0)
+        return command_fail(error, APM_ERR_USAGE, "--ttl: must be longer than 0");
+    char *payload = json_into_text(payload_of(invocation), JSON_COMPACT);
+    wish.payload = payload;
+    const enum apm_err err = approval_wait(&invocation->target, &wish, ret_end, error);
+    free(payload);
+    return err;
+}
+
 static void announce(const struct invocation *invocation, const json_t *approval)
 {
     const char *id = json_text(approval, "id");
@@ -62,17 +96,22 @@ int cmd_approval_run(const struct invocation *invocation)
 {
     char *const *program = invocation->program;
     struct command_error error = {0};
-    json_t *approval = nullptr;
+    struct approval_end end = {};
     struct error_detail why;
     /* A typing error is not worth anybody's approval. */
     const int code = child_program_check(program[0], &why);
 
     if (code != 0)
         return say_not_run(code, why.text);
-    if (approval_wait(invocation, payload_of(invocation), &approval, &error) != APM_OK)
-        return say_error(invocation, &error);
-    announce(invocation, approval);
-    json_decref(approval);
+    if (obtain(invocation, &end, &error) != APM_OK) {
+        const int exit_code = say_error(invocation, &error);
+        if (end.signal == 0)
+            return exit_code;
+        (void)raise(end.signal);
+        return 128 + end.signal; /* process 1 does not die of its own signals */
+    }
+    announce(invocation, end.approval);
+    json_decref(end.approval);
     (void)fflush(nullptr);
     return say_not_run(child_program_exec(program, &why), why.text);
 }

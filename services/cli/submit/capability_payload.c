@@ -35,8 +35,8 @@ static void warn_of_unknown(const char *name)
         strcmp(name, "observe/*") == 0)
         return; /* observations are no events */
     if (rights_parse(&list, &rights) && event_set_count(&rights.types) == 0)
-        (void)fprintf(stderr, "apm2: note: no built-in event type needs the right %s%s\n", name,
-                      suggest_right(name).text);
+        tell_note("note: no built-in event type needs the right %s%s", name,
+                  suggest_right(name).text);
 }
 
 static json_t *rights_of(const struct invocation *invocation)

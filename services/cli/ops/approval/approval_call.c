@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/session.h"
@@ -100,4 +101,18 @@ enum apm_err approval_read(const struct target *target, struct apm2_approval_tas
         (reading != nullptr || cluster.actor_key[0] == 0))
         command_note_denied_read(ret_error);
     return ret_error->err;
+}
+
+struct approval_standing approval_standing(const json_t *approval)
+{
+    const unsigned long long yes = json_u64(approval, "yes"), no = json_u64(approval, "no");
+    struct approval_standing standing;
+    char against[32] = "";
+
+    if (no > 0)
+        (void)snprintf(against, sizeof(against), ", %llu against", no);
+    (void)snprintf(standing.text, sizeof(standing.text), "%.32s: %llu of %llu approvals%s",
+                   json_text(approval, "state"), yes,
+                   (unsigned long long)json_u64(approval, "need"), against);
+    return standing;
 }

@@ -24,4 +24,10 @@
                                          struct apm2_approval_task task, json_t **ret_json,
                                          struct command_error *ret_error);
 
+/* "pending: 1 of 2 approvals" */
+struct approval_standing {
+    char text[128];
+};
+struct approval_standing approval_standing(const json_t *approval);
+
 #endif

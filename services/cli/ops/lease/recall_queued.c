@@ -5,6 +5,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/cluster/reading.h"
+#include "services/cli/ops/submit/rejected_write.h"
 
 /* Under the rules, an unclaimed grant keeps others out for at least this long, or for its ttl. */
 constexpr unsigned UNCLAIMED_MS = 8000;

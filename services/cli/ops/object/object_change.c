@@ -135,8 +135,7 @@ static void delete_all(struct submitter *submitter, const struct apm2_objects *o
             tell_progress("%zu of %zu objects deleted", *n_deleted, objects->n);
     if (tell_is_watched())
         tell_progress("%s", "");
-    if (error->outcome == OUTCOME_REVISION_MISMATCH)
-        command_hint(error, "an object has changed since it was listed; repeat the command");
+    command_advise(error, ABOUT_DELETION, nullptr);
 }
 
 enum apm_err submit_deletion(struct submitter *submitter, const char *prefix,

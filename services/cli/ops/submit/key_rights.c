@@ -5,6 +5,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/submit/actor_key.h"
+#include "services/cli/ops/submit/rejected_write.h"
 
 /* Validators remember fewer former keys of one actor. */
 constexpr unsigned ROTATIONS_MAX = 256;

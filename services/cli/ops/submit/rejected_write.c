@@ -45,3 +45,10 @@ enum apm_err rejected_write_report(const struct rejected_write *write,
                           ret_error);
     return ret_error->err;
 }
+
+const char *batch_cause(const struct batch *batch)
+{
+    if (batch->state == BATCH_FINAL)
+        return apm2_outcome_text(batch->codes[0]);
+    return batch->state == BATCH_REFUSED ? batch_detail(batch)->text : "no outcome came in time";
+}

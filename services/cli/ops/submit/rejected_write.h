@@ -8,7 +8,7 @@
 #define APM2_CLI_REJECTED_WRITE_H
 
 #include "common/pure/event/event.h"
-#include "services/cli/ops/base/target.h"
+#include "services/cli/ops/submit/submitter.h"
 
 struct rejected_write {
     struct rejection rejection;
@@ -23,5 +23,8 @@ struct rejected_write {
 /* Fills the error, and returns its err. */
 enum apm_err rejected_write_report(const struct rejected_write *write,
                                    struct command_error *ret_error);
+
+/* Why its first event was not applied, as a part of a sentence. */
+const char *batch_cause(const struct batch *batch);
 
 #endif

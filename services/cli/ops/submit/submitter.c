@@ -191,13 +191,6 @@ bool batch_has_outcome(const struct batch *batch, uint8_t code)
     return batch->codes != nullptr && memchr(batch->codes, code, batch->n_events) != nullptr;
 }
 
-const char *batch_cause(const struct batch *batch)
-{
-    if (batch->state == BATCH_FINAL)
-        return apm2_outcome_text(batch->codes[0]);
-    return batch->state == BATCH_REFUSED ? batch_detail(batch)->text : "no outcome came in time";
-}
-
 void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
                         const uint8_t *codes)
 {

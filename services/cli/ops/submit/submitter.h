@@ -98,9 +98,6 @@ void batches_release(struct batches *batches);
 /* Has an event this outcome, or did a node refuse the bundle because one would have it? */
 bool batch_has_outcome(const struct batch *batch, uint8_t code);
 
-/* Why its first event was not applied, as a part of a sentence. */
-const char *batch_cause(const struct batch *batch);
-
 /* Notes what became of the batch. `codes` has one for each event if the receipt is final. */
 void batch_take_receipt(struct batch *batch, const struct apm2_receipt *receipt,
                         const uint8_t *codes);

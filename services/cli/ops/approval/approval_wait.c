@@ -1,4 +1,4 @@
-#include "services/cli/approval/approval_wait.h"
+#include "services/cli/ops/approval/approval_wait.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -7,15 +7,13 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/event/event.h"
 #include "services/cli/ops/approval/approval_call.h"
-#include "services/cli/approval/approval_text.h"
 #include "services/cli/ops/cluster/outage_note.h"
 #include "services/cli/ops/lease/lease_text.h"
-#include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_text.h"
-#include "common/platform/json/json_show.h"
 
 constexpr unsigned TICK_MS = 500;
 /* A call that takes longer is reported as an outage. */
@@ -25,8 +23,9 @@ constexpr unsigned SILENCE_MS = 5000;
 constexpr unsigned PARTING_MS = 4000;
 
 struct waiter {
-    const struct invocation *invocation;
-    struct submitter submitter;
+    const struct target *target;
+    const struct approval_wish *wish;
+    struct apm2_session *session;
     sigset_t mask_before;
     int signals;
     int heard;         /* a signal; 0: none */
@@ -43,13 +42,13 @@ struct waiter {
 
 static void say(struct waiter *waiter, const char *line)
 {
-    if (say_is_json(waiter->invocation) || strcmp(line, waiter->said) == 0)
+    if (strcmp(line, waiter->said) == 0)
         return;
     (void)snprintf(waiter->said, sizeof(waiter->said), "%s", line);
     if (tell_is_watched())
         tell_progress("apm2: %s", line);
     else /* a log gets each vote */
-        (void)fprintf(stderr, "apm2: %s\n", line);
+        tell_note("%s", line);
 }
 
 static void end_line(struct waiter *waiter)
@@ -85,19 +84,11 @@ static bool lacks_approvers(const json_t *approval)
 
 static void say_asked(struct waiter *waiter)
 {
-    const struct invocation *invocation = waiter->invocation;
-    const char *id = json_text(waiter->approval, "id");
-
     end_line(waiter);
-    if (say_is_json(invocation)) {
-        json_show_line(waiter->approval, stderr, JSON_COMPACT);
-        return;
-    }
-    (void)fprintf(stderr, "apm2: request %s\napm2: approvers type: %s\n", id,
-                  say_next(invocation, advice("apm2 approval approve %s --key PEM", id).text).text);
+    waiter->wish->on_asked(waiter->wish->context, waiter->approval);
     if (lacks_approvers(waiter->approval))
-        (void)fprintf(stderr, "apm2: warning: too few approvers can vote: revoked ones cannot, and "
-                              "your own vote does not count\n");
+        tell_note("warning: too few approvers can vote: revoked ones cannot, and your own vote "
+                  "does not count");
 }
 
 /* ---- waiting for calls and signals ---- */
@@ -132,20 +123,18 @@ static void look_for_end(struct waiter *waiter)
         waiter->until_ms = 0;
     } else if (!waiter->is_parting && (has_signal || clock_boot_ms() >= waiter->until_ms)) {
         waiter->is_parting = true;
-        waiter->until_ms = clock_boot_ms() + PARTING_MS +
-                           apm2_session_delay_ms(waiter->submitter.session->library);
+        waiter->until_ms = clock_boot_ms() + PARTING_MS + apm2_session_delay_ms(waiter->session);
     }
 }
 
 static void pause_briefly(struct waiter *waiter)
 {
-    struct pollfd fds[] = {
-        {.fd = apm2_session_fd(waiter->submitter.session->library), .events = POLLIN},
-        {.fd = waiter->signals, .events = POLLIN}};
+    struct pollfd fds[] = {{.fd = apm2_session_fd(waiter->session), .events = POLLIN},
+                           {.fd = waiter->signals, .events = POLLIN}};
 
     (void)poll(fds, N_ELEMENTS(fds), TICK_MS);
     look_for_end(waiter);
-    if (outage_note_is_due(&waiter->outage, waiter->submitter.session->library)) {
+    if (outage_note_is_due(&waiter->outage, waiter->session)) {
         end_line(waiter);
         outage_note_print(&waiter->outage);
     }
@@ -183,12 +172,12 @@ static enum apm_err call_once(struct waiter *waiter, const struct apm2_approval_
     struct apm2_call *call = nullptr;
 
     *error = (struct command_error){0};
-    if (!apm2_call_approval(waiter->submitter.session->library, task, &call, &why))
+    if (!apm2_call_approval(waiter->session, task, &call, &why))
         return command_fail_detail(error, &why);
     while (!apm2_call_is_done(call) && !is_over(waiter) &&
            !(waiter->is_parting && task->verb == APM2_APPROVAL_GET)) {
         pause_briefly(waiter);
-        if (clock_boot_ms() > began_ms + SILENCE_MS + apm2_session_delay_ms(waiter->submitter.session->library))
+        if (clock_boot_ms() > began_ms + SILENCE_MS + apm2_session_delay_ms(waiter->session))
             say(waiter, SILENCE_TEXT);
     }
     return finish(waiter, task, &call, error);
@@ -210,7 +199,7 @@ static enum apm_err call(struct waiter *waiter, struct apm2_approval_task task,
 
     (void)snprintf(id, sizeof(id), "%s", json_text(waiter->approval, "id"));
     (void)snprintf(digest.text, sizeof(digest.text), "%s", json_text(waiter->approval, "digest"));
-    task.space = waiter->invocation->target.space;
+    task.space = waiter->target->space;
     task.timeout_ms = APM2_FOREVER;
     if (task.verb != APM2_APPROVAL_REQUEST) {
         task.id = id;
@@ -233,18 +222,18 @@ static bool is_at(const struct waiter *waiter, const char *stage)
 static enum apm_err fail_ended(const struct waiter *waiter, struct command_error *error)
 {
     const char *id = json_text(waiter->approval, "id"), *end = json_text(waiter->approval, "end");
-    const char *program = waiter->invocation->program[0];
+    const char *action = waiter->wish->action;
 
     if (strcmp(end, "denied") == 0)
         (void)command_fail(error, APM_ERR_APPROVAL_DENIED, "the request was denied: %s is not run",
-                           program);
+                           action);
     else if (strcmp(end, "expired") == 0)
         (void)command_fail(error, APM_ERR_APPROVAL_EXPIRED,
-                           "the request has expired: %s is not run", program);
+                           "the request has expired: %s is not run", action);
     else
         (void)command_fail(error, APM_ERR_APPROVAL_SPENT,
                            "the request is %s already: %s is not run",
-                           json_text(waiter->approval, "state"), program);
+                           json_text(waiter->approval, "state"), action);
     command_hint(error, "apm2 approval show %s", id);
     return error->err;
 }
@@ -271,14 +260,14 @@ static enum apm_err await_decision(struct waiter *waiter, struct command_error *
 {
     char id[EVENT_RESOURCE_MAX + 1];
     const struct apm2_approval_task task = {.verb = APM2_APPROVAL_GET,
-                                            .space = waiter->invocation->target.space,
+                                            .space = waiter->target->space,
                                             .id = id,
                                             .timeout_ms = APM2_FOREVER};
     struct apm2_error_detail why;
     struct apm2_call *call = nullptr;
 
     (void)snprintf(id, sizeof(id), "%s", json_text(waiter->approval, "id"));
-    if (!apm2_call_approval_wait(waiter->submitter.session->library, &task, &call, &why))
+    if (!apm2_call_approval_wait(waiter->session, &task, &call, &why))
         return command_fail_detail(error, &why);
     while (!apm2_call_is_done(call) && !waiter->is_parting) {
         show_progress(waiter, call);
@@ -287,7 +276,7 @@ static enum apm_err await_decision(struct waiter *waiter, struct command_error *
     const enum apm_err err = finish(waiter, &task, &call, error);
     if (err == APM_ERR_NOT_FOUND || err == APM_ERR_REJECTED)
         return command_fail(error, APM_ERR_APPROVAL_SPENT, "the request is gone: %s is not run",
-                            waiter->invocation->program[0]);
+                            waiter->wish->action);
     return err;
 }
 
@@ -324,19 +313,17 @@ static enum apm_err decide(struct waiter *waiter, struct command_error *error)
 /* A service manager restarts a job by a signal. Only Ctrl-C says that the request is not wanted. */
 static bool may_be_repeated(const struct waiter *waiter)
 {
-    return waiter->invocation->target.request_id != nullptr && waiter->heard != 0 &&
-           waiter->heard != SIGINT;
+    return waiter->target->request_id != nullptr && waiter->heard != 0 && waiter->heard != SIGINT;
 }
 
 static enum apm_err part(struct waiter *waiter, struct command_error *error)
 {
-    const char *program = waiter->invocation->program[0];
+    const char *action = waiter->wish->action;
     const char *fate = "a request that still takes effect expires by itself";
     struct command_error ignored = {0};
 
     if (waiter->until_ms != 0)
-        waiter->until_ms = clock_boot_ms() + PARTING_MS +
-                           apm2_session_delay_ms(waiter->submitter.session->library);
+        waiter->until_ms = clock_boot_ms() + PARTING_MS + apm2_session_delay_ms(waiter->session);
     if (waiter->approval != nullptr && is_at(waiter, "ended"))
         fate = "the request has ended";
     else if (may_be_repeated(waiter))
@@ -347,11 +334,11 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
                    ? "the request is withdrawn"
                    : "the request could not be withdrawn, and expires by itself";
     if (waiter->heard != 0)
-        return command_fail(error, APM_ERR_FAILED, "interrupted: %s is not run; %s", program, fate);
+        return command_fail(error, APM_ERR_FAILED, "interrupted: %s is not run; %s", action, fate);
     return command_fail(
         error, waiter->approval != nullptr ? APM_ERR_APPROVAL_EXPIRED : APM_ERR_UNREACHABLE,
         "no %s within --timeout: %s is not run; %s",
-        waiter->approval != nullptr ? "decision" : "answer from the cluster", program, fate);
+        waiter->approval != nullptr ? "decision" : "answer from the cluster", action, fate);
 }
 
 /* ---- the course of things ---- */
@@ -359,34 +346,30 @@ static enum apm_err part(struct waiter *waiter, struct command_error *error)
 /* A requester outlasts nodes that are down or loading. */
 static enum apm_err open_session(struct waiter *waiter, struct command_error *error)
 {
-    struct submitter *submitter = &waiter->submitter;
+    struct submitter submitter;
     enum apm_err err =
-        submitter_prepare(&waiter->invocation->target, (struct session_terms){}, submitter, error);
+        submitter_prepare(waiter->target, (struct session_terms){}, &submitter, error);
     if (err != APM_OK)
         return err;
-    submitter->outlasts_outage = true;
-    err = submitter_connect(submitter, error);
-    if (err == APM_OK)
-        hold_signals(waiter);
-    return err;
+    submitter.outlasts_outage = true;
+    err = submitter_connect(&submitter, error);
+    if (err != APM_OK)
+        return err;
+    waiter->session = submitter.session->library;
+    hold_signals(waiter);
+    return APM_OK;
 }
 
-static enum apm_err ask_and_decide(struct waiter *waiter, const char *payload,
-                                   struct command_error *error)
+static enum apm_err ask_and_decide(struct waiter *waiter, struct command_error *error)
 {
-    const struct invocation *invocation = waiter->invocation;
-    struct apm2_approval_task task = {.verb = APM2_APPROVAL_REQUEST,
-                                      .policy = invocation->option[OPTION_policy],
-                                      .payload = payload,
-                                      .needs_use = true,
-                                      .request_id = invocation->target.request_id};
-    uint64_t timeout_ms = CLOCK_NEVER;
+    const struct apm2_approval_task task = {.verb = APM2_APPROVAL_REQUEST,
+                                            .policy = waiter->wish->policy,
+                                            .payload = waiter->wish->payload,
+                                            .ttl_ms = waiter->wish->ttl_ms,
+                                            .needs_use = true,
+                                            .request_id = waiter->target->request_id};
+    const uint64_t timeout_ms = target_timeout(waiter->target, CLOCK_NEVER);
 
-    if (parse_ms(invocation, OPTION_ttl, &task.ttl_ms, error) != APM_OK ||
-        parse_ms(invocation, OPTION_timeout, &timeout_ms, error) != APM_OK)
-        return error->err;
-    if (has_option(invocation, OPTION_ttl) && task.ttl_ms == 0)
-        return command_fail(error, APM_ERR_USAGE, "--ttl: must be longer than 0");
     enum apm_err err = open_session(waiter, error);
     if (err != APM_OK)
         return err;
@@ -402,28 +385,20 @@ static enum apm_err ask_and_decide(struct waiter *waiter, const char *payload,
     return waiter->is_parting ? part(waiter, error) : err;
 }
 
-enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
-                           json_t **ret_approval, struct command_error *ret_error)
+enum apm_err approval_wait(const struct target *target, const struct approval_wish *wish,
+                           struct approval_end *ret_end, struct command_error *ret_error)
 {
-    struct waiter waiter = {.invocation = invocation, .signals = -1};
-    char *text = json_into_text(payload, JSON_COMPACT);
-    enum apm_err err = ask_and_decide(&waiter, text, ret_error);
-    free(text);
+    struct waiter waiter = {.target = target, .wish = wish, .signals = -1};
+    const enum apm_err err = ask_and_decide(&waiter, ret_error);
+
     end_line(&waiter);
-    sessions_disconnect(); /* the job may run for long */
-    if (waiter.heard != 0) {
-        (void)say_error(invocation, ret_error);
-        (void)raise(waiter.heard);
-    }
+    sessions_disconnect(); /* the action may take long */
     if (waiter.signals >= 0) {
         (void)close(waiter.signals);
         (void)sigprocmask(SIG_SETMASK, &waiter.mask_before, nullptr);
     }
-    if (waiter.heard != 0) /* process 1 does not die of its own signals */
-        _exit(128 + waiter.heard);
-    if (err == APM_OK)
-        *ret_approval = waiter.approval;
-    else
+    *ret_end = (struct approval_end){err == APM_OK ? waiter.approval : nullptr, waiter.heard};
+    if (err != APM_OK)
         json_decref(waiter.approval);
     return err;
 }
