@@ -1,6 +1,6 @@
 #include "common/pure/base/quantity.h"
 #include "services/cli/line/say.h"
-#include "services/cli/observe/reporting.h"
+#include "services/cli/output/observe_command.h"
 
 int cmd_observe_add(const struct invocation *invocation)
 {
@@ -13,5 +13,8 @@ int cmd_observe_add(const struct invocation *invocation)
     if (!quantity_read(amount + is_negative, no_units, &item.amount) || item.amount > INT64_MAX)
         return say_usage(invocation,
                          "N: a whole number from -9223372036854775807 to 9223372036854775807");
-    return reporting_send(invocation, &item);
+    struct observer observer;
+    if (observer_start(invocation, APM2_OBSERVE_GET, OBSERVE_UNCONNECTED, &observer) == APM_OK)
+        observer_report(invocation, &observer, &item);
+    return observer_finish(invocation, &observer);
 }

@@ -2,9 +2,9 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/line/say.h"
+#include "services/cli/ops/observe/observer.h"
+#include "services/cli/output/observe_command.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/observe/observer.h"
 
 /* One row for each side. */
 static void print_table(struct observer *observer, struct table *table, const json_t *all)
@@ -39,8 +39,7 @@ int cmd_observe_conflicts(const struct invocation *invocation)
 {
     struct observer observer;
 
-    if (observer_open(invocation, APM2_OBSERVE_CONFLICTS, observer_is_client(invocation),
-                      &observer) == APM_OK)
-        observer_print_all(&observer, "conflicts", print_table);
-    return observer_close(&observer);
+    if (observer_start(invocation, APM2_OBSERVE_CONFLICTS, OBSERVE_EITHER, &observer) == APM_OK)
+        observer_print_all(invocation, &observer, "conflicts", print_table);
+    return observer_finish(invocation, &observer);
 }

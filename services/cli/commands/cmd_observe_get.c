@@ -1,17 +1,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/pure/base/quantity.h"
-#include "common/pure/base/text.h"
-#include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/observation.h"
-#include "services/cli/observe/observer.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
 #include "common/platform/proof/proof.h"
+#include "common/pure/base/quantity.h"
+#include "common/pure/base/text.h"
+#include "services/cli/line/say.h"
+#include "services/cli/ops/observe/observe_history.h"
+#include "services/cli/ops/observe/observer.h"
+#include "services/cli/output/observe_command.h"
 #include "services/cli/output/value_text.h"
-#include "services/cli/ops/submit/submitter.h"
 
 static enum apm_err parse(const struct invocation *invocation, struct wire_observe_get *ret_get,
                           struct command_error *error)
@@ -25,45 +25,22 @@ static enum apm_err parse(const struct invocation *invocation, struct wire_obser
     return APM_OK;
 }
 
-static enum apm_err print(struct span frame, struct command_error *error)
-{
-    struct wire_observe_page page;
-    struct observation_record observed;
-    struct span item;
-    size_t cursor = 0;
-
-    if (wire_decode_as(WIRE_observe_page, frame, &page) != WIRE_OK)
-        return command_fail(error, APM_ERR_FAILED, "anti-entropy sent an unreadable reply");
-    enum apm_err err = observation_error(page.error, page.detail, error);
-    if (err != APM_OK)
-        return err;
-    if (!blobs_next(&page.records, &cursor, &item) || !observation_record_decode(item, &observed))
-        return command_fail(error, APM_ERR_CORRUPT, "the stored record is unreadable");
-    json_t *json = observation_to_json(&observed);
-    observer_print_json(json);
-    json_decref(json);
-    return APM_OK;
-}
-
 static int get_record(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct wire_observe_get get = {.request = 1};
-    const struct observation_question question = {WIRE_observe_get, &get, WIRE_observe_page,
-                                                  nullptr};
-    struct buf frame;
+    json_t *record = nullptr;
 
-    buf_init(&frame, FRAME_BYTES_MAX);
-    enum apm_err err = parse(invocation, &get, &error);
-    if (err == APM_OK)
-        err = observation_ask(&invocation->target, &question, &frame, &error);
-    if (err == APM_OK)
-        err = print(buf_span(&frame), &error);
-    buf_release(&frame);
-    return err == APM_OK ? 0 : say_error(invocation, &error);
+    if (parse(invocation, &get, &error) != APM_OK ||
+        observe_history_get(&invocation->target, &get, &record, &error) != APM_OK)
+        return say_error(invocation, &error);
+    observer_print_json(record);
+    json_decref(record);
+    return 0;
 }
 
-static void save_file(struct observer *observer, const char *path)
+static void save_file(const struct invocation *invocation, struct observer *observer,
+                      const char *path)
 {
     struct apm2_error_detail why;
     void *bytes = nullptr;
@@ -88,18 +65,18 @@ static void save_file(struct observer *observer, const char *path)
     else if (err != APM_OK)
         (void)command_fail(&observer->error, err, "%s: %s", file_name_shown(path),
                            file_write_err_text(err));
-    else if (say_is_json(observer->invocation))
+    else if (say_is_json(invocation))
         (void)printf("{\n  \"size\": %zu\n}\n", size);
     else
         (void)printf("wrote %zu bytes to %s\n", size, file_name_shown(path));
     free(bytes);
 }
 
-static void print_values(struct observer *observer)
+static void print_values(const struct invocation *invocation, struct observer *observer)
 {
     json_t *answer = observer_read_id(observer);
 
-    if (answer != nullptr && say_is_json(observer->invocation)) {
+    if (answer != nullptr && say_is_json(invocation)) {
         observer_print_json(answer);
     } else if (answer != nullptr) {
         observer_print_values(observer, &(struct table){.n_columns = 0},
@@ -117,11 +94,11 @@ int cmd_observe_get(const struct invocation *invocation)
     if (invocation->n_args == 2)
         return path == nullptr ? get_record(invocation)
                                : say_usage(invocation, "--output goes with an ID");
-    if (observer_open(invocation, APM2_OBSERVE_GET, true, &observer) != APM_OK)
-        return observer_close(&observer);
+    if (observer_start(invocation, APM2_OBSERVE_GET, OBSERVE_AS_CLIENT, &observer) != APM_OK)
+        return observer_finish(invocation, &observer);
     if (path != nullptr)
-        save_file(&observer, path);
+        save_file(invocation, &observer, path);
     else
-        print_values(&observer);
-    return observer_close(&observer);
+        print_values(invocation, &observer);
+    return observer_finish(invocation, &observer);
 }

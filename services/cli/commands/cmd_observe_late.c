@@ -2,7 +2,8 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/observe/observer.h"
+#include "services/cli/ops/observe/observer.h"
+#include "services/cli/output/observe_command.h"
 
 static const char *reason_of(const json_t *late)
 {
@@ -41,7 +42,7 @@ int cmd_observe_late(const struct invocation *invocation)
 {
     struct observer observer;
 
-    if (observer_open(invocation, APM2_OBSERVE_LATE, true, &observer) == APM_OK)
-        observer_print_all(&observer, "late", print);
-    return observer_close(&observer);
+    if (observer_start(invocation, APM2_OBSERVE_LATE, OBSERVE_AS_CLIENT, &observer) == APM_OK)
+        observer_print_all(invocation, &observer, "late", print);
+    return observer_finish(invocation, &observer);
 }

@@ -3,17 +3,13 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_input.h"
-#include "common/platform/json/msgpack_json.h"
-#include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/text_file.h"
-#include "common/pure/base/hash.h"
-#include "common/pure/feed/feed_share.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/observation.h"
+#include "services/cli/ops/observe/node_write.h"
+#include "services/cli/ops/observe/observed_file.h"
+#include "services/cli/output/observe_command.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/observe/node_write.h"
-#include "services/cli/observe/reporting.h"
 
 /* Leaves room for indentation and escapes. */
 #define INPUT_BYTES_MAX (64u * (size_t)OBSERVATION_BYTES_MAX)
@@ -41,13 +37,6 @@ static enum apm_err read_json(const char *argument, json_t **ret_json, struct co
     return err;
 }
 
-static struct span option_text(const struct invocation *invocation, enum option option,
-                               const char *otherwise)
-{
-    const char *text = invocation->option[option];
-    return log_text(text != nullptr ? text : otherwise);
-}
-
 static void print(const struct invocation *invocation, const json_t *result)
 {
     if (say_is_json(invocation))
@@ -57,107 +46,44 @@ static void print(const struct invocation *invocation, const json_t *result)
                      (unsigned long long)json_u64(result, "seq"));
 }
 
-static void write_record(struct observer *observer, const struct wire_observe_put *put)
+static void put(const struct invocation *invocation, struct observer *observer, json_t *json,
+                const struct measured_file *carried)
 {
-    struct observation_place place;
-
-    node_write_await_removals(observer);
-    if (observation_put(&observer->invocation->target, put, &place, observer->node,
-                        &observer->error) != APM_OK)
+    if (carried == nullptr && node_write_is_asked(observer)) {
+        json_t *result = node_write_put(observer, json);
+        if (result != nullptr)
+            print(invocation, result);
+        json_decref(result);
         return;
-    json_t *result = json_pack("{s:s, s:I}", "feed", hash_to_text(&place.feed).text, "seq",
-                               (json_int_t)place.seq);
-    if (node_write_await_copies(observer, result) == APM_OK)
-        print(observer->invocation, result);
-    json_decref(result);
-}
-
-static int put_as_node(const struct invocation *invocation, json_t *json)
-{
-    struct observer observer;
-    struct command_error *error = &observer.error;
-    struct buf payload;
-
-    if (observer_open(invocation, APM2_OBSERVE_GET, false, &observer) != APM_OK)
-        return observer_close(&observer);
-    buf_init(&payload, OBSERVATION_BYTES_MAX);
-    json_sort_members(json);
-    enum apm_err err = msgpack_of_json(json, &payload);
-    if (err != APM_OK) {
-        (void)command_fail(error, err, "the payload has more than %u bytes, or is too deep",
-                           OBSERVATION_BYTES_MAX);
-        command_hint(error, "record it as a file, with --file");
     }
-    const struct wire_observe_put put = {
-        .space = option_text(invocation, OPTION_namespace, "kernel"),
-        .kind = option_text(invocation, OPTION_kind, ""),
-        .key = option_text(invocation, OPTION_id, ""),
-        .payload = buf_span(&payload),
-    };
-    if (err == APM_OK && feed_share_of(put.space) == SHARE_GOVERNANCE)
-        err = command_fail(error, APM_ERR_USAGE,
-                           "--namespace: " FEEDS_GOVERNANCE " is reserved for proposals and "
-                           "approvals; choose another namespace");
-    if (err == APM_OK)
-        write_record(&observer, &put);
-    buf_release(&payload);
-    return observer_close(&observer);
-}
-
-/* A name that is not UTF-8 is left out. */
-static enum apm_err describe_file(const struct invocation *invocation, struct measured_file *file,
-                                  json_t *json, struct command_error *error)
-{
-    const char *path = invocation->option[OPTION_file], *slash = strrchr(path, '/');
-    const char *location = invocation->option[OPTION_location];
-
-    if (!json_is_object(json))
-        return command_fail(error, APM_ERR_USAGE, "beside --file, PAYLOAD must be a JSON object");
-    if (reporting_measure(path, file, error) != APM_OK)
-        return error->err;
-    if (strcmp(path, "-") != 0 && json_object_get(json, "name") == nullptr)
-        json_object_set_new(json, "name", json_string(slash != nullptr ? slash + 1 : path));
-    json_object_update_new(
-        json, json_pack("{s:s, s:I}", "sha256", file->sha256, "size", (json_int_t)file->size));
-    if (location != nullptr &&
-        (location[0] == 0 || json_object_set_new(json, "location", json_string(location)) != 0))
-        return command_fail(error, APM_ERR_USAGE, "--location: must be a text in UTF-8");
-    if (location != nullptr || !file->content.overflow)
-        return APM_OK;
-    (void)command_fail(error, APM_ERR_TOO_LARGE,
-                       "%s has more than 1 MiB, so only its hash and size can be recorded",
-                       file_name_shown(path));
-    command_hint(error, "keep it elsewhere, and add --location URL");
-    return error->err;
+    char *text = observer_text(json);
+    observer_report(invocation, observer,
+                    &(struct apm2_observation){
+                        .id = observer->query.id,
+                        .kind = observer->query.kind,
+                        .json = text,
+                        .file = carried != nullptr ? buf_str(&carried->content) : nullptr,
+                        .file_size = carried != nullptr ? carried->content.size : 0});
+    free(text);
 }
 
 int cmd_observe_put(const struct invocation *invocation)
 {
-    const bool has_file = has_option(invocation, OPTION_file),
-               is_carried = has_file && !has_option(invocation, OPTION_location);
-    struct command_error error = {0};
+    const char *path = invocation->option[OPTION_file],
+               *location = invocation->option[OPTION_location];
     struct measured_file file = {.size = 0};
+    struct observer observer;
     json_t *json = nullptr;
-    int code = 0;
 
-    if (!has_file && (invocation->n_args == 0 || has_option(invocation, OPTION_location)))
+    if (path == nullptr && (invocation->n_args == 0 || location != nullptr))
         return say_usage(invocation, "give a PAYLOAD, or --file; --location goes with --file");
-    if (read_json(invocation->n_args > 0 ? invocation->args[0] : "{}", &json, &error) != APM_OK ||
-        (has_file && describe_file(invocation, &file, json, &error) != APM_OK)) {
-        code = say_error(invocation, &error);
-    } else if (is_carried || !node_write_is_asked(invocation)) {
-        char *text = observer_text(json);
-        code = reporting_send(invocation, &(struct apm2_observation){
-                                              .id = invocation->option[OPTION_id],
-                                              .kind = invocation->option[OPTION_kind],
-                                              .json = text,
-                                              .file = is_carried ? buf_str(&file.content) : nullptr,
-                                              .file_size = file.content.size});
-        free(text);
-    } else {
-        code = put_as_node(invocation, json);
-    }
+    if (observer_start(invocation, APM2_OBSERVE_GET, OBSERVE_UNCONNECTED, &observer) == APM_OK &&
+        read_json(invocation->n_args > 0 ? invocation->args[0] : "{}", &json, &observer.error) ==
+            APM_OK &&
+        (path == nullptr ||
+         observed_file_describe(path, location, &file, json, &observer.error) == APM_OK))
+        put(invocation, &observer, json, path != nullptr && location == nullptr ? &file : nullptr);
     json_decref(json);
     buf_release(&file.content);
-    return code;
+    return observer_finish(invocation, &observer);
 }

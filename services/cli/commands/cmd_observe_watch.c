@@ -1,105 +1,36 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/json/json_field.h"
-#include "common/platform/os/log.h"
-#include "common/platform/os/mem.h"
-#include "common/pure/observe/entry.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/observe/observer.h"
+#include "services/cli/ops/observe/observe_watch.h"
+#include "services/cli/ops/observe/observer.h"
+#include "services/cli/output/observe_command.h"
 
-constexpr unsigned WAIT_MS = 5000;
-
-/* When the list begins again, only what differs from the printed values is news. */
-struct watch {
-    struct observer observer;
-    struct table table;
-    json_t *shown;    /* "KIND ID": a mark of the value */
-    json_t *unlisted; /* those that a new list has not named yet */
-    uint64_t n_left;
-};
-
-static void note(struct watch *watch, json_t *value, json_t *news)
+static bool print_json(void *, struct observer *, const json_t *values)
 {
-    char *name = mem_printf("%s %s", json_text(value, "kind"), json_text(value, "id"));
-    char *text = observer_text(json_object_get(value, "value"));
-    const uint64_t mark = (hash64_of(log_text(text)) ^ (json_u64(value, "time_ms") << 2) ^
-                           (json_flag(value, "provisional") ? 2 : 0)) &
-                          INT64_MAX;
-    const bool is_news = json_flag(value, "removed")
-                             ? json_object_del(watch->shown, name) == 0
-                             : json_u64(watch->shown, name) != mark || json_flag(value, "partial");
-
-    if (!json_flag(value, "removed"))
-        json_object_set_new(watch->shown, name, json_integer((json_int_t)mark));
-    json_object_del(watch->unlisted, name);
-    json_object_set_new(value, "nodes", json_integer(1));
-    if (is_news && json_array_size(news) < watch->n_left)
-        json_array_append(news, value);
-    free(text);
-    free(name);
-}
-
-static void take_page(struct watch *watch, const json_t *page)
-{
-    const json_t *values = json_object_get(page, "values");
-    json_t *news = json_array();
-
-    if (json_flag(page, "reset"))
-        json_object_update(watch->unlisted, watch->shown);
-    for (size_t i = 0; i < json_array_size(values); i++)
-        note(watch, json_array_get(values, i), news);
-    while (!json_flag(page, "listing") && json_object_size(watch->unlisted) > 0) {
-        const char *name = json_object_iter_key(json_object_iter(watch->unlisted));
-        const size_t size = strcspn(name, " ");
-        json_t *gone = json_pack("{s:s, s:s%, s:s, s:b}", "namespace", watch->observer.query.space,
-                                 "kind", name, size, "id", name + size + 1, "removed", 1);
-        note(watch, gone, news);
-        json_decref(gone);
-    }
-    for (size_t i = 0; say_is_json(watch->observer.invocation) && i < json_array_size(news); i++) {
-        char *line = observer_text(json_array_get(news, i));
+    for (size_t i = 0; i < json_array_size(values); i++) {
+        char *line = observer_text(json_array_get(values, i));
         (void)puts(line);
         free(line);
     }
-    if (!say_is_json(watch->observer.invocation))
-        observer_print_values(&watch->observer, &watch->table, news);
-    watch->n_left -= json_array_size(news);
-    json_decref(news);
+    return fflush(stdout) == 0;
 }
 
-static void follow(struct watch *watch)
+static bool print_table(void *table, struct observer *observer, const json_t *values)
 {
-    struct command_error *error = &watch->observer.error;
-
-    watch->observer.query.wait_ms = WAIT_MS;
-    while (watch->n_left > 0 && fflush(stdout) == 0) {
-        json_t *page = observer_read(&watch->observer);
-        if (page != nullptr) {
-            take_page(watch, page);
-            json_decref(page);
-            continue;
-        }
-        const bool may_pass = error->err == APM_ERR_UNREACHABLE ||
-                              error->err == APM_ERR_TIMED_OUT || error->err == APM_ERR_BUSY ||
-                              error->err == APM_ERR_DB_UNREACHABLE ||
-                              error->err == APM_ERR_NOT_CURRENT;
-        if (!may_pass || watch->observer.after == nullptr)
-            return;
-        (void)fprintf(stderr, "apm2: %s; still trying\n", error->message);
-        *error = (struct command_error){0};
-    }
+    observer_print_values(observer, table, values);
+    return fflush(stdout) == 0;
 }
 
 int cmd_observe_watch(const struct invocation *invocation)
 {
-    struct watch watch = {.shown = json_object(), .unlisted = json_object(), .n_left = UINT64_MAX};
+    struct table table = {.n_columns = 0};
+    struct observer observer;
+    uint64_t limit = UINT64_MAX;
 
-    if (observer_open(invocation, APM2_OBSERVE_WATCH, true, &watch.observer) == APM_OK &&
-        parse_u64(invocation, OPTION_limit, (struct bounds){1, INT64_MAX}, &watch.n_left,
-                  &watch.observer.error) == APM_OK)
-        follow(&watch);
-    json_decref(watch.shown);
-    json_decref(watch.unlisted);
-    return observer_close(&watch.observer);
+    if (observer_start(invocation, APM2_OBSERVE_WATCH, OBSERVE_AS_CLIENT, &observer) == APM_OK &&
+        parse_u64(invocation, OPTION_limit, (struct bounds){1, INT64_MAX}, &limit,
+                  &observer.error) == APM_OK)
+        observe_watch(&observer, limit, say_is_json(invocation) ? print_json : print_table, &table);
+    return observer_finish(invocation, &observer);
 }

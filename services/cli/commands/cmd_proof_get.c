@@ -10,9 +10,10 @@
 #include "services/cli/line/archive_options.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/observe/observer.h"
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/ledger/archive_record.h"
+#include "services/cli/ops/observe/observer.h"
+#include "services/cli/output/observe_command.h"
 #include "services/cli/output/output_json.h"
 
 constexpr unsigned PROOF_TIMEOUT_MS = 10000;
@@ -189,8 +190,8 @@ static int prove_observation(const struct invocation *invocation)
             !has_option(invocation, OPTION_observation))
             return say_usage(invocation, "name one thing to prove: --observation ID goes only with "
                                          "--kind, --member, --complete, --stale and --namespace");
-    if (observer_open(invocation, APM2_OBSERVE_PROOF, true, &observer) != APM_OK)
-        return observer_close(&observer);
+    if (observer_start(invocation, APM2_OBSERVE_PROOF, OBSERVE_AS_CLIENT, &observer) != APM_OK)
+        return observer_finish(invocation, &observer);
     observer.query.id = invocation->option[OPTION_observation];
     observer.query.member = invocation->option[OPTION_member];
     observer.query.complete = has_option(invocation, OPTION_complete);
@@ -201,7 +202,7 @@ static int prove_observation(const struct invocation *invocation)
     else if (command_fail_detail(&observer.error, &why) == APM_ERR_PRUNED)
         command_hint(&observer.error, "make a new anchor on a node's host: apm2 observe anchor");
     apm2_call_close(&call);
-    return observer_close(&observer);
+    return observer_finish(invocation, &observer);
 }
 
 int cmd_proof_get(const struct invocation *invocation)

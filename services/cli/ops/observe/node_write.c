@@ -1,11 +1,14 @@
-#include "services/cli/observe/node_write.h"
+#include "services/cli/ops/observe/node_write.h"
 
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/cert/cert.h"
+#include "common/pure/feed/feed_share.h"
 #include "common/pure/observe/report.h"
 #include "services/cli/ops/cluster/observation.h"
 
@@ -13,13 +16,13 @@ constexpr unsigned TIMEOUT_MS = 30000;
 constexpr unsigned PAUSE_MS = 20;
 
 /* --copies signs the report if there is a key, as there is in a development cluster. */
-bool node_write_is_asked(const struct invocation *invocation)
+bool node_write_is_asked(const struct observer *observer)
 {
     struct cluster cluster;
 
-    return !observer_is_client(invocation) ||
-           (invocation->target.key == nullptr && !has_option(invocation, OPTION_instance) &&
-            cluster_open(&invocation->target, &cluster, &(struct command_error){0}) == APM_OK &&
+    return !observer_is_client(observer) ||
+           (observer->target->key == nullptr && observer->instance == nullptr &&
+            cluster_open(observer->target, &cluster, &(struct command_error){0}) == APM_OK &&
             cluster.nodes[0].run_dir[0] != 0 && cluster.actor_key[0] == 0);
 }
 
@@ -27,12 +30,12 @@ bool node_write_is_asked(const struct invocation *invocation)
  * does not ask, because it has to work while the node cannot read its merged values. */
 void node_write_await_removals(struct observer *observer)
 {
-    const char *id = observer->invocation->option[OPTION_id];
+    const char *id = observer->query.id;
 
     if (id == nullptr || observer->query.copies == 1)
         return;
     json_t *answer = observation_query(
-        &observer->invocation->target,
+        observer->target,
         json_pack("{s:s, s:s, s:s}", "op", "removed", "namespace", observer->query.space, "id", id),
         nullptr, &(struct command_error){0});
     const uint64_t removed_ms = json_u64(answer, "removed_ms"), now_ms = clock_wall_ms();
@@ -44,7 +47,7 @@ void node_write_await_removals(struct observer *observer)
 static json_t *ask_for_copies(const struct observer *observer, const json_t *place,
                               struct command_error *error)
 {
-    struct target same = observer->invocation->target;
+    struct target same = *observer->target;
     char *args = json_dumps(place, JSON_COMPACT);
     const struct wire_query query = {1, log_text("copies"), log_text(args)};
 
@@ -89,4 +92,47 @@ enum apm_err node_write_await_copies(struct observer *observer, json_t *result)
     }
     json_object_set_new(result, "nodes", json_integer((json_int_t)n_nodes));
     return APM_OK;
+}
+
+static json_t *write_record(struct observer *observer, const struct wire_observe_put *put)
+{
+    struct observation_place place;
+
+    node_write_await_removals(observer);
+    if (observation_put(observer->target, put, &place, observer->node, &observer->error) != APM_OK)
+        return nullptr;
+    json_t *result = json_pack("{s:s, s:I}", "feed", hash_to_text(&place.feed).text, "seq",
+                               (json_int_t)place.seq);
+    if (node_write_await_copies(observer, result) == APM_OK)
+        return result;
+    json_decref(result);
+    return nullptr;
+}
+
+json_t *node_write_put(struct observer *observer, json_t *json)
+{
+    struct command_error *error = &observer->error;
+    struct buf payload;
+
+    buf_init(&payload, OBSERVATION_BYTES_MAX);
+    json_sort_members(json);
+    enum apm_err err = msgpack_of_json(json, &payload);
+    if (err != APM_OK) {
+        (void)command_fail(error, err, "the payload has more than %u bytes, or is too deep",
+                           OBSERVATION_BYTES_MAX);
+        command_hint(error, "record it as a file, with --file");
+    }
+    const struct wire_observe_put put = {
+        .space = log_text(observer->query.space),
+        .kind = log_text(observer->query.kind),
+        .key = log_text(observer->query.id),
+        .payload = buf_span(&payload),
+    };
+    if (err == APM_OK && feed_share_of(put.space) == SHARE_GOVERNANCE)
+        err = command_fail(error, APM_ERR_USAGE,
+                           "--namespace: " FEEDS_GOVERNANCE " is reserved for proposals and "
+                           "approvals; choose another namespace");
+    json_t *result = err == APM_OK ? write_record(observer, &put) : nullptr;
+    buf_release(&payload);
+    return result;
 }
