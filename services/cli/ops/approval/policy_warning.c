@@ -17,21 +17,38 @@ constexpr unsigned ANCESTORS_MAX = 17;
 struct revocation {
     const struct target *target;
     const char *id;
-    json_t *rows;          /* of the capabilities that were read, by id */
     const json_t *amended; /* as policy_warn_of_amendment gets it; nullptr for a revocation */
     struct command_error *still_votes; /* of a revocation */
+    json_t *row;                       /* of a revocation, if the capability exists */
+    json_t *all; /* the namespace's capabilities by id, once they have been needed */
 };
 
-static const json_t *row_of(const struct revocation *revocation, const char *id)
+static json_t *all_rows(struct revocation *revocation)
 {
-    if (json_object_get(revocation->rows, id) == nullptr)
-        (void)json_object_set_new(revocation->rows, id,
-                                  capability_row(revocation->target, revocation->target->space, id,
-                                                 &(struct command_error){0}));
-    return json_object_get(revocation->rows, id);
+    if (revocation->all != nullptr)
+        return revocation->all;
+    json_t *rows = read_rows(revocation->target, "capabilities",
+                             json_pack("{s:s*}", "namespace", revocation->target->space), nullptr);
+
+    revocation->all = json_object();
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        (void)json_object_set(revocation->all, json_text(json_array_get(rows, i), "id"),
+                              json_array_get(rows, i));
+    json_decref(rows);
+    return revocation->all;
 }
 
-static bool ends(const struct revocation *revocation, const json_t *policy, const char *id)
+/* A capability for voting lies within its ancestors' prefixes, so most revocations need no list. */
+static bool may_have_voters_below(const json_t *row, const json_t *policy)
+{
+    const struct span own = span_of_text(json_text(row, "resource_prefix"));
+    const struct span governed = span_of_text(json_text(policy, "prefix"));
+
+    return json_u64(row, "actors") > 0 &&
+           (span_begins_with(governed, own) || span_begins_with(own, governed));
+}
+
+static bool ends(struct revocation *revocation, const json_t *policy, const char *id)
 {
     if (revocation->amended != nullptr) {
         const json_t *prefix = json_object_get(revocation->amended, id);
@@ -41,45 +58,34 @@ static bool ends(const struct revocation *revocation, const json_t *policy, cons
                (json_is_null(prefix) ||
                 !span_begins_with(span_of_text(name), span_of_text(json_string_value(prefix))));
     }
-    const bool has_descendants = json_u64(row_of(revocation, revocation->id), "actors") > 0;
+    const bool may_descend = may_have_voters_below(revocation->row, policy);
     for (uint32_t i = 0;
-         has_descendants && i < ANCESTORS_MAX && id[0] != 0 && strcmp(id, revocation->id) != 0; i++)
-        id = json_text(row_of(revocation, id), "parent");
+         may_descend && i < ANCESTORS_MAX && id[0] != 0 && strcmp(id, revocation->id) != 0; i++)
+        id = json_text(json_object_get(all_rows(revocation), id), "parent");
     return strcmp(id, revocation->id) == 0;
 }
 
-/* Such a revocation is rejected, and so ends no vote. */
-static bool is_of_root(const struct revocation *revocation)
+static bool has_other_capability(struct revocation *revocation, const json_t *row)
 {
-    const json_t *row = row_of(revocation, revocation->id);
-
-    return row != nullptr && json_u64(row, "depth") == 0;
-}
-
-static bool has_other_capability(const struct revocation *revocation, const json_t *row)
-{
-    json_t *rows = read_rows(revocation->target, "capabilities",
-                             json_pack("{s:s*}", "namespace", revocation->target->space), nullptr);
+    json_t *all = all_rows(revocation);
     bool has_other = false;
 
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *other = json_array_get(rows, i);
+    for (void *at = json_object_iter(all); at != nullptr; at = json_object_iter_next(all, at)) {
+        const json_t *other = json_object_iter_value(at);
         has_other |= strcmp(json_text(other, "subject"), json_text(row, "subject")) == 0 &&
                      strcmp(json_text(other, "id"), json_text(row, "id")) != 0 &&
                      strcmp(json_text(other, "state"), "live") == 0;
     }
-    json_decref(rows);
     return has_other;
 }
 
 /* A vote that rests on no single capability lasts while its key has any. Whoever revokes one that
  * allows votes there means to end it. */
-static void check_unbound(const struct revocation *revocation, const json_t *policy,
-                          const json_t *voter)
+static void check_unbound(struct revocation *revocation, const json_t *policy, const json_t *voter)
 {
     if (revocation->amended != nullptr || json_object_get(voter, "capability") != nullptr)
         return;
-    const json_t *row = row_of(revocation, revocation->id);
+    const json_t *row = revocation->row;
     if (strcmp(json_text(row, "subject"), policy_current_key(voter)) != 0 ||
         !rights_text_covers(span_of_text(json_text(row, "rights")),
                             span_of_text(POLICY_APPROVER_RIGHT)) ||
@@ -96,7 +102,7 @@ static void check_unbound(const struct revocation *revocation, const json_t *pol
                  policy_current_key(voter));
 }
 
-static bool leaves_too_few(const struct revocation *revocation, const json_t *policy)
+static bool leaves_too_few(struct revocation *revocation, const json_t *policy)
 {
     const json_t *voters = json_object_get(policy, "voters");
     unsigned long long n_ending = 0, need = json_u64(policy, "need");
@@ -139,25 +145,29 @@ static bool warn_of_ending_votes(struct revocation revocation)
         tell_note("note: the policies could not be checked for this capability: %s",
                   unread.message);
     const json_t *policies = json_object_get(body, "policies");
-    for (size_t i = 0; i < json_array_size(policies) && !is_of_root(&revocation); i++)
+    if (json_array_size(policies) > 0 && revocation.amended == nullptr)
+        revocation.row = capability_row(target, target->space, revocation.id, nullptr);
+    /* The revocation of a root is rejected, and so ends no vote. */
+    const bool is_root = revocation.row != nullptr && json_u64(revocation.row, "depth") == 0;
+    for (size_t i = 0; i < json_array_size(policies) && !is_root; i++)
         is_doubtful |= leaves_too_few(&revocation, json_array_get(policies, i));
     json_decref(body);
-    json_decref(revocation.rows);
+    json_decref(revocation.row);
+    json_decref(revocation.all);
     return is_doubtful;
 }
 
 void policy_warn_of_amendment(const struct target *target, const char *id, const json_t *voting)
 {
     if (json_object_size(voting) > 0)
-        (void)warn_of_ending_votes((struct revocation){target, id, json_object(), voting, nullptr});
+        (void)warn_of_ending_votes((struct revocation){target, id, .amended = voting});
 }
 
 enum apm_err policy_warn_of_revocation(const struct target *target, const char *id,
                                        struct command_error *ret_still_votes,
                                        struct command_error *ret_error)
 {
-    return warn_of_ending_votes(
-               (struct revocation){target, id, json_object(), nullptr, ret_still_votes}) &&
+    return warn_of_ending_votes((struct revocation){target, id, .still_votes = ret_still_votes}) &&
                    listener_get()->can_answer
                ? tell_and_confirm("It is safer to change the policy's approvers first", ret_error)
                : APM_OK;
