@@ -27,26 +27,17 @@ static bool can_be_parent(const char *parent, const struct caller_file *file, co
 static json_t *find_parents(const struct target *target, const char *parent,
                             const struct caller_file *file, const struct apm2_key *key)
 {
-    json_t *args = json_pack("{s:s}", "namespace", file->space), *held = json_array(),
-           *page = nullptr;
-    json_t *signer = json_of_hex(apm2_key_public(key), sizeof(struct key));
-    struct reading reading = {target, {nullptr, "capabilities", args}, .key = key};
-    struct command_error ignored = {0};
+    json_t *rows =
+        read_rows(target, "capabilities", json_pack("{s:s}", "namespace", file->space), nullptr);
+    json_t *held = json_array(), *signer = json_of_hex(apm2_key_public(key), sizeof(struct key));
 
-    for (bool has_more = true; has_more && reading_next(&reading, &page, &ignored) == APM_OK;) {
-        const json_t *rows = json_object_get(page, "capabilities");
-        for (size_t i = 0; i < json_array_size(rows); i++) {
-            json_t *row = json_array_get(rows, i);
-            if (json_equal(json_object_get(row, "subject"), signer) &&
-                can_be_parent(parent, file, row))
-                (void)json_array_append(held, row);
-        }
-        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
-        json_decref(page);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        if (json_equal(json_object_get(row, "subject"), signer) && can_be_parent(parent, file, row))
+            (void)json_array_append(held, row);
     }
-    reading_end(&reading, nullptr);
     json_decref(signer);
-    json_decref(args);
+    json_decref(rows);
     return held;
 }
 

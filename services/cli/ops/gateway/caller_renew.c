@@ -110,16 +110,13 @@ static enum apm_err amend(const struct caller_folder *folder, const struct calle
                           const struct caller_file *file, const json_t *row,
                           struct command_error *error)
 {
-    json_t *args = json_pack("{s:s}", "namespace", file->space), *body = nullptr;
-    const struct reading reading = {.target = folder->target,
-                                    .request = {nullptr, "parameters", args}};
-    const enum apm_err err = read_quietly(reading, &body, error);
-    const uint64_t block_cost_max = json_u64(json_object_get(body, "parameters"), "block_cost_max");
+    json_t *body = read_answer(folder->target, "parameters",
+                               json_pack("{s:s}", "namespace", file->space), error);
 
+    if (body == nullptr)
+        return error->err;
+    const uint64_t block_cost_max = json_u64(json_object_get(body, "parameters"), "block_cost_max");
     json_decref(body);
-    json_decref(args);
-    if (err != APM_OK)
-        return err;
     json_t *amendment = json_deep_copy(request->terms);
     (void)json_object_del(amendment, "rights");
     json_set(amendment, "capability_id", json_string(json_text(row, "id")));

@@ -153,8 +153,17 @@ void caller_votes_warn(const struct caller_folder *folder)
     json_decref(sentences);
 }
 
-static void add_foreign_callers(const json_t *rows, const json_t *local, json_t *callers)
+/* The cluster does not know which gateway has which of them. */
+static json_t *read_foreign_callers(const struct target *target, const char *space,
+                                    const json_t *local)
 {
+    json_t *callers = json_object();
+    struct target briefly = *target;
+
+    target_set_timeout(&briefly, PATIENCE_MS);
+    briefly.is_quiet = true;
+    json_t *rows =
+        read_rows(&briefly, "capabilities", json_pack("{s:s}", "namespace", space), nullptr);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *id = json_text(row, "id"), *key = json_text(row, "subject");
@@ -162,27 +171,7 @@ static void add_foreign_callers(const json_t *rows, const json_t *local, json_t 
             json_object_get(local, key) == nullptr)
             (void)json_object_set_new(callers, key, json_pack("{s:s}", "name", id));
     }
-}
-
-/* The cluster does not know which gateway has which of them. */
-static json_t *read_foreign_callers(const struct target *target, const char *space,
-                                    const json_t *local)
-{
-    json_t *args = json_pack("{s:s}", "namespace", space), *callers = json_object(),
-           *page = nullptr;
-    struct target briefly = *target;
-    struct reading reading = {.target = &briefly, .request = {nullptr, "capabilities", args}};
-
-    target_set_timeout(&briefly, PATIENCE_MS);
-    briefly.is_quiet = true;
-    for (bool has_more = true;
-         has_more && reading_next(&reading, &page, &(struct command_error){0}) == APM_OK;) {
-        add_foreign_callers(json_object_get(page, "capabilities"), local, callers);
-        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
-        json_decref(page);
-    }
-    reading_end(&reading, nullptr);
-    json_decref(args);
+    json_decref(rows);
     return callers;
 }
 

@@ -1,5 +1,5 @@
 /* import_room: the advice for an import that does not fit, by the table in docs/storage.md. */
-#include "services/cli/etcd/import_room.h"
+#include "services/cli/ops/etcd/import_room.h"
 
 #include "tests/support/unit.h"
 

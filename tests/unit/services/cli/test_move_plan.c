@@ -1,10 +1,10 @@
 /* move_plan, move_snapshot and move_scope: what a move writes, and what it refuses to touch. */
-#include "services/cli/etcd/move_plan.h"
+#include "services/cli/ops/etcd/move_plan.h"
 
 #include <stdio.h>
 
 #include "common/platform/os/log.h"
-#include "services/cli/etcd/move_scope.h"
+#include "services/cli/ops/etcd/move_scope.h"
 #include "tests/support/unit.h"
 
 /* A side is a list of keys, each as its name, value, lease, creation and last change, in one
