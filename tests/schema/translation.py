@@ -206,7 +206,7 @@ class Translation(unittest.TestCase):
         self.verdicts(self.save(f"const: {{v: [{text}]}}", "s.yaml"), {"v": values})
 
     def test_tags_are_refused_wherever_they_stand(self) -> None:
-        for text in ("const: !ENV x", "!k const: 1", "enum: !set [1]", "--- !doc\n{}", "const: ! x"):
+        for text in ("const: !ENV x", "!k const: 1", "enum: !set [1]", "--- !doc\n{}", "a: ! x"):
             self.refusal(text, "the tag !", "s.yaml")
         self.save("const: !include x", "part.yaml")
         self.refusal(field({"$ref": "part.yaml"}), "the tag !include")
