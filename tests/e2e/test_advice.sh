@@ -65,8 +65,7 @@ eval "$(grep -o 'chmod .*' said)"
 cp robot.pem former.pem
 must apm2 key rotate --key robot.pem --output next.pem
 for words in "object put a 1" "capability revoke team" "lease issue a --holder a --ttl 20m" \
-    "lease hold a -- true" "approval run --policy deploy -- true" "schema register work --prefix w/"
-do
+    "lease hold a -- true" "key name worker.pem worker"; do
     read -ra line <<<"$words"
     ! apm2 --key former.pem "${line[@]}" 2>said || fail "$words has succeeded"
     says 'next: give the key that has replaced this one'

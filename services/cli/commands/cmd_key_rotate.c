@@ -139,12 +139,14 @@ int cmd_key_rotate(const struct invocation *invocation)
     if (code == 0 && adopt(&change, output))
         (void)fprintf(stderr, "the cluster's operator signs with %s from now on\n", output);
     else if (code == 0)
-        (void)fprintf(stderr, "from now on: --key %s\n", output);
+        (void)fputs(advice("from now on: --key %s\n", output).text, stderr);
     else if (was_there)
-        (void)fprintf(stderr,
-                      "if an earlier run has replaced the key by %s, the rotation is done: use "
-                      "--key %s. Otherwise repeat the command to continue\n",
-                      output, output);
+        (void)fputs(
+            advice("if an earlier run has replaced the key by %s, the rotation is done: use "
+                   "--key %s. Otherwise repeat the command to continue\n",
+                   output, output)
+                .text,
+            stderr);
     else
         (void)fprintf(stderr, "the new key is saved in %s: repeat the command to continue\n",
                       output);

@@ -32,8 +32,9 @@ int cmd_object_step(const struct invocation *invocation)
         return say_usage(invocation, "the second argument is no step's name: give the object, the "
                                      "step and then the data, as in orders/1 shop.Placed '{...}'");
     if (typed != nullptr && strchr("{[-", typed[0]) == nullptr && access(typed, F_OK) == 0)
-        return say_usage(invocation, "the data is JSON; to read it from a file, use --file %s",
-                         typed);
+        return say_usage(
+            invocation, "%s",
+            advice("the data is JSON; to read it from a file, use --file %s", typed).text);
     if (typed != nullptr && path != nullptr)
         return say_usage(invocation, "give the data once: as JSON, with --file FILE, or as - for "
                                      "standard input");

@@ -67,8 +67,10 @@ static int remove_many(const struct invocation *invocation)
         cleanup_run(&observer, &cleanup) == APM_OK)
         print_result(invocation, &cleanup);
     else if (cleanup.n_listed > 0)
-        (void)fprintf(stderr, "%s; to skip these, repeat the command with --after %s\n",
-                      cleanup_counts(&cleanup).text, observer.after);
+        (void)fputs(advice("%-s; to skip these, repeat the command with --after %s\n",
+                           cleanup_counts(&cleanup).text, observer.after)
+                        .text,
+                    stderr);
     return observer_finish(invocation, &observer);
 }
 

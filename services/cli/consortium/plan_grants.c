@@ -293,9 +293,12 @@ static void provide(const struct matching *matching, uint32_t i)
     const struct key *holder = &plan->holders[i];
 
     if (plan_keeps_revoked(plan, grant, holder)) {
-        plan_say(plan->warnings,
-                 "%s: this approver stays revoked; remove it from the file, or add --reinstate %s",
-                 grant->place, key_hex(&grant->key).text);
+        plan_say(
+            plan->warnings, "%s",
+            advice(
+                "%-s: this approver stays revoked; remove it from the file, or add --reinstate %s",
+                grant->place, key_hex(&grant->key).text)
+                .text);
         return;
     }
     if (branch == nullptr)

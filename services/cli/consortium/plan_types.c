@@ -79,16 +79,19 @@ static void warn_if_left_over(struct plan *plan, const struct held_type *type)
         if (grant->kind != GRANT_PRIVATE || !prefix_covers(grant->terms.prefix, type->prefix))
             continue;
         if (plan_distrusts(plan, grant->member))
-            plan_say(
-                plan->warnings,
-                "the thief may have registered or changed the type at %s; if so, add --retire %s",
-                type->prefix, type->prefix);
+            plan_say(plan->warnings, "%s",
+                     advice("the thief may have registered or changed the type at %s; if so, add "
+                            "--retire %s",
+                            type->prefix, type->prefix)
+                         .text);
         return;
     }
-    plan_say(plan->warnings,
-             "the type at %s is neither in the file nor below a private prefix; if it is left "
-             "over, add --retire %s",
-             type->prefix, type->prefix);
+    plan_say(
+        plan->warnings, "%s",
+        advice("the type at %s is neither in the file nor below a private prefix; if it is left "
+               "over, add --retire %s",
+               type->prefix, type->prefix)
+            .text);
 }
 
 /* A seat follows its approver's rotations, so they make no new version of a policy. */

@@ -42,7 +42,8 @@ with (
     assert error_of(lambda: robot.approvals.wait(first, timeout=0.2)) == "TIMED_OUT"
     assert error_of(lambda: robot.approvals.wait("deploy/none")) == "NOT_FOUND"
     asyncio.run(give_up(first))
-    decided = concurrent.futures.ThreadPoolExecutor().submit(robot.approvals.wait, first, timeout=90)
+    thread = concurrent.futures.ThreadPoolExecutor()
+    decided = thread.submit(robot.approvals.wait, first, timeout=90)
     for waiting in carol.approvals.list("deploy", state="pending"):
         assert waiting["waits_for_me"] and waiting["request"] == REFUND, waiting
         alice.approvals.approve(waiting["id"])

@@ -16,9 +16,11 @@ static void keep_subject_claim(const struct credential_request *request, struct 
         memcpy(file->oidc.subject_claim, old->subject_claim, sizeof(old->subject_claim));
         file->credential = oidc_rule_hash(&file->oidc);
     } else {
-        tell_note("note: the new issuer's tokens are named by sub; to keep the earlier "
-                  "claim, repeat this with --subject-claim %s",
-                  old->subject_claim);
+        tell_note("%s",
+                  advice("note: the new issuer's tokens are named by sub; to keep the earlier "
+                         "claim, repeat this with --subject-claim %s",
+                         old->subject_claim)
+                      .text);
     }
 }
 

@@ -128,9 +128,10 @@ static void remember(const struct lease_call *call, const struct grant_place *pl
     bool is_held = lease_call_is_applied(call) && !lease_call_is_over(call);
 
     if ((is_held || is_open) && !grant_remember(place, call->grant, call->holder, is_open))
-        tell_warning("the grant could not be remembered: give --lease-id %s to the "
-                     "commands that renew or release it",
-                     call->grant);
+        tell_warning("%s", advice("the grant could not be remembered: give --lease-id %s to the "
+                                  "commands that renew or release it",
+                                  call->grant)
+                               .text);
 }
 
 static void note_end(const struct lease_call *call, const struct grant_place *place)
