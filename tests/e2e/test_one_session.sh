@@ -40,3 +40,4 @@ shows '.actors | length > 130'
 once 0 lease issue db --holder first --ttl 1h
 once 1 lease issue db --holder second --ttl 1h
 once 0 capability revoke --actor k1.pem
+pass
