@@ -59,10 +59,7 @@ static void why_down(const struct cluster_node *node, const char *service, char 
     json_decref(entry);
 }
 
-/* Any new process needs a moment to reach its database. One that does not even listen yet is only
- * waited for if the last one ended without a fault, as when the validators have changed. */
-static bool is_beginning_anew(const struct cluster_node *node, const char *service,
-                              enum apm_err err)
+bool ask_is_beginning_anew(const struct cluster_node *node, const char *service, enum apm_err err)
 {
     if (err != APM_ERR_UNREACHABLE && err != APM_ERR_DB_UNREACHABLE)
         return false;
@@ -181,8 +178,9 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
     enum apm_err err = admin_ask(&on_wire, &text);
     if (err == APM_ERR_TIMED_OUT && was_lost(node, service_of(question), asked_ms))
         err = admin_ask(&on_wire, &text);
-    const uint64_t deadline_ms = clock_mono_ms() + ANEW_MS;
-    while (clock_mono_ms() < deadline_ms && is_beginning_anew(node, service_of(question), err)) {
+    const uint64_t deadline_ms = clock_mono_ms() + max_u64(ANEW_MS, question->timeout_ms);
+    while (clock_mono_ms() < deadline_ms &&
+           ask_is_beginning_anew(node, service_of(question), err)) {
         clock_sleep_ms(PAUSE_MS);
         buf_clear(&text);
         err = admin_ask(&on_wire, &text);

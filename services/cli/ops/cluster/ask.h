@@ -58,4 +58,9 @@ struct request {
                                     uint32_t *at, json_t **ret_body,
                                     struct command_error *ret_error);
 
+/* After this error, is the service on its way, by what its apm2d knows? Any new process needs a
+ * moment to reach its database. One that does not even listen yet counts only if the last one ended
+ * without a fault, as when the validators have changed. */
+bool ask_is_beginning_anew(const struct cluster_node *node, const char *service, enum apm_err err);
+
 #endif

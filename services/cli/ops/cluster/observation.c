@@ -8,6 +8,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/service/admin_ask.h"
 #include "common/pure/feed/feed.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/cluster/known_namespace.h"
 #include "common/platform/json/json_field.h"
 
@@ -92,20 +93,36 @@ static bool lacks_new_namespace(const struct target *target, struct span frame)
            known_namespace_check(target, &ignored) == APM_OK;
 }
 
+/* The node to whose run directory the exchange went. */
+static const struct cluster_node *node_asked(const struct cluster *cluster,
+                                             const struct admin_exchange *what)
+{
+    uint32_t i = 0;
+
+    while (i + 1 < cluster->n && what->run_dir != cluster->nodes[i].run_dir)
+        i++;
+    return &cluster->nodes[i];
+}
+
+/* On a busy machine a restart takes longer than ANEW_MS, and is then awaited until the timeout. */
 static enum apm_err exchange_patiently(const struct target *target, const struct cluster *cluster,
                                        struct admin_exchange *what, struct buf *ret_frame,
                                        struct command_error *error)
 {
-    uint64_t end_ms = clock_mono_ms() + ANEW_MS;
+    const uint64_t began_ms = clock_mono_ms();
 
     for (;;) {
         enum apm_err err = exchange_any(target, cluster, what, ret_frame, error);
         if (err == APM_OK)
             *error = (struct command_error){0}; /* of those that were asked in vain */
-        bool may_pass = err == APM_ERR_UNREACHABLE ||
-                        (err == APM_OK && (has_no_database(buf_span(ret_frame)) ||
-                                           lacks_new_namespace(target, buf_span(ret_frame))));
-        if (!may_pass || clock_mono_ms() >= end_ms)
+        const enum apm_err cause =
+            err == APM_OK && has_no_database(buf_span(ret_frame)) ? APM_ERR_DB_UNREACHABLE : err;
+        const bool may_pass = cause == APM_ERR_UNREACHABLE || cause == APM_ERR_DB_UNREACHABLE ||
+                              (err == APM_OK && lacks_new_namespace(target, buf_span(ret_frame)));
+        const uint64_t waited_ms = clock_mono_ms() - began_ms;
+        if (!may_pass || (waited_ms >= ANEW_MS && (waited_ms >= what->timeout_ms ||
+                                                   !ask_is_beginning_anew(node_asked(cluster, what),
+                                                                          "anti-entropy", cause))))
             return err;
         buf_clear(ret_frame);
         clock_sleep_ms(PAUSE_MS);
@@ -124,15 +141,6 @@ static enum apm_err exchange_across_restarts(const struct target *target,
     while (err == APM_ERR_CLOSED && n_left-- > 0)
         err = exchange_patiently(target, cluster, what, ret_frame, error);
     return err;
-}
-
-/* Whose run directory the exchange went to. */
-static void tell_node(const struct cluster *cluster, const struct admin_exchange *what,
-                      char *ret_node)
-{
-    for (uint32_t i = 0; i < cluster->n && ret_node != nullptr; i++)
-        if (what->run_dir == cluster->nodes[i].run_dir)
-            (void)snprintf(ret_node, ID_BYTES_MAX + 1, "%s", cluster->nodes[i].name);
 }
 
 enum apm_err observation_ask(const struct target *target,
@@ -156,8 +164,9 @@ enum apm_err observation_ask(const struct target *target,
     else
         err = exchange_across_restarts(target, &cluster, &what, ret_frame, ret_error);
     free(out);
-    if (err == APM_OK || err == APM_ERR_CLOSED)
-        tell_node(&cluster, &what, question->ret_node);
+    if ((err == APM_OK || err == APM_ERR_CLOSED) && question->ret_node != nullptr)
+        (void)snprintf(question->ret_node, ID_BYTES_MAX + 1, "%s",
+                       node_asked(&cluster, &what)->name);
     return err;
 }
 
