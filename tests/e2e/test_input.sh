@@ -110,7 +110,7 @@ print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' "$APM2_BIN" --clu
 }
 
 event many/%06g | { read -r line && seq -f "$line" 100000 && echo '{}'; } >many
-sed '1~2s/^{/{"namespace":"other",/' many >mixed
+sed '2~2s/^{/{"namespace":"other",/' many >mixed
 # The sanitizers take memory of their own.
 if ! grep -qaE '__[at]san_init' "$APM2_BIN"; then
     for words in many 'mixed --bundle 1000'; do
