@@ -490,7 +490,7 @@ spec:
             summary: "Alerts are delivered"
 
     # The reasons of the nodes' verdicts. Each has an alert, which names the validator concerned in
-    # `node_id`, however many nodes report it. Nodes of release 0.4.0 and older report none.
+    # `node_id`, however many nodes report it.
     - name: apm2-health
       interval: 10s
       rules:
