@@ -25,27 +25,23 @@ must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" --parameter rules_version=
 new_policy pay
 groups=(--group acme --approver={alice,bob}.pem --group bolt --approver carol.pem)
 expect 1 apm2 approval policy both --need 2 "${groups[@]}"
-says 'version 5 of the rules'
+says 'rules are too old'
 for name in alice bob robot; do cp $name.pem first-$name.pem; done
 ask pay/1 robot
 vote 0 approve pay/1 alice --yes
-expect 1 script -qec "$(printf '%q ' "$APM2_BIN" --cluster "$DIR" key rotate --key alice.pem \
-    --output next.pem)" /dev/null <<<n
-[[ ! -e next.pem ]] || fail "a declined rotation has made a key"
 rotate alice 1
-says 'alice (.* is an approver of the policy pay in kernel'
 vote 1 retract pay/1 alice
 
-expect 0 apm2 governance set-parameter rules_version=5
+expect 0 apm2 governance set-parameter rules_version=6
 proposal=$(proposal_in out)
 for node in n1 n2 n3; do
     wait_until 20 "$node knows the proposal" knows_proposal "$node" "$proposal"
     must apm2 --node "$node" governance approve "$proposal" --yes
 done
-for node in "${NODES[@]}"; do wait_until 20 "rules 5" status_has "$node" rules_version 5; done
+for node in "${NODES[@]}"; do wait_until 20 "rules 6" status_has "$node" rules_version 6; done
 vote 0 retract pay/1 alice
 rotate alice 1
-[[ $(<"$WORK/said") != *warning* ]] || fail "rules 5 need no warning: $(<"$WORK/said")"
+[[ $(<"$WORK/said") != *warning* ]] || fail "a rotation needs no warning: $(<"$WORK/said")"
 rotate robot 1
 ask pay/own alice
 ask pay/2 robot

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Waiters outlast an outage and a key rotation, a wait is bounded without a quorum, and a request
-# that outlives its process holds nothing for long. First by polling, then in the queue. Genesis
-# allows bundles a short life and few events.
+# that outlives its process holds nothing for long. Genesis allows bundles
+# a short life and few events.
 # shellcheck disable=SC2317 # functions that wait_until and at_exit call by name
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
 
 caller=${E2E_BUILT:-$(dirname "$APM2_BIN")/../../tests/e2e}/caller
 
-must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" --parameter rules_version=2 \
+must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" \
     --parameter bundle_expiry_heights_max=20 --parameter bundle_events_max=5
 at_exit rm -f "$WORK/standby.pem" "$WORK/new.pem"
 must apm2 key new --output "$WORK/standby.pem"
@@ -55,13 +55,5 @@ round() {
     wait_until 30 "the end of the lease that nobody holds" is_free ghost
 }
 
-round polling
-apm2 governance set-parameter rules_version=3 >"$WORK/set" 2>&1
-id=$(proposal_in "$WORK/set")
-for node in n1 n2 n3; do
-    wait_until 20 "$node knows the proposal" knows_proposal "$node" "$id"
-    must apm2 --node "$node" governance approve "$id" --yes
-done
-wait_until 20 "version 3 is in force" status_has n1 rules_version 3
 round queue
 pass

@@ -69,10 +69,10 @@ must apm2 governance submit "$WORK/later.json"
 must apm2 namespace create never
 
 apm2 governance rewind-time >"$WORK/rewind" 2>&1 && fail "rules 2 know no rewind"
-grep -q 'set-parameter rules_version=3' "$WORK/rewind" || fail "rules 2: $(<"$WORK/rewind")"
-apm2 governance set-parameter rules_version=3 >"$WORK/rules" 2>&1
+grep -q 'set-parameter rules_version=7' "$WORK/rewind" || fail "rules 2: $(<"$WORK/rewind")"
+apm2 governance set-parameter rules_version=6 >"$WORK/rules" 2>&1
 approve "$WORK/rules"
-wait_until 20 "rules 3 are in force" status_has n1 rules_version 3
+wait_until 20 "rules 6 are in force" status_has n1 rules_version 6
 
 must apm2 governance rewind-time --dry-run --json
 [[ $(jq -c '[.capabilities[].id, (.proposals | length)]' "$WORK/said") == '["guest",1]' ]] ||

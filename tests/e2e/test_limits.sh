@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A table that fills is announced without making the node unhealthy, and a refusal names its limit.
-# Under rules 3, T0 raises the limits. The cluster then holds LIMITS_LEASES leases, more than any
+# Under rules 6, T0 raises the limits. The cluster then holds LIMITS_LEASES leases, more than any
 # genesis of older rules allows, lists them, and keeps them and the limits over a restart.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
@@ -63,7 +63,7 @@ wait_until 30 "the leases on n1" status_has n1 leases 39
 [[ $(field n1 'notices | length') == 0 ]] || fail "a notice below 80 %: $(field n1 notices)"
 leases more 20 >events
 says 1 'capability app has 50 leases, and without a quota' as_app event submit events --bundle 100
-said 'rules_version=3; then .*leases_max=200'
+said 'leases_max=200'
 wait_until 30 "the leases on n1" status_has n1 leases 50
 wait_until 30 "a healthy cluster" all_healthy
 says 0 'notices leases are at 100 % for capability app in namespace kernel' \
@@ -84,15 +84,15 @@ says 1 'allows 16 actors \(actors_max\).*actors_max=32' "${grant[@]}"
 
 # ---- T0 raises the limits ----
 
-says 1 'from version 3 of the rules on.*rules_version=3' set_parameter leases_max=200
-must apm2 governance set-parameter rules_version=3
+says 1 'rules are too old.*rules_version=7' set_parameter leases_max=200
+must apm2 governance set-parameter rules_version=6
 id=$(proposal_in said)
 for node in n1 n2 n3; do
     wait_until 30 "$node knows the proposal" knows_proposal "$node" "$id"
     must apm2 --node "$node" governance approve "$id" --yes
 done
 for node in "${NODES[@]}"; do
-    wait_until 30 "rules 3 on $node" status_has "$node" rules_version 3
+    wait_until 30 "rules 6 on $node" status_has "$node" rules_version 6
 done
 says 1 'leases_max is 100, and can only be raised' set_parameter leases_max=99
 says 64 'at most 4194304' set_parameter leases_max=5000000

@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# Typed objects follow their member through a lost and a stolen key, also if they are older than
-# rules 6. T0 frees those of an expelled member.
+# Typed objects follow their member through a lost and a stolen key. T0 frees those of an
+# expelled member.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/expect.sh"
 . "$(dirname "$0")/joint.sh"
-. "$(dirname "$0")/validators.sh"
 
 book() { must as "$1" object step "slots/$2" port.Booked; }
 frees() { expect 0 as "$1" object step "slots/$2" port.Freed; }
@@ -17,7 +16,7 @@ replace_key() { # OLD NEW OPTION
     joint_apply kernel "$3" acme
 }
 
-must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" --parameter rules_version=5
+must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET"
 cd "$WORK" || fail "no $WORK"
 joint_namespace kernel acme bolt core
 new_keys worker second third ann
@@ -41,17 +40,8 @@ book bolt sat
 book core sun
 must as acme object step deploy/1 AdjudicationRequested '{"action": {}}'
 
-# ---- rules 5 can only say what a new key would strand ----
-
-sed s/acme.pub/second.pub/ kernel.yaml >lost.yaml
-expect 0 as bolt namespace plan lost.yaml --lost acme --json
-shows '[.stranded_objects[].name] | sort == ["deploy/1", "slots/mon", "slots/tue", "slots/wed"]'
-expect 1 as bolt namespace plan kernel.yaml --release-objects
-says 'version 6 of the rules'
-
 # ---- a lost key, which had rotated ----
 
-move_to_rules 6 --key bolt.pem
 rotate acme
 replace_key acme second --lost
 cannot_free bolt mon

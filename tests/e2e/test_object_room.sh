@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Objects come with rules 3. Their limits are announced, named in refusals and raised by T0, the
+# Objects need new rules. Their limits are announced, named in refusals and raised by T0, the
 # largest events and the most costly bundles pass, and 65,536 objects take less than 100 MB.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
@@ -30,18 +30,16 @@ resident_kb() {
 must apm2 dev up --dir "$DIR" --net "$E2E_NET" \
     --parameter rules_version=2
 expect 1 apm2 object put early 1
-says 'rules_version=3'
-must apm2 governance set-parameter rules_version=3
+says 'rules_version=7'
+must apm2 governance set-parameter rules_version=6
 id=$(proposal_in said)
 for node in n1 n2 n3; do
     wait_until 30 "$node knows the proposal" knows_proposal "$node" "$id"
     must apm2 --node "$node" governance approve "$id" --yes
 done
 for node in "${NODES[@]}"; do
-    wait_until 30 "rules 3 on $node" status_has "$node" rules_version 3
+    wait_until 30 "rules 6 on $node" status_has "$node" rules_version 6
 done
-expect 1 apm2 object put early "$(printf '%040000d' 0)"
-says 'rules_version=4'
 
 # ---- the largest events ----
 

@@ -26,16 +26,16 @@ wait_until 30 "the worker holds its lease" test -e began
 
 hand_over=(apm2 namespace replace-root kernel --grantee t0 --keep-delegations)
 expect 1 "${hand_over[@]}"
-says 'joint namespace needs version 5'
+says 'rules are too old'
 expect 1 apm2 namespace create other --grantee t0
-says 'joint namespace needs version 5'
-must apm2 --node n1 governance set-parameter rules_version=5
+says 'rules are too old'
+must apm2 --node n1 governance set-parameter rules_version=6
 id=$(proposal_in said)
 for node in n1 n2 n3; do
     wait_until 30 "$node knows the proposal" knows_proposal "$node" "$id"
     must apm2 --node "$node" governance approve "$id"
 done
-wait_until 30 "version 5 is in force" status_has n1 rules_version 5
+wait_until 30 "version 6 is in force" status_has n1 rules_version 6
 
 expect 0 apm2 namespace export --json
 shows '.members | keys == ["acme", "bolt", "old"]'

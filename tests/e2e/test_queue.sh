@@ -48,14 +48,14 @@ answers_are() {
 
 # ---- rules 2 ----
 
-lacks LeaseAwaited "$DIR/genesis.json" || fail "genesis names a type that 0.1.1 does not know"
+lacks LeaseAwaited "$DIR/genesis.json" || fail "genesis names a type of later rules"
 settle
 knows_waiting && fail "a schema of rules 3 is listed under rules 2"
 must apm2 key new --output "$WORK/worker.pem"
 must apm2 capability grant worker --grantee "$WORK/worker.pem" --right 'lease/*'
 must apm2 lease issue r --holder first --ttl 1h --key "$WORK/worker.pem"
 await early 1000 >"$WORK/early" 2>&1 && fail "rules 2 took a waiter"
-grep -q UNKNOWN_TYPE "$WORK/early" || fail "under rules 2: $(<"$WORK/early")"
+grep -q 'set-parameter rules_version=7' "$WORK/early" || fail "under rules 2: $(<"$WORK/early")"
 
 apm2 governance set-parameter rules_version=3 >"$WORK/set" 2>&1
 id=$(proposal_in "$WORK/set")

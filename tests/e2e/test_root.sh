@@ -30,14 +30,14 @@ mv "$DIR/operator.pem" lost.pem
 
 replace=(apm2 --node n1 namespace replace-root kernel)
 refused "${replace[@]}" --grantee second.pem
-said 'set-parameter rules_version=3'
-must apm2 --node n1 governance set-parameter rules_version=3
+said 'set-parameter rules_version=7'
+must apm2 --node n1 governance set-parameter rules_version=6
 id=$(proposal_in said)
 for node in n1 n2 n3; do
     wait_until 30 "$node knows the proposal" knows_proposal "$node" "$id"
     must apm2 --node "$node" governance approve "$id" --key app.pem
 done
-wait_until 30 "version 3 is in force" status_has n1 rules_version 3
+wait_until 30 "version 6 is in force" status_has n1 rules_version 6
 
 # ---- a lost key: the applications go on ----
 

@@ -57,7 +57,7 @@ wait_until 30 "the gauge of Apm2NamespaceRoomLow is at 1" is_room_full
 joint_file kernel acme
 echo "types: {orders/: $ORDER}" >>kernel.yaml
 expect 1 apm2 namespace plan kernel.yaml
-says 'SCHEMA_FULL: there is no room for the version at orders/'
+says 'rules are too old'
 
 # ---- rules 6 ----
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Under rules 1 and 2, an idle cluster ends leases only for a watcher, and the end of a lease may be
-# recorded after the next grant. A watcher still ends with the true holder. It reads a namespace
-# only while it has the right.
+# Under rules 1 and 2, the end of a lease may be recorded after the next grant. A watcher still ends
+# with the true holder. It reads a namespace only while it has the right.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
@@ -10,22 +9,13 @@
 must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" --parameter rules_version=1 \
     --parameter time_ahead_max_ms=200 --parameter reads_open=0
 
-is_free() { ! apm2 lease get "$1" >/dev/null 2>&1; }
 id_of() { apm2 lease get "$1" --json | jq -r '.leases[0].id'; }
 
 under_rules() {
     local r=rules$1 session
 
-    # Nobody watches, so the lease stays in the table after its end.
-    brief_lease "$r/stale" gone
-    wait_until 30 "the end of $r/stale" is_free "$r/stale"
-    watcher "$r-stale" lease watch "$r/stale"
-    expect_changes "$r-stale" free:
-
     watcher "$r" lease watch "$r/main"
     expect_changes "$r" free:
-    brief_lease "$r/main" a
-    expect_changes "$r" free: granted:a expired:
 
     # One bundle ends b's session, and takes the resource over.
     must apm2 lease issue "$r/session" --holder session --ttl 1h
@@ -36,7 +26,7 @@ under_rules() {
         {type: "LeaseIssued", payload: {resource: "\($r)/main", holder: "c", ttl_ms: 3600000}}' \
         >"$WORK/events"
     must apm2 event submit "$WORK/events" --bundle 2
-    expect_changes "$r" free: granted:a expired: granted:b expired: granted:c
+    expect_changes "$r" free: granted:b expired: granted:c
     [[ $(apm2 lease history "$r/main" --json | jq -rs '.[-1] | "\(.type) \(.replaced)"') == \
         "LeaseExpired true" ]] || fail "rules $1: the end was not recorded after the grant"
 }

@@ -65,11 +65,6 @@ struct limit_advice limit_advise(enum limit limit, uint64_t value, uint64_t rule
         advice_write(next.text, sizeof(next.text),
                      "apm2 capability list shows who takes up most; %s cannot be raised further",
                      info->name);
-    else if (rules < RULES_LIMITS)
-        advice_write(next.text, sizeof(next.text),
-                     "apm2 governance set-parameter rules_version=%u; then "
-                     "apm2 governance set-parameter %s=%llu",
-                     RULES_LIMITS, info->name, doubled);
     else
         advice_write(next.text, sizeof(next.text), "apm2 governance set-parameter %s=%llu",
                      info->name, doubled);

@@ -1,6 +1,6 @@
 """Sends the same random requests to etcd and to a gateway, and compares the answers.
 
-    differential.py ETCD_URL GATEWAY_URL[,...] FIRST_SEED SEEDS STEPS [no-mirror | rules-3]
+    differential.py ETCD_URL GATEWAY_URL[,...] FIRST_SEED SEEDS STEPS [no-mirror]
 
 The gateways are asked in turn. A URL that begins with grpc:// stands for gRPC.
 Both must be unused by others. Ids, the numbering of revisions and the seconds left of a lease may
@@ -31,7 +31,6 @@ BEYOND = ("change a key 1 time", "compare or read at most")
 BEYOND_IN_MODE = {
     "": (),
     "no-mirror": ("old revisions cannot be read",),
-    "rules-3": ("until the cluster has version 4",),
 }
 FUTURE = 2**60
 
@@ -41,7 +40,6 @@ class Generator:
 
     def __init__(self, seed, revisions, mode):
         self.old_share = 0.02 if mode == "no-mirror" else 0.2
-        self.long_share = 0.01 if mode == "rules-3" else 0.1
         self.random = random.Random(seed)
         self.revisions = revisions
         self.keys = set()
@@ -60,7 +58,7 @@ class Generator:
         return b64(b"" if self.chance(0.005) else self.random.choice(self.keys))
 
     def bound(self):
-        if self.chance(self.long_share):  # longer than any name
+        if self.chance(0.1):  # longer than any name
             return b64(self.random.choice(self.keys) + self.random.choice(PIECES) * 1900)
         return self.key() if self.chance(0.6) else b64(self.any_key())
 
@@ -266,8 +264,6 @@ class Pair:
             assert message and not message.get("canceled"), message
             events = self.to_theirs(message) if translate else message
             revisions = {int(event["kv"]["mod_revision"]) for event in events.get("events", [])}
-            if translate and self.mode == "rules-3":  # each key of a lease has its own revision
-                revisions -= self.revokes
             assert not revisions & found.keys(), f"a revision is split: {message}"
             for event in events.get("events", []):
                 found[int(event["kv"]["mod_revision"])].append(event)
