@@ -269,7 +269,6 @@ cli_sources = files(
   'ops/doctor/doctor_ports.c',
   'ops/doctor/doctor_pruning.c',
   'ops/doctor/doctor_record.c',
-  'ops/doctor/doctor_revisions.c',
   'ops/doctor/doctor_states.c',
   'ops/doctor/doctor_verdict.c',
   'ops/etcd/caller_read.c',

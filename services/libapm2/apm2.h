@@ -295,6 +295,10 @@ struct apm2_question {
 APM2_API bool apm2_session_ask(struct apm2_session *session, const struct apm2_question *question,
                                char **ret_json, struct apm2_error_detail *ret_detail);
 
+/* After an import from etcd, one `seq` can be a record's number and the token of another record. It
+ * is then refused with BAD_INPUT. Add this to a `seq` that is known to be a number. */
+#define APM2_BY_NUMBER (UINT64_C(1) << 62)
+
 /* The record of this number in the ledger of the namespace, as in `apm2 event get --seq`; waits for
  * it if it does not exist yet. Asked for one after the other, they show all that happens.
  * It needs no quorum, so NOT_FOUND says only that the record has not arrived within `wait_ms`. The
@@ -379,7 +383,7 @@ struct apm2_lease_options {
     uint64_t timeout_ms; /* for the whole call; 0: wait_ms and 5 s, or 30 s if wait_ms is 0 */
     bool is_standalone;  /* it is renewed by itself, and needs no lease of the session */
 };
-/* From version 3 of the rules on, waiters get the lease in the order in which they asked. A wait
+/* Waiters get the lease in the order in which they asked. A wait
  * outlasts outages, changes of the leader and a rotation of the key. */
 APM2_API bool apm2_call_take(struct apm2_session *session, const struct apm2_lease_options *options,
                              struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
@@ -530,11 +534,10 @@ struct apm2_proof_options {
     bool with_content;   /* the whole bundle, or the derived event */
     uint64_t timeout_ms; /* 0: 10 s */
     const char *object;
-    bool without_voters; /* of an approval: the form that verifiers of 0.2.0 accept */
+    bool without_voters; /* of an approval: leave out the requester and the voters */
     uint64_t flags;      /* APM2_PROOF_PARTY, APM2_PROOF_WHOLE_BUNDLE */
 };
-/* The proof also names who acted: the key, and its member in a joint namespace. For a resource the
- * verifier has to be newer than 0.3.0, and otherwise newer than 0.4.0. */
+/* The proof also names who acted: the key, and its member in a joint namespace. */
 #define APM2_PROOF_PARTY 1u
 /* A record's content is its whole bundle, in which the library may have batched other calls.
  * Without this flag, the proof of such a record with content fails with REJECTED. */

@@ -219,7 +219,7 @@ struct apm2_acquisition {
     const char *resource, *holder;
     uint64_t ttl_ms;
     const uint8_t *session; /* the id of a lease with which this one ends; nullptr: none */
-    uint64_t wait_ms;       /* in the queue, which needs rules 3; 0: LEASE_CONFLICT at once */
+    uint64_t wait_ms;       /* in the queue; 0: LEASE_CONFLICT at once */
     uint64_t timeout_ms;    /* for the cluster's answers, beyond `wait_ms` */
     /* A repeat, from any host, gets the same grant or waits in the same place. nullptr: none will
      * come, so the request is taken back if the call is closed or ends undecided. */

@@ -8,7 +8,7 @@
  *     apm2_object_step      a step of a type that `apm2 schema register` has put in force
  *
  * Each apm2_call_* function here starts the same work without blocking. The rules of apm2.h apply.
- * All arguments are copied. Objects need version 3 of the rules.
+ * All arguments are copied.
  *
  * A revision is the number of a ledger record, counted like a token, plus one. It only grows, and 0
  * stands for an object that does not exist.
@@ -72,11 +72,11 @@ struct apm2_expectation {
 struct apm2_range_expectation {
     const char *from;
     const char *to; /* NULL: to the end */
-    uint64_t count; /* at most APM2_RANGE_OBJECTS_MAX, and 128 under rules 3 */
+    uint64_t count; /* at most APM2_RANGE_OBJECTS_MAX */
     uint64_t revision;
 };
 
-/* Deletes the names from `from` to below `to`. It needs rules 4. */
+/* Deletes the names from `from` to below `to`. */
 struct apm2_range_delete {
     const char *from;
     const char *to; /* NULL: to the end */

@@ -9,7 +9,7 @@
  *
  * Each apm2_call_* function here starts the same work without blocking, and apm2_call_json gives
  * its result. The rules of apm2.h apply. All arguments are copied. Free results with free(); a NULL
- * `ret_json` is fine. Writes need version 4 of the rules.
+ * `ret_json` is fine.
  *
  * Observations are eventually consistent. Each result has "nodes": how many nodes have stored the
  * write, or gave the same answer. A write that fails with UNDECIDED or CLOSED may still count.
@@ -30,7 +30,7 @@ enum apm2_observe_op {
     APM2_OBSERVE_PUT,
     APM2_OBSERVE_ADD,
     APM2_OBSERVE_REMOVE,
-    APM2_OBSERVE_SUBTRACT, /* needs version 5 of the rules */
+    APM2_OBSERVE_SUBTRACT,
 };
 
 struct apm2_observation {

@@ -41,11 +41,11 @@ says 'set-parameter revisions='
 follow_advice room
 refused 'the room is 42 MiB' apm2 governance set-parameter room=41MiB "${t0[@]}"
 apm2 governance parameters | grep -q '^room  *42MiB' || fail "the room is not shown"
-refused 'enough T0 keys approve revisions=10000000000000,' \
+refused 'enough T0 keys approve revisions=[0-9]\{1,5\},' \
     apm2 etcd import moved "$ETCD_URL" --yes --approve-with "${T0[0]}"
 follow_advice revisions
 expect 0 apm2 etcd import moved "$ETCD_URL" --yes --json
-shows '.keys == 25001 and .revision > 1e13 and .revision < 1e14'
+shows '.keys == 25001 and .revision < 1e5'
 
 must apm2 gateway add full --leases-max 1
 gateway_start both "$E2E_NET.21" \

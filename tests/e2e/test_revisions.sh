@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # T0 raises the revisions by less than the ledger's length, by more, and then to about 2^51. Watches
-# go on through it, and begin at any revision or token. So do those of releases 0.2.0 and 0.3.0, if
-# RELEASED_BUILDS names them.
+# go on through it, and begin at any revision or token. No token selects another record.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/pruning.sh"
+. "$E2E_HERE/python.sh"
 
 declare -A revision
 n_watches=0
@@ -12,10 +12,10 @@ n_watches=0
 raise() { must apm2 governance set-parameter "revisions=$1" --wait --approve-with "${T0[@]}"; }
 put() { revision[$1]=$(apm2 object put "k/$1" v --json | jq -e .revision) || fail "no put of $1"; }
 
-# watch PROGRAM KIND [OPTION...]: sets `output`.
+# watch KIND [OPTION...]: sets `output`.
 watch() {
     output=$WORK/watch-$((n_watches += 1))
-    "$1" --cluster "$DIR" "$2" watch --prefix k/ --json "${@:3}" >"$output" 2>&1 &
+    "$APM2_BIN" --cluster "$DIR" "$1" watch --prefix k/ --json "${@:2}" >"$output" 2>&1 &
     at_exit kill $!
 }
 
@@ -25,35 +25,27 @@ has_seen() { # FILE LETTERS
 
 sees() { wait_until 30 "$output has exactly $1" has_seen "$output" "$1"; }
 
-programs=("$APM2_BIN") running=()
-IFS=: read -ra releases <<<"${RELEASED_BUILDS-}"
-for release in "${releases[@]}"; do
-    [[ $release == 0.1.* ]] ||
-        programs+=("$(find "${release#*=}" -name apm2 -type f -perm -u+x | head -n 1)")
-done
-
-watch_with_all() { # LETTERS
-    for program in "${programs[@]}"; do
-        watch "$program" object
-        sees "$1"
-        running+=("$output")
-    done
+running=()
+keep_watching() { # LETTERS
+    watch object
+    sees "$1"
+    running+=("$output")
 }
 
-check_past() { # PROGRAM
+check_past() {
     local row
     for row in "${revision[a]} abcd" "$((revision[b] - 5)) bcd" "${revision[b]} bcd" "3000 cd"; do
-        watch "$1" object --from "${row% *}"
+        watch object --from "${row% *}"
         sees "${row#* }"
     done
-    watch "$APM2_BIN" object --from "$(grep k/c "$output" | jq -r .cursor)"
+    watch object --from "$(grep k/c "$output" | jq -r .cursor)"
     sees d
-    watch "$1" lease --from "$token"
+    watch lease --from "$token"
     sees l
-    [[ $(grep k/l "$output" | jq .token) == "$token" ]] || fail "$1 shows another token"
-    "$1" --cluster "$DIR" object history k/d >"$WORK/history" || fail "$1 has no history"
+    [[ $(grep k/l "$output" | jq .token) == "$token" ]] || fail "the watch shows another token"
+    apm2 object history k/d >"$WORK/history" || fail "there is no history"
     must grep -q "${revision[d]}" "$WORK/history"
-    "$1" --cluster "$DIR" lease history k/l >"$WORK/history" || fail "$1 has no history"
+    apm2 lease history k/l >"$WORK/history" || fail "there is no history"
     must grep -q LeaseIssued "$WORK/history"
 }
 
@@ -61,7 +53,7 @@ refused 'from 1 to 99999999999999, or revisions=raise' \
     apm2 governance set-parameter revisions=100000000000000
 must_submit early 30
 put a
-watch_with_all a
+keep_watching a
 raise 10
 put b
 token=$(token_of k/l holder)
@@ -70,24 +62,37 @@ raise 20
 put c
 ((revision[b] > revision[a] + 10 && revision[b] < 100 && revision[c] / 100 == 50)) ||
     fail "the revisions are ${revision[*]}"
-watch_with_all abc
+keep_watching abc
 put d
 for output in "${running[@]}"; do sees abcd; done
-for program in "${programs[@]}"; do check_past "$program"; done
+check_past
 
-# The doctor offers a jump after which no token is the number of a record.
-advice() { apm2 doctor --node n1 --json | jq -r '.[] | select(.subject == "revisions") | .next'; }
-[[ $(advice) =~ revisions=([0-9]{14}), ]] || fail "the doctor advises: $(advice)"
-raise "${BASH_REMATCH[1]}"
-is_content() { [[ -z $(advice) ]]; }
-wait_until 30 "the doctor has no advice" is_content
-must_submit safe 1
+# ---- the numbers of the records have caught up with the first tokens ----
+
+number=$(apm2 event get --token "$token" --json | jq -e .seq) || fail "the token has no record"
+((number == token - 10)) || fail "the token $token belongs to record $number"
+must_submit later 12
+both="$token is a record's number, and also the token of record $number"
+refused "$both" apm2 event get --seq "$token"
+refused "$both" apm2 proof get --seq "$token"
+refused "$both" apm2 ledger tail --from "$token"
+for seq in "$number" "$token"; do
+    shown=$(apm2 event get --seq "record:$seq" --json | jq .seq
+        apm2 proof get --seq "record:$seq" |
+            apm2 proof verify - --genesis "$DIR/genesis.json" --json | jq "[.. | .seq? | numbers][0]"
+        apm2 ledger tail --from "record:$seq" --json | jq -s '.[0].seq')
+    [[ $(xargs <<<"$shown") == "$seq $seq $seq" ]] || fail "record:$seq gives $shown"
+done
+must apm2 event get --seq 3 # it is from before the raise, and its own token
+must apm2 object history k/b
+lacks "could not be read" "$WORK/said" || fail "the signers are missing: $(<"$WORK/said")"
+must python3 "$E2E_HERE/python/record_numbers.py" "$DIR" "$token"
 
 raise raise
 put e
 ((revision[e] > 1 << 50)) || fail "the revision is only ${revision[e]}"
 running=("${running[0]}")
-watch_with_all abcde
+keep_watching abcde
 put f
 for output in "${running[@]}"; do sees abcdef; done
 

@@ -69,9 +69,6 @@ bool parameter_raises_revisions(struct span assignment);
 /* "revisions=N" makes them count on from N. Returns N, or 0 for any other assignment. */
 #define PARAMETER_REVISIONS_PREFIX "revisions="
 #define PARAMETER_REVISIONS_MAX UINT64_C(99999999999999)
-/* Clients up to 0.3.0 take a token for a record's number. No namespace has this many records, so
- * from here on they cannot name another record by mistake. Lua still prints its 14 digits. */
-#define PARAMETER_REVISIONS_SAFE UINT64_C(10000000000000)
 uint64_t parameter_revisions(struct span assignment);
 
 /* The version that it names; 0: it is about something else. */

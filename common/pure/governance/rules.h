@@ -128,6 +128,9 @@
 /* From these rules on a new version of a type can add or widen a pattern of `patternProperties`
  * (schema/node_cover.c). */
 #define RULES_NAME_PATTERNS 7u
+/* From these rules on nodes refuse a record's number that is also the token of another record
+ * (reads/prove/lookup.c). Execution does not depend on it. */
+#define RULES_CLEAR_NUMBERS 7u
 /* Programs that know these rules know line_test and bundle_held. Execution does not depend on it.
  */
 #define RULES_LINES_KNOWN 7u

@@ -17,6 +17,17 @@
  * from T0's `revisions=N` or from a leap, which are not known to cut anything. */
 #define ERAS_FAR (UINT64_C(1) << 48)
 
+/* The lowest offset of a leap (LEAP 4). No record has so high a number, and Lua prints 14 digits.
+ */
+#define ERAS_LEAP_MIN UINT64_C(10000000000000)
+
+/* After a lower jump, one number can name two records. With this in front, it is no token. */
+#define ERAS_NUMBER_PREFIX "record:"
+/* A format for that number, and for the number of the record whose token it is. */
+#define ERAS_AMBIGUOUS_TEXT                                                                        \
+    "%llu is a record's number, and also the token of record %llu; write the number of the one "   \
+    "that you mean as " ERAS_NUMBER_PREFIX "N"
+
 struct era {
     uint64_t offset; /* a grant's token is its record's number plus this */
     uint64_t first_seq;

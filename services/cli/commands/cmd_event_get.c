@@ -27,11 +27,13 @@ static enum apm_err make_args(const struct invocation *invocation, json_t **ret_
     if (is_token == has_option(invocation, OPTION_seq))
         return command_fail(error, APM_ERR_USAGE,
                             "name a bundle, or a record with --seq or with --token");
-    enum apm_err err = parse_u64(invocation, is_token ? OPTION_token : OPTION_seq,
-                                 (struct bounds){0, INT64_MAX}, &seq, error);
+    enum apm_err err = is_token ? parse_u64(invocation, OPTION_token,
+                                            (struct bounds){0, APM2_BY_NUMBER - 1}, &seq, error)
+                                : parse_seq(invocation, &seq, error);
     if (err == APM_OK)
-        *ret_args = json_pack("{s:s, s:I}", "namespace", space != nullptr ? space : "kernel",
-                              is_token ? "token" : "seq", (json_int_t)seq);
+        *ret_args = json_pack("{s:s, s:I, s:b}", "namespace", space != nullptr ? space : "kernel",
+                              is_token ? "token" : "seq", (json_int_t)(seq & ~APM2_BY_NUMBER),
+                              "by_number", seq >= APM2_BY_NUMBER);
     return err;
 }
 

@@ -53,8 +53,7 @@ static enum apm_err read_options(const struct invocation *invocation,
     if ((is_lease || is_object) && options->with_content)
         return command_fail(error, APM_ERR_USAGE, "--content goes with --seq or a BUNDLE");
     options->timeout_ms = target_timeout(&invocation->target, PROOF_TIMEOUT_MS);
-    return parse_u64(invocation, OPTION_seq, (struct bounds){0, PROOF_NUMBER_MAX}, &options->seq,
-                     error);
+    return parse_seq(invocation, &options->seq, error);
 }
 
 /* --node only says where to begin: a proof always takes several validators' signatures. */

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/text.h"
 #include "services/cli/line/parse_value.h"
+#include "services/libapm2/apm2.h"
 
 enum apm_err archive_options_find(const struct invocation *invocation,
                                   struct archive_record *ret_record,
@@ -16,8 +17,8 @@ enum apm_err archive_options_find(const struct invocation *invocation,
             : !has_option(invocation, OPTION_seq))
         return command_fail(ret_error, APM_ERR_USAGE,
                             "an archive has only records: name a BUNDLE or --seq N");
-    if (parse_u64(invocation, OPTION_seq, (struct bounds){0, INT64_MAX}, &request.seq, ret_error) !=
-        APM_OK)
+    if (parse_seq(invocation, &request.seq, ret_error) != APM_OK)
         return ret_error->err;
+    request.seq &= ~APM2_BY_NUMBER; /* an archive knows no tokens */
     return archive_record_find(&invocation->target, &request, ret_record, ret_error);
 }

@@ -4,7 +4,9 @@
 #include "common/pure/base/text.h"
 #include "common/pure/base/utf8.h"
 #include "common/pure/event/event.h"
+#include "common/pure/stream/eras.h"
 #include "services/cli/line/help.h"
+#include "services/libapm2/apm2.h"
 
 /* One of four validators lets about as many bundles of one key wait. */
 constexpr unsigned WINDOW_MAX = 4000;
@@ -32,6 +34,22 @@ enum apm_err parse_u64(const struct invocation *invocation, enum option option,
         return bad_value(invocation, option, want, ret_error);
     }
     *ret_value = value;
+    return APM_OK;
+}
+
+enum apm_err parse_seq(const struct invocation *invocation, uint64_t *ret_seq,
+                       struct command_error *ret_error)
+{
+    const char *text = invocation->option[OPTION_seq];
+    uint64_t seq = 0;
+    if (text == nullptr)
+        return APM_OK;
+    const bool by_number = strncmp(text, ERAS_NUMBER_PREFIX, strlen(ERAS_NUMBER_PREFIX)) == 0;
+    if (!quantity_read(by_number ? text + strlen(ERAS_NUMBER_PREFIX) : text, no_units, &seq) ||
+        seq >= UINT64_C(1) << 53)
+        return bad_value(invocation, OPTION_seq, "a number below 2^53, or " ERAS_NUMBER_PREFIX "N",
+                         ret_error);
+    *ret_seq = by_number ? seq | APM2_BY_NUMBER : seq;
     return APM_OK;
 }
 

@@ -44,4 +44,9 @@ const char *parse_prefix(const struct invocation *invocation);
 [[nodiscard]] enum apm_err parse_target(struct invocation *invocation,
                                         struct command_error *ret_error);
 
+/* --seq, as N or record:N. The second form adds APM2_BY_NUMBER. Without the option, `ret_seq`
+ * stays. */
+[[nodiscard]] enum apm_err parse_seq(const struct invocation *invocation, uint64_t *ret_seq,
+                                     struct command_error *ret_error);
+
 #endif

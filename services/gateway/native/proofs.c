@@ -14,8 +14,7 @@ static const struct shape shape_proof = {.kind = SHAPE_OBJECT, .title = "Proof"}
 
 #define NONCE_MEMBER                                                                               \
     MAY_HAVE("nonce", shape_nonce, "The verifier's. The proof cannot be older than its choice.")
-#define PARTY_MEMBER                                                                               \
-    MAY_HAVE("party", shape_flag, "Also name who acted, for verifiers newer than 0.4.0.")
+#define PARTY_MEMBER MAY_HAVE("party", shape_flag, "Also name who acted.")
 #define VERIFY_TEXT "Save the answer, and check it with `apm2 proof verify`."
 
 static void prove(struct job *job, job_fn *then)
@@ -25,7 +24,7 @@ static void prove(struct job *job, job_fn *then)
         .resource = job_text(job, "resource"),
         .object = job_text(job, "name"),
         .nonce = job_text(job, "nonce"),
-        .seq = job_number(job, "seq", 0),
+        .seq = job_number(job, "seq", 0) | (job_flag(job, "by_number") ? APM2_BY_NUMBER : 0),
         .with_content = job_flag(job, "content"),
         .without_voters = job_flag(job, "without_voters"),
         .flags = (job_flag(job, "party") ? APM2_PROOF_PARTY : 0) |
@@ -42,13 +41,11 @@ static void prove_name(struct job *job)
 
 static const struct shape lease_input =
     OBJECT_OF(nullptr, MUST_HAVE("resource", shape_name, "The resource's name."), NONCE_MEMBER,
-              MAY_HAVE("party", shape_flag,
-                       "Also name the key and the member, for verifiers newer than 0.3.0."));
-static const struct shape object_input =
-    OBJECT_OF(nullptr, MUST_HAVE("name", shape_object_name, "The object's name."), NONCE_MEMBER,
-              MAY_HAVE("without_voters", shape_flag,
-                       "Leave out an approval's requester and voters, for verifiers of 0.2.0."),
-              PARTY_MEMBER);
+              MAY_HAVE("party", shape_flag, "Also name the key and the member."));
+static const struct shape object_input = OBJECT_OF(
+    nullptr, MUST_HAVE("name", shape_object_name, "The object's name."), NONCE_MEMBER,
+    MAY_HAVE("without_voters", shape_flag, "Leave out an approval's requester and voters."),
+    PARTY_MEMBER);
 
 const struct operation op_proof_lease = {
     .id = "proveLease",
@@ -113,6 +110,9 @@ static void prove_record(struct job *job)
 static const struct shape record_input = OBJECT_OF(
     nullptr,
     MUST_HAVE("seq", shape_number, "The record's number, as a history or a watch tells it."),
+    MAY_HAVE("by_number", shape_flag,
+             "`seq` is no token. After an import from etcd, a `seq` that could be both is refused "
+             "without this."),
     MAY_HAVE("content", shape_flag, "Include the actor and the events of the record's bundle."),
     MAY_HAVE("whole_bundle", shape_flag, "Allow `content` although that bundle has other events."),
     PARTY_MEMBER);

@@ -3,7 +3,7 @@
 
 #include "common/platform/json/json_show.h"
 #include "common/pure/base/must.h"
-#include "common/pure/governance/parameter.h"
+#include "common/pure/stream/eras.h"
 #include "services/libapm2/api/approval_call.h"
 #include "services/libapm2/confirm/quorum_read.h"
 
@@ -15,7 +15,7 @@ constexpr unsigned NUMBER_MS = 2000;
  * yet, so it asks first. */
 static bool can_derive_number(const struct apm2_call *call, const struct approval_call *approval)
 {
-    return approval->revision != 0 && approval->revision <= PARAMETER_REVISIONS_SAFE &&
+    return approval->revision != 0 && approval->revision <= ERAS_LEAP_MIN &&
            call->task.engine->cluster->epoch == 1;
 }
 

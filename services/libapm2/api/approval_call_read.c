@@ -79,9 +79,9 @@ bool approval_has_extras(struct apm2_call *call, const struct policy_version *ve
                                        json_pack("{s:s}", "namespace", approval->task.space));
     else if (approval->task.verb == APM2_APPROVAL_POLICIES && seq != nullptr &&
              version->proposal == nullptr)
-        call->request =
-            quorum_request(&call->task, "event_get",
-                           json_pack("{s:s, s:O}", "namespace", approval->task.space, "seq", seq));
+        call->request = quorum_request(&call->task, "event_get",
+                                       json_pack("{s:s, s:O, s:b}", "namespace",
+                                                 approval->task.space, "seq", seq, "by_number", 1));
     return call->request == nullptr;
 }
 

@@ -270,6 +270,7 @@ static void take_page(struct apm2_call *call, uint64_t now_ms)
         const struct proof_question question = {
             .owner = &call->task,
             .began_ms = now_ms,
+            .by_number = true,
             .claim = {.kind = CLAIM_RECORD,
                       .space = NAMESPACE_KERNEL,
                       .seq = json_u64(self->page, "seq") & PROOF_NUMBER_MAX}};

@@ -118,9 +118,9 @@ static bool name_claim(const struct apm2_proof_options *options, const char *spa
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "flags: may have only APM2_PROOF_PARTY and APM2_PROOF_WHOLE_BUNDLE");
     if ((flags_of(options) & APM2_PROOF_PARTY) != 0 && options->without_voters)
-        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
-                         "a proof with parties has its voters, and needs a newer verifier; ask "
-                         "for it without parties, or with voters");
+        return apm2_fail(
+            ret_detail, APM_ERR_BAD_INPUT,
+            "a proof with parties has its voters; ask for it without parties, or with voters");
     if (!take_word(options->space != nullptr ? options->space : space, "a namespace's name",
                    claim->space, sizeof(claim->space), ret_detail))
         return false;
@@ -135,8 +135,8 @@ static bool name_claim(const struct apm2_proof_options *options, const char *spa
                apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a bundle's id has 64 hex digits");
     }
     claim->kind = CLAIM_RECORD;
-    claim->seq = options->seq;
-    return options->seq <= PROOF_NUMBER_MAX ||
+    claim->seq = options->seq & ~APM2_BY_NUMBER;
+    return claim->seq <= PROOF_NUMBER_MAX ||
            apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a record's number is below 2^53");
 }
 
@@ -155,6 +155,7 @@ struct apm2_call *call_proof(struct apm2_session *session, const struct apm2_pro
         question.without_voters =
             options->size > offsetof(struct apm2_proof_options, without_voters) &&
             options->without_voters;
+        question.by_number = (options->seq & APM2_BY_NUMBER) != 0;
         question.with_party = (flags_of(options) & APM2_PROOF_PARTY) != 0;
         ((struct proof_call *)call->state)->refuses_other_events =
             options->with_content && (flags_of(options) & APM2_PROOF_WHOLE_BUNDLE) == 0;

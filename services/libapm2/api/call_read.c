@@ -384,8 +384,9 @@ struct apm2_call *call_record(struct apm2_session *session, const struct apm2_pl
                                    .asks_one = session->reads == APM2_READS_TRUST_NODE,
                                    .timeout_ms = RECORD_TIMEOUT_MS,
                                    .wait_until_ms = after_ms(io_now_ms(), place->wait_ms)};
-    json_t *json =
-        json_pack("{s:s, s:I, s:b}", "namespace", space, "seq", (json_int_t)place->seq, "stale", 1);
+    json_t *json = json_pack("{s:s, s:I, s:b, s:b}", "namespace", space, "seq",
+                             (json_int_t)(place->seq & ~APM2_BY_NUMBER), "by_number",
+                             (place->seq & APM2_BY_NUMBER) != 0, "stale", 1);
     if (json != nullptr && strlen(space) <= ID_BYTES_MAX)
         call = start(session, &read, json_dumps(json, JSON_COMPACT), mode);
     else

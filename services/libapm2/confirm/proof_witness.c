@@ -23,8 +23,9 @@ json_t *proof_question_args(const struct proof_question *question)
                          !question->without_voters, "namespace", claim->space, "name",
                          claim->object.name, "nonce", claim->nonce);
     case CLAIM_RECORD:
-        return json_pack("{s:b, s:s, s:I}", "party", question->with_party, "namespace",
-                         claim->space, "seq", (json_int_t)claim->seq);
+        return json_pack("{s:b, s:s, s:I, s:b}", "party", question->with_party, "namespace",
+                         claim->space, "seq", (json_int_t)claim->seq, "by_number",
+                         question->by_number);
     case CLAIM_BUNDLE:
         break;
     }

@@ -17,6 +17,7 @@ struct proof_question {
      * and seq; or the bundle's id as subject. */
     struct claim claim;
     bool without_voters, with_party;
+    bool by_number; /* the seq is known to be no token */
     uint64_t began_ms;
 };
 

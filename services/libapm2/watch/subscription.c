@@ -291,8 +291,26 @@ static void fail_as_cut(struct subscription *subscription)
     subscription_fail(subscription, &why, false);
 }
 
-/* If a user's number can mean both, a watch of leases takes the earlier place, so that it misses
- * nothing. A reader of records means a record, if there is one. */
+static void fail_as_ambiguous(struct subscription *subscription, uint64_t of_token)
+{
+    struct apm2_error_detail why;
+    char text[sizeof(why.text)];
+
+    (void)snprintf(text, sizeof(text), ERAS_AMBIGUOUS_TEXT,
+                   (unsigned long long)subscription->plan.from.next, (unsigned long long)of_token);
+    (void)apm2_fail(&why, APM_ERR_BAD_INPUT, text);
+    subscription_fail(subscription, &why, false);
+}
+
+/* Whether the token that a user has given is also the number of a record, or of the next one. A
+ * watch of leases always takes it for a token, which is the earlier place. */
+static bool is_ambiguous(const struct subscription *subscription)
+{
+    return subscription->plan.kind == STREAM_RECORDS &&
+           subscription->plan.start == START_AT_NUMBER && !subscription->has_begun &&
+           subscription->plan.from.next <= subscription->n_records;
+}
+
 static bool starts_at_token(const struct subscription *subscription, const struct eras *eras)
 {
     const struct subscription_plan *plan = &subscription->plan;
@@ -303,9 +321,7 @@ static bool starts_at_token(const struct subscription *subscription, const struc
     if (plan->start != START_AT_NUMBER || subscription->has_begun)
         return plan->start == START_AT_TOKEN;
     const struct era rest = eras_find_token(eras, number);
-    return number >= ERAS_FAR ||
-           (rest.offset > 0 && rest.offset + rest.first_seq == number &&
-            (plan->kind == STREAM_CHANGES || number > subscription->n_records));
+    return number >= ERAS_FAR || (rest.offset > 0 && rest.offset + rest.first_seq == number);
 }
 
 /* A start beyond the records that the stream knows of may lie behind a leap that it has yet to hear
@@ -322,6 +338,10 @@ bool subscription_judge(struct subscription *subscription, const struct eras *er
 
     if (is_at_start && starts_at_token(subscription, eras)) {
         const struct era rest = eras_find_token(eras, subscription->plan.from.next);
+        if (is_ambiguous(subscription)) {
+            fail_as_ambiguous(subscription, rest.first_seq);
+            return false;
+        }
         cursor->offset = rest.offset;
         cursor->next = subscription->first = rest.first_seq;
         has_era = true;

@@ -88,7 +88,10 @@ static bool read_from(const struct apm2_session *session, const char *from, stru
     place->skips_pruned = plan->is_from_now ? plan->n_before > 0 : strcmp(from, FROM_OLDEST) == 0;
     if (plan->is_from_now || place->skips_pruned)
         return true;
-    switch (stream_cursor_read(from, &session->engine->cluster->genesis->chain, place->space,
+    const bool by_number = place->kind != STREAM_OBJECTS &&
+                           strncmp(from, ERAS_NUMBER_PREFIX, strlen(ERAS_NUMBER_PREFIX)) == 0;
+    switch (stream_cursor_read(by_number ? from + strlen(ERAS_NUMBER_PREFIX) : from,
+                               &session->engine->cluster->genesis->chain, place->space,
                                &place->from)) {
     case CURSOR_OK:
         place->start = START_AT_CURSOR;
@@ -97,7 +100,7 @@ static bool read_from(const struct apm2_session *session, const char *from, stru
         if (place->kind == STREAM_OBJECTS)
             begin_at_revision(place);
         else
-            place->start = START_AT_NUMBER;
+            place->start = by_number ? START_AT_RECORD : START_AT_NUMBER;
         return true;
     case CURSOR_MALFORMED:
         break;

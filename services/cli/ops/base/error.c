@@ -54,9 +54,12 @@ void command_advise(struct command_error *error, enum rejection_topic topic, con
         command_hint(error, "%-s", best.text);
 }
 
+enum apm_err require_rules(uint64_t rules, uint64_t needed, struct command_error *ret_error)
+{
+    return rules >= needed ? APM_OK : command_fail(ret_error, APM_ERR_REJECTED, RULES_MOVE_TEXT);
+}
+
 enum apm_err require_served_rules(uint64_t rules, struct command_error *ret_error)
 {
-    return rules >= RULES_OLDEST_SERVED
-               ? APM_OK
-               : command_fail(ret_error, APM_ERR_REJECTED, RULES_MOVE_TEXT);
+    return require_rules(rules, RULES_OLDEST_SERVED, ret_error);
 }

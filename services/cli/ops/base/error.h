@@ -41,7 +41,10 @@ enum apm_err command_reject(struct command_error *error, uint8_t outcome, const 
 void command_advise(struct command_error *error, enum rejection_topic topic, const char *name);
 
 /* For a change that validators of older rules would misjudge, or refuse without saying why. Below
- * RULES_OLDEST_SERVED it fails with REJECTED, and names the move to newer rules. */
+ * `needed` it fails with REJECTED, and names the move to newer rules. */
+[[nodiscard]] enum apm_err require_rules(uint64_t rules, uint64_t needed,
+                                         struct command_error *ret_error);
+/* The same for RULES_OLDEST_SERVED. */
 [[nodiscard]] enum apm_err require_served_rules(uint64_t rules, struct command_error *ret_error);
 
 static inline void command_note_denied_read(struct command_error *error)

@@ -20,7 +20,6 @@ static void examine(struct doctor *doctor)
     doctor_database(doctor);
     doctor_backup(doctor);
     doctor_states(doctor);
-    doctor_revisions(doctor);
     doctor_observations(doctor);
     doctor_control(doctor);
     doctor_verdict(doctor);

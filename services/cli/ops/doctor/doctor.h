@@ -63,7 +63,6 @@ void doctor_database(struct doctor *doctor);
 void doctor_pruning(struct doctor *doctor, const struct db_console_setup *setup);
 void doctor_backup(struct doctor *doctor);
 void doctor_states(struct doctor *doctor);
-void doctor_revisions(struct doctor *doctor);
 void doctor_observations(struct doctor *doctor);
 void doctor_control(struct doctor *doctor);
 void doctor_verdict(struct doctor *doctor); /* comes last, to repeat no finding */

@@ -4,6 +4,7 @@
 #include "common/platform/os/log.h"
 #include "common/pure/etcd/etcd_term.h"
 #include "common/pure/governance/limit.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/ops/etcd/caller_read.h"
 #include "services/cli/ops/etcd/caller_write.h"
 
@@ -171,7 +172,7 @@ enum apm_err import_check(struct move *move, struct import_room *ret_room,
     if (parameters == nullptr)
         return ret_error->err;
     const uint64_t rules = json_u64(json_object_get(parameters, "parameters"), "rules_version");
-    if (require_served_rules(rules, ret_error) == APM_OK) {
+    if (require_rules(rules, RULES_CLEAR_NUMBERS, ret_error) == APM_OK) {
         *ret_room = import_room_of(&move->source, parameters);
         check_event_sizes(move);
         check_room(move, parameters, ret_error);

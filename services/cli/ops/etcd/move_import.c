@@ -39,9 +39,7 @@ static const struct move_way way = {.is_import = true,
 
 struct import_raise import_raise_for(const struct import *import, uint64_t n_ahead)
 {
-    const uint64_t needed = import->move.source.revision + n_ahead;
-    const unsigned long long revision =
-        needed > PARAMETER_REVISIONS_SAFE ? needed : PARAMETER_REVISIONS_SAFE;
+    const unsigned long long revision = import->move.source.revision + n_ahead;
     struct import_raise raise = {PARAMETER_RAISE_REVISIONS};
 
     if (revision <= PARAMETER_REVISIONS_MAX)

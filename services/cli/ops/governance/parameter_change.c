@@ -6,9 +6,19 @@
 #include "common/pure/event/rights.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/governance/raise_limit.h"
+
+/* After a `revisions=N`, older rules would let a token select another record. */
+static uint64_t rules_needed_for(const char *assignment)
+{
+    if (parameter_rules(log_text(assignment)) != 0)
+        return 0;
+    return parameter_revisions(log_text(assignment)) != 0 ? RULES_CLEAR_NUMBERS
+                                                          : RULES_OLDEST_SERVED;
+}
 
 enum apm_err parameter_change_check(const char *assignment, struct command_error *error)
 {
@@ -102,10 +112,8 @@ enum apm_err parameter_change_propose(const struct target *target, const struct 
         return ret_error->err;
     assignment = raise_limit_keep_default(body, assignment, kept);
     json_int_t number = (json_int_t)json_u64(body, "changes") + 1;
-    enum apm_err err = APM_OK;
-    if (parameter_rules(span_of(assignment, strlen(assignment))) == 0)
-        err = require_served_rules(json_u64(json_object_get(body, "parameters"), "rules_version"),
-                                   ret_error);
+    enum apm_err err = require_rules(json_u64(json_object_get(body, "parameters"), "rules_version"),
+                                     rules_needed_for(assignment), ret_error);
     if (err == APM_OK)
         err = check_room_rises(body, assignment, ret_error);
     if (err == APM_OK)

@@ -4,6 +4,7 @@
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/schema/step_json.h"
+#include "common/pure/stream/eras.h"
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/libapm2/apm2_objects.h"
 
@@ -54,7 +55,7 @@ static bool begin(struct watch_signers *signers, const struct apm2_item *change)
                                                .lag_max_ms = APM2_FOREVER,
                                                .is_stale = signers->target->is_stale};
 
-    (void)snprintf(from, sizeof(from), "%llu", (unsigned long long)change->seq);
+    (void)snprintf(from, sizeof(from), ERAS_NUMBER_PREFIX "%llu", (unsigned long long)change->seq);
     return apm2_watch_records(signers->session, &options, &signers->records, nullptr);
 }
 

@@ -69,8 +69,7 @@ void token_raise_offset(struct authority *authority, const struct derived *deriv
 
 void token_prepare(struct authority *authority, uint64_t created_ms)
 {
-    /* From this offset on, nobody can mistake a token for the number of a record. */
-    authority->tokens->pace = (struct token_pace){PARAMETER_REVISIONS_SAFE, created_ms};
+    authority->tokens->pace = (struct token_pace){ERAS_LEAP_MIN, created_ms};
 }
 
 /* A raise, a recovery or a rewind can leave the offset above the pace. The pace then begins anew at

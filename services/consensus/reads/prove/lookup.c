@@ -6,7 +6,9 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/schema/record_json.h"
+#include "common/pure/governance/rules.h"
 #include "common/pure/ledger/records.h"
+#include "common/pure/stream/eras.h"
 #include "services/consensus/query/query.h"
 #include "services/consensus/reads/prove/prove.h"
 #include "services/consensus/authority/query/party_query.h"
@@ -233,18 +235,37 @@ static enum apm_err refuse_proof_by_token(struct lookup *lookup, uint64_t seq)
     return APM_ERR_NOT_FOUND;
 }
 
-/* Until the first recovery a token is its record's number, and programs rely on that: so a `seq`
- * that no record has may be a token, too. NOT_FOUND is answered here. */
+static enum apm_err refuse_ambiguous(struct lookup *lookup, uint64_t of_token)
+{
+    char text[320];
+
+    (void)snprintf(text, sizeof(text), ERAS_AMBIGUOUS_TEXT ", or set by_number in a program",
+                   (unsigned long long)lookup->seq, (unsigned long long)of_token);
+    refuse(lookup, APM_ERR_BAD_INPUT, text);
+    return APM_ERR_BAD_INPUT;
+}
+
+/* Until the tokens first jump, a token is its record's number, and programs rely on that. So a
+ * `seq` that no record has may be a token. After a short jump, such as an import from etcd makes,
+ * the numbers catch up with the tokens, and a `seq` that can mean two records is refused. That
+ * includes the number of the next record, for which a reader may be waiting. Errors are answered
+ * here. */
 static enum apm_err resolve_token(struct lookup *lookup, bool is_token)
 {
     const struct replica *replica = lookup->reads->replica;
+    const struct authority *authority = replica_authority(replica);
     struct span space = span_of(lookup->space, strlen(lookup->space));
     const struct ledger_head *head = ledger_find(replica_ledger(replica), space);
     uint64_t seq = lookup->seq;
 
-    if (head == nullptr || (!is_token && seq < head->n_records))
+    if (head == nullptr)
         return APM_OK;
-    enum token_origin origin = authority_find_token(replica_authority(replica), space, seq, &seq);
+    enum token_origin origin = authority_find_token(authority, space, seq, &seq);
+    if (!is_token && seq != lookup->seq && lookup->seq <= head->n_records &&
+        authority_parameters(authority)->rules_version >= RULES_CLEAR_NUMBERS)
+        return refuse_ambiguous(lookup, seq);
+    if (!is_token && lookup->seq < head->n_records)
+        return APM_OK;
     if (lookup->is_proof && !is_token)
         return seq < head->n_records ? refuse_proof_by_token(lookup, seq) : APM_OK;
     if (origin == TOKEN_OF_RECORD || !is_token) {
@@ -273,7 +294,9 @@ static enum apm_err find_record(struct lookup *lookup, struct query_args *args,
     if (lookup->seq > INT64_MAX)
         return APM_ERR_BAD_INPUT;
     struct span space = span_of(lookup->space, strlen(lookup->space));
-    enum apm_err err = resolve_token(lookup, is_token);
+    /* Only gateways ask for the time alone, and they always mean a number. */
+    const bool is_number = !is_token && (query_flag(args, "by_number") || lookup->wants_only_time);
+    enum apm_err err = is_number ? APM_OK : resolve_token(lookup, is_token);
     return err == APM_OK ? store_find_record(lookup->reads->store, space, lookup->seq, finder)
                          : err;
 }

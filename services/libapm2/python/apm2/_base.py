@@ -23,7 +23,7 @@ _ARGUMENTS = {
     "leases": ("namespace", "resource", "cursor", "queue", *_TRUST),
     "capabilities": ("namespace", "id", "cursor", *_TRUST),
     "actors": ("key", "cursor", *_TRUST),
-    "event_get": ("bundle", "namespace", "seq", "token", *_TRUST),
+    "event_get": ("bundle", "namespace", "seq", "by_number", "token", *_TRUST),
     "namespaces": _TRUST,
     "parameters": _TRUST,
 }
@@ -56,6 +56,7 @@ def lease_options(
 
 PROOF_PARTY = 1
 _PROOF_WHOLE_BUNDLE = 2
+_BY_NUMBER = 1 << 62
 
 
 def lease_proof(resource: str, nonce: str | int | None, party: bool = False) -> ProofOptions:
@@ -66,10 +67,13 @@ def lease_proof(resource: str, nonce: str | int | None, party: bool = False) -> 
     )
 
 
-def record_proof(seq: int, content: bool, party: bool, whole_bundle: bool) -> ProofOptions:
+def record_proof(
+    seq: int, by_number: bool, content: bool, party: bool, whole_bundle: bool
+) -> ProofOptions:
     if not 0 <= operator.index(seq) < 2**53:  # ctypes would cut it to 64 bits
         raise Error("BAD_INPUT", "a record's number is at least 0 and below 2^53")
     flags = (PROOF_PARTY if party else 0) | (_PROOF_WHOLE_BUNDLE if whole_bundle else 0)
+    seq |= _BY_NUMBER if by_number else 0
     return ProofOptions(seq=seq, with_content=content, flags=flags)
 
 
@@ -151,7 +155,8 @@ class BaseSession:
         verbs = ", ".join(_ARGUMENTS)
         raise Error("DENIED", f"{verb!r} is not a verb of ask(); the verbs are {verbs}")
 
-    def _start_record(self, call: Call, seq: int, namespace: str | None) -> None:
+    def _start_record(self, call: Call, seq: int, by_number: bool, namespace: str | None) -> None:
+        seq |= _BY_NUMBER if by_number else 0
         place = Place(_values.text(self._namespace(namespace), "namespace"), seq, _RECORD_WAIT_MS)
         call.start(self._handle, library.apm2_call_record, place)
 

@@ -229,18 +229,20 @@ class Session(BaseSession):
             return self._answer(call, verb)
 
     def follow(
-        self, seq: int = 0, namespace: str | None = SESSION_NAMESPACE
+        self, seq: int = 0, namespace: str | None = SESSION_NAMESPACE, *, by_number: bool = False
     ) -> Iterator[dict[str, Any]]:
-        """The records of the ledger from this number on, for ever; waits for those to come."""
+        """The records of the ledger from this number on, for ever; waits for those to come.
+        `by_number` says that `seq` is no token, which matters after an import from etcd."""
         while self._trust.asks_one:
             with Call(self._link) as call:
-                self._start_record(call, seq, namespace)
+                self._start_record(call, seq, by_number, namespace)
                 wait_for(call)
                 record = self._record(call)
             if record is not None:
-                seq = record["seq"] + 1
+                seq, by_number = record["seq"] + 1, True
                 yield record
-        plan = _watch.of_records(self._namespace(namespace), None, None, seq, True)
+        start = f"record:{seq}" if by_number else seq
+        plan = _watch.of_records(self._namespace(namespace), None, None, start, True)
         with Watch(self._link, plan) as watch:
             yield from watch
 
@@ -310,7 +312,7 @@ class Session(BaseSession):
     ) -> str:
         """A proof of who holds the resource now, or that nobody does, as the text of its file.
         `nonce` is the verifier's. apm2_proof.verify checks it, with genesis alone. `party` adds the
-        key and the member that took the lease, for verifiers newer than 0.3.0."""
+        key and the member that took the lease."""
         return self._prove(_base.lease_proof(resource, nonce, party), namespace, timeout)
 
     def prove_record(
@@ -319,14 +321,15 @@ class Session(BaseSession):
         *,
         content: bool = False,
         whole_bundle: bool = False,
+        by_number: bool = False,
         party: bool = False,
         namespace: str | None = None,
         timeout: Duration | None = 10,
     ) -> str:
         """A proof that the record is final, with its outcome. `content` adds its bundle, which
-        needs `whole_bundle` if that has other events too. `party` adds who acted, for verifiers
-        newer than 0.4.0."""
-        options = _base.record_proof(seq, content, party, whole_bundle)
+        needs `whole_bundle` if that has other events too. `party` adds who acted. `by_number`
+        is as in `follow`."""
+        options = _base.record_proof(seq, by_number, content, party, whole_bundle)
         return self._prove(options, namespace, timeout)
 
     def prove_bundle(

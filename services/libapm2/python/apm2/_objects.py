@@ -298,7 +298,7 @@ class Requests:
     ) -> Request[str]:
         """A proof of the object as it is now, or of its absence, as the text of its file. `nonce`
         is the verifier's. apm2_proof.verify checks it, with genesis alone. `without_voters` gives
-        the proof of an approval the form that verifiers of version 0.2.0 accept. `party` adds who
+        the proof of an approval a form without its requester and voters. `party` adds who
         wrote it, or who asked and voted, for verifiers newer than 0.4.0."""
         options = self._options(ProofOptions, namespace, timeout)
         options.without_voters = without_voters

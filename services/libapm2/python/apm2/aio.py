@@ -310,18 +310,19 @@ class Session(BaseSession, _AsyncOnly):
             return self._answer(call, verb)
 
     async def follow(
-        self, seq: int = 0, namespace: str | None = None
+        self, seq: int = 0, namespace: str | None = None, *, by_number: bool = False
     ) -> AsyncIterator[dict[str, Any]]:
         """See apm2.Session.follow."""
         while self._trust.asks_one:
             with Call(self._link) as call:
-                self._start_record(call, seq, namespace)
+                self._start_record(call, seq, by_number, namespace)
                 await _wait_for(call)
                 record = self._record(call)
             if record is not None:
-                seq = record["seq"] + 1
+                seq, by_number = record["seq"] + 1, True
                 yield record
-        plan = _watch.of_records(self._namespace(namespace), None, None, seq, True)
+        start = f"record:{seq}" if by_number else seq
+        plan = _watch.of_records(self._namespace(namespace), None, None, start, True)
         async with Watch(self._link, plan) as watch:
             async for confirmed in watch:
                 yield confirmed
@@ -394,12 +395,13 @@ class Session(BaseSession, _AsyncOnly):
         *,
         content: bool = False,
         whole_bundle: bool = False,
+        by_number: bool = False,
         party: bool = False,
         namespace: str | None = None,
         timeout: Duration | None = 10,
     ) -> str:
         """See apm2.Session.prove_record."""
-        options = _base.record_proof(seq, content, party, whole_bundle)
+        options = _base.record_proof(seq, by_number, content, party, whole_bundle)
         return await self._prove(options, namespace, timeout)
 
     async def prove_bundle(

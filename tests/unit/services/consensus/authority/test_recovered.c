@@ -250,7 +250,7 @@ START_TEST(a_leap_depends_only_on_the_time)
     const struct lease_view lost = issue_after_leap(often, "c", 1000);
     const struct lease_view lease = issue_after_leap(once, "c", 3001);
 
-    ck_assert_uint_eq(lease.token, PARAMETER_REVISIONS_SAFE + 100 * once->time_ms + lease.number);
+    ck_assert_uint_eq(lease.token, ERAS_LEAP_MIN + 100 * once->time_ms + lease.number);
     ck_assert_uint_gt(lease.token, lost.token);
 }
 END_TEST
