@@ -82,9 +82,10 @@ row 0 'apm2 [0-9]' on_terminal version
 printf 'before\033[2Jafter\n' >>"$DIR/n4/log/migrate.log"
 row 0 'before\?\[2Jafter' on_terminal dev logs n4 migrate
 
-printf 'before\033[2Jafter\n' >escapes
+# The terminal's own filter lets colours pass, even black on black.
+printf 'before\033[30mafter\n' >escapes
 must apm2 observe put --kind Log --id escapes --file escapes
-row 0 '^"before\\u001B\[2Jafter' on_terminal observe get escapes --kind Log --output -
+row 0 '^"before\\u001B\[30mafter' on_terminal observe get escapes --kind Log --output -
 apm2 observe get escapes --kind Log --output - | cmp - escapes || fail "a pipe gets other bytes"
 row_of_file 64 'payload.a\?next: b: ' "$(issue kernel "$good"',"a\nnext: b":1')"
 
