@@ -25,9 +25,9 @@ static inline struct key key_of(int digit)
     return key;
 }
 
-static inline struct charter *parse(const char *body, struct command_error *error)
+static inline struct consortium_file *parse(const char *body, struct command_error *error)
 {
-    struct charter *charter = nullptr;
+    struct consortium_file *file = nullptr;
     struct buf text;
 
     buf_init(&text, 64 * KIB);
@@ -40,9 +40,9 @@ static inline struct charter *parse(const char *body, struct command_error *erro
             buf_char(&text, *body);
         body += *body == '$';
     }
-    const enum apm_err err = charter_parse("c.yaml", buf_span(&text), &charter, error);
+    const enum apm_err err = consortium_file_parse("c.yaml", buf_span(&text), &file, error);
     buf_release(&text);
-    return err == APM_OK ? charter : nullptr;
+    return err == APM_OK ? file : nullptr;
 }
 
 static inline void assert_says(const char *text, const char *part)
@@ -84,21 +84,21 @@ static inline struct snapshot snapshot_of(const struct row *row)
         .rules = 7,
         .reads_by_prefix = true,
         .block_cost_max = 240000,
-        .n_free_places = row->is_full ? 0 : 100,
+        .n_free_slots = row->is_full ? 0 : 100,
         .electors = {.t0 = {.n = 4,
                             .threshold = 3,
                             .keys = {key_of(4), key_of(7), key_of(8), key_of(9)}},
                      .n_validators = 4,
                      .ids = {"n1", "n2", "n3", "n4"}},
-        .held = mem_new(N_ELEMENTS(row->held), sizeof(struct held)),
-        .rotations = mem_new(1, sizeof(struct held_rotation)),
+        .capabilities = mem_new(N_ELEMENTS(row->held), sizeof(struct snapshot_capability)),
+        .rotations = mem_new(1, sizeof(struct snapshot_rotation)),
         .n_rotations = 1,
     };
 
-    snapshot.rotations[0] = (struct held_rotation){key_of(5), key_of(6)};
+    snapshot.rotations[0] = (struct snapshot_rotation){key_of(5), key_of(6)};
     for (const struct given *it = row->held;
          it < row->held + N_ELEMENTS(row->held) && it->id != nullptr; it++)
-        snapshot.held[snapshot.n_held++] = (struct held){
+        snapshot.capabilities[snapshot.n_capabilities++] = (struct snapshot_capability){
             .id = it->id,
             .parent = it->parent != nullptr ? it->parent : "root",
             .depth = it->parent != nullptr ? 2 : 1,
@@ -112,9 +112,10 @@ static inline struct snapshot snapshot_of(const struct row *row)
             .approved_key = key_of(it->approved)};
     snapshot_link(&snapshot);
     if (row->lease != nullptr) {
-        snapshot.leases = mem_new(1, sizeof(struct held_lease));
-        snapshot.leases[snapshot.n_leases++] = (struct held_lease){
-            row->lease, "h", &snapshot.held[snapshot.n_held - 1], .id = {{1}}, .ttl_ms = 60000};
+        snapshot.leases = mem_new(1, sizeof(struct snapshot_lease));
+        snapshot.leases[snapshot.n_leases++] = (struct snapshot_lease){
+            row->lease, "h", &snapshot.capabilities[snapshot.n_capabilities - 1], .id = {{1}},
+            .ttl_ms = 60000};
     }
     return snapshot;
 }

@@ -78,36 +78,38 @@ static json_t *list_voting(const struct forecast *forecast)
 {
     json_t *voting = json_object();
 
-    for (size_t i = 0; i < forecast->snapshot->n_held; i++) {
-        const struct held *held = &forecast->snapshot->held[i];
-        const struct outlook *outlook = &forecast->outlooks[i];
-        if (outlook->fit == TERMS_FIT ||
-            !policy_rights_are_for_voting(log_text(held->terms.rights)))
+    for (size_t i = 0; i < forecast->snapshot->n_capabilities; i++) {
+        const struct snapshot_capability *capability = &forecast->snapshot->capabilities[i];
+        const struct prediction *prediction = &forecast->predictions[i];
+        if (prediction->fit == TERMS_FIT ||
+            !policy_rights_are_for_voting(log_text(capability->terms.rights)))
             continue;
-        const bool still_votes = outlook->fit == TERMS_NARROWED &&
-                                 policy_rights_are_for_voting(rights_text(&outlook->terms.rights));
-        json_set(voting, held->id,
-                 still_votes ? json_stringn((const char *)outlook->terms.prefix.data,
-                                            outlook->terms.prefix.size)
+        const bool still_votes =
+            prediction->fit == TERMS_NARROWED &&
+            policy_rights_are_for_voting(rights_text(&prediction->terms.rights));
+        json_set(voting, capability->id,
+                 still_votes ? json_stringn((const char *)prediction->terms.prefix.data,
+                                            prediction->terms.prefix.size)
                              : json_null());
     }
     return voting;
 }
 
 /* Most descendants have inherited their expiry, and users expect it to move along. */
-static void note_earlier_ends(const struct forecast *forecast, const struct held *amended)
+static void note_earlier_ends(const struct forecast *forecast,
+                              const struct snapshot_capability *amended)
 {
     const uint64_t end_ms = forecast_of(forecast, amended)->terms.expires_at_ms;
-    const struct held *example = nullptr;
+    const struct snapshot_capability *example = nullptr;
     size_t n = 0;
 
     if (amended->expires_ms == 0 || (end_ms != 0 && end_ms <= amended->expires_ms))
         return;
-    for (size_t i = 0; i < forecast->snapshot->n_held; i++) {
-        const struct held *held = &forecast->snapshot->held[i];
-        if (held->is_live && text_eq(held->parent, amended->id) &&
-            held->expires_ms == amended->expires_ms && n++ == 0)
-            example = held;
+    for (size_t i = 0; i < forecast->snapshot->n_capabilities; i++) {
+        const struct snapshot_capability *capability = &forecast->snapshot->capabilities[i];
+        if (capability->is_live && text_eq(capability->parent, amended->id) &&
+            capability->expires_ms == amended->expires_ms && n++ == 0)
+            example = capability;
     }
     if (example != nullptr)
         (void)fputs(
@@ -152,16 +154,18 @@ static enum apm_err refuse(enum outcome outcome, const char *id, struct command_
 
 /* Makes the checks of execution that need no signer, so that a dry run tells the truth. */
 static enum apm_err predict(struct forecast *forecast,
-                            const struct payload_CapabilityAmended *asked, const struct held *held,
+                            const struct payload_CapabilityAmended *asked,
+                            const struct snapshot_capability *capability,
                             struct command_error *error)
 {
-    const struct held *parent = snapshot_find(forecast->snapshot, held->parent);
+    const struct snapshot_capability *parent =
+        snapshot_find(forecast->snapshot, capability->parent);
 
     if (parent == nullptr)
         return command_reject(error, OUTCOME_CAPABILITY_NOT_OWNER,
-                              "%s is a root, which cannot be amended", held->id);
+                              "%s is a root, which cannot be amended", capability->id);
     const struct capability_terms *limit = &forecast_of(forecast, parent)->terms;
-    struct capability_terms amended = forecast_of(forecast, held)->terms;
+    struct capability_terms amended = forecast_of(forecast, capability)->terms;
     if (!capability_terms_amend(&amended, asked, limit, clock_wall_ms()))
         return command_fail(error, APM_ERR_USAGE, "--right: expected names like lease/issue");
     if (!capability_terms_cover(limit, &amended)) {
@@ -177,11 +181,12 @@ static enum apm_err predict(struct forecast *forecast,
         command_advise(error, ABOUT_AMENDMENT, nullptr);
         return APM_ERR_REJECTED;
     }
-    forecast_amend(forecast, held, &amended, asked->descendants_max);
-    if (forecast_of(forecast, held)->ends_all_below) {
-        (void)refuse(OUTCOME_CAPABILITY_TOO_MANY, held->id, error);
+    forecast_amend(forecast, capability, &amended, asked->descendants_max);
+    if (forecast_of(forecast, capability)->ends_all_below) {
+        (void)refuse(OUTCOME_CAPABILITY_TOO_MANY, capability->id, error);
         command_hint(error, "revoke some of its %llu descendants first, until %llu are left",
-                     (unsigned long long)held->n_below, (unsigned long long)asked->descendants_max);
+                     (unsigned long long)capability->n_below,
+                     (unsigned long long)asked->descendants_max);
         return APM_ERR_REJECTED;
     }
     forecast_finish(forecast);
@@ -218,21 +223,22 @@ static enum apm_err decode(json_t *payload, struct event_draft *draft,
 static enum apm_err prepare(const struct invocation *invocation, const struct snapshot *snapshot,
                             json_t *payload, struct command_error *error)
 {
-    const struct held *held = snapshot_find(snapshot, invocation->args[0]);
+    const struct snapshot_capability *capability = snapshot_find(snapshot, invocation->args[0]);
 
-    if (held == nullptr || !held->is_live)
-        return held == nullptr
+    if (capability == nullptr || !capability->is_live)
+        return capability == nullptr
                    ? refuse(OUTCOME_CAPABILITY_NOT_FOUND, invocation->args[0], error)
                    : command_fail(error, APM_ERR_REJECTED,
-                                  "%s has ended, and cannot be amended; grant it again", held->id);
-    json_set_u64(
-        payload, "descendants_max",
-        forecast_descendants_max(held->n_below, DESCENDANTS_PAID_MIN, snapshot->block_cost_max));
+                                  "%s has ended, and cannot be amended; grant it again",
+                                  capability->id);
+    json_set_u64(payload, "descendants_max",
+                 forecast_descendants_max(capability->n_below, DESCENDANTS_PAID_MIN,
+                                          snapshot->block_cost_max));
     struct event_draft *draft = mem_new(1, sizeof(*draft));
     struct forecast forecast = forecast_begin(snapshot);
     union event_payload asked = {.CapabilityAmended = {.descendants_max = 0}};
     if (decode(payload, draft, &asked, error) == APM_OK &&
-        predict(&forecast, &asked.CapabilityAmended, held, error) == APM_OK)
+        predict(&forecast, &asked.CapabilityAmended, capability, error) == APM_OK)
         (void)show(invocation, &forecast, error);
     forecast_release(&forecast);
     free(draft);

@@ -1,4 +1,4 @@
-#include "services/cli/consortium/ttl_check.h"
+#include "services/cli/ops/consortium/ttl_check.h"
 #include "services/cli/line/say.h"
 #include "services/cli/submit/grant_command.h"
 

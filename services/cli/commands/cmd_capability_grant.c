@@ -1,4 +1,4 @@
-#include "services/cli/consortium/ttl_check.h"
+#include "services/cli/ops/consortium/ttl_check.h"
 #include "services/cli/submit/grant_command.h"
 
 int cmd_capability_grant(const struct invocation *invocation)

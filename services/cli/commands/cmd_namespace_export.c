@@ -5,7 +5,7 @@
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
-#include "services/cli/consortium/charter_export.h"
+#include "services/cli/ops/consortium/consortium_file_export.h"
 #include "services/cli/line/say.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 8)
@@ -33,7 +33,7 @@ static void put_out(const struct invocation *invocation, json_t *document,
         buf_printf(&text, "%s\n", json);
         free(json);
     } else {
-        charter_yaml(document, &text);
+        consortium_file_yaml(document, &text);
     }
     if (has_option(invocation, OPTION_output))
         write_file(invocation->option[OPTION_output], buf_span(&text), error);
@@ -52,7 +52,7 @@ int cmd_namespace_export(const struct invocation *invocation)
         return say_usage(invocation, "NAME must be a namespace's name, such as kernel");
     if (snapshot_read(&invocation->target, space, SNAPSHOT_WITHOUT_LEASES, &snapshot, &error) ==
         APM_OK) {
-        json_t *document = charter_export(&snapshot);
+        json_t *document = consortium_file_export(&snapshot);
         put_out(invocation, document, &error);
         json_decref(document);
     }

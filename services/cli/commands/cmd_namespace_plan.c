@@ -3,7 +3,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/cost.h"
 #include "services/cli/consortium/plan_report.h"
-#include "services/cli/consortium/snapshot_objects.h"
+#include "services/cli/ops/consortium/snapshot_objects.h"
 #include "services/cli/governance/decision_command.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/line/say.h"
@@ -13,6 +13,8 @@
 #include "services/cli/ops/submit/actor_key.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
+
+static_assert(REPEATS_MAX <= PLAN_LIST_MAX, "a plan holds all repeats of an option");
 
 #define HAND_OVER "apm2 namespace replace-root %s --grantee t0 --keep-delegations"
 
@@ -158,7 +160,7 @@ static int report(const struct invocation *invocation, const struct plan *plan,
     } else if (!plan->snapshot->is_joint) {
         (void)fputs(advice("this is a preview, because the namespace still has a root key; next:\n "
                            "   " HAND_OVER "\n",
-                           plan->charter->space)
+                           plan->file->space)
                         .text,
                     stdout);
     } else if (proposal != nullptr) {
@@ -175,8 +177,8 @@ static int run(const struct invocation *invocation, struct plan *plan)
         (has_option(invocation, OPTION_output) || has_option(invocation, OPTION_approve_with))) {
         (void)command_reject(&plan->error, OUTCOME_NOT_JOINT,
                              "namespace %s has a root key, so a plan for it can only be shown",
-                             plan->charter->space);
-        command_hint(&plan->error, HAND_OVER, plan->charter->space);
+                             plan->file->space);
+        command_hint(&plan->error, HAND_OVER, plan->file->space);
         return say_error(invocation, &plan->error);
     }
     const bool is_made =
@@ -190,18 +192,18 @@ static int run(const struct invocation *invocation, struct plan *plan)
 }
 
 /* A member must not be able to block its expulsion by making its objects hard to read. */
-static enum apm_err read_snapshot(const struct target *target, const struct charter *charter,
+static enum apm_err read_snapshot(const struct target *target, const struct consortium_file *file,
                                   const struct plan_options *options, struct snapshot *snapshot,
                                   struct command_error *error)
 {
-    if (snapshot_read(target, charter->space, SNAPSHOT_ALL, snapshot, error) != APM_OK)
+    if (snapshot_read(target, file->space, SNAPSHOT_ALL, snapshot, error) != APM_OK)
         return error->err;
-    for (const struct charter_grant *grant = charter->grants;
-         snapshot->is_partial && grant < charter->grants + charter->n_grants; grant++)
+    for (const struct file_grant *grant = file->grants;
+         snapshot->is_partial && grant < file->grants + file->n_grants; grant++)
         if (grant->kind == GRANT_READER && grant->member[0] == 0 &&
             snapshot_read_member(target, &grant->key, snapshot, error) != APM_OK)
             return error->err;
-    if (snapshot_read_objects(target, charter, options, snapshot, error) == APM_OK)
+    if (snapshot_read_objects(target, file, options, snapshot, error) == APM_OK)
         return APM_OK;
     if (options->releases_objects || options->objects.n > 0)
         return error->err;
@@ -226,7 +228,7 @@ int cmd_namespace_plan(const struct invocation *invocation)
         .allows_breaking = has_option(invocation, OPTION_breaking),
     };
     struct command_error error = {0};
-    struct charter *charter = nullptr;
+    struct consortium_file *file = nullptr;
     struct snapshot snapshot;
 
     if (invocation->n_args > 1 && !has_option(invocation, OPTION_approve_with))
@@ -236,14 +238,14 @@ int cmd_namespace_plan(const struct invocation *invocation)
         if (actor_key_read(reinstated.items[*n], "--reinstate", &options.reinstated[*n], &error) !=
             APM_OK)
             return say_error(invocation, &error);
-    if (charter_read(invocation->args[0], &charter, &error) != APM_OK)
+    if (consortium_file_read(invocation->args[0], &file, &error) != APM_OK)
         return say_error(invocation, &error);
     const int code =
-        read_snapshot(&invocation->target, charter, &options, &snapshot, &error) == APM_OK
+        read_snapshot(&invocation->target, file, &options, &snapshot, &error) == APM_OK
             ? run(invocation,
-                  &(struct plan){.charter = charter, .snapshot = &snapshot, .options = &options})
+                  &(struct plan){.file = file, .snapshot = &snapshot, .options = &options})
             : say_error(invocation, &error);
     snapshot_release(&snapshot);
-    charter_destroy(&charter);
+    consortium_file_destroy(&file);
     return code;
 }

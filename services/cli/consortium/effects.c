@@ -1,3 +1,4 @@
+/* Builds and prints the lists of capabilities, leases and objects that a change would affect. */
 #include "services/cli/consortium/effects.h"
 
 #include "common/platform/json/json_field.h"
@@ -39,13 +40,13 @@ static const struct list {
      {"NAME", "MEMBER", "CREATOR"}},
 };
 
-json_t *effects_capability_row(const struct held *held, const char *member)
+json_t *effects_capability_row(const struct snapshot_capability *capability, const char *member)
 {
-    return json_pack("{s:s, s:s, s:s}", "id", held->id, "member", member, "subject",
-                     key_hex(&held->subject).text);
+    return json_pack("{s:s, s:s, s:s}", "id", capability->id, "member", member, "subject",
+                     key_hex(&capability->subject).text);
 }
 
-json_t *effects_lease_row(const struct held_lease *lease)
+json_t *effects_lease_row(const struct snapshot_lease *lease)
 {
     return json_pack("{s:s, s:s, s:s, s:s}", "resource", lease->resource, "member",
                      lease->payer != nullptr ? lease->payer->member : "", "holder", lease->holder,
@@ -57,17 +58,19 @@ static void add_row(json_t *report, const char *list, json_t *row)
     (void)json_array_append_new(json_object_get(report, list), row);
 }
 
-static json_t *narrowed_row(const struct held *held, const struct capability_terms *terms)
+static json_t *narrowed_row(const struct snapshot_capability *capability,
+                            const struct capability_terms *terms)
 {
     const struct span rights = rights_text(&terms->rights);
-    json_t *row = effects_capability_row(held, held->member);
+    json_t *row = effects_capability_row(capability, capability->member);
     char losses[32];
 
     (void)snprintf(losses, sizeof(losses), "%s%s%s%s",
-                   span_is_text(rights, held->terms.rights) ? "" : " rights",
-                   span_is_text(terms->prefix, held->terms.prefix) ? "" : " names",
-                   terms->expires_at_ms == held->expires_ms ? "" : " time",
-                   terms->lease_ttl_max_ms == held->terms.lease_ttl_max_ms ? "" : " lease-ttl");
+                   span_is_text(rights, capability->terms.rights) ? "" : " rights",
+                   span_is_text(terms->prefix, capability->terms.prefix) ? "" : " names",
+                   terms->expires_at_ms == capability->expires_ms ? "" : " time",
+                   terms->lease_ttl_max_ms == capability->terms.lease_ttl_max_ms ? ""
+                                                                                 : " lease-ttl");
     json_set(row, "rights", json_stringn((const char *)rights.data, rights.size));
     json_set(row, "resource_prefix",
              json_stringn((const char *)terms->prefix.data, terms->prefix.size));
@@ -81,11 +84,12 @@ struct quota {
     uint64_t used, before, limit;
 };
 
-static void add_if_exceeded(json_t *report, const struct held *held, struct quota quota)
+static void add_if_exceeded(json_t *report, const struct snapshot_capability *capability,
+                            struct quota quota)
 {
     if (quota.limit != 0 && quota.limit != quota.before && quota.used >= quota.limit)
         add_row(report, "exceeded_quotas",
-                json_pack("{s:s, s:s, s:I, s:I}", "id", held->id, "quota", quota.name, "used",
+                json_pack("{s:s, s:s, s:I, s:I}", "id", capability->id, "quota", quota.name, "used",
                           (json_int_t)quota.used, "limit", (json_int_t)quota.limit));
 }
 
@@ -96,19 +100,20 @@ void effects_add(json_t *report, const struct forecast *forecast, const bool *le
     for (size_t i = 0; i < N_ELEMENTS(lists); i++)
         if (json_object_get(report, lists[i].name) == nullptr)
             json_set(report, lists[i].name, json_array());
-    for (const struct held *held = snapshot->held; held < snapshot->held + snapshot->n_held;
-         held++) {
-        const struct outlook *outlook = forecast_of(forecast, held);
-        if (outlook->fit == TERMS_EMPTY)
-            add_row(report, "ending_capabilities", effects_capability_row(held, held->member));
-        else if (outlook->fit == TERMS_NARROWED && !outlook->is_amended)
-            add_row(report, "narrowed_capabilities", narrowed_row(held, &outlook->terms));
-        add_if_exceeded(report, held,
-                        (struct quota){"leases_max", held->n_leases, held->terms.leases_max,
-                                       outlook->terms.leases_max});
-        add_if_exceeded(report, held,
-                        (struct quota){"actors_max", held->n_below, held->terms.actors_max,
-                                       outlook->terms.actors_max});
+    for (const struct snapshot_capability *capability = snapshot->capabilities;
+         capability < snapshot->capabilities + snapshot->n_capabilities; capability++) {
+        const struct prediction *prediction = forecast_of(forecast, capability);
+        if (prediction->fit == TERMS_EMPTY)
+            add_row(report, "ending_capabilities",
+                    effects_capability_row(capability, capability->member));
+        else if (prediction->fit == TERMS_NARROWED && !prediction->is_amended)
+            add_row(report, "narrowed_capabilities", narrowed_row(capability, &prediction->terms));
+        add_if_exceeded(report, capability,
+                        (struct quota){"leases_max", capability->n_leases,
+                                       capability->terms.leases_max, prediction->terms.leases_max});
+        add_if_exceeded(report, capability,
+                        (struct quota){"actors_max", capability->n_below,
+                                       capability->terms.actors_max, prediction->terms.actors_max});
     }
     for (size_t i = 0; i < snapshot->n_leases; i++)
         if (forecast->lease_runs_out[i] && (lease_ends == nullptr || !lease_ends[i]))

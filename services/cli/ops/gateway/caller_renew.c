@@ -1,7 +1,7 @@
 #include "services/cli/ops/gateway/caller_renew.h"
 
 #include "common/platform/json/json_field.h"
-#include "services/cli/consortium/forecast.h"
+#include "services/cli/ops/consortium/forecast.h"
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/gateway/caller_rights.h"

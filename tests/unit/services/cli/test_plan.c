@@ -1,6 +1,6 @@
 /* A consortium's file, its plan and its export, on namespaces that are written out by hand. */
 #include "common/pure/event/bundle.h"
-#include "services/cli/consortium/charter_export.h"
+#include "services/cli/ops/consortium/consortium_file_export.h"
 #include "services/cli/governance/acts_text.h"
 #include "tests/support/plan_rig.h"
 
@@ -235,16 +235,16 @@ START_TEST(a_file_and_a_namespace_give_these_acts)
                                          .releases_leases = row->releases_leases};
     struct snapshot snapshot = snapshot_of(row);
     struct plan plan = {.snapshot = &snapshot, .options = &options};
-    struct charter *charter = parse(row->file, &plan.error);
+    struct consortium_file *file = parse(row->file, &plan.error);
 
-    ck_assert_msg(charter != nullptr, "%s", plan.error.message);
-    plan.charter = charter;
+    ck_assert_msg(file != nullptr, "%s", plan.error.message);
+    plan.file = file;
     if (plan_make(&plan))
         assert_report(&plan, row);
     else
         assert_says(plan.error.message, row->acts == nullptr ? row->said : "(no refusal)");
     plan_release(&plan);
-    charter_destroy(&charter);
+    consortium_file_destroy(&file);
     snapshot_release(&snapshot);
 }
 END_TEST
@@ -263,19 +263,19 @@ START_TEST(an_export_changes_nothing)
 
     for (size_t choice = 0; choice < n * n * n * n; choice++) {
         struct plan plan = {.snapshot = &snapshot, .options = &options};
-        struct charter *charter = nullptr;
+        struct consortium_file *file = nullptr;
         struct buf text;
-        for (size_t i = 0, rest = choice; i < snapshot.n_held; i++, rest /= n)
-            snapshot.held[i].terms = (struct terms){prefixes[rest % n], "*/*", i % 2, 0, 0};
-        json_t *document = charter_export(&snapshot);
+        for (size_t i = 0, rest = choice; i < snapshot.n_capabilities; i++, rest /= n)
+            snapshot.capabilities[i].terms = (struct terms){prefixes[rest % n], "*/*", i % 2, 0, 0};
+        json_t *document = consortium_file_export(&snapshot);
         buf_init(&text, 64 * KIB);
-        charter_yaml(document, &text);
-        ck_assert_msg(charter_parse("c", buf_span(&text), &charter, &plan.error) == APM_OK, "%s",
-                      plan.error.message);
-        plan.charter = charter;
+        consortium_file_yaml(document, &text);
+        ck_assert_msg(consortium_file_parse("c", buf_span(&text), &file, &plan.error) == APM_OK,
+                      "%s", plan.error.message);
+        plan.file = file;
         ck_assert_msg(plan_make(&plan) && plan.acts.n == 0, "%s", buf_str(&text));
         plan_release(&plan);
-        charter_destroy(&charter);
+        consortium_file_destroy(&file);
         buf_release(&text);
         json_decref(document);
     }

@@ -1,5 +1,5 @@
 /* Quotas and limits of the ttl in a consortium's file. The numbers are those of the manual. */
-#include "services/cli/consortium/charter_export.h"
+#include "services/cli/ops/consortium/consortium_file_export.h"
 #include "tests/support/plan_rig.h"
 
 #define LIMITED(time) ONE "shared: {prefix: l/, rights: lease/*, lease_ttl_max: " time "}"
@@ -10,7 +10,7 @@
 static const struct quota_row {
     struct row row;
     bool exceeds;
-    struct held_limit leases; /* of the cluster, but for the value */
+    struct snapshot_limit leases; /* of the cluster, but for the value */
 } rows[] = {
     {.row = {LIMITED("30s"), .acts = "+@a:l=1 ~@a:l{'lease_ttl_max_ms':30000} ",
              .said = "lease_ttl_max 30s"}},
@@ -67,11 +67,11 @@ START_TEST(a_plan_sets_limits_and_checks_the_room)
 {
     const struct quota_row *it = &rows[_i];
     struct command_error error = {0};
-    struct charter *charter = parse(it->row.file, &error);
+    struct consortium_file *file = parse(it->row.file, &error);
     struct snapshot snapshot = snapshot_of(&it->row);
-    struct plan plan = {charter, &snapshot, .options = &(struct plan_options){.lost.n = 0}};
+    struct plan plan = {file, &snapshot, .options = &(struct plan_options){.lost.n = 0}};
 
-    ck_assert_msg(charter != nullptr, "%s", error.message);
+    ck_assert_msg(file != nullptr, "%s", error.message);
     snapshot.limits[LIMIT_leases_max] = it->leases;
     for (enum limit limit = 0; limit < LIMITS; limit++)
         snapshot.limits[limit].value = limit_info(limit)->fallback;
@@ -86,7 +86,7 @@ START_TEST(a_plan_sets_limits_and_checks_the_room)
     free(warnings);
     plan_release(&plan);
     snapshot_release(&snapshot);
-    charter_destroy(&charter);
+    consortium_file_destroy(&file);
 }
 END_TEST
 

@@ -6,17 +6,17 @@ static void assert_plan(struct snapshot *snapshot, const struct plan_options *op
                         const struct row *row)
 {
     struct plan plan = {.snapshot = snapshot, .options = options};
-    struct charter *charter = parse(row->file, &plan.error);
+    struct consortium_file *file = parse(row->file, &plan.error);
 
-    ck_assert_msg(charter != nullptr, "%s", plan.error.message);
-    plan.charter = charter;
+    ck_assert_msg(file != nullptr, "%s", plan.error.message);
+    plan.file = file;
     ck_assert_msg(plan_make(&plan) == (row->acts != nullptr), "%s", plan.error.message);
     if (row->acts != nullptr)
         assert_report(&plan, row);
     else
         assert_says(plan.error.message, row->said);
     plan_release(&plan);
-    charter_destroy(&charter);
+    consortium_file_destroy(&file);
     snapshot_release(snapshot);
 }
 
@@ -130,14 +130,14 @@ START_TEST(a_plan_lists_and_deletes_what_nobody_can_move)
     struct snapshot snapshot = snapshot_of(&it->row);
 
     snapshot.objects = mem_new(++snapshot.n_objects, sizeof(*snapshot.objects));
-    snapshot.objects[0] = (struct held_object){.name = "s/1",
-                                               .member = it->member,
-                                               .payer = it->payer != nullptr ? it->payer : "",
-                                               .creator = key_of(it->creator),
-                                               .created = 7,
-                                               .revision = 9,
-                                               .has_lease = it->has_lease,
-                                               .awaits_creator = it->payer == nullptr};
+    snapshot.objects[0] = (struct snapshot_object){.name = "s/1",
+                                                   .member = it->member,
+                                                   .payer = it->payer != nullptr ? it->payer : "",
+                                                   .creator = key_of(it->creator),
+                                                   .created = 7,
+                                                   .revision = 9,
+                                                   .has_lease = it->has_lease,
+                                                   .awaits_creator = it->payer == nullptr};
     assert_plan(&snapshot,
                 &(struct plan_options){.lost = {it->row.lost != nullptr, {it->row.lost}},
                                        .objects = {it->named != nullptr, {it->named}},

@@ -1,35 +1,36 @@
-/* Finds the typed objects that wait for a creator whom nobody can act for after the plan, and the
- * objects that expelled members have left. Deletes the objects that the options ask for. */
+/* The step of a plan that deals with objects. It finds the typed objects that would be stranded,
+ * because nobody could take their creator's steps, and the objects that expelled members have left.
+ * It deletes those that the options ask for. */
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/object/object_edit.h"
-#include "services/cli/consortium/plan_steps.h"
+#include "services/cli/ops/consortium/plan_steps.h"
 
-/* With the longest names, so many deletions fit into one act, and into one proposal. */
+/* Even with the longest names, this many deletions fit into one act, and into one proposal. */
 constexpr unsigned OBJECTS_OF_ACT_MAX = 64;
 constexpr unsigned OBJECTS_RELEASED_MAX = 1000;
 
-/* The keys in hex that hold a capability after the plan, as a new set. */
+/* Returns a new set of the keys, in hex, that still hold a capability after the plan. */
 static json_t *remaining_keys(const struct plan *plan)
 {
     json_t *keys = json_object();
 
-    for (size_t i = 0; i < plan->snapshot->n_held; i++) {
-        const struct held *held = &plan->snapshot->held[i];
-        if (held->is_live && !plan->fates[i].is_revoked &&
-            (held->depth > 1 || !plan_list_has(&plan->options->lost, held->member)))
-            plan_say(keys, "%s", key_hex(&held->subject).text);
+    for (size_t i = 0; i < plan->snapshot->n_capabilities; i++) {
+        const struct snapshot_capability *capability = &plan->snapshot->capabilities[i];
+        if (capability->is_live && !plan->fates[i].is_revoked &&
+            (capability->depth > 1 || !plan_list_has(&plan->options->lost, capability->member)))
+            plan_add_text(keys, "%s", key_hex(&capability->subject).text);
     }
-    for (uint32_t i = 0; i < plan->charter->n_grants; i++)
-        plan_say(keys, "%s", key_hex(&plan->holders[i]).text);
+    for (uint32_t i = 0; i < plan->file->n_grants; i++)
+        plan_add_text(keys, "%s", key_hex(&plan->holders[i]).text);
     return keys;
 }
 
 static bool is_stranded(const struct plan *plan, const json_t *remaining,
-                        const struct held_object *object)
+                        const struct snapshot_object *object)
 {
     if (!object->awaits_creator)
         return false;
@@ -39,8 +40,8 @@ static bool is_stranded(const struct plan *plan, const json_t *remaining,
     return !json_flag(remaining, key_hex(&holder).text);
 }
 
-/* An object with a lease goes with that lease, which may be another member's. */
-static bool is_left_behind(const struct plan *plan, const struct held_object *object)
+/* An object with a lease is not deleted. It ends with that lease, which may be another member's. */
+static bool is_left_behind(const struct plan *plan, const struct snapshot_object *object)
 {
     return plan->options->releases_objects && !object->has_lease &&
            plan_expels(plan, object->payer);
@@ -58,19 +59,19 @@ static void add_act(struct plan *plan, struct object_edits *edits)
     edits->n = 0;
 }
 
-/* An object is deleted however its creator has changed it since, but one that somebody has created
- * under the same name in the meantime is skipped. One that is only left behind may be shared, so it
- * is skipped after any change. */
+/* Each deletion has a condition, because the object may change while the plan is being signed. A
+ * stranded or named object is skipped only if it was created anew. One that an expelled member has
+ * merely left behind may be shared, so it is skipped after any change. */
 static void delete_objects(struct plan *plan)
 {
     struct object_edits *edits = mem_new(1, sizeof(*edits));
 
     for (size_t i = 0; i < plan->snapshot->n_objects; i++) {
-        const struct held_object *object = &plan->snapshot->objects[i];
+        const struct snapshot_object *object = &plan->snapshot->objects[i];
         if (plan->object_fates[i] != OBJECT_ENDS)
             continue;
         const bool may_change =
-            (object->awaits_creator && charter_member(plan->charter, object->member) == nullptr) ||
+            (object->awaits_creator && file_find_member(plan->file, object->member) == nullptr) ||
             plan_list_has(&plan->options->objects, object->name);
         edits->list[edits->n++] =
             (struct object_edit){.action = OBJECT_COMPARE,
@@ -112,41 +113,41 @@ static void find_stranded(struct plan *plan)
                                         ? OBJECT_ENDS
                                         : OBJECT_IS_STRANDED;
     if (n > OBJECTS_RELEASED_MAX)
-        plan_say(plan->next_steps, "plan again, because one plan releases only %u objects",
-                 OBJECTS_RELEASED_MAX);
+        plan_add_text(plan->next_steps, "plan again, because one plan releases only %u objects",
+                      OBJECTS_RELEASED_MAX);
     if (json_object_size(plan->expelled) > 0 && !plan->options->releases_objects)
-        plan_say(plan->next_steps,
-                 "its objects and types stay; a plan with --release-objects frees their room");
+        plan_add_text(plan->next_steps,
+                      "its objects and types stay; a plan with --release-objects frees their room");
     json_decref(remaining);
 }
 
-static bool is_given_away(const struct charter *charter, const char *prefix)
+static bool is_given_away(const struct consortium_file *file, const char *prefix)
 {
-    for (uint32_t i = 0; i < charter->n_grants; i++)
-        if (prefixes_overlap(charter->grants[i].terms.prefix, prefix) &&
-            (terms_allow(&charter->grants[i].terms, "observe/put") ||
-             terms_allow(&charter->grants[i].terms, "observe/remove")))
+    for (uint32_t i = 0; i < file->n_grants; i++)
+        if (prefixes_overlap(file->grants[i].terms.prefix, prefix) &&
+            (terms_allow(&file->grants[i].terms, "observe/put") ||
+             terms_allow(&file->grants[i].terms, "observe/remove")))
             return true;
     return false;
 }
 
-/* Observations are not in the ledger, so no act of T0 can remove them. A prefix that others use too
- * is left out, because a removal would take their values with it. */
+/* Tells the user how to remove an expelled member's observations. They are not in the ledger, so no
+ * act can do it. Prefixes that others use too are omitted, because their values would be lost. */
 static void name_observations(struct plan *plan)
 {
     for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
-        const struct held *branch = &plan->snapshot->branches[i];
+        const struct snapshot_capability *branch = &plan->snapshot->branches[i];
         const char *prefix = branch->terms.prefix;
         if ((branch->is_live || plan->options->releases_objects) &&
             plan_expels(plan, branch->member) && terms_allow(&branch->terms, "observe/put") &&
-            prefix[0] != 0 && !is_given_away(plan->charter, prefix))
-            plan_say(
+            prefix[0] != 0 && !is_given_away(plan->file, prefix))
+            plan_add_text(
                 plan->next_steps, "%s",
                 advice(
                     "any observations below %s stay; to free them, let a later plan give one "
                     "member observe/remove for that prefix, and have it run `apm2 observe remove "
                     "--namespace %s --prefix PREFIX`",
-                    prefix, plan->charter->space)
+                    prefix, plan->file->space)
                     .text);
     }
 }

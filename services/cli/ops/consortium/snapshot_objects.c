@@ -1,13 +1,15 @@
-#include "services/cli/consortium/snapshot_objects.h"
+/* Lists the objects that a plan needs from the validators, and then asks which member each of them
+ * belongs to. */
+#include "services/cli/ops/consortium/snapshot_objects.h"
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/schema/namespace_room.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/submit/submitter.h"
-#include "services/cli/consortium/plan_steps.h"
+#include "services/cli/ops/consortium/plan_steps.h"
 
-/* The names in one question, which may double as JSON. */
+/* The limit for the names in one query. Escaping them as JSON may double their size. */
 #define NAMES_BYTES_MAX (3u * KIB)
 
 static bool awaits_creator(const struct definition *definition, const char *state_name)
@@ -34,11 +36,11 @@ static const char *keep(struct snapshot *snapshot, const char *text)
 {
     json_t *copy = json_string(text);
 
-    (void)json_array_append_new(snapshot->kept, copy);
+    (void)json_array_append_new(snapshot->texts, copy);
     return json_string_value(copy);
 }
 
-/* Collects objects from several lists, each once. */
+/* The objects from several lists, without duplicates. */
 struct collection {
     struct apm2_session *session;
     struct snapshot *snapshot;
@@ -60,22 +62,22 @@ static void take(const struct collection *collection, const struct apm2_objects 
     struct snapshot *snapshot = collection->snapshot;
 
     snapshot->objects = mem_resize(snapshot->objects, (snapshot->n_objects + objects->n + 1) *
-                                                          sizeof(struct held_object));
+                                                          sizeof(struct snapshot_object));
     for (size_t i = 0; i < objects->n; i++) {
         const struct apm2_object *object = objects->list[i];
         const bool waits = waits_for_creator(snapshot, object);
         if ((!waits && !takes_all) || json_flag(collection->names, object->name))
             continue;
         json_set(collection->names, object->name, json_true());
-        struct held_object *held = &snapshot->objects[snapshot->n_objects++];
-        *held = (struct held_object){.name = keep(snapshot, object->name),
-                                     .member = "",
-                                     .payer = "",
-                                     .revision = object->revision,
-                                     .has_lease = object->lease != nullptr,
-                                     .created = object->created_revision,
-                                     .awaits_creator = waits};
-        memcpy(held->creator.b, object->creator, sizeof(held->creator.b));
+        struct snapshot_object *copy = &snapshot->objects[snapshot->n_objects++];
+        *copy = (struct snapshot_object){.name = keep(snapshot, object->name),
+                                         .member = "",
+                                         .payer = "",
+                                         .revision = object->revision,
+                                         .has_lease = object->lease != nullptr,
+                                         .created = object->created_revision,
+                                         .awaits_creator = waits};
+        memcpy(copy->creator.b, object->creator, sizeof(copy->creator.b));
     }
 }
 
@@ -92,23 +94,24 @@ static bool list(const struct collection *collection, struct apm2_selection sele
                          apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, &why);
     const bool is_denied =
         !is_read && collection->snapshot->is_partial && apm_err_named(why.error) == APM_ERR_DENIED;
-    /* The plan warns that its lists are incomplete, but what it deletes has to be known. */
+    /* A prefix that the key may not read is skipped, and the plan warns that its lists are
+     * incomplete. But objects that are to be deleted have to be known. */
     const bool is_hidden = is_denied && !takes_all;
     if (is_read)
         take(collection, apm2_call_objects(call), takes_all);
     else if (!is_hidden)
         (void)command_fail_detail(collection->error, &why);
     if (is_denied && !is_hidden)
-        command_hint(collection->error, PLAN_SIGHT_HINT);
+        command_hint(collection->error, PLAN_FULL_VIEW_HINT);
     apm2_call_close(&call);
     return is_read || is_hidden;
 }
 
-/* Asks for the members and payers of the objects from `*next` on that fit into one question. */
+/* Asks for the members and payers of as many objects from `*next` on as fit into one query. */
 static bool read_members(const struct target *target, struct snapshot *snapshot, size_t *next,
                          struct command_error *error)
 {
-    json_t *names = json_array(), *answer = nullptr;
+    json_t *names = json_array();
     const size_t first = *next;
 
     for (size_t size = 0; *next < snapshot->n_objects && size < NAMES_BYTES_MAX &&
@@ -119,39 +122,39 @@ static bool read_members(const struct target *target, struct snapshot *snapshot,
     }
     json_t *args = json_pack("{s:s, s:o, s:b}", "namespace", snapshot->space, "resources", names,
                              "payers", true);
-    const struct reading reading = {.target = target, .request = {nullptr, "creator", args}};
-    const bool is_read = read_quietly(reading, &answer, error) == APM_OK;
+    json_t *answer = read_answer(target, "creator", args, error);
+    const bool is_read = answer != nullptr;
     for (size_t i = first; is_read && i < *next; i++) {
-        struct held_object *object = &snapshot->objects[i];
+        struct snapshot_object *object = &snapshot->objects[i];
         object->member =
             keep(snapshot, json_text(json_object_get(answer, "members"), object->name));
         object->payer = keep(snapshot, json_text(json_object_get(answer, "payers"), object->name));
     }
     snapshot->is_confirmed &= !is_read || json_flag(answer, "confirmed");
     json_decref(answer);
-    json_decref(args);
     return is_read;
 }
 
-static bool is_of_expelled(const struct charter *charter, const struct held *branch)
+static bool is_of_expelled(const struct consortium_file *file,
+                           const struct snapshot_capability *branch)
 {
-    return branch->member[0] != 0 && charter_member(charter, branch->member) == nullptr;
+    return branch->member[0] != 0 && file_find_member(file, branch->member) == nullptr;
 }
 
-/* Only an expulsion can, because a member's new key takes over its objects. */
-static bool may_strand(const struct charter *charter, const struct snapshot *snapshot)
+/* Only an expulsion can strand objects, because a member's new key takes over its objects. */
+static bool may_strand(const struct consortium_file *file, const struct snapshot *snapshot)
 {
     for (size_t i = 0; i < snapshot->n_branches; i++) {
-        const struct held *branch = &snapshot->branches[i];
-        if (branch->is_live && is_of_expelled(charter, branch))
+        const struct snapshot_capability *branch = &snapshot->branches[i];
+        if (branch->is_live && is_of_expelled(file, branch))
             return true;
     }
     return false;
 }
 
-/* Whatever a member has stored lies below the prefixes of its grants. Only --release-objects reads
- * these, so that an expulsion does not depend on a right to read private prefixes. */
-static bool list_all(const struct collection *collection, const struct charter *charter,
+/* Everything that a member has stored lies below the prefixes of its grants. Those are listed only
+ * for --release-objects, so that an expulsion does not need the right to read private prefixes. */
+static bool list_all(const struct collection *collection, const struct consortium_file *file,
                      const struct plan_options *options, bool wants_all)
 {
     const struct snapshot *snapshot = collection->snapshot;
@@ -159,12 +162,12 @@ static bool list_all(const struct collection *collection, const struct charter *
     bool is_good = true;
 
     for (size_t i = 0; is_good && options->releases_objects && i < snapshot->n_branches; i++) {
-        const struct held *branch = &snapshot->branches[i];
-        is_good = !is_of_expelled(charter, branch) || terms_are_seat(&branch->terms) ||
+        const struct snapshot_capability *branch = &snapshot->branches[i];
+        is_good = !is_of_expelled(file, branch) || terms_are_seat(&branch->terms) ||
                   list(collection, (struct apm2_selection){.prefix = branch->terms.prefix}, true);
     }
     for (size_t i = 0; is_good && wants_all && i < snapshot->n_types; i++) {
-        const struct held_type *type = &snapshot->types[i];
+        const struct snapshot_type *type = &snapshot->types[i];
         is_good = !has_steps_of_creator(type->definition) ||
                   list(collection, (struct apm2_selection){.prefix = type->prefix},
                        options->releases_objects);
@@ -174,11 +177,11 @@ static bool list_all(const struct collection *collection, const struct charter *
     return is_good;
 }
 
-enum apm_err snapshot_read_objects(const struct target *target, const struct charter *charter,
+enum apm_err snapshot_read_objects(const struct target *target, const struct consortium_file *file,
                                    const struct plan_options *options, struct snapshot *snapshot,
                                    struct command_error *ret_error)
 {
-    const bool wants_all = options->releases_objects || may_strand(charter, snapshot);
+    const bool wants_all = options->releases_objects || may_strand(file, snapshot);
     struct session *reading = nullptr;
     struct target asking = *target;
 
@@ -189,7 +192,7 @@ enum apm_err snapshot_read_objects(const struct target *target, const struct cha
     json_t *names = json_object();
     bool is_good = session_open_as_asked(&asking, &reading, ret_error) == APM_OK &&
                    list_all(&(struct collection){reading->library, snapshot, names, ret_error},
-                            charter, options, wants_all);
+                            file, options, wants_all);
     json_decref(names);
     for (size_t next = 0; is_good && next < snapshot->n_objects;)
         is_good = read_members(&asking, snapshot, &next, ret_error);

@@ -1,14 +1,16 @@
-#include "services/cli/consortium/plan.h"
+/* Runs the steps of a plan in their order, and has the functions that they share. It also decides
+ * which leases end, and refuses to give rights back to a revoked key. */
+#include "services/cli/ops/consortium/plan.h"
 
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "services/cli/consortium/plan_steps.h"
+#include "services/cli/ops/consortium/plan_steps.h"
 
-/* Each lease of a former root or an amended grant takes an act, so one plan ends only so many. */
+/* Ending a lease of a former root or of an amended grant takes one act, so a plan limits them. */
 constexpr unsigned SINGLE_LEASES_ENDED_MAX = 500;
 
-void plan_say(json_t *set, const char *format, ...)
+void plan_add_text(json_t *set, const char *format, ...)
 {
     char text[1024];
     va_list args;
@@ -23,7 +25,7 @@ bool plan_refuse_option(struct plan *plan, const char *option, const char *value
 {
     (void)command_fail(&plan->error, APM_ERR_USAGE, "%s %s: %s", option, value, why);
     if (plan->snapshot->is_partial)
-        command_hint(&plan->error, "if it is not for this key to read, " PLAN_SIGHT_HINT);
+        command_hint(&plan->error, "if it is not for this key to read, " PLAN_FULL_VIEW_HINT);
     return false;
 }
 
@@ -37,7 +39,7 @@ bool plan_list_has(const struct plan_list *list, const char *item)
 
 bool plan_expels(const struct plan *plan, const char *member)
 {
-    return member[0] != 0 && charter_member(plan->charter, member) == nullptr;
+    return member[0] != 0 && file_find_member(plan->file, member) == nullptr;
 }
 
 bool plan_distrusts(const struct plan *plan, const char *member)
@@ -53,10 +55,10 @@ static bool is_reinstated(const struct plan *plan, const struct key *key)
     return false;
 }
 
-bool plan_keeps_revoked(const struct plan *plan, const struct charter_grant *grant,
+bool plan_keeps_revoked(const struct plan *plan, const struct file_grant *grant,
                         const struct key *holder)
 {
-    const struct held_type *policy = snapshot_type(plan->snapshot, grant->terms.prefix);
+    const struct snapshot_type *policy = snapshot_find_type(plan->snapshot, grant->terms.prefix);
 
     if (grant->kind != GRANT_SEAT || policy == nullptr ||
         definition_is_retired(policy->definition) ||
@@ -64,20 +66,23 @@ bool plan_keeps_revoked(const struct plan *plan, const struct charter_grant *gra
         return false;
     if (is_reinstated(plan, &grant->key))
         return false;
-    const struct held *seat = snapshot_seat(plan->snapshot, grant->terms.prefix, holder);
-    if (seat == nullptr) /* its holder has rotated again since it ended, or is no actor any more */
+    const struct snapshot_capability *seat =
+        snapshot_seat(plan->snapshot, grant->terms.prefix, holder);
+    if (seat == nullptr) /* its holder has rotated the key since then, or is no actor any more */
         seat = snapshot_seat(plan->snapshot, grant->terms.prefix, &grant->key);
     return seat != nullptr && !seat->is_live;
 }
 
-/* The ended grant of a key that this one would bring back. nullptr: there is none. */
-static const struct held *find_return(const struct plan *plan, const struct charter_grant *grant,
-                                      const struct key *holder)
+/* If this grant would give rights back to a revoked key, returns that key's ended grant, and
+ * otherwise nullptr. */
+static const struct snapshot_capability *find_revoked_grant(const struct plan *plan,
+                                                            const struct file_grant *grant,
+                                                            const struct key *holder)
 {
-    const struct held *ended = nullptr;
+    const struct snapshot_capability *ended = nullptr;
 
     for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
-        const struct held *branch = &plan->snapshot->branches[i];
+        const struct snapshot_capability *branch = &plan->snapshot->branches[i];
         if (!key_eq(&branch->subject, holder) ||
             (grant->kind == GRANT_SEAT && !terms_eq(&branch->terms, &grant->terms)))
             continue;
@@ -88,12 +93,14 @@ static const struct held *find_return(const struct plan *plan, const struct char
     return plan_keeps_revoked(plan, grant, holder) ? nullptr : ended;
 }
 
-/* An outdated file would undo an expulsion, or the replacement of an approver. */
-static bool check_returns(struct plan *plan)
+/* Without this check, an outdated file would undo an expulsion or the replacement of an
+ * approver. */
+static bool check_reinstatements(struct plan *plan)
 {
-    for (uint32_t i = 0; i < plan->charter->n_grants; i++) {
-        const struct charter_grant *grant = &plan->charter->grants[i];
-        const struct held *ended = find_return(plan, grant, &plan->holders[i]);
+    for (uint32_t i = 0; i < plan->file->n_grants; i++) {
+        const struct file_grant *grant = &plan->file->grants[i];
+        const struct snapshot_capability *ended =
+            find_revoked_grant(plan, grant, &plan->holders[i]);
         if (ended == nullptr || is_reinstated(plan, &grant->key) ||
             is_reinstated(plan, &plan->holders[i]))
             continue;
@@ -113,7 +120,7 @@ static bool check_returns(struct plan *plan)
 
 static void end_lease(struct plan *plan, size_t i)
 {
-    const struct held_lease *lease = &plan->snapshot->leases[i];
+    const struct snapshot_lease *lease = &plan->snapshot->leases[i];
 
     if (!plan->lease_ends[i])
         acts_add(&plan->acts, EVENT_LeaseReleased,
@@ -121,11 +128,12 @@ static void end_lease(struct plan *plan, size_t i)
     plan->lease_ends[i] = true;
 }
 
-/* The former root key may have become a member's key. */
+/* True if a member that is expelled, or whose key is stolen, has or had this key. A former root key
+ * may have become a member's key. */
 static bool is_of_distrusted(const struct plan *plan, const struct key *issuer)
 {
     for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
-        const struct held *branch = &plan->snapshot->branches[i];
+        const struct snapshot_capability *branch = &plan->snapshot->branches[i];
         if ((key_eq(&branch->subject, issuer) || key_eq(&branch->approved_key, issuer)) &&
             plan_distrusts(plan, branch->member))
             return true;
@@ -140,7 +148,7 @@ static bool plan_leases(struct plan *plan)
     uint32_t n_single = 0;
 
     for (size_t i = 0; i < snapshot->n_leases; i++) {
-        const struct held_lease *lease = &snapshot->leases[i];
+        const struct snapshot_lease *lease = &snapshot->leases[i];
         if (lease->payer == nullptr)
             continue;
         plan->lease_ends[i] = plan_fate(plan, lease->payer)->loses_leases;
@@ -152,8 +160,9 @@ static bool plan_leases(struct plan *plan)
             end_lease(plan, i);
     }
     if (n_single > SINGLE_LEASES_ENDED_MAX)
-        plan_say(plan->next_steps, "plan again, because one plan ends only %u leases one by one",
-                 SINGLE_LEASES_ENDED_MAX);
+        plan_add_text(plan->next_steps,
+                      "plan again, because one plan ends only %u leases one by one",
+                      SINGLE_LEASES_ENDED_MAX);
     for (uint32_t k = 0; k < named->n; k++) {
         size_t i = 0;
         while (i < snapshot->n_leases && !text_eq(snapshot->leases[i].resource, named->items[k]))
@@ -168,8 +177,8 @@ static bool plan_leases(struct plan *plan)
 
 bool plan_make(struct plan *plan)
 {
-    plan->holders = mem_new(plan->charter->n_grants + 1, sizeof(*plan->holders));
-    plan->fates = mem_new(plan->snapshot->n_held + 1, sizeof(*plan->fates));
+    plan->holders = mem_new(plan->file->n_grants + 1, sizeof(*plan->holders));
+    plan->fates = mem_new(plan->snapshot->n_capabilities + 1, sizeof(*plan->fates));
     plan->lease_ends = mem_new(plan->snapshot->n_leases + 1, sizeof(*plan->lease_ends));
     plan->forecast = forecast_begin(plan->snapshot);
     plan->object_fates = mem_new(plan->snapshot->n_objects + 1, sizeof(*plan->object_fates));
@@ -177,9 +186,9 @@ bool plan_make(struct plan *plan)
     plan->expelled = json_object();
     plan->warnings = json_object();
     plan->next_steps = json_object();
-    /* Grants come before types, so that a new policy finds its approvers' capabilities. */
+    /* Grants come before types, so that the approvers of a new policy already have capabilities. */
     if (!plan_keys(plan) || !plan_grants(plan) || !plan_objects(plan) || !plan_types(plan) ||
-        !plan_type_room(plan) || !plan_leases(plan) || !check_returns(plan))
+        !plan_type_room(plan) || !plan_leases(plan) || !check_reinstatements(plan))
         return false;
     plan_reads(plan);
     plan_warnings(plan);

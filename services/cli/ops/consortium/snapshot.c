@@ -1,17 +1,19 @@
-#include "services/cli/consortium/snapshot.h"
+/* The look-ups in a snapshot: capabilities by id, types by prefix, and the current key of an actor
+ * that has rotated. They do no I/O. */
+#include "services/cli/ops/consortium/snapshot.h"
 
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
 
-/* More than the former keys that a cluster remembers of one actor. */
+/* This exceeds the number of former keys that a cluster remembers for one actor. */
 constexpr unsigned ROTATIONS_FOLLOWED_MAX = 16;
 
 void snapshot_release(struct snapshot *snapshot)
 {
     for (size_t i = 0; i < snapshot->n_types; i++)
         definition_free(snapshot->types[i].definition);
-    free(snapshot->held);
+    free(snapshot->capabilities);
     free(snapshot->leases);
     free(snapshot->types);
     free(snapshot->objects);
@@ -20,13 +22,13 @@ void snapshot_release(struct snapshot *snapshot)
     json_decref(snapshot->name_members);
     json_decref(snapshot->key_members);
     json_decref(snapshot->index);
-    json_decref(snapshot->kept);
+    json_decref(snapshot->texts);
     *snapshot = (struct snapshot){0};
 }
 
 static int by_depth_and_id(const void *a, const void *b)
 {
-    const struct held *first = a, *second = b;
+    const struct snapshot_capability *first = a, *second = b;
 
     return first->depth != second->depth ? u64_cmp(first->depth, second->depth)
                                          : strcmp(first->id, second->id);
@@ -34,31 +36,32 @@ static int by_depth_and_id(const void *a, const void *b)
 
 void snapshot_link(struct snapshot *snapshot)
 {
-    if (snapshot->n_held > 0)
-        qsort(snapshot->held, snapshot->n_held, sizeof(struct held), by_depth_and_id);
+    if (snapshot->n_capabilities > 0)
+        qsort(snapshot->capabilities, snapshot->n_capabilities, sizeof(struct snapshot_capability),
+              by_depth_and_id);
     json_decref(snapshot->index);
     snapshot->index = json_object();
     snapshot->n_branches = 0;
-    for (size_t i = 0; i < snapshot->n_held; i++) {
-        struct held *held = &snapshot->held[i];
-        const struct held *parent = snapshot_find(snapshot, held->parent);
-        held->branch = parent != nullptr ? parent->branch : nullptr;
-        if (held->depth == 1)
-            held->branch = held;
-        if (held->depth == 1 && snapshot->n_branches++ == 0)
-            snapshot->branches = held;
-        (void)json_object_set_new(snapshot->index, held->id, json_integer((json_int_t)i));
+    for (size_t i = 0; i < snapshot->n_capabilities; i++) {
+        struct snapshot_capability *capability = &snapshot->capabilities[i];
+        const struct snapshot_capability *parent = snapshot_find(snapshot, capability->parent);
+        capability->branch = parent != nullptr ? parent->branch : nullptr;
+        if (capability->depth == 1)
+            capability->branch = capability;
+        if (capability->depth == 1 && snapshot->n_branches++ == 0)
+            snapshot->branches = capability;
+        (void)json_object_set_new(snapshot->index, capability->id, json_integer((json_int_t)i));
     }
 }
 
-const struct held *snapshot_find(const struct snapshot *snapshot, const char *id)
+const struct snapshot_capability *snapshot_find(const struct snapshot *snapshot, const char *id)
 {
     const json_t *place = json_object_get(snapshot->index, id);
 
-    return place != nullptr ? &snapshot->held[json_integer_value(place)] : nullptr;
+    return place != nullptr ? &snapshot->capabilities[json_integer_value(place)] : nullptr;
 }
 
-const struct held_type *snapshot_type(const struct snapshot *snapshot, const char *prefix)
+const struct snapshot_type *snapshot_find_type(const struct snapshot *snapshot, const char *prefix)
 {
     for (size_t i = 0; i < snapshot->n_types; i++)
         if (text_eq(snapshot->types[i].prefix, prefix))
@@ -66,13 +69,13 @@ const struct held_type *snapshot_type(const struct snapshot *snapshot, const cha
     return nullptr;
 }
 
-const struct held *snapshot_seat(const struct snapshot *snapshot, const char *prefix,
-                                 const struct key *key)
+const struct snapshot_capability *snapshot_seat(const struct snapshot *snapshot, const char *prefix,
+                                                const struct key *key)
 {
-    const struct held *seat = nullptr;
+    const struct snapshot_capability *seat = nullptr;
 
     for (size_t i = 0; i < snapshot->n_branches && (seat == nullptr || !seat->is_live); i++) {
-        const struct held *branch = &snapshot->branches[i];
+        const struct snapshot_capability *branch = &snapshot->branches[i];
         if ((key_eq(&branch->subject, key) || key_eq(&branch->approved_key, key)) &&
             !key_is_zero(key) && terms_are_seat(&branch->terms) &&
             text_eq(branch->terms.prefix, prefix))
@@ -83,10 +86,11 @@ const struct held *snapshot_seat(const struct snapshot *snapshot, const char *pr
 
 const char *snapshot_member(const struct snapshot *snapshot, const struct key *key)
 {
-    for (const struct held *held = snapshot->held; held < snapshot->held + snapshot->n_held; held++)
-        if (held->is_live && held->branch != nullptr && held->branch->member[0] != 0 &&
-            key_eq(&held->subject, key))
-            return held->branch->member;
+    for (const struct snapshot_capability *capability = snapshot->capabilities;
+         capability < snapshot->capabilities + snapshot->n_capabilities; capability++)
+        if (capability->is_live && capability->branch != nullptr &&
+            capability->branch->member[0] != 0 && key_eq(&capability->subject, key))
+            return capability->branch->member;
     return json_text(json_object_get(snapshot->key_members, key_hex(key).text), "member");
 }
 
@@ -95,11 +99,11 @@ const char *snapshot_name(const struct snapshot *snapshot, const struct key *key
     return json_text(snapshot->names, key_hex(key).text);
 }
 
-/* The present holder of a live branch that has or had this key; nullptr: there is none. */
+/* Returns the current key of a live branch that has this key or was granted to it, or nullptr. */
 static const struct key *live_holder(const struct snapshot *snapshot, const struct key *key)
 {
     for (size_t i = 0; i < snapshot->n_branches; i++) {
-        const struct held *branch = &snapshot->branches[i];
+        const struct snapshot_capability *branch = &snapshot->branches[i];
         if (branch->is_live &&
             (key_eq(&branch->approved_key, key) || key_eq(&branch->subject, key)))
             return &branch->subject;
@@ -116,7 +120,7 @@ static const struct key *remembered_successor(const struct snapshot *snapshot,
     return nullptr;
 }
 
-/* An ended branch still tells of a rotation after the cluster has forgotten the actor. */
+/* An ended branch still shows a rotation after the cluster has forgotten the actor. */
 static const struct key *past_successor(const struct snapshot *snapshot, const struct key *key)
 {
     for (size_t i = 0; i < snapshot->n_branches; i++)
@@ -144,7 +148,8 @@ struct key snapshot_holder(const struct snapshot *snapshot, const struct key *ke
     return (struct key){{0}};
 }
 
-/* A key that T0 has approved was in use under rules 5, which keep the oldest such key. */
+/* A key that T0 has approved was in use under rules 5, and those rules remember an actor's oldest
+ * such key for ever. */
 bool snapshot_is_first_key(const struct snapshot *snapshot, const struct key *key)
 {
     bool is_approved = false;

@@ -1,26 +1,30 @@
-#include "services/cli/consortium/ttl_check.h"
+/* Checks a grant with --lease-ttl-max against the namespace's capabilities before it is submitted,
+ * and builds the amendment that sets the limit. */
+#include "services/cli/ops/consortium/ttl_check.h"
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/quantity.h"
 #include "common/pure/event/capability_terms.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/consortium/snapshot.h"
+#include "services/cli/ops/consortium/snapshot.h"
 
-/* Does it allow all that the grant asks for? A root in the list of an operator has no parent. */
-static bool may_be_parent(const struct held *held, const json_t *grant)
+/* True if the capability allows all that the grant asks for. */
+static bool may_be_parent(const struct snapshot_capability *capability, const json_t *grant)
 {
     const char *from = json_text(grant, "from"), *prefix = json_text(grant, "resource_prefix");
     const json_t *rights = json_object_get(grant, "rights");
-    bool is_fit = from[0] != 0 ? text_eq(held->id, from)
-                               : terms_allow(&held->terms, "capability/grant") &&
-                                     (prefix[0] == 0 || prefix_covers(held->terms.prefix, prefix));
+    bool is_fit = from[0] != 0
+                      ? text_eq(capability->id, from)
+                      : terms_allow(&capability->terms, "capability/grant") &&
+                            (prefix[0] == 0 || prefix_covers(capability->terms.prefix, prefix));
 
     for (size_t i = 0; is_fit && i < json_array_size(rights); i++)
-        is_fit = terms_allow(&held->terms, json_string_value(json_array_get(rights, i)));
+        is_fit = terms_allow(&capability->terms, json_string_value(json_array_get(rights, i)));
     return is_fit;
 }
 
-/* If no capability of the signer could be the parent, the grant's own outcome says why. */
+/* If none of the signer's capabilities could be the parent, the check passes, and the grant's own
+ * rejection says why. */
 static enum apm_err check_signer(const struct snapshot *snapshot, const uint8_t *signer,
                                  const json_t *grant, uint64_t limit_ms,
                                  struct command_error *error)
@@ -28,14 +32,15 @@ static enum apm_err check_signer(const struct snapshot *snapshot, const uint8_t 
     uint64_t longest_ms = 0;
     bool may_revoke = false;
 
-    for (const struct held *held = snapshot->held; held < snapshot->held + snapshot->n_held;
-         held++) {
-        if (!held->is_live || memcmp(held->subject.b, signer, sizeof(held->subject.b)) != 0)
+    for (const struct snapshot_capability *capability = snapshot->capabilities;
+         capability < snapshot->capabilities + snapshot->n_capabilities; capability++) {
+        if (!capability->is_live ||
+            memcmp(capability->subject.b, signer, sizeof(capability->subject.b)) != 0)
             continue;
-        may_revoke |= terms_allow(&held->terms, "capability/revoke");
-        if (may_be_parent(held, grant))
-            longest_ms =
-                max_u64(longest_ms, capability_terms_longest_ms(held->terms.lease_ttl_max_ms));
+        may_revoke |= terms_allow(&capability->terms, "capability/revoke");
+        if (may_be_parent(capability, grant))
+            longest_ms = max_u64(longest_ms,
+                                 capability_terms_longest_ms(capability->terms.lease_ttl_max_ms));
     }
     if (longest_ms != 0 && !may_revoke) {
         (void)command_reject(error, OUTCOME_NO_RIGHT,
@@ -51,11 +56,11 @@ static enum apm_err check_signer(const struct snapshot *snapshot, const uint8_t 
     return error->err;
 }
 
-/* The same limit again changes nothing, so a request can be repeated. */
+/* An existing capability with the same limit is accepted, so that a request can be repeated. */
 static enum apm_err check_cluster(const struct snapshot *snapshot, const char *id,
                                   uint64_t limit_ms, struct command_error *error)
 {
-    const struct held *present = snapshot_find(snapshot, id);
+    const struct snapshot_capability *present = snapshot_find(snapshot, id);
 
     if (present != nullptr && present->is_live && present->terms.lease_ttl_max_ms != limit_ms) {
         (void)command_reject(error, OUTCOME_CAPABILITY_EXISTS, "%s",

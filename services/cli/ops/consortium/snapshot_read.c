@@ -1,6 +1,7 @@
-/* Reads a snapshot with several queries. T0's count of changes is read first, so a proposal that
- * rests on a snapshot is stale if T0 has changed anything since the reading began. */
-#include "services/cli/consortium/snapshot.h"
+/* Reads a snapshot from the validators, with several paged queries. The count of T0's changes is
+ * read first. A proposal carries that count, so it is rejected if T0 has changed anything since the
+ * reading began. */
+#include "services/cli/ops/consortium/snapshot.h"
 
 #include <stdlib.h>
 
@@ -11,7 +12,7 @@
 #include "common/pure/event/joint.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/schema/namespace_room.h"
-#include "services/cli/line/say.h"
+#include "services/cli/ops/base/listener.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/ops/governance/approved.h"
@@ -21,21 +22,19 @@ constexpr unsigned IDS_PER_QUERY = 64;
 
 struct source {
     const struct target *target;
-    struct apm2_key *key; /* read once, so that a passphrase is typed once; may be nullptr */
     struct snapshot *snapshot;
     struct command_error *error;
     enum snapshot_extent extent;
 };
 
-/* False: the answer is malformed, or a further read has failed. */
+/* Returns false if the page is malformed, or a further read has failed. */
 typedef bool page_taker(const struct source *source, json_t *page);
 
-/* Consumes the arguments. */
+/* Passes each page of the query to `take`. It takes ownership of `args`. */
 static bool read_pages(const struct source *source, const char *verb, json_t *args,
                        page_taker *take)
 {
-    struct reading reading = {
-        .target = source->target, .request = {nullptr, verb, args}, .key = source->key};
+    struct reading reading = {.target = source->target, .request = {nullptr, verb, args}};
     bool is_good = true;
 
     (void)json_object_set_new(args, "namespace", json_string(source->snapshot->space));
@@ -56,7 +55,7 @@ static bool read_pages(const struct source *source, const char *verb, json_t *ar
 
 static const char *keep(struct snapshot *snapshot, const json_t *row, const char *name)
 {
-    (void)json_array_append(snapshot->kept, json_object_get(row, name));
+    (void)json_array_append(snapshot->texts, json_object_get(row, name));
     return json_text(row, name);
 }
 
@@ -65,7 +64,8 @@ static bool take_key(const json_t *row, const char *name, struct key *ret_key)
     return json_field_hex(row, name, sizeof(*ret_key), ret_key->b);
 }
 
-/* A plan that did not see a member's grants would make them again. */
+/* Notes how much the reading key can see. It refuses a key that sees only its own capabilities,
+ * because a plan would then make the other members' grants a second time. */
 static bool take_sight(const struct source *source, const json_t *page)
 {
     const char *sight = json_text(page, "sight");
@@ -89,7 +89,7 @@ static bool take_governance(const struct source *source, json_t *page)
     source->snapshot->is_joint = json_flag(page, "joint");
     source->snapshot->n_root_changes = json_u64(page, "root_changes");
     source->snapshot->voids = json_object_get(page, "voids");
-    (void)json_array_append(source->snapshot->kept, source->snapshot->voids);
+    (void)json_array_append(source->snapshot->texts, source->snapshot->voids);
     if (json_u64(page, "time_ms") > clock_wall_ms() + TIME_AHEAD_MAX_MS)
         electors->block_time_ms = json_u64(page, "time_ms");
     for (uint32_t *n = &electors->n_validators; *n < json_array_size(rows); ++*n)
@@ -107,13 +107,13 @@ static bool take_parameters(const struct source *source, json_t *page)
 
     source->snapshot->rules = json_u64(values, "rules_version");
     source->snapshot->block_cost_max = json_u64(values, "block_cost_max");
-    source->snapshot->n_free_places =
+    source->snapshot->n_free_slots =
         minus_u64(min_u64(json_u64(values, "actors_max"), json_u64(values, "capabilities_max")),
                   json_u64(json_object_get(page, "used"), "actors_max"));
     for (enum limit limit = 0; limit < LIMITS; limit++) {
         const char *name = limit_info(limit)->name;
         const json_t *promised = json_object_get(json_object_get(page, "promised"), name);
-        source->snapshot->limits[limit] = (struct held_limit){
+        source->snapshot->limits[limit] = (struct snapshot_limit){
             json_u64(values, name), json_u64(json_object_get(page, "used"), name),
             json_u64(promised, "quotas"), json_u64(promised, "unused")};
     }
@@ -125,12 +125,14 @@ static bool take_capabilities(const struct source *source, json_t *page)
     struct snapshot *snapshot = source->snapshot;
     const json_t *rows = json_object_get(page, "capabilities");
 
-    snapshot->held = mem_resize(snapshot->held, (snapshot->n_held + json_array_size(rows) + 1) *
-                                                    sizeof(struct held));
+    snapshot->capabilities =
+        mem_resize(snapshot->capabilities, (snapshot->n_capabilities + json_array_size(rows) + 1) *
+                                               sizeof(struct snapshot_capability));
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        struct held *held = &snapshot->held[snapshot->n_held++];
-        *held = (struct held){
+        struct snapshot_capability *capability =
+            &snapshot->capabilities[snapshot->n_capabilities++];
+        *capability = (struct snapshot_capability){
             .id = keep(snapshot, row, "id"),
             .parent = keep(snapshot, row, "parent"),
             .depth = json_u64(row, "depth"),
@@ -143,8 +145,9 @@ static bool take_capabilities(const struct source *source, json_t *page)
             .member = keep(snapshot, row, "member"),
         };
         /* An ended capability loses its parent when its leases are released. */
-        held->n_leases = held->is_live || held->parent[0] != 0 ? json_u64(row, "leases") : 0;
-        if (!take_key(row, "subject", &held->subject))
+        capability->n_leases =
+            capability->is_live || capability->parent[0] != 0 ? json_u64(row, "leases") : 0;
+        if (!take_key(row, "subject", &capability->subject))
             return false;
     }
     return true;
@@ -182,9 +185,9 @@ static bool take_rotations(const struct source *source, json_t *page)
 
     snapshot->rotations =
         mem_resize(snapshot->rotations, (snapshot->n_rotations + json_array_size(rows) + 1) *
-                                            sizeof(struct held_rotation));
+                                            sizeof(struct snapshot_rotation));
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        struct held_rotation *rotation = &snapshot->rotations[snapshot->n_rotations];
+        struct snapshot_rotation *rotation = &snapshot->rotations[snapshot->n_rotations];
         snapshot->n_rotations += take_key(json_array_get(rows, i), "key", &rotation->from) &&
                                  take_key(json_array_get(rows, i), "successor", &rotation->to);
     }
@@ -197,16 +200,16 @@ static bool take_leases(const struct source *source, json_t *page)
     const json_t *rows = json_object_get(page, "leases");
 
     snapshot->leases =
-        mem_resize(snapshot->leases,
-                   (snapshot->n_leases + json_array_size(rows) + 1) * sizeof(struct held_lease));
+        mem_resize(snapshot->leases, (snapshot->n_leases + json_array_size(rows) + 1) *
+                                         sizeof(struct snapshot_lease));
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        struct held_lease *lease = &snapshot->leases[snapshot->n_leases++];
+        struct snapshot_lease *lease = &snapshot->leases[snapshot->n_leases++];
         *lease =
-            (struct held_lease){.resource = keep(snapshot, row, "resource"),
-                                .holder = keep(snapshot, row, "holder"),
-                                .ttl_ms = json_u64(row, "ttl_ms"),
-                                .payer = snapshot_find(snapshot, json_text(row, "capability"))};
+            (struct snapshot_lease){.resource = keep(snapshot, row, "resource"),
+                                    .holder = keep(snapshot, row, "holder"),
+                                    .ttl_ms = json_u64(row, "ttl_ms"),
+                                    .payer = snapshot_find(snapshot, json_text(row, "capability"))};
         (void)json_field_hex(row, "session", sizeof(lease->session), lease->session.b);
         if (!take_key(row, "issuer", &lease->issuer) ||
             !json_field_hex(row, "id", sizeof(lease->id), lease->id.b))
@@ -219,11 +222,11 @@ static bool take_definition(const struct source *source, json_t *page)
 {
     struct snapshot *snapshot = source->snapshot;
     const json_t *version = json_array_get(json_object_get(page, "definitions"), 0);
-    struct held_type *type = &snapshot->types[snapshot->n_types];
+    struct snapshot_type *type = &snapshot->types[snapshot->n_types];
     struct schema_row row;
 
     if (!schema_row_of_version(snapshot->space, version, &row))
-        return version == nullptr; /* the type has just left its prefix */
+        return version == nullptr; /* the type was dropped after it was listed */
     uint8_t *bytes = schema_row_take_definition(&row, version);
     const bool is_read =
         bytes != nullptr &&
@@ -241,7 +244,7 @@ static bool take_versions(const struct source *source, json_t *page)
     const json_t *rows = json_object_get(page, "definitions");
 
     snapshot->types = mem_resize(snapshot->types, (snapshot->n_types + json_array_size(rows) + 1) *
-                                                      sizeof(struct held_type));
+                                                      sizeof(struct snapshot_type));
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         if (json_flag(row, "newest") &&
@@ -256,8 +259,8 @@ static bool take_versions(const struct source *source, json_t *page)
 
 static bool holds_any(const struct snapshot *snapshot, const struct key *key)
 {
-    for (size_t i = 0; i < snapshot->n_held; i++)
-        if (snapshot->held[i].is_live && key_eq(&snapshot->held[i].subject, key))
+    for (size_t i = 0; i < snapshot->n_capabilities; i++)
+        if (snapshot->capabilities[i].is_live && key_eq(&snapshot->capabilities[i].subject, key))
             return true;
     return false;
 }
@@ -280,7 +283,8 @@ static bool take_names(const struct source *source, json_t *page)
     return true;
 }
 
-/* A member that keeps renaming its workers can spoil this read, which must not stop a plan. */
+/* A failure is ignored, because a member that keeps renaming its workers could otherwise block all
+ * plans. */
 static void read_names(struct source source)
 {
     source.error = &(struct command_error){0};
@@ -309,7 +313,8 @@ enum apm_err snapshot_read(const struct target *target, const char *space,
                            enum snapshot_extent extent, struct snapshot *snapshot,
                            struct command_error *ret_error)
 {
-    struct source source = {target, nullptr, snapshot, ret_error, extent};
+    const struct source source = {target, snapshot, ret_error, extent};
+    struct apm2_key *key = nullptr;
     struct apm2_error_detail why;
     struct cluster cluster;
 
@@ -318,14 +323,14 @@ enum apm_err snapshot_read(const struct target *target, const char *space,
                                   .names = json_object(),
                                   .name_members = json_object(),
                                   .key_members = json_object(),
-                                  .kept = json_array()};
+                                  .texts = json_array()};
     if (cluster_open(target, &cluster, ret_error) != APM_OK)
         return ret_error->err;
-    if (cluster.actor_key[0] != 0 && !session_key_read(&cluster, &source.key, &why) &&
+    if (cluster.actor_key[0] != 0 && !session_key_read(&cluster, &key, &why) &&
         target->key != nullptr)
         return command_fail_detail(ret_error, &why);
+    apm2_key_close(&key); /* it was read only to unlock it, and to report a bad --key */
     const bool is_read = read_all(&source);
-    apm2_key_close(&source.key);
     /* An export only shows what is stored. All other readers go on to change something. */
     if (is_read && extent != SNAPSHOT_WITHOUT_LEASES &&
         require_served_rules(snapshot->rules, ret_error) != APM_OK)
@@ -344,11 +349,8 @@ enum apm_err snapshot_read_member(const struct target *target, const struct key 
 {
     const struct hash_text hex = key_hex(key);
     json_t *args = json_pack("{s:s, s:s}", "namespace", snapshot->space, "key", hex.text);
-    const struct reading reading = {.target = target, .request = {nullptr, "key_member", args}};
-    json_t *answer = nullptr;
-    const enum apm_err err = read_quietly(reading, &answer, ret_error);
+    json_t *answer = read_answer(target, "key_member", args, ret_error);
 
     (void)json_object_set_new(snapshot->key_members, hex.text, answer);
-    json_decref(args);
-    return err;
+    return answer != nullptr ? APM_OK : ret_error->err;
 }

@@ -1,4 +1,6 @@
-#include "services/cli/consortium/forecast.h"
+/* Applies amendments to a copy of the snapshot's terms, narrows the descendants, and finds the
+ * leases that could no longer be renewed. */
+#include "services/cli/ops/consortium/forecast.h"
 
 #include <stdlib.h>
 
@@ -7,7 +9,7 @@
 #include "common/pure/event/cost.h"
 #include "common/pure/event/lease_id.h"
 
-/* What the rest of an amendment and its bundle cost at most. */
+/* The highest cost of an amendment and its bundle, apart from the descendants. */
 constexpr unsigned OTHER_COST = 600;
 
 struct capability_terms forecast_terms(const struct terms *terms, uint64_t expires_ms)
@@ -22,7 +24,7 @@ struct capability_terms forecast_terms(const struct terms *terms, uint64_t expir
     return whole;
 }
 
-/* The number doubles in steps, so a repeated request mostly has the same content. */
+/* The number grows by doubling, so that a repeated request usually has the same content. */
 uint64_t forecast_descendants_max(uint64_t n_below, uint64_t wanted, uint64_t block_cost_max)
 {
     uint64_t n = max_u64(wanted, 1);
@@ -37,23 +39,23 @@ struct forecast forecast_begin(const struct snapshot *snapshot)
 {
     const struct forecast forecast = {
         .snapshot = snapshot,
-        .outlooks = mem_new(snapshot->n_held + 1, sizeof(struct outlook)),
+        .predictions = mem_new(snapshot->n_capabilities + 1, sizeof(struct prediction)),
         .lease_runs_out = mem_new(snapshot->n_leases + 1, sizeof(bool))};
 
-    for (size_t i = 0; i < snapshot->n_held; i++)
-        forecast.outlooks[i].terms =
-            forecast_terms(&snapshot->held[i].terms, snapshot->held[i].expires_ms);
+    for (size_t i = 0; i < snapshot->n_capabilities; i++)
+        forecast.predictions[i].terms =
+            forecast_terms(&snapshot->capabilities[i].terms, snapshot->capabilities[i].expires_ms);
     return forecast;
 }
 
-void forecast_amend(struct forecast *forecast, const struct held *held,
+void forecast_amend(struct forecast *forecast, const struct snapshot_capability *capability,
                     const struct capability_terms *terms, uint64_t descendants_max)
 {
-    struct outlook *outlook = forecast_of(forecast, held);
-    const bool narrows = !capability_terms_cover(terms, &outlook->terms);
+    struct prediction *prediction = forecast_of(forecast, capability);
+    const bool narrows = !capability_terms_cover(terms, &prediction->terms);
 
-    *outlook = (struct outlook){*terms, narrows ? TERMS_NARROWED : TERMS_FIT, true,
-                                narrows && held->n_below > descendants_max, false};
+    *prediction = (struct prediction){*terms, narrows ? TERMS_NARROWED : TERMS_FIT, true,
+                                      narrows && capability->n_below > descendants_max, false};
 }
 
 void forecast_grant(struct forecast *forecast, const struct key *holder, const struct terms *terms)
@@ -63,51 +65,54 @@ void forecast_grant(struct forecast *forecast, const struct key *holder, const s
     forecast->grants[forecast->n_grants++] = (struct new_grant){*holder, terms};
 }
 
-/* Parents precede their children in the snapshot. */
+/* One pass is enough, because parents precede their children in the snapshot. */
 static void narrow_descendants(const struct forecast *forecast)
 {
     const struct snapshot *snapshot = forecast->snapshot;
 
-    for (size_t i = 0; i < snapshot->n_held; i++) {
-        const struct held *parent = snapshot_find(snapshot, snapshot->held[i].parent);
-        struct outlook *outlook = &forecast->outlooks[i];
-        if (!snapshot->held[i].is_live || parent == nullptr)
+    for (size_t i = 0; i < snapshot->n_capabilities; i++) {
+        const struct snapshot_capability *parent =
+            snapshot_find(snapshot, snapshot->capabilities[i].parent);
+        struct prediction *prediction = &forecast->predictions[i];
+        if (!snapshot->capabilities[i].is_live || parent == nullptr)
             continue;
-        const struct outlook *above = forecast_of(forecast, parent);
+        const struct prediction *above = forecast_of(forecast, parent);
         if (above->fit == TERMS_EMPTY || above->ends_all_below)
-            outlook->fit = TERMS_EMPTY;
+            prediction->fit = TERMS_EMPTY;
         else if (above->fit == TERMS_NARROWED)
-            outlook->fit = capability_terms_narrow(&outlook->terms, &above->terms);
+            prediction->fit = capability_terms_narrow(&prediction->terms, &above->terms);
     }
 }
 
 /* ---- leases ---- */
 
-static bool allows_ttl(uint64_t lease_ttl_max_ms, const struct held_lease *lease)
+static bool allows_ttl(uint64_t lease_ttl_max_ms, const struct snapshot_lease *lease)
 {
     return lease->ttl_ms <= capability_terms_longest_ms(lease_ttl_max_ms);
 }
 
-/* A holder renews with the ttl that it has used so far. */
-static bool allows_renewal(const struct forecast *forecast, const struct held *held,
-                           const struct held_lease *lease, bool needs_name)
+/* The forecast assumes that a holder renews with the ttl that it has used so far. */
+static bool allows_renewal(const struct forecast *forecast,
+                           const struct snapshot_capability *capability,
+                           const struct snapshot_lease *lease, bool needs_name)
 {
-    const struct outlook *outlook = forecast_of(forecast, held);
+    const struct prediction *prediction = forecast_of(forecast, capability);
 
-    return held->is_live && outlook->fit != TERMS_EMPTY && !outlook->is_revoked &&
-           rights_allow(&outlook->terms.rights, EVENT_LeaseRenewed) &&
-           allows_ttl(outlook->terms.lease_ttl_max_ms, lease) &&
-           (!needs_name || span_begins_with(log_text(lease->resource), outlook->terms.prefix));
+    return capability->is_live && prediction->fit != TERMS_EMPTY && !prediction->is_revoked &&
+           rights_allow(&prediction->terms.rights, EVENT_LeaseRenewed) &&
+           allows_ttl(prediction->terms.lease_ttl_max_ms, lease) &&
+           (!needs_name || span_begins_with(log_text(lease->resource), prediction->terms.prefix));
 }
 
-static bool terms_allow_renewal(const struct terms *terms, const struct held_lease *lease)
+static bool terms_allow_renewal(const struct terms *terms, const struct snapshot_lease *lease)
 {
     return prefix_covers(terms->prefix, lease->resource) && terms_allow(terms, "lease/renew") &&
            allows_ttl(terms->lease_ttl_max_ms, lease);
 }
 
-/* Any capability of the holder's key can renew a lease, not only the one that it is charged to. */
-static bool loses_right(const struct forecast *forecast, const struct held_lease *lease)
+/* True if the lease could be renewed before the change, and cannot afterwards. Any capability of
+ * the holder's key can renew it, not only the one that it is charged to. */
+static bool loses_right(const struct forecast *forecast, const struct snapshot_lease *lease)
 {
     const struct snapshot *snapshot = forecast->snapshot;
     bool had_right = false;
@@ -118,24 +123,25 @@ static bool loses_right(const struct forecast *forecast, const struct held_lease
         if (key_eq(&forecast->grants[i].holder, &lease->payer->subject) &&
             terms_allow_renewal(forecast->grants[i].terms, lease))
             return false;
-    for (const struct held *held = snapshot->held; held < snapshot->held + snapshot->n_held;
-         held++) {
-        if (!held->is_live || !key_eq(&held->subject, &lease->payer->subject))
+    for (const struct snapshot_capability *capability = snapshot->capabilities;
+         capability < snapshot->capabilities + snapshot->n_capabilities; capability++) {
+        if (!capability->is_live || !key_eq(&capability->subject, &lease->payer->subject))
             continue;
-        if (allows_renewal(forecast, held, lease, true))
+        if (allows_renewal(forecast, capability, lease, true))
             return false;
-        /* A session may have outlasted an earlier narrowing. */
-        had_right |= held == lease->payer && lease_name_is_of_session(log_text(lease->resource))
-                         ? forecast_of(forecast, held)->fit != TERMS_FIT ||
-                               forecast_of(forecast, held)->is_revoked
-                         : terms_allow_renewal(&held->terms, lease);
+        /* A session may have survived an earlier narrowing without the right to its name. */
+        had_right |=
+            capability == lease->payer && lease_name_is_of_session(log_text(lease->resource))
+                ? forecast_of(forecast, capability)->fit != TERMS_FIT ||
+                      forecast_of(forecast, capability)->is_revoked
+                : terms_allow_renewal(&capability->terms, lease);
     }
     return had_right;
 }
 
-/* A session that has lost the right for its own name goes on while all its leases fit. `members`
- * lists them by their places in the snapshot, and may be nullptr. */
-static bool keeps_session(const struct forecast *forecast, const struct held_lease *session,
+/* A session that has lost the right to its own name survives if all its leases can still be
+ * renewed. `members` lists their indexes in the snapshot, and may be nullptr. */
+static bool keeps_session(const struct forecast *forecast, const struct snapshot_lease *session,
                           const json_t *members)
 {
     bool is_kept = lease_name_is_of_session(log_text(session->resource)) &&
@@ -149,7 +155,7 @@ static bool keeps_session(const struct forecast *forecast, const struct held_lea
     return is_kept;
 }
 
-/* Returns a new object, with the members of each session under the session's id. */
+/* Returns a new object that maps each session's id to the indexes of its leases. */
 static json_t *group_by_session(const struct snapshot *snapshot)
 {
     json_t *sessions = json_object();
@@ -173,7 +179,7 @@ void forecast_finish(struct forecast *forecast)
 
     narrow_descendants(forecast);
     for (size_t i = 0; i < snapshot->n_leases; i++) {
-        const struct held_lease *lease = &snapshot->leases[i];
+        const struct snapshot_lease *lease = &snapshot->leases[i];
         if (!loses_right(forecast, lease))
             continue;
         const json_t *members = json_object_get(sessions, hash_to_text(&lease->id).text);
@@ -188,7 +194,7 @@ void forecast_finish(struct forecast *forecast)
 
 void forecast_release(struct forecast *forecast)
 {
-    free(forecast->outlooks);
+    free(forecast->predictions);
     free(forecast->lease_runs_out);
     free(forecast->grants);
     *forecast = (struct forecast){0};

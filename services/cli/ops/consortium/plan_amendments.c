@@ -1,10 +1,11 @@
-/* Gives the branches that a plan keeps the terms of their grants in the file. */
+/* Amends the existing grants that plan_grants.c keeps, so that their terms are those in the
+ * file. */
 #include "common/pure/event/cost.h"
-#include "services/cli/consortium/plan_steps.h"
+#include "services/cli/ops/consortium/plan_steps.h"
 
-/* Signers do not see the old terms. So an act that could narrow a grant always pays for its
- * descendants, even if it only widens it. */
-static bool could_narrow(const struct held *branch, const struct terms *wanted)
+/* An amendment that narrows a grant has to pay for the grant's descendants. The signers do not see
+ * the old terms, so every act that could narrow pays, even if in fact it widens. */
+static bool could_narrow(const struct snapshot_capability *branch, const struct terms *wanted)
 {
     return !text_eq(branch->terms.rights, wanted->rights) ||
            (wanted->lease_ttl_max_ms != 0 &&
@@ -12,7 +13,7 @@ static bool could_narrow(const struct held *branch, const struct terms *wanted)
            (wanted->prefix[0] != 0 && !text_eq(branch->terms.prefix, wanted->prefix));
 }
 
-static bool narrows(const struct held *branch, const struct terms *wanted)
+static bool narrows(const struct snapshot_capability *branch, const struct terms *wanted)
 {
     const struct capability_terms before = forecast_terms(&branch->terms, branch->expires_ms);
     const struct capability_terms after = forecast_terms(wanted, 0);
@@ -25,9 +26,9 @@ static void reset(struct payload_CapabilityAmended *amendment, const char *term)
     amendment->reset.items[amendment->reset.n++] = log_text(term);
 }
 
-/* The act names only the terms that change, so that is what the signers see. */
-static void amend(struct plan *plan, const struct held *branch, const struct terms *wanted,
-                  uint64_t descendants_max)
+/* The act names only the terms that change, so that the signers see just those. */
+static void amend(struct plan *plan, const struct snapshot_capability *branch,
+                  const struct terms *wanted, uint64_t descendants_max)
 {
     const struct terms *before = &branch->terms;
     struct payload_CapabilityAmended amendment = {.capability_id = log_text(branch->id),
@@ -59,21 +60,22 @@ static void amend(struct plan *plan, const struct held *branch, const struct ter
     forecast_amend(&plan->forecast, branch, &after, descendants_max);
 }
 
-/* Members go on delegating while the plan is signed, so each narrowing pays for more descendants
- * than there are. Together they take a third of a block for that, and more only if they need it. */
-void plan_amendments(struct plan *plan, const struct held *const *served_by)
+/* Members keep delegating while the plan is being signed, so each narrowing pays for more
+ * descendants than exist now. All of them share a third of a block's cost, and take more only if
+ * needed. */
+void plan_amendments(struct plan *plan, const struct snapshot_capability *const *served_by)
 {
-    const struct charter *charter = plan->charter;
+    const struct consortium_file *file = plan->file;
     const uint64_t block_cost_max = plan->snapshot->block_cost_max;
     uint64_t n_narrowings = 0;
 
-    for (uint32_t i = 0; i < charter->n_grants; i++)
+    for (uint32_t i = 0; i < file->n_grants; i++)
         n_narrowings +=
-            served_by[i] != nullptr && could_narrow(served_by[i], &charter->grants[i].terms);
+            served_by[i] != nullptr && could_narrow(served_by[i], &file->grants[i].terms);
     const uint64_t share = block_cost_max / 3 / COST_OF_DESCENDANT / max_u64(n_narrowings, 1);
-    for (uint32_t i = 0; i < charter->n_grants; i++) {
-        const struct held *branch = served_by[i];
-        const struct terms *wanted = &charter->grants[i].terms;
+    for (uint32_t i = 0; i < file->n_grants; i++) {
+        const struct snapshot_capability *branch = served_by[i];
+        const struct terms *wanted = &file->grants[i].terms;
         if (branch == nullptr || (branch->expires_ms == 0 && terms_eq(&branch->terms, wanted)))
             continue;
         const uint64_t needed = narrows(branch, wanted) ? branch->n_below : 0;

@@ -1,5 +1,6 @@
 /*
- * terms - what a grant allows, whether a file asks for it or the namespace has it.
+ * terms - what a grant allows: its prefix, rights and limits. The file's grants and the namespace's
+ * capabilities both use this struct, so that a plan can compare them.
  */
 #ifndef APM2_CLI_TERMS_H
 #define APM2_CLI_TERMS_H
@@ -10,7 +11,7 @@
 #include "common/pure/event/rights.h"
 #include "common/pure/schema/policy_capability.h"
 
-/* A member that may ask for approvals can pass that on to its workers. */
+/* The rights of a member that may ask for approvals. It can pass them on to its workers. */
 #define TERMS_REQUESTER_RIGHTS "adjudication/request capability/*"
 
 struct terms {
@@ -37,7 +38,8 @@ static inline bool terms_allow(const struct terms *terms, const char *right)
     return rights_text_covers(log_text(terms->rights), log_text(right));
 }
 
-/* Of a grant in a file, which has no more rights than an event can list. */
+/* Returns the rights as a list for an event. The terms must come from a file, which limits their
+ * number. */
 static inline struct event_list terms_list_rights(const struct terms *terms)
 {
     struct event_list list = {.n = 0};
@@ -48,7 +50,8 @@ static inline struct event_list terms_list_rights(const struct terms *terms)
     return list;
 }
 
-/* An approver's vote rests on such a grant. It goes to the approver's key, not to the member's. */
+/* True for the grant behind an approver's seat. It goes to the approver's key, not to the
+ * member's. */
 static inline bool terms_are_seat(const struct terms *terms)
 {
     return text_eq(terms->rights, POLICY_APPROVER_RIGHT);

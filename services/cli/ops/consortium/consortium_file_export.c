@@ -1,28 +1,30 @@
-#include "services/cli/consortium/charter_export.h"
+/* Builds the document for `apm2 namespace export` from a snapshot. It sorts the root's live grants
+ * into private, shared, readers and policies, and can print the result as YAML. */
+#include "services/cli/ops/consortium/consortium_file_export.h"
 
 #include <stdlib.h>
 
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/parameter.h"
-#include "services/cli/consortium/charter.h"
+#include "services/cli/ops/consortium/consortium_file.h"
 #include "common/platform/json/json_field.h"
 
-/* What the file says of a branch. */
-struct listed {
-    const struct held *branch;
+/* One grant of the root, with the member and the kind under which the file will list it. */
+struct exported_grant {
+    const struct snapshot_capability *branch;
     struct joint_name member;
     enum grant_kind kind;
 };
 
-struct draft {
+struct export {
     const struct snapshot *snapshot;
-    struct listed *entries; /* the live branches */
+    struct exported_grant *entries; /* the live branches */
     size_t n;
     json_t *members, *policies, *types;
 };
 
-/* The list at this name, which is made if it is missing. */
+/* Returns the list with this name, and creates it if it is missing. */
 static json_t *list_at(json_t *mapping, const char *name)
 {
     if (json_object_get(mapping, name) == nullptr)
@@ -40,65 +42,67 @@ static void add_once(json_t *list, const char *text)
 
 /* ---- members ---- */
 
-static struct joint_name invent_name(const struct draft *draft, const struct held *branch)
+static struct joint_name invent_name(const struct export *export,
+                                     const struct snapshot_capability *branch)
 {
     struct joint_name name = joint_name_of(log_text(branch->id));
 
-    for (size_t i = 0; i < draft->n; i++)
-        if (joint_name_is_set(&draft->entries[i].member) &&
-            key_eq(&draft->entries[i].branch->subject, &branch->subject))
-            return draft->entries[i].member;
+    for (size_t i = 0; i < export->n; i++)
+        if (joint_name_is_set(&export->entries[i].member) &&
+            key_eq(&export->entries[i].branch->subject, &branch->subject))
+            return export->entries[i].member;
     if (!joint_name_is_set(&name) || text_eq(name.text, "all") ||
-        json_object_get(draft->members, name.text) != nullptr)
-        (void)snprintf(name.text, sizeof(name.text), CHARTER_PLACEHOLDER "%.12s",
+        json_object_get(export->members, name.text) != nullptr)
+        (void)snprintf(name.text, sizeof(name.text), INVENTED_NAME_PREFIX "%.12s",
                        key_hex(&branch->subject).text);
     return name;
 }
 
-static bool is_outside_reader(const struct listed *entry)
+static bool is_outside_reader(const struct exported_grant *entry)
 {
     return entry->kind == GRANT_READER && !joint_name_is_set(&entry->member);
 }
 
-static void add_members(const struct draft *draft)
+static void add_members(const struct export *export)
 {
-    for (struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
+    for (struct exported_grant *entry = export->entries; entry < export->entries + export->n;
+         entry++) {
         if (entry->kind == GRANT_SEAT || is_outside_reader(entry))
             continue;
         if (!joint_name_is_set(&entry->member))
-            entry->member = invent_name(draft, entry->branch);
-        (void)json_object_set_new(draft->members, entry->member.text,
+            entry->member = invent_name(export, entry->branch);
+        (void)json_object_set_new(export->members, entry->member.text,
                                   json_string(key_hex(&entry->branch->subject).text));
     }
 }
 
-static bool is_everybody(const struct draft *draft, const json_t *names)
+static bool is_everybody(const struct export *export, const json_t *names)
 {
     size_t n_with_key = 0;
 
-    for (void *at = json_object_iter(draft->members); at != nullptr;
-         at = json_object_iter_next(draft->members, at))
+    for (void *at = json_object_iter(export->members); at != nullptr;
+         at = json_object_iter_next(export->members, at))
         n_with_key += !text_eq(json_string_value(json_object_iter_value(at)), "none");
     return n_with_key > 1 && json_array_size(names) == n_with_key;
 }
 
 /* ---- policies and types ---- */
 
-static bool is_seat_at(const struct listed *entry, const char *prefix)
+static bool is_seat_at(const struct exported_grant *entry, const char *prefix)
 {
     return terms_are_seat(&entry->branch->terms) && text_eq(entry->branch->terms.prefix, prefix);
 }
 
-static const char *member_of_seat(const struct draft *draft, const char *prefix,
+static const char *member_of_seat(const struct export *export, const char *prefix,
                                   const struct key *listed)
 {
-    const struct key holder = snapshot_holder(draft->snapshot, listed);
-    const struct held *seat = snapshot_seat(draft->snapshot, prefix, &holder);
+    const struct key holder = snapshot_holder(export->snapshot, listed);
+    const struct snapshot_capability *seat = snapshot_seat(export->snapshot, prefix, &holder);
 
     return seat != nullptr ? seat->member : "";
 }
 
-static json_t *export_approvers(const struct draft *draft, const char *prefix,
+static json_t *export_approvers(const struct export *export, const char *prefix,
                                 const struct policy_form *form)
 {
     json_t *by_member = json_object(), *others = json_array();
@@ -106,15 +110,15 @@ static json_t *export_approvers(const struct draft *draft, const char *prefix,
     for (uint32_t i = 0; i < form->n; i++) {
         const char *member = policy_form_has_groups(form)
                                  ? form->groups[i].text
-                                 : member_of_seat(draft, prefix, &form->keys[i]);
-        const char *name = snapshot_name(draft->snapshot, &form->keys[i]);
+                                 : member_of_seat(export, prefix, &form->keys[i]);
+        const char *name = snapshot_name(export->snapshot, &form->keys[i]);
         const bool has_name = name[0] != 0 && strchr(name, '=') == nullptr;
         (void)json_array_append_new(member[0] != 0 ? list_at(by_member, member) : others,
                                     json_sprintf("%s%s%s", has_name ? name : "",
                                                  has_name ? "=" : "",
                                                  key_hex(&form->keys[i]).text));
-        if (member[0] != 0) /* add_members fills in the key, if there is one */
-            (void)json_object_set_new(draft->members, member, json_string("none"));
+        if (member[0] != 0) /* add_members fills in the key, if the member has one */
+            (void)json_object_set_new(export->members, member, json_string("none"));
     }
     const bool has_others = json_array_size(others) > 0;
     if (has_others && json_object_size(by_member) > 0)
@@ -123,7 +127,7 @@ static json_t *export_approvers(const struct draft *draft, const char *prefix,
     return has_others ? others : by_member;
 }
 
-/* Adds the fields that a row of grants and a policy have in common. */
+/* Adds the quotas, which an entry of grants and a policy both have. */
 static json_t *with_quotas(json_t *row, const struct terms *terms)
 {
     if (terms->leases_max != 0)
@@ -133,13 +137,14 @@ static json_t *with_quotas(json_t *row, const struct terms *terms)
     return row;
 }
 
-/* A policy has one set of quotas. Requesters with other ones are exported as shared grants. */
-static struct terms terms_of_requesters(const struct draft *draft, const char *prefix)
+/* Returns the terms of the policy's first requester. A policy has only one set of quotas, so
+ * requesters with other quotas are exported as shared grants. */
+static struct terms terms_of_requesters(const struct export *export, const char *prefix)
 {
     const struct terms wanted = {.prefix = prefix, .rights = TERMS_REQUESTER_RIGHTS};
 
-    for (size_t i = 0; i < draft->n; i++) {
-        const struct terms *terms = &draft->entries[i].branch->terms;
+    for (size_t i = 0; i < export->n; i++) {
+        const struct terms *terms = &export->entries[i].branch->terms;
         if (text_eq(terms->prefix, prefix) && text_eq(terms->rights, wanted.rights) &&
             terms->lease_ttl_max_ms == 0)
             return *terms;
@@ -147,74 +152,78 @@ static struct terms terms_of_requesters(const struct draft *draft, const char *p
     return wanted;
 }
 
-static void add_type(const struct draft *draft, const struct held_type *type)
+static void add_type(const struct export *export, const struct snapshot_type *type)
 {
-    const struct terms requester = terms_of_requesters(draft, type->prefix);
+    const struct terms requester = terms_of_requesters(export, type->prefix);
     bool is_of_root = type->is_of_t0;
     struct policy_form form;
 
-    for (size_t i = 0; i < draft->n; i++)
-        is_of_root |= is_seat_at(&draft->entries[i], type->prefix);
+    for (size_t i = 0; i < export->n; i++)
+        is_of_root |= is_seat_at(&export->entries[i], type->prefix);
     if (!is_of_root || definition_is_retired(type->definition))
         return;
     if (type->prefix[strlen(type->prefix) - 1] != '/' || !policy_form_of(type->definition, &form)) {
-        (void)json_object_set_new(draft->types, type->prefix, definition_json(type->definition));
+        (void)json_object_set_new(export->types, type->prefix, definition_json(type->definition));
         return;
     }
-    for (size_t i = 0; i < draft->n; i++) {
-        if (is_seat_at(&draft->entries[i], type->prefix))
-            draft->entries[i].kind = GRANT_SEAT;
-        else if (terms_eq(&draft->entries[i].branch->terms, &requester))
-            draft->entries[i].kind = GRANT_REQUESTER;
+    for (size_t i = 0; i < export->n; i++) {
+        if (is_seat_at(&export->entries[i], type->prefix))
+            export->entries[i].kind = GRANT_SEAT;
+        else if (terms_eq(&export->entries[i].branch->terms, &requester))
+            export->entries[i].kind = GRANT_REQUESTER;
     }
     (void)json_object_set_new(
-        draft->policies, type->prefix,
+        export->policies, type->prefix,
         json_pack("{s:I, s:o*, s:s, s:o, s:[]}", "need", (json_int_t)form.need, "own_member",
                   form.bars_own_member ? json_false() : nullptr, "expires",
                   policy_form_expiry(&form).text,
                   policy_form_has_groups(&form) ? "groups" : "approvers",
-                  export_approvers(draft, type->prefix, &form), "requesters"));
-    (void)with_quotas(json_object_get(draft->policies, type->prefix), &requester);
+                  export_approvers(export, type->prefix, &form), "requesters"));
+    (void)with_quotas(json_object_get(export->policies, type->prefix), &requester);
 }
 
-static void add_requesters(const struct draft *draft)
+static void add_requesters(const struct export *export)
 {
-    for (const struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
-        json_t *policy = json_object_get(draft->policies, entry->branch->terms.prefix);
+    for (const struct exported_grant *entry = export->entries; entry < export->entries + export->n;
+         entry++) {
+        json_t *policy = json_object_get(export->policies, entry->branch->terms.prefix);
         json_t *names = json_object_get(policy, "requesters");
         if (entry->kind == GRANT_REQUESTER)
             add_once(names, entry->member.text);
-        if (is_everybody(draft, names))
+        if (is_everybody(export, names))
             (void)json_object_set_new(policy, "requesters", json_string("all"));
     }
 }
 
 /* ---- grants ---- */
 
-static bool may_be_private(const struct draft *draft, const struct listed *entry)
+static bool may_be_private(const struct export *export, const struct exported_grant *entry)
 {
     const char *prefix = entry->branch->terms.prefix;
 
-    for (size_t i = 0; i < draft->snapshot->n_types; i++) {
-        const char *of_type = draft->snapshot->types[i].prefix;
+    for (size_t i = 0; i < export->snapshot->n_types; i++) {
+        const char *of_type = export->snapshot->types[i].prefix;
         if (prefixes_overlap(prefix, of_type) &&
-            (json_object_get(draft->types, of_type) != nullptr ||
-             json_object_get(draft->policies, of_type) != nullptr))
+            (json_object_get(export->types, of_type) != nullptr ||
+             json_object_get(export->policies, of_type) != nullptr))
             return false;
     }
-    for (const struct listed *other = draft->entries; other < draft->entries + draft->n; other++)
+    for (const struct exported_grant *other = export->entries; other < export->entries + export->n;
+         other++)
         if (other->kind != GRANT_READER && prefixes_overlap(prefix, other->branch->terms.prefix) &&
             (other->kind != GRANT_PRIVATE || !text_eq(other->member.text, entry->member.text)))
             return false;
-    return !prefixes_overlap(prefix, CHARTER_NODES_PREFIX);
+    return !prefixes_overlap(prefix, CONSORTIUM_NODES_PREFIX);
 }
 
-static void find_shared(const struct draft *draft)
+/* Marks the grants that cannot be private as shared. That can affect others, so it repeats. */
+static void find_shared(const struct export *export)
 {
     for (bool has_found = true; has_found;) {
         has_found = false;
-        for (struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
-            if (entry->kind != GRANT_PRIVATE || may_be_private(draft, entry))
+        for (struct exported_grant *entry = export->entries; entry < export->entries + export->n;
+             entry++) {
+            if (entry->kind != GRANT_PRIVATE || may_be_private(export, entry))
                 continue;
             entry->kind = GRANT_SHARED;
             has_found = true;
@@ -222,19 +231,19 @@ static void find_shared(const struct draft *draft)
     }
 }
 
-/* The member's name becomes the placeholder where it is a whole part of a private prefix. */
-static json_t *export_prefix(const struct listed *entry)
+/* If a whole segment of a private prefix is the member's name, {member} replaces it. */
+static json_t *export_prefix(const struct exported_grant *entry)
 {
     const char *prefix = entry->branch->terms.prefix, *name = entry->member.text;
 
     for (const char *at = prefix; entry->kind == GRANT_PRIVATE && *at != 0; at++)
         if ((at == prefix || at[-1] == '/') && prefix_covers(name, at) && at[strlen(name)] == '/')
-            return json_sprintf("%.*s" CHARTER_MEMBER_MARK "%s", (int)(at - prefix), prefix,
+            return json_sprintf("%.*s" MEMBER_PLACEHOLDER "%s", (int)(at - prefix), prefix,
                                 at + strlen(name));
     return json_string(prefix);
 }
 
-/* Takes the prefix. */
+/* Begins an entry with this prefix, and takes ownership of the prefix. */
 static json_t *row_for(json_t *prefix)
 {
     if (json_string_length(prefix) > 0)
@@ -243,7 +252,7 @@ static json_t *row_for(json_t *prefix)
     return json_pack("{s:b}", "all", true);
 }
 
-static json_t *export_terms(const struct listed *entry)
+static json_t *export_terms(const struct exported_grant *entry)
 {
     const struct terms *terms = &entry->branch->terms;
     json_t *rights = json_array();
@@ -260,12 +269,13 @@ static json_t *export_terms(const struct listed *entry)
     return row;
 }
 
-/* Members with the same terms share a row. */
-static json_t *export_grants(const struct draft *draft, enum grant_kind kind)
+/* Members with the same terms share one entry. */
+static json_t *export_grants(const struct export *export, enum grant_kind kind)
 {
     json_t *rows = json_array(), *by_terms = json_object();
 
-    for (const struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
+    for (const struct exported_grant *entry = export->entries; entry < export->entries + export->n;
+         entry++) {
         if (entry->kind != kind)
             continue;
         json_t *row = export_terms(entry);
@@ -279,18 +289,19 @@ static json_t *export_grants(const struct draft *draft, enum grant_kind kind)
         json_decref(row);
     }
     for (size_t i = 0; i < json_array_size(rows); i++)
-        if (is_everybody(draft, json_object_get(json_array_get(rows, i), "members")))
+        if (is_everybody(export, json_object_get(json_array_get(rows, i), "members")))
             (void)json_object_del(json_array_get(rows, i), "members");
     json_decref(by_terms);
     return rows;
 }
 
-/* The readers of one prefix share a row. */
-static json_t *export_readers(const struct draft *draft)
+/* The readers of one prefix share one entry. */
+static json_t *export_readers(const struct export *export)
 {
     json_t *rows = json_array(), *by_prefix = json_object();
 
-    for (const struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
+    for (const struct exported_grant *entry = export->entries; entry < export->entries + export->n;
+         entry++) {
         if (entry->kind != GRANT_READER)
             continue;
         const char *prefix = entry->branch->terms.prefix;
@@ -308,52 +319,52 @@ static json_t *export_readers(const struct draft *draft)
     return rows;
 }
 
-static void add_readers(const struct draft *draft, json_t *document)
+static void add_readers(const struct export *export, json_t *document)
 {
-    json_t *readers = export_readers(draft);
+    json_t *readers = export_readers(export);
 
     if (json_array_size(readers) > 0)
         (void)json_object_set(document, "readers", readers);
     json_decref(readers);
 }
 
-static enum grant_kind first_kind_of(const struct held *branch)
+static enum grant_kind first_kind_of(const struct snapshot_capability *branch)
 {
     const struct terms reader = {.prefix = branch->terms.prefix, .rights = RIGHT_TO_READ};
 
     return terms_eq(&branch->terms, &reader) ? GRANT_READER : GRANT_PRIVATE;
 }
 
-json_t *charter_export(const struct snapshot *snapshot)
+json_t *consortium_file_export(const struct snapshot *snapshot)
 {
-    struct draft draft = {snapshot,
-                          mem_new(snapshot->n_branches + 1, sizeof(struct listed)),
-                          0,
-                          json_object(),
-                          json_object(),
-                          json_object()};
+    struct export export = {snapshot,
+                            mem_new(snapshot->n_branches + 1, sizeof(struct exported_grant)),
+                            0,
+                            json_object(),
+                            json_object(),
+                            json_object()};
 
     for (size_t i = 0; i < snapshot->n_branches; i++)
         if (snapshot->branches[i].is_live)
-            draft.entries[draft.n++] = (struct listed){
+            export.entries[export.n++] = (struct exported_grant){
                 &snapshot->branches[i], joint_name_of(log_text(snapshot->branches[i].member)),
                 first_kind_of(&snapshot->branches[i])};
     for (size_t i = 0; i < snapshot->n_types; i++)
-        add_type(&draft, &snapshot->types[i]);
-    /* A member that has only leases left would be expelled if the file lacked it. */
+        add_type(&export, &snapshot->types[i]);
+    /* A member that has only leases left is listed too, or else the next plan would expel it. */
     for (size_t i = 0; i < snapshot->n_branches; i++)
         if (snapshot->branches[i].n_leases > 0 && snapshot->branches[i].member[0] != 0)
-            (void)json_object_set_new(draft.members, snapshot->branches[i].member,
+            (void)json_object_set_new(export.members, snapshot->branches[i].member,
                                       json_string("none"));
-    add_members(&draft);
-    add_requesters(&draft);
-    find_shared(&draft);
+    add_members(&export);
+    add_requesters(&export);
+    find_shared(&export);
     json_t *document = json_pack(
-        "{s:s, s:o, s:o, s:o, s:o, s:o}", "namespace", snapshot->space, "members", draft.members,
-        "private", export_grants(&draft, GRANT_PRIVATE), "shared",
-        export_grants(&draft, GRANT_SHARED), "policies", draft.policies, "types", draft.types);
-    add_readers(&draft, document);
-    free(draft.entries);
+        "{s:s, s:o, s:o, s:o, s:o, s:o}", "namespace", snapshot->space, "members", export.members,
+        "private", export_grants(&export, GRANT_PRIVATE), "shared",
+        export_grants(&export, GRANT_SHARED), "policies", export.policies, "types", export.types);
+    add_readers(&export, document);
+    free(export.entries);
     return document;
 }
 
@@ -395,7 +406,7 @@ static void add_value(struct buf *text, json_t *value, int indent, bool follows_
     }
 }
 
-void charter_yaml(json_t *document, struct buf *text)
+void consortium_file_yaml(json_t *document, struct buf *text)
 {
     buf_text(text, "# For `apm2 namespace plan`. Add each member's validators and t0_keys to have "
                    "them checked.");

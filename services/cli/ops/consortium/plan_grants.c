@@ -1,28 +1,32 @@
-/* Compares the root's children with the file's grants. A child that serves a grant is kept, and
- * one that resembles a grant is amended. Every other one is revoked, and the remaining grants are
- * made. Revocations and amendments name ids, which no member can change. Revocations come first
- * because they free keys and room for the rest. */
+/* The step of a plan that compares the root's existing grants (*branches*) with those in the file.
+ * A branch that equals a grant of the file is kept, and one that resembles a grant is amended. All
+ * other branches are revoked, and the file's remaining grants are made anew.
+ *
+ * Revocations come first, because they free keys and room for the rest. Like amendments, they name
+ * capabilities by id, which no member can change while the plan is being signed. */
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/consortium/plan_steps.h"
+#include "services/cli/ops/consortium/plan_steps.h"
 
-/* So much of a prefix goes into a new capability's id. */
+/* At most this many bytes of the prefix go into a new capability's id. */
 constexpr int ID_LABEL_MAX = 18;
 
 struct matching {
     struct plan *plan;
-    const struct held **served_by; /* by grant of the file; nullptr: it has to be made */
-    json_t *listed;                /* by key in hex: its member in the file */
-    json_t *workers;               /* by key in hex: the id of a delegation that it keeps */
-    json_t *new_ids, *named;       /* sets */
+    const struct snapshot_capability *
+        *served_by;          /* for each grant of the file, the branch to keep, or nullptr */
+    json_t *listed;          /* maps a key in hex to its member in the file */
+    json_t *workers;         /* maps a key in hex to a delegated capability that stays */
+    json_t *new_ids, *named; /* the ids of the new grants; the keys that were named */
 };
 
-/* How well a branch's terms suit a grant, from worst to best. */
+/* How well a branch's terms match a grant of the file, from worst to best. */
 enum likeness { UNLIKE, SHARES_NAMES, SAME_NAMES, SAME_BUT_QUOTAS, SAME };
 
-static enum likeness compare_terms(const struct held *branch, const struct terms *wanted)
+static enum likeness compare_terms(const struct snapshot_capability *branch,
+                                   const struct terms *wanted)
 {
     if (branch->expires_ms == 0 && terms_eq(&branch->terms, wanted))
         return SAME;
@@ -38,9 +42,9 @@ static enum likeness compare_terms(const struct held *branch, const struct terms
     return text_eq(branch->terms.rights, wanted->rights) ? SAME_BUT_QUOTAS : SAME_NAMES;
 }
 
-static bool may_serve(const struct plan *plan, const struct held *branch, uint32_t i)
+static bool may_serve(const struct plan *plan, const struct snapshot_capability *branch, uint32_t i)
 {
-    const struct charter_grant *grant = &plan->charter->grants[i];
+    const struct file_grant *grant = &plan->file->grants[i];
 
     if (!branch->is_live || plan_fate(plan, branch)->is_wanted)
         return false;
@@ -50,16 +54,17 @@ static bool may_serve(const struct plan *plan, const struct held *branch, uint32
            plan_list_has(&plan->options->lost, grant->member);
 }
 
-/* Of several branches, the one with the most descendants is kept. A branch from before a hand-over
- * is kept only if it has the very terms of the file. */
+/* Finds a branch of this likeness for the file's grant `i`, and prefers the one with the most
+ * descendants. A branch from before the hand-over to T0 is kept only if its terms are exactly the
+ * same. */
 static void match(const struct matching *matching, uint32_t i, enum likeness likeness)
 {
     const struct plan *plan = matching->plan;
-    const struct charter_grant *grant = &plan->charter->grants[i];
-    const struct held *best = nullptr;
+    const struct file_grant *grant = &plan->file->grants[i];
+    const struct snapshot_capability *best = nullptr;
 
     for (size_t k = 0; k < plan->snapshot->n_branches; k++) {
-        const struct held *branch = &plan->snapshot->branches[k];
+        const struct snapshot_capability *branch = &plan->snapshot->branches[k];
         if (may_serve(plan, branch, i) && (likeness == SAME || branch->member[0] != 0) &&
             compare_terms(branch, &grant->terms) == likeness &&
             (best == nullptr || branch->n_below > best->n_below))
@@ -70,18 +75,19 @@ static void match(const struct matching *matching, uint32_t i, enum likeness lik
         *plan_fate(plan, best) = (struct fate){.member = grant->member, .is_wanted = true};
 }
 
-/* When entries are merged, a member has a branch too many. While that one is in use and allows
- * nothing beyond an entry, revoking it would only stop workers. With a quota in the entry it has to
- * go, because it would add to the quota. */
-static void keep_if_covered(const struct matching *matching, const struct held *branch)
+/* When two entries of the file are merged, a member is left with a spare branch. It is kept while
+ * it has descendants and allows no more than an entry does, because revoking it would only stop
+ * workers. If the entry has a quota, the branch has to go, because it would add to that quota. */
+static void keep_if_covered(const struct matching *matching,
+                            const struct snapshot_capability *branch)
 {
     struct plan *plan = matching->plan;
     const struct capability_terms terms = forecast_terms(&branch->terms, 0);
 
     if (branch->n_below == 0 || branch->member[0] == 0 || terms_are_seat(&branch->terms))
         return;
-    for (uint32_t i = 0; i < plan->charter->n_grants; i++) {
-        const struct charter_grant *grant = &plan->charter->grants[i];
+    for (uint32_t i = 0; i < plan->file->n_grants; i++) {
+        const struct file_grant *grant = &plan->file->grants[i];
         if (!may_serve(plan, branch, i) || !key_eq(&branch->subject, &plan->holders[i]) ||
             grant->terms.leases_max != 0 || grant->terms.actors_max != 0)
             continue;
@@ -89,10 +95,11 @@ static void keep_if_covered(const struct matching *matching, const struct held *
         if (!capability_terms_cover(&limit, &terms))
             continue;
         *plan_fate(plan, branch) = (struct fate){.member = grant->member, .is_wanted = true};
-        plan_say(plan->warnings,
-                 "%s is not in the file, but stays while it has descendants, because %s allows all "
-                 "that it does",
-                 branch->id, grant->place);
+        plan_add_text(
+            plan->warnings,
+            "%s is not in the file, but stays while it has descendants, because %s allows all "
+            "that it does",
+            branch->id, grant->place);
     }
 }
 
@@ -100,29 +107,30 @@ static void match_all(const struct matching *matching)
 {
     const struct plan *plan = matching->plan;
 
-    for (uint32_t i = 0; i < plan->charter->n_grants; i++)
-        if (plan->charter->grants[i].member[0] != 0)
+    for (uint32_t i = 0; i < plan->file->n_grants; i++)
+        if (plan->file->grants[i].member[0] != 0)
             (void)json_object_set_new(matching->listed, key_hex(&plan->holders[i]).text,
-                                      json_string(plan->charter->grants[i].member));
+                                      json_string(plan->file->grants[i].member));
     for (enum likeness likeness = SAME; likeness >= SHARES_NAMES; likeness--)
-        for (uint32_t i = 0; i < plan->charter->n_grants; i++)
+        for (uint32_t i = 0; i < plan->file->n_grants; i++)
             if (matching->served_by[i] == nullptr)
                 match(matching, i, likeness);
     for (size_t k = 0; k < plan->snapshot->n_branches; k++)
         keep_if_covered(matching, &plan->snapshot->branches[k]);
 }
 
-/* ---- what ends ---- */
+/* ---- revoking ---- */
 
-static void add_revocation(struct plan *plan, const struct held *held, bool releases)
+static void add_revocation(struct plan *plan, const struct snapshot_capability *capability,
+                           bool releases)
 {
     acts_add(&plan->acts, EVENT_CapabilityRevoked,
-             &(union event_payload){.CapabilityRevoked = {log_text(held->id), releases}});
-    plan_fate(plan, held)->is_revoked = true;
-    plan_fate(plan, held)->loses_leases = releases;
+             &(union event_payload){.CapabilityRevoked = {log_text(capability->id), releases}});
+    plan_fate(plan, capability)->is_revoked = true;
+    plan_fate(plan, capability)->loses_leases = releases;
 }
 
-static void assign(struct plan *plan, const struct held *branch, const char *member,
+static void assign(struct plan *plan, const struct snapshot_capability *branch, const char *member,
                    const struct key *holder)
 {
     union event_payload payload = {
@@ -133,54 +141,57 @@ static void assign(struct plan *plan, const struct held *branch, const char *mem
     acts_add(&plan->acts, EVENT_MemberAssigned, &payload);
 }
 
-static void inherit_fate(const struct plan *plan, const struct held *held)
+static void inherit_fate(const struct plan *plan, const struct snapshot_capability *capability)
 {
-    const struct held *parent = snapshot_find(plan->snapshot, held->parent);
+    const struct snapshot_capability *parent = snapshot_find(plan->snapshot, capability->parent);
 
     if (parent != nullptr)
-        *plan_fate(plan, held) = *plan_fate(plan, parent);
+        *plan_fate(plan, capability) = *plan_fate(plan, parent);
 }
 
-/* From before a hand-over, a key may hold capabilities of two members. The file says whose key it
- * is only for the keys that it lists. */
-static void settle_delegation(const struct matching *matching, const struct held *held)
+/* Decides on a capability that a member has delegated. A key from before the hand-over to T0 may
+ * hold capabilities of two members. If the file lists the key, the other member's capability is
+ * revoked. Otherwise the plan can only warn. */
+static void check_delegation(const struct matching *matching,
+                             const struct snapshot_capability *capability)
 {
     struct plan *plan = matching->plan;
-    const struct fate *fate = plan_fate(plan, held);
-    const struct hash_text key = key_hex(&held->subject);
+    const struct fate *fate = plan_fate(plan, capability);
+    const struct hash_text key = key_hex(&capability->subject);
     const char *listed = json_text(matching->listed, key.text);
-    const struct held *other =
+    const struct snapshot_capability *other =
         snapshot_find(plan->snapshot, json_text(matching->workers, key.text));
 
-    inherit_fate(plan, held);
-    if (fate->is_revoked || !held->is_live)
+    inherit_fate(plan, capability);
+    if (fate->is_revoked || !capability->is_live)
         return;
-    if (plan_list_has(&plan->options->capabilities, held->id)) {
-        add_revocation(plan, held, plan->options->releases_leases);
+    if (plan_list_has(&plan->options->capabilities, capability->id)) {
+        add_revocation(plan, capability, plan->options->releases_leases);
     } else if (listed[0] != 0 && !text_eq(listed, fate->member)) {
-        plan_say(plan->warnings, "%s is revoked, because it gives %s power over a key of %s",
-                 held->id, fate->member, listed);
-        add_revocation(plan, held, plan->options->releases_leases);
+        plan_add_text(plan->warnings, "%s is revoked, because it gives %s power over a key of %s",
+                      capability->id, fate->member, listed);
+        add_revocation(plan, capability, plan->options->releases_leases);
     } else if (other == nullptr) {
-        (void)json_object_set_new(matching->workers, key.text, json_string(held->id));
+        (void)json_object_set_new(matching->workers, key.text, json_string(capability->id));
     } else if (!text_eq(plan_fate(plan, other)->member, fate->member)) {
-        plan_say(plan->warnings,
-                 "the key %s is shared by %s (capability %s) and %s (capability %s), so each has "
-                 "power over it; --end-capability ID ends one of them",
-                 key.text, plan_fate(plan, other)->member, other->id, fate->member, held->id);
+        plan_add_text(
+            plan->warnings,
+            "the key %s is shared by %s (capability %s) and %s (capability %s), so each has "
+            "power over it; --end-capability ID ends one of them",
+            key.text, plan_fate(plan, other)->member, other->id, fate->member, capability->id);
     }
 }
 
 static const char *member_of_key(const struct matching *matching, const struct key *key)
 {
-    const struct held *work =
+    const struct snapshot_capability *work =
         snapshot_find(matching->plan->snapshot, json_text(matching->workers, key_hex(key).text));
 
     return work != nullptr ? plan_fate(matching->plan, work)->member
                            : json_text(matching->listed, key_hex(key).text);
 }
 
-static void end_branch(const struct matching *matching, const struct held *branch)
+static void end_branch(const struct matching *matching, const struct snapshot_capability *branch)
 {
     struct plan *plan = matching->plan;
     const bool releases = plan->options->releases_leases || plan_distrusts(plan, branch->member);
@@ -189,28 +200,29 @@ static void end_branch(const struct matching *matching, const struct held *branc
     if (!branch->is_live && !(releases && branch->n_leases > 0))
         return;
     if (plan_expels(plan, branch->member))
-        plan_say(plan->expelled, "%s", branch->member);
-    /* Leases from before a hand-over get a member, so that they end with its expulsion. */
+        plan_add_text(plan->expelled, "%s", branch->member);
+    /* A branch from before the hand-over gets a member, so that its leases end if that is
+     * expelled. */
     if (!releases && branch->member[0] == 0 && member[0] != 0)
         assign(plan, branch, member, &branch->subject);
     add_revocation(plan, branch, releases);
 }
 
-static bool is_below_wanted(const struct plan *plan, const struct held *held)
+static bool is_below_wanted(const struct plan *plan, const struct snapshot_capability *capability)
 {
-    return held->branch != nullptr && plan_fate(plan, held->branch)->is_wanted;
+    return capability->branch != nullptr && plan_fate(plan, capability->branch)->is_wanted;
 }
 
-/* Parents precede their children in the snapshot. */
+/* Parents precede their children in the snapshot, so a child can inherit its parent's fate. */
 static void end_unwanted(const struct matching *matching)
 {
     const struct plan *plan = matching->plan;
-    const struct held *all = plan->snapshot->held;
+    const struct snapshot_capability *all = plan->snapshot->capabilities;
 
-    for (size_t i = 0; i < plan->snapshot->n_held; i++)
+    for (size_t i = 0; i < plan->snapshot->n_capabilities; i++)
         if (all[i].depth > 1 && is_below_wanted(plan, &all[i]))
-            settle_delegation(matching, &all[i]);
-    for (size_t i = 0; i < plan->snapshot->n_held; i++) {
+            check_delegation(matching, &all[i]);
+    for (size_t i = 0; i < plan->snapshot->n_capabilities; i++) {
         if (is_below_wanted(plan, &all[i]))
             continue;
         if (all[i].depth == 1)
@@ -220,10 +232,11 @@ static void end_unwanted(const struct matching *matching)
     }
 }
 
-/* ---- what begins ---- */
+/* ---- granting ---- */
 
-/* "@acme:locks", or "@acme:locks.2" if the namespace still knows that id. */
-static void choose_id(const struct matching *matching, const struct charter_grant *grant,
+/* Chooses an id such as "@acme:locks", or "@acme:locks.2" if the namespace still knows the
+ * first. */
+static void choose_id(const struct matching *matching, const struct file_grant *grant,
                       char id[ID_BYTES_MAX + 1])
 {
     const char *label = grant->terms.prefix[0] != 0 ? grant->terms.prefix : "all";
@@ -239,16 +252,18 @@ static void choose_id(const struct matching *matching, const struct charter_gran
          snapshot_find(matching->plan->snapshot, id) != nullptr || json_flag(matching->new_ids, id);
          n++)
         (void)snprintf(id + size, ID_BYTES_MAX + 1 - (size_t)size, ".%u", n);
-    plan_say(matching->new_ids, "%s", id);
+    plan_add_text(matching->new_ids, "%s", id);
 }
 
-static void make_grant(const struct matching *matching, const struct charter_grant *grant,
+static void make_grant(const struct matching *matching, const struct file_grant *grant,
                        const struct key *holder)
 {
-    const struct held_type *policy = snapshot_type(matching->plan->snapshot, grant->terms.prefix);
+    const struct snapshot_type *policy =
+        snapshot_find_type(matching->plan->snapshot, grant->terms.prefix);
     char id[ID_BYTES_MAX + 1];
-    /* The grant follows later rotations of the key that it names, while the cluster remembers that
-     * key. So it names the first key if the file does. */
+    /* A grant follows later rotations of the key that it names, as long as the cluster remembers
+     * that key. The cluster never forgets an actor's first key, so the grant names that one if the
+     * file does. */
     const bool names_first = snapshot_is_first_key(matching->plan->snapshot, &grant->key);
 
     choose_id(matching, grant, id);
@@ -260,7 +275,7 @@ static void make_grant(const struct matching *matching, const struct charter_gra
                               .leases_max = grant->terms.leases_max,
                               .actors_max = grant->terms.actors_max}};
     acts_add(&matching->plan->acts, EVENT_CapabilityGranted, &payload);
-    if (grant->terms.lease_ttl_max_ms != 0) /* the event of a grant has no field for it */
+    if (grant->terms.lease_ttl_max_ms != 0) /* CapabilityGranted has no field for it */
         acts_add(&matching->plan->acts, EVENT_CapabilityAmended,
                  &(union event_payload){
                      .CapabilityAmended = {log_text(id),
@@ -268,7 +283,7 @@ static void make_grant(const struct matching *matching, const struct charter_gra
     forecast_grant(&matching->plan->forecast, holder, &grant->terms);
     if (grant->kind == GRANT_SEAT && policy != nullptr &&
         definition_find_approver(policy->definition, &grant->key) != DEFINITION_UNKNOWN)
-        plan_say(
+        plan_add_text(
             matching->plan->warnings,
             "%s: this approver gets a new capability, so it votes again even if it was revoked",
             grant->place);
@@ -282,18 +297,18 @@ static void name_key(const struct matching *matching, const struct key *key, con
         !text_eq(name, snapshot_name(plan->snapshot, key)))
         acts_add(&plan->acts, EVENT_KeyNamed,
                  &(union event_payload){.KeyNamed = {*key, log_text(name)}});
-    plan_say(matching->named, "%s", key_hex(key).text);
+    plan_add_text(matching->named, "%s", key_hex(key).text);
 }
 
-static void provide(const struct matching *matching, uint32_t i)
+static void grant_or_assign(const struct matching *matching, uint32_t i)
 {
     struct plan *plan = matching->plan;
-    const struct charter_grant *grant = &plan->charter->grants[i];
-    const struct held *branch = matching->served_by[i];
+    const struct file_grant *grant = &plan->file->grants[i];
+    const struct snapshot_capability *branch = matching->served_by[i];
     const struct key *holder = &plan->holders[i];
 
     if (plan_keeps_revoked(plan, grant, holder)) {
-        plan_say(
+        plan_add_text(
             plan->warnings, "%s",
             advice(
                 "%-s: this approver stays revoked; remove it from the file, or add --reinstate %s",
@@ -311,15 +326,15 @@ static void provide(const struct matching *matching, uint32_t i)
         name_key(matching, holder, grant->key_name);
 }
 
-/* Revocations come first, and free the places of all that they end. */
+/* The revocations are executed first, so the slots that they free count as available. */
 static bool check_room(const struct matching *matching)
 {
     struct plan *plan = matching->plan;
-    uint64_t n_free = plan->snapshot->n_free_places;
+    uint64_t n_free = plan->snapshot->n_free_slots;
 
-    for (size_t i = 0; i < plan->snapshot->n_held; i++)
-        n_free += plan->snapshot->held[i].is_live &&
-                  (plan->fates[i].is_revoked || plan->forecast.outlooks[i].fit == TERMS_EMPTY);
+    for (size_t i = 0; i < plan->snapshot->n_capabilities; i++)
+        n_free += plan->snapshot->capabilities[i].is_live &&
+                  (plan->fates[i].is_revoked || plan->forecast.predictions[i].fit == TERMS_EMPTY);
     if (json_object_size(matching->new_ids) <= n_free)
         return true;
     (void)command_reject(&plan->error, OUTCOME_STATE_FULL,
@@ -335,11 +350,11 @@ static bool check_named_capabilities(struct plan *plan)
     const struct plan_list *ids = &plan->options->capabilities;
 
     for (uint32_t i = 0; i < ids->n; i++) {
-        const struct held *held = snapshot_find(plan->snapshot, ids->items[i]);
-        if (held == nullptr || !held->is_live)
+        const struct snapshot_capability *capability = snapshot_find(plan->snapshot, ids->items[i]);
+        if (capability == nullptr || !capability->is_live)
             return plan_refuse_option(plan, "--end-capability", ids->items[i],
                                       "no live capability has this id");
-        if (held->depth < 2)
+        if (capability->depth < 2)
             return plan_refuse_option(
                 plan, "--end-capability", ids->items[i],
                 "no member has delegated this; to end a grant of the root, change the file");
@@ -349,26 +364,29 @@ static bool check_named_capabilities(struct plan *plan)
 
 bool plan_grants(struct plan *plan)
 {
-    const struct charter *charter = plan->charter;
+    const struct consortium_file *file = plan->file;
 
     if (!check_named_capabilities(plan))
         return false;
-    const struct matching matching = {
-        plan,          (const struct held **)mem_new(charter->n_grants + 1, sizeof(struct held *)),
-        json_object(), json_object(),
-        json_object(), json_object()};
-    for (size_t i = 0; i < plan->snapshot->n_held; i++)
-        plan->fates[i].member = plan->snapshot->held[i].member;
+    const struct matching matching = {plan,
+                                      (const struct snapshot_capability **)mem_new(
+                                          file->n_grants + 1, sizeof(struct snapshot_capability *)),
+                                      json_object(),
+                                      json_object(),
+                                      json_object(),
+                                      json_object()};
+    for (size_t i = 0; i < plan->snapshot->n_capabilities; i++)
+        plan->fates[i].member = plan->snapshot->capabilities[i].member;
     match_all(&matching);
     end_unwanted(&matching);
     plan_amendments(plan, matching.served_by);
-    for (uint32_t i = 0; i < charter->n_grants; i++)
-        if (charter->grants[i].renames)
-            name_key(&matching, &charter->grants[i].key, charter->grants[i].key_name);
-    for (uint32_t i = 0; i < charter->n_grants; i++)
-        provide(&matching, i);
-    for (size_t i = 0; i < plan->snapshot->n_held; i++)
-        plan->forecast.outlooks[i].is_revoked = plan->fates[i].is_revoked;
+    for (uint32_t i = 0; i < file->n_grants; i++)
+        if (file->grants[i].renames)
+            name_key(&matching, &file->grants[i].key, file->grants[i].key_name);
+    for (uint32_t i = 0; i < file->n_grants; i++)
+        grant_or_assign(&matching, i);
+    for (size_t i = 0; i < plan->snapshot->n_capabilities; i++)
+        plan->forecast.predictions[i].is_revoked = plan->fates[i].is_revoked;
     forecast_finish(&plan->forecast);
     const bool has_room = check_room(&matching);
     free((void *)matching.served_by);

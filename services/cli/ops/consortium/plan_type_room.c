@@ -1,29 +1,32 @@
-/* Refuses a plan whose types or names of keys would find no room. Validators would reject only
- * those acts and apply the rest, which could leave a policy with revoked approvers.
+/* The step of a plan that refuses it if the namespace has no room for its types or its names of
+ * keys. The validators would reject only those acts and apply the rest, which could leave a policy
+ * whose approvers are revoked.
  *
- * What the snapshot does not tell is assumed to be favourable, so no plan that fits is refused. */
+ * Where the snapshot lacks a figure, the check assumes the best case, so it refuses no plan that
+ * fits. */
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/must.h"
 #include "common/pure/schema/namespace_room.h"
-#include "services/cli/consortium/plan_steps.h"
+#include "services/cli/ops/consortium/plan_steps.h"
 
-struct load {
+struct usage {
     uint64_t n_versions, n_bytes;
 };
 
-static struct load present_load(const struct plan *plan)
+static struct usage present_usage(const struct plan *plan)
 {
     const struct snapshot *snapshot = plan->snapshot;
-    struct load load = {snapshot->n_types, 0};
+    struct usage usage = {snapshot->n_types, 0};
 
     for (size_t i = 0; i < snapshot->n_types; i++)
-        load.n_bytes += definition_weight(snapshot->types[i].definition);
-    return load;
+        usage.n_bytes += definition_weight(snapshot->types[i].definition);
+    return usage;
 }
 
-/* Adds the version to the load. False: there is no room. `present` may be nullptr. */
+/* Adds the new version to the usage, and returns false if it does not fit. `present` is the version
+ * that it replaces, or nullptr. */
 static bool add_version(const struct definition *present, const struct definition *next,
-                        struct load *load)
+                        struct usage *usage)
 {
     const bool retires = definition_is_retired(next);
     const bool is_no_heavier = present != nullptr && !definition_is_retired(present) &&
@@ -31,20 +34,20 @@ static bool add_version(const struct definition *present, const struct definitio
                                                               (retires ? TYPE_RETIREMENT_BYTES : 0);
 
     if (present != nullptr) {
-        load->n_versions--;
-        load->n_bytes -= definition_weight(present);
+        usage->n_versions--;
+        usage->n_bytes -= definition_weight(present);
     }
-    if (retires && is_no_heavier) /* a type without objects leaves at once */
+    if (retires && is_no_heavier) /* a retired type without objects is dropped at once */
         return true;
-    load->n_versions++;
-    load->n_bytes += definition_weight(next);
+    usage->n_versions++;
+    usage->n_bytes += definition_weight(next);
     return is_no_heavier ||
-           (load->n_versions <= TYPE_VERSIONS_MAX && load->n_bytes <= TYPE_BYTES_MAX);
+           (usage->n_versions <= TYPE_VERSIONS_MAX && usage->n_bytes <= TYPE_BYTES_MAX);
 }
 
-static bool refuse_version(struct plan *plan, const char *prefix, const struct load *load)
+static bool refuse_version(struct plan *plan, const char *prefix, const struct usage *usage)
 {
-    if (load->n_versions > TYPE_VERSIONS_MAX)
+    if (usage->n_versions > TYPE_VERSIONS_MAX)
         (void)command_reject(&plan->error, OUTCOME_SCHEMA_FULL,
                              "there is no room for the version at %s, because a "
                              "namespace holds at most %u types",
@@ -59,20 +62,20 @@ static bool refuse_version(struct plan *plan, const char *prefix, const struct l
     return false;
 }
 
-/* The two events begin with the same fields. */
+/* It also takes a SchemaDefined, whose payload begins with the same fields. */
 static bool check_version(struct plan *plan, const struct payload_SchemaRegistered *asked,
-                          struct load *load)
+                          struct usage *usage)
 {
     char prefix[EVENT_RESOURCE_MAX + 1];
     struct definition *next = nullptr;
 
     MUST(span_to_text(asked->resource, prefix, sizeof(prefix)) &&
          definition_of_bytes(asked->definition, &next, nullptr) == APM_OK);
-    const struct held_type *present = snapshot_type(plan->snapshot, prefix);
+    const struct snapshot_type *present = snapshot_find_type(plan->snapshot, prefix);
     const bool has_room =
-        add_version(present != nullptr ? present->definition : nullptr, next, load);
+        add_version(present != nullptr ? present->definition : nullptr, next, usage);
     definition_free(next);
-    return has_room || refuse_version(plan, prefix, load);
+    return has_room || refuse_version(plan, prefix, usage);
 }
 
 static bool check_names(struct plan *plan)
@@ -98,12 +101,12 @@ static bool check_names(struct plan *plan)
 
 bool plan_type_room(struct plan *plan)
 {
-    struct load load = present_load(plan);
+    struct usage usage = present_usage(plan);
 
     for (uint32_t i = 0; i < plan->acts.n; i++) {
         const struct root_act act = acts_at(&plan->acts, i);
         if (event_right(act.type) == EVENT_SchemaRegistered &&
-            !check_version(plan, &act.payload.SchemaRegistered, &load))
+            !check_version(plan, &act.payload.SchemaRegistered, &usage))
             return false;
     }
     return check_names(plan);

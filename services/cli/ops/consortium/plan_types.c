@@ -1,18 +1,19 @@
-/* Compares the registered types with the file's policies and types. A type that T0 registered is
- * retired when it leaves the file. Members' own types are left alone unless --retire names them,
- * or --release-objects frees what an expelled member has left. */
-#include "services/cli/consortium/plan_steps.h"
+/* The step of a plan that compares the registered types with the file's policies and types, and
+ * registers new versions. A type that T0 has registered is retired when it leaves the file. A
+ * member's own type is retired only by --retire, or by --release-objects after the member's
+ * expulsion. */
+#include "services/cli/ops/consortium/plan_steps.h"
 
 #include "common/platform/schema/definition_retire.h"
 #include "common/pure/governance/rules.h"
 
-/* A retirement takes a tenth of what a proposal may cost. */
+/* One retirement takes a tenth of what a proposal may cost, so a plan limits them. */
 constexpr unsigned TYPES_RELEASED_MAX = 6;
 
 static void add_version(struct plan *plan, const char *prefix, const struct definition *wanted,
                         bool is_breaking)
 {
-    const struct held_type *present = snapshot_type(plan->snapshot, prefix);
+    const struct snapshot_type *present = snapshot_find_type(plan->snapshot, prefix);
     const struct hash replaces = present != nullptr
                                      ? definition_digest(definition_bytes(present->definition))
                                      : (struct hash){{0}};
@@ -28,24 +29,25 @@ static void add_version(struct plan *plan, const char *prefix, const struct defi
                      .SchemaRegistered = {log_text(prefix), definition_bytes(wanted), replaces}});
 }
 
-static bool is_to_retire(const struct plan *plan, const struct held_type *type)
+static bool is_to_retire(const struct plan *plan, const struct snapshot_type *type)
 {
     return !definition_is_retired(type->definition) &&
-           charter_type(plan->charter, type->prefix) == nullptr &&
+           file_find_type(plan->file, type->prefix) == nullptr &&
            (type->is_of_t0 || plan_list_has(&plan->options->types, type->prefix));
 }
 
-/* Does it lie below a prefix that an expelled member had, and that the file gives to nobody? */
-static bool is_left_behind(const struct plan *plan, const struct held_type *type)
+/* True with --release-objects if the type lies below an expelled member's prefix, and the file
+ * gives that prefix to nobody. */
+static bool is_left_behind(const struct plan *plan, const struct snapshot_type *type)
 {
     bool is_found = false;
 
     if (!plan->options->releases_objects || definition_is_retired(type->definition) ||
-        charter_type(plan->charter, type->prefix) != nullptr)
+        file_find_type(plan->file, type->prefix) != nullptr)
         return false;
-    for (uint32_t i = 0; i < plan->charter->n_grants; i++)
-        if (plan->charter->grants[i].member[0] != 0 &&
-            prefixes_overlap(plan->charter->grants[i].terms.prefix, type->prefix))
+    for (uint32_t i = 0; i < plan->file->n_grants; i++)
+        if (plan->file->grants[i].member[0] != 0 &&
+            prefixes_overlap(plan->file->grants[i].terms.prefix, type->prefix))
             return false;
     for (size_t i = 0; i < plan->snapshot->n_branches; i++)
         is_found |= plan_expels(plan, plan->snapshot->branches[i].member) &&
@@ -53,7 +55,7 @@ static bool is_left_behind(const struct plan *plan, const struct held_type *type
     return is_found;
 }
 
-static bool retire(struct plan *plan, const struct held_type *type)
+static bool retire(struct plan *plan, const struct snapshot_type *type)
 {
     struct error_detail detail = {""};
     struct retirement retirement;
@@ -69,24 +71,25 @@ static bool retire(struct plan *plan, const struct held_type *type)
     return true;
 }
 
-static void warn_if_left_over(struct plan *plan, const struct held_type *type)
+static void warn_if_left_over(struct plan *plan, const struct snapshot_type *type)
 {
     if (definition_is_retired(type->definition) ||
-        charter_type(plan->charter, type->prefix) != nullptr)
+        file_find_type(plan->file, type->prefix) != nullptr)
         return;
-    for (uint32_t i = 0; i < plan->charter->n_grants; i++) {
-        const struct charter_grant *grant = &plan->charter->grants[i];
+    for (uint32_t i = 0; i < plan->file->n_grants; i++) {
+        const struct file_grant *grant = &plan->file->grants[i];
         if (grant->kind != GRANT_PRIVATE || !prefix_covers(grant->terms.prefix, type->prefix))
             continue;
         if (plan_distrusts(plan, grant->member))
-            plan_say(plan->warnings, "%s",
-                     advice("the thief may have registered or changed the type at %s; if so, add "
-                            "--retire %s",
-                            type->prefix, type->prefix)
-                         .text);
+            plan_add_text(
+                plan->warnings, "%s",
+                advice("the thief may have registered or changed the type at %s; if so, add "
+                       "--retire %s",
+                       type->prefix, type->prefix)
+                    .text);
         return;
     }
-    plan_say(
+    plan_add_text(
         plan->warnings, "%s",
         advice("the type at %s is neither in the file nor below a private prefix; if it is left "
                "over, add --retire %s",
@@ -94,8 +97,9 @@ static void warn_if_left_over(struct plan *plan, const struct held_type *type)
             .text);
 }
 
-/* A seat follows its approver's rotations, so they make no new version of a policy. */
-static struct key key_to_list(const struct plan *plan, const struct held_type *present,
+/* Returns the key to list in a policy. A seat follows its approver's rotations, so a key that is
+ * already listed stays, and a rotation causes no new version. */
+static struct key key_to_list(const struct plan *plan, const struct snapshot_type *present,
                               const struct key *key)
 {
     const struct key holder = snapshot_holder(plan->snapshot, key);
@@ -111,17 +115,17 @@ static struct key key_to_list(const struct plan *plan, const struct held_type *p
     return holder;
 }
 
-static bool put_in_force(struct plan *plan, const struct charter_type *type,
+static bool put_in_force(struct plan *plan, const struct file_type *type,
                          const struct definition *wanted)
 {
-    const struct held_type *present = snapshot_type(plan->snapshot, type->prefix);
+    const struct snapshot_type *present = snapshot_find_type(plan->snapshot, type->prefix);
     struct schema_fault fault;
 
     if (present != nullptr &&
         span_eq(definition_bytes(present->definition), definition_bytes(wanted)))
         return true;
     for (size_t i = 0; i < plan->snapshot->n_types; i++) {
-        const struct held_type *other = &plan->snapshot->types[i];
+        const struct snapshot_type *other = &plan->snapshot->types[i];
         if (other != present && prefixes_overlap(other->prefix, type->prefix) &&
             !is_to_retire(plan, other))
             return PLAN_REFUSE(plan, type->place,
@@ -143,14 +147,15 @@ static bool put_in_force(struct plan *plan, const struct charter_type *type,
     return true;
 }
 
-static bool put_policy_in_force(struct plan *plan, const struct charter_type *type)
+static bool put_policy_in_force(struct plan *plan, const struct file_type *type)
 {
     struct policy_form form = type->policy;
     struct error_detail detail = {""};
     struct definition *wanted = nullptr;
-    const struct held_type *present = snapshot_type(plan->snapshot, type->prefix);
+    const struct snapshot_type *present = snapshot_find_type(plan->snapshot, type->prefix);
 
-    /* A new version would drop the open requests' votes, for a word that makes no difference. */
+    /* The current setting is kept, because a new version would drop the votes on open requests for
+     * a flag that has no effect. */
     if (present != nullptr && (!form.bars_veto || plan->snapshot->rules >= RULES_VETOES_ENDED))
         form.bars_veto = definition_approvers(present->definition).bars_veto;
     for (uint32_t i = 0; i < form.n; i++)
@@ -169,27 +174,27 @@ bool plan_types(struct plan *plan)
     bool is_good = true;
 
     for (uint32_t i = 0; i < named->n; i++) {
-        if (snapshot_type(plan->snapshot, named->items[i]) == nullptr)
+        if (snapshot_find_type(plan->snapshot, named->items[i]) == nullptr)
             return plan_refuse_option(
                 plan, "--retire", named->items[i],
                 "no type has exactly this prefix; `apm2 schema list` shows them");
-        if (charter_type(plan->charter, named->items[i]) != nullptr)
+        if (file_find_type(plan->file, named->items[i]) != nullptr)
             return plan_refuse_option(plan, "--retire", named->items[i],
                                       "remove it from the file too");
     }
     for (size_t i = 0; is_good && i < plan->snapshot->n_types; i++) {
-        const struct held_type *type = &plan->snapshot->types[i];
+        const struct snapshot_type *type = &plan->snapshot->types[i];
         if (is_to_retire(plan, type) ||
             (is_left_behind(plan, type) && n_released++ < TYPES_RELEASED_MAX))
             is_good = retire(plan, type);
         else if (is_left_behind(plan, type))
-            plan_say(plan->next_steps, "plan again, because one plan releases only %u types",
-                     TYPES_RELEASED_MAX);
+            plan_add_text(plan->next_steps, "plan again, because one plan releases only %u types",
+                          TYPES_RELEASED_MAX);
         else
             warn_if_left_over(plan, type);
     }
-    for (uint32_t i = 0; is_good && i < plan->charter->n_types; i++) {
-        const struct charter_type *type = &plan->charter->types[i];
+    for (uint32_t i = 0; is_good && i < plan->file->n_types; i++) {
+        const struct file_type *type = &plan->file->types[i];
         is_good = type->definition != nullptr ? put_in_force(plan, type, type->definition)
                                               : put_policy_in_force(plan, type);
     }
