@@ -1,4 +1,5 @@
-# The shipped objects of consensus, anti-entropy, the gateway and libapm2 on a simulated system.
+# The shipped objects of consensus, anti-entropy, the gateway, libapm2 and the command's operations
+# on a simulated system.
 # A file that defines all that is used of an archive's member replaces that member.
 whole_sql = static_library('whole_sql',
   'database/sql.c', 'database/sql_reads.c', 'database/sql_writes.c', 'database/tables.c',
@@ -17,6 +18,7 @@ whole_sources = files(
   'run/founding.c', 'run/run.c', 'run/site.c',
   'faults/false_reports.c', 'faults/faults.c', 'faults/governance.c', 'faults/liars.c',
   'faults/links.c',
+  'operator/command.c', 'operator/recoveries.c', 'operator/session.c', 'operator/validators.c',
   'workloads/bundles.c', 'workloads/leases.c', 'workloads/objects.c', 'workloads/operator.c',
   'workloads/reads.c', 'workloads/tenants.c', 'workloads/types.c', 'workloads/watches.c',
   'workloads/approvals.c', 'workloads/lab.c', 'workloads/proofs.c', 'workloads/worker.c',
@@ -49,7 +51,7 @@ whole = executable('whole', whole_sources, c_pch: precompiled,
   link_args: [quick_linker, '-Wl,@' + whole_wraps.full_path()], link_depends: whole_wraps,
   link_with: [whole_sql, whole_gateway, sim_shared, oracle, obs_model],
   include_directories: root_inc,
-  dependencies: [node_dep, entropy_dep, apm2_client_dep, gateway_dep, wire_print_dep])
+  dependencies: [node_dep, entropy_dep, apm2_client_dep, gateway_dep, cli_dep, wire_print_dep])
 executable('contract', 'database/contract.c', '../support/pg.c', link_with: whole_sql,
   c_args: [unoptimised, '-DPG_SCRIPT="@0@"'.format(meson.project_source_root() / 'tests/support/pg.sh')],
   include_directories: root_inc, dependencies: [platform_dep, check])

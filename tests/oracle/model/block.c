@@ -288,8 +288,9 @@ static uint64_t pace(const struct model *model, uint64_t time_ms)
 }
 
 /* The model still has the time of the block's parent. */
-static void move_tokens(struct model *model, const struct wire_header *header)
+static void move_tokens(struct model *model, const struct model_block *block)
 {
+    const struct wire_header *header = block->header;
     const bool has_leaps = model->parameters.rules_version >= 7;
     const bool may_raise = model->raised_offset < (model->rules < 5 ? 1 : REVISIONS_END);
 
@@ -300,7 +301,11 @@ static void move_tokens(struct model *model, const struct wire_header *header)
         model->pace_offset = larger(model->token_offset, model->pace_offset);
         model->pace_ms = model->time_ms;
     }
-    if (model->raises_revisions && may_raise) {
+    if (block->begins_recovery) { /* EPOCH 7 */
+        const bool was_ahead = model->token_offset >= header->time_ms * 1000;
+        model->token_offset = model->recovered_offset = larger(
+            model->token_offset, (header->time_ms + (was_ahead ? model->rewound_ms : 0)) * 1000);
+    } else if (model->raises_revisions && may_raise) {
         model->token_offset = larger(model->token_offset, header->time_ms * 1000);
         model->raised_offset = model->token_offset;
     }
@@ -315,7 +320,7 @@ static void begin_block(struct attempt *attempt)
     const uint64_t time_ms = attempt->block->header->time_ms, old_rules = model->rules;
     const bool goes_back = time_ms < model->time_ms;
 
-    move_tokens(model, attempt->block->header);
+    move_tokens(model, attempt->block);
     model_note_outage(model, time_ms);
     model->rewound_ms += goes_back ? model->time_ms - time_ms : 0;
     model->height++;

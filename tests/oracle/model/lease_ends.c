@@ -196,6 +196,7 @@ void model_expire_leases(struct attempt *attempt)
 
     for (struct model_lease *lease; (lease = next_to_expire(attempt)) != nullptr;) {
         if (lease->wants_grace && lease->renewed_ms < model->outage_end_ms &&
+            lease->token >= model->recovered_offset &&
             model_free_ms(model, lease) <= model->outage_end_ms + 5000) {
             lease->wants_grace = false;
             lease->grace_ms = model->outage_end_ms - lease->renewed_ms;

@@ -211,7 +211,8 @@ enum outcome model_renew(struct attempt *attempt)
     struct model_lease *lease = nullptr;
 
     REQUIRE(find_named(attempt, &lease));
-    if (lease->is_last_term)
+    if (lease->is_last_term || (attempt->type == EVENT_LeaseRenewedWithGrace &&
+                                lease->token < attempt->model->recovered_offset))
         return OUTCOME_LEASE_LOST;
     REQUIRE(model_check_ttl(attempt->model, need, asked->ttl_ms, &lease->session));
     if (asked->ttl_ms > model_longest_ttl_ms(lease->ttl_max_ms))

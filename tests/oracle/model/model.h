@@ -247,6 +247,7 @@ struct model {
     uint64_t chosen_revisions;     /* the N of the last revisions=N */
     uint64_t pace_offset, pace_ms; /* where the pace begins (LEAP 4) */
     uint64_t raised_offset;        /* after T0's last raise, without later leaps */
+    uint64_t recovered_offset;     /* after the last recovery; older leases get no grace */
 };
 
 /* ---- making states ---- */
@@ -273,6 +274,7 @@ struct model_block {
     /* Does the product still store this capability? It only decides which choice is tried first. */
     bool (*stores)(const struct model *model, const struct model_capability *capability,
                    const void *context);
+    bool begins_recovery; /* it is the first block of a recovery's epoch, under the same rules */
 };
 
 /* Returns the next state, or nullptr and the difference if the manual does not allow the result. */

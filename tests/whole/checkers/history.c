@@ -8,11 +8,13 @@
 #include "tests/oracle/compare.h"
 #include "tests/whole/checkers/feeds.h"
 #include "tests/whole/checkers/history.h"
+#include "tests/whole/database/server.h"
 #include "tests/whole/etcd/gateways.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
 #include "tests/oracle/draw/draw.h"
 #include "tests/whole/workloads/lab.h"
+#include "tests/whole/workloads/worker.h"
 
 constexpr int FORBIDDEN = -1;
 
@@ -150,6 +152,74 @@ static void add_change(const struct model_change *change)
     }
 }
 
+/* ---- recoveries ---- */
+
+static uint64_t recovery_heights[32], recovery_epochs[N_ELEMENTS(recovery_heights)];
+static uint32_t n_recoveries;
+
+static bool begins_recovery(uint64_t epoch, uint64_t height)
+{
+    for (uint32_t i = 0; i < n_recoveries; i++)
+        if (recovery_epochs[i] == epoch && recovery_heights[i] + 1 == height)
+            return true;
+    return false;
+}
+
+WRAP(void, replica_recover, struct replica *replica, uint64_t epoch, const struct members *next)
+{
+    if (!begins_recovery(epoch, replica_height(replica) + 1)) {
+        MUST(n_recoveries < N_ELEMENTS(recovery_epochs));
+        recovery_heights[n_recoveries] = replica_height(replica);
+        recovery_epochs[n_recoveries++] = epoch;
+    }
+    real_replica_recover(replica, epoch, next);
+}
+
+/* Its bundle may still wait in a mempool, and take effect again. */
+static void forget_change(const struct past_change *change)
+{
+    const struct span value = change->is->object.value;
+
+    if (change->is->kind == OBJECT_IS_PUT && has_prefix(change->name, PLAIN_PREFIX))
+        (void)json_object_deln(revisions, (const char *)value.data, value.size);
+}
+
+/* A lease's promise may rest on a renewal that is cut. */
+static void cut_space(uint32_t number, uint64_t height)
+{
+    struct past_space *space = &history.of[number];
+
+    for (; space->n_records > 0 && space->records[space->n_records - 1].height > height;
+         space->n_records--) {
+        const struct model_record *record = space->records[space->n_records - 1].is;
+        history.n_applied[event_type_of(record->type)] -= record->outcome == OUTCOME_APPLIED;
+    }
+    while (space->n_changes > 0 && space->changes[space->n_changes - 1].is->seq >= space->n_records)
+        forget_change(&space->changes[--space->n_changes]);
+    for (uint64_t i = 0; i < space->n_changes; i++)
+        space->changes[i].promised_until_us = 0;
+}
+
+/* A recovery loses only blocks that none of its validators has. */
+static void cut_after(uint64_t height)
+{
+    for (const struct site *site = run.sites; site < run.sites + run.n_sites; site++) {
+        const struct tables *tables = server_committed(server_of(site->host));
+        if (!site->is_removed && tables != nullptr && tables_last(tables, T_COMMITTED) > height)
+            violation("faithful recovery", "it goes on from block %" PRIu64 ", but %s has more",
+                      height, site->host->name);
+    }
+    trace("the recovery cuts the blocks from %" PRIu64 " on", height + 1);
+    situation("a recovery cuts blocks", true);
+    history.cut_revision = most(history.cut_revision, history_revision_at(KERNEL, history.height));
+    workers_kill();
+    for (uint32_t space = 0; space < SPACES_MAX; space++)
+        cut_space(space, height);
+    history.height = height;
+}
+
+/* ---- execution ---- */
+
 static void add_block(const struct replica *replica, const struct replica_block *block,
                       const struct executed *executed)
 {
@@ -161,7 +231,8 @@ static void add_block(const struct replica *replica, const struct replica_block 
                                        executed->revisions,
                                        compare_state,
                                        replica_authority(replica),
-                                       compare_stores};
+                                       compare_stores,
+                                       begins_recovery(header->rank.epoch, header->height)};
     const char *difference = nullptr;
 
     trace("block %" PRIu64 " has %u bundles", header->height, block->n_bundles);
@@ -170,6 +241,10 @@ static void add_block(const struct replica *replica, const struct replica_block 
         violation("right results", "block %" PRIu64 ": %s", header->height, difference);
     for (uint32_t i = 0; i < block->n_bundles; i++)
         history.n_bytes += block->bundles[i].bytes.size;
+    if (model->token_offset < history.cut_revision)
+        violation("growing tokens", "the recovery repeats tokens of the blocks that it has cut");
+    situation("a recovery commits its first block", result.begins_recovery);
+    history.epoch = header->rank.epoch;
     situation("the tokens leap", header_leaps(header));
     history.blocks[++history.height] = (struct past_block){header_id(header), executed->state_root,
                                                            header->time_ms, model, true_us};
@@ -195,6 +270,9 @@ static void note_block(const struct replica *replica, const struct replica_block
 
     MUST(header->height <= history.height + 1 && header->height < HISTORY_MAX);
     const struct past_block *past = &history.blocks[header->height];
+    if (header->rank.epoch > history.epoch && header->height <= history.height &&
+        begins_recovery(header->rank.epoch, header->height))
+        cut_after(header->height - 1);
     if (header->height > history.height)
         add_block(replica, block, executed);
     if (!hash_eq(&past->id, &id))

@@ -3,7 +3,7 @@
  *
  * The first node that executes a block adds it, and the model has to agree with that node's
  * outcomes, records and state. Every later execution has to give the same root. The records and
- * changes here are the model's.
+ * changes here are the model's. Only the first block of a recovery may take the place of others.
  */
 #ifndef APM2_WHOLE_HISTORY_H
 #define APM2_WHOLE_HISTORY_H
@@ -44,9 +44,10 @@ struct past_space {
 };
 
 extern struct history {
-    uint64_t height;
-    uint64_t n_bytes; /* of all bundles */
-    uint64_t lead_ms; /* the most that the time of a block was ahead of the true time */
+    uint64_t height, epoch;
+    uint64_t cut_revision; /* the highest of any block that a recovery has cut */
+    uint64_t n_bytes;      /* of all bundles */
+    uint64_t lead_ms;      /* the most that the time of a block was ahead of the true time */
     uint64_t n_applied[EVENT_NONE + 1]; /* in all namespaces; steps count as EVENT_NONE */
     struct past_block blocks[HISTORY_MAX];
     struct past_space of[SPACES_MAX];

@@ -115,7 +115,8 @@ void check_databases(void)
 
     for (const struct site *site = run.sites; site < run.sites + run.n_sites; site++) {
         const struct tables *tables = server_committed(server_of(site->host));
-        for (size_t i = 0; i < N_ELEMENTS(checks) && tables != nullptr; i++) {
+        const bool is_lost = site->is_removed && history.cut_revision > 0;
+        for (size_t i = 0; i < N_ELEMENTS(checks) && tables != nullptr && !is_lost; i++) {
             const char *flaw = checks[i](site, tables);
             if (flaw != nullptr)
                 violation("nothing lost", "the database of %s has %s", site->host->name, flaw);

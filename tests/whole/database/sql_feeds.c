@@ -177,6 +177,44 @@ static void find_newest(struct sql_call *call)
     sql_keep_highest(call, 1);
 }
 
+static void find_arrival(struct sql_call *call)
+{
+    EACH_ROW (row, call->tables->of[T_RECORD]) {
+        const struct span *r = (*row)->at;
+        if (span_eq(r[R_ARRIVAL], call->p[1]))
+            sql_emit(call, TUPLE(r[R_ARRIVAL], r[R_FEED], r[R_SEQ], r[R_HELD], r[R_HLC], NO_BYTES));
+    }
+}
+
+static bool is_listed(const struct sql_call *call, const struct span *r)
+{
+    const struct span *p = call->p;
+
+    return cell_number(r[R_ARRIVAL]) > sql_number(call, 1) &&
+           (p[3].size == 0 || span_eq(r[R_SPACE], p[3])) &&
+           (p[4].size == 0 ? !span_eq(r[R_KIND], TEXT_CELL("@report"))
+                           : span_eq(r[R_KIND], p[4])) &&
+           (p[5].size == 0 || span_eq(r[R_KEY], p[5]));
+}
+
+static void list_records(struct sql_call *call)
+{
+    uint64_t n_bytes = 0;
+
+    EACH_ROW (row, call->tables->of[T_RECORD]) {
+        const struct span *r = (*row)->at;
+        if (is_listed(call, r))
+            sql_emit(call,
+                     TUPLE(r[R_ARRIVAL], r[R_FEED], r[R_SEQ], r[R_HELD], r[R_HLC], r[R_RECORD]));
+    }
+    sql_keep_distinct(call, sql_number(call, 2));
+    for (uint32_t i = 0; i < call->result.n_rows; i++) {
+        n_bytes += call->result.rows[i].at[5].size;
+        if (i > 0 && n_bytes > sql_number(call, 6))
+            call->result.n_changed = call->result.n_rows = i;
+    }
+}
+
 static bool is_later(const struct span *a, const struct span *b)
 {
     return cells_cmp(TUPLE(a[R_PLACE], a[R_HLC], a[R_HASH])->at,
@@ -399,6 +437,8 @@ const struct sql_statement sql_feeds[] = {
     {"^WITH f AS (UPDATE feed SET fork_at", reset_feed, T_FEED, SQL_FENCED | SQL_RARE},
     {"^INSERT INTO feed_note SELECT 'dropped'", note_gap, T_FEED, SQL_FENCED | SQL_RARE},
     {"ORDER BY arrival DESC LIMIT 1", find_newest, T_RECORD, SQL_RARE},
+    {"FROM feed_record WHERE arrival = $1", find_arrival, T_RECORD, SQL_RARE},
+    {"row_number() OVER w AS nth", list_records, T_RECORD, SQL_RARE},
     {"^SELECT w.hash, w.place", get_winners, T_RECORD, 0},
     {"last.head END, namespace", audit_chunk, T_RECORD, SQL_RARE},
     {"^WITH stretch AS", get_chunk, T_RECORD, 0},

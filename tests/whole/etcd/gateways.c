@@ -190,7 +190,7 @@ static void *supervise(void *argument)
         if (gateway_mirror_bytes(gateway) == AMPLE_MIRROR)
             gateway->cramped_until_us = least(gateway->cramped_until_us, true_us);
         gateway->process = process_new(gateway->host);
-        run_to_its_end(gateway->process, run_gateway);
+        run_to_its_end(gateway->process, run_gateway, nullptr);
     }
     return nullptr;
 }

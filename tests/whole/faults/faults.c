@@ -19,21 +19,13 @@ struct strike {
 
 /* ---- processes ---- */
 
-static void signal_services(const struct site *site, int number)
-{
-    if (site->process != nullptr)
-        process_signal(site->process, number);
-    if (site->anti_entropy != nullptr)
-        process_signal(site->anti_entropy, number);
-}
-
 /* Of a node with two services, it may hit only one. */
 static void signal_node(const struct site *site, int number)
 {
     if (site->process != nullptr && site->anti_entropy != nullptr && one_in(2))
         process_signal(one_in(3) ? site->process : site->anti_entropy, number);
     else
-        signal_services(site, number);
+        site_signal(site, number);
 }
 
 static void kill_node(const struct strike *strike)
@@ -102,7 +94,7 @@ static void pause_calls(const struct strike *strike)
 static void reload(const struct strike *strike)
 {
     site_draw_settings(strike->site);
-    signal_services(strike->site, SIGHUP);
+    site_signal(strike->site, SIGHUP);
 }
 
 /* ---- disks and databases ---- */
@@ -387,6 +379,12 @@ static const struct fault *fault_of(const struct line *line)
     return &death;
 }
 
+/* After the loss of the others, a survivor's database may be the only one. */
+static bool may_lose_database(void)
+{
+    return script_find(run.script, LINE_CHANGE, CHANGE_LOSE_VALIDATORS) == nullptr;
+}
+
 static bool may_hit(enum victim victim, const struct host *host)
 {
     static const struct host *fragile;
@@ -402,7 +400,7 @@ static bool may_hit(enum victim victim, const struct host *host)
     case FAULTY_SITE:
         return site != nullptr && site->is_faulty;
     case FRAGILE_SITE:
-        return site != nullptr && host == fragile;
+        return site != nullptr && host == fragile && may_lose_database();
     case ANY_GATEWAY:
         return gateway_of(host) != nullptr;
     }
@@ -435,7 +433,7 @@ static void heal(struct site *site)
     site->host->disk->writes_until_crash = 0;
     if (site->has_stepped_clock) {
         site->host->wall_error_us = 0;
-        signal_services(site, SIGKILL);
+        site_signal(site, SIGKILL);
     }
 }
 
@@ -467,9 +465,11 @@ void faults_run(void)
 
 static struct phrase draw_victim(enum victim victim, uint64_t at_ms)
 {
-    const struct line *addition = script_find(run.script, LINE_CHANGE, "add a validator");
+    const struct line *addition = script_find(run.script, LINE_CHANGE, CHANGE_ADD_VALIDATOR);
     struct rng of_run = chance_named("fragile site");
 
+    if (addition == nullptr)
+        addition = script_find(run.script, LINE_CHANGE, CHANGE_REPLACE_VALIDATOR);
     if (victim == ANY_GATEWAY || (victim == ANY_HOST && run.has_gateways && one_in(2)))
         return phrase("%s", DRAW_FROM(gateways).host->name);
     if (victim == ANY_HOST && one_in(3))
@@ -510,7 +510,8 @@ void faults_draw(void)
     const uint32_t rarity = draw_scale(2, 12) * (run.has_gateways ? 3 : 1);
     const uint32_t pause_max_ms = draw_scale(2000, 12000);
     for (size_t i = 0; i < N_ELEMENTS(faults); i++)
-        if (run_draws(faults[i].name, rarity) && !run.keeps_quorum)
+        if (run_draws(faults[i].name, rarity) && !run.keeps_quorum &&
+            (faults[i].victim != FRAGILE_SITE || may_lose_database()))
             chosen[n++] = &faults[i];
     for (size_t i = 0; run.has_gateways && i < N_ELEMENTS(gateway_faults); i++)
         if (run_draws(gateway_faults[i].name, 2) &&

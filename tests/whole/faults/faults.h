@@ -4,6 +4,10 @@
 #ifndef APM2_WHOLE_FAULTS_H
 #define APM2_WHOLE_FAULTS_H
 
+#define CHANGE_ADD_VALIDATOR "add a validator"
+#define CHANGE_REPLACE_VALIDATOR "replace a validator"
+#define CHANGE_LOSE_VALIDATORS "lose validators for good"
+
 /* These add what the seed draws to the script. A fault may hit a validator that a change adds. */
 void governance_draw(void);
 void faults_draw(void);

@@ -1,16 +1,14 @@
-/* Changes that T0 approves: of the validators, their keys, the rules and other parameters. */
+/* The changes of a run. Those of the rules, other parameters and namespaces are signed and
+ * submitted here, as a client does it. The others are in operator/. */
 #include <inttypes.h>
 
 #include "common/platform/governance/proposal.h"
-#include "common/platform/keys/keygen.h"
 #include "common/platform/json/json_field.h"
 #include "common/pure/event/joint.h"
 #include "common/pure/governance/rules.h"
-#include "services/libapm2/cluster/cluster.h"
 #include "tests/whole/checkers/history.h"
-#include "tests/whole/database/server.h"
 #include "tests/whole/faults/faults.h"
-#include "tests/whole/system/disk.h"
+#include "tests/whole/operator/operator.h"
 #include "tests/whole/workloads/reports.h"
 
 constexpr unsigned DAY_MS = 86400000;
@@ -36,7 +34,7 @@ static char *approved_event(enum event_type type, const char *space, const char 
 {
     const struct phrase text = phrase("{'type':'%s','payload':{%s,'expires_at_ms':%" PRIu64 "}}",
                                       event_info(type)->name, fields, true_wall_ms() + DAY_MS);
-    const struct electors electors = {.t0 = run.genesis->set.t0};
+    const struct electors electors = {.t0 = run_t0()};
     struct error_detail detail = {""};
     struct proposal *proposal = nullptr;
 
@@ -56,17 +54,14 @@ static char *approved_event(enum event_type type, const char *space, const char 
     return json;
 }
 
-static void reinstate_liars(void);
-
-/* Nodes refuse a change of the validators while it would end the quorum, so this tries again. */
 static void enact(enum event_type type, const char *space, const char *fields)
 {
     const uint64_t before = history.n_applied[type];
 
     for (uint32_t n_late = 0; history.n_applied[type] == before;
          n_late += run.phase != PHASE_TROUBLE) {
-        if (n_late % 20 == 5 && !run.has_lasting_faults && type != EVENT_ValidatorReinstated)
-            reinstate_liars();
+        if (n_late % 20 == 5)
+            operator_reinstate_liars();
         char *json = approved_event(type, space, fields, &(struct hash){{0}});
         const bool is_applied = apm2_session_apply(admin.session, json, 10000, &admin.detail);
         free(json);
@@ -201,148 +196,59 @@ void governance_hand_over(bool to_t0)
     apm2_session_close(&admin.session);
 }
 
-/* ---- validators ---- */
-
-static struct phrase card_field(const struct card *card)
-{
-    uint8_t record[CARD_BYTES_MAX];
-
-    return phrase("'card':'%s'", hex_of(record, card_to_record(card, record)).text);
-}
-
-static void change_validator(enum event_type type, const struct site *site, const char *field)
-{
-    enact(
-        type, NAMESPACE_KERNEL,
-        phrase("%s,'replaces':'%s'", field, hex_of(&site->card.instance, sizeof(struct hash)).text)
-            .text);
-}
-
-static void rotate_key(void)
-{
-    struct site *site = site_draw();
-    const struct keygen_options options = {.id = site->host->name, .address = site->host->name};
-    struct card card;
-
-    if (site->is_removed)
-        return;
-    trace("%s gets new keys", site->host->name);
-    visit(site->host);
-    MUST(keygen_write("/new.pem", &options, &card, nullptr) == APM_OK);
-    MUST(keygen_stage("/new.pem", nullptr, site_key_path(site).text, false, nullptr) == APM_OK);
-    visit(nullptr);
-    change_validator(EVENT_ValidatorKeyRotated, site, card_field(&card).text);
-    site->card = card;
-}
-
-static bool is_changing(const struct site *site)
-{
-    const char *name = site->host->name;
-
-    return site->is_removed ||
-           disk_find(site->host->disk, phrase("/%s/keys/%s.next.card.json", name, name).text) !=
-               nullptr;
-}
-
-static void reinstate(struct site *site)
-{
-    struct card card;
-
-    host_cut_power(site->host);
-    visit(site->host);
-    MUST(keygen_renew_in_place(site_key_path(site).text, nullptr, &card, nullptr) == APM_OK);
-    visit(nullptr);
-    change_validator(EVENT_ValidatorReinstated, site, card_field(&card).text);
-    site->card = card;
-}
-
-/* A liar that is shown its own false votes takes its safety file for an old copy, and observes. */
-static void reinstate_liars(void)
-{
-    for (struct site *site = run.sites; site < run.sites + run.n_sites; site++)
-        if (site->has_lied && site->is_observing && !is_changing(site))
-            reinstate(site);
-}
-
-/* Only the keys come back, from a copy. The node observes until it is reinstated. */
-static void replace_disk(void)
-{
-    struct site *site = site_draw_faulty();
-    const char *name = site->host->name;
-
-    if (is_changing(site))
-        return;
-    trace("%s loses its whole disk", name);
-    host_cut_power(site->host);
-    server_wipe(server_of(site->host));
-    disk_remove_all(site->host->disk, "/data/");
-    disk_remove_all(site->host->disk, phrase("/%s/keys/%s.safety", name, name).text);
-    job_sleep(draw(0, 5000) * MS);
-    reinstate(site);
-}
-
-static void ask_to_join(const struct site *inviter, const struct site *site)
-{
-    json_t *invitation = site_ask(inviter, "invite", phrase("{'id':'%s'}", site->host->name).text);
-    json_t *request = json_pack("{s:s, s:o}", "secret", text_at(invitation, "secret"), "card",
-                                card_to_json(&site->card));
-    char *args = json_dumps(request, JSON_COMPACT);
-
-    (void)site_tell(inviter, "invited", args);
-    (void)site_tell(inviter, "judge_card", args);
-    (void)site_tell(inviter, "join", args);
-    free(args);
-    json_decref(request);
-    json_decref(invitation);
-}
-
-/* Another validator may leave afterwards, so f never shrinks. */
-static void add_validator(void)
-{
-    struct site *elder = site_draw(), *site = site_new();
-
-    site_start(site);
-    ask_to_join(elder, site);
-    if (run.removes_during_join)
-        joining_start_removal(elder, site);
-    enact(EVENT_ValidatorAdded, NAMESPACE_KERNEL, card_field(&site->card).text);
-    while (history.n_applied[EVENT_EpochChanged] == 0)
-        job_sleep(SECOND);
-    if (one_in(2) || run.has_two_witnesses)
-        return;
-    trace("%s is to leave", elder->host->name);
-    trace_count("change", "remove a validator");
-    elder->is_removed = true;
-    change_validator(EVENT_ValidatorRemoved, elder, phrase("'id':'%s'", elder->host->name).text);
-}
-
-/* ---- released clients ---- */
+static const char recover_all[] = "recover with all validators";
 
 static const struct change {
     const char *name;
-    uint32_t one_in; /* of the runs */
+    uint32_t one_in; /* of the runs; 0: it needs the feature `recoveries` */
     bool needs_all;  /* validators, so that lasting faults would prevent it */
     void (*make)(void);
 } changes[] = {
     {"raise the rules", 1, true, raise_rules},
     {"change a parameter", 5, false, change_parameter},
     {"create a namespace", 5, false, create_namespace},
-    {"rotate a validator's key", 5, true, rotate_key},
-    {"replace a disk", 8, true, replace_disk},
-    {"add a validator", 6, true, add_validator},
+    {"rotate a validator's key", 5, true, operator_rotate_key},
+    {"replace a disk", 8, true, operator_replace_disk},
+    {CHANGE_ADD_VALIDATOR, 12, true, operator_add_validator},
+    {CHANGE_REPLACE_VALIDATOR, 12, true, operator_replace_validator},
+    {"replace the T0 keys", 6, false, operator_replace_t0},
+    {recover_all, 0, true, operator_recover_all},
+    {CHANGE_LOSE_VALIDATORS, 0, false, operator_lose_validators},
 };
+constexpr uint32_t N_RECOVERIES = 2; /* the last rows */
 
 static const char hand_over[] = "hand observations over or back";
 
+/* A liar may stop signing, and a recovery would then leave it out. */
+static bool may_recover_all(void)
+{
+    return !run.has_liars && !run.has_lasting_faults;
+}
+
+/* They come last, because the survivors of a disaster may tolerate no faulty validator. */
+static void draw_recoveries(uint32_t at_ms)
+{
+    const uint32_t until_ms = (uint32_t)run.script->until_ms - 1;
+    const bool recovers_all = one_in(2) && may_recover_all();
+
+    at_ms = draw(at_ms, until_ms);
+    if (recovers_all)
+        script_add(run.script, line_of(LINE_CHANGE, recover_all, "", at_ms));
+    if (!recovers_all || one_in(2))
+        script_add(run.script,
+                   line_of(LINE_CHANGE, CHANGE_LOSE_VALIDATORS, "", draw(at_ms, until_ms)));
+}
+
 void governance_draw(void)
 {
-    const uint64_t until_ms = run.script->until_ms;
+    const uint64_t until_ms = run.script->until_ms / (run.has_recoveries ? 2 : 1);
+    const uint32_t n_drawn = N_ELEMENTS(changes) - N_RECOVERIES;
     uint64_t at_ms = 0;
 
     chance_use("changes");
-    const size_t first = draw(0, N_ELEMENTS(changes) - 1);
-    for (size_t n = 0; n < N_ELEMENTS(changes); n++) {
-        const struct change *change = &changes[(first + n) % N_ELEMENTS(changes)];
+    const size_t first = draw(0, n_drawn - 1);
+    for (size_t n = 0; n < n_drawn; n++) {
+        const struct change *change = &changes[(first + n) % n_drawn];
         if (!run_draws(change->name, change->one_in) ||
             (change->needs_all && run.has_lasting_faults))
             continue;
@@ -350,6 +256,8 @@ void governance_draw(void)
         if (at_ms < until_ms)
             script_add(run.script, line_of(LINE_CHANGE, change->name, "", at_ms));
     }
+    if (run.has_recoveries)
+        draw_recoveries((uint32_t)least(at_ms, until_ms));
     while (run.observing.has_hand_overs && at_ms < until_ms && one_in(2)) {
         at_ms += draw(0, 12000);
         script_add(run.script, line_of(LINE_CHANGE, hand_over, "", at_ms));
@@ -371,6 +279,8 @@ static void make_change(const struct line *line)
         change++;
     run_require(change < changes + N_ELEMENTS(changes), line, "the name of a change");
     run_require(!change->needs_all || !run.has_lasting_faults, line, "faults that end");
+    run_require(change->one_in > 0 || run.has_recoveries, line, "the feature `recoveries`");
+    run_require(change->name != recover_all || may_recover_all(), line, "a run without liars");
     trace_count("change", line->name);
     admin.session = worker_open_session(KEY_PATH);
     change->make();

@@ -14,10 +14,10 @@ WRAP(bool, endpoint_find, const char *host, uint64_t port, struct endpoint *ret_
     return true;
 }
 
-WRAP(int, greeting_fetch, const struct endpoint *from, int timeout_ms,
-     struct greeting *ret_greeting)
+/* To the client port. Returns 0 or errno. */
+static int knock(const char *name, int timeout_ms, uint64_t n_trips,
+                 const struct net_socket **ret_listener)
 {
-    const char *name = (const char *)&from->address;
     const struct host *host = host_named(name);
     const struct net_path *path = &net_paths[this_host()->index][host->index];
 
@@ -25,13 +25,27 @@ WRAP(int, greeting_fetch, const struct endpoint *from, int timeout_ms,
         job_sleep((uint64_t)timeout_ms * MS);
         return ETIMEDOUT;
     }
-    job_sleep(4 * (uint64_t)path->delay_us);
-    const struct net_socket *listener =
-        net_listener_at(phrase("%s:%u", name, CARD_CLIENT_PORT).text);
-    if (listener == nullptr)
-        return ECONNREFUSED;
+    job_sleep(2 * n_trips * path->delay_us);
+    *ret_listener = net_listener_at(phrase("%s:%u", name, CARD_CLIENT_PORT).text);
+    return *ret_listener != nullptr ? 0 : ECONNREFUSED;
+}
+
+WRAP(int, endpoint_connect, const struct endpoint *to, int timeout_ms)
+{
+    return knock((const char *)&to->address, timeout_ms, 1, &(const struct net_socket *){nullptr});
+}
+
+WRAP(int, greeting_fetch, const struct endpoint *from, int timeout_ms,
+     struct greeting *ret_greeting)
+{
+    const char *name = (const char *)&from->address;
+    const struct net_socket *listener = nullptr;
+    const int why = knock(name, timeout_ms, 2, &listener);
+
+    if (why != 0)
+        return why;
     *ret_greeting = (struct greeting){run.genesis->chain, listener->key, CARD_CLIENT_PORT};
-    if (site_of(host)->has_lied && run.phase == PHASE_TROUBLE)
+    if (site_of(host_named(name))->has_lied && run.phase == PHASE_TROUBLE)
         (one_in(2) ? ret_greeting->chain.b : ret_greeting->curve.b)[0] ^= 1;
     trace("fetches the greeting of %s", name);
     trace_count("greeting", "fetched");

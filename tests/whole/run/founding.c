@@ -100,7 +100,7 @@ static void sign_genesis(struct genesis *plan)
 
     (void)snprintf(plan->name, sizeof(plan->name), "whole");
     plan->created_ms = true_wall_ms() - 60000;
-    plan->t0_threshold = 2;
+    plan->t0_threshold = T0_THRESHOLD;
     for (; plan->n_t0 < T0_KEYS; plan->n_t0++) {
         sign_pair_new(&run.t0[plan->n_t0]);
         plan->t0[plan->n_t0] = run.t0[plan->n_t0].public_key;
@@ -201,7 +201,7 @@ static void draw_observation_settings(void)
 static uint64_t draw_rules(void)
 {
     chance_use("rules");
-    if (run.has_rival_gateways || run.has_shared_lock)
+    if (run.has_rival_gateways || run.has_shared_lock || run.has_recoveries)
         return rules_known;
     if (run.has_gateways)
         return run_has("old rules", 3) ? draw(RULES_JOINT, RULES_OLDEST_SERVED) : rules_known;
@@ -218,7 +218,15 @@ void found_cluster(void)
     run.has_rival_gateways = has_by_turns("rival gateways", RIVAL_SEEDS, run.has_gateways);
     run.has_shared_lock = run_has("shared lock", run.has_gateways ? 3 : 0);
     run.has_gateways |= run.has_rival_gateways || run.has_shared_lock;
-    run.has_observations = has_by_turns("observations", OBSERVING_SEEDS, !run.has_gateways);
+    /* The models of observations and of etcd's API do not follow a recovery. */
+    run.has_recoveries = run_has(
+        "recoveries",
+        run.has_gateways || run.script->seed % OBSERVING_SEEDS == 0 || run.with != nullptr ? 0 : 5);
+    run.has_observations =
+        has_by_turns("observations", OBSERVING_SEEDS, !run.has_gateways && !run.has_recoveries);
+    if (run.has_recoveries && run_has_more_services())
+        violation("the script", "`recoveries` needs a run without observations and gateways");
+    run.has_anti_entropy = run.has_observations;
     if (run.has_observations)
         draw_observation_settings();
     run.rules = plan->rules_version = draw_rules();

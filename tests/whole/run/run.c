@@ -13,7 +13,7 @@
 #include "tests/whole/etcd/writes.h"
 #include "tests/whole/faults/faults.h"
 #include "tests/whole/net/flow.h"
-#include "tests/whole/run/run.h"
+#include "tests/whole/operator/operator.h"
 #include "tests/whole/workloads/reports.h"
 
 /* For each stage after the faults have ended. The longest pause between retries is a minute. */
@@ -242,6 +242,9 @@ void *run_main(void *unused)
         try_tenants();
     if (run.has_gateways)
         try_gateways();
+    check_validators();
+    if (run_has("needless recovery", run.has_lasting_faults ? 0 : 4))
+        try_needless_recovery();
     if (run_has("last power cut", 4))
         faults_cut_all_power();
     await_nodes(true);

@@ -13,6 +13,7 @@
 #define SITES_MAX 8u
 #define USERS_MAX 4u
 #define T0_KEYS 3u
+constexpr uint32_t T0_THRESHOLD = 2;
 constexpr uint32_t LIES_MAX = 12;
 #define GENESIS_PATH "/genesis.json"
 #define KEY_PATH "/actor.pem"
@@ -28,7 +29,7 @@ struct site {
     struct host *host;
     struct card card;
     struct process *process;      /* the newest */
-    struct process *anti_entropy; /* likewise, in a run with observations */
+    struct process *anti_entropy; /* likewise; nullptr: it does not run here */
     uint64_t down_until_us;
     uint64_t stored_at_start; /* the newest block in its database when that process began */
     uint64_t taken_height;    /* of the last state that it has taken from its peers */
@@ -77,7 +78,7 @@ extern struct run {
     uint32_t n_sites, n_users;
     struct site sites[SITES_MAX];
     struct user users[USERS_MAX], admin;
-    struct sign_pair t0[T0_KEYS];
+    struct sign_pair t0[T0_KEYS]; /* in force */
     struct genesis *genesis;
     char *genesis_text;
     uint64_t rules;          /* in force */
@@ -93,7 +94,7 @@ extern struct run {
     bool awaits_many_watches; /* on the stream of one client of a gateway */
     bool raises_revisions;    /* which only the checks of etcd's API can follow */
     uint64_t pauses_calls_until_us;
-    bool has_observations, has_gateways;
+    bool has_observations, has_gateways, has_anti_entropy, has_recoveries;
     struct observation_settings observing;
 } run;
 
@@ -101,6 +102,15 @@ extern struct run {
 static inline bool run_has_more_services(void)
 {
     return run.has_observations || run.has_gateways;
+}
+
+static inline struct t0_set run_t0(void)
+{
+    struct t0_set t0 = {.n = T0_KEYS, .threshold = T0_THRESHOLD};
+
+    for (uint32_t i = 0; i < T0_KEYS; i++)
+        t0.keys[i] = run.t0[i].public_key;
+    return t0;
 }
 
 /* ---- run.c ---- */
@@ -130,7 +140,14 @@ struct site *site_new(void);
 /* From now on its node is started again whenever it has ended. */
 void site_start(struct site *site);
 /* Runs a service in this process, and demands that it does not exit with an error. */
-void run_to_its_end(struct process *process, void *(*main_function)(void *));
+void run_to_its_end(struct process *process, void *(*main_function)(void *), void *argument);
+/* Commands post their proposals through it, so a run without observations needs it for them. */
+void sites_start_anti_entropy(void);
+/* To both its services. */
+void site_signal(const struct site *site, int number);
+/* Its host loses the power, too. */
+void site_lose_safety_file(const struct site *site);
+uint32_t sites_count_validators(void);
 void site_draw_settings(struct site *site);
 /* nullptr: this host has no node. */
 struct site *site_of(const struct host *host);

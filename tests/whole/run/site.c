@@ -6,14 +6,13 @@
 #include "common/platform/keys/keygen.h"
 #include "common/platform/os/file.h"
 #include "common/platform/service/admin.h"
+#include "common/platform/service/cluster_files.h"
 #include "common/pure/base/hash.h"
 #include "services/anti-entropy/anti_entropy.h"
 #include "tests/e2e/honest.h"
 #include "tests/whole/database/server.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/disk.h"
-
-#define SETTINGS_PATH "/apm2.yaml"
 
 struct phrase hex_of(const void *bytes, size_t size)
 {
@@ -45,6 +44,15 @@ struct site *site_draw_faulty(void)
         if (run.sites[(first + i) % run.n_sites].is_faulty)
             return &run.sites[(first + i) % run.n_sites];
     violation("the script", "it names no faulty validator");
+}
+
+uint32_t sites_count_validators(void)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < run.n_sites; i++)
+        n += !run.sites[i].is_removed;
+    return n;
 }
 
 struct phrase site_key_path(const struct site *site)
@@ -140,7 +148,7 @@ void site_draw_settings(struct site *site)
     buf_text(&text,
              "data_dir: /data\ndatabase: dbname=apm2\ngreeting_port: 0\ngenesis: " GENESIS_PATH
              "\n");
-    disk_put(site->host->disk, SETTINGS_PATH, buf_str(&text));
+    disk_put(site->host->disk, CLUSTER_HOST_CONFIG, buf_str(&text));
     buf_release(&text);
 }
 
@@ -175,21 +183,21 @@ struct site *site_new(void)
 
 static void *run_node(void *unused)
 {
-    char *argv[] = {"apm2-consensus", "--config", SETTINGS_PATH, nullptr};
+    char *argv[] = {"apm2-consensus", "--config", CLUSTER_HOST_CONFIG, nullptr};
 
     _exit(run.node_main(N_ELEMENTS(argv) - 1, argv));
 }
 
 static void *run_anti_entropy(void *unused)
 {
-    char *argv[] = {"apm2-anti-entropy", "--config", SETTINGS_PATH, nullptr};
+    char *argv[] = {"apm2-anti-entropy", "--config", CLUSTER_HOST_CONFIG, nullptr};
 
     _exit(service_main(&anti_entropy_service, N_ELEMENTS(argv) - 1, argv));
 }
 
-void run_to_its_end(struct process *process, void *(*main_function)(void *))
+void run_to_its_end(struct process *process, void *(*main_function)(void *), void *argument)
 {
-    (void)job_start(process, main_function, nullptr);
+    (void)job_start(process, main_function, argument);
     while (!process->is_over)
         job_wait(process, NEVER);
     /* A second signal ends the draining at once, with code 1. */
@@ -210,7 +218,7 @@ static void run_once(struct site *site)
               site->stored_at_start < site->host->executed_height);
     site->is_observing = false;
     site->process = process_new(site->host);
-    run_to_its_end(site->process, run_node);
+    run_to_its_end(site->process, run_node, nullptr);
 }
 
 static void *supervise(void *argument)
@@ -237,7 +245,7 @@ static void *supervise_anti_entropy(void *argument)
             continue;
         site->anti_entropy = process_new(site->host);
         site->anti_entropy->is_anti_entropy = true;
-        run_to_its_end(site->anti_entropy, run_anti_entropy);
+        run_to_its_end(site->anti_entropy, run_anti_entropy, nullptr);
     }
     return nullptr;
 }
@@ -246,8 +254,31 @@ void site_start(struct site *site)
 {
     disk_put(site->host->disk, GENESIS_PATH, run.genesis_text);
     (void)job_start(this_job->process, supervise, site);
-    if (run.has_observations)
+    if (run.has_anti_entropy)
         (void)job_start(this_job->process, supervise_anti_entropy, site);
+}
+
+void sites_start_anti_entropy(void)
+{
+    for (uint32_t i = 0; i < run.n_sites && !run.has_anti_entropy; i++)
+        (void)job_start(this_job->process, supervise_anti_entropy, &run.sites[i]);
+    run.has_anti_entropy = true;
+}
+
+void site_signal(const struct site *site, int number)
+{
+    if (site->process != nullptr)
+        process_signal(site->process, number);
+    if (site->anti_entropy != nullptr)
+        process_signal(site->anti_entropy, number);
+}
+
+void site_lose_safety_file(const struct site *site)
+{
+    const char *name = site->host->name;
+
+    host_cut_power(site->host);
+    disk_remove_all(site->host->disk, phrase("/%s/keys/%s.safety", name, name).text);
 }
 
 /* ---- the operator's socket ---- */

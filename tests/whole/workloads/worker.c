@@ -1,3 +1,5 @@
+#include <signal.h>
+
 #include "common/platform/os/mem.h"
 #include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/reports.h"
@@ -42,6 +44,7 @@ static const struct workload rivals = {"etcd_rivals", 6, 0, step_etcd_rivals};
 
 static struct worker workers[USERS_MAX * WORKERS_OF_USER + 4];
 static uint32_t n_workers;
+static struct process *programs[USERS_MAX];
 
 /* ---- for the steps ---- */
 
@@ -254,7 +257,6 @@ static const struct workload *workload_of(const struct line *line, bool *ret_has
 
 static void start_worker(const struct line *line)
 {
-    static struct process *programs[USERS_MAX];
     struct worker *worker = &workers[n_workers];
     bool has_own_process;
     uint32_t i = 0;
@@ -266,7 +268,8 @@ static void start_worker(const struct line *line)
     *worker = (struct worker){.workload = workload_of(line, &has_own_process),
                               .user = &run.users[i],
                               .stream = script_stream_of(run.script, line),
-                              .number = n_workers++};
+                              .number = n_workers++,
+                              .n_steps = worker->n_steps}; /* a restart repeats no nonce */
     if (programs[i] == nullptr)
         programs[i] = process_new(host);
     chance_use("client %s", worker->stream.text);
@@ -281,6 +284,19 @@ void workers_start(void)
     EACH_LINE (line, run.script)
         if (line->kind == LINE_CLIENT)
             start_worker(line);
+}
+
+void workers_kill(void)
+{
+    for (; n_workers > 0; n_workers--)
+        process_end(workers[n_workers - 1].job->process, SIGKILL);
+    memset(programs, 0, sizeof(programs));
+}
+
+void workers_start_again(void)
+{
+    if (n_workers == 0)
+        workers_start();
 }
 
 void workers_finish(uint64_t until_us)

@@ -32,6 +32,10 @@ struct worker {
 /* Adds the clients that the seed draws to the script. */
 void workers_draw(void);
 void workers_start(void);
+/* What they know is void once a recovery has cut blocks. */
+void workers_kill(void);
+/* If they were killed. */
+void workers_start_again(void);
 void workers_finish(uint64_t until_us);
 
 struct apm2_session *worker_open_session(const char *key_path);
