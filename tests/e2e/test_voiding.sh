@@ -103,6 +103,22 @@ expect 1 as acme governance submit parameter.json
 says PROPOSAL_VOID
 must apm2 --node n2 governance set-parameter reads_open=0 --approve-with "${T0_KEYS[@]}"
 
+# ---- a second submission is told from a conflict with another change ----
+
+for limit in leases_max capabilities_max; do
+    expect 0 apm2 --node n1 governance set-parameter $limit=70000 --json
+    must apm2 --node n1 governance show "$(jq -r .id out)" --output $limit.json
+    sign $limit.json "${T0_KEYS[@]}"
+done
+must apm2 --node n1 governance submit leases_max.json
+settle
+for what in leases_max.json "$(jq -r .id leases_max.json)"; do
+    expect 1 apm2 --node n1 governance submit "$what"
+    says 'this proposal was applied before'
+done
+expect 1 apm2 --node n1 governance submit capabilities_max.json
+says 'PARAMETERS_CHANGED: a parameter has changed'
+
 # ---- a node hears a validator again whose removal is void ----
 
 expect 0 apm2 --node n1 consensus remove-validator --id n4 --yes --json

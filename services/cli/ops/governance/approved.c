@@ -11,6 +11,7 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/submit/submit_event.h"
+#include "services/cli/ops/governance/past_changes.h"
 
 constexpr unsigned OUTCOME_TIMEOUT_MS = 30000;
 constexpr unsigned PAUSE_MS = 50;
@@ -38,6 +39,17 @@ bool acts_had_ended(enum event_type type, uint8_t code)
            (code == OUTCOME_CAPABILITY_REVOKED || code == OUTCOME_CAPABILITY_EXPIRED);
 }
 
+static enum apm_err refuse(const struct proposal *proposal, uint8_t code,
+                           struct command_error *error)
+{
+    if (proposal->event.type != EVENT_ProposalVoided)
+        return acts_refuse(proposal, code, error);
+    return command_reject(error, code, "the void of %.12s: %s",
+                          hash_to_text(&proposal->payload.ProposalVoided.proposal).text,
+                          outcome_text(code));
+}
+
+/* The approval was applied, but each act has its own outcome. */
 static enum apm_err conclude(const struct decide_terms *terms, const struct decision *decision,
                              struct command_error *error)
 {
@@ -45,12 +57,6 @@ static enum apm_err conclude(const struct decide_terms *terms, const struct deci
     const uint8_t *codes = decision->codes;
     uint32_t n_failed = 0;
 
-    if (codes[0] != OUTCOME_APPLIED && proposal->event.type == EVENT_ProposalVoided)
-        return command_reject(error, codes[0], "the void of %.12s: %s",
-                              hash_to_text(&proposal->payload.ProposalVoided.proposal).text,
-                              outcome_text(codes[0]));
-    if (codes[0] != OUTCOME_APPLIED)
-        return acts_refuse(proposal, codes[0], error);
     decide_report(terms, decision);
     for (uint32_t i = 1; i <= proposal->acts.n; i++)
         if (codes[i] != OUTCOME_APPLIED &&
@@ -210,5 +216,10 @@ enum apm_err approved_submit(const struct target *target, const struct decide_te
                                  cluster.nodes[0].run_dir[0] != 0;
     const enum apm_err err =
         (is_by_validator ? submit_as_validator : submit_as_actor)(target, &decision, ret_error);
-    return err == APM_OK ? conclude(terms, &decision, ret_error) : err;
+    if (err == APM_OK && decision.codes[0] == OUTCOME_APPLIED)
+        return conclude(terms, &decision, ret_error);
+    if (err == APM_OK)
+        (void)refuse(proposal, decision.codes[0], ret_error);
+    return ret_error->outcome != OUTCOME_APPLIED ? past_changes_explain(target, proposal, ret_error)
+                                                 : ret_error->err;
 }

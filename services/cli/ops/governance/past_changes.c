@@ -4,9 +4,11 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/text.h"
+#include "common/pure/event/outcome.h"
 #include "common/pure/event/refusal.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/session.h"
+#include "services/cli/ops/governance/board_client.h"
 #include "services/cli/ops/cluster/reading.h"
 
 constexpr unsigned TIMEOUT_MS = 30000;
@@ -115,13 +117,10 @@ enum apm_err past_changes_read(const struct target *target, json_t *changes,
 /* A new reference to an array of {"name"}. */
 static json_t *spaces_to_search(const struct target *target)
 {
-    const struct reading reading = {.target = target, .request = {nullptr, "namespaces", nullptr}};
     const char *given = target->space;
-    struct command_error ignored = {0};
-    json_t *body = nullptr, *spaces = nullptr;
+    json_t *body = given == nullptr ? read_answer(target, "namespaces", nullptr, nullptr) : nullptr;
+    json_t *spaces = json_incref(json_object_get(body, "namespaces"));
 
-    if (given == nullptr && read_quietly(reading, &body, &ignored) == APM_OK)
-        spaces = json_incref(json_object_get(body, "namespaces"));
     json_decref(body);
     return spaces != nullptr
                ? spaces
@@ -154,4 +153,29 @@ json_t *past_changes_find(const struct target *target, const char *id)
     json_decref(changes);
     json_decref(spaces);
     return found;
+}
+
+enum apm_err past_changes_explain(const struct target *target, const struct proposal *proposal,
+                                  struct command_error *error)
+{
+    const enum apm_err err = error->err;
+    const uint8_t outcome = error->outcome;
+    struct target quiet = *target;
+
+    quiet.is_quiet = true;
+    quiet.space = nullptr;
+    quiet.trusts_node = board_is_here(target); /* this host may have no actor's key */
+    json_t *change = past_changes_find(&quiet, hash_to_text(&proposal->content).text);
+    if (change == nullptr)
+        return err;
+    (void)command_fail(error, err,
+                       "%s%sthis proposal was applied before, as record %llu of namespace %s; "
+                       "nothing was changed now",
+                       outcome != OUTCOME_APPLIED ? outcome_name(outcome) : "",
+                       outcome != OUTCOME_APPLIED ? ": " : "",
+                       (unsigned long long)json_u64(change, "seq"), json_text(change, "namespace"));
+    error->outcome = outcome;
+    command_hint(error, "apm2 event get %s", json_text(change, "bundle"));
+    json_decref(change);
+    return err;
 }

@@ -8,6 +8,7 @@
 #define APM2_CLI_PAST_CHANGES_H
 
 #include <jansson.h>
+#include "common/platform/governance/proposal.h"
 #include "services/cli/ops/base/target.h"
 
 /* Appends {"id", "namespace", "seq", "time_ms", "type", "change", "bundle", "party"} for each
@@ -19,5 +20,10 @@
  * all namespaces that can be listed. nullptr: there is not exactly one, or the search has failed.
  */
 json_t *past_changes_find(const struct target *target, const char *id);
+
+/* For a proposal that was refused with this error. An outcome cannot tell a repeat from a conflict
+ * with another change, but the ledger can. Rewords the error for a repeat, and returns its err. */
+enum apm_err past_changes_explain(const struct target *target, const struct proposal *proposal,
+                                  struct command_error *error);
 
 #endif

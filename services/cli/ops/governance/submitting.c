@@ -3,6 +3,7 @@
 #include "common/platform/governance/change.h"
 #include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/ops/governance/approved.h"
+#include "services/cli/ops/governance/past_changes.h"
 
 /* The file's approvals together with those that the nodes know. */
 static enum apm_err put_together(const struct board *board, const struct proposal *file,
@@ -133,6 +134,8 @@ enum apm_err submitting_known(const struct target *target, const struct decide_t
         err = command_fail(ret_error, APM_ERR_REJECTED,
                            "only what is approved and not in force can be submitted");
         command_hint(ret_error, "apm2 governance list");
+        if (board_is_over(board, notice->proposal))
+            (void)past_changes_explain(target, notice->proposal, ret_error);
     }
     if (err == APM_OK)
         err = decide_go_on(target, terms, notice->proposal, ret_error);

@@ -93,7 +93,6 @@ static enum apm_err ask_as_client(const struct target *target, const struct void
     char *space = board->spaces[0];
     struct known_members *known = nullptr;
     struct cluster cluster;
-    json_t *body = nullptr;
 
     if (cluster_open(target, &cluster, error) != APM_OK ||
         known_members_read(&cluster, &known, error) != APM_OK)
@@ -104,9 +103,8 @@ static enum apm_err ask_as_client(const struct target *target, const struct void
         !span_to_text(voided->file->payload.RootActsApproved.name, space, sizeof(board->spaces[0])))
         (void)snprintf(space, sizeof(board->spaces[0]), "%s",
                        given != nullptr ? given : NAMESPACE_KERNEL);
-    json_t *args = json_pack("{s:s}", "namespace", space);
-    enum apm_err err = read_quietly(
-        (struct reading){.target = target, .request = {nullptr, "members", args}}, &body, error);
+    json_t *body = read_answer(target, "members", json_pack("{s:s}", "namespace", space), error);
+    enum apm_err err = body != nullptr ? APM_OK : error->err;
     if (err == APM_ERR_DENIED)
         command_hint(error, "give an actor's --key, and a --namespace that it may read");
     if (err == APM_OK && !proposal_read_t0(json_object_get(body, "t0"), &board->electors.t0))
@@ -116,7 +114,6 @@ static enum apm_err ask_as_client(const struct target *target, const struct void
     board->n_spaces = 1;
     board->n_root_changes[0] = json_u64(body, "root_changes");
     board->voids = json_incref(json_object_get(body, "voids"));
-    json_decref(args);
     json_decref(body);
     return err;
 }
