@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The history of a name is the same from the index in memory, from the stored one and from one that
-# was built anew, and it reads no unrelated block.
+# The history of a name or of a type is the same from the index in memory, from the stored one and
+# from one that was built anew, and it reads no unrelated block.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/pruning.sh"
@@ -18,6 +18,7 @@ assert_agreement
 histories() { # NODE
     apm2 --node "$1" lease history app/lease --json | jq -c '[.seq, .outcome]'
     apm2 --node "$1" object history app/object --json | jq -c '[.revision, .value]'
+    apm2 --node "$1" ledger tail --from 0 --type ObjectsChanged --json | jq .seq
 }
 
 is_same() { # NODE
@@ -26,7 +27,7 @@ is_same() { # NODE
 
 is_indexed() { # NODE
     [[ $(query "$1" "SELECT coalesce(sum(n.height - first_height + 1), 0) > $unrelated + 80
-        FROM name_index n JOIN committed USING (height, block) WHERE bucket = 0") == t ]]
+        FROM name_index n JOIN committed USING (height, block) WHERE bucket = 128") == t ]]
 }
 
 restart() { # NODE
@@ -37,7 +38,8 @@ restart() { # NODE
 expected=$(apm2 ledger tail --from 0 --json |
     jq -c 'select(.event.payload.resource == "app/lease") | [.seq, .outcome]')
 expected+=$'\n'$(apm2 object history app/object --json | jq -c '[.revision, .value]')
-(($(wc -l <<<"$expected") >= 12)) || fail "too few records: $expected"
+expected+=$'\n'$(apm2 ledger tail --from 0 --json | jq 'select(.type == "ObjectsChanged").seq')
+(($(wc -l <<<"$expected") >= 18)) || fail "too few records: $expected"
 
 restart n2
 is_same n2
@@ -48,6 +50,12 @@ must query n2 "UPDATE name_index SET block = sha256('other'), postings = ''"
 is_same n2
 restart n2
 wait_until 60 "n2 has built its index anew" is_indexed n2
+
+# An index without the bucket of types is completed.
+must query n2 "DELETE FROM name_index WHERE bucket = 128"
+is_same n2
+restart n2
+wait_until 60 "n2 has indexed the types" is_indexed n2
 
 is_unreadable() { ! apm2 --node "$1" ledger tail --from 0 --timeout 1s >/dev/null 2>&1; }
 for node in n1 n2; do

@@ -3,7 +3,7 @@
 /* The lowest two bits of a key are its class. */
 static uint32_t bucket_of(uint32_t key)
 {
-    return (key >> 2) % NAME_BUCKETS;
+    return stream_key_is_of_type(key) ? NAME_BUCKET_OF_TYPES : (key >> 2) % NAME_BUCKET_OF_TYPES;
 }
 
 static uint32_t key_in(const struct name_posting *posting)

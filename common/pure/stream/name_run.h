@@ -1,8 +1,9 @@
 /*
  * name_run - an index of the names in a run of consecutive blocks, and a search through such runs.
  *
- * Pure. A *posting* says that a block has a record about a name or a folder. It is the name's key
- * (stream_filter.h) mixed with its namespace, and the block's distance from the run's first one.
+ * Pure. A *posting* says that a block has a record about a name or a folder, or of an event type.
+ * It is their key (stream_filter.h) mixed with the namespace, and the block's distance from the
+ * run's first one.
  * A stored run is divided into buckets by key, so that a search reads little of it. A row for each
  * name would cost the database more than storing the record does.
  */
@@ -12,7 +13,9 @@
 #include "common/pure/ledger/records.h"
 #include "common/pure/stream/stream_filter.h"
 
-#define NAME_BUCKETS 128u
+/* The runs of 0.5.0 lack this last bucket, so a search for a type does not count them. */
+#define NAME_BUCKET_OF_TYPES 128u
+#define NAME_BUCKETS (NAME_BUCKET_OF_TYPES + 1u)
 /* A start reads the blocks of the last run again, which these limits keep short. */
 #define NAME_RUN_BLOCKS 8192u
 #define NAME_RUN_BYTES (32u * MIB)

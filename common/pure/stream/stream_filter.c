@@ -46,6 +46,11 @@ uint32_t stream_key_of_type(enum event_type type)
     return key_of(type, KEY_TYPE);
 }
 
+bool stream_key_is_of_type(uint32_t key)
+{
+    return (key & CLASS_MASK) == KEY_TYPE;
+}
+
 static bool is_about_objects(enum event_type type)
 {
     return event_has_edits(type) || type == EVENT_ObjectsRemoved || type == EVENT_ObjectExpired ||
@@ -143,14 +148,13 @@ uint32_t stream_topic_keys(const struct stream_topic *topic,
 }
 
 /* Most events are about a lease and begin with its resource, so the rest need not be decoded. */
-uint32_t stream_event_keys(struct span event, uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX])
+static uint32_t keys_of_names(struct span event, const struct wire_event *head, uint32_t *ret_keys)
 {
     static const char family[] = "Lease", field[] = "resource";
-    struct wire_event head;
 
-    if (wire_decode_as(WIRE_event, event, &head) == WIRE_OK && head.type.size >= sizeof(family) &&
-        memcmp(head.type.data, family, sizeof(family) - 1) == 0) {
-        struct reader reader = reader_of(head.payload);
+    if (head->type.size >= sizeof(family) &&
+        memcmp(head->type.data, family, sizeof(family) - 1) == 0) {
+        struct reader reader = reader_of(head->payload);
         bool is_first =
             reader_map(&reader, UINT16_MAX) > 0 &&
             span_eq(reader_str(&reader, sizeof(field)), span_of(field, sizeof(field) - 1));
@@ -160,6 +164,19 @@ uint32_t stream_event_keys(struct span event, uint32_t ret_keys[STREAM_TOPIC_KEY
     }
     const struct stream_topic topic = stream_topic_of(event);
     return stream_topic_keys(&topic, ret_keys);
+}
+
+uint32_t stream_event_keys(struct span event, uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX])
+{
+    struct wire_event head;
+
+    if (wire_decode_as(WIRE_event, event, &head) != WIRE_OK)
+        return 0;
+    const enum event_type type = event_type_of(head.type);
+    uint32_t n = keys_of_names(event, &head, ret_keys);
+    if (type != EVENT_NONE)
+        ret_keys[n++] = stream_key_of_type(type);
+    return n;
 }
 
 /* ---- sets of keys ---- */
@@ -206,7 +223,7 @@ void stream_filter_add(struct stream_filter *filter, uint32_t key)
     filter->keys[place] = key;
     filter->sieve[bit / 64] |= UINT64_C(1) << bit % 64;
     filter->has_prefixes |= (key & CLASS_MASK) == KEY_PREFIX;
-    filter->has_types |= (key & CLASS_MASK) == KEY_TYPE;
+    filter->has_types |= stream_key_is_of_type(key);
 }
 
 void stream_filter_add_prefix(struct stream_filter *filter, struct span prefix)
@@ -223,7 +240,8 @@ void stream_filter_add_prefix(struct stream_filter *filter, struct span prefix)
 
 bool stream_filter_is_indexed(const struct stream_filter *filter)
 {
-    return filter->n > 0 && !filter->has_types && !filter->has_other_prefixes;
+    return filter->n > 0 && !filter->has_other_prefixes &&
+           !stream_filter_has(filter, stream_key_of_type(EVENT_NONE));
 }
 
 /* A filter of folders must not select another prefix with the same key: a node that uses the index

@@ -33,15 +33,17 @@ bool stream_topic_has_object(const struct stream_topic *topic, struct span name,
 uint32_t stream_key_of_resource(struct span resource);
 uint32_t stream_key_of_prefix(struct span prefix);
 uint32_t stream_key_of_type(enum event_type type);
+bool stream_key_is_of_type(uint32_t key);
 
 /* A *folder* is a prefix that ends with one of the first STREAM_FOLDERS_MAX slashes of a name. */
 #define STREAM_FOLDERS_MAX 8u
-#define STREAM_TOPIC_KEYS_MAX ((OBJECT_EDITS_MAX + 1u) * (STREAM_FOLDERS_MAX + 1u))
+#define STREAM_TOPIC_KEYS_MAX ((OBJECT_EDITS_MAX + 1u) * (STREAM_FOLDERS_MAX + 1u) + 1u)
 
 /* The keys of the topic's names and of their folders. Returns how many. */
 uint32_t stream_topic_keys(const struct stream_topic *topic,
                            uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX]);
-/* Those of the event record's topic. A malformed payload may get keys too. */
+/* Those of the event record's topic, and that of its type. An unknown type has none, because the
+ * number of EVENT_NONE changes with each new one. A malformed payload may get keys too. */
 uint32_t stream_event_keys(struct span event, uint32_t ret_keys[STREAM_TOPIC_KEYS_MAX]);
 
 struct stream_filter {
@@ -55,7 +57,7 @@ struct stream_filter {
 /* The filter has room (MUST), unless it has the key already. */
 void stream_filter_add(struct stream_filter *filter, uint32_t key);
 void stream_filter_add_prefix(struct stream_filter *filter, struct span prefix);
-/* Does it select a topic only by the keys of stream_topic_keys? */
+/* Does it select a topic only by the keys of stream_event_keys? */
 bool stream_filter_is_indexed(const struct stream_filter *filter);
 bool stream_filter_has(const struct stream_filter *filter, uint32_t key);
 bool stream_filter_selects(const struct stream_filter *filter, const struct stream_topic *topic);

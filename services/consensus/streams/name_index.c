@@ -231,7 +231,7 @@ static enum apm_err find_gap(struct name_index *index)
     struct db_array buckets;
 
     db_array_init(&buckets, DB_OF_U64);
-    db_array_add_u64(&buckets, 0);
+    db_array_add_u64(&buckets, NAME_BUCKET_OF_TYPES); /* a run without it is indexed again */
     enum apm_err err = store_ask(index->reads->store,
                                  ledger_names_get(index->checked + 1, &buckets), on_runs, index);
     db_array_release(&buckets);
@@ -330,7 +330,8 @@ static void search_rows(struct name_search *search, const struct db_rows *rows)
 
     for (uint32_t i = 0; i + n <= db_rows_n(rows) && search->n < N_ELEMENTS(search->hits); i += n) {
         const struct ledger_names_row run = ledger_names_row_of(rows, i);
-        if (ledger_names_row_of(rows, i + n - 1).last != run.last)
+        const struct ledger_names_row end = ledger_names_row_of(rows, i + n - 1);
+        if (end.last != run.last || end.first != run.first)
             return;
         for (uint32_t j = 0; j < n; j++)
             name_search_mark(search, ledger_names_row_of(rows, i + j).postings);

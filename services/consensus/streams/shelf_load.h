@@ -2,7 +2,7 @@
  * shelf_load - brings older blocks from the store onto a shelf, for streams that are behind.
  *
  * One load is under way at a time. It replaces what the last one brought, with the block of one
- * record and about a MiB of those that follow. For a filter of names, the index picks the
+ * record and about a MiB of those that follow. For a filter of names or types, the index picks the
  * blocks that follow, and the reader skips the records in between.
  */
 #ifndef APM2_SHELF_LOAD_H
