@@ -111,7 +111,17 @@ enum apm_err command_run(const struct site *host, const char *name, operation *o
     trace("%s: %s %s", name, apm_err_name(command.err),
           command.err != APM_OK ? command.error.message : "");
     trace_count(phrase("command %s", name).text, apm_err_name(command.err));
+    if (command.err == APM_ERR_DENIED)
+        violation("true answers", "%s is denied to an operator with all rights: %s", name,
+                  command.error.message);
     return command.err;
+}
+
+WRAP(enum apm_err, cluster_others, const struct cluster *cluster, struct cluster *ret_others,
+     struct command_error *ret_error)
+{
+    situation("a command turns from its own node to the others", true);
+    return real_cluster_others(cluster, ret_others, ret_error);
 }
 
 /* The simulated supervisor restarts services, and says nothing about them. */

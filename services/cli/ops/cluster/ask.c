@@ -303,7 +303,8 @@ static enum apm_err pass_on(const struct target *target, const struct question *
         cluster_others(question->cluster, &others, &theirs) != APM_OK)
         return error->err;
     enum apm_err err = ask_each(target, &same, &(uint32_t){0}, ret_body, &theirs);
-    if (is_no_answer(err))
+    /* Other hosts refuse many questions that this one will answer once it is current. */
+    if (is_no_answer(err) || (err == APM_ERR_DENIED && error->err == APM_ERR_NOT_CURRENT))
         return error->err;
     *error = theirs;
     return err;
