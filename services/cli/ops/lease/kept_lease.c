@@ -277,10 +277,12 @@ struct holder_label kept_lease_blocker(const struct kept_lease *lease)
 
 /* ---- holding ---- */
 
+/* A task that reports the loss at its end must not get a second error for the renewal. */
 static void report_renewal(struct kept_lease *lease)
 {
     lease_call_take_receipt(&lease->call, EVENT_LeaseRenewed, &lease->attempt.held_state.receipt);
-    (void)report_last(lease);
+    if (!lease->task->reports_loss)
+        (void)report_last(lease);
 }
 
 static void complain(struct kept_lease *lease)
