@@ -4,7 +4,7 @@
 #ifndef APM2_CLI_WATCH_TEXT_H
 #define APM2_CLI_WATCH_TEXT_H
 
-#include "services/libapm2/apm2_command.h"
+#include "services/libapm2/apm2_objects.h"
 
 /* Without a newline. Free it with free(). The item is not APM2_ITEM_END. */
 char *watch_text(const struct apm2_item *item, bool shows_party);

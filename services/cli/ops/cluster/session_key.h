@@ -7,7 +7,7 @@
 #include "services/cli/ops/cluster/cluster.h"
 #include "services/libapm2/apm2.h"
 
-/* Reads the key that the cluster's `actor_key` names, from any source of line/key_source.h. */
+/* Reads the key that the cluster's `actor_key` names, from any source of ops/keys/key_source.h. */
 bool session_key_read(const struct cluster *cluster, struct apm2_key **ret_key,
                       struct apm2_error_detail *ret_detail);
 

@@ -31,18 +31,18 @@ static void say_asked(const struct joiner *joiner, const json_t *answer)
     char key[65];
 
     hex_encode(joiner->card.key.b, sizeof(joiner->card.key.b), key);
-    (void)fputs(advice("%s has asked %s for its place; T0 has to approve its card, key %.16s...\n"
-                       "next, on the host of %s with T0 keys at hand:\n"
-                       "    apm2 governance approve %.12s --approve-with PEM...\n"
-                       "or with T0 keys that are offline:\n"
-                       "    apm2 governance show %.12s --output FILE\n"
-                       "    apm2 governance sign FILE --key PEM\n"
-                       "    apm2 governance submit FILE\n"
-                       "waiting for the approval; if this is interrupted, type it again\n",
-                       joiner->card.id, json_text(answer, "node"), key, json_text(answer, "node"),
-                       json_text(answer, "proposal"), json_text(answer, "proposal"))
-                    .text,
-                stderr);
+    tell_warning("%s",
+                 advice("%s has asked %s for its place; T0 has to approve its card, key %.16s...\n"
+                        "next, on the host of %s with T0 keys at hand:\n"
+                        "    apm2 governance approve %.12s --approve-with PEM...\n"
+                        "or with T0 keys that are offline:\n"
+                        "    apm2 governance show %.12s --output FILE\n"
+                        "    apm2 governance sign FILE --key PEM\n"
+                        "    apm2 governance submit FILE\n"
+                        "waiting for the approval; if this is interrupted, type it again",
+                        joiner->card.id, json_text(answer, "node"), key, json_text(answer, "node"),
+                        json_text(answer, "proposal"), json_text(answer, "proposal"))
+                     .text);
 }
 
 /* Only once it is approved do the others let it in: until then it knows no height. */

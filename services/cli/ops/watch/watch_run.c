@@ -7,8 +7,6 @@
 #include "common/platform/os/mem.h"
 #include "services/cli/ops/cluster/outage_note.h"
 #include "services/cli/ops/cluster/session.h"
-#include "services/cli/line/parse_value.h"
-#include "services/cli/ops/submit/submitter.h"
 #include "services/cli/ops/watch/watch_signers.h"
 
 constexpr unsigned TIMEOUT_DEFAULT_MS = 10000;
