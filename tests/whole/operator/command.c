@@ -1,5 +1,6 @@
 /* Runs one command on a node's host, and stands in for what it needs of apm2d. */
 #include <signal.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/platform/keys/keyfile.h"
@@ -105,6 +106,8 @@ enum apm_err command_run(const struct site *host, const char *name, operation *o
     struct command command = {operate, request, .err = APM_ERR_CLOSED};
 
     copy_to(host, KEY_PATH);
+    if (disk_find(host->host->disk, ".") == nullptr) /* the working directory */
+        (void)disk_create(host->host->disk, ".", S_IFDIR | 0700);
     trace("COMMAND on %s: %s", host->host->name, name);
     if (!host->host->is_off)
         run_to_its_end(process_new(host->host), command_main, &command);

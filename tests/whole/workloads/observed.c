@@ -62,6 +62,7 @@ static void continue_watch(struct worker *worker, uint64_t wait_ms)
         return;
     situation("a watch has to leave a removed validator",
               watched != nullptr && watched->is_removed &&
+                  history.n_applied[EVENT_ValidatorRemoved] > 0 &&
                   json_is_true(json_object_get(answer, "reset")));
     if (json_is_true(json_object_get(answer, "reset"))) {
         json_decref(watch.values);
