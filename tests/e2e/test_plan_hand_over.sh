@@ -29,13 +29,13 @@ expect 1 "${hand_over[@]}"
 says 'rules are too old'
 expect 1 apm2 namespace create other --grantee t0
 says 'rules are too old'
-must apm2 --node n1 governance set-parameter rules_version=6
+must apm2 --node n1 governance set-parameter rules_version=7
 id=$(proposal_in said)
 for node in n1 n2 n3; do
     wait_until 30 "$node knows the proposal" knows_proposal "$node" "$id"
     must apm2 --node "$node" governance approve "$id"
 done
-wait_until 30 "version 6 is in force" status_has n1 rules_version 6
+wait_until 30 "version 7 is in force" status_has n1 rules_version 7
 
 expect 0 apm2 namespace export --json
 shows '.members | keys == ["acme", "bolt", "old"]'
@@ -55,7 +55,9 @@ shows '[.ending_capabilities[].id] == ["old", "gift"] and .ending_leases == []'
 shows '[.left_over_leases[].resource] | sort == ["locks/old", "locks/root"]'
 shows 'any(.warnings[]; test("shared by acme .* and bolt"))'
 must apm2 governance submit first.json
-assert_settled acme
+# Members cannot read the operator's former policy, so the node's host makes this plan.
+expect 0 apm2 namespace plan kernel.yaml --json
+shows '.changes == []'
 expect 77 apm2 lease issue locks/more --holder root --ttl 1h
 expect 1 take bolt locks/root
 joint_apply kernel --release-leases --end-capability bolt-worker

@@ -71,7 +71,7 @@ check_past
 
 number=$(apm2 event get --token "$token" --json | jq -e .seq) || fail "the token has no record"
 ((number == token - 10)) || fail "the token $token belongs to record $number"
-must_submit later 12
+for i in {1..12}; do must apm2 object put "later/$i" v; done
 both="$token is a record's number, and also the token of record $number"
 refused "$both" apm2 event get --seq "$token"
 refused "$both" apm2 proof get --seq "$token"
@@ -84,8 +84,10 @@ for seq in "$number" "$token"; do
     [[ $(xargs <<<"$shown") == "$seq $seq $seq" ]] || fail "record:$seq gives $shown"
 done
 must apm2 event get --seq 3 # it is from before the raise, and its own token
-must apm2 object history k/b
-lacks "could not be read" "$WORK/said" || fail "the signers are missing: $(<"$WORK/said")"
+for i in {1..12}; do # the command looks up each change's signer by its record's number
+    must apm2 object history "later/$i"
+    lacks "could not be read" "$WORK/said" || fail "the signers are missing: $(<"$WORK/said")"
+done
 must python3 "$E2E_HERE/python/record_numbers.py" "$DIR" "$token"
 
 raise raise

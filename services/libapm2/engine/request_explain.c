@@ -1,7 +1,6 @@
 /* What a caller is told of a request that has failed, or is not done in time. */
 #include <stdio.h>
 
-#include "common/pure/governance/rules.h"
 #include "services/libapm2/engine/height.h"
 
 void outcome_explain(uint8_t code, const struct apm2_lease *lease,
@@ -78,8 +77,6 @@ void request_explain(struct request *request, struct apm2_error_detail *ret_deta
         if ((request->confirms_refusal || request->is_actor_doubted) &&
             refusal_in(&receipt->detail).outcome == OUTCOME_UNKNOWN_ACTOR)
             (void)apm2_fail(ret_detail, APM_ERR_DENIED, NO_ACTOR_TEXT);
-        else if (refusal_in(&receipt->detail).needs_newer_rules)
-            (void)apm2_fail(ret_detail, APM_ERR_REJECTED, "UNKNOWN_TYPE: " RULES_MOVE_TEXT);
         else
             *ret_detail = receipt->detail;
         return;

@@ -1,9 +1,11 @@
 /* The way in: what the panel's replies mean for the requests. */
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
 #include "services/libapm2/engine/merge.h"
 #include "services/libapm2/base/failure.h"
 #include "services/libapm2/engine/request.h"
@@ -164,6 +166,14 @@ static void back_off(struct request *request, const struct refusal *refusal)
                              request_is_priority(request) ? RENEWAL_PAUSE_MAX_MS : PAUSE_MAX_MS));
 }
 
+/* The node's sentence stays in front, because it also tells which event was refused. */
+static void name_move_to_new_rules(struct apm2_error_detail *detail)
+{
+    const size_t size = strlen(detail->text);
+
+    (void)snprintf(detail->text + size, sizeof(detail->text) - size, ": %s", RULES_MOVE_TEXT);
+}
+
 static void on_refusal(struct request *request, struct apm2_reply *reply)
 {
     reply_resolve_pruned(reply, request->signed_ms); /* a panel of one node has not done it */
@@ -171,6 +181,8 @@ static void on_refusal(struct request *request, struct apm2_reply *reply)
     free(request->refusal);
     request->refusal = request->verb != nullptr ? mem_strdup(reply->detail) : nullptr;
     const struct refusal refusal = refusal_in(&request->receipt.detail);
+    if (refusal.needs_newer_rules)
+        name_move_to_new_rules(&request->receipt.detail);
     if ((request->flags & REQUEST_ONCE) == 0 &&
         (refusal.is_transient || is_overtaken(request, &refusal))) {
         back_off(request, &refusal);
