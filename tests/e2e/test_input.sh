@@ -106,7 +106,8 @@ says 64 'bytes' apm2 object change change.json
 peak_of() {
     python3 -c 'import resource, subprocess, sys
 subprocess.run(sys.argv[1:], stderr=open("out", "w"))
-print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' "$APM2_BIN" --cluster "$DIR" event submit "$@"
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' \
+        "$APM2_BIN" --cluster "$DIR" event submit "$@"
 }
 
 event many/%06g | { read -r line && seq -f "$line" 100000 && echo '{}'; } >many

@@ -31,8 +31,8 @@ says 'ends the vote of worker .* in the policy review'
 
 # The names of logins are looked up for 64 keys at a time.
 for i in {1..130}; do
-    printf '{"type": "CapabilityGranted", "payload": {"capability_id": "c%d", "subject": "%s", "rights": ["lease/*"]}}\n' \
-        "$i" "$(apm2 key new --output "k$i.pem" --json | jq -r .public_key)"
+    apm2 key new --output "k$i.pem" --json | jq -c --arg id "c$i" '{type: "CapabilityGranted",
+        payload: {capability_id: $id, subject: .public_key, rights: ["lease/*"]}}'
 done >grants
 once 0 event submit grants --bundle 50
 once 0 key list --json

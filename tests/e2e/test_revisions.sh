@@ -79,7 +79,8 @@ refused "$both" apm2 ledger tail --from "$token"
 for seq in "$number" "$token"; do
     shown=$(apm2 event get --seq "record:$seq" --json | jq .seq
         apm2 proof get --seq "record:$seq" |
-            apm2 proof verify - --genesis "$DIR/genesis.json" --json | jq "[.. | .seq? | numbers][0]"
+            apm2 proof verify - --genesis "$DIR/genesis.json" --json |
+            jq "[.. | .seq? | numbers][0]"
         apm2 ledger tail --from "record:$seq" --json | jq -s '.[0].seq')
     [[ $(xargs <<<"$shown") == "$seq $seq $seq" ]] || fail "record:$seq gives $shown"
 done

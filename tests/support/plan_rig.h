@@ -9,7 +9,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/consortium/plan_report.h"
+#include "services/cli/front/plan_report.h"
 #include "tests/support/unit.h"
 
 #define LOCKS "shared: [{prefix: l/, rights: lease/issue}]\n"

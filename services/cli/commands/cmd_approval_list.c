@@ -1,8 +1,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "services/cli/approval/approval_command.h"
-#include "services/cli/approval/approval_text.h"
+#include "services/cli/front/approval_command.h"
+#include "services/cli/front/approval_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 #include "common/pure/base/utf8.h"

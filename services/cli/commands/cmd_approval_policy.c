@@ -3,7 +3,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/schema/policy_json.h"
 #include "common/pure/schema/compiled.h"
-#include "services/cli/approval/policy_text.h"
+#include "services/cli/front/policy_text.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/approval/approval_call.h"

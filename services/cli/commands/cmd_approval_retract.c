@@ -1,4 +1,4 @@
-#include "services/cli/approval/approval_command.h"
+#include "services/cli/front/approval_command.h"
 
 int cmd_approval_retract(const struct invocation *invocation)
 {

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "services/cli/approval/approval_text.h"
+#include "services/cli/front/approval_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/approval/approval_wait.h"
 #include "services/cli/line/say.h"

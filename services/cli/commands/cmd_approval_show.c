@@ -1,5 +1,5 @@
-#include "services/cli/approval/approval_command.h"
-#include "services/cli/approval/approval_text.h"
+#include "services/cli/front/approval_command.h"
+#include "services/cli/front/approval_text.h"
 
 int cmd_approval_show(const struct invocation *invocation)
 {

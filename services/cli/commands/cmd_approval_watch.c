@@ -4,7 +4,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
-#include "services/cli/approval/approval_text.h"
+#include "services/cli/front/approval_text.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/approval/approval_follow.h"
 

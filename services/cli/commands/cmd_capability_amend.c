@@ -7,17 +7,15 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/cli/ops/approval/policy_warning.h"
-#include "services/cli/consortium/effects.h"
+#include "services/cli/front/effects.h"
+#include "services/cli/ops/consortium/amendment.h"
 #include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/capability_payload.h"
-#include "services/cli/submit/event_command.h"
+#include "services/cli/front/capability_payload.h"
+#include "services/cli/front/event_command.h"
 #include "common/pure/base/quantity.h"
-
-/* The descendants that an amendment pays for at least, so that new logins do not make it fail. */
-constexpr unsigned DESCENDANTS_PAID_MIN = 256;
 
 static const struct resettable {
     const char *word, *field; /* of --reset, and of the payload */
@@ -147,104 +145,6 @@ static enum apm_err show(const struct invocation *invocation, const struct forec
     return asks ? confirm(invocation, "Running work may notice this amendment", error) : APM_OK;
 }
 
-static enum apm_err refuse(enum outcome outcome, const char *id, struct command_error *error)
-{
-    return command_reject(error, (uint8_t)outcome, "%s: %s", id, outcome_text((uint8_t)outcome));
-}
-
-/* Makes the checks of execution that need no signer, so that a dry run tells the truth. */
-static enum apm_err predict(struct forecast *forecast,
-                            const struct payload_CapabilityAmended *asked,
-                            const struct snapshot_capability *capability,
-                            struct command_error *error)
-{
-    const struct snapshot_capability *parent =
-        snapshot_find(forecast->snapshot, capability->parent);
-
-    if (parent == nullptr)
-        return command_reject(error, OUTCOME_CAPABILITY_NOT_OWNER,
-                              "%s is a root, which cannot be amended", capability->id);
-    const struct capability_terms *limit = &forecast_of(forecast, parent)->terms;
-    struct capability_terms amended = forecast_of(forecast, capability)->terms;
-    if (!capability_terms_amend(&amended, asked, limit, clock_wall_ms()))
-        return command_fail(error, APM_ERR_USAGE, "--right: expected names like lease/issue");
-    if (!capability_terms_cover(limit, &amended)) {
-        char end[LEASE_TIME_BYTES] = "";
-        if (parent->expires_ms != 0)
-            lease_time_text(parent->expires_ms, end);
-        (void)command_reject(
-            error, OUTCOME_CAPABILITY_NOT_SUBSET,
-            "the parent %s allows only %s below \"%s\"%s%s%s%s", parent->id, parent->terms.rights,
-            parent->terms.prefix, parent->expires_ms != 0 ? ", until " : "", end,
-            limit->lease_ttl_max_ms != 0 ? ", and leases of at most " : "",
-            limit->lease_ttl_max_ms != 0 ? duration_exactly(limit->lease_ttl_max_ms).text : "");
-        command_advise(error, ABOUT_AMENDMENT, nullptr);
-        return APM_ERR_REJECTED;
-    }
-    forecast_amend(forecast, capability, &amended, asked->descendants_max);
-    if (forecast_of(forecast, capability)->ends_all_below) {
-        (void)refuse(OUTCOME_CAPABILITY_TOO_MANY, capability->id, error);
-        command_hint(error, "revoke some of its %llu descendants first, until %llu are left",
-                     (unsigned long long)capability->n_below,
-                     (unsigned long long)asked->descendants_max);
-        return APM_ERR_REJECTED;
-    }
-    forecast_finish(forecast);
-    return APM_OK;
-}
-
-static bool any_schema(const void *context, enum event_type type, struct hash *ret_digest)
-{
-    (void)context, (void)type;
-    *ret_digest = (struct hash){{0}};
-    return true;
-}
-
-/* The result borrows from `draft`. */
-static enum apm_err decode(json_t *payload, struct event_draft *draft,
-                           union event_payload *ret_asked, struct command_error *error)
-{
-    char *line = json_into_text(
-        json_pack("{s:s, s:O}", "type", "CapabilityAmended", "payload", payload), JSON_COMPACT);
-    struct error_detail detail = {""};
-    const enum apm_err err = event_json_parse(
-        log_text(line), &(struct event_json_context){.schema_of = any_schema}, draft, &detail);
-    struct wire_event record;
-
-    free(line);
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
-    MUST(wire_decode_as(WIRE_event, span_of(draft->bytes, draft->size), &record) == WIRE_OK &&
-         event_payload_decode(draft->type, record.payload, ret_asked).verdict == PAYLOAD_OK);
-    return APM_OK;
-}
-
-/* Completes the payload. */
-static enum apm_err prepare(const struct invocation *invocation, const struct snapshot *snapshot,
-                            json_t *payload, struct command_error *error)
-{
-    const struct snapshot_capability *capability = snapshot_find(snapshot, invocation->args[0]);
-
-    if (capability == nullptr || !capability->is_live)
-        return capability == nullptr
-                   ? refuse(OUTCOME_CAPABILITY_NOT_FOUND, invocation->args[0], error)
-                   : command_fail(error, APM_ERR_REJECTED,
-                                  "%s has ended, and cannot be amended; grant it again",
-                                  capability->id);
-    json_set_u64(payload, "descendants_max",
-                 forecast_descendants_max(capability->n_below, DESCENDANTS_PAID_MIN,
-                                          snapshot->block_cost_max));
-    struct event_draft *draft = mem_new(1, sizeof(*draft));
-    struct forecast forecast = forecast_begin(snapshot);
-    union event_payload asked = {.CapabilityAmended = {.descendants_max = 0}};
-    if (decode(payload, draft, &asked, error) == APM_OK &&
-        predict(&forecast, &asked.CapabilityAmended, capability, error) == APM_OK)
-        (void)show(invocation, &forecast, error);
-    forecast_release(&forecast);
-    free(draft);
-    return error->err;
-}
-
 int cmd_capability_amend(const struct invocation *invocation)
 {
     const char *space = invocation->target.space;
@@ -254,8 +154,12 @@ int cmd_capability_amend(const struct invocation *invocation)
 
     if (read_payload(invocation, &payload, &error) == APM_OK &&
         snapshot_read(&invocation->target, space != nullptr ? space : NAMESPACE_KERNEL,
-                      SNAPSHOT_WORK, &snapshot, &error) == APM_OK)
-        (void)prepare(invocation, &snapshot, payload, &error);
+                      SNAPSHOT_WORK, &snapshot, &error) == APM_OK) {
+        struct forecast forecast = forecast_begin(&snapshot);
+        if (amendment_predict(&forecast, payload, &error) == APM_OK)
+            (void)show(invocation, &forecast, &error);
+        forecast_release(&forecast);
+    }
     snapshot_release(&snapshot);
     if (error.err == APM_OK && !has_option(invocation, OPTION_dry_run))
         return submit_one_event(invocation, "CapabilityAmended", payload);

@@ -1,7 +1,7 @@
 #include "services/cli/ops/consortium/ttl_check.h"
-#include "services/cli/submit/grant_command.h"
+#include "services/cli/front/grant_command.h"
 
 int cmd_capability_grant(const struct invocation *invocation)
 {
-    return grant_command(invocation, ttl_check_grant);
+    return grant_command(invocation);
 }

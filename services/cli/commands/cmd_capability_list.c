@@ -1,7 +1,7 @@
 #include <jansson.h>
 
 #include "common/platform/os/mem.h"
-#include "services/cli/output/list_objects.h"
+#include "services/cli/front/list_objects.h"
 #include "services/cli/output/output_text.h"
 
 static const char *const columns[] = {

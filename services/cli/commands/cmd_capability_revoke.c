@@ -4,7 +4,7 @@
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/ops/submit/actor_key.h"
-#include "services/cli/submit/event_command.h"
+#include "services/cli/front/event_command.h"
 #include "services/cli/ops/submit/key_rights.h"
 #include "services/cli/ops/approval/policy_warning.h"
 

@@ -7,7 +7,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/dev/genesis_plan.h"
 #include "services/cli/ops/keys/key_file.h"
-#include "services/cli/output/genesis_report.h"
+#include "services/cli/front/genesis_report.h"
 
 static enum apm_err sign(json_t *json, const char *file, struct command_error *error)
 {

@@ -1,7 +1,7 @@
 #include <stdlib.h>
 
-#include "services/cli/governance/decision_command.h"
-#include "services/cli/governance/recovery_report.h"
+#include "services/cli/front/decision_command.h"
+#include "services/cli/front/recovery_report.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/option_values.h"
 #include "services/cli/line/parse_value.h"

@@ -1,4 +1,4 @@
-#include "services/cli/governance/pause_command.h"
+#include "services/cli/front/pause_command.h"
 
 int cmd_consensus_resume(const struct invocation *invocation)
 {

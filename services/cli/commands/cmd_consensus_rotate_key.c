@@ -1,4 +1,4 @@
-#include "services/cli/governance/decision_command.h"
+#include "services/cli/front/decision_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/governance/validator_change.h"
 

@@ -3,7 +3,7 @@
 #include "common/platform/json/json_field.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/etcd/move_export.h"
-#include "services/cli/output/move_command.h"
+#include "services/cli/front/move_command.h"
 #include "services/cli/output/output_json.h"
 
 static void advise_raise(const struct export_result *result)

@@ -1,7 +1,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/submit/full_room.h"
 #include "services/cli/ops/submit/submit_input.h"
-#include "services/cli/submit/submit_report.h"
+#include "services/cli/front/submit_report.h"
 #include "services/cli/ops/submit/submit_event.h"
 
 static void say_room(const struct invocation *invocation, const struct submitter *submitter,
@@ -37,7 +37,7 @@ static enum apm_err submit(const struct invocation *invocation, struct submitter
     struct batches batches = {0};
     struct submit_totals totals;
     const struct submit_input input = {invocation->args[0], submitter->chain, per_bundle,
-                                       &invocation->target, submitter->key};
+                                       &invocation->target};
     enum apm_err err = submit_input_read(&input, &batches, error);
     if (err != APM_OK)
         return err;

@@ -7,7 +7,7 @@
 #include "services/cli/ops/gateway/caller_renew.h"
 #include "services/cli/ops/gateway/credential.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/submit/capability_payload.h"
+#include "services/cli/front/capability_payload.h"
 
 /* Returns the exit code. */
 static int renew(const struct invocation *invocation, const struct caller_folder *folder,

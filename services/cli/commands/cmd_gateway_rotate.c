@@ -5,7 +5,7 @@
 #include "services/cli/ops/gateway/caller_folder.h"
 #include "services/cli/ops/gateway/caller_rotate.h"
 #include "services/cli/ops/gateway/credential.h"
-#include "services/cli/output/caller_report.h"
+#include "services/cli/front/caller_report.h"
 
 int cmd_gateway_rotate(const struct invocation *invocation)
 {

@@ -2,7 +2,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/governance/board_client.h"
-#include "services/cli/governance/proposal_report.h"
+#include "services/cli/front/proposal_report.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"

@@ -1,4 +1,4 @@
-#include "services/cli/governance/decision_command.h"
+#include "services/cli/front/decision_command.h"
 #include "services/cli/line/option_values.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/governance/t0_change.h"

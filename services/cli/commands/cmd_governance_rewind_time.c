@@ -1,6 +1,6 @@
 #include "common/pure/base/quantity.h"
 #include "common/pure/governance/parameter.h"
-#include "services/cli/governance/decision_command.h"
+#include "services/cli/front/decision_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/governance/parameter_change.h"
 #include "services/cli/ops/governance/rewind.h"

@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "services/cli/governance/proposal_report.h"
-#include "services/cli/governance/recovery_report.h"
+#include "services/cli/front/proposal_report.h"
+#include "services/cli/front/recovery_report.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/governance/board_client.h"
 #include "services/cli/ops/governance/decide.h"

@@ -1,7 +1,7 @@
 #include <stdlib.h>
 
-#include "services/cli/governance/proposal_report.h"
-#include "services/cli/governance/recovery_report.h"
+#include "services/cli/front/proposal_report.h"
+#include "services/cli/front/recovery_report.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/governance/approving.h"
 

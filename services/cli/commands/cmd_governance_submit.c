@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "services/cli/governance/decision_command.h"
-#include "services/cli/governance/recovery_report.h"
+#include "services/cli/front/decision_command.h"
+#include "services/cli/front/recovery_report.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/governance/submitting.h"
 #include "services/cli/ops/governance/survivors.h"

@@ -1,4 +1,4 @@
-#include "services/cli/output/list_objects.h"
+#include "services/cli/front/list_objects.h"
 
 static const char *const columns[] = {"key",          "state",      "tier",
                                       "capabilities", "rotated_ms", "successor"};

@@ -4,7 +4,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/ops/object/key_naming.h"
-#include "services/cli/output/list_objects.h"
+#include "services/cli/front/list_objects.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/ops/submit/actor_key.h"
 

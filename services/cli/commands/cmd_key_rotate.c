@@ -9,7 +9,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/line/successor_key.h"
 #include "services/cli/ops/submit/actor_key.h"
-#include "services/cli/submit/event_command.h"
+#include "services/cli/front/event_command.h"
 
 /* What is rotated to what. */
 struct change {

@@ -1,4 +1,4 @@
-#include "services/cli/output/list_objects.h"
+#include "services/cli/front/list_objects.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/submit/actor_key.h"
 

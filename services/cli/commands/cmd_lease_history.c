@@ -1,4 +1,4 @@
-#include "services/cli/output/watch_command.h"
+#include "services/cli/front/watch_command.h"
 
 int cmd_lease_history(const struct invocation *invocation)
 {

@@ -1,8 +1,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "services/cli/output/list_objects.h"
-#include "services/cli/lease/lease_columns.h"
+#include "services/cli/front/list_objects.h"
+#include "services/cli/front/lease_columns.h"
 #include "services/cli/ops/lease/lease_selection.h"
 #include "services/cli/line/parse_value.h"
 

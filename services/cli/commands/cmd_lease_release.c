@@ -1,6 +1,6 @@
 #include <jansson.h>
 
-#include "services/cli/lease/lease_command.h"
+#include "services/cli/front/lease_command.h"
 
 int cmd_lease_release(const struct invocation *invocation)
 {

@@ -1,5 +1,5 @@
 #include "common/platform/json/json_field.h"
-#include "services/cli/lease/lease_command.h"
+#include "services/cli/front/lease_command.h"
 #include "services/cli/line/parse_value.h"
 
 int cmd_lease_renew(const struct invocation *invocation)

@@ -1,5 +1,5 @@
 #include "common/pure/governance/parameter.h"
-#include "services/cli/governance/decision_command.h"
+#include "services/cli/front/decision_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/governance/namespace_change.h"
 

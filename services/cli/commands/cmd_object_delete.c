@@ -3,7 +3,7 @@
 
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/object/object_write.h"
+#include "services/cli/front/object_write.h"
 #include "common/pure/event/outcome.h"
 
 static int delete_prefix(const struct invocation *invocation)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "services/cli/line/parse_value.h"
-#include "services/cli/object/object_read.h"
+#include "services/cli/front/object_read.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"
 #include "common/platform/json/json_show.h"

@@ -3,7 +3,7 @@
 #include "common/platform/os/text_file.h"
 #include "common/pure/step/step.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/object/object_write.h"
+#include "services/cli/front/object_write.h"
 
 #define FILE_BYTES_MAX (1u * MIB)
 

@@ -8,7 +8,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/observe/node_write.h"
 #include "services/cli/ops/observe/observed_file.h"
-#include "services/cli/output/observe_command.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/output/output_json.h"
 
 /* Leaves room for indentation and escapes. */

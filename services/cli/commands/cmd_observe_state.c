@@ -6,7 +6,7 @@
 #include "services/cli/line/say.h"
 #include "services/cli/ops/observe/observe_state.h"
 #include "services/cli/ops/observe/observer.h"
-#include "services/cli/output/observe_command.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/output/output_text.h"
 
 static void print_table(struct observer *observer, const json_t *all)

@@ -13,7 +13,7 @@
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/ledger/archive_record.h"
 #include "services/cli/ops/observe/observer.h"
-#include "services/cli/output/observe_command.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/output/output_json.h"
 
 constexpr unsigned PROOF_TIMEOUT_MS = 10000;

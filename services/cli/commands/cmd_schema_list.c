@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "common/platform/keys/kernel_schema.h"
-#include "services/cli/output/list_objects.h"
+#include "services/cli/front/list_objects.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/ops/schema/schema_choice.h"

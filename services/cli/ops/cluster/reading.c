@@ -191,8 +191,8 @@ static bool has_key(const struct reading *reading, const struct cluster *cluster
 {
     const char *path = cluster->actor_key;
 
-    if (reading->key != nullptr || path[0] == 0)
-        return reading->key != nullptr;
+    if (path[0] == 0)
+        return false;
     return !is_node_here || is_strict(reading) || passphrase_is_given() ||
            session_key_is_kept(cluster) || key_file_protection(path) != KEYFILE_ENCRYPTED;
 }
@@ -218,7 +218,7 @@ static enum apm_err begin(struct reading *reading, json_t **ret_page, struct com
     if (is_node_here && strcmp(reading->request.verb, "namespaces") == 0 && !is_strict(reading) &&
         !is_for_named_key(reading))
         return ask_own_node(reading, NO_KEY, ret_page, error);
-    if (session_open(reading->target, reading->key, &reading->session, error) == APM_OK)
+    if (session_open(reading->target, nullptr, &reading->session, error) == APM_OK)
         return read_confirmed(reading, &cluster, ret_page, error);
     return is_node_here && !is_strict(reading) && !is_for_named_key(reading)
                ? ask_own_node(reading, NO_KEY, ret_page, error)
@@ -249,15 +249,6 @@ void reading_end(struct reading *reading, struct command_error *error)
     tell_note("note: " NOT_CONFIRMED, reading->shortfall);
     if (error->hint[0] == 0)
         command_hint(error, NOT_CONFIRMED, reading->shortfall);
-}
-
-enum apm_err read_quietly(struct reading reading, json_t **ret_body,
-                          struct command_error *ret_error)
-{
-    enum apm_err err = reading_next(&reading, ret_body, ret_error);
-
-    reading_end(&reading, nullptr);
-    return err;
 }
 
 json_t *read_answer(const struct target *target, const char *verb, json_t *args,

@@ -10,11 +10,10 @@
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/cluster/session.h"
 
-/* The caller sets the first four, and zeroes the rest. Pointers are borrowed. */
+/* The caller sets the first three, and zeroes the rest. Pointers are borrowed. */
 struct reading {
     const struct target *target;
     struct request request;     /* a question to another service is always one node's word */
-    const struct apm2_key *key; /* nullptr: the cluster's actor key is read */
     bool is_shown; /* it is the command's output, so --key decides what it has, also with --node */
 
     bool has_begun;
@@ -31,10 +30,6 @@ struct reading {
 /* After the command's output. Tells the user if the answer is one node's word: in a note, or in the
  * hint of `error` if the command reports an absence. With `error` nullptr there is no note. */
 void reading_end(struct reading *reading, struct command_error *error);
-
-/* One answer that a command needs on its way; no note. */
-[[nodiscard]] enum apm_err read_quietly(struct reading reading, json_t **ret_body,
-                                        struct command_error *ret_error);
 
 /* Reads that an operation needs on its way, without a note. Each consumes the arguments and returns
  * a new reference. `error` may be nullptr. */

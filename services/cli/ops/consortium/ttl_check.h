@@ -13,7 +13,8 @@
 #include "services/cli/ops/base/error.h"
 #include "services/cli/ops/base/target.h"
 
-/* Implements ttl_limit_check. */
+/* Checks the payload `grant`, which `signer` is to sign. *ret_amendment is the payload of the
+ * amendment that sets the limit, as a new reference. */
 enum apm_err ttl_check_grant(const struct target *target, uint64_t limit_ms, const uint8_t *signer,
                              const json_t *grant, json_t **ret_amendment,
                              struct command_error *ret_error);

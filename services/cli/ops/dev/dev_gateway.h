@@ -10,9 +10,7 @@
 #include "common/platform/service/cluster_files.h"
 #include "services/cli/ops/base/error.h"
 #include "services/cli/ops/base/target.h"
-
-/* In the directory of a development cluster. */
-#define DEV_CALLERS "callers"
+#include "services/cli/ops/gateway/caller_folder.h"
 
 #define DEV_GATEWAY_CALLER "dev"
 

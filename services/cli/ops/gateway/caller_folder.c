@@ -14,7 +14,6 @@
 #include "common/platform/os/new_file.h"
 #include "services/cli/ops/cluster/programs.h"
 #include "services/cli/ops/cluster/session.h"
-#include "services/cli/ops/dev/dev_gateway.h"
 
 /* ---- the folder ---- */
 

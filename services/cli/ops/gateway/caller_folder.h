@@ -12,6 +12,9 @@
 #include "common/platform/service/cluster_files.h"
 #include "services/cli/ops/base/target.h"
 
+/* The folder of callers in the directory of a development cluster. */
+#define DEV_CALLERS "callers"
+
 #define GATEWAY_HOST_CONFIG "/etc/apm2-gateway/gateway.yaml"
 
 struct caller_folder {

@@ -64,12 +64,11 @@ static bool learn_type(struct intake *intake, struct span event, struct apm2_err
 {
     const struct submit_input *input = intake->input;
     char *text = apm2_event_needs_type(input->chain, (const char *)event.data, event.size);
-    json_t *args = text != nullptr ? json_loads(text, 0, nullptr) : nullptr, *body = nullptr;
-    const struct reading question = {
-        .target = input->target, .request = {nullptr, "definitions", args}, .key = input->key};
+    json_t *args = text != nullptr ? json_loads(text, 0, nullptr) : nullptr;
+    json_t *body = args != nullptr ? read_answer(input->target, "definitions", json_incref(args), intake->error) : nullptr;
     bool is_learnt = false;
 
-    if (args != nullptr && read_quietly(question, &body, intake->error) == APM_OK) {
+    if (body != nullptr) {
         char *answer = json_dumps(body, JSON_COMPACT);
         is_learnt =
             apm2_cluster_learn_type(input->chain, json_text(args, "namespace"), answer, why);

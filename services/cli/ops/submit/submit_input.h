@@ -12,7 +12,6 @@ struct submit_input {
     uint32_t per_bundle;
     /* Only for steps, whose definitions are read from the cluster. */
     const struct target *target;
-    const struct apm2_key *key;
 };
 
 /* Reads FILE or "-" to its end. json_split.h says which layouts it takes. Every event is checked;

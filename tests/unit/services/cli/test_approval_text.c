@@ -1,5 +1,5 @@
 /* What approvers are shown, and what binds a request's id to it. */
-#include "services/cli/approval/approval_text.h"
+#include "services/cli/front/approval_text.h"
 
 #include "common/platform/os/log.h"
 #include "common/platform/schema/definition_json.h"

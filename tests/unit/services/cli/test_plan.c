@@ -1,7 +1,7 @@
 /* A consortium's file, its plan and its export, on namespaces that are written out by hand. */
 #include "common/pure/event/bundle.h"
 #include "services/cli/ops/consortium/consortium_file_export.h"
-#include "services/cli/governance/acts_text.h"
+#include "services/cli/front/acts_text.h"
 #include "tests/support/plan_rig.h"
 
 static const char *const bad_files[][2] = {

@@ -7,7 +7,7 @@
 #include "common/platform/keys/keygen.h"
 #include "services/cli/ops/dev/genesis_plan.h"
 #include "services/cli/ops/submit/submit_input.h"
-#include "services/cli/submit/submit_report.h"
+#include "services/cli/front/submit_report.h"
 
 #define LEASE(resource)                                                                            \
     "{\"type\":\"LeaseIssued\",\"payload\":{\"resource\":\"" resource                              \

@@ -1,4 +1,4 @@
-#include "services/cli/output/top_text.h"
+#include "services/cli/front/top_text.h"
 #include "tests/support/unit.h"
 
 static struct buf text;
